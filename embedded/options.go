@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/client/apply"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -64,7 +65,7 @@ func WithTopic(name string, partitions int32) Option {
 // WithConfiguredTopic is [WithTopic] for a topic with configs, such as cleanup.policy.
 func WithConfiguredTopic(name string, partitions int32, configs map[string]string) Option {
 	return func(o *options) {
-		o.plan.Topics = append(o.plan.Topics, seed.Topic{Name: name, Partitions: partitions, Configs: configs})
+		o.plan.Topics = append(o.plan.Topics, resources.NewTopic{Name: name, Partitions: partitions, Configs: configs})
 	}
 }
 

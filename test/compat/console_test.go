@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -75,7 +76,7 @@ func TestConsole(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	a := openConsole(t, b)
-	request[jsontype.Done](a, "POST", "topics", manage.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
+	request[jsontype.Done](a, "POST", "topics", resources.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
 	keyless := request[records.Produced](a, "POST", "topics/mytopic/messages",
 		view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})

@@ -31,8 +31,8 @@ const (
 	operationsEnd  = " ;; "
 )
 
-// resources maps each kind to the resource to alter. For "create", a topic is created with the configs.
-var resources = map[string]struct {
+// configResources maps each kind to the resource to alter. For "create", a topic is created with the configs.
+var configResources = map[string]struct {
 	kind kmsg.ConfigResourceType
 	name string
 }{
@@ -242,7 +242,7 @@ func hasLegacy(kind, ops string) bool {
 // message of the error.
 func change(t *testing.T, client *kgo.Client, kind, ops string, legacy bool) string {
 	t.Helper()
-	r := resources[kind]
+	r := configResources[kind]
 	var code int16
 	var message *string
 	var err error

@@ -1,40 +1,12 @@
 package adminclient
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
-
-// TopicPartition identifies a partition.
-type TopicPartition struct {
-	Topic     string
-	Partition int32
-}
-
-// String formats the partition as topic-partition.
-func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Partition) }
-
-// ComparePartitions orders partitions by topic, then by number.
-func ComparePartitions(a, b TopicPartition) int {
-	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-}
-
-// SortedPartitions returns the keys of m in the order of ComparePartitions.
-func SortedPartitions[V any](m map[TopicPartition]V) []TopicPartition {
-	tps := make([]TopicPartition, 0, len(m))
-	for tp := range m {
-		tps = append(tps, tp)
-	}
-	slices.SortFunc(tps, ComparePartitions)
-	return tps
-}
 
 // The timestamps with a special meaning in ListOffsets.
 const (
@@ -54,14 +26,18 @@ type ListedOffset struct {
 
 // ListOffsets returns each partition's offset for a timestamp, which is in Unix milliseconds or a
 // special value such as LatestOffset. The error of a single partition is in its ListedOffset.
-func (a *Client) ListOffsets(partitions []TopicPartition, timestamp int64) (map[TopicPartition]ListedOffset, error) {
+func (a *Client) ListOffsets(
+	partitions []clusterinfo.TopicPartition, timestamp int64,
+) (map[clusterinfo.TopicPartition]ListedOffset, error) {
 	return a.ListOffsetsAt(partitions, timestamp, 0)
 }
 
 // ListOffsetsAt is like ListOffsets, with an isolation level. For level 1, read_committed, the
 // latest offset is the last stable offset.
-func (a *Client) ListOffsetsAt(partitions []TopicPartition, timestamp int64, isolation int8) (map[TopicPartition]ListedOffset, error) {
-	offsets := make(map[TopicPartition]ListedOffset, len(partitions))
+func (a *Client) ListOffsetsAt(
+	partitions []clusterinfo.TopicPartition, timestamp int64, isolation int8,
+) (map[clusterinfo.TopicPartition]ListedOffset, error) {
+	offsets := make(map[clusterinfo.TopicPartition]ListedOffset, len(partitions))
 	if len(partitions) == 0 {
 		return offsets, nil
 	}
@@ -88,7 +64,7 @@ func (a *Client) ListOffsetsAt(partitions []TopicPartition, timestamp int64, iso
 				if len(rp.OldStyleOffsets) > 0 {
 					o.Offset = rp.OldStyleOffsets[0]
 				}
-				offsets[TopicPartition{rt.Topic, rp.Partition}] = o
+				offsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = o
 			}
 		}
 	})
@@ -96,7 +72,7 @@ func (a *Client) ListOffsetsAt(partitions []TopicPartition, timestamp int64, iso
 }
 
 // ByTopic groups partition numbers by topic, keeping their order.
-func ByTopic(partitions []TopicPartition) map[string][]int32 {
+func ByTopic(partitions []clusterinfo.TopicPartition) map[string][]int32 {
 	m := map[string][]int32{}
 	for _, tp := range partitions {
 		m[tp.Topic] = append(m[tp.Topic], tp.Partition)

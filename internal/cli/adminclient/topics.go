@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // Metadata requests the metadata of topics without creating them. nil means all topics.
@@ -43,12 +44,12 @@ func (a *Client) TopicNames() ([]string, error) {
 // Leaders returns the leader of each existing partition, or -1 if it has none. Partitions of
 // deleted topics are missing from the result, although their committed offsets are still
 // listed.
-func (a *Client) Leaders(partitions []TopicPartition) (map[TopicPartition]int32, error) {
-	leaders := map[TopicPartition]int32{}
+func (a *Client) Leaders(partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int32, error) {
+	leaders := map[clusterinfo.TopicPartition]int32{}
 	if len(partitions) == 0 {
 		return leaders, nil
 	}
-	wanted := make(map[TopicPartition]bool, len(partitions))
+	wanted := make(map[clusterinfo.TopicPartition]bool, len(partitions))
 	for _, tp := range partitions {
 		wanted[tp] = true
 	}
@@ -58,7 +59,7 @@ func (a *Client) Leaders(partitions []TopicPartition) (map[TopicPartition]int32,
 	}
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
-			tp := TopicPartition{*topic.Topic, p.Partition}
+			tp := clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition}
 			if wanted[tp] {
 				leaders[tp] = p.Leader
 			}

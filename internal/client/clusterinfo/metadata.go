@@ -1,6 +1,9 @@
 package clusterinfo
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -21,18 +24,25 @@ func (t *Topic) PartitionMemory() int {
 	return min(max(total/max(1, len(t.Partitions)), minimum), limit)
 }
 
-// ComparePartitions orders partitions by topic name, then by partition number.
-func ComparePartitions(a, b TopicPartition) int {
-	if c := strings.Compare(a.Topic, b.Topic); c != 0 {
-		return c
-	}
-	return int(a.Partition - b.Partition)
-}
-
 // TopicPartition identifies a partition.
 type TopicPartition struct {
-	Topic     string
-	Partition int32
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+}
+
+// String formats the partition as topic-partition.
+func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Partition) }
+
+// ComparePartitions orders partitions by topic name, then by partition number.
+func ComparePartitions(a, b TopicPartition) int {
+	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// SortedPartitions returns the keys of m in the order of ComparePartitions.
+func SortedPartitions[V any](m map[TopicPartition]V) []TopicPartition {
+	tps := slices.AppendSeq(make([]TopicPartition, 0, len(m)), maps.Keys(m))
+	slices.SortFunc(tps, ComparePartitions)
+	return tps
 }
 
 // Metadata is an immutable snapshot of a cluster's brokers and topics.

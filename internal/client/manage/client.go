@@ -169,7 +169,7 @@ func (cl *Client) TopicConfigs(topic string) (ConfigList, error) {
 }
 
 // CreateTopic creates a topic, and waits briefly for its leaders.
-func (cl *Client) CreateTopic(in NewTopic) (jsontype.Done, error) {
+func (cl *Client) CreateTopic(in resources.NewTopic) (jsontype.Done, error) {
 	return invoke(cl, Target{Name: "createTopic", topic: in.Name}, func(c *Operation) (jsontype.Done, error) { return c.CreateTopic(in) })
 }
 

@@ -152,7 +152,7 @@ func (cl *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
 		return cl.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
 	}
 	configs["cleanup.policy"] = "delete" // the brokers' default may be compaction
-	return cl.CreateTopic(NewTopic{Name: topic, Configs: configs})
+	return cl.CreateTopic(resources.NewTopic{Name: topic, Configs: configs})
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.

@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
 )
@@ -115,7 +116,7 @@ func (f *fixture) client(options ...kgo.Opt) *kgo.Client {
 
 func (f *fixture) topic(name string, partitions int32) {
 	f.t.Helper()
-	_, err := f.CreateTopic(manage.NewTopic{Name: name, Partitions: partitions, ReplicationFactor: 3})
+	_, err := f.CreateTopic(resources.NewTopic{Name: name, Partitions: partitions, ReplicationFactor: 3})
 	f.check(err)
 }
 

@@ -22,14 +22,6 @@ type TopicRow struct {
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the offsets are outdated: the time of the last sample, or 0 if there is none."`
 }
 
-// NewTopic is a topic to be created.
-type NewTopic struct {
-	Name              string            `json:"name"`
-	Partitions        int32             `json:"partitions" doc:"-1 for the broker default."`
-	ReplicationFactor int16             `json:"replicationFactor" doc:"-1 for the broker default."`
-	Configs           map[string]string `json:"configs,omitempty"`
-}
-
 // BulkResult contains the result for each topic or group.
 type BulkResult struct {
 	jsontype.Done

@@ -180,13 +180,13 @@ func CheckTopicName(name string) error {
 }
 
 // CreateTopic creates a topic. With dryRun the controller only validates it.
-func (c *Operation) CreateTopic(in NewTopic) (jsontype.Done, error) {
+func (c *Operation) CreateTopic(in resources.NewTopic) (jsontype.Done, error) {
 	k := c.Cluster
 	if err := checkNewTopic(in); err != nil {
 		return jsontype.Done{}, err
 	}
 	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
-	made, err := k.Resources().CreateTopic(c, resources.NewTopic(in), c.DryRun)
+	made, err := k.Resources().CreateTopic(c, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, withConfigField(err, ConfigChange{Set: in.Configs})
 	}
@@ -210,7 +210,7 @@ func (c *Operation) CreateTopic(in NewTopic) (jsontype.Done, error) {
 	return done, nil
 }
 
-func checkNewTopic(in NewTopic) error {
+func checkNewTopic(in resources.NewTopic) error {
 	if err := CheckTopicName(in.Name); err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func checkNewTopic(in NewTopic) error {
 }
 
 // topicWarnings returns warnings about valid settings that may cause problems later.
-func topicWarnings(in NewTopic) []string {
+func topicWarnings(in resources.NewTopic) []string {
 	var all []string
 	if strings.Contains(in.Name, ".") || strings.Contains(in.Name, "_") {
 		all = append(all, "Periods and underscores can collide in metric names. Use one or the other in topic names, but not both.")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/records"
 )
 
@@ -16,8 +17,8 @@ func TestTopicLifecycle(t *testing.T) {
 	f := newFixture(t)
 	f.topic("orders", 2)
 	f.fill("orders", 2, 20)
-	f.rejected(errorOf(f.operation().CreateTopic(manage.NewTopic{Name: "orders"})), 409, "TOPIC_ALREADY_EXISTS")
-	for field, in := range map[string]manage.NewTopic{
+	f.rejected(errorOf(f.operation().CreateTopic(resources.NewTopic{Name: "orders"})), 409, "TOPIC_ALREADY_EXISTS")
+	for field, in := range map[string]resources.NewTopic{
 		"name":                   {Name: "a b"},
 		"partitions":             {Name: "x", Partitions: -7},
 		"replicationFactor":      {Name: "x", ReplicationFactor: -7},
@@ -28,7 +29,7 @@ func TestTopicLifecycle(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	dry, err := f.dryRun().CreateTopic(manage.NewTopic{
+	dry, err := f.dryRun().CreateTopic(resources.NewTopic{
 		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
 	})
 	f.check(err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/apply"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -157,8 +158,8 @@ func (e *ephemeralSetup) addTopic(value string) error {
 	if err != nil {
 		return fmt.Errorf("Invalid topic %s: %w", value, err)
 	}
-	e.plan.Topics = append(e.plan.Topics, seed.Topic{
-		Name: spec.Name, Partitions: int32(cmp.Or(spec.Partitions, -1)), Replicas: int16(spec.Replicas), Configs: spec.Configs,
+	e.plan.Topics = append(e.plan.Topics, resources.NewTopic{
+		Name: spec.Name, Partitions: int32(cmp.Or(spec.Partitions, -1)), ReplicationFactor: int16(spec.Replicas), Configs: spec.Configs,
 	})
 	return nil
 }

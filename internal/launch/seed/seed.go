@@ -21,17 +21,9 @@ import (
 
 const timeout = time.Minute
 
-// Topic is a topic to create.
-type Topic struct {
-	Name       string
-	Partitions int32 // -1 selects num.partitions
-	Replicas   int16 // 0 selects default.replication.factor
-	Configs    map[string]string
-}
-
 // Plan is what a broker contains when it becomes ready.
 type Plan struct {
-	Topics []Topic
+	Topics []resources.NewTopic
 	File   *apply.File // may be nil
 }
 
@@ -68,8 +60,7 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		}
 	}
 	for _, t := range p.Topics {
-		topic := resources.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Configs}
-		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
+		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, t, false); err != nil {
 			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
 		}
 	}

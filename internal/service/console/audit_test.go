@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
-	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -30,8 +30,8 @@ func TestEveryChangeRouteIsAudited(t *testing.T) {
 		}
 	}
 	open := newTestEnv(t, func(o *Options) { o.Audit = file.Logger() })
-	get[any](open, "POST", "topics?dryRun=true", manage.NewTopic{Name: "s3cret"})
-	get[any](open, "POST", "topics", manage.NewTopic{Name: "orders"})
+	get[any](open, "POST", "topics?dryRun=true", resources.NewTopic{Name: "s3cret"})
+	get[any](open, "POST", "topics", resources.NewTopic{Name: "orders"})
 	get[any](open, "POST", "topics/bulk", map[string]any{"action": "delete", "topics": []string{"orders", "missing"}})
 	want = append(want, `"createTopic","outcome":"Succeeded".*"orders"`, `"bulkTopics","outcome":"Partial".*orders`)
 	file.Close()

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -116,7 +117,7 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 		}
 	}
 	w.extra = http.Header{"Content-Type": {"text/plain"}}
-	w.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
+	w.rejected("POST", "topics", resources.NewTopic{Name: "x"}, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
 	w.rejected("DELETE", "topics/t", nil, 415, "INVALID_REQUEST")
 	w.extra = http.Header{"Origin": {w.url}, "Sec-Fetch-Site": {"same-origin"}}
@@ -196,9 +197,9 @@ func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 		t.Errorf("found only %d mutating routes", writes)
 	}
 	shown := newTestEnv(t, func(o *Options) { o.ReadOnly = true })
-	shown.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	shown.rejected("POST", "topics", resources.NewTopic{Name: "x"}, 403, "READ_ONLY")
 	only := newTestEnv(t, func(o *Options) { o.Clusters[0].ReadOnly = true })
-	only.rejected("POST", "topics", manage.NewTopic{Name: "x"}, 403, "READ_ONLY")
+	only.rejected("POST", "topics", resources.NewTopic{Name: "x"}, 403, "READ_ONLY")
 	get[view.TopicPage](only, "GET", "topics", nil)
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -76,7 +77,7 @@ func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 		if got := w.topicNames(); got != want {
 			t.Errorf("%s sees %q, not %q", user, got, want)
 		}
-		status, text := w.send("POST", "topics", manage.NewTopic{Name: "of-" + user, Partitions: 1, ReplicationFactor: 1})
+		status, text := w.send("POST", "topics", resources.NewTopic{Name: "of-" + user, Partitions: 1, ReplicationFactor: 1})
 		if (status == 200) != (user == "root") {
 			t.Errorf("%s creates a topic: %d %s", user, status, text)
 		}

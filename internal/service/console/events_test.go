@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
@@ -54,7 +55,7 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 		o.Clusters[0].CollectAs = &root
 	})
 	w.login("root", "pw")
-	get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
+	get[jsontype.Done](w, "POST", "topics", resources.NewTopic{Name: "hidden", Partitions: 1, ReplicationFactor: 1})
 	get[jsontype.Done](w, "DELETE", "topics/secret", nil)
 	get[jsontype.Done](w, "DELETE", "topics/orders", nil)
 	waittest.Until(t, "root sees all events", func() bool { return len(w.eventSentences()) == 3 })

@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -139,7 +139,7 @@ func (w *testEnv) send(method, path string, body any) (int, string) {
 // topic creates a topic.
 func (w *testEnv) topic(name string, partitions int) {
 	w.t.Helper()
-	get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
+	get[jsontype.Done](w, "POST", "topics", resources.NewTopic{Name: name, Partitions: int32(partitions), ReplicationFactor: 3})
 }
 
 // client returns a client of the cluster.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -14,7 +15,7 @@ import (
 func TestLabPartB(t *testing.T) {
 	w := newTestEnv(t)
 	// 0. Create mytopic with 5 partitions.
-	made := get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
+	made := get[jsontype.Done](w, "POST", "topics", resources.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
 	if !strings.HasPrefix(made.Command, "brolga topic create mytopic --partitions 5 --replication-factor 3 -b ") {
 		t.Errorf("the command line is %s", made.Command)
 	}

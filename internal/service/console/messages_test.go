@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
-	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -166,7 +166,7 @@ func TestProduceChecks(t *testing.T) {
 	if _, value := w.send("GET", "topics/t/messages/1/1/value", nil); value != "\x00\xff" {
 		t.Errorf("base64 was written as %q", value)
 	}
-	get[jsontype.Done](w, "POST", "topics", manage.NewTopic{Name: "tiny", Configs: map[string]string{"max.message.bytes": "1"}})
+	get[jsontype.Done](w, "POST", "topics", resources.NewTopic{Name: "tiny", Configs: map[string]string{"max.message.bytes": "1"}})
 	w.rejected("POST", "topics/tiny/messages", binary, 413, "MESSAGE_TOO_LARGE")
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -27,7 +28,7 @@ func TestDeniedActionsNameTheMissingACL(t *testing.T) {
 		{"POST", "topics/orders/purge", struct{}{}, "TOPIC", "You need DELETE on topic orders."},
 		{"DELETE", "topics/orders", nil, "TOPIC", "You need DELETE on topic orders."},
 		{"GET", "topics/orders/configs", nil, "TOPIC", "You need DESCRIBE_CONFIGS on topic orders."},
-		{"POST", "topics", manage.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},
+		{"POST", "topics", resources.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},
 		{"GET", "acls", nil, "CLUSTER", "You need DESCRIBE on the cluster."},
 	} {
 		if got := w.rejected(c.method, c.path, c.body, 403, c.code+"_AUTHORIZATION_FAILED").Message; got != c.want {

@@ -235,7 +235,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 			own[cfg.Name] = *cfg.Value
 		}
 	}
-	return c.CreateTopic(manage.NewTopic{
+	return c.CreateTopic(resources.NewTopic{
 		Name: in.Name, Partitions: int32(len(t.Partitions)), ReplicationFactor: int16(t.ReplicationFactor), Configs: own,
 	})
 }

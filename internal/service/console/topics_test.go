@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -20,10 +21,10 @@ func TestTopicRoutes(t *testing.T) {
 	w := newTestEnv(t)
 	w.topic("orders", 2)
 	w.fill("orders", 2, 20, func(int) string { return "x" })
-	if p := w.rejected("POST", "topics", manage.NewTopic{Name: "a b"}, 400, "INVALID_REQUEST"); p.Field != "name" {
+	if p := w.rejected("POST", "topics", resources.NewTopic{Name: "a b"}, 400, "INVALID_REQUEST"); p.Field != "name" {
 		t.Errorf("problem %+v", p)
 	}
-	get[jsontype.Done](w, "POST", "topics?dryRun=true", manage.NewTopic{Name: "x.y"})
+	get[jsontype.Done](w, "POST", "topics?dryRun=true", resources.NewTopic{Name: "x.y"})
 	w.rejected("GET", "topics/x.y", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
 
 	get[jsontype.Done](w, "PATCH", "topics/orders/configs", manage.ConfigChange{Set: map[string]string{"retention.ms": "1000"}})

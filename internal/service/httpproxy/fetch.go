@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 )
@@ -139,7 +140,7 @@ func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
 
 // listOffsets asks the leaders once for the offsets at a timestamp. After an error, some partitions are missing.
 func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, timestamp int64, committed bool) (
-	found map[topicPartition]int64, err error,
+	found map[clusterinfo.TopicPartition]int64, err error,
 ) {
 	requests := map[int32]*kmsg.ListOffsetsRequest{}
 	for t, partitions := range wanted {
@@ -159,7 +160,7 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 		delete(requests, -1)
 		err = kerr.LeaderNotAvailable
 	}
-	found = map[topicPartition]int64{}
+	found = map[clusterinfo.TopicPartition]int64{}
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	for leader, req := range requests {
@@ -180,11 +181,11 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 	return found, err
 }
 
-func collectOffsets(resp *kmsg.ListOffsetsResponse, into map[topicPartition]int64) (err error) {
+func collectOffsets(resp *kmsg.ListOffsetsResponse, into map[clusterinfo.TopicPartition]int64) (err error) {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode == 0 {
-				into[topicPartition{t.Topic, p.Partition}] = p.Offset
+				into[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Offset
 			}
 			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // The values of auto.offset.reset.
@@ -32,11 +34,6 @@ const (
 
 // instanceKey includes the user, so that nobody else can find an instance or occupy its name.
 type instanceKey struct{ user, group, name string }
-
-type topicPartition struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-}
 
 // instance is a consumer instance of API v2. It buffers no records: its positions advance only past those that it has sent.
 type instance struct {
@@ -62,19 +59,20 @@ type instance struct {
 	changing sync.Mutex
 	member   atomic.Pointer[kgo.Client] // nil without a subscription; it only heartbeats and rebalances
 
-	mu         sync.Mutex
-	removed    bool
-	topics     []string
-	pattern    string                                // replaces topics
-	rejected   error                                 // why the instance cannot join its group
-	positions  map[topicPartition]*partitionPosition // the assigned partitions
-	awaited    map[string]bool                       // topics that were missing during a poll, so that all their records are new
-	commitAt   time.Time                             // when the next automatic commit is due
-	processing bool                                  // the last response had records, and the client has neither committed nor asked for more
-	revoking   bool                                  // a rebalance is waiting for that to end
-	lost       bool                                  // the positions after the last response were lost in a rebalance
-	pending    error                                 // for the next request for records
-	failing    time.Time                             // since when partitions have been unavailable, or zero
+	mu        sync.Mutex
+	removed   bool
+	topics    []string
+	pattern   string                                            // replaces topics
+	rejected  error                                             // why the instance cannot join its group
+	positions map[clusterinfo.TopicPartition]*partitionPosition // the assigned partitions
+	awaited   map[string]bool                                   // topics that were missing during a poll, so that all their records are new
+	commitAt  time.Time                                         // when the next automatic commit is due
+	// processing means that the last response had records, and the client has neither committed nor asked for more.
+	processing bool
+	revoking   bool      // a rebalance is waiting for that to end
+	lost       bool      // the positions after the last response were lost in a rebalance
+	pending    error     // for the next request for records
+	failing    time.Time // since when partitions have been unavailable, or zero
 }
 
 type owner struct {
@@ -117,8 +115,9 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	in := &instance{
 		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
 		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
-		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), positions: map[topicPartition]*partitionPosition{}, usedAt: time.Now(),
-		awaited: map[string]bool{},
+		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), usedAt: time.Now(),
+		positions: map[clusterinfo.TopicPartition]*partitionPosition{},
+		awaited:   map[string]bool{},
 	}
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	in.autoCommit = autoCommit != "false"
@@ -260,7 +259,7 @@ func (c *call) deleteInstance(in *instance) (any, error) {
 	return noContent{}, nil
 }
 
-func checkPartitions[T any](list []T, of func(T) topicPartition) error {
+func checkPartitions[T any](list []T, of func(T) clusterinfo.TopicPartition) error {
 	topics := map[string]bool{}
 	for _, element := range list {
 		at := of(element)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // autoCommitInterval is the default of auto.commit.interval.ms.
@@ -22,7 +23,7 @@ const autoCommitInterval = 5 * time.Second
 
 // partitionOffset is an element of the requests and responses about offsets.
 type partitionOffset struct {
-	topicPartition
+	clusterinfo.TopicPartition
 	Offset   *int64 `json:"offset"`
 	Metadata string `json:"metadata"`
 }
@@ -33,7 +34,7 @@ func checkOffsets(list []partitionOffset, lowest int64) error {
 	}) {
 		return invalid("Invalid request: each element needs an offset that is not negative.")
 	}
-	return checkPartitions(list, func(o partitionOffset) topicPartition { return o.topicPartition })
+	return checkPartitions(list, func(o partitionOffset) clusterinfo.TopicPartition { return o.TopicPartition })
 }
 
 // commitBatch holds the offsets to commit, by topic.
@@ -86,7 +87,7 @@ func (in *instance) commitPositions(ss *session, member *kgo.Client) error {
 	for name, partitions := range in.byTopic() {
 		var known []*partitionPosition
 		for _, partition := range partitions {
-			if p := in.positions[topicPartition{name, partition}]; p.known {
+			if p := in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; p.known {
 				known = append(known, p)
 			}
 		}
@@ -186,7 +187,7 @@ type target struct {
 
 func (c *call) seek(in *instance) (any, error) {
 	type partitionTime struct {
-		topicPartition
+		clusterinfo.TopicPartition
 		Timestamp jsonValue `json:"timestamp"`
 		Metadata  string    `json:"metadata"`
 	}
@@ -203,16 +204,16 @@ func (c *call) seek(in *instance) (any, error) {
 	if err := checkOffsets(req.Offsets, 0); err != nil {
 		return nil, err
 	}
-	targets := map[topicPartition]target{}
+	targets := map[clusterinfo.TopicPartition]target{}
 	for _, o := range req.Offsets {
-		targets[o.topicPartition] = target{offset: o.Offset}
+		targets[o.TopicPartition] = target{offset: o.Offset}
 	}
 	for _, o := range req.Timestamps {
 		at, err := parseTime(o.Timestamp.unquoted())
 		if err != nil {
 			return nil, err
 		}
-		targets[o.topicPartition] = target{timestamp: at.UnixMilli()}
+		targets[o.TopicPartition] = target{timestamp: at.UnixMilli()}
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -231,7 +232,7 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 		if len(partitions) == 0 {
 			partitions = slices.Collect(maps.Keys(in.positions))
 		}
-		targets := map[topicPartition]target{}
+		targets := map[clusterinfo.TopicPartition]target{}
 		for _, at := range partitions {
 			targets[at] = target{timestamp: timestamp}
 		}
@@ -240,7 +241,7 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 }
 
 // move sets all the positions or none. The caller holds in.mu.
-func (in *instance) move(ss *session, targets map[topicPartition]target) error {
+func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]target) error {
 	type lookup struct {
 		topic *topic
 		target
@@ -256,7 +257,7 @@ func (in *instance) move(ss *session, targets map[topicPartition]target) error {
 		}
 		lookups[lookup{t, to}] = append(lookups[lookup{t, to}], at.Partition)
 	}
-	moved := map[topicPartition]partitionPosition{}
+	moved := map[clusterinfo.TopicPartition]partitionPosition{}
 	for l, partitions := range lookups {
 		var offsets map[int32]int64
 		var err error
@@ -266,7 +267,7 @@ func (in *instance) move(ss *session, targets map[topicPartition]target) error {
 			return err
 		}
 		for partition, offset := range offsets {
-			moved[topicPartition{l.topic.name, partition}] = positionAt(l.topic, partition, offset)
+			moved[clusterinfo.TopicPartition{Topic: l.topic.name, Partition: partition}] = positionAt(l.topic, partition, offset)
 		}
 	}
 	for at, p := range moved {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/client/records/serde"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -189,7 +190,7 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	var cursors []cursor
 	recreated := false
 	for _, partition := range partitions {
-		switch p := h.in.positions[topicPartition{name, partition}]; {
+		switch p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
 		case !p.known || !t.has(partition):
 		case p.topicID == t.id:
 			cursors = append(cursors, p.cursor)
@@ -204,7 +205,7 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	results, err := h.session.fetch(h.r.Context(), t, cursors, h.o.ReadCommitted, h.room)
 	for _, i := range rand.Perm(len(results)) {
 		f := results[i]
-		p := h.in.positions[topicPartition{name, f.from.partition}]
+		p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: f.from.partition}]
 		switch {
 		case errors.Is(f.err, rangeread.ErrDeleted), isTruncation(f.err):
 			h.note(h.relocate(t, p, f))
@@ -221,7 +222,7 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 	var unknown, uncommitted []int32
 	for _, partition := range partitions {
-		if t.has(partition) && !h.in.positions[topicPartition{t.name, partition}].known {
+		if t.has(partition) && !h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}].known {
 			unknown = append(unknown, partition)
 		}
 	}
@@ -237,7 +238,7 @@ func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 		case ok && o.Err != nil:
 			err = o.Err
 		case ok && o.At >= 0:
-			*h.in.positions[topicPartition{t.name, partition}] = positionAt(t, partition, o.At)
+			*h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}] = positionAt(t, partition, o.At)
 		default:
 			uncommitted = append(uncommitted, partition)
 		}
@@ -270,7 +271,7 @@ func (h *pollAttempt) reset(t *topic, partitions []int32, policy string) error {
 	}
 	offsets, err := h.session.findOffsets(t, partitions, timestamp, h.o.ReadCommitted)
 	for partition, offset := range offsets {
-		*h.in.positions[topicPartition{t.name, partition}] = positionAt(t, partition, offset)
+		*h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}] = positionAt(t, partition, offset)
 	}
 	h.advanced = h.advanced || err == nil
 	return err

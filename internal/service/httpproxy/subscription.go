@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/pattern"
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // commitWait is how long a rebalance waits for a client to commit the records that it has received.
@@ -31,7 +32,8 @@ func (c *call) subscribe(in *instance) (any, error) {
 	if err := c.decode(&req); err != nil {
 		return nil, err
 	}
-	if err := checkPartitions(req.Topics, func(name string) topicPartition { return topicPartition{Topic: name} }); err != nil {
+	ofTopic := func(name string) clusterinfo.TopicPartition { return clusterinfo.TopicPartition{Topic: name} }
+	if err := checkPartitions(req.Topics, ofTopic); err != nil {
 		return nil, err
 	}
 	slices.Sort(req.Topics)
@@ -121,7 +123,7 @@ func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[st
 	defer in.mu.Unlock()
 	for name, partitions := range assigned {
 		for _, partition := range partitions {
-			in.positions[topicPartition{name, partition}] = &partitionPosition{}
+			in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}] = &partitionPosition{}
 		}
 	}
 	sched.Notify(in.wake)
@@ -242,9 +244,9 @@ func (in *instance) byTopic() map[string][]int32 {
 }
 
 // readPartitions reads a body that lists partitions.
-func (c *call) readPartitions() ([]topicPartition, error) {
+func (c *call) readPartitions() ([]clusterinfo.TopicPartition, error) {
 	var req struct {
-		Partitions []topicPartition `json:"partitions"`
+		Partitions []clusterinfo.TopicPartition `json:"partitions"`
 	}
 	if err := c.decode(&req); err != nil {
 		return nil, err
@@ -252,7 +254,7 @@ func (c *call) readPartitions() ([]topicPartition, error) {
 	if req.Partitions == nil {
 		return nil, invalid(`Invalid request: send {"partitions": [{"topic": ..., "partition": ...}]}.`)
 	}
-	return req.Partitions, checkPartitions(req.Partitions, func(at topicPartition) topicPartition { return at })
+	return req.Partitions, checkPartitions(req.Partitions, func(at clusterinfo.TopicPartition) clusterinfo.TopicPartition { return at })
 }
 
 func (c *call) assign(in *instance) (any, error) {
@@ -283,9 +285,9 @@ func (c *call) assign(in *instance) (any, error) {
 	if in.autoCommit {
 		_ = in.commitPositions(c.session, nil) // otherwise, the records are sent again
 	}
-	positions := map[topicPartition]*partitionPosition{}
+	positions := map[clusterinfo.TopicPartition]*partitionPosition{}
 	for _, at := range partitions {
-		positions[topicPartition{names[at.Topic], at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
+		positions[clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
 	}
 	in.positions = positions
 	maps.DeleteFunc(in.awaited, func(name string, _ bool) bool { return names[name] == "" })
@@ -297,9 +299,7 @@ func (c *call) assign(in *instance) (any, error) {
 func (c *call) assignment(in *instance) (any, error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	partitions := slices.AppendSeq([]topicPartition{}, maps.Keys(in.positions))
-	slices.SortFunc(partitions, func(a, b topicPartition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
+	partitions := slices.AppendSeq([]clusterinfo.TopicPartition{}, maps.Keys(in.positions))
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return object{"partitions": partitions}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // watcher wakes the readers of a session when their partitions grow. It asks each leader once for all of them, so an idle reader
@@ -83,14 +84,14 @@ func (w *watcher) run(ss *session, committed bool) {
 // partitionsOf returns each partition once, under the newest metadata of its topic.
 func partitionsOf(waiters []*waiter) map[*topic][]int32 {
 	newest := map[string]*topic{}
-	wanted := map[topicPartition]bool{}
+	wanted := map[clusterinfo.TopicPartition]bool{}
 	for _, waiter := range waiters {
 		for t, cursors := range waiter.at {
 			if other := newest[t.name]; other == nil || t.loaded.After(other.loaded) {
 				newest[t.name] = t
 			}
 			for _, at := range cursors {
-				wanted[topicPartition{t.name, at.partition}] = true
+				wanted[clusterinfo.TopicPartition{Topic: t.name, Partition: at.partition}] = true
 			}
 		}
 	}
@@ -102,10 +103,10 @@ func partitionsOf(waiters []*waiter) map[*topic][]int32 {
 }
 
 // isBehind also reports a partition whose end is unknown, because its leader may have changed.
-func (w *waiter) isBehind(ends map[topicPartition]int64) bool {
+func (w *waiter) isBehind(ends map[clusterinfo.TopicPartition]int64) bool {
 	for t, cursors := range w.at {
 		for _, at := range cursors {
-			if end, ok := ends[topicPartition{t.name, at.partition}]; !ok || end > at.offset {
+			if end, ok := ends[clusterinfo.TopicPartition{Topic: t.name, Partition: at.partition}]; !ok || end > at.offset {
 				return true
 			}
 		}

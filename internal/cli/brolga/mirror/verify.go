@@ -17,8 +17,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -220,15 +220,15 @@ func (v *verification) compareRecords() {
 		})
 		return slices.ContainsFunc(topics, awaited), nil
 	}))
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, c := range topics {
 		for p := range c.source {
 			if _, ok := c.local[p]; ok {
-				partitions = append(partitions, adminclient.TopicPartition{Topic: c.Topic, Partition: p})
+				partitions = append(partitions, clusterinfo.TopicPartition{Topic: c.Topic, Partition: p})
 			}
 		}
 	}
-	inParallel(partitions, func(p adminclient.TopicPartition) {
+	inParallel(partitions, func(p clusterinfo.TopicPartition) {
 		err := v.comparePartition(v.copied[p.Topic], p.Partition)
 		if err == nil {
 			v.copied[p.Topic].equal.Add(1)

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -32,7 +33,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 		Run: action.Connected(func(c action.Call, args []string) error {
 			ch := &action.Change{}
 			for _, name := range args {
-				done, err := c.Cluster.CreateTopic(manage.NewTopic{
+				done, err := c.Cluster.CreateTopic(resources.NewTopic{
 					Name: name, Partitions: int32(flagtype.ValueOr(partitions, -1)), ReplicationFactor: int16(flagtype.ValueOr(replicas,
 						-1)), Configs: configs,
 				})

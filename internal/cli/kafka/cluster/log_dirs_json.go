@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -32,7 +33,7 @@ func logDirsJSON(brokers []int32, dirs map[int32][]kmsg.DescribeLogDirsResponseD
 
 func writeLogDir(b *strings.Builder, dir kmsg.DescribeLogDirsResponseDir, topics []string) {
 	type entry struct {
-		tp adminclient.TopicPartition
+		tp clusterinfo.TopicPartition
 		p  kmsg.DescribeLogDirsResponseDirTopicPartition
 	}
 	var entries []entry
@@ -41,10 +42,10 @@ func writeLogDir(b *strings.Builder, dir kmsg.DescribeLogDirsResponseDir, topics
 			continue
 		}
 		for _, p := range t.Partitions {
-			entries = append(entries, entry{adminclient.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p})
+			entries = append(entries, entry{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p})
 		}
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return adminclient.ComparePartitions(a.tp, b.tp) })
+	slices.SortFunc(entries, func(a, b entry) int { return clusterinfo.ComparePartitions(a.tp, b.tp) })
 	b.WriteString(`{"partitions":[`)
 	for i, e := range entries {
 		comma(b, i)

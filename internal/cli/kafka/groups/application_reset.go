@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -117,9 +118,9 @@ func illegalState(text string) error {
 
 // membersText formats members like a list of Java's MemberDescription.
 func membersText(members []describedMember) string {
-	assignment := func(partitions []adminclient.TopicPartition) string {
+	assignment := func(partitions []clusterinfo.TopicPartition) string {
 		names := make([]string, len(partitions))
-		for i, tp := range slices.SortedFunc(slices.Values(partitions), adminclient.ComparePartitions) {
+		for i, tp := range slices.SortedFunc(slices.Values(partitions), clusterinfo.ComparePartitions) {
 			names[i] = tp.String()
 		}
 		return "(topicPartitions=" + strings.Join(names, ",") + ")"

@@ -11,11 +11,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // positions maps partitions to offsets.
-type positions = map[adminclient.TopicPartition]int64
+type positions = map[clusterinfo.TopicPartition]int64
 
 // resetOffsets moves the input topics to the requested position and the intermediate topics to their end.
 func (t *applicationReset) resetOffsets() error {
@@ -64,7 +65,7 @@ func (t *applicationReset) commit(offsets positions) error {
 	if !java.HasCode(err, wire.UnknownMemberId) {
 		return err
 	}
-	first := adminclient.SortedPartitions(offsets)[0]
+	first := clusterinfo.SortedPartitions(offsets)[0]
 	t.Env.Log("ERROR", fmt.Sprintf("[Consumer clientId=consumer-%s-1, groupId=%[1]s] Offset commit failed on partition %s at offset %d: %v",
 		t.group, first, offsets[first], err), "org.apache.kafka.clients.consumer.internals.ConsumerCoordinator")
 	return &java.Exception{Class: "org.apache.kafka.clients.consumer.CommitFailedException", Text: commitRejected}
@@ -98,7 +99,7 @@ func (t *applicationReset) skipMissing(topics []string, kind, label string) []st
 	return found
 }
 
-func (t *applicationReset) partitionsOf(topics []string) ([]adminclient.TopicPartition, error) {
+func (t *applicationReset) partitionsOf(topics []string) ([]clusterinfo.TopicPartition, error) {
 	return (&offsetResetter{Client: t.Client}).partitionsOfTopics(topics)
 }
 
@@ -130,14 +131,14 @@ func (t *applicationReset) inputOffsets(topics []string) (positions, error) {
 	return offsets, nil
 }
 
-func (t *applicationReset) newOffsets(partitions []adminclient.TopicPartition) (positions, error) {
+func (t *applicationReset) newOffsets(partitions []clusterinfo.TopicPartition) (positions, error) {
 	switch {
 	case t.set.Has(t.toOffset):
 		offset, err := t.set.Number(t.toOffset)
 		if err != nil {
 			return nil, err
 		}
-		return t.clamp(partitions, func(adminclient.TopicPartition) int64 { return offset })
+		return t.clamp(partitions, func(clusterinfo.TopicPartition) int64 { return offset })
 	case t.set.Has(t.toLatest):
 		return t.offsetsAt(partitions, adminclient.LatestOffset)
 	case t.set.Has(t.shiftBy):
@@ -155,7 +156,7 @@ func (t *applicationReset) newOffsets(partitions []adminclient.TopicPartition) (
 }
 
 // offsetsAt returns the offsets for a timestamp as a consumer with the configured isolation.level sees them.
-func (t *applicationReset) offsetsAt(partitions []adminclient.TopicPartition, timestamp int64) (positions, error) {
+func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, timestamp int64) (positions, error) {
 	var isolation int8
 	if strings.EqualFold(t.props["isolation.level"], "read_committed") {
 		isolation = 1
@@ -176,7 +177,7 @@ func (t *applicationReset) offsetsAt(partitions []adminclient.TopicPartition, ti
 
 // clamp limits the requested offsets to the range of the log. Like Kafka's tool, it also reports an offset that is
 // exactly at either end.
-func (t *applicationReset) clamp(partitions []adminclient.TopicPartition, want func(adminclient.TopicPartition) int64) (positions, error) {
+func (t *applicationReset) clamp(partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition) int64) (positions, error) {
 	starts, err := t.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
 		return nil, err
@@ -200,7 +201,7 @@ func (t *applicationReset) clamp(partitions []adminclient.TopicPartition, want f
 }
 
 // shifted shifts the committed offsets. A partition without one starts from the position given by auto.offset.reset.
-func (t *applicationReset) shifted(partitions []adminclient.TopicPartition) (positions, error) {
+func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (positions, error) {
 	by, err := t.set.Number(t.shiftBy)
 	if err != nil {
 		return nil, err
@@ -209,7 +210,7 @@ func (t *applicationReset) shifted(partitions []adminclient.TopicPartition) (pos
 	if err != nil {
 		return nil, err
 	}
-	uncommitted := slices.DeleteFunc(slices.Clone(partitions), func(tp adminclient.TopicPartition) bool { _, ok := commits[tp]; return ok })
+	uncommitted := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool { _, ok := commits[tp]; return ok })
 	fallback := int64(adminclient.LatestOffset)
 	switch policy := t.props["auto.offset.reset"]; {
 	case policy == "earliest":
@@ -225,7 +226,7 @@ func (t *applicationReset) shifted(partitions []adminclient.TopicPartition) (pos
 	for tp, c := range commits {
 		current[tp] = c.offset
 	}
-	return t.clamp(partitions, func(tp adminclient.TopicPartition) int64 { return current[tp] + by })
+	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return current[tp] + by })
 }
 
 func (t *applicationReset) targetTime() (time.Time, error) {
@@ -245,12 +246,12 @@ func (t *applicationReset) targetTime() (time.Time, error) {
 }
 
 // atTimestamp returns the first offset with this or a later timestamp, or the end of the log if there is none.
-func (t *applicationReset) atTimestamp(partitions []adminclient.TopicPartition, at time.Time) (positions, error) {
+func (t *applicationReset) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (positions, error) {
 	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0))
 	if err != nil {
 		return nil, err
 	}
-	beyond := slices.DeleteFunc(slices.Clone(partitions), func(tp adminclient.TopicPartition) bool { return offsets[tp] >= 0 })
+	beyond := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool { return offsets[tp] >= 0 })
 	for _, tp := range beyond {
 		t.Env.Outf("Partition %d from topic %s is empty, without a committed record. Falling back to latest known offset.\n",
 			tp.Partition, tp.Topic)
@@ -261,7 +262,7 @@ func (t *applicationReset) atTimestamp(partitions []adminclient.TopicPartition, 
 }
 
 // planned returns the offsets from --from-file, which must list exactly the partitions of the input topics.
-func (t *applicationReset) planned(partitions []adminclient.TopicPartition) (positions, error) {
+func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (positions, error) {
 	path, err := t.set.Value(t.fromFile)
 	if err != nil {
 		return nil, err
@@ -279,12 +280,12 @@ func (t *applicationReset) planned(partitions []adminclient.TopicPartition) (pos
 			return nil, java.IllegalArgument("The reset plan has no offset for partition " + tp.String() + ".")
 		}
 	}
-	for _, tp := range adminclient.SortedPartitions(plan) {
+	for _, tp := range clusterinfo.SortedPartitions(plan) {
 		if !slices.Contains(partitions, tp) {
 			return nil, java.IllegalArgument("The reset plan includes " + tp.String() + ", which is not a partition of the input topics.")
 		}
 	}
-	return t.clamp(partitions, func(tp adminclient.TopicPartition) int64 { return plan[tp] })
+	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return plan[tp] })
 }
 
 // parseApplicationPlan parses lines of the form "topic,partition,offset".
@@ -306,7 +307,7 @@ func parseApplicationPlan(text string) (positions, error) {
 		if err != nil {
 			return nil, java.NumberFormat(fields[2])
 		}
-		plan[adminclient.TopicPartition{Topic: fields[0], Partition: int32(partition)}] = offset
+		plan[clusterinfo.TopicPartition{Topic: fields[0], Partition: int32(partition)}] = offset
 	}
 	return plan, nil
 }

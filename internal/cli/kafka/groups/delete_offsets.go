@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -30,7 +31,7 @@ func (t *groupsTool) deleteGroupOffsets() error {
 
 // deleteAndReport deletes committed offsets, adds the results to outcome and prints it.
 func deleteAndReport(
-	a *adminclient.Client, group string, partitions []adminclient.TopicPartition, outcome map[adminclient.TopicPartition]error,
+	a *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
 ) {
 	top := deleteCommits(a, group, partitions, outcome)
 	switch {
@@ -50,9 +51,9 @@ func deleteAndReport(
 
 // offsetsToDelete parses the values of --topic. A topic that does not exist is reported as an error of
 // partition -1.
-func offsetsToDelete(a *adminclient.Client, args []string) ([]adminclient.TopicPartition, map[adminclient.TopicPartition]error, error) {
-	outcome := map[adminclient.TopicPartition]error{}
-	var partitions []adminclient.TopicPartition
+func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicPartition, map[clusterinfo.TopicPartition]error, error) {
+	outcome := map[clusterinfo.TopicPartition]error{}
+	var partitions []clusterinfo.TopicPartition
 	var whole []string
 	for _, arg := range args {
 		if !strings.Contains(arg, ":") {
@@ -72,21 +73,21 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]adminclient.TopicP
 		}
 		for _, topic := range resp.Topics {
 			if err := java.BrokerError(topic.ErrorCode, nil); err != nil {
-				outcome[adminclient.TopicPartition{Topic: *topic.Topic, Partition: -1}] = java.ExecutionFailed(err)
+				outcome[clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: -1}] = java.ExecutionFailed(err)
 			}
 			for _, p := range topic.Partitions {
-				partitions = append(partitions, adminclient.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
+				partitions = append(partitions, clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
 			}
 		}
 	}
-	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions), outcome, nil
 }
 
 // deleteCommits deletes committed offsets. It returns the request-level error or, if there is none, the first partition
 // error.
 func deleteCommits(
-	a *adminclient.Client, group string, partitions []adminclient.TopicPartition, outcome map[adminclient.TopicPartition]error,
+	a *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
 ) error {
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = group
@@ -114,9 +115,9 @@ func deleteCommits(
 	for _, rt := range resp.Topics {
 		for _, rp := range rt.Partitions {
 			err := java.BrokerError(rp.ErrorCode, nil)
-			outcome[adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = nil
+			outcome[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = nil
 			if err != nil {
-				outcome[adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = java.ExecutionFailed(err)
+				outcome[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = java.ExecutionFailed(err)
 			}
 			first = cmp.Or(first, err)
 		}
@@ -124,9 +125,9 @@ func deleteCommits(
 	return first
 }
 
-func printDeleted(env *process.Env, outcome map[adminclient.TopicPartition]error) {
+func printDeleted(env *process.Env, outcome map[clusterinfo.TopicPartition]error) {
 	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"PARTITION", 10}, {"STATUS", 15}}}
-	for _, tp := range adminclient.SortedPartitions(outcome) {
+	for _, tp := range clusterinfo.SortedPartitions(outcome) {
 		partition, status := "-", "Successful"
 		if tp.Partition >= 0 {
 			partition = strconv.Itoa(int(tp.Partition))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -29,7 +30,7 @@ type describedGroup struct {
 type describedMember struct {
 	id, instanceID, host, clientID string
 	rack                           string
-	assigned, target               []adminclient.TopicPartition
+	assigned, target               []clusterinfo.TopicPartition
 	epoch                          int32
 	upgraded                       string // "true" or "false", or "" if unknown
 }
@@ -140,9 +141,9 @@ func newMember(m kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember 
 	return d
 }
 
-func appendPartitions(to []adminclient.TopicPartition, topic string, ids []int32) []adminclient.TopicPartition {
+func appendPartitions(to []clusterinfo.TopicPartition, topic string, ids []int32) []clusterinfo.TopicPartition {
 	for _, id := range ids {
-		to = append(to, adminclient.TopicPartition{Topic: topic, Partition: id})
+		to = append(to, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 	}
 	return to
 }
@@ -186,13 +187,13 @@ type committed struct {
 	epoch  int32 // -1 if the commit had no leader epoch
 }
 
-func committedOffsets(a *adminclient.Client, group string) (map[adminclient.TopicPartition]committed, error) {
+func committedOffsets(a *adminclient.Client, group string) (map[clusterinfo.TopicPartition]committed, error) {
 	offsets, err := committedOffsetsOf(a, []string{group})
 	return offsets[group], err
 }
 
 // committedOffsetsOf returns the committed offsets of several groups, with one request per coordinator.
-func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[adminclient.TopicPartition]committed, error) {
+func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[clusterinfo.TopicPartition]committed, error) {
 	var responses kadm.FetchOffsetsResponses
 	err := a.Retry(a.CoordinatorCall("listConsumerGroupOffsets"), func(ctx context.Context) error {
 		responses = kadm.NewClient(a.Client.Client).FetchManyOffsets(ctx, groups...)
@@ -206,13 +207,13 @@ func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
-	offsets := make(map[string]map[adminclient.TopicPartition]committed, len(groups))
+	offsets := make(map[string]map[clusterinfo.TopicPartition]committed, len(groups))
 	for _, g := range groups {
-		of := map[adminclient.TopicPartition]committed{}
+		of := map[clusterinfo.TopicPartition]committed{}
 		for topic, partitions := range responses[g].Fetched {
 			for id, r := range partitions {
 				if r.At >= 0 {
-					of[adminclient.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
+					of[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
 				}
 			}
 		}
@@ -266,7 +267,7 @@ func (t *groupsTool) describeOffsets(groups []string, described []*describedGrou
 
 // offsetRow is a partition in the table of offsets. Nil offsets are printed as "-".
 type offsetRow struct {
-	adminclient.TopicPartition
+	clusterinfo.TopicPartition
 	offset, end   *int64
 	epoch         int32
 	member        describedMember
@@ -275,20 +276,20 @@ type offsetRow struct {
 
 // offsetRows returns the partitions of the members, starting with the member that has the
 // most, and then the partitions that have a committed offset but no consumer.
-func offsetRows(d *describedGroup, commits map[adminclient.TopicPartition]committed) []offsetRow {
+func offsetRows(d *describedGroup, commits map[clusterinfo.TopicPartition]committed) []offsetRow {
 	members := slices.Clone(d.members)
 	slices.SortStableFunc(members, func(a, b describedMember) int { return len(b.assigned) - len(a.assigned) })
-	assigned := map[adminclient.TopicPartition]bool{}
+	assigned := map[clusterinfo.TopicPartition]bool{}
 	var rows []offsetRow
 	for _, m := range members {
 		partitions := slices.Clone(m.assigned)
-		slices.SortFunc(partitions, adminclient.ComparePartitions)
+		slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 		for _, tp := range partitions {
 			assigned[tp] = true
 			rows = append(rows, offsetRow{TopicPartition: tp, member: m})
 		}
 	}
-	for _, tp := range adminclient.SortedPartitions(commits) {
+	for _, tp := range clusterinfo.SortedPartitions(commits) {
 		if !assigned[tp] {
 			rows = append(rows, offsetRow{TopicPartition: tp, hasNoConsumer: true})
 		}
@@ -304,7 +305,7 @@ func offsetRows(d *describedGroup, commits map[adminclient.TopicPartition]commit
 
 // fillEnds adds the log end offsets to the rows.
 func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
-	wanted := map[adminclient.TopicPartition]bool{}
+	wanted := map[clusterinfo.TopicPartition]bool{}
 	for _, rows := range groups {
 		for i := range rows {
 			wanted[rows[i].TopicPartition] = true
@@ -314,7 +315,7 @@ func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 	if err != nil {
 		return err
 	}
-	var led []adminclient.TopicPartition
+	var led []clusterinfo.TopicPartition
 	for tp, leader := range known {
 		if leader >= 0 {
 			led = append(led, tp)
@@ -335,7 +336,7 @@ func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 }
 
 // assignmentText formats partitions as "topic:0,1;other:2".
-func assignmentText(partitions []adminclient.TopicPartition) string {
+func assignmentText(partitions []clusterinfo.TopicPartition) string {
 	if len(partitions) == 0 {
 		return "-"
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/connection"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 func TestResetPlan(t *testing.T) {
@@ -74,7 +75,7 @@ func TestTableWidths(t *testing.T) {
 }
 
 func TestAssignmentText(t *testing.T) {
-	for want, partitions := range map[string][]adminclient.TopicPartition{
+	for want, partitions := range map[string][]clusterinfo.TopicPartition{
 		"-":         nil,
 		"t:0,1,10":  {{Topic: "t", Partition: 10}, {Topic: "t", Partition: 0}, {Topic: "t", Partition: 1}},
 		"a:0;b:1,2": {{Topic: "b", Partition: 2}, {Topic: "a", Partition: 0}, {Topic: "b", Partition: 1}},

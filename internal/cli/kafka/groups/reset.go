@@ -14,13 +14,14 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // resetResult holds the new offsets of a group.
 type resetResult struct {
 	group   string
-	offsets map[adminclient.TopicPartition]int64
+	offsets map[clusterinfo.TopicPartition]int64
 }
 
 func (t *groupsTool) resetOffsets() error {
@@ -41,7 +42,7 @@ func (t *groupsTool) resetOffsets() error {
 }
 
 func (t *groupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[adminclient.TopicPartition]committed, error) {
+	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
 		return committedOffsets(t.Client, group)
 	}}
 }
@@ -56,7 +57,7 @@ func (t *offsetResetter) report(results []resetResult) {
 
 // resetGroup computes a group's new offsets. It rejects a group with active members, whose next commit would undo the
 // reset.
-func (t *groupsTool) resetGroup(group string) (map[adminclient.TopicPartition]int64, error) {
+func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	d, err := describeGroup(t.Client, group)
 	switch {
 	case java.HasCode(err, wire.GroupIdNotFound):
@@ -84,7 +85,7 @@ func (t *groupsTool) resetGroup(group string) (map[adminclient.TopicPartition]in
 }
 
 // commitOffsets commits offsets for a group without members.
-func commitOffsets(a *adminclient.Client, group string, offsets map[adminclient.TopicPartition]int64) error {
+func commitOffsets(a *adminclient.Client, group string, offsets map[clusterinfo.TopicPartition]int64) error {
 	var commits kadm.Offsets
 	for tp, offset := range offsets {
 		commits.AddOffset(tp.Topic, tp.Partition, offset, -1)
@@ -98,11 +99,11 @@ func commitOffsets(a *adminclient.Client, group string, offsets map[adminclient.
 	})
 }
 
-func (t *groupsTool) partitionsToReset(group string) ([]adminclient.TopicPartition, error) {
+func (t *groupsTool) partitionsToReset(group string) ([]clusterinfo.TopicPartition, error) {
 	switch {
 	case t.set.Has(t.allTopics):
 		commits, err := committedOffsets(t.Client, group)
-		return adminclient.SortedPartitions(commits), err
+		return clusterinfo.SortedPartitions(commits), err
 	case t.set.Has(t.topic):
 		return t.resetter().partitionsOfTopics(t.set.All(t.topic))
 	case t.set.Has(t.fromFile):
@@ -112,8 +113,8 @@ func (t *groupsTool) partitionsToReset(group string) ([]adminclient.TopicPartiti
 }
 
 // partitionsOfTopics parses the values of --topic: "topic:0,1" or just a topic.
-func (t *offsetResetter) partitionsOfTopics(args []string) ([]adminclient.TopicPartition, error) {
-	var partitions []adminclient.TopicPartition
+func (t *offsetResetter) partitionsOfTopics(args []string) ([]clusterinfo.TopicPartition, error) {
+	var partitions []clusterinfo.TopicPartition
 	var whole []string
 	for _, arg := range args {
 		if !strings.Contains(arg, ":") {
@@ -138,31 +139,31 @@ func (t *offsetResetter) partitionsOfTopics(args []string) ([]adminclient.TopicP
 			return nil, err
 		}
 		for _, p := range topic.Partitions {
-			partitions = append(partitions, adminclient.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
+			partitions = append(partitions, clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
 		}
 	}
-	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions), nil
 }
 
-func parseTopicPartitions(arg string) ([]adminclient.TopicPartition, error) {
+func parseTopicPartitions(arg string) ([]clusterinfo.TopicPartition, error) {
 	parts := strings.Split(strings.TrimRight(arg, ":"), ":")
 	if len(parts) != 2 {
 		return nil, java.IllegalArgument("Invalid topic arg '" + arg + "', expected topic name and partitions")
 	}
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, word := range strings.Split(parts[1], ",") {
 		id, err := strconv.ParseInt(word, 10, 32)
 		if err != nil {
 			return nil, java.IllegalArgument("Invalid partition '" + word + "' specified in topic arg '" + arg + "''")
 		}
-		partitions = append(partitions, adminclient.TopicPartition{Topic: parts[0], Partition: int32(id)})
+		partitions = append(partitions, clusterinfo.TopicPartition{Topic: parts[0], Partition: int32(id)})
 	}
 	return partitions, nil
 }
 
 // checkPartitions returns an error unless all partitions exist and have a leader.
-func (t *offsetResetter) checkPartitions(partitions []adminclient.TopicPartition) error {
+func (t *offsetResetter) checkPartitions(partitions []clusterinfo.TopicPartition) error {
 	leaders, err := t.Leaders(partitions)
 	if err != nil {
 		return err
@@ -195,7 +196,7 @@ func (t *offsetResetter) checkPartitions(partitions []adminclient.TopicPartition
 func (t *offsetResetter) printReset(results []resetResult) {
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"NEW-OFFSET", 0}}}
 	for _, r := range results {
-		for _, tp := range adminclient.SortedPartitions(r.offsets) {
+		for _, tp := range clusterinfo.SortedPartitions(r.offsets) {
 			tab.add(r.group, tp.Topic, strconv.Itoa(int(tp.Partition)), strconv.FormatInt(r.offsets[tp], 10))
 		}
 		tab.columns[0].width = max(tab.columns[0].width, len(r.group))
@@ -215,7 +216,7 @@ func (t *offsetResetter) printReset(results []resetResult) {
 func (t *offsetResetter) exportReset(results []resetResult) {
 	single := len(t.set.All(t.group)) == 1
 	for _, r := range results {
-		for _, tp := range adminclient.SortedPartitions(r.offsets) {
+		for _, tp := range clusterinfo.SortedPartitions(r.offsets) {
 			fields := []string{r.group, tp.Topic, strconv.Itoa(int(tp.Partition)), strconv.FormatInt(r.offsets[tp], 10)}
 			if single {
 				fields = fields[1:]

@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // readResetPlan reads a file written by --export. Its lines are "topic,partition,offset" for a
 // single group, otherwise "group,topic,partition,offset".
-func readResetPlan(path string, groups []string) (map[string]map[adminclient.TopicPartition]int64, error) {
+func readResetPlan(path string, groups []string) (map[string]map[clusterinfo.TopicPartition]int64, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "java.io.IOException: Unable to read file " + path, Cause: err}
@@ -23,7 +23,7 @@ func readResetPlan(path string, groups []string) (map[string]map[adminclient.Top
 	defer f.Close()
 	in := csv.NewReader(f)
 	in.FieldsPerRecord = -1
-	plan := map[string]map[adminclient.TopicPartition]int64{}
+	plan := map[string]map[clusterinfo.TopicPartition]int64{}
 	for {
 		fields, err := in.Read()
 		if errors.Is(err, io.EOF) {
@@ -42,7 +42,7 @@ func readResetPlan(path string, groups []string) (map[string]map[adminclient.Top
 	}
 }
 
-func addToPlan(plan map[string]map[adminclient.TopicPartition]int64, fields []string) error {
+func addToPlan(plan map[string]map[clusterinfo.TopicPartition]int64, fields []string) error {
 	if len(fields) != 4 {
 		return fmt.Errorf("expected group,topic,partition,offset but found %d fields", len(fields))
 	}
@@ -55,9 +55,9 @@ func addToPlan(plan map[string]map[adminclient.TopicPartition]int64, fields []st
 		return fmt.Errorf("invalid offset %q", fields[3])
 	}
 	if plan[fields[0]] == nil {
-		plan[fields[0]] = map[adminclient.TopicPartition]int64{}
+		plan[fields[0]] = map[clusterinfo.TopicPartition]int64{}
 	}
-	plan[fields[0]][adminclient.TopicPartition{Topic: fields[1], Partition: int32(partition)}] = offset
+	plan[fields[0]][clusterinfo.TopicPartition{Topic: fields[1], Partition: int32(partition)}] = offset
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // resetOptions are the options that select a group's new offsets. Options that a tool does not support are nil.
@@ -77,7 +78,7 @@ func rejectCombinations(s *joptsimple.OptionSet, options ...*joptsimple.Option) 
 type offsetResetter struct {
 	*adminclient.Client
 	*resetOptions
-	current func(group string) (map[adminclient.TopicPartition]committed, error)
+	current func(group string) (map[clusterinfo.TopicPartition]committed, error)
 }
 
 // errNoScenario means that no option specifies the new offsets.
@@ -86,14 +87,14 @@ var errNoScenario = errors.New("no scenario")
 const resetterLogger = "org.apache.kafka.tools.GroupOffsetsResetter"
 
 // newOffsets computes the new offsets according to the given scenario.
-func (t *offsetResetter) newOffsets(group string, partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) newOffsets(group string, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	switch {
 	case t.set.Has(t.toOffset):
 		offset, err := t.set.Number(t.toOffset)
 		if err != nil {
 			return nil, err
 		}
-		return t.clamp(partitions, func(adminclient.TopicPartition) int64 { return offset })
+		return t.clamp(partitions, func(clusterinfo.TopicPartition) int64 { return offset })
 	case t.set.Has(t.toEarliest):
 		return t.offsetsAt(partitions, adminclient.EarliestOffset)
 	case t.set.Has(t.toLatest):
@@ -113,12 +114,12 @@ func (t *offsetResetter) newOffsets(group string, partitions []adminclient.Topic
 }
 
 // offsetsAt returns the offsets for a timestamp, or an error if any partition has none.
-func (t *offsetResetter) offsetsAt(partitions []adminclient.TopicPartition, timestamp int64) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) offsetsAt(partitions []clusterinfo.TopicPartition, timestamp int64) (map[clusterinfo.TopicPartition]int64, error) {
 	listed, err := t.ListOffsets(partitions, timestamp)
 	if err != nil {
 		return nil, runtimeFailed(err)
 	}
-	offsets := map[adminclient.TopicPartition]int64{}
+	offsets := map[clusterinfo.TopicPartition]int64{}
 	for _, tp := range partitions {
 		if err := listed[tp].Err; err != nil {
 			return nil, runtimeFailed(err)
@@ -136,8 +137,8 @@ func runtimeFailed(err error) error {
 
 // clamp limits the requested offsets to the range of the log.
 func (t *offsetResetter) clamp(
-	partitions []adminclient.TopicPartition, want func(adminclient.TopicPartition,
-	) int64) (map[adminclient.TopicPartition]int64, error) {
+	partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition,
+	) int64) (map[clusterinfo.TopicPartition]int64, error) {
 	starts, err := t.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
 		return nil, err
@@ -146,7 +147,7 @@ func (t *offsetResetter) clamp(
 	if err != nil {
 		return nil, err
 	}
-	offsets := map[adminclient.TopicPartition]int64{}
+	offsets := map[clusterinfo.TopicPartition]int64{}
 	for _, tp := range partitions {
 		offset := want(tp)
 		switch start, end := starts[tp], ends[tp]; {
@@ -164,7 +165,7 @@ func (t *offsetResetter) clamp(
 	return offsets, nil
 }
 
-func (t *offsetResetter) shifted(group string, partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) shifted(group string, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	by, err := t.set.Number(t.shiftBy)
 	if err != nil {
 		return nil, err
@@ -178,10 +179,10 @@ func (t *offsetResetter) shifted(group string, partitions []adminclient.TopicPar
 			return nil, java.IllegalArgument("Cannot shift offset for partition " + tp.String() + " since there is no current committed offset")
 		}
 	}
-	return t.clamp(partitions, func(tp adminclient.TopicPartition) int64 { return commits[tp].offset + by })
+	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return commits[tp].offset + by })
 }
 
-func (t *offsetResetter) atDatetime(partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) atDatetime(partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	text, err := t.set.Value(t.toDatetime)
 	if err != nil {
 		return nil, err
@@ -193,7 +194,7 @@ func (t *offsetResetter) atDatetime(partitions []adminclient.TopicPartition) (ma
 	return t.atTimestamp(partitions, at)
 }
 
-func (t *offsetResetter) beforeNow(partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) beforeNow(partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	text, err := t.set.Value(t.byDuration)
 	if err != nil {
 		return nil, err
@@ -207,12 +208,12 @@ func (t *offsetResetter) beforeNow(partitions []adminclient.TopicPartition) (map
 
 // atTimestamp returns the first offset with this or a later timestamp, or the end of the log
 // if there is none.
-func (t *offsetResetter) atTimestamp(partitions []adminclient.TopicPartition, at time.Time) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (map[clusterinfo.TopicPartition]int64, error) {
 	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0))
 	if err != nil {
 		return nil, err
 	}
-	var beyond []adminclient.TopicPartition
+	var beyond []clusterinfo.TopicPartition
 	for _, tp := range partitions {
 		if offsets[tp] < 0 {
 			t.Env.Outf("\nWarn: Partition %d from topic %s is empty. Falling back to latest known offset.\n", tp.Partition, tp.Topic)
@@ -225,13 +226,13 @@ func (t *offsetResetter) atTimestamp(partitions []adminclient.TopicPartition, at
 }
 
 // currentOffsets returns the committed offsets, using the log end offset for partitions without one.
-func (t *offsetResetter) currentOffsets(group string, partitions []adminclient.TopicPartition) (positions, error) {
+func (t *offsetResetter) currentOffsets(group string, partitions []clusterinfo.TopicPartition) (positions, error) {
 	commits, err := t.current(group)
 	if err != nil {
 		return nil, err
 	}
-	offsets := map[adminclient.TopicPartition]int64{}
-	var uncommitted []adminclient.TopicPartition
+	offsets := map[clusterinfo.TopicPartition]int64{}
+	var uncommitted []clusterinfo.TopicPartition
 	for _, tp := range partitions {
 		if c, ok := commits[tp]; ok {
 			offsets[tp] = c.offset
@@ -244,7 +245,7 @@ func (t *offsetResetter) currentOffsets(group string, partitions []adminclient.T
 	return offsets, err
 }
 
-func (t *offsetResetter) planned(group string) (map[adminclient.TopicPartition]int64, error) {
+func (t *offsetResetter) planned(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	path, err := t.set.Value(t.fromFile)
 	if err != nil {
 		return nil, err
@@ -258,5 +259,5 @@ func (t *offsetResetter) planned(group string) (map[adminclient.TopicPartition]i
 		printGroupsError(t.Env, "No reset plan for group "+group+" found.")
 		return nil, nil
 	}
-	return t.clamp(adminclient.SortedPartitions(wanted), func(tp adminclient.TopicPartition) int64 { return wanted[tp] })
+	return t.clamp(clusterinfo.SortedPartitions(wanted), func(tp clusterinfo.TopicPartition) int64 { return wanted[tp] })
 }

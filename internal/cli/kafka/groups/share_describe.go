@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // shareGroup is a share group as described by its coordinator.
@@ -62,26 +63,26 @@ type sharePartition struct {
 	epoch      int32
 }
 
-func (t *shareGroupsTool) startOffsets(group string) (map[adminclient.TopicPartition]sharePartition, error) {
+func (t *shareGroupsTool) startOffsets(group string) (map[clusterinfo.TopicPartition]sharePartition, error) {
 	offsets, err := t.startOffsetsOf([]string{group})
 	return offsets[group], err
 }
 
 // startOffsetsOf returns the start offsets of several groups, with one request per coordinator.
-func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[adminclient.TopicPartition]sharePartition, error) {
+func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[clusterinfo.TopicPartition]sharePartition, error) {
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for _, group := range groups {
 		rg := kmsg.NewDescribeShareGroupOffsetsRequestGroup()
 		rg.GroupID = group
 		req.Groups = append(req.Groups, rg)
 	}
-	offsets := map[string]map[adminclient.TopicPartition]sharePartition{}
+	offsets := map[string]map[clusterinfo.TopicPartition]sharePartition{}
 	var failed error
 	err := adminclient.CallEach(t.Client, t.CoordinatorCall("listShareGroupOffsets"), req,
 		func(_ kgo.BrokerMetadata, resp *kmsg.DescribeShareGroupOffsetsResponse) {
 			for _, g := range resp.Groups {
 				failed = cmp.Or(failed, java.BrokerError(g.ErrorCode, g.ErrorMessage))
-				of := map[adminclient.TopicPartition]sharePartition{}
+				of := map[clusterinfo.TopicPartition]sharePartition{}
 				for _, rt := range g.Topics {
 					for _, p := range rt.Partitions {
 						if p.ErrorCode == 0 {
@@ -89,7 +90,7 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[adminc
 							if resp.Version < 1 {
 								lag = -1
 							}
-							of[adminclient.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
+							of[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
 								p.LeaderEpoch}
 						}
 					}
@@ -112,7 +113,7 @@ func (t *shareGroupsTool) describeGroups() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
-	var offsets map[string]map[adminclient.TopicPartition]sharePartition
+	var offsets map[string]map[clusterinfo.TopicPartition]sharePartition
 	if !t.set.Has(t.members) && !t.set.Has(t.state) {
 		if offsets, err = t.startOffsetsOf(groups); err != nil {
 			return err
@@ -143,7 +144,7 @@ func (t *shareGroupsTool) warnAboutState(d *shareGroup) bool {
 	return true
 }
 
-func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[adminclient.TopicPartition]sharePartition) {
+func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[clusterinfo.TopicPartition]sharePartition) {
 	if len(offsets) == 0 {
 		t.Env.Outln("\nShare group '" + d.GroupID + "' has no offset information.")
 		return
@@ -151,7 +152,7 @@ func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[adminclient.To
 	tab := &table{
 		columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 13}, {"START-OFFSET", 13}, {"LAG", 0}},
 	}
-	for _, tp := range adminclient.SortedPartitions(offsets) {
+	for _, tp := range clusterinfo.SortedPartitions(offsets) {
 		o := offsets[tp]
 		tab.add(d.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
 	}
@@ -191,7 +192,7 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 		return strings.Compare(a.MemberID, b.MemberID)
 	})
 	for _, m := range members {
-		var assigned []adminclient.TopicPartition
+		var assigned []clusterinfo.TopicPartition
 		for _, tp := range m.Assignment.TopicPartitions {
 			assigned = appendPartitions(assigned, tp.Topic, tp.Partitions)
 		}

@@ -8,16 +8,17 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func (t *shareGroupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[adminclient.TopicPartition]committed, error) {
+	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
 		starts, err := t.startOffsets(group)
 		if err != nil {
 			return nil, err
 		}
-		offsets := map[adminclient.TopicPartition]committed{}
+		offsets := map[clusterinfo.TopicPartition]committed{}
 		for tp, p := range starts {
 			if p.start >= 0 {
 				offsets[tp] = committed{p.start, p.epoch}
@@ -66,23 +67,23 @@ func (t *shareGroupsTool) resetOffsets() error {
 	return nil
 }
 
-func (t *shareGroupsTool) partitionsToReset(r *offsetResetter, group string) ([]adminclient.TopicPartition, error) {
+func (t *shareGroupsTool) partitionsToReset(r *offsetResetter, group string) ([]clusterinfo.TopicPartition, error) {
 	if t.set.Has(t.topic) {
 		return r.partitionsOfTopics(t.set.All(t.topic))
 	}
 	offsets, err := t.startOffsets(group)
-	return adminclient.SortedPartitions(offsets), err
+	return clusterinfo.SortedPartitions(offsets), err
 }
 
-func (t *shareGroupsTool) alterOffsets(group string, offsets map[adminclient.TopicPartition]int64) error {
+func (t *shareGroupsTool) alterOffsets(group string, offsets map[clusterinfo.TopicPartition]int64) error {
 	req := kmsg.NewPtrAlterShareGroupOffsetsRequest()
 	req.GroupID = group
-	for topic, ids := range adminclient.ByTopic(adminclient.SortedPartitions(offsets)) {
+	for topic, ids := range adminclient.ByTopic(clusterinfo.SortedPartitions(offsets)) {
 		rt := kmsg.NewAlterShareGroupOffsetsRequestTopic()
 		rt.Topic = topic
 		for _, id := range ids {
 			rp := kmsg.NewAlterShareGroupOffsetsRequestTopicPartition()
-			rp.Partition, rp.StartOffset = id, offsets[adminclient.TopicPartition{Topic: topic, Partition: id}]
+			rp.Partition, rp.StartOffset = id, offsets[clusterinfo.TopicPartition{Topic: topic, Partition: id}]
 			rt.Partitions = append(rt.Partitions, rp)
 		}
 		req.Topics = append(req.Topics, rt)

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // streamsGroup is a streams group as described by its coordinator. Topology is never nil.
@@ -71,7 +72,7 @@ func (d *streamsGroup) inputTopics() map[string]bool {
 }
 
 // activePartitions returns the sorted source and repartition partitions that the members' active tasks read.
-func (d *streamsGroup) activePartitions() []adminclient.TopicPartition {
+func (d *streamsGroup) activePartitions() []clusterinfo.TopicPartition {
 	sources := map[string][]string{}
 	for _, s := range d.Topology.Subtopologies {
 		sources[s.SubtopologyID] = slices.Clone(s.SourceTopics)
@@ -79,7 +80,7 @@ func (d *streamsGroup) activePartitions() []adminclient.TopicPartition {
 			sources[s.SubtopologyID] = append(sources[s.SubtopologyID], info.Topic)
 		}
 	}
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, m := range d.Members {
 		for _, tasks := range m.Assignment.ActiveTasks {
 			for _, topic := range sources[tasks.SubtopologyID] {
@@ -87,7 +88,7 @@ func (d *streamsGroup) activePartitions() []adminclient.TopicPartition {
 			}
 		}
 	}
-	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions)
 }
 
@@ -200,7 +201,7 @@ func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 	if err != nil {
 		return err
 	}
-	partitions = slices.DeleteFunc(partitions, func(tp adminclient.TopicPartition) bool { _, ok := existing[tp]; return !ok })
+	partitions = slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := existing[tp]; return !ok })
 	r := t.resetter()
 	starts, err := r.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func (t *streamsGroupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[adminclient.TopicPartition]committed, error) {
+	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
 		return committedOffsets(t.Client, group)
 	}}
 }
@@ -40,7 +40,7 @@ func (t *streamsGroupsTool) resetOffsets() error {
 		t.Env.Outf(format, "GROUP", "TOPIC", "PARTITION", "NEW-OFFSET")
 	}
 	for _, r := range results {
-		for _, tp := range adminclient.SortedPartitions(r.offsets) {
+		for _, tp := range clusterinfo.SortedPartitions(r.offsets) {
 			t.Env.Outf(format, r.group, tp.Topic, tp.Partition, r.offsets[tp])
 		}
 	}
@@ -50,7 +50,7 @@ func (t *streamsGroupsTool) resetOffsets() error {
 
 // resetGroup computes a group's new offsets. With --execute, it commits them and then deletes the selected internal
 // topics. It changes nothing if the group has members.
-func (t *streamsGroupsTool) resetGroup(group string) (map[adminclient.TopicPartition]int64, error) {
+func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	d, err := describeStreamsGroup(t.Client, group, false)
 	exists := err == nil
 	switch {
@@ -95,7 +95,7 @@ func (t *streamsGroupsTool) deleteTopicsAfterReset(group string) {
 	}
 }
 
-func (t *streamsGroupsTool) partitionsToReset(group string) ([]adminclient.TopicPartition, error) {
+func (t *streamsGroupsTool) partitionsToReset(group string) ([]clusterinfo.TopicPartition, error) {
 	switch {
 	case t.set.Has(t.allTopics):
 		return t.committedInputs(group)
@@ -109,7 +109,7 @@ func (t *streamsGroupsTool) partitionsToReset(group string) ([]adminclient.Topic
 
 // selectedPartitions returns the partitions given with --input-topic. Unless the group has committed offsets for all of
 // them, it prints an error and returns none.
-func (t *streamsGroupsTool) selectedPartitions(group string) ([]adminclient.TopicPartition, error) {
+func (t *streamsGroupsTool) selectedPartitions(group string) ([]clusterinfo.TopicPartition, error) {
 	r := t.resetter()
 	partitions, err := r.partitionsOfTopics(t.set.All(t.topic))
 	if err != nil {
@@ -122,7 +122,7 @@ func (t *streamsGroupsTool) selectedPartitions(group string) ([]adminclient.Topi
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(partitions, func(tp adminclient.TopicPartition) bool { _, ok := commits[tp]; return !ok }) {
+	if slices.ContainsFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := commits[tp]; return !ok }) {
 		printGroupsError(t.Env, "One or more topics are not part of the group '"+group+"'.")
 		return nil, nil
 	}
@@ -130,22 +130,22 @@ func (t *streamsGroupsTool) selectedPartitions(group string) ([]adminclient.Topi
 }
 
 // committedInputs returns the partitions of a group's input topics that have a committed offset.
-func (t *streamsGroupsTool) committedInputs(group string) ([]adminclient.TopicPartition, error) {
+func (t *streamsGroupsTool) committedInputs(group string) ([]clusterinfo.TopicPartition, error) {
 	d, err := describeStreamsGroup(t.Client, group, false)
 	if err != nil {
 		return nil, runtimeFailed(err)
 	}
 	commits, err := committedOffsets(t.Client, group)
 	inputs := d.inputTopics()
-	return slices.DeleteFunc(adminclient.SortedPartitions(commits), func(tp adminclient.TopicPartition) bool { return !inputs[tp.Topic] }), err
+	return slices.DeleteFunc(clusterinfo.SortedPartitions(commits), func(tp clusterinfo.TopicPartition) bool { return !inputs[tp.Topic] }), err
 }
 
 // deleteGroupOffsets implements --delete-offsets.
 func (t *streamsGroupsTool) deleteGroupOffsets() error {
 	group := t.set.All(t.group)[0]
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	var err error
-	outcome := map[adminclient.TopicPartition]error{}
+	outcome := map[clusterinfo.TopicPartition]error{}
 	if t.set.Has(t.allTopics) {
 		partitions, err = t.committedInputs(group)
 	} else {

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // consoleConsumer consumes records for kafka-console-consumer.
@@ -106,13 +107,13 @@ func (c *consoleConsumer) startPositions(
 	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {
 	<-c.opened
-	var unknown []adminclient.TopicPartition
+	var unknown []clusterinfo.TopicPartition
 	for topic, partitions := range offsets {
 		for id, at := range partitions {
 			if o := at.EpochOffset(); o.Offset >= 0 {
 				c.positions.set(topic, id, o)
 			} else {
-				unknown = append(unknown, adminclient.TopicPartition{Topic: topic, Partition: id})
+				unknown = append(unknown, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 			}
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // consumerPerfReport keeps the statistics of kafka-consumer-perf-test, for the whole run and
@@ -83,14 +83,14 @@ type joinClock struct {
 
 	mu      sync.Mutex
 	since   time.Time
-	held    map[adminclient.TopicPartition]bool
+	held    map[clusterinfo.TopicPartition]bool
 	totalMs int64
 	roundMs int64
 }
 
 func newJoinClock(env *process.Env) *joinClock {
 	now := env.Now()
-	return &joinClock{env: env, start: now, since: now, held: map[adminclient.TopicPartition]bool{}}
+	return &joinClock{env: env, start: now, since: now, held: map[clusterinfo.TopicPartition]bool{}}
 }
 
 func (j *joinClock) assigned(partitions map[string][]int32) {
@@ -103,7 +103,7 @@ func (j *joinClock) assigned(partitions map[string][]int32) {
 	}
 	for topic, ids := range partitions {
 		for _, id := range ids {
-			j.held[adminclient.TopicPartition{Topic: topic, Partition: id}] = true
+			j.held[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = true
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (j *joinClock) revoked(partitions map[string][]int32) {
 	defer j.mu.Unlock()
 	for topic, ids := range partitions {
 		for _, id := range ids {
-			delete(j.held, adminclient.TopicPartition{Topic: topic, Partition: id})
+			delete(j.held, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 		}
 	}
 	if len(j.held) == 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // RunE2ELatency runs kafka-e2e-latency, which measures how long single records take from
@@ -169,18 +170,18 @@ func (t *e2eTool) start() error {
 }
 
 // partitionsOf returns the partitions of a topic, or none if the topic does not exist.
-func partitionsOf(a *adminclient.Client, topic string) ([]adminclient.TopicPartition, error) {
+func partitionsOf(a *adminclient.Client, topic string) ([]clusterinfo.TopicPartition, error) {
 	resp, err := a.Metadata("listTopics", nil)
 	if err != nil {
 		return nil, err
 	}
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, t := range resp.Topics {
 		if t.Topic == nil || *t.Topic != topic {
 			continue
 		}
 		for _, p := range t.Partitions {
-			partitions = append(partitions, adminclient.TopicPartition{Topic: topic, Partition: p.Partition})
+			partitions = append(partitions, clusterinfo.TopicPartition{Topic: topic, Partition: p.Partition})
 		}
 	}
 	return partitions, nil

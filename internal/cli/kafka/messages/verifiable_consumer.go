@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // RunVerifiableConsumer runs kafka-verifiable-consumer.
@@ -111,13 +112,8 @@ func (c *verifiableConsumer) consume() error {
 	return nil
 }
 
-type partitionEvent struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-}
-
 type recordsEvent struct {
-	partitionEvent
+	clusterinfo.TopicPartition
 	Count     int   `json:"count"`
 	MinOffset int64 `json:"minOffset"`
 	MaxOffset int64 `json:"maxOffset"`
@@ -137,7 +133,8 @@ func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 			return
 		}
 		last := records[len(records)-1]
-		summaries = append(summaries, recordsEvent{partitionEvent{p.Topic, p.Partition}, len(records), records[0].Offset, last.Offset})
+		tp := clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		summaries = append(summaries, recordsEvent{tp, len(records), records[0].Offset, last.Offset})
 		if offsets[p.Topic] == nil {
 			offsets[p.Topic] = map[int32]kgo.EpochOffset{}
 		}
@@ -168,13 +165,13 @@ func recordEvent(r *kgo.Record) any {
 	return struct {
 		Key   jsonText `json:"key"`
 		Value jsonText `json:"value"`
-		partitionEvent
+		clusterinfo.TopicPartition
 		Offset int64 `json:"offset"`
-	}{jsonText{r.Key}, jsonText{r.Value}, partitionEvent{r.Topic, r.Partition}, r.Offset}
+	}{jsonText{r.Key}, jsonText{r.Value}, clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}, r.Offset}
 }
 
 type commitEvent struct {
-	partitionEvent
+	clusterinfo.TopicPartition
 	Offset int64 `json:"offset"`
 }
 
@@ -199,7 +196,7 @@ func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset
 	}
 	for topic, partitions := range offsets {
 		for id, at := range partitions {
-			event.Offsets = append(event.Offsets, commitEvent{partitionEvent{topic, id}, at.Offset})
+			event.Offsets = append(event.Offsets, commitEvent{clusterinfo.TopicPartition{Topic: topic, Partition: id}, at.Offset})
 		}
 	}
 	slices.SortFunc(event.Offsets, func(a, b commitEvent) int {
@@ -243,16 +240,14 @@ func (c *verifiableConsumer) lost(_ context.Context, _ *kgo.Client, partitions m
 }
 
 func (c *verifiableConsumer) partitionsEvent(name string, partitions map[string][]int32) {
-	list := []partitionEvent{}
+	list := []clusterinfo.TopicPartition{}
 	for topic, ids := range partitions {
 		for _, id := range ids {
-			list = append(list, partitionEvent{topic, id})
+			list = append(list, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 		}
 	}
-	slices.SortFunc(list, func(a, b partitionEvent) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
+	slices.SortFunc(list, clusterinfo.ComparePartitions)
 	c.events.write(name, struct {
-		Partitions []partitionEvent `json:"partitions"`
+		Partitions []clusterinfo.TopicPartition `json:"partitions"`
 	}{list})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // RunVerifiableShareConsumer runs kafka-verifiable-share-consumer (KIP-932).
@@ -38,11 +39,11 @@ type verifiableShareConsumer struct {
 	next    map[recordPosition]int
 
 	mu       sync.Mutex
-	rejected map[partitionEvent]error // acknowledgements rejected by the broker since the last flush
+	rejected map[clusterinfo.TopicPartition]error // acknowledgements rejected by the broker since the last flush
 }
 
 type recordPosition struct {
-	partitionEvent
+	clusterinfo.TopicPartition
 	offset int64
 }
 
@@ -50,7 +51,7 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 	env.UntilStopped()
 	c := &verifiableShareConsumer{
 		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
-		rejected: map[partitionEvent]error{},
+		rejected: map[clusterinfo.TopicPartition]error{},
 	}
 	opts, err := shareOptions(plan.props)
 	if err != nil {
@@ -148,7 +149,7 @@ func (c *verifiableShareConsumer) consume() error {
 
 // sharedEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
 type sharedEvent struct {
-	partitionEvent
+	clusterinfo.TopicPartition
 	Count   int     `json:"count"`
 	Offsets []int64 `json:"offsets"`
 }
@@ -177,9 +178,9 @@ func (n *ackCounts) add(status kgo.AckStatus) {
 // received prints the polled records and acknowledges them. Acknowledgements are sent immediately in every mode; the
 // modes of Kafka's tool differ only in which Java client call sends them.
 func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
-	offsets, counts := map[partitionEvent][]int64{}, map[partitionEvent]*ackCounts{}
+	offsets, counts := map[clusterinfo.TopicPartition][]int64{}, map[clusterinfo.TopicPartition]*ackCounts{}
 	for _, r := range records {
-		p := partitionEvent{r.Topic, r.Partition}
+		p := clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 		if c.verbose {
 			c.events.write("record_data", recordEvent(r))
 		}
@@ -228,17 +229,19 @@ func (c *verifiableShareConsumer) onAcknowledged(_ *kgo.Client, results kgo.Shar
 	defer c.mu.Unlock()
 	for _, r := range results {
 		if r.Err != nil {
-			c.rejected[partitionEvent{r.Topic, r.Partition}] = r.Err
+			c.rejected[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = r.Err
 		}
 	}
 }
 
 // results prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were
 // rejected.
-func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, counts map[partitionEvent]*ackCounts) {
+func (c *verifiableShareConsumer) results(
+	offsets map[clusterinfo.TopicPartition][]int64, counts map[clusterinfo.TopicPartition]*ackCounts,
+) {
 	c.mu.Lock()
 	rejected := c.rejected
-	c.rejected = map[partitionEvent]error{}
+	c.rejected = map[clusterinfo.TopicPartition]error{}
 	c.mu.Unlock()
 	type event struct {
 		Count      int           `json:"count"`
@@ -253,7 +256,7 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 		}
 		if taken := offsets[p]; len(taken) > 0 {
 			c.events.write("offsets_acknowledged", event{
-				Count: len(taken), Partitions: sharedEvents(map[partitionEvent][]int64{p: taken}), Error: err.Error(),
+				Count: len(taken), Partitions: sharedEvents(map[clusterinfo.TopicPartition][]int64{p: taken}), Error: err.Error(),
 			})
 			delete(offsets, p)
 		}
@@ -278,7 +281,7 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 	c.acknowledged += int64(e.Count)
 }
 
-func sharedEvents(offsets map[partitionEvent][]int64) []sharedEvent {
+func sharedEvents(offsets map[clusterinfo.TopicPartition][]int64) []sharedEvent {
 	events := make([]sharedEvent, 0, len(offsets))
 	for p, of := range offsets {
 		events = append(events, sharedEvent{p, len(of), of})

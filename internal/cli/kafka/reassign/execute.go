@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -60,7 +61,7 @@ func (t *reassignTool) runExecute() error {
 
 // currentReplicas returns the current replicas after checking that the brokers and partitions
 // in the file exist.
-func (t *reassignTool) currentReplicas(m *moves) (map[adminclient.TopicPartition][]int32, error) {
+func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition][]int32, error) {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
@@ -79,8 +80,8 @@ func (t *reassignTool) currentReplicas(m *moves) (map[adminclient.TopicPartition
 	if err != nil {
 		return nil, err
 	}
-	found := map[adminclient.TopicPartition][]int32{}
-	var missing []adminclient.TopicPartition
+	found := map[clusterinfo.TopicPartition][]int32{}
+	var missing []clusterinfo.TopicPartition
 	for _, tp := range m.partitions {
 		if replicas, known := all[tp]; known {
 			found[tp] = replicas
@@ -97,7 +98,7 @@ func (t *reassignTool) currentReplicas(m *moves) (map[adminclient.TopicPartition
 
 // printCurrent prints the current assignment, including log directories, so that it can be
 // restored.
-func (t *reassignTool) printCurrent(format string, replicas map[adminclient.TopicPartition][]int32) error {
+func (t *reassignTool) printCurrent(format string, replicas map[clusterinfo.TopicPartition][]int32) error {
 	var all []partitionReplica
 	for tp, ids := range replicas {
 		for _, id := range ids {
@@ -175,7 +176,7 @@ func (t *reassignTool) runCancel() error {
 	if err != nil {
 		return err
 	}
-	stop := map[adminclient.TopicPartition][]int32{}
+	stop := map[clusterinfo.TopicPartition][]int32{}
 	for tp, r := range current {
 		if len(r.adding) > 0 || len(r.removing) > 0 {
 			stop[tp] = nil
@@ -192,7 +193,7 @@ func (t *reassignTool) runCancel() error {
 			return process.Terse(fmt.Sprintf("Error cancelling partition reassignment%s for:\n%s", plural(len(errs)), partitionErrors(errs)))
 		}
 		t.env.Outf("Successfully cancelled partition reassignment%s for: %s\n", plural(len(stop)),
-			joinPartitions(adminclient.SortedPartitions(stop), ","))
+			joinPartitions(clusterinfo.SortedPartitions(stop), ","))
 	}
 	if err := t.cancelDirMoves(m); err != nil {
 		return err

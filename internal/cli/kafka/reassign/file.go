@@ -8,11 +8,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // partitionReplica is the replica of a partition on one broker.
 type partitionReplica struct {
-	adminclient.TopicPartition
+	clusterinfo.TopicPartition
 	broker int32
 }
 
@@ -21,8 +22,8 @@ func (r partitionReplica) String() string { return fmt.Sprintf("%s-%d", r.TopicP
 // moves is the content of a reassignment file: the replicas of each partition, in the order of
 // the file, and the log directories that it specifies.
 type moves struct {
-	partitions []adminclient.TopicPartition
-	replicas   map[adminclient.TopicPartition][]int32
+	partitions []clusterinfo.TopicPartition
+	replicas   map[clusterinfo.TopicPartition][]int32
 	dirs       map[partitionReplica]string
 	duplicates []string
 }
@@ -64,7 +65,7 @@ func parseMoves(text string) (*moves, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &moves{replicas: map[adminclient.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
+	m := &moves{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
 	list, set := fields["partitions"]
 	if !set {
 		return m, nil
@@ -158,7 +159,7 @@ func repeated[T comparable](list []T) []T {
 }
 
 // assignmentJSON formats partitions as a reassignment file.
-func assignmentJSON(replicas map[adminclient.TopicPartition][]int32, dirs map[partitionReplica]string) string {
+func assignmentJSON(replicas map[clusterinfo.TopicPartition][]int32, dirs map[partitionReplica]string) string {
 	type entry struct {
 		Topic     string   `json:"topic"`
 		Partition int32    `json:"partition"`
@@ -169,7 +170,7 @@ func assignmentJSON(replicas map[adminclient.TopicPartition][]int32, dirs map[pa
 		Version    int     `json:"version"`
 		Partitions []entry `json:"partitions"`
 	}{1, []entry{}}
-	for _, tp := range adminclient.SortedPartitions(replicas) {
+	for _, tp := range clusterinfo.SortedPartitions(replicas) {
 		e := entry{tp.Topic, tp.Partition, replicas[tp], []string{}}
 		for _, id := range replicas[tp] {
 			dir, known := dirs[partitionReplica{tp, id}]

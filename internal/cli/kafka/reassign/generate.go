@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/placement"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -24,7 +25,7 @@ func (t *reassignTool) runGenerate() error {
 	if err != nil {
 		return err
 	}
-	current := map[adminclient.TopicPartition][]int32{}
+	current := map[clusterinfo.TopicPartition][]int32{}
 	if len(topics) > 0 {
 		if current, err = replicasOf(t.admin, topics); err != nil {
 			return err
@@ -136,13 +137,13 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 // propose assigns replicas from scratch. Each topic keeps its number of partitions and
 // replicas.
 func propose(
-	current map[adminclient.TopicPartition][]int32, racks []placement.Broker, random func(int,
-	) int) (map[adminclient.TopicPartition][]int32, error) {
-	proposed := map[adminclient.TopicPartition][]int32{}
-	partitions := adminclient.SortedPartitions(current)
+	current map[clusterinfo.TopicPartition][]int32, racks []placement.Broker, random func(int,
+	) int) (map[clusterinfo.TopicPartition][]int32, error) {
+	proposed := map[clusterinfo.TopicPartition][]int32{}
+	partitions := clusterinfo.SortedPartitions(current)
 	for len(partitions) > 0 {
 		topic, factor := partitions[0].Topic, len(current[partitions[0]])
-		n := slices.IndexFunc(partitions, func(tp adminclient.TopicPartition) bool { return tp.Topic != topic })
+		n := slices.IndexFunc(partitions, func(tp clusterinfo.TopicPartition) bool { return tp.Topic != topic })
 		if n < 0 {
 			n = len(partitions)
 		}

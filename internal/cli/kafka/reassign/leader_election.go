@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -84,7 +85,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 }
 
 // electLeaders returns the result for each partition. nil means all partitions.
-func electLeaders(a *adminclient.Client, kind int8, partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]error, error) {
+func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]error, error) {
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.ElectionType, req.TimeoutMillis = kind, int32(a.Timeout.Milliseconds())
 	if partitions != nil {
@@ -107,10 +108,10 @@ func electLeaders(a *adminclient.Client, kind int8, partitions []adminclient.Top
 	if err := java.BrokerError(resp.ErrorCode, nil); err != nil {
 		return nil, err
 	}
-	results := map[adminclient.TopicPartition]error{}
+	results := map[clusterinfo.TopicPartition]error{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			results[adminclient.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = java.BrokerError(p.ErrorCode, p.ErrorMessage)
+			results[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = java.BrokerError(p.ErrorCode, p.ErrorMessage)
 		}
 	}
 	return results, nil
@@ -132,12 +133,12 @@ func electionFailed(env *process.Env, err error) error {
 	return &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException", Text: text, Cause: err}
 }
 
-func printElection(env *process.Env, kind int8, results map[adminclient.TopicPartition]error) error {
+func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPartition]error) error {
 	name := "PREFERRED"
 	if kind == electUnclean {
 		name = "UNCLEAN"
 	}
-	var succeeded, noop, failed []adminclient.TopicPartition
+	var succeeded, noop, failed []clusterinfo.TopicPartition
 	for tp, err := range results {
 		switch {
 		case err == nil:
@@ -157,7 +158,7 @@ func printElection(env *process.Env, kind int8, results map[adminclient.TopicPar
 	if len(failed) == 0 {
 		return nil
 	}
-	slices.SortFunc(failed, adminclient.ComparePartitions)
+	slices.SortFunc(failed, clusterinfo.ComparePartitions)
 	for _, tp := range failed {
 		env.Outf("Error completing leader election (%s) for partition: %s: %s\n", name, tp, java.ExceptionLine(results[tp]))
 	}
@@ -167,15 +168,15 @@ func printElection(env *process.Env, kind int8, results map[adminclient.TopicPar
 // electionError reports how many partitions did not get a leader, with the reason for each.
 type electionError struct {
 	error
-	failed  []adminclient.TopicPartition
-	reasons map[adminclient.TopicPartition]error
+	failed  []clusterinfo.TopicPartition
+	reasons map[clusterinfo.TopicPartition]error
 }
 
 func (e *electionError) Unwrap() error { return e.error }
 
 // joinPartitions returns the sorted partitions as a list.
-func joinPartitions(partitions []adminclient.TopicPartition, separator string) string {
-	slices.SortFunc(partitions, adminclient.ComparePartitions)
+func joinPartitions(partitions []clusterinfo.TopicPartition, separator string) string {
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	names := make([]string, len(partitions))
 	for i, tp := range partitions {
 		names[i] = tp.String()

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 const leaderElectionAbout = "This tool attempts to elect a new leader for a set of topic partitions. " +
@@ -100,7 +100,7 @@ func (o *leaderElectionOptions) kind() (int8, error) {
 }
 
 // partitions returns the given partitions. nil means all partitions of the cluster.
-func (o *leaderElectionOptions) partitions() ([]adminclient.TopicPartition, error) {
+func (o *leaderElectionOptions) partitions() ([]clusterinfo.TopicPartition, error) {
 	if o.set.Has(o.file) {
 		path, err := o.set.Value(o.file)
 		if err != nil {
@@ -116,12 +116,12 @@ func (o *leaderElectionOptions) partitions() ([]adminclient.TopicPartition, erro
 		return nil, err
 	}
 	id, err := o.set.Number(o.partition)
-	return []adminclient.TopicPartition{{Topic: topic, Partition: int32(id)}}, err
+	return []clusterinfo.TopicPartition{{Topic: topic, Partition: int32(id)}}, err
 }
 
 const electionTimeout = 30 * time.Second
 
-func readElectionFile(path string) ([]adminclient.TopicPartition, error) {
+func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		missing := &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
@@ -143,7 +143,7 @@ func readElectionFile(path string) ([]adminclient.TopicPartition, error) {
 	if err != nil {
 		return nil, err
 	}
-	partitions := []adminclient.TopicPartition{}
+	partitions := []clusterinfo.TopicPartition{}
 	var duplicates []string
 	for _, item := range items {
 		tp, err := readTopicPartition(item)
@@ -165,23 +165,23 @@ func readElectionFile(path string) ([]adminclient.TopicPartition, error) {
 }
 
 // readTopicPartition parses {"topic":"t","partition":0}.
-func readTopicPartition(v java.JSONValue) (adminclient.TopicPartition, error) {
+func readTopicPartition(v java.JSONValue) (clusterinfo.TopicPartition, error) {
 	fields, err := v.Object()
 	if err != nil {
-		return adminclient.TopicPartition{}, err
+		return clusterinfo.TopicPartition{}, err
 	}
 	topic, err := fields.Field("topic")
 	if err != nil {
-		return adminclient.TopicPartition{}, err
+		return clusterinfo.TopicPartition{}, err
 	}
 	partition, err := fields.Field("partition")
 	if err != nil {
-		return adminclient.TopicPartition{}, err
+		return clusterinfo.TopicPartition{}, err
 	}
 	name, err := topic.Text()
 	if err != nil {
-		return adminclient.TopicPartition{}, err
+		return clusterinfo.TopicPartition{}, err
 	}
 	id, err := partition.Int32()
-	return adminclient.TopicPartition{Topic: name, Partition: id}, err
+	return clusterinfo.TopicPartition{Topic: name, Partition: id}, err
 }

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func TestPrintElection(t *testing.T) {
 	env, stdout, _ := clitest.Env("")
 	unavailable := java.BrokerError(int16(wire.PreferredLeaderNotAvailable), nil)
-	err := printElection(env, electPreferred, map[adminclient.TopicPartition]error{
+	err := printElection(env, electPreferred, map[clusterinfo.TopicPartition]error{
 		{Topic: "t", Partition: 10}: nil, {Topic: "t", Partition: 9}: nil, {Topic: "a", Partition: 0}: nil,
 		{Topic: "b", Partition: 0}: java.BrokerError(int16(wire.ElectionNotNeeded), nil),
 		{Topic: "z", Partition: 1}: unavailable, {Topic: "c", Partition: 1}: unavailable,

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // Run runs kafka-reassign-partitions.
@@ -97,7 +98,7 @@ func (t *reassignTool) runList() error {
 		return nil
 	}
 	t.env.Outln("Current partition reassignments:")
-	for _, tp := range adminclient.SortedPartitions(current) {
+	for _, tp := range clusterinfo.SortedPartitions(current) {
 		r := current[tp]
 		line := fmt.Sprintf("%s: replicas: %s.", tp, adminclient.JoinIDs(r.replicas, ","))
 		if len(r.adding) > 0 {
@@ -166,10 +167,10 @@ func (t *reassignTool) runVerify() error {
 }
 
 func partitionStates(
-	m *moves, current map[adminclient.TopicPartition]reassignment, replicas map[adminclient.TopicPartition][]int32,
+	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) string {
 	lines := []string{"Status of partition reassignment:"}
-	for _, tp := range adminclient.SortedPartitions(m.replicas) {
+	for _, tp := range clusterinfo.SortedPartitions(m.replicas) {
 		target := m.replicas[tp]
 		_, active := current[tp]
 		switch {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 func TestParseMoves(t *testing.T) {
@@ -50,8 +50,8 @@ func TestParseMoves(t *testing.T) {
 }
 
 func TestAssignmentJSON(t *testing.T) {
-	got := assignmentJSON(map[adminclient.TopicPartition][]int32{{Topic: "t", Partition: 10}: {1, 2}, {Topic: "t", Partition: 9}: {3}},
-		map[partitionReplica]string{{adminclient.TopicPartition{Topic: "t", Partition: 10}, 2}: "/d<"})
+	got := assignmentJSON(map[clusterinfo.TopicPartition][]int32{{Topic: "t", Partition: 10}: {1, 2}, {Topic: "t", Partition: 9}: {3}},
+		map[partitionReplica]string{{clusterinfo.TopicPartition{Topic: "t", Partition: 10}, 2}: "/d<"})
 	want := `{"version":1,"partitions":[{"topic":"t","partition":9,"replicas":[3],"log_dirs":["any"]},{"topic":"t",` +
 		`"partition":10,"replicas":[1,2],"log_dirs":["any","/d<"]}]}`
 	if got != want {
@@ -70,8 +70,8 @@ func TestPartitionStates(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := partitionStates(m,
-		map[adminclient.TopicPartition]reassignment{{Topic: "t", Partition: 2}: {replicas: []int32{1, 3}, adding: []int32{3}}},
-		map[adminclient.TopicPartition][]int32{{Topic: "t", Partition: 10}: {1, 2}, {Topic: "t", Partition: 1}: {3, 1},
+		map[clusterinfo.TopicPartition]reassignment{{Topic: "t", Partition: 2}: {replicas: []int32{1, 3}, adding: []int32{3}}},
+		map[clusterinfo.TopicPartition][]int32{{Topic: "t", Partition: 10}: {1, 2}, {Topic: "t", Partition: 1}: {3, 1},
 			{Topic: "t", Partition: 2}: {1, 3}})
 	want := `Status of partition reassignment:
 There is no active reassignment of partition gone-0, but replica set is  rather than 1.
@@ -87,7 +87,7 @@ func TestDirStates(t *testing.T) {
 	m := &moves{dirs: map[partitionReplica]string{}}
 	dirs := map[partitionReplica]replicaDir{}
 	for i, at := range []replicaDir{{}, {current: "/a"}, {current: "/to"}, {current: "/a", future: "/to"}, {current: "/a", future: "/b"}} {
-		r := partitionReplica{adminclient.TopicPartition{Topic: "t", Partition: int32(i)}, 1}
+		r := partitionReplica{clusterinfo.TopicPartition{Topic: "t", Partition: int32(i)}, 1}
 		m.dirs[r] = "/to"
 		if i > 0 {
 			dirs[r] = at
@@ -109,11 +109,11 @@ func TestProposedRoutes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routes := proposedRoutes(m, map[adminclient.TopicPartition]reassignment{
+	routes := proposedRoutes(m, map[clusterinfo.TopicPartition]reassignment{
 		{Topic: "t", Partition: 1}: {replicas: []int32{1, 2, 3}, adding: []int32{3}, removing: []int32{2}},
 		{Topic: "u", Partition: 0}: {replicas: []int32{5, 6}, adding: []int32{6}},
-	}, map[adminclient.TopicPartition][]int32{{Topic: "t", Partition: 0}: {1, 2}, {Topic: "t", Partition: 1}: {1, 2, 3}})
-	for tp, want := range map[adminclient.TopicPartition]string{{Topic: "t", Partition: 0}: "[1 2] [3]",
+	}, map[clusterinfo.TopicPartition][]int32{{Topic: "t", Partition: 0}: {1, 2}, {Topic: "t", Partition: 1}: {1, 2, 3}})
+	for tp, want := range map[clusterinfo.TopicPartition]string{{Topic: "t", Partition: 0}: "[1 2] [3]",
 		{Topic: "t", Partition: 1}: "[1 2] [4]",
 		{Topic: "u", Partition: 0}: "[5] [6]"} {
 		if got := fmt.Sprint(routes[tp].sources, routes[tp].destinations); got != want {

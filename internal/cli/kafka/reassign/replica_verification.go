@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 const (
@@ -77,7 +78,7 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	v := &replicaVerifier{env: env, offsets: map[adminclient.TopicPartition]int64{}, replicas: map[int32][]adminclient.TopicPartition{},
+	v := &replicaVerifier{env: env, offsets: map[clusterinfo.TopicPartition]int64{}, replicas: map[int32][]clusterinfo.TopicPartition{},
 		ids: map[string][16]byte{}, lastReport: env.Now()}
 	for opt, n := range map[*joptsimple.Option]*int64{o.fetchSize: &v.fetchBytes, o.maxWait: &v.maxWaitMs, o.interval: &v.intervalMs} {
 		if *n, err = o.set.Number(opt); err != nil {
@@ -110,14 +111,14 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, t := range resp.Topics {
 		if t.Topic == nil || !filter.Matches(*t.Topic) {
 			continue
 		}
 		v.ids[*t.Topic] = t.TopicID
 		for _, p := range t.Partitions {
-			tp := adminclient.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
+			tp := clusterinfo.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
 			partitions = append(partitions, tp)
 			for _, id := range p.Replicas {
 				v.replicas[id] = append(v.replicas[id], tp)
@@ -153,8 +154,8 @@ type replicaVerifier struct {
 	admin                             *adminclient.Client
 	fetchBytes, maxWaitMs, intervalMs int64
 	ids                               map[string][16]byte
-	replicas                          map[int32][]adminclient.TopicPartition // by broker
-	offsets                           map[adminclient.TopicPartition]int64   // offset up to which the replicas are identical
+	replicas                          map[int32][]clusterinfo.TopicPartition // by broker
+	offsets                           map[clusterinfo.TopicPartition]int64   // offset up to which the replicas are identical
 	lastReport                        time.Time
 }
 
@@ -173,9 +174,9 @@ func (v *replicaVerifier) run() error {
 }
 
 // fetchAll sends one fetch request to each broker. A signal ends the wait and the tool.
-func (v *replicaVerifier) fetchAll(ctx context.Context) (map[adminclient.TopicPartition][]fetchedReplica, error) {
+func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPartition][]fetchedReplica, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	fetched := map[adminclient.TopicPartition][]fetchedReplica{}
+	fetched := map[clusterinfo.TopicPartition][]fetchedReplica{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for id, partitions := range v.replicas {
@@ -201,13 +202,13 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[adminclient.TopicPa
 	}
 }
 
-func (v *replicaVerifier) request(partitions []adminclient.TopicPartition) kmsg.Request {
+func (v *replicaVerifier) request(partitions []clusterinfo.TopicPartition) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis = int32(v.maxWaitMs)
 	req.MinBytes = 1
 	req.MaxBytes = 0x7fffffff
 	req.SessionEpoch = -1
-	slices.SortFunc(partitions, adminclient.ComparePartitions)
+	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	for _, tp := range partitions {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
 			t := kmsg.NewFetchRequestTopic()
@@ -222,7 +223,7 @@ func (v *replicaVerifier) request(partitions []adminclient.TopicPartition) kmsg.
 	return req
 }
 
-func (v *replicaVerifier) collect(fetched map[adminclient.TopicPartition][]fetchedReplica, broker int32, resp *kmsg.FetchResponse) {
+func (v *replicaVerifier) collect(fetched map[clusterinfo.TopicPartition][]fetchedReplica, broker int32, resp *kmsg.FetchResponse) {
 	for _, t := range resp.Topics {
 		topic := t.Topic
 		for name, id := range v.ids {
@@ -231,14 +232,14 @@ func (v *replicaVerifier) collect(fetched map[adminclient.TopicPartition][]fetch
 			}
 		}
 		for _, p := range t.Partitions {
-			tp := adminclient.TopicPartition{Topic: topic, Partition: p.Partition}
+			tp := clusterinfo.TopicPartition{Topic: topic, Partition: p.Partition}
 			fetched[tp] = append(fetched[tp], fetchedReplica{broker, p.HighWatermark, java.BrokerError(p.ErrorCode, nil), p.RecordBatches})
 		}
 	}
 }
 
 func (v *replicaVerifier) collectNone(
-	fetched map[adminclient.TopicPartition][]fetchedReplica, broker int32, partitions []adminclient.TopicPartition, err error,
+	fetched map[clusterinfo.TopicPartition][]fetchedReplica, broker int32, partitions []clusterinfo.TopicPartition, err error,
 ) {
 	for _, tp := range partitions {
 		fetched[tp] = append(fetched[tp], fetchedReplica{broker: broker, err: err})
@@ -246,9 +247,9 @@ func (v *replicaVerifier) collectNone(
 }
 
 // compare advances each partition's offset as far as its replicas are identical.
-func (v *replicaVerifier) compare(fetched map[adminclient.TopicPartition][]fetchedReplica) error {
-	worst, worstLag := adminclient.TopicPartition{}, int64(-1)
-	for _, tp := range adminclient.SortedPartitions(fetched) {
+func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetchedReplica) error {
+	worst, worstLag := clusterinfo.TopicPartition{}, int64(-1)
+	for _, tp := range clusterinfo.SortedPartitions(fetched) {
 		replicas := fetched[tp]
 		slices.SortFunc(replicas, func(a, b fetchedReplica) int { return cmp.Compare(a.broker, b.broker) })
 		next, err := v.agree(tp, replicas, v.offsets[tp])

@@ -3,9 +3,9 @@ package reassign
 import (
 	"fmt"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
@@ -30,7 +30,7 @@ func (r *fetchedReplica) next() (batch.Header, bool) {
 
 // agree compares the batches of all replicas and returns the offset after the last batch that they all have. Differing
 // batch offsets stop the tool; differing checksums are only reported.
-func (v *replicaVerifier) agree(tp adminclient.TopicPartition, replicas []fetchedReplica, from int64) (int64, error) {
+func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetchedReplica, from int64) (int64, error) {
 	for _, r := range replicas {
 		if r.err != nil {
 			failed := java.RuntimeException(fmt.Sprintf("Error in processing replica %d in partition %s at offset %d", r.broker, tp,

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -38,18 +39,18 @@ func written(t *testing.T, values ...string) []byte {
 		t.Fatal(err, stderr)
 	}
 	defer a.Close()
-	v := &replicaVerifier{env: env, admin: a, fetchBytes: 1 << 20, maxWaitMs: 1, offsets: map[adminclient.TopicPartition]int64{},
-		replicas: map[int32][]adminclient.TopicPartition{1: {{Topic: "t", Partition: 0}}}, ids: map[string][16]byte{}}
+	v := &replicaVerifier{env: env, admin: a, fetchBytes: 1 << 20, maxWaitMs: 1, offsets: map[clusterinfo.TopicPartition]int64{},
+		replicas: map[int32][]clusterinfo.TopicPartition{1: {{Topic: "t", Partition: 0}}}, ids: map[string][16]byte{}}
 	resp, err := a.Metadata("listTopics", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.ids["t"] = resp.Topics[0].TopicID
 	fetched, err := v.fetchAll(t.Context())
-	if err != nil || len(fetched[adminclient.TopicPartition{Topic: "t", Partition: 0}]) != 1 {
+	if err != nil || len(fetched[clusterinfo.TopicPartition{Topic: "t", Partition: 0}]) != 1 {
 		t.Fatal(fetched, err)
 	}
-	return fetched[adminclient.TopicPartition{Topic: "t", Partition: 0}][0].records
+	return fetched[clusterinfo.TopicPartition{Topic: "t", Partition: 0}][0].records
 }
 
 func TestReplicaComparison(t *testing.T) {
@@ -72,7 +73,7 @@ func TestReplicaComparison(t *testing.T) {
 			"t-0: replica 1's offset 0 doesn't match replica 2's offset 1", true},
 	} {
 		env, stdout, _ := clitest.Env("")
-		next, err := (&replicaVerifier{env: env}).agree(adminclient.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
+		next, err := (&replicaVerifier{env: env}).agree(clusterinfo.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
 		var exit *process.ExitError
 		if next != c.next || errors.As(err, &exit) != c.exit || !strings.Contains(stdout.String(), c.prints) ||
 			(c.prints == "") != (stdout.Len() == 0) {
@@ -80,7 +81,7 @@ func TestReplicaComparison(t *testing.T) {
 		}
 	}
 	env, _, _ := clitest.Env("")
-	_, err := (&replicaVerifier{env: env}).agree(adminclient.TopicPartition{Topic: "t", Partition: 0},
+	_, err := (&replicaVerifier{env: env}).agree(clusterinfo.TopicPartition{Topic: "t", Partition: 0},
 		[]fetchedReplica{{broker: 2, err: java.BrokerError(int16(wire.KafkaStorageError), nil)}}, 7)
 	if err == nil || err.Error() != "Error in processing replica 2 in partition t-0 at offset 7" {
 		t.Errorf("a replica that failed: %v", err)

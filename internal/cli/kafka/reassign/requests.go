@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -18,7 +19,7 @@ type reassignment struct{ replicas, adding, removing []int32 }
 
 // reassignments returns the reassignments in progress for the given partitions. nil means all
 // partitions.
-func reassignments(a *adminclient.Client, partitions []adminclient.TopicPartition) (map[adminclient.TopicPartition]reassignment, error) {
+func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]reassignment, error) {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
 	if partitions != nil {
@@ -36,10 +37,10 @@ func reassignments(a *adminclient.Client, partitions []adminclient.TopicPartitio
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
-	found := map[adminclient.TopicPartition]reassignment{}
+	found := map[clusterinfo.TopicPartition]reassignment{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			found[adminclient.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = reassignment{p.Replicas, p.AddingReplicas,
+			found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = reassignment{p.Replicas, p.AddingReplicas,
 				p.RemovingReplicas}
 		}
 	}
@@ -49,11 +50,11 @@ func reassignments(a *adminclient.Client, partitions []adminclient.TopicPartitio
 // alterReassignments starts reassignments. nil replicas cancel the reassignment of a
 // partition.
 func alterReassignments(
-	a *adminclient.Client, replicas map[adminclient.TopicPartition][]int32, otherFactor bool,
-) (map[adminclient.TopicPartition]error, error) {
+	a *adminclient.Client, replicas map[clusterinfo.TopicPartition][]int32, otherFactor bool,
+) (map[clusterinfo.TopicPartition]error, error) {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis, req.AllowReplicationFactorChange = int32(a.Timeout.Milliseconds()), otherFactor
-	for _, tp := range adminclient.SortedPartitions(replicas) {
+	for _, tp := range clusterinfo.SortedPartitions(replicas) {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
 			t := kmsg.NewAlterPartitionAssignmentsRequestTopic()
 			t.Topic = tp.Topic
@@ -68,7 +69,7 @@ func alterReassignments(
 	if err != nil {
 		return nil, err
 	}
-	errs := map[adminclient.TopicPartition]error{}
+	errs := map[clusterinfo.TopicPartition]error{}
 	if err := java.BrokerError(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		for tp := range replicas {
 			errs[tp] = err
@@ -78,7 +79,7 @@ func alterReassignments(
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if err := java.BrokerError(p.ErrorCode, p.ErrorMessage); err != nil {
-				errs[adminclient.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = err
+				errs[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = err
 			}
 		}
 	}
@@ -86,12 +87,12 @@ func alterReassignments(
 }
 
 // replicasOf returns the replicas of every partition of the given topics, ignoring topics that do not exist.
-func replicasOf(a *adminclient.Client, topics []string) (map[adminclient.TopicPartition][]int32, error) {
+func replicasOf(a *adminclient.Client, topics []string) (map[clusterinfo.TopicPartition][]int32, error) {
 	resp, err := a.Metadata("describeTopics", sortedCompact(topics))
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
-	found := map[adminclient.TopicPartition][]int32{}
+	found := map[clusterinfo.TopicPartition][]int32{}
 	for _, t := range resp.Topics {
 		if t.Topic == nil || wire.ErrorCode(t.ErrorCode) == wire.UnknownTopicOrPartition {
 			continue
@@ -100,7 +101,7 @@ func replicasOf(a *adminclient.Client, topics []string) (map[adminclient.TopicPa
 			return nil, java.ExecutionFailed(err)
 		}
 		for _, p := range t.Partitions {
-			found[adminclient.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = p.Replicas
+			found[clusterinfo.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = p.Replicas
 		}
 	}
 	return found, nil
@@ -113,7 +114,7 @@ func sortedCompact(texts []string) []string {
 }
 
 // mustHaveTopics returns an error for topics without partitions.
-func mustHaveTopics(topics []string, replicas map[adminclient.TopicPartition][]int32) error {
+func mustHaveTopics(topics []string, replicas map[clusterinfo.TopicPartition][]int32) error {
 	for _, topic := range sortedCompact(topics) {
 		known := false
 		for tp := range replicas {
@@ -147,7 +148,7 @@ func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partit
 		for _, dir := range dirs {
 			for _, t := range dir.Topics {
 				for _, p := range t.Partitions {
-					r := partitionReplica{adminclient.TopicPartition{Topic: t.Topic, Partition: p.Partition}, broker}
+					r := partitionReplica{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, broker}
 					at := found[r]
 					if p.IsFuture {
 						at.future = dir.Dir
@@ -201,13 +202,13 @@ func compareReplicas(a, b partitionReplica) int {
 	if a.broker != b.broker {
 		return int(a.broker) - int(b.broker)
 	}
-	return adminclient.ComparePartitions(a.TopicPartition, b.TopicPartition)
+	return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
 }
 
 // partitionErrors returns a line for each partition that was rejected.
-func partitionErrors(errs map[adminclient.TopicPartition]error) string {
+func partitionErrors(errs map[clusterinfo.TopicPartition]error) string {
 	var lines []string
-	for _, tp := range adminclient.SortedPartitions(errs) {
+	for _, tp := range clusterinfo.SortedPartitions(errs) {
 		lines = append(lines, fmt.Sprintf("%s: %s", tp, errs[tp]))
 	}
 	return strings.Join(lines, "\n")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // The configs that throttle replication (KIP-73, KIP-113).
@@ -92,7 +93,7 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 // setThrottles limits the replication traffic of the reassignments in a file and of those in
 // progress, as specified by the options.
 func (t *reassignTool) setThrottles(
-	m *moves, current map[adminclient.TopicPartition]reassignment, replicas map[adminclient.TopicPartition][]int32,
+	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) error {
 	between, err := t.set.Number(t.throttle)
 	if err != nil {
@@ -134,9 +135,9 @@ type route struct{ sources, destinations []int32 }
 // proposedRoutes returns the routes of the reassignments in progress and in a file. If a
 // partition is already being reassigned, its sources stay the same.
 func proposedRoutes(
-	m *moves, current map[adminclient.TopicPartition]reassignment, replicas map[adminclient.TopicPartition][]int32,
-) map[adminclient.TopicPartition]route {
-	routes := map[adminclient.TopicPartition]route{}
+	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+) map[clusterinfo.TopicPartition]route {
+	routes := map[clusterinfo.TopicPartition]route{}
 	for tp, r := range current {
 		routes[tp] = route{sources: without(r.replicas, r.adding), destinations: r.adding}
 	}
@@ -154,7 +155,7 @@ func without(ids, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(others, id) })
 }
 
-func (t *reassignTool) throttleBetween(routes map[adminclient.TopicPartition]route, bytesPerSecond int64) error {
+func (t *reassignTool) throttleBetween(routes map[clusterinfo.TopicPartition]route, bytesPerSecond int64) error {
 	leaders, followers := map[string][]string{}, map[string][]string{}
 	var topics []string
 	var brokers []int32

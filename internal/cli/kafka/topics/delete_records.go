@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -87,7 +88,7 @@ type deletedRecords struct {
 }
 
 // deleteRecords sends a request to the leader of each partition. Retries are harmless.
-func deleteRecords(a *adminclient.Client, file *recordsFile) map[adminclient.TopicPartition]deletedRecords {
+func deleteRecords(a *adminclient.Client, file *recordsFile) map[clusterinfo.TopicPartition]deletedRecords {
 	var shards []kgo.ResponseShard
 	err := a.Retry("deleteRecords(api=METADATA)", func(ctx context.Context) error {
 		shards = a.RequestSharded(ctx, file.request(a.Timeout))
@@ -98,19 +99,19 @@ func deleteRecords(a *adminclient.Client, file *recordsFile) map[adminclient.Top
 		}
 		return nil
 	})
-	results := map[adminclient.TopicPartition]deletedRecords{}
+	results := map[clusterinfo.TopicPartition]deletedRecords{}
 	for _, shard := range shards {
 		if shard.Err != nil {
 			for _, rt := range shard.Req.(*kmsg.DeleteRecordsRequest).Topics {
 				for _, rp := range rt.Partitions {
-					results[adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = deletedRecords{err: err}
+					results[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = deletedRecords{err: err}
 				}
 			}
 			continue
 		}
 		for _, rt := range shard.Resp.(*kmsg.DeleteRecordsResponse).Topics {
 			for _, rp := range rt.Partitions {
-				tp := adminclient.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}
+				tp := clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}
 				results[tp] = deletedRecords{rp.LowWatermark, java.BrokerError(rp.ErrorCode, nil)}
 				logDeleteError(a, tp, wire.ErrorCode(rp.ErrorCode))
 			}
@@ -119,7 +120,7 @@ func deleteRecords(a *adminclient.Client, file *recordsFile) map[adminclient.Top
 	return results
 }
 
-func logDeleteError(a *adminclient.Client, tp adminclient.TopicPartition, code wire.ErrorCode) {
+func logDeleteError(a *adminclient.Client, tp clusterinfo.TopicPartition, code wire.ErrorCode) {
 	if code != wire.None {
 		a.Env.Log("ERROR", fmt.Sprintf("%s DeleteRecords request for topic partition %s failed due to an unexpected error %s",
 			a.Name, tp, code.Name()),
@@ -135,7 +136,7 @@ func (f *recordsFile) request(timeout time.Duration) *kmsg.DeleteRecordsRequest 
 		rt.Topic = topic
 		for _, id := range ids {
 			rp := kmsg.NewDeleteRecordsRequestTopicPartition()
-			rp.Partition, rp.Offset = id, f.before[adminclient.TopicPartition{Topic: topic, Partition: id}]
+			rp.Partition, rp.Offset = id, f.before[clusterinfo.TopicPartition{Topic: topic, Partition: id}]
 			rt.Partitions = append(rt.Partitions, rp)
 		}
 		req.Topics = append(req.Topics, rt)

@@ -7,15 +7,15 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // recordsFile is the content of --offset-json-file: for each partition, the offset before
 // which records are deleted, or -1 for all records.
 type recordsFile struct {
-	partitions []adminclient.TopicPartition
-	before     map[adminclient.TopicPartition]int64
+	partitions []clusterinfo.TopicPartition
+	before     map[clusterinfo.TopicPartition]int64
 }
 
 func readRecordsFile(path string) (*recordsFile, error) {
@@ -55,7 +55,7 @@ func parseRecords(list java.JSONValue) (*recordsFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := &recordsFile{before: map[adminclient.TopicPartition]int64{}}
+	file := &recordsFile{before: map[clusterinfo.TopicPartition]int64{}}
 	var twice []string
 	for _, item := range items {
 		tp, offset, err := parseRecordsEntry(item)
@@ -76,7 +76,7 @@ func parseRecords(list java.JSONValue) (*recordsFile, error) {
 	return file, nil
 }
 
-func parseRecordsEntry(item java.JSONValue) (tp adminclient.TopicPartition, offset int64, err error) {
+func parseRecordsEntry(item java.JSONValue) (tp clusterinfo.TopicPartition, offset int64, err error) {
 	entry, err := item.Object()
 	if err != nil {
 		return tp, 0, err

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 const getOffsetsAbout = "An interactive shell for getting topic-partition offsets."
@@ -123,7 +124,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
-	slices.SortFunc(partitions, func(a, b adminclient.TopicPartition) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(partitions, func(a, b clusterinfo.TopicPartition) int { return strings.Compare(a.String(), b.String()) })
 	for _, tp := range partitions {
 		listed := offsets[tp]
 		if listed.Err != nil {
@@ -191,19 +192,19 @@ func parseOffsetTime(text string) (int64, error) {
 	return timestamp, nil
 }
 
-func matchingPartitions(a *adminclient.Client, filter partitionFilter, noInternal bool) ([]adminclient.TopicPartition, error) {
+func matchingPartitions(a *adminclient.Client, filter partitionFilter, noInternal bool) ([]clusterinfo.TopicPartition, error) {
 	resp, err := a.Metadata("listTopics", nil)
 	if err != nil {
 		return nil, err
 	}
-	var partitions []adminclient.TopicPartition
+	var partitions []clusterinfo.TopicPartition
 	for _, topic := range resp.Topics {
 		if topic.Topic == nil || (noInternal && topic.IsInternal) {
 			continue
 		}
 		for _, p := range topic.Partitions {
 			if filter(*topic.Topic, p.Partition) {
-				partitions = append(partitions, adminclient.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
+				partitions = append(partitions, clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
 			}
 		}
 	}

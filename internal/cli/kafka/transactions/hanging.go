@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -23,16 +24,16 @@ const maxPartitionsPerRequest = 500
 // describeProducers returns the active producers of partitions, as reported by their leaders or by the specified
 // broker.
 func describeProducers(
-	a *adminclient.Client, partitions []adminclient.TopicPartition, broker *int32,
-) (map[adminclient.TopicPartition][]activeProducer, error) {
-	found := map[adminclient.TopicPartition][]activeProducer{}
+	a *adminclient.Client, partitions []clusterinfo.TopicPartition, broker *int32,
+) (map[clusterinfo.TopicPartition][]activeProducer, error) {
+	found := map[clusterinfo.TopicPartition][]activeProducer{}
 	for some := range slices.Chunk(partitions, maxPartitionsPerRequest) {
 		err := a.Retry("describeProducers", func(ctx context.Context) error {
 			leaders, err := a.Leaders(some)
 			if err != nil {
 				return err
 			}
-			byLeader := map[int32][]adminclient.TopicPartition{}
+			byLeader := map[int32][]clusterinfo.TopicPartition{}
 			for _, tp := range some {
 				leader, exists := leaders[tp]
 				switch {
@@ -62,8 +63,8 @@ func describeProducers(
 // producersOn sends DescribeProducers to one broker. If the broker is no longer the leader, the caller can retry. If
 // the user chose the broker, NOT_LEADER_OR_FOLLOWER means that it hosts no replica, which is an error.
 func producersOn(
-	ctx context.Context, a *adminclient.Client, node int32, partitions []adminclient.TopicPartition,
-	found map[adminclient.TopicPartition][]activeProducer, named bool,
+	ctx context.Context, a *adminclient.Client, node int32, partitions []clusterinfo.TopicPartition,
+	found map[clusterinfo.TopicPartition][]activeProducer, named bool,
 ) error {
 	req := kmsg.NewPtrDescribeProducersRequest()
 	for name, ids := range adminclient.ByTopic(partitions) {
@@ -77,7 +78,7 @@ func producersOn(
 	}
 	for _, topic := range resp.(*kmsg.DescribeProducersResponse).Topics {
 		for _, p := range topic.Partitions {
-			tp := adminclient.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
+			tp := clusterinfo.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
 			switch code := wire.ErrorCode(p.ErrorCode); {
 			case code == wire.None:
 				found[tp] = p.ActiveProducers
@@ -105,12 +106,12 @@ func (t *transactionTool) brokerID() *int32 {
 }
 
 func (t *transactionTool) describeProducers() error {
-	tp := adminclient.TopicPartition{Topic: t.given.Value(t.args.topic), Partition: int32(t.given.Number(t.args.partition))}
+	tp := clusterinfo.TopicPartition{Topic: t.given.Value(t.args.topic), Partition: int32(t.given.Number(t.args.partition))}
 	broker, on := t.brokerID(), "leader"
 	if broker != nil {
 		on = fmt.Sprintf("broker %d", *broker)
 	}
-	found, err := describeProducers(t.admin, []adminclient.TopicPartition{tp}, broker)
+	found, err := describeProducers(t.admin, []clusterinfo.TopicPartition{tp}, broker)
 	if err != nil {
 		return failedTo("describe producers for partition "+tp.String()+" on "+on, err)
 	}
@@ -142,7 +143,7 @@ func (t *transactionTool) checkSearch() error {
 
 // openTransaction is a transaction that is open in a partition.
 type openTransaction struct {
-	adminclient.TopicPartition
+	clusterinfo.TopicPartition
 	activeProducer
 }
 
@@ -183,10 +184,10 @@ func (t *transactionTool) findHanging() error {
 }
 
 // searched returns the sorted partitions to search.
-func (t *transactionTool) searched() ([]adminclient.TopicPartition, error) {
+func (t *transactionTool) searched() ([]clusterinfo.TopicPartition, error) {
 	topic := t.given.Value(t.args.searchedTopic)
 	if t.given.Has(t.args.searchedPartition) {
-		return []adminclient.TopicPartition{{Topic: topic, Partition: int32(t.given.Number(t.args.searchedPartition))}}, nil
+		return []clusterinfo.TopicPartition{{Topic: topic, Partition: int32(t.given.Number(t.args.searchedPartition))}}, nil
 	}
 	var topics []string // nil means all topics
 	if topic != "" {
@@ -197,18 +198,18 @@ func (t *transactionTool) searched() ([]adminclient.TopicPartition, error) {
 		return nil, failedTo("describe topics", err)
 	}
 	broker := t.brokerID()
-	var all []adminclient.TopicPartition
+	var all []clusterinfo.TopicPartition
 	for _, found := range resp.Topics {
 		if err := java.BrokerError(found.ErrorCode, nil); err != nil {
 			return nil, failedTo(fmt.Sprintf("describe %d topics", max(1, len(topics))), err)
 		}
 		for _, p := range found.Partitions {
 			if broker == nil || slices.Contains(p.Replicas, *broker) {
-				all = append(all, adminclient.TopicPartition{Topic: *found.Topic, Partition: p.Partition})
+				all = append(all, clusterinfo.TopicPartition{Topic: *found.Topic, Partition: p.Partition})
 			}
 		}
 	}
-	slices.SortFunc(all, adminclient.ComparePartitions)
+	slices.SortFunc(all, clusterinfo.ComparePartitions)
 	return all, nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -171,14 +172,14 @@ type transactionDescription struct {
 
 // partitions returns the sorted partitions of the open transaction, including those whose marker has not been written
 // yet.
-func (d *transactionDescription) partitions() []adminclient.TopicPartition {
-	var all []adminclient.TopicPartition
+func (d *transactionDescription) partitions() []clusterinfo.TopicPartition {
+	var all []clusterinfo.TopicPartition
 	for _, topic := range d.Topics {
 		for _, p := range topic.Partitions {
-			all = append(all, adminclient.TopicPartition{Topic: topic.Topic, Partition: p})
+			all = append(all, clusterinfo.TopicPartition{Topic: topic.Topic, Partition: p})
 		}
 	}
-	slices.SortFunc(all, adminclient.ComparePartitions)
+	slices.SortFunc(all, clusterinfo.ComparePartitions)
 	return all
 }
 
@@ -246,7 +247,7 @@ func (t *transactionTool) forceTerminate() error {
 
 // abort writes an abort marker directly to a partition, for a transaction that the coordinator does not track.
 func (t *transactionTool) abort() error {
-	tp := adminclient.TopicPartition{Topic: t.given.Value(t.args.topic), Partition: int32(t.given.Number(t.args.partition))}
+	tp := clusterinfo.TopicPartition{Topic: t.given.Value(t.args.topic), Partition: int32(t.given.Number(t.args.partition))}
 	marker := kmsg.NewWriteTxnMarkersRequestMarker()
 	marker.ProducerID = t.given.Number(t.args.producer)
 	marker.ProducerEpoch = int16(t.given.Number(t.args.producerEpoch))
@@ -270,8 +271,8 @@ func (t *transactionTool) abort() error {
 }
 
 // openAt returns the producer whose open transaction starts at this offset.
-func (t *transactionTool) openAt(tp adminclient.TopicPartition, offset int64) (activeProducer, error) {
-	found, err := describeProducers(t.admin, []adminclient.TopicPartition{tp}, nil)
+func (t *transactionTool) openAt(tp clusterinfo.TopicPartition, offset int64) (activeProducer, error) {
+	found, err := describeProducers(t.admin, []clusterinfo.TopicPartition{tp}, nil)
 	if err != nil {
 		return activeProducer{}, failedTo("validate producer state for partition "+tp.String(), err)
 	}
@@ -284,7 +285,7 @@ func (t *transactionTool) openAt(tp adminclient.TopicPartition, offset int64) (a
 		strconv.FormatInt(offset, 10) + " on partition " + tp.String())
 }
 
-func writeAbort(a *adminclient.Client, tp adminclient.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
+func writeAbort(a *adminclient.Client, tp clusterinfo.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
 	topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
 	topic.Topic, topic.Partitions = tp.Topic, []int32{tp.Partition}
 	marker.Topics = append(marker.Topics, topic)

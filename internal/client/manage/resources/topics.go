@@ -16,10 +16,10 @@ const RiskTopicDeletion = "deleting a topic deletes all of its records"
 
 // NewTopic describes a topic to create. A number that is 0 or -1 selects the cluster's default.
 type NewTopic struct {
-	Name              string
-	Partitions        int32
-	ReplicationFactor int16
-	Configs           map[string]string
+	Name              string            `json:"name"`
+	Partitions        int32             `json:"partitions" doc:"-1 for the broker default."`
+	ReplicationFactor int16             `json:"replicationFactor" doc:"-1 for the broker default."`
+	Configs           map[string]string `json:"configs,omitempty"`
 }
 
 // CreateTopic creates a topic. The result has its effective settings if the user may describe them.
