@@ -108,7 +108,7 @@ func newBackups(w *simulation) *backups {
 	const ms = time.Millisecond
 	rng := w.rng("backups")
 	b := &backups{w: w, rng: rng, counts: new(BackupCounts), bank: &bank{postings: map[string]posting{}}, commits: newCommits(w),
-		catalogView: catalogView{saved: map[wire.UUID]*savedBackup{}, pointers: map[metadata.RemoteLogKey]pointerObjects{}},
+		catalogView: catalogView{saved: map[wire.UUID]*savedBackup{}, pointers: map[metadata.PartitionID]pointerObjects{}},
 		copies:      map[string]*topicCopy{}, image: metadata.Empty(), params: backupParams{
 			gap: oneOf(rng, 150*ms, 600*ms, 2000*ms), interval: oneOf(rng, 0, 1500*ms), retention: oneOf(rng, 1000*ms, 3000*ms, time.Hour),
 			latency: oneOf(rng, 0, 0, 25*ms), tiered: []string{creditsTopic},

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // The bank is an exactly-once application in the style of Kafka Streams. Each partition of the orders topic has a teller, which
@@ -137,7 +138,7 @@ type teller struct {
 
 	producer  txn.Producer
 	conn      uint64
-	sequences map[txn.Partition]int32
+	sequences map[commitlog.TopicPartition]int32
 	balances  [accounts]int
 	position  int64
 	commits   int
@@ -205,7 +206,7 @@ func (t *teller) callCoordinator(what string, handle func(c *txn.Coordinator, co
 			return wire.RequestTimedOut
 		}
 		if got.code == wire.None && got.producer != t.producer {
-			t.producer, t.sequences = got.producer, map[txn.Partition]int32{}
+			t.producer, t.sequences = got.producer, map[commitlog.TopicPartition]int32{}
 		}
 		if got.code == wire.ConcurrentTransactions {
 			return wire.RequestTimedOut
@@ -384,15 +385,15 @@ func (t *teller) transact() bool {
 }
 
 // add adds a partition to the transaction, if the protocol requires it.
-func (t *teller) add(at txn.Partition) bool {
+func (t *teller) add(at commitlog.TopicPartition) bool {
 	return t.number == 0 || t.callCoordinator("add", func(c *txn.Coordinator, conn uint64, producer txn.Producer) txnResponse {
-		code := c.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at}})
+		code := c.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []commitlog.TopicPartition{at}})
 		return txnResponse{producer, code}
 	})
 }
 
 func (t *teller) produce(topic string, number int32, records []batch.Record) bool {
-	at := txn.Partition{Topic: topic, Number: number}
+	at := commitlog.TopicPartition{Topic: topic, Partition: number}
 	if len(records) == 0 {
 		return true
 	}
@@ -437,18 +438,18 @@ func (s *script) send(topic string, req produceRequest) bool {
 }
 
 func (t *teller) commitOffset(offset int64) bool {
-	at, version := txn.Partition{Topic: metadata.OffsetsTopic, Number: shard.PartitionOf(bankGroup, 2)}, int16(3)
+	at, version := commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: shard.PartitionOf(bankGroup, 2)}, int16(3)
 	if t.number == 0 {
 		version = 5
 	}
 	producer := t.producer
 	return t.add(at) && t.retry("commit an offset", func() wire.ErrorCode {
-		code := t.call(t.leader(at.Topic, at.Number), "offset", func(p *process) wire.ErrorCode {
+		code := t.call(t.leader(at.Topic, at.Partition), "offset", func(p *process) wire.ErrorCode {
 			req := &wire.TxnOffsetCommitRequest{TransactionalId: t.id, GroupId: bankGroup, ProducerId: producer.ID,
 				ProducerEpoch: producer.Epoch, GenerationIdOrMemberEpoch: -1, Topics: []wire.TxnOffsetCommitRequestTopic{{Name: ordersTopic,
 					Partitions: []wire.TxnOffsetCommitRequestPartition{{PartitionIndex: t.number, CommittedOffset: offset, CommittedLeaderEpoch: -1}}}}}
 			return p.groups.TxnOffsetCommit(version, req, func(int32) wire.ErrorCode {
-				return p.verifier.Verify(txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at},
+				return p.verifier.Verify(txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []commitlog.TopicPartition{at},
 					VerifyOnly: version < 5})[0]
 			}).Topics[0].Partitions[0].ErrorCode
 		})

@@ -20,7 +20,7 @@ import (
 type catalogView struct {
 	reader   *remotelog.Storage
 	saved    map[wire.UUID]*savedBackup
-	pointers map[metadata.RemoteLogKey]pointerObjects
+	pointers map[metadata.PartitionID]pointerObjects
 }
 
 // savedBackup is a backup that is or was registered.
@@ -52,7 +52,7 @@ func (b *backups) store() objstore.Store {
 	return directStore{&objstoretest.Client{Bucket: b.w.tier.bucket}, b}
 }
 
-func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) remotelog.Log {
+func (b *backups) remoteLog(key metadata.PartitionID, p metadata.RemoteLog) remotelog.Log {
 	if b.reader == nil {
 		b.reader = remotelog.New(remotelog.Options{
 			Store: b.store(), Sched: checkerScheduler(),
@@ -61,7 +61,7 @@ func (b *backups) remoteLog(key metadata.RemoteLogKey, p metadata.RemoteLog) rem
 	return b.reader.Log(b.image.Storage().ID, key, p)
 }
 
-func (b *backups) objectsOf(key metadata.RemoteLogKey, p metadata.RemoteLog) (names []string, err error) {
+func (b *backups) objectsOf(key metadata.PartitionID, p metadata.RemoteLog) (names []string, err error) {
 	id := b.image.Storage().ID
 	err = b.remoteLog(key, p).Objects(context.Background(), func(o remotelog.Object) { names = append(names, o.Name(id)) })
 	return slices.Compact(names), err

@@ -22,7 +22,7 @@ func (b *backups) served(p *process, req *wire.FetchRequest, resp *wire.FetchRes
 		return
 	}
 	b.commits.follow()
-	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: q.Partition}
+	key := metadata.PartitionID{TopicID: part.TopicID(), Partition: q.Partition}
 	l := b.commits.of(topic, key, 0)
 	if _, leads := part.Leads(); leads && d.ErrorCode == wire.OffsetOutOfRange && (topic == steadyTopic || topic == creditsTopic) &&
 		q.FetchOffset < part.HighWatermark() {

@@ -101,7 +101,7 @@ func (l *committedLog) parse(list entries, data []byte) (entries, error) {
 
 // leaderTerm is a leader epoch of a partition.
 type leaderTerm struct {
-	key   metadata.RemoteLogKey
+	key   metadata.PartitionID
 	epoch int32
 }
 
@@ -126,7 +126,7 @@ func newCommits(w *simulation) *commits {
 
 // of returns the committed log of a partition. Unclean elections rewrite the lossy topic, which therefore has one log for each
 // leader epoch.
-func (c *commits) of(topic string, key metadata.RemoteLogKey, epoch int32) *committedLog {
+func (c *commits) of(topic string, key metadata.PartitionID, epoch int32) *committedLog {
 	at := leaderTerm{key, epoch}
 	if topic != lossyTopic {
 		at.epoch = 0
@@ -148,8 +148,8 @@ func (c *commits) noteElections(image *metadata.Image) {
 	}
 }
 
-func keyOf(t *metadata.Topic, number int32) metadata.RemoteLogKey {
-	return metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
+func keyOf(t *metadata.Topic, number int32) metadata.PartitionID {
+	return metadata.PartitionID{TopicID: t.ID, Partition: number}
 }
 
 // watch starts to follow the new replicas of a process.
@@ -186,7 +186,7 @@ func (c *commits) copyFrom(part *replica.Partition) error {
 	if !leads || !c.w.backups.follows(part.Topic()) {
 		return nil
 	}
-	key, log := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}, part.Log()
+	key, log := metadata.PartitionID{TopicID: part.TopicID(), Partition: part.Number()}, part.Log()
 	l, end := c.of(part.Topic(), key, epoch), part.HighWatermark()
 	if part.Topic() == lossyTopic { // the leader's log up to the start of its epoch defines the partition
 		end = max(end, log.EndOffset())

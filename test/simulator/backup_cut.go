@@ -23,7 +23,7 @@ type cut struct {
 // cutPart is the content of one partition.
 type cutPart struct {
 	topic      string
-	key        metadata.RemoteLogKey
+	key        metadata.PartitionID
 	epoch      int32 // leader epoch
 	start, end int64
 	entries
@@ -258,13 +258,13 @@ type sharePosition struct{ start, end int64 }
 
 // sharePositions replays the committed share group states up to the cut. It also returns a description of a snapshot that
 // is needed but lies below the start of the cut, or "".
-func (c *cut) sharePositions() (positions map[metadata.RemoteLogKey]sharePosition, pruned string) {
-	positions = map[metadata.RemoteLogKey]sharePosition{}
+func (c *cut) sharePositions() (positions map[metadata.PartitionID]sharePosition, pruned string) {
+	positions = map[metadata.PartitionID]sharePosition{}
 	for _, p := range c.parts {
 		if p.topic != metadata.ShareStateTopic {
 			continue
 		}
-		snapshots := map[metadata.RemoteLogKey]int64{}
+		snapshots := map[metadata.PartitionID]int64{}
 		for _, e := range p.log.entries[:p.log.search(p.end)] {
 			for _, r := range e.records {
 				key, at, snapshot := decodeShareState(r)
@@ -285,7 +285,7 @@ func (c *cut) sharePositions() (positions map[metadata.RemoteLogKey]sharePositio
 	return positions, pruned
 }
 
-func decodeShareState(r batch.Record) (key metadata.RemoteLogKey, at sharePosition, snapshot bool) {
+func decodeShareState(r batch.Record) (key metadata.PartitionID, at sharePosition, snapshot bool) {
 	k, err := wire.DecodeShareRecordKey(r.Key)
 	must(err)
 	v, _, err := wire.DecodeShareRecordValue(k.RecordType(), r.Value)
@@ -293,13 +293,13 @@ func decodeShareState(r batch.Record) (key metadata.RemoteLogKey, at sharePositi
 	switch k := k.(type) {
 	case *wire.ShareSnapshotKey:
 		v := v.(*wire.ShareSnapshotValue)
-		key, at.start, snapshot = metadata.RemoteLogKey{TopicID: k.TopicId, Partition: k.Partition}, v.StartOffset, true
+		key, at.start, snapshot = metadata.PartitionID{TopicID: k.TopicId, Partition: k.Partition}, v.StartOffset, true
 		for _, b := range v.StateBatches {
 			at.end = max(at.end, b.LastOffset+1)
 		}
 	case *wire.ShareUpdateKey:
 		v := v.(*wire.ShareUpdateValue)
-		key, at.start = metadata.RemoteLogKey{TopicID: k.TopicId, Partition: k.Partition}, v.StartOffset
+		key, at.start = metadata.PartitionID{TopicID: k.TopicId, Partition: k.Partition}, v.StartOffset
 		for _, b := range v.StateBatches {
 			at.end = max(at.end, b.LastOffset+1)
 		}

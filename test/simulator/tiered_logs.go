@@ -40,13 +40,13 @@ type remoteLogs struct {
 	t     *tier
 	image *metadata.Image // the newest that any node has applied
 	logs  []*remoteLog
-	byKey map[metadata.RemoteLogKey]*remoteLog
+	byKey map[metadata.PartitionID]*remoteLog
 	due   bool // verifyAll is scheduled
 }
 
 // remoteLog is what is known about a tiered partition.
 type remoteLog struct {
-	key     metadata.RemoteLogKey
+	key     metadata.PartitionID
 	topic   string
 	at      history.Partition
 	pointer metadata.RemoteLog // zero if there is none
@@ -63,7 +63,7 @@ type remoteBatch struct {
 }
 
 func newRemoteLogs(t *tier) *remoteLogs {
-	return &remoteLogs{t: t, image: metadata.Empty(), byKey: map[metadata.RemoteLogKey]*remoteLog{}}
+	return &remoteLogs{t: t, image: metadata.Empty(), byKey: map[metadata.PartitionID]*remoteLog{}}
 }
 
 func (r *remoteLogs) of(t *metadata.Topic, number int32) *remoteLog {
@@ -71,7 +71,7 @@ func (r *remoteLogs) of(t *metadata.Topic, number int32) *remoteLog {
 }
 
 func (r *remoteLogs) named(topic string, id wire.UUID, number int32) *remoteLog {
-	key := metadata.RemoteLogKey{TopicID: id, Partition: number}
+	key := metadata.PartitionID{TopicID: id, Partition: number}
 	if r.byKey[key] == nil {
 		r.byKey[key] = &remoteLog{key: key, topic: topic, at: r.t.w.seen.at(topic, id, number)}
 		r.logs = append(r.logs, r.byKey[key])

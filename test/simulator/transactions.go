@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // buildTransactions creates the transaction coordinator, like package node.
@@ -160,7 +161,7 @@ func (p *process) addForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPa
 		}
 		for _, t := range q.Topics {
 			for _, number := range t.Partitions {
-				adds[i].Partitions = append(adds[i].Partitions, txn.Partition{Topic: t.Name, Number: number})
+				adds[i].Partitions = append(adds[i].Partitions, commitlog.TopicPartition{Topic: t.Name, Partition: number})
 			}
 		}
 	}
@@ -170,7 +171,7 @@ func (p *process) addForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPa
 	for i, add := range adds {
 		result := wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult{TransactionalId: add.TransactionalID}
 		for k, at := range add.Partitions {
-			one := wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: at.Number, PartitionErrorCode: codes[i][k]}
+			one := wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: at.Partition, PartitionErrorCode: codes[i][k]}
 			place := slices.IndexFunc(result.TopicResults, func(t wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult) bool {
 				return t.Name == at.Topic
 			})
@@ -200,7 +201,7 @@ func (p *process) serveTransactional(req *produceRequest, reply func(any)) {
 	}
 	p.call(func() {
 		code := p.verifier.Verify(txn.Addition{TransactionalID: req.transactional, Producer: txn.Producer{ID: id, Epoch: epoch},
-			Partitions: []txn.Partition{{Topic: part.Topic(), Number: part.Number()}}, VerifyOnly: !req.adds})[0]
+			Partitions: []commitlog.TopicPartition{{Topic: part.Topic(), Partition: part.Number()}}, VerifyOnly: !req.adds})[0]
 		if code != wire.None {
 			reply(produced{code: code, offset: -1})
 			return

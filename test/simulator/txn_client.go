@@ -192,7 +192,7 @@ func (t *txnClient) add(number int32, then func()) {
 	t.request("add", func(p *process) any {
 		return txnResponse{
 			code: p.txns.AddPartitions(conn, txn.Addition{
-				TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{{Topic: steadyTopic, Number: number}},
+				TransactionalID: t.id, Producer: producer, Partitions: []commitlog.TopicPartition{{Topic: steadyTopic, Partition: number}},
 			}),
 		}
 	}, func(response any) {
@@ -271,12 +271,12 @@ func (t *txnClient) commitOffset() {
 
 func (t *txnClient) sendOffset(req *wire.TxnOffsetCommitRequest) {
 	offsetAdmin := shard.PartitionOf(req.GroupId, 2)
-	at := txn.Partition{Topic: metadata.OffsetsTopic, Number: offsetAdmin}
+	at := commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: offsetAdmin}
 	if !t.adds {
 		producer, conn := t.producer, t.conn
 		t.request("add offsets", func(p *process) any {
 			return txnResponse{
-				code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at}}),
+				code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []commitlog.TopicPartition{at}}),
 			}
 		}, func(response any) {
 			if a, ok := response.(txnResponse); !ok || a.code != wire.None {
@@ -298,12 +298,12 @@ func (t *txnClient) retryOffset(req *wire.TxnOffsetCommitRequest, fatal bool) {
 	t.retry(func() { t.sendOffset(req) })
 }
 
-func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition) {
+func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at commitlog.TopicPartition) {
 	to, version := t.anyNode(), int16(3)
 	if t.adds {
 		version = 5
 	}
-	if _, mp := t.partition(metadata.OffsetsTopic, at.Number); mp != nil && mp.Leader > 0 {
+	if _, mp := t.partition(metadata.OffsetsTopic, at.Partition); mp != nil && mp.Leader > 0 {
 		to = mp.Leader
 	}
 	t.w.request(t.client.id, nil, to, "offset", groupWait, func(p *process, reply func(any)) {
@@ -311,7 +311,7 @@ func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition
 			resp := p.groups.TxnOffsetCommit(version, req, func(int32) wire.ErrorCode {
 				return p.verifier.Verify(txn.Addition{TransactionalID: req.TransactionalId,
 					Producer:   txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-					Partitions: []txn.Partition{at}, VerifyOnly: version < 5})[0]
+					Partitions: []commitlog.TopicPartition{at}, VerifyOnly: version < 5})[0]
 			})
 			p.wakeFetches()
 			reply(resp.Topics[0].Partitions[0].ErrorCode)

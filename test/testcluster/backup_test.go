@@ -71,7 +71,7 @@ func TestBackupsAreConsistentAcrossBrokers(t *testing.T) {
 			d := c.takeBackup(admin, coordinator, store, name)
 			var ends [3]int64
 			for i := range ends {
-				ends[i] = d.Partition(metadata.RemoteLogKey{TopicID: d.Image.TopicByName("t").ID, Partition: int32(i)}).Log.EndOffset
+				ends[i] = d.Partition(metadata.PartitionID{TopicID: d.Image.TopicByName("t").ID, Partition: int32(i)}).Log.EndOffset
 			}
 			total := ends[0] + ends[1] + ends[2]
 			if ends[0] < ends[1] || ends[1] < ends[2] || ends[0] > ends[2]+1 || total == 0 || total < previous {

@@ -4,6 +4,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // AddOffsetsToTxn (key 25), versions 0–4.
@@ -23,7 +24,7 @@ func (a *API) addOffsetsToTxn(c *Call, req *wire.AddOffsetsToTxnRequest) *wire.A
 	code := a.Transactions.AddPartitions(connectionNumber(c), txn.Addition{
 		TransactionalID: req.TransactionalId,
 		Producer:        txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-		Partitions:      []txn.Partition{{Topic: metadata.OffsetsTopic, Number: a.Groups.PartitionFor(req.GroupId)}},
+		Partitions:      []commitlog.TopicPartition{{Topic: metadata.OffsetsTopic, Partition: a.Groups.PartitionFor(req.GroupId)}},
 	})
 	if code == txn.Stale {
 		return nil // closes the connection, which the producer has replaced

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // AlterReplicaLogDirs (key 34), versions 1–2.
@@ -19,37 +20,37 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 		result      = wire.AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult
 	)
 
-	paths := make(map[topicPartition]string)
+	paths := make(map[commitlog.TopicPartition]string)
 	for i := range req.Dirs {
 		dir := &req.Dirs[i]
 		for j := range dir.Topics {
 			for _, number := range dir.Topics[j].Partitions {
-				paths[topicPartition{dir.Topics[j].Name, number}] = dir.Path
+				paths[commitlog.TopicPartition{Topic: dir.Topics[j].Name, Partition: number}] = dir.Path
 			}
 		}
 	}
 
 	resp := &wire.AlterReplicaLogDirsResponse{}
 	resp.SetDefaults()
-	inOrder := slices.SortedFunc(maps.Keys(paths), func(x, y topicPartition) int {
-		return cmp.Or(cmp.Compare(x.topic, y.topic), cmp.Compare(x.partition, y.partition))
+	inOrder := slices.SortedFunc(maps.Keys(paths), func(x, y commitlog.TopicPartition) int {
+		return cmp.Or(cmp.Compare(x.Topic, y.Topic), cmp.Compare(x.Partition, y.Partition))
 	})
 	for i, tp := range inOrder {
-		if i == 0 || tp.topic != inOrder[i-1].topic {
-			resp.Results = append(resp.Results, topicResult{TopicName: tp.topic})
+		if i == 0 || tp.Topic != inOrder[i-1].Topic {
+			resp.Results = append(resp.Results, topicResult{TopicName: tp.Topic})
 		}
 		r := &resp.Results[len(resp.Results)-1]
-		r.Partitions = append(r.Partitions, result{PartitionIndex: tp.partition, ErrorCode: a.moveReplica(c, tp, paths[tp])})
+		r.Partitions = append(r.Partitions, result{PartitionIndex: tp.Partition, ErrorCode: a.moveReplica(c, tp, paths[tp])})
 	}
 	return resp
 }
 
 // moveReplica starts moving a replica and returns the error code. It distinguishes a partition that is not on this broker from one that
 // does not exist.
-func (a *API) moveReplica(c *Call, tp topicPartition, path string) wire.ErrorCode {
-	code := errorCode(a.MoveReplica(tp.topic, tp.partition, path))
+func (a *API) moveReplica(c *Call, tp commitlog.TopicPartition, path string) wire.ErrorCode {
+	code := errorCode(a.MoveReplica(tp.Topic, tp.Partition, path))
 	if code == wire.ReplicaNotAvailable {
-		if t := c.Image.TopicByName(tp.topic); t == nil || t.Partition(tp.partition) == nil {
+		if t := c.Image.TopicByName(tp.Topic); t == nil || t.Partition(tp.Partition) == nil {
 			return wire.UnknownTopicOrPartition
 		}
 	}

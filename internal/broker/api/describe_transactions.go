@@ -31,7 +31,7 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 				row.Topics = append(row.Topics, wire.DescribeTransactionsResponseTopicData{Topic: p.Topic})
 			}
 			t := &row.Topics[len(row.Topics)-1]
-			t.Partitions = append(t.Partitions, p.Number)
+			t.Partitions = append(t.Partitions, p.Partition)
 		}
 		resp.TransactionStates = append(resp.TransactionStates, row)
 	}

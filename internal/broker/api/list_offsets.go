@@ -22,6 +22,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // consumerReplicaID is the replica ID of clients that are not brokers.
@@ -61,7 +62,7 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 			entry, result := &requested.Partitions[j], &topic.Partitions[j]
 			result.SetDefaults()
 			result.PartitionIndex = entry.PartitionIndex
-			if duplicates[topicPartition{requested.Name, entry.PartitionIndex}] {
+			if duplicates[commitlog.TopicPartition{Topic: requested.Name, Partition: entry.PartitionIndex}] {
 				result.ErrorCode = wire.InvalidRequest
 				continue
 			}
@@ -242,17 +243,12 @@ func (a *API) offsetLookup(c *Call, req *wire.ListOffsetsRequest, topic string,
 	}}
 }
 
-type topicPartition struct {
-	topic     string
-	partition int32
-}
-
 // duplicateOffsets maps each partition of a request to whether it is requested more than once.
-func duplicateOffsets(req *wire.ListOffsetsRequest) map[topicPartition]bool {
-	seen := make(map[topicPartition]bool)
+func duplicateOffsets(req *wire.ListOffsetsRequest) map[commitlog.TopicPartition]bool {
+	seen := make(map[commitlog.TopicPartition]bool)
 	for i := range req.Topics {
 		for j := range req.Topics[i].Partitions {
-			tp := topicPartition{req.Topics[i].Name, req.Topics[i].Partitions[j].PartitionIndex}
+			tp := commitlog.TopicPartition{Topic: req.Topics[i].Name, Partition: req.Topics[i].Partitions[j].PartitionIndex}
 			_, again := seen[tp]
 			seen[tp] = again
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // A batch that starts a transaction in its partition must first be verified with the transaction coordinator (KIP-890):
@@ -149,7 +150,7 @@ func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverif
 		VerifyOnly:      req.version < produceAddsPartitionsVersion,
 	}
 	for _, u := range parts {
-		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
+		add.Partitions = append(add.Partitions, commitlog.TopicPartition{Topic: u.part.Topic(), Partition: u.part.Number()})
 	}
 
 	for i, code := range a.Verifier.Verify(add) {

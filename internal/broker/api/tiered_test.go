@@ -53,7 +53,7 @@ func newTieredBroker(t *testing.T, partitions int, value string) *tieredBroker {
 	c := b.client()
 	for i := range int32(partitions) {
 		c.produce(9, produceTo("t", i, 1, records(value)))
-		p, key := b.partition("t", i), metadata.RemoteLogKey{TopicID: topicID("t"), Partition: i}
+		p, key := b.partition("t", i), metadata.PartitionID{TopicID: topicID("t"), Partition: i}
 		pointer, err := uploader.Log(topicID("storage"), key, metadata.RemoteLog{Version: 1}).Upload(t.Context(), p.Log(), 1, 0)
 		if err != nil {
 			t.Fatal(err)

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // connectionNumber returns the sequence number of the client's connection, for the coordinator. In the old transaction
@@ -19,7 +20,7 @@ func (a *API) partitionsToAdd(
 		topic := c.Image.TopicByName(topics[i].Name)
 		for _, number := range topics[i].Partitions {
 			unknown := topic == nil || topic.Partition(number) == nil
-			add.Partitions = append(add.Partitions, txn.Partition{Topic: topics[i].Name, Number: number})
+			add.Partitions = append(add.Partitions, commitlog.TopicPartition{Topic: topics[i].Name, Partition: number})
 			missing = append(missing, unknown)
 			anyMissing = anyMissing || unknown
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // txnOffsetsAddFrom is the first version of TxnOffsetCommit that adds the group's partition to the
@@ -27,7 +28,7 @@ func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.T
 		codes := a.Verifier.Verify(txn.Addition{
 			TransactionalID: req.TransactionalId,
 			Producer:        txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-			Partitions:      []txn.Partition{{Topic: metadata.OffsetsTopic, Number: partition}},
+			Partitions:      []commitlog.TopicPartition{{Topic: metadata.OffsetsTopic, Partition: partition}},
 			VerifyOnly:      c.Version < txnOffsetsAddFrom,
 		})
 		return unverifiedOffsetsCode(codes[0])

@@ -30,7 +30,7 @@ type attempt struct {
 	timeMs       int64          // the time of the checkpoint, or of the start until there is one
 	brokers      []*participant // sorted by ID
 	// exact has the partitions that are saved up to a valid checkpoint.
-	exact map[metadata.RemoteLogKey]entry
+	exact map[metadata.PartitionID]entry
 }
 
 // participant is a broker in an attempt. During a step, only that broker's goroutine uses it.
@@ -45,7 +45,7 @@ type participant struct {
 	response *message // the response to the last step, or nil if the broker has failed
 	// marks has the offsets and leader epochs that the broker has recorded at the checkpoint. It is nil unless the broker has
 	// responded to opResume.
-	marks   map[metadata.RemoteLogKey]entry
+	marks   map[metadata.PartitionID]entry
 	counted wire.BackupProgress // what the job's status includes
 }
 
@@ -168,17 +168,17 @@ func (a *attempt) broker(id int32) *participant {
 }
 
 // eachPartition calls fn for all partitions of a.image. excluded is set if backup.exclude.topics applies to the topic.
-func (a *attempt) eachPartition(fn func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool)) {
+func (a *attempt) eachPartition(fn func(t *metadata.Topic, key metadata.PartitionID, p *metadata.Partition, excluded bool)) {
 	for t := range a.image.Topics() {
 		excluded := a.config.excludes(t.Name)
 		for number, p := range t.Partitions() {
-			fn(t, metadata.RemoteLogKey{TopicID: t.ID, Partition: number}, p, excluded)
+			fn(t, metadata.PartitionID{TopicID: t.ID, Partition: number}, p, excluded)
 		}
 	}
 }
 
 // previous returns the manifest that a partition's leader should extend.
-func (a *attempt) previous(key metadata.RemoteLogKey) entry {
+func (a *attempt) previous(key metadata.PartitionID) entry {
 	if e, ok := a.job.baseline.entries[key]; ok {
 		return e
 	}
@@ -236,7 +236,7 @@ func (a *attempt) run() error {
 func (a *attempt) warnOfStalledPartitions() {
 	var first, warning string
 	stalled := 0
-	a.eachPartition(func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+	a.eachPartition(func(t *metadata.Topic, key metadata.PartitionID, p *metadata.Partition, excluded bool) {
 		if !excluded && a.m.o.Replicas().UnderMinISR(a.image, t.Name, p) {
 			first = cmp.Or(first, fmt.Sprintf("%s-%d", t.Name, key.Partition))
 			stalled++
@@ -260,7 +260,7 @@ func (a *attempt) uploadBacklog() error {
 	})
 
 	backlog := map[int32][]entry{}
-	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+	a.eachPartition(func(_ *metadata.Topic, key metadata.PartitionID, p *metadata.Partition, excluded bool) {
 		entries := backlog[p.Leader]
 		if !excluded {
 			entries = append(entries, a.previous(key))
@@ -312,7 +312,7 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 		if broker.response == nil {
 			continue
 		}
-		broker.marks = make(map[metadata.RemoteLogKey]entry, len(broker.response.entries))
+		broker.marks = make(map[metadata.PartitionID]entry, len(broker.response.entries))
 		for _, e := range broker.response.entries {
 			broker.marks[e.Key] = e
 		}
@@ -332,9 +332,9 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 // planUploads compares the brokers' marks with the descriptor's image, and determines what each broker has to upload. It returns an
 // error if a partition lacks a valid mark.
 func (a *attempt) planUploads() (first error) {
-	a.exact = make(map[metadata.RemoteLogKey]entry, a.image.PartitionCount())
-	a.eachPartition(func(topic *metadata.Topic, key metadata.RemoteLogKey, partition *metadata.Partition, excluded bool) {
-		var marks map[metadata.RemoteLogKey]entry
+	a.exact = make(map[metadata.PartitionID]entry, a.image.PartitionCount())
+	a.eachPartition(func(topic *metadata.Topic, key metadata.PartitionID, partition *metadata.Partition, excluded bool) {
+		var marks map[metadata.PartitionID]entry
 		leader := a.broker(partition.Leader)
 		if leader != nil {
 			marks = leader.marks
@@ -367,7 +367,7 @@ func (a *attempt) planUploads() (first error) {
 
 // isNew reports whether a partition was created empty during the attempt and still has its first leader. It had no records at the
 // checkpoint unless that broker has reported it.
-func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
+func (a *attempt) isNew(key metadata.PartitionID, p *metadata.Partition) bool {
 	t := a.began.TopicByID(key.TopicID)
 	remote, _ := a.image.RemoteLog(key.TopicID, key.Partition)
 	mirrored, _ := a.image.MirrorPartition(key.TopicID, key.Partition) // other partitions start at epoch 0
@@ -415,7 +415,7 @@ func (a *attempt) upload() error {
 }
 
 // lacks reports whether a partition belongs in the backup, but has not reached the checkpoint.
-func (a *attempt) lacks(key metadata.RemoteLogKey) bool {
+func (a *attempt) lacks(key metadata.PartitionID) bool {
 	_, exact := a.exact[key]
 	return !exact && a.image.TopicByID(key.TopicID) != nil
 }
@@ -434,7 +434,7 @@ func (a *attempt) dropDeletedTopics() error {
 	var removals []wire.Record
 	for t := range a.image.Topics() {
 		for number := range t.Partitions() {
-			if latest.TopicByID(t.ID) == nil && a.lacks(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}) {
+			if latest.TopicByID(t.ID) == nil && a.lacks(metadata.PartitionID{TopicID: t.ID, Partition: number}) {
 				a.m.o.Log.Info("A topic was deleted during the backup, and is left out of it", "topic", t.Name)
 				removals = append(removals, &wire.RemoveTopicRecord{TopicId: t.ID})
 				break
@@ -489,7 +489,7 @@ func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
 		desc.Name = a.job.name // an incomplete backup leaves the name free, so that the command can be run again
 	}
 
-	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {
+	a.eachPartition(func(_ *metadata.Topic, key metadata.PartitionID, _ *metadata.Partition, excluded bool) {
 		saved, exact := a.exact[key]
 		if !exact {
 			saved = a.previous(key)

@@ -281,7 +281,7 @@ func (a *attempt) verify(desc *catalog.Descriptor) error {
 	earlier := a.job.damage
 	a.job.damage = map[string]bool{}
 	for _, problem := range damage.Problems {
-		key := metadata.RemoteLogKey{TopicID: desc.Image.TopicByName(problem.Topic).ID, Partition: problem.Partition}
+		key := metadata.PartitionID{TopicID: desc.Image.TopicByName(problem.Topic).ID, Partition: problem.Partition}
 		a.job.baseline.entries[key] = entry{Key: key, Log: emptyLog(0)}
 		a.job.damage[problem.String()] = true
 		delete(a.exact, key)

@@ -144,7 +144,7 @@ func (b *broker) CheckOwner(context.Context) error {
 	return nil
 }
 
-func (b *broker) ExtendRemoteLog(_ context.Context, key metadata.RemoteLogKey, _ int32, _, next metadata.RemoteLog) {
+func (b *broker) ExtendRemoteLog(_ context.Context, key metadata.PartitionID, _ int32, _, next metadata.RemoteLog) {
 	if b.c.event("pointer") == nil {
 		next.Version = next.EndOffset + 1
 		b.c.apply(new(next.Record(key)))
@@ -250,7 +250,7 @@ func configRecords(kind int8, name, configs string) (records []wire.Record) {
 	return records
 }
 
-func keyOf(topic string) (key metadata.RemoteLogKey) {
+func keyOf(topic string) (key metadata.PartitionID) {
 	copy(key.TopicID[:], topic)
 	return key
 }

@@ -47,7 +47,7 @@ type baseline struct {
 	storageID  wire.UUID
 	generation int32
 	backup     metadata.Backup // zero if there is none
-	entries    map[metadata.RemoteLogKey]entry
+	entries    map[metadata.PartitionID]entry
 	unsaved    bool // entries has uploads that no backup refers to
 }
 
@@ -188,7 +188,7 @@ func (m *Manager) attempt(ctx context.Context, backupJob *job, last bool) error 
 
 // loadBaseline makes base valid for an image, starting from the newest backup.
 func (m *Manager) loadBaseline(ctx context.Context, base *baseline, image *metadata.Image) error {
-	next := baseline{storageID: image.Storage().ID, generation: image.Storage().Generation, entries: map[metadata.RemoteLogKey]entry{}}
+	next := baseline{storageID: image.Storage().ID, generation: image.Storage().Generation, entries: map[metadata.PartitionID]entry{}}
 	if all := image.Backups(); len(all) > 0 {
 		next.backup = all[len(all)-1]
 		// The descriptor is read for every attempt, because that shows that the store is still the one that has the backup.

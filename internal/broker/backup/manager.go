@@ -49,7 +49,7 @@ type Tiering interface {
 	Throttle() *ratelimit.Limiter
 	CheckOwner(context.Context) error
 	DeferCollection(postpone func() bool)
-	ExtendRemoteLog(ctx context.Context, key metadata.RemoteLogKey, epoch int32, base, next metadata.RemoteLog)
+	ExtendRemoteLog(ctx context.Context, key metadata.PartitionID, epoch int32, base, next metadata.RemoteLog)
 }
 
 // Manager performs one broker's part of backups, and coordinates them while the broker is the storage coordinator.

@@ -32,7 +32,7 @@ type attemptID struct {
 
 // entry is the state of one partition.
 type entry struct {
-	Key metadata.RemoteLogKey
+	Key metadata.PartitionID
 	Log metadata.RemoteLog
 	// RewrittenMs is as in catalog.Partition.
 	RewrittenMs int64
@@ -115,7 +115,7 @@ func decodeMessage(b []byte) (*message, error) {
 			return nil, fmt.Errorf("%w: invalid manifest pointer", errMalformed)
 		}
 
-		key := metadata.RemoteLogKey{TopicID: e.TopicId, Partition: e.Partition}
+		key := metadata.PartitionID{TopicID: e.TopicId, Partition: e.Partition}
 		msg.entries[i] = entry{Key: key, Log: log, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete}
 	}
 	return msg, nil

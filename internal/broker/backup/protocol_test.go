@@ -15,7 +15,7 @@ import (
 
 func exampleMessage() *message {
 	m := &message{problem: "problem", entries: []entry{{
-		Key: metadata.RemoteLogKey{TopicID: wire.UUID{9}, Partition: 10},
+		Key: metadata.PartitionID{TopicID: wire.UUID{9}, Partition: 10},
 		Log: metadata.RemoteLog{
 			Manifest:    metadata.ManifestLocation{Object: wire.UUID{11}, Generation: 12, Offset: 13, Length: 14},
 			StartOffset: 15, EndOffset: 16, LastEpoch: 17, Bytes: 18, Version: 19,

@@ -142,11 +142,11 @@ func (s *session) uploadAll(entries []entry) []entry {
 	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
 
 	// The logs that are not uploaded are released at once.
-	wanted := make(map[metadata.RemoteLogKey]bool, len(entries))
+	wanted := make(map[metadata.PartitionID]bool, len(entries))
 	for i := range entries {
 		wanted[entries[i].Key] = true
 	}
-	marks := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries))
+	marks := make(map[metadata.PartitionID]*replica.Mark, len(entries))
 	for i := range checkpoint.Marks {
 		if mark := &checkpoint.Marks[i]; wanted[mark.Partition.Key()] && mark.Epoch >= 0 {
 			marks[mark.Partition.Key()] = mark
@@ -282,7 +282,7 @@ func (src source) log(p metadata.RemoteLog) remotelog.Log {
 }
 
 // fresh returns the manifest that needs no previous backup: the partition's pointer, or else an empty one.
-func (src source) fresh(key metadata.RemoteLogKey) entry {
+func (src source) fresh(key metadata.PartitionID) entry {
 	e := entry{Key: key, Log: emptyLog(src.Pin.Start), RewrittenMs: src.s.m.nowMs()}
 	if src.HasRemote && src.Remote.EndOffset >= src.Pin.Start {
 		e.Log = src.Remote

@@ -91,10 +91,10 @@ func (s *step) copiedBytes() int64 {
 
 // copiedBy returns how much of a move's planned size a new replica has.
 func copiedBy(image *metadata.Image, reports map[int32]progressReport, m move, broker int32) int64 {
-	if _, p := m.find(image); p != nil && slices.Contains(p.ISR, broker) {
+	if _, p := findPartition(image, m.PartitionID); p != nil && slices.Contains(p.ISR, broker) {
 		return m.size
 	}
-	return min(reports[broker].sizes[m.partitionID], m.size)
+	return min(reports[broker].sizes[m.PartitionID], m.size)
 }
 
 // complete counts a move as done.
@@ -117,22 +117,22 @@ func (m move) inProgress(p *metadata.Partition) bool {
 // reviewMoves tracks the moves that are still in progress, and accounts for the moves that have ended.
 func (s *step) reviewMoves() {
 	for _, started := range movesInProgress(s.image) {
-		switch topic, partition := started.find(s.image); {
+		switch topic, partition := findPartition(s.image, started.PartitionID); {
 		case started.inProgress(partition):
 			// A move that needs a lost broker is reverted, unless the partition already depends on its new replicas.
-			if !s.needsLostBroker(started) || !s.Revert(topic, started.partition, started.from) {
+			if !s.needsLostBroker(started) || !s.Revert(topic, started.Partition, started.from) {
 				s.track(started, s.obstacle(started, topic, partition))
 				continue
 			}
 			s.job.skip(started)
 		case partition != nil && slices.Equal(partition.Replicas, started.to):
-			s.ElectPreferred(topic, started.partition)
+			s.ElectPreferred(topic, started.Partition)
 			s.job.complete(started)
 		default:
 			// Someone else has deleted the topic, or canceled or replaced the reassignment.
 			s.job.skip(started)
 		}
-		movingTable.set(s.Edit, started.String(), "")
+		movingTable.set(s.Edit, started.key(), "")
 	}
 }
 
@@ -148,9 +148,9 @@ func (s *step) obstacle(m move, t *metadata.Topic, p *metadata.Partition) string
 		case !active(s.image, id):
 			return fmt.Sprintf("Waiting for broker %d, which is down.", id)
 		case p.Leader == metadata.NoLeader:
-			return fmt.Sprintf("Waiting for %s-%d, which has no leader.", t.Name, m.partition)
+			return fmt.Sprintf("Waiting for %s-%d, which has no leader.", t.Name, m.Partition)
 		case !s.image.Broker(id).HasOnlineDir(p.Directory(id)):
-			return fmt.Sprintf("Waiting for broker %d, whose directory for %s-%d is offline.", id, t.Name, m.partition)
+			return fmt.Sprintf("Waiting for broker %d, whose directory for %s-%d is offline.", id, t.Name, m.Partition)
 		}
 	}
 	return ""
@@ -201,7 +201,7 @@ func (s *step) startMoves() {
 
 // start starts or skips a pending move. It returns false if the move has to wait.
 func (s *step) start(next move) bool {
-	topic, partition := next.find(s.image)
+	topic, partition := findPartition(s.image, next.PartitionID)
 	added := next.added()
 	changed := partition == nil || partition.Reassigning() || !slices.Equal(partition.Replicas, next.from)
 	cordoned := func(id int32) bool { return !s.image.Broker(id).HasUncordonedDir() }
@@ -214,7 +214,7 @@ func (s *step) start(next move) bool {
 	// A move that only reorders or removes replicas completes at once. Replicas are removed only when all the others are in sync.
 	if len(added) == 0 {
 		if lagging := difference(next.to, partition.ISR); len(next.to) < len(next.from) && len(lagging) > 0 {
-			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], topic.Name, next.partition))
+			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], topic.Name, next.Partition))
 			return false
 		}
 
@@ -223,7 +223,7 @@ func (s *step) start(next move) bool {
 			return false
 		}
 		s.reordered++
-		s.Reassign(topic, next.partition, next.to)
+		s.Reassign(topic, next.Partition, next.to)
 		s.job.complete(next)
 		return true
 	}
@@ -236,8 +236,8 @@ func (s *step) start(next move) bool {
 		return false
 	}
 
-	s.Reassign(topic, next.partition, next.to)
-	movingTable.set(s.Edit, next.String(), next.encode())
+	s.Reassign(topic, next.Partition, next.to)
+	movingTable.set(s.Edit, next.key(), next.encode())
 	s.track(next, "")
 	return true
 }
@@ -333,8 +333,8 @@ func (b *Balancer) cancel(id string) error {
 
 		kept := 0
 		for _, m := range movesInProgress(edit.Image()) {
-			switch t, p := m.find(edit.Image()); {
-			case m.inProgress(p) && !edit.Revert(t, m.partition, m.from):
+			switch t, p := findPartition(edit.Image(), m.PartitionID); {
+			case m.inProgress(p) && !edit.Revert(t, m.Partition, m.from):
 				kept++
 			case p != nil && !p.Reassigning() && slices.Equal(p.Replicas, m.to):
 				current.complete(m) // it has completed since the last step

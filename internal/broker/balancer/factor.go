@@ -56,16 +56,16 @@ func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacle
 	}
 
 	var (
-		raised, lowered []partitionID
-		kept            []partitionID // have more replicas, which a change of all topics does not remove
-		belowMinISR     []partitionID // are raised from fewer replicas than min.insync.replicas
-		noSpare         []partitionID // will have no more replicas than min.insync.replicas
-		minISRIsOne     []partitionID // will have enough replicas for a higher min.insync.replicas
+		raised, lowered []metadata.PartitionID
+		kept            []metadata.PartitionID // have more replicas, which a change of all topics does not remove
+		belowMinISR     []metadata.PartitionID // are raised from fewer replicas than min.insync.replicas
+		noSpare         []metadata.PartitionID // will have no more replicas than min.insync.replicas
+		minISRIsOne     []metadata.PartitionID // will have enough replicas for a higher min.insync.replicas
 	)
 	for topic := range image.Topics() {
 		minISR := b.minISR(image, topic)
 		for number, part := range topic.Partitions() {
-			id, replicas := partitionID{topic.ID, number}, len(targetReplicas(part))
+			id, replicas := metadata.PartitionID{TopicID: topic.ID, Partition: number}, len(targetReplicas(part))
 			switch {
 			case !planned.resizes(topic, replicas):
 				if len(planned.Topics) == 0 && replicas > planned.Factor {
@@ -90,7 +90,7 @@ func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacle
 	}
 
 	// The first argument of each format names the partitions.
-	describe := func(add func(string, ...any), ids []partitionID, format string, args ...any) {
+	describe := func(add func(string, ...any), ids []metadata.PartitionID, format string, args ...any) {
 		if len(ids) > 0 {
 			add(format, append([]any{partitionsText(image, ids)}, args...)...)
 		}
@@ -111,12 +111,12 @@ func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacle
 }
 
 // missedPartitions returns the partitions that do not have the replication factor that a job was to give them.
-func missedPartitions(image *metadata.Image, j *job) (missed []partitionID) {
+func missedPartitions(image *metadata.Image, j *job) (missed []metadata.PartitionID) {
 	p := &plan{BalancePlan: adminapi.BalancePlan{FactorChange: j.FactorChange}}
 	for t := range image.Topics() {
 		for n, part := range t.Partitions() {
 			if p.resizes(t, len(targetReplicas(part))) {
-				missed = append(missed, partitionID{t.ID, n})
+				missed = append(missed, metadata.PartitionID{TopicID: t.ID, Partition: n})
 			}
 		}
 	}

@@ -118,7 +118,7 @@ func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance
 		return reject("No other broker is in service to take over from %s.", targets)
 	}
 
-	var unreplicated, noSpare, unsafe []partitionID
+	var unreplicated, noSpare, unsafe []metadata.PartitionID
 	for topic := range image.Topics() {
 		minISR := b.minISR(image, topic)
 		for number, part := range topic.Partitions() {
@@ -127,7 +127,7 @@ func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance
 			}
 
 			remainingISR := len(slices.DeleteFunc(slices.Clone(part.ISR), inMaintenance))
-			id := partitionID{topic.ID, number}
+			id := metadata.PartitionID{TopicID: topic.ID, Partition: number}
 			factor := len(targetReplicas(part))
 			switch {
 			case remainingISR >= min(minISR, factor): // the effective min.insync.replicas is capped at the replication factor

@@ -41,15 +41,15 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 	smallestFactors := map[wire.UUID]int{} // among the moving partitions of each topic
 	for _, m := range moving {
 		add := func(name string, brokers []int32) {
-			key := overrideKey(name, m.topic.String())
+			key := overrideKey(name, m.TopicID.String())
 			for _, id := range brokers {
-				lists[key] = append(lists[key], idText(m.partition)+":"+idText(id))
+				lists[key] = append(lists[key], idText(m.Partition)+":"+idText(id))
 			}
 		}
 		add(leaderReplicas, m.from)
 		add(followerReplicas, m.added())
-		if factor, seen := smallestFactors[m.topic]; !seen || len(m.from) < factor {
-			smallestFactors[m.topic] = len(m.from)
+		if factor, seen := smallestFactors[m.TopicID]; !seen || len(m.from) < factor {
+			smallestFactors[m.TopicID] = len(m.from)
 		}
 	}
 	for key, entries := range lists {

@@ -138,7 +138,7 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 
 	leaders := 0
 	for _, m := range planned.moves {
-		if _, partition := m.find(image); partition.Leader != m.to[0] {
+		if _, partition := findPartition(image, m.PartitionID); partition.Leader != m.to[0] {
 			leaders++
 		}
 	}
@@ -195,16 +195,16 @@ func (b *Balancer) planDecommission(planned *plan, obstacles []string) (needed b
 // model is the planner's input, with what is needed to interpret its result.
 type model struct {
 	planner.Input
-	ids []partitionID // of Input.Partitions, in the same order
+	ids []metadata.PartitionID // of Input.Partitions, in the same order
 	// unhealthy counts the partitions that are left alone because they are under-replicated or being reassigned.
 	unhealthy int
 	// leaderless, belowMinISR and reassigning are partitions that have to change but cannot.
-	leaderless, belowMinISR, reassigning []partitionID
+	leaderless, belowMinISR, reassigning []metadata.PartitionID
 }
 
 // newModel describes the cluster for the planner. drain lists the brokers that must give up all their replicas.
 func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey, brokers []adminapi.Broker, drain []int32) *model {
-	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
+	m := &model{ids: make([]metadata.PartitionID, 0, image.PartitionCount())}
 	m.DrainOnly = planned.Kind != adminapi.Rebalance
 	m.Partitions = make([]planner.Partition, 0, image.PartitionCount())
 
@@ -227,7 +227,7 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey,
 		safeFactor := min(b.minISR(image, topic), largestFactor(topic))
 		topicKey := len(m.ids) // the index of its first partition identifies a topic for the planner
 		for number, current := range topic.Partitions() {
-			id := partitionID{topic.ID, number}
+			id := metadata.PartitionID{TopicID: topic.ID, Partition: number}
 			// A partition stays pinned unless one of the cases below allows it to move.
 			part := planner.Partition{Topic: topicKey, Replicas: targetReplicas(current), Bytes: usage.size(id), Pinned: true}
 			resized := planned.resizes(topic, len(part.Replicas))
@@ -271,8 +271,8 @@ func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey
 	sent, received := map[int32]int64{}, map[int32]int64{}
 	remaining := result.Moves // sorted by partition, like model.Partitions
 	for i, part := range model.Partitions {
-		topic, current := model.ids[i].find(image)
-		next := move{partitionID: model.ids[i], from: part.Replicas, to: part.Replicas, size: part.Bytes}
+		topic, current := findPartition(image, model.ids[i])
+		next := move{PartitionID: model.ids[i], from: part.Replicas, to: part.Replicas, size: part.Bytes}
 		if len(remaining) > 0 && remaining[0].Partition == i {
 			next.to, remaining = remaining[0].Replicas, remaining[1:]
 		} else {
@@ -304,7 +304,7 @@ func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey
 }
 
 func (m move) describe(t *metadata.Topic) adminapi.Move {
-	return adminapi.Move{Topic: t.Name, Partition: m.partition, From: m.from, To: m.to, Bytes: m.bytes()}
+	return adminapi.Move{Topic: t.Name, Partition: m.Partition, From: m.from, To: m.to, Bytes: m.bytes()}
 }
 
 // addWarnings warns about the partitions and brokers that the plan leaves out, and about racks.
@@ -359,7 +359,7 @@ func (p *plan) addWarnings(m *model) {
 
 // obstacles explains the partitions that cannot change as required, with an example of each reason.
 func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (sentences []string) {
-	var noBroker, noSpace []partitionID
+	var noBroker, noSpace []metadata.PartitionID
 	for _, f := range failures {
 		if errors.Is(f.Err, planner.ErrNoSpace) {
 			noSpace = append(noSpace, m.ids[f.Partition])
@@ -369,7 +369,7 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 	}
 
 	reasons := []struct {
-		partitions []partitionID
+		partitions []metadata.PartitionID
 		format     string
 	}{
 		{noBroker, "Too few other brokers are available for the replication factor of %s. Add a broker, or lower the replication factor " +
@@ -389,8 +389,8 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 }
 
 // partitionsText names partitions in a sentence, as in "orders-0 and 3 other partitions".
-func partitionsText(image *metadata.Image, ids []partitionID) string {
-	text := fmt.Sprintf("%s-%d", image.TopicByID(ids[0].topic).Name, ids[0].partition)
+func partitionsText(image *metadata.Image, ids []metadata.PartitionID) string {
+	text := fmt.Sprintf("%s-%d", image.TopicByID(ids[0].TopicID).Name, ids[0].Partition)
 	if len(ids) > 1 {
 		text += " and " + wording.Count(len(ids)-1, "other partition")
 	}

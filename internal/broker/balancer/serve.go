@@ -123,8 +123,8 @@ func (b *Balancer) checkCurrent(image *metadata.Image, planned *plan) error {
 	}
 
 	for _, m := range planned.moves {
-		if t, current := m.find(image); current != nil && !slices.Equal(current.Replicas, m.from) {
-			return stalePlanError(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
+		if t, current := findPartition(image, m.PartitionID); current != nil && !slices.Equal(current.Replicas, m.from) {
+			return stalePlanError(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.Partition))
 		}
 	}
 

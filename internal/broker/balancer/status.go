@@ -168,7 +168,7 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 
 	// The job is a decoded copy, so the progress that is added to it is not stored.
 	for _, m := range moving {
-		t, p := m.find(image)
+		t, p := findPartition(image, m.PartitionID)
 		if p == nil {
 			continue
 		}

@@ -94,30 +94,25 @@ func marshal(v any) []byte {
 	return b
 }
 
-// partitionID identifies a partition. A topic that is deleted and created again has other partitions.
-type partitionID struct {
-	topic     wire.UUID
-	partition int32
-}
-
-func (p partitionID) String() string { return p.topic.String() + ":" + idText(p.partition) }
-
-// find returns the partition and its topic, or nil if it does not exist.
-func (p partitionID) find(image *metadata.Image) (*metadata.Topic, *metadata.Partition) {
-	t := image.TopicByID(p.topic)
+// findPartition returns the partition and its topic, or nil if it does not exist.
+func findPartition(image *metadata.Image, p metadata.PartitionID) (*metadata.Topic, *metadata.Partition) {
+	t := image.TopicByID(p.TopicID)
 	if t == nil {
 		return nil, nil
 	}
-	return t, t.Partition(p.partition)
+	return t, t.Partition(p.Partition)
 }
 
 // move is a planned change of a partition's replicas.
 type move struct {
-	partitionID
+	metadata.PartitionID
 	from, to []int32
 	// size is the size of one replica in bytes.
 	size int64
 }
+
+// key returns the key of the move in movingTable.
+func (m move) key() string { return m.TopicID.String() + ":" + idText(m.Partition) }
 
 // added returns the brokers that have to copy the partition.
 func (m move) added() []int32 { return difference(m.to, m.from) }
@@ -126,7 +121,7 @@ func (m move) bytes() int64 { return m.size * int64(len(m.added())) }
 
 // encode returns one line: topic ID, partition, current replicas, new replicas and size.
 func (m move) encode() string {
-	return fmt.Sprintf("%s %d %s %s %d\n", m.topic, m.partition, joinIDs(m.from), joinIDs(m.to), m.size)
+	return fmt.Sprintf("%s %d %s %s %d\n", m.TopicID, m.Partition, joinIDs(m.from), joinIDs(m.to), m.size)
 }
 
 // decodeMoves parses lines that encode has written, and ignores others.
@@ -140,7 +135,7 @@ func decodeMoves(text string) (moves []move) {
 		size, sizeErr := strconv.ParseInt(fields[4], 10, 64)
 		partition, from, to := splitIDs(fields[1]), splitIDs(fields[2]), splitIDs(fields[3])
 		if topicErr == nil && sizeErr == nil && len(partition) == 1 && from != nil && to != nil {
-			moves = append(moves, move{partitionID: partitionID{topic, partition[0]}, from: from, to: to, size: size})
+			moves = append(moves, move{PartitionID: metadata.PartitionID{TopicID: topic, Partition: partition[0]}, from: from, to: to, size: size})
 		}
 	}
 	return moves
@@ -195,10 +190,10 @@ func movesInProgress(image *metadata.Image) (moves []move) {
 		moves = append(moves, decodeMoves(text)...)
 	}
 	slices.SortFunc(moves, func(a, b move) int {
-		if a.topic != b.topic {
-			return slices.Compare(a.topic[:], b.topic[:])
+		if a.TopicID != b.TopicID {
+			return slices.Compare(a.TopicID[:], b.TopicID[:])
 		}
-		return int(a.partition - b.partition)
+		return int(a.Partition - b.Partition)
 	})
 	return moves
 }

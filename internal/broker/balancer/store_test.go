@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 func someMoves(n int) (moves []move) {
 	for i := range int32(n) {
-		moves = append(moves, move{partitionID{wire.UUID{1, byte(i)}, i}, []int32{1, 2, 3}, []int32{2, i, 3}, int64(i) << 30})
+		id := metadata.PartitionID{TopicID: wire.UUID{1, byte(i)}, Partition: i}
+		moves = append(moves, move{id, []int32{1, 2, 3}, []int32{2, i, 3}, int64(i) << 30})
 	}
 	return moves
 }

@@ -30,17 +30,17 @@ type survey struct {
 }
 
 // size returns the size of a partition, or 0 if it was created after the survey had begun.
-func (s *survey) size(p partitionID) int64 {
-	if sizes := s.sizes[p.topic]; int(p.partition) < len(sizes) {
-		return sizes[p.partition]
+func (s *survey) size(p metadata.PartitionID) int64 {
+	if sizes := s.sizes[p.TopicID]; int(p.Partition) < len(sizes) {
+		return sizes[p.Partition]
 	}
 	return 0
 }
 
 // progressReport is a broker's latest report during a job.
 type progressReport struct {
-	free  int64                 // in bytes, or -1 if unknown
-	sizes map[partitionID]int64 // of the replicas of partitions that are being reassigned
+	free  int64                          // in bytes, or -1 if unknown
+	sizes map[metadata.PartitionID]int64 // of the replicas of partitions that are being reassigned
 }
 
 // Report records a broker's disk usage. It returns wire.NotController on a standby controller.
@@ -57,10 +57,10 @@ func (b *Balancer) Report(req *wire.ReportDiskUsageRequest) error {
 	defer b.mu.Unlock()
 	switch s := b.survey; {
 	case req.Survey == "": // a progress report
-		r := progressReport{free: req.FreeBytes, sizes: map[partitionID]int64{}}
+		r := progressReport{free: req.FreeBytes, sizes: map[metadata.PartitionID]int64{}}
 		for _, replica := range req.Replicas {
-			id := partitionID{replica.TopicId, replica.Partition}
-			if _, p := id.find(image); p != nil && p.Reassigning() {
+			id := metadata.PartitionID{TopicID: replica.TopicId, Partition: replica.Partition}
+			if _, p := findPartition(image, id); p != nil && p.Reassigning() {
 				r.sizes[id] = max(replica.Bytes, 0)
 			}
 		}

@@ -49,16 +49,10 @@ func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionReque
 // cursor is a position in a request.
 type cursor struct{ topic, partition int }
 
-// partitionKey identifies a partition.
-type partitionKey struct {
-	topic     wire.UUID
-	partition int32
-}
-
 // alterPartitions processes partitions, starting at the cursor, until the batch is full, and returns the position at
 // which it stopped.
 func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionRequest, at cursor, resp *wire.AlterPartitionResponse) cursor {
-	done := make(map[partitionKey]bool)
+	done := make(map[metadata.PartitionID]bool)
 	for ; at.topic < len(req.Topics); at.topic++ {
 		requested := &req.Topics[at.topic]
 		topic := d.image.TopicByID(requested.TopicId)
@@ -73,7 +67,7 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 			}
 
 			partition := &requested.Partitions[at.partition]
-			key := partitionKey{requested.TopicId, partition.PartitionIndex}
+			key := metadata.PartitionID{TopicID: requested.TopicId, Partition: partition.PartitionIndex}
 			result, code := partitionResponse{}, wire.InvalidUpdateVersion
 			if !done[key] { // a second change to the same partition would have stale epochs
 				result, code = d.alterPartition(caller, req.BrokerId, topic, partition)

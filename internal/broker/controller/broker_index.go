@@ -20,7 +20,7 @@ const (
 // brokerIndex maps a broker to the partitions that have a replica on it. It may contain stale entries, which are
 // removed on lookup.
 type brokerIndex struct {
-	byBroker map[int32][]partitionKey
+	byBroker map[int32][]metadata.PartitionID
 	entries  int
 	// maxEntries is the size above which the index holds too many stale entries and is rebuilt on its next use.
 	maxEntries int
@@ -36,13 +36,13 @@ type brokerPartition struct {
 func (h *brokerIndex) record(r wire.Record) {
 	switch r := r.(type) {
 	case *wire.PartitionRecord:
-		h.add(partitionKey{r.TopicId, r.PartitionId}, r.Replicas)
+		h.add(metadata.PartitionID{TopicID: r.TopicId, Partition: r.PartitionId}, r.Replicas)
 	case *wire.PartitionChangeRecord:
-		h.add(partitionKey{r.TopicId, r.PartitionId}, r.Replicas)
+		h.add(metadata.PartitionID{TopicID: r.TopicId, Partition: r.PartitionId}, r.Replicas)
 	}
 }
 
-func (h *brokerIndex) add(key partitionKey, replicas []int32) {
+func (h *brokerIndex) add(key metadata.PartitionID, replicas []int32) {
 	for _, b := range replicas {
 		h.byBroker[b] = append(h.byBroker[b], key)
 	}
@@ -51,10 +51,10 @@ func (h *brokerIndex) add(key partitionKey, replicas []int32) {
 
 // newBrokerIndex builds the index from all partitions.
 func newBrokerIndex(image *metadata.Image) *brokerIndex {
-	h := &brokerIndex{byBroker: make(map[int32][]partitionKey, image.BrokerCount())}
+	h := &brokerIndex{byBroker: make(map[int32][]metadata.PartitionID, image.BrokerCount())}
 	for t := range image.Topics() {
 		for id, p := range t.Partitions() {
-			h.add(partitionKey{t.ID, id}, p.Replicas)
+			h.add(metadata.PartitionID{TopicID: t.ID, Partition: id}, p.Replicas)
 		}
 	}
 	h.maxEntries = 2*h.entries + indexFromPartitions
@@ -66,12 +66,12 @@ func newBrokerIndex(image *metadata.Image) *brokerIndex {
 func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition {
 	var found []brokerPartition
 	for _, key := range h.byBroker[broker] {
-		t := image.TopicByID(key.topic)
+		t := image.TopicByID(key.TopicID)
 		if t == nil {
 			continue
 		}
-		if p := t.Partition(key.partition); p != nil && slices.Contains(p.Replicas, broker) {
-			found = append(found, brokerPartition{t, key.partition})
+		if p := t.Partition(key.Partition); p != nil && slices.Contains(p.Replicas, broker) {
+			found = append(found, brokerPartition{t, key.Partition})
 		}
 	}
 
@@ -87,7 +87,7 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 	h.entries -= len(h.byBroker[broker]) - len(found)
 	keys := h.byBroker[broker][:0]
 	for _, f := range found {
-		keys = append(keys, partitionKey{f.topic.ID, f.partition})
+		keys = append(keys, metadata.PartitionID{TopicID: f.topic.ID, Partition: f.partition})
 	}
 	h.byBroker[broker] = keys
 	return found

@@ -27,7 +27,7 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 			return resp, nil
 		}
 
-		done := make(map[partitionKey]bool)
+		done := make(map[metadata.PartitionID]bool)
 		for i := range req.Directories {
 			resp.Directories = append(resp.Directories, d.assignDir(done, b, &req.Directories[i]))
 		}
@@ -37,12 +37,12 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 
 // assignDir assigns the replicas that the request lists for one directory. done holds the partitions that the request has already
 // assigned.
-func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, requested *dirRequest) dirResponse {
+func (d *decision) assignDir(done map[metadata.PartitionID]bool, b *metadata.Broker, requested *dirRequest) dirResponse {
 	dir := dirResponse{Id: requested.Id}
 	for i := range requested.Topics {
 		topic := wire.AssignReplicasToDirsResponseTopicData{TopicId: requested.Topics[i].TopicId}
 		for _, p := range requested.Topics[i].Partitions {
-			key := partitionKey{topic.TopicId, p.PartitionIndex}
+			key := metadata.PartitionID{TopicID: topic.TopicId, Partition: p.PartitionIndex}
 			topic.Partitions = append(topic.Partitions, wire.AssignReplicasToDirsResponsePartitionData{
 				PartitionIndex: p.PartitionIndex, ErrorCode: d.assignReplica(done, b, requested.Id, key),
 			})
@@ -54,12 +54,14 @@ func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, req
 
 // assignReplica adds the record for one directory assignment, or returns an error code. The broker retries assignments
 // that do not fit into the batch.
-func (d *decision) assignReplica(done map[partitionKey]bool, broker *metadata.Broker, dir wire.UUID, key partitionKey) wire.ErrorCode {
-	topic := d.image.TopicByID(key.topic)
+func (d *decision) assignReplica(
+	done map[metadata.PartitionID]bool, broker *metadata.Broker, dir wire.UUID, key metadata.PartitionID,
+) wire.ErrorCode {
+	topic := d.image.TopicByID(key.TopicID)
 	if topic == nil {
 		return wire.UnknownTopicId
 	}
-	partition := topic.Partition(key.partition)
+	partition := topic.Partition(key.Partition)
 	switch {
 	case partition == nil:
 		return wire.UnknownTopicOrPartition
@@ -74,7 +76,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, broker *metadata.Br
 
 	settings := d.electionSettings(topic.Name)
 	var change partitionChange
-	change.begin(d, settings, key.topic, key.partition, partition)
+	change.begin(d, settings, key.TopicID, key.Partition, partition)
 	change.unclean = settings.unclean
 	change.moved, change.dir = broker.ID, dir
 	if !broker.HasOnlineDir(dir) {

@@ -47,9 +47,9 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 		return struct{}{}, reject(wire.InvalidRequest, "A report may have at most %d partitions.", MaxDownloads)
 	}
 
-	removed := map[metadata.RemoteLogKey]bool{}
+	removed := map[metadata.PartitionID]bool{}
 	for _, download := range report.Partitions {
-		key := metadata.RemoteLogKey{TopicID: download.TopicID, Partition: download.Partition}
+		key := metadata.PartitionID{TopicID: download.TopicID, Partition: download.Partition}
 		if !d.image.Restoring(key.TopicID, key.Partition) || removed[key] {
 			continue
 		}

@@ -58,7 +58,7 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 
 		changed := false
 		for _, e := range req.Partitions {
-			key := partitionKey{e.TopicId, e.Partition}
+			key := metadata.PartitionID{TopicID: e.TopicId, Partition: e.Partition}
 			if p := d.leaderlessAt(key, e.CurrentLeaderEpoch); p != nil && slices.Contains(p.Replicas, req.BrokerId) {
 				reports := d.uncleanElection(key, p).reports
 				report := logEndReport{brokerEpoch: req.BrokerEpoch, lastEpoch: e.LastEpoch, end: e.EndOffset}
@@ -75,9 +75,9 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 }
 
 // leaderlessAt returns a partition if it has no leader and is in the given leader epoch.
-func (d *decision) leaderlessAt(key partitionKey, leaderEpoch int32) *metadata.Partition {
-	if t := d.image.TopicByID(key.topic); t != nil {
-		if p := t.Partition(key.partition); p != nil && p.Leader == metadata.NoLeader && p.LeaderEpoch == leaderEpoch {
+func (d *decision) leaderlessAt(key metadata.PartitionID, leaderEpoch int32) *metadata.Partition {
+	if t := d.image.TopicByID(key.TopicID); t != nil {
+		if p := t.Partition(key.Partition); p != nil && p.Leader == metadata.NoLeader && p.LeaderEpoch == leaderEpoch {
 			return p
 		}
 	}
@@ -85,7 +85,7 @@ func (d *decision) leaderlessAt(key partitionKey, leaderEpoch int32) *metadata.P
 }
 
 // uncleanElection returns the election state for the partition's current leader epoch, and creates it if necessary.
-func (d *decision) uncleanElection(key partitionKey, p *metadata.Partition) *uncleanElection {
+func (d *decision) uncleanElection(key metadata.PartitionID, p *metadata.Partition) *uncleanElection {
 	e := d.uncleanElections[key]
 	if e == nil || e.leaderEpoch != p.LeaderEpoch {
 		e = &uncleanElection{leaderEpoch: p.LeaderEpoch, reports: map[int32]logEndReport{}, firstCandidate: -1}
@@ -96,7 +96,9 @@ func (d *decision) uncleanElection(key partitionKey, p *metadata.Partition) *unc
 
 // forgetUncleanElections drops the state of partitions that have a leader again or were deleted.
 func (d *decision) forgetUncleanElections() {
-	maps.DeleteFunc(d.uncleanElections, func(key partitionKey, e *uncleanElection) bool { return d.leaderlessAt(key, e.leaderEpoch) == nil })
+	maps.DeleteFunc(d.uncleanElections, func(key metadata.PartitionID, e *uncleanElection) bool {
+		return d.leaderlessAt(key, e.leaderEpoch) == nil
+	})
 }
 
 // uncleanTimer is the key of the timer for waiting elections.
@@ -191,7 +193,7 @@ func (c *partitionChange) electUnclean() int32 {
 		return metadata.NoLeader
 	}
 
-	election := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
+	election := c.d.uncleanElection(metadata.PartitionID{TopicID: c.topic, Partition: c.partition}, c.from)
 	all := c.uncleanCandidates(election)
 	var best *uncleanCandidate // never nil after the loop, because at least one replica is acceptable
 	for _, candidate := range all {

@@ -36,10 +36,10 @@ type machine struct {
 	// watching reports whether the session timer is running. It is stopped while no session can expire.
 	watching bool
 	// uncleanElections holds the reported log ends. retryingElections is set while uncleanTimer is pending.
-	uncleanElections  map[partitionKey]*uncleanElection
+	uncleanElections  map[metadata.PartitionID]*uncleanElection
 	retryingElections bool
 	// downloads holds the reports about the partitions that are being restored.
-	downloads map[metadata.RemoteLogKey]downloads
+	downloads map[metadata.PartitionID]downloads
 	// batchRecords is the maximum number of records in one batch of work.
 	batchRecords int
 	// indexFrom is the partition count at which brokerIndex is enabled.
@@ -62,8 +62,8 @@ func (m *machine) reset() {
 	m.tokens = newTokenIndex(m.Static.String("delegation.token.secret.key"))
 	m.sessions = make(map[int32]*session)
 	m.clock, m.watching = sessionClock{}, false
-	m.downloads = make(map[metadata.RemoteLogKey]downloads)
-	m.uncleanElections, m.retryingElections = make(map[partitionKey]*uncleanElection), false
+	m.downloads = make(map[metadata.PartitionID]downloads)
+	m.uncleanElections, m.retryingElections = make(map[metadata.PartitionID]*uncleanElection), false
 }
 
 // Replay implements shard.Machine.

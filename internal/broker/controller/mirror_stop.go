@@ -144,10 +144,10 @@ func (d *decision) protectSchemaIDs(t *metadata.Topic, failover bool) {
 // recordMirrorStops implements MirrorClient.ReportStops. A partition becomes writable if the stop is a failover, or if it has stopped
 // at the offset that the promotion has checked.
 func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStopReport) *apiError {
-	writable := map[metadata.RemoteLogKey]bool{} // the partitions that this decision makes writable, which the image does not show
+	writable := map[metadata.PartitionID]bool{} // the partitions that this decision makes writable, which the image does not show
 	var topics []wire.UUID
 	for _, report := range reports {
-		key := metadata.RemoteLogKey{TopicID: report.TopicID, Partition: report.Partition}
+		key := metadata.PartitionID{TopicID: report.TopicID, Partition: report.Partition}
 		leader := MirrorLeader{TopicID: report.TopicID, Partition: report.Partition, LeaderEpoch: report.LeaderEpoch}
 		old, apiErr := d.ledMirrorPartition(broker, leader)
 		if apiErr != nil || old.StoppingEpoch < 0 || writable[key] || d.batchFull() {
@@ -181,14 +181,14 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 }
 
 // finishStop marks a topic as stopped if each partition is writable, or becomes so in this decision.
-func (d *decision) finishStop(id wire.UUID, writable map[metadata.RemoteLogKey]bool) {
+func (d *decision) finishStop(id wire.UUID, writable map[metadata.PartitionID]bool) {
 	mirrored, _ := d.image.MirrorTopic(id)
 	if mirrored.State != metadata.MirrorStopping {
 		return
 	}
 
 	for number := range d.image.TopicByID(id).Partitions() {
-		if p, _ := d.image.MirrorPartition(id, number); !p.Writable && !writable[metadata.RemoteLogKey{TopicID: id, Partition: number}] {
+		if p, _ := d.image.MirrorPartition(id, number); !p.Writable && !writable[metadata.PartitionID{TopicID: id, Partition: number}] {
 			return
 		}
 	}

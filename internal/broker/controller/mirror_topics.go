@@ -389,7 +389,7 @@ func (d *decision) restartMirror(broker int32, req MirrorRestart) *apiError {
 	d.setMirrorTopic(mirrored)
 	if tiered {
 		empty := metadata.RemoteLog{StartOffset: req.Offset, EndOffset: req.Offset, LastEpoch: -1, Version: remote.Version + 1}
-		d.add(new(empty.Record(metadata.RemoteLogKey{TopicID: req.TopicID, Partition: req.Partition})))
+		d.add(new(empty.Record(metadata.PartitionID{TopicID: req.TopicID, Partition: req.Partition})))
 	}
 	return nil
 }

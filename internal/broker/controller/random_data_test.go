@@ -15,7 +15,7 @@ type acknowledged struct {
 	uncleanAllowed bool
 }
 
-func (w *model) dataOf(key partitionKey) *acknowledged {
+func (w *model) dataOf(key metadata.PartitionID) *acknowledged {
 	d := w.data[key]
 	if d == nil {
 		d = &acknowledged{has: map[int32]int{}}
@@ -62,7 +62,7 @@ func (w *model) lose(id int32) {
 func (w *model) uncleanAllowed(name string) {
 	if t := w.image().TopicByName(name); t != nil {
 		for id := range t.Partitions() {
-			w.dataOf(partitionKey{t.ID, id}).uncleanAllowed = true
+			w.dataOf(metadata.PartitionID{TopicID: t.ID, Partition: id}).uncleanAllowed = true
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (w *model) uncleanAllowed(name string) {
 // checkData verifies that every ISR and ELR member has all acknowledged records. The exceptions are partitions that
 // never had more than one replica, and those whose leader is recovering after the loss of all copies or an unclean
 // election.
-func (w *model) checkData(key partitionKey, p *metadata.Partition) {
+func (w *model) checkData(key metadata.PartitionID, p *metadata.Partition) {
 	d := w.dataOf(key)
 	switch {
 	case len(p.Replicas) == 1:
@@ -92,12 +92,12 @@ func (w *model) checkData(key partitionKey, p *metadata.Partition) {
 
 // checkUncleanElection verifies that an unclean election only happens if it is allowed, or if the ISR and ELR are empty
 // and the last leader is elected.
-func (w *model) checkUncleanElection(d *acknowledged, key partitionKey, p *metadata.Partition, elected int32) {
+func (w *model) checkUncleanElection(d *acknowledged, key metadata.PartitionID, p *metadata.Partition, elected int32) {
 	was, ok := w.seen[key]
 	if !ok || was.Leader == elected || was.LeaderRecoveryState == metadata.Recovering || d.uncleanAllowed {
 		return
 	}
-	t := w.image().TopicByID(key.topic)
+	t := w.image().TopicByID(key.TopicID)
 	unclean, err := decide(w.c, func(d *decision) (bool, error) { return d.electionSettings(t.Name).unclean, nil })
 	if err != nil {
 		w.t.Fatal(err)

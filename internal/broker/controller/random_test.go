@@ -42,7 +42,7 @@ func runModel(t testing.TB, rt *rapid.T) {
 	seed := rapid.Uint64().Draw(rt, "seed")
 	w := &model{
 		fixture: f, rt: rt, rand: rand.New(rand.NewPCG(seed, 1)), epochs: map[int32]int64{}, process: map[int32]byte{},
-		seen: map[partitionKey]metadata.Partition{}, data: map[partitionKey]*acknowledged{},
+		seen: map[metadata.PartitionID]metadata.Partition{}, data: map[metadata.PartitionID]*acknowledged{},
 	}
 	for id := range int32(modelBrokers) {
 		w.registerAny(id + 1)
@@ -68,8 +68,8 @@ type model struct {
 	process map[int32]byte
 	lead    int32
 	// seen holds each partition after the last step.
-	seen map[partitionKey]metadata.Partition
-	data map[partitionKey]*acknowledged
+	seen map[metadata.PartitionID]metadata.Partition
+	data map[metadata.PartitionID]*acknowledged
 }
 
 // step performs a random action. Broker events and the progress of followers are more frequent
@@ -228,13 +228,13 @@ func (w *model) failover() {
 }
 
 // partition returns a random partition of the topic, or nil.
-func (w *model) partition(name string) (partitionKey, *metadata.Partition) {
+func (w *model) partition(name string) (metadata.PartitionID, *metadata.Partition) {
 	t := w.image().TopicByName(name)
 	if t == nil {
-		return partitionKey{}, nil
+		return metadata.PartitionID{}, nil
 	}
 	id := int32(w.number(0, t.PartitionCount()-1))
-	return partitionKey{t.ID, id}, t.Partition(id)
+	return metadata.PartitionID{TopicID: t.ID, Partition: id}, t.Partition(id)
 }
 
 // alterAny makes a leader request a random ISR. Replicas that are added have caught up.
@@ -243,7 +243,7 @@ func (w *model) alterAny(name string) {
 	if p == nil || p.Leader == metadata.NoLeader {
 		return
 	}
-	requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+	requested := partitionRequest{PartitionIndex: key.Partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 	var members []int32
 	for _, id := range p.Replicas {
 		if id == p.Leader || w.number(0, 2) > 0 {
@@ -256,7 +256,7 @@ func (w *model) alterAny(name string) {
 	}
 	resp, err := w.c.AlterPartition(Caller{Version: 3}, &wire.AlterPartitionRequest{
 		BrokerId: p.Leader, BrokerEpoch: w.epochs[p.Leader],
-		Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{requested}}},
+		Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.TopicID, Partitions: []partitionRequest{requested}}},
 	})
 	if err != nil || resp.ErrorCode != wire.None {
 		w.rt.Fatalf("%+v, %v", resp, err)
@@ -280,7 +280,7 @@ func (w *model) reassignAny(name string) {
 	if p == nil {
 		return
 	}
-	requested := reassignable{PartitionIndex: key.partition}
+	requested := reassignable{PartitionIndex: key.Partition}
 	if !w.once(3) {
 		requested.Replicas = []int32{}
 		for _, id := range w.rand.Perm(modelBrokers)[:w.number(0, 4)] {
@@ -325,7 +325,7 @@ func (w *model) checkInvariants() {
 			w.rt.Fatalf("%s has no partitions", t.Name)
 		}
 		for id, p := range t.Partitions() {
-			key := partitionKey{t.ID, id}
+			key := metadata.PartitionID{TopicID: t.ID, Partition: id}
 			w.checkPartition(image, key, p)
 			w.checkData(key, p)
 			w.seen[key] = *p
@@ -342,7 +342,7 @@ func (w *model) staysActive(id int32) bool {
 	return stays
 }
 
-func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metadata.Partition) {
+func (w *model) checkPartition(image *metadata.Image, key metadata.PartitionID, p *metadata.Partition) {
 	state := fmt.Sprintf("%v on %v adding %v removing %v: %s", key, p.Replicas, p.AddingReplicas, p.RemovingReplicas, partitionState(p))
 	active := func(id int32) bool { b := image.Broker(id); return b != nil && b.Active() }
 	electable := slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id) })

@@ -20,7 +20,7 @@ func (c *Controller) AlterPartitionReassignments(
 ) (*wire.AlterPartitionReassignmentsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterPartitionReassignmentsResponse, error) {
 		resp := &wire.AlterPartitionReassignmentsResponse{AllowReplicationFactorChange: req.AllowReplicationFactorChange}
-		done := make(map[partitionKey]bool)
+		done := make(map[metadata.PartitionID]bool)
 		for i := range req.Topics {
 			requested := &req.Topics[i]
 			row := wire.AlterPartitionReassignmentsResponseReassignableTopicResponse{Name: requested.Name}
@@ -41,14 +41,14 @@ func (c *Controller) AlterPartitionReassignments(
 
 // reassignOnce adds the record for one reassignment, or returns an error. A partition may only appear once per request,
 // because a second change would not see the first.
-func (d *decision) reassignOnce(done map[partitionKey]bool, name string, requested *reassignable, mayResize bool) *apiError {
+func (d *decision) reassignOnce(done map[metadata.PartitionID]bool, name string, requested *reassignable, mayResize bool) *apiError {
 	topic := d.image.TopicByName(name)
 	if topic == nil {
 		return reject(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", name)
 	}
 
 	partition := topic.Partition(requested.PartitionIndex)
-	key := partitionKey{topic.ID, requested.PartitionIndex}
+	key := metadata.PartitionID{TopicID: topic.ID, Partition: requested.PartitionIndex}
 	switch {
 	case partition == nil:
 		return reject(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", name, requested.PartitionIndex)

@@ -113,7 +113,7 @@ func (d *decision) createRestoredTopic(broker int32, req TopicRestore) (TopicRes
 			return TopicRestored{}, apiErr
 		}
 		l.Version = d.end + 1 // as in updateRemoteLog, versions start at the metadata offset
-		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: req.TopicID, Partition: int32(i)})))
+		d.add(new(l.Record(metadata.PartitionID{TopicID: req.TopicID, Partition: int32(i)})))
 	}
 
 	d.add(&wire.RestoredTopicRecord{TopicId: req.TopicID}) // suspends the topic's retention

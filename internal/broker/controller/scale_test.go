@@ -169,12 +169,12 @@ func (s *scale) heartbeatAll() {
 }
 
 // replicasOf returns the partitions that have a replica on the broker.
-func (s *scale) replicasOf(broker int32) (all []partitionKey) {
+func (s *scale) replicasOf(broker int32) (all []metadata.PartitionID) {
 	for t := range s.image().Topics() {
 		for id, p := range t.Partitions() {
 			for _, r := range p.Replicas {
 				if r == broker {
-					all = append(all, partitionKey{t.ID, id})
+					all = append(all, metadata.PartitionID{TopicID: t.ID, Partition: id})
 				}
 			}
 		}
@@ -213,11 +213,11 @@ func (s *scale) rejoinRack() {
 	for _, id := range s.rack() {
 		s.heartbeat(id, s.epochs[id])
 	}
-	var all []partitionKey
+	var all []metadata.PartitionID
 	for t := range s.image().Topics() {
 		for id, p := range t.Partitions() {
 			if len(p.ISR) < len(p.Replicas) {
-				all = append(all, partitionKey{t.ID, id})
+				all = append(all, metadata.PartitionID{TopicID: t.ID, Partition: id})
 			}
 		}
 	}
@@ -226,12 +226,12 @@ func (s *scale) rejoinRack() {
 
 // joinISRs makes each leader request all replicas for the ISRs of its partitions, in one
 // request.
-func (s *scale) joinISRs(keys []partitionKey) {
+func (s *scale) joinISRs(keys []metadata.PartitionID) {
 	image := s.image()
 	reqs := map[int32]*wire.AlterPartitionRequest{}
 	for _, key := range keys {
-		p := image.TopicByID(key.topic).Partition(key.partition)
-		requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+		p := image.TopicByID(key.TopicID).Partition(key.Partition)
+		requested := partitionRequest{PartitionIndex: key.Partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for _, r := range p.Replicas {
 			requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
 		}
@@ -240,8 +240,8 @@ func (s *scale) joinISRs(keys []partitionKey) {
 			req = &wire.AlterPartitionRequest{BrokerId: p.Leader, BrokerEpoch: s.epochs[p.Leader]}
 			reqs[p.Leader] = req
 		}
-		if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicId != key.topic {
-			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: key.topic})
+		if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicId != key.TopicID {
+			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: key.TopicID})
 		}
 		topic := &req.Topics[len(req.Topics)-1]
 		topic.Partitions = append(topic.Partitions, requested)
@@ -254,7 +254,7 @@ func (s *scale) joinISRs(keys []partitionKey) {
 	}
 	image = s.image()
 	for _, key := range keys {
-		if p := image.TopicByID(key.topic).Partition(key.partition); len(p.ISR) != len(p.Replicas) {
+		if p := image.TopicByID(key.TopicID).Partition(key.Partition); len(p.ISR) != len(p.Replicas) {
 			s.t.Fatalf("%v: %s", key, partitionState(p))
 		}
 	}
@@ -286,16 +286,16 @@ func (s *scale) drain(from, to int32) {
 	image := s.image()
 	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: true}
 	for i, key := range keys {
-		t := image.TopicByID(key.topic)
-		p := t.Partition(key.partition)
-		moved := wire.AlterPartitionReassignmentsRequestReassignablePartition{PartitionIndex: key.partition}
+		t := image.TopicByID(key.TopicID)
+		p := t.Partition(key.Partition)
+		moved := wire.AlterPartitionReassignmentsRequestReassignablePartition{PartitionIndex: key.Partition}
 		for _, r := range p.Replicas {
 			if r == from {
 				r = free(p, to, int32(s.brokers))
 			}
 			moved.Replicas = append(moved.Replicas, r)
 		}
-		if i == 0 || key.topic != keys[i-1].topic {
+		if i == 0 || key.TopicID != keys[i-1].TopicID {
 			req.Topics = append(req.Topics, wire.AlterPartitionReassignmentsRequestReassignableTopic{Name: t.Name})
 		}
 		topic := &req.Topics[len(req.Topics)-1]
@@ -325,16 +325,16 @@ func free(p *metadata.Partition, from, brokers int32) int32 {
 }
 
 // joinMoved is like joinISRs, for partitions whose reassignment completes as a result.
-func (s *scale) joinMoved(keys []partitionKey) {
+func (s *scale) joinMoved(keys []metadata.PartitionID) {
 	image := s.image()
 	for _, key := range keys {
-		p := image.TopicByID(key.topic).Partition(key.partition)
-		requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+		p := image.TopicByID(key.TopicID).Partition(key.Partition)
+		requested := partitionRequest{PartitionIndex: key.Partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for _, r := range p.Replicas {
 			requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
 		}
 		req := &wire.AlterPartitionRequest{BrokerId: p.Leader, BrokerEpoch: s.epochs[p.Leader],
-			Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{requested}}}}
+			Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.TopicID, Partitions: []partitionRequest{requested}}}}
 		if resp, err := s.c.AlterPartition(Caller{Version: 3}, req); err != nil || resp.ErrorCode != wire.None {
 			s.t.Fatalf("leader %d: %+v, %v", p.Leader, resp, err)
 		}

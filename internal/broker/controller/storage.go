@@ -27,10 +27,10 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 		}
 
 		resp := &wire.UpdateRemoteLogsResponse{Results: make([]wire.ErrorCode, len(req.Updates))}
-		done := make(map[metadata.RemoteLogKey]bool, len(req.Updates))
+		done := make(map[metadata.PartitionID]bool, len(req.Updates))
 		for i := range req.Updates {
 			u := &req.Updates[i]
-			key := metadata.RemoteLogKey{TopicID: u.Log.TopicId, Partition: u.Log.PartitionId}
+			key := metadata.PartitionID{TopicID: u.Log.TopicId, Partition: u.Log.PartitionId}
 			resp.Results[i] = wire.InvalidUpdateVersion // a second update of the same pointer has a stale version
 			if !done[key] {
 				resp.Results[i] = d.updateRemoteLog(req.BrokerId, u)

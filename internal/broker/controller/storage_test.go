@@ -17,7 +17,7 @@ import (
 type tieredFixture struct {
 	*fixture
 	epochs map[int32]int64
-	key    metadata.RemoteLogKey
+	key    metadata.PartitionID
 }
 
 func newTieredFixture(t *testing.T) *tieredFixture {
@@ -278,7 +278,7 @@ func BenchmarkPointers(b *testing.B) {
 				if l.EndOffset = end; end > 0 {
 					l.Manifest, l.Bytes = metadata.ManifestLocation{Object: f.newUUID(), Offset: 64 << 20, Length: 20_000}, 1<<40
 				}
-				key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
+				key := metadata.PartitionID{TopicID: t.ID, Partition: number}
 				updates[p.Leader] = append(updates[p.Leader], wire.RemoteLogUpdate{Log: l.Record(key), LeaderEpoch: p.LeaderEpoch})
 			}
 			for leader, own := range updates {

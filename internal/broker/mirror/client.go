@@ -18,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 const (
@@ -318,7 +319,8 @@ func (c *client) offsets(meta *sourceMetadata, names []string, kind offsetKind) 
 	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
 	for _, name := range names {
 		for number, leader := range meta.topic(name).partitions {
-			query := &offsetQuery{partitionName: partitionName{name, int32(number)}, epoch: leader.epoch, err: errNoLeader}
+			tp := commitlog.TopicPartition{Topic: name, Partition: int32(number)}
+			query := &offsetQuery{TopicPartition: tp, epoch: leader.epoch, err: errNoLeader}
 			byTopic[name] = append(byTopic[name], query)
 			if leader.address != "" {
 				byLeader[leader.address] = append(byLeader[leader.address], query)

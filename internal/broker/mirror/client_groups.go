@@ -141,7 +141,7 @@ func (c *client) splitSettled(groups []*sourceGroup, meta *sourceMetadata) (sett
 	const maxWaits = 3 // for the short transactions of other applications
 	stable := list(lastStable)
 	isOpen := func(q *offsetQuery) bool {
-		return cmp.Or(q.err, stable[q.number].err) != nil || stable[q.number].offset < q.offset
+		return cmp.Or(q.err, stable[q.Partition].err) != nil || stable[q.Partition].offset < q.offset
 	}
 	for range maxWaits {
 		if !slices.ContainsFunc(ends, isOpen) || !c.m.o.Sched.Sleep(c.m.ctx, pollInterval) {

@@ -75,7 +75,7 @@ func (l *link) compare(tasks []*copyTask) ([]comparison, error) {
 func (l *link) readBounds(tasks []*copyTask) error {
 	var starts, ends []*offsetQuery
 	for _, t := range tasks {
-		q := offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch}
+		q := offsetQuery{TopicPartition: t.TopicPartition, epoch: t.source.epoch}
 		starts, ends = append(starts, new(q)), append(ends, new(q))
 	}
 	if err := cmp.Or(l.listOffsets(logStart, starts), l.listOffsets(highWatermark, ends)); err != nil {
@@ -96,7 +96,7 @@ func (l *link) readBounds(tasks []*copyTask) error {
 func (l *link) checkIDs(tasks []*copyTask) error {
 	names := map[string]bool{}
 	for _, t := range tasks {
-		names[t.topic] = true
+		names[t.Topic] = true
 	}
 
 	meta, err := l.metadata(sortedKeys(names))
@@ -105,7 +105,7 @@ func (l *link) checkIDs(tasks []*copyTask) error {
 	}
 
 	for _, t := range tasks {
-		if s := meta.topic(t.topic); s.err != nil || s.id != t.sourceID {
+		if s := meta.topic(t.Topic); s.err != nil || s.id != t.sourceID {
 			t.err = cmp.Or(s.err, errRecreated)
 		}
 	}
@@ -267,12 +267,12 @@ func (f *fetcher) restart(task *copyTask, end, offset int64) error {
 		return fmt.Errorf("failed to restart the copy at offset %d: %w", offset, err)
 	}
 
-	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", task.topic, "partition", task.number, "from", end, "to", offset)
+	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", task.Topic, "partition", task.Partition, "from", end, "to", offset)
 	return errReassign // the restart begins a new leader epoch
 }
 
 // markUnverified marks the task's topic as unverified, and waits until this broker has the change.
 func (f *fetcher) markUnverified(t *copyTask, reason string) error {
-	cause := fmt.Sprintf("partition %d: %s", t.number, reason)
+	cause := fmt.Sprintf("partition %d: %s", t.Partition, reason)
 	return f.m.awaitApplied(f.m.o.Controller.ReportProblem(controller.MirrorProblem{MirrorLeader: t.leader(), Cause: cause, Unverified: true}))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // Findings are what only a mirror's coordinator knows. Their slices and maps are replaced, never modified.
@@ -315,7 +316,7 @@ func (c *coordinator) recordCopied(reports *leaderReports) error {
 // highWatermarks requires a report for each partition of the topic.
 func (r *leaderReports) highWatermarks(t *metadata.Topic) (offsets []int64) {
 	for number := range t.Partitions() {
-		offsets = append(offsets, r.partitions[partitionID{t.ID, number}].HighWatermark)
+		offsets = append(offsets, r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}].HighWatermark)
 	}
 	return offsets
 }
@@ -324,7 +325,7 @@ func (r *leaderReports) highWatermarks(t *metadata.Topic) (offsets []int64) {
 func (r *leaderReports) copiedMs(topic *metadata.Topic, mirrored *metadata.MirrorTopic) int64 {
 	var age time.Duration
 	for number := range topic.Partitions() {
-		report := r.partitions[partitionID{topic.ID, number}]
+		report := r.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: number}]
 		if report == nil || report.CaughtUpAge < 0 {
 			return mirrored.CopiedMs
 		}
@@ -350,12 +351,12 @@ func (c *client) growth(image *metadata.Image, meta *sourceMetadata) map[string]
 	for _, name := range names {
 		var grown int64
 		for _, end := range ends[name] {
-			state, _ := image.MirrorPartition(image.TopicByName(name).ID, end.number)
+			state, _ := image.MirrorPartition(image.TopicByName(name).ID, end.Partition)
 			if end.err != nil || end.offset <= state.StopOffset {
 				continue
 			}
 			// Once one partition has new records, the others need not be read.
-			if grown > 0 || !c.hasOnlyMarkers(meta.topic(name), end.partitionName, state.StopOffset, end.offset) {
+			if grown > 0 || !c.hasOnlyMarkers(meta.topic(name), end.TopicPartition, state.StopOffset, end.offset) {
 				grown += end.offset - state.StopOffset
 			}
 		}
@@ -376,8 +377,8 @@ func (c *client) growth(image *metadata.Image, meta *sourceMetadata) map[string]
 
 // hasOnlyMarkers reports whether every offset of the source from start up to end is known to hold a transaction marker. A producer that
 // stops between adding a partition to its transaction and writing to it causes such a marker, possibly long after a promotion.
-func (c *client) hasOnlyMarkers(source *sourceTopic, partition partitionName, start, end int64) bool {
-	task := &copyTask{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
+func (c *client) hasOnlyMarkers(source *sourceTopic, partition commitlog.TopicPartition, start, end int64) bool {
+	task := &copyTask{TopicPartition: partition, sourceID: source.id, source: source.partitions[partition.Partition]}
 	markers := &cursor{copyTask: task, at: start, until: end, maxBytes: 4 << 10}
 	var found int64
 	markers.visit = func(batches [][]byte) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // copier assigns the partitions of one mirror that this broker leads to fetchers.
@@ -29,13 +30,8 @@ type copier struct {
 	led       []*partitionProgress // the partitions that this broker leads, of topics that are being mirrored
 
 	// Guarded by Manager.mu.
-	partitions map[partitionID]*partitionProgress // all that it leads, including those of paused, failed and stopped topics
+	partitions map[metadata.PartitionID]*partitionProgress // all that it leads, including those of paused, failed and stopped topics
 	fetchers   map[route]*fetcher
-}
-
-type partitionID struct {
-	topic  wire.UUID
-	number int32
 }
 
 // route is what the partitions of a fetcher have in common.
@@ -48,7 +44,7 @@ type route struct {
 // partitionProgress is a leader's knowledge of a source partition. It outlasts the copy, so that a failover can report the last lag. It is
 // guarded by Manager.mu.
 type partitionProgress struct {
-	id      partitionID
+	id      metadata.PartitionID
 	task    *copyTask // nil while no fetcher has the partition
 	err     error
 	retryAt time.Time
@@ -111,7 +107,7 @@ func (p *partitionProgress) advance(committed int64) {
 // copyTask is the copying of a partition in one local leader epoch and one source leader epoch, over one connection. Any error ends it,
 // and every task begins with a continuity check.
 type copyTask struct {
-	partitionName
+	commitlog.TopicPartition
 	progress *partitionProgress
 	local    *replica.Partition
 	epoch    int32 // the local leader epoch
@@ -135,7 +131,7 @@ type copyTask struct {
 }
 
 func (t *copyTask) leader() controller.MirrorLeader {
-	return controller.MirrorLeader{TopicID: t.local.TopicID(), Partition: t.number, LeaderEpoch: t.epoch}
+	return controller.MirrorLeader{TopicID: t.local.TopicID(), Partition: t.Partition, LeaderEpoch: t.epoch}
 }
 
 func newCopier(m *Manager, id identity) *copier {
@@ -198,7 +194,7 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 	known := c.partitions
 	c.image = image
 	c.led = nil
-	c.partitions = map[partitionID]*partitionProgress{}
+	c.partitions = map[metadata.PartitionID]*partitionProgress{}
 
 	total := 0 // the partitions that are being mirrored, on all brokers
 	for topic, mirrored := range image.MirrorTopics(c.name) {
@@ -211,7 +207,7 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 				continue
 			}
 
-			id := partitionID{topic.ID, number}
+			id := metadata.PartitionID{TopicID: topic.ID, Partition: number}
 			progress := known[id]
 			if progress == nil {
 				progress = &partitionProgress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
@@ -237,7 +233,7 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 func (c *copier) assign(image *metadata.Image, due []*partitionProgress) {
 	var names []string
 	for _, progress := range due {
-		names = append(names, image.TopicByID(progress.id.topic).Name)
+		names = append(names, image.TopicByID(progress.id.TopicID).Name)
 	}
 	names = slices.Compact(names) // the partitions of a topic are adjacent
 
@@ -250,7 +246,7 @@ func (c *copier) assign(image *metadata.Image, due []*partitionProgress) {
 
 	var start []*fetcher
 	for _, progress := range due {
-		topic := image.TopicByID(progress.id.topic)
+		topic := image.TopicByID(progress.id.TopicID)
 		mirrored, _ := image.MirrorTopic(topic.ID)
 		permitted := c.client.topics.matches(topic.Name)
 
@@ -296,7 +292,7 @@ func (c *copier) assign(image *metadata.Image, due []*partitionProgress) {
 }
 
 func (t *copyTask) route() route {
-	return route{address: t.source.address, hasID: !t.sourceID.IsZero(), exempt: t.topic == metadata.SchemasTopic}
+	return route{address: t.source.address, hasID: !t.sourceID.IsZero(), exempt: t.Topic == metadata.SchemasTopic}
 }
 
 // newTask prepares the copying of a partition that this broker leads. It requires that the source has the partition.
@@ -308,26 +304,27 @@ func (m *Manager) newTask(
 		return nil, err
 	}
 
-	leader := source.partitions[progress.id.number]
+	leader := source.partitions[progress.id.Partition]
 	if leader.address == "" {
 		return nil, errNoLeader
 	}
 
 	return &copyTask{
-		partitionName: partitionName{local.Topic(), progress.id.number}, progress: progress, local: local, epoch: epoch,
+		TopicPartition: commitlog.TopicPartition{Topic: local.Topic(), Partition: progress.id.Partition},
+		progress:       progress, local: local, epoch: epoch,
 		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
 	}, nil
 }
 
 // leading returns a partition that this broker leads in the image's leader epoch.
-func (m *Manager) leading(image *metadata.Image, id partitionID) (*replica.Partition, int32, error) {
-	p, err := m.o.Replicas.FindByID(image, id.topic, id.number)
+func (m *Manager) leading(image *metadata.Image, id metadata.PartitionID) (*replica.Partition, int32, error) {
+	p, err := m.o.Replicas.FindByID(image, id.TopicID, id.Partition)
 	if err != nil {
 		return nil, 0, err
 	}
 
 	epoch, leads := p.Leads()
-	if !leads || p.Log() == nil || epoch != image.TopicByID(id.topic).Partition(id.number).LeaderEpoch {
+	if !leads || p.Log() == nil || epoch != image.TopicByID(id.TopicID).Partition(id.Partition).LeaderEpoch {
 		return nil, 0, replica.ErrNotLeader
 	}
 	return p, epoch, nil

@@ -162,7 +162,7 @@ func (c *coordinator) awaitConfirmation(topic *metadata.Topic, since time.Time) 
 		reports := c.m.gather(PeerRequest{Mirror: c.name, Topic: topic.Name})
 		all := true
 		for number := range topic.Partitions() {
-			all = all && reports.confirms(reports.partitions[partitionID{topic.ID, number}], since)
+			all = all && reports.confirms(reports.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: number}], since)
 		}
 		if all || c.m.o.Sched.Since(since) > 4*fetchWait || !c.m.o.Sched.Sleep(c.ctx, pollInterval) {
 			return all

@@ -187,7 +187,7 @@ func (r *leaderReports) recordLosses(topic *adminapi.MirrorTopic) (losses []issu
 	aborted := topic.AbortedTransactions
 	for i := range topic.Partitions {
 		aborted += int64(topic.Partitions[i].OpenTransactions)
-		switch report := r.partitions[partitionID{id, topic.Partitions[i].Partition}]; {
+		switch report := r.partitions[metadata.PartitionID{TopicID: id, Partition: topic.Partitions[i].Partition}]; {
 		case report == nil:
 		case report.Corrupt:
 			add("the copy of partition %d is corrupt", report.Partition)

@@ -54,17 +54,17 @@ func (r *fetchRequest) key(name string, id wire.UUID, number int32) fetchKey {
 	return fetchKey{name: name, number: number}
 }
 
-func (r *fetchRequest) keyOf(t *copyTask) fetchKey { return r.key(t.topic, t.sourceID, t.number) }
+func (r *fetchRequest) keyOf(t *copyTask) fetchKey { return r.key(t.Topic, t.sourceID, t.Partition) }
 
 // add adds a partition. It joins the last topic of the request if that is its own, and otherwise starts a new entry.
 func (r *fetchRequest) add(task *copyTask, offset int64, maxBytes int32) {
-	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != task.topic || r.Topics[n-1].TopicId != task.sourceID {
-		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: task.topic, TopicId: task.sourceID})
+	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != task.Topic || r.Topics[n-1].TopicId != task.sourceID {
+		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: task.Topic, TopicId: task.sourceID})
 	}
 	var partition wire.FetchRequestFetchPartition
 
 	partition.SetDefaults()
-	partition.Partition, partition.CurrentLeaderEpoch = task.number, task.source.epoch
+	partition.Partition, partition.CurrentLeaderEpoch = task.Partition, task.source.epoch
 	partition.FetchOffset, partition.PartitionMaxBytes = offset, maxBytes
 	topic := &r.Topics[len(r.Topics)-1]
 	topic.Partitions = append(topic.Partitions, partition)
@@ -126,7 +126,7 @@ func (s *session) prepare(req *fetchRequest, tasks []*copyTask) {
 	for _, task := range s.members {
 		if _, stays := offsets[task]; !stays {
 			req.ForgottenTopicsData = append(req.ForgottenTopicsData,
-				wire.FetchRequestForgottenTopic{Topic: task.topic, TopicId: task.sourceID, Partitions: []int32{task.number}})
+				wire.FetchRequestForgottenTopic{Topic: task.Topic, TopicId: task.sourceID, Partitions: []int32{task.Partition}})
 		}
 	}
 

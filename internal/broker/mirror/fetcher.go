@@ -90,14 +90,14 @@ func (f *fetcher) update(t *copyTask, change func(*partitionProgress)) {
 // finish returns a partition to the copier, and fails its topic if the error is permanent.
 func (f *fetcher) finish(task *copyTask) {
 	stillLeads := func(s *sourceTopic) bool {
-		return s.err == nil && s.id == task.sourceID && int(task.number) < len(s.partitions) && s.partitions[task.number] == task.source
+		return s.err == nil && s.id == task.sourceID && int(task.Partition) < len(s.partitions) && s.partitions[task.Partition] == task.source
 	}
 
 	// A deposed leader may have a shorter log without any loss, so all source brokers must agree that this one still leads.
-	if isFatal(task.err) || (errors.Is(task.err, errShorter) && f.client.unanimous(task.topic, stillLeads)) {
-		problem := controller.MirrorProblem{MirrorLeader: task.leader(), Cause: fmt.Sprintf("partition %d: %v", task.number, task.err)}
+	if isFatal(task.err) || (errors.Is(task.err, errShorter) && f.client.unanimous(task.Topic, stillLeads)) {
+		problem := controller.MirrorProblem{MirrorLeader: task.leader(), Cause: fmt.Sprintf("partition %d: %v", task.Partition, task.err)}
 		problem.SourceLost = task.sourceID.IsZero() && errors.Is(task.err, errDiverged) // without IDs, this is how a quick re-creation looks
-		f.m.fail(task.topic, problem)
+		f.m.fail(task.Topic, problem)
 	}
 
 	f.update(task, func(p *partitionProgress) { f.copier.retryLater(p, task.err) })
@@ -181,7 +181,7 @@ func (f *fetcher) pollEnds(tasks []*copyTask) error {
 
 	var ends []*offsetQuery
 	for _, task := range tasks {
-		ends = append(ends, &offsetQuery{partitionName: task.partitionName, epoch: task.source.epoch})
+		ends = append(ends, &offsetQuery{TopicPartition: task.TopicPartition, epoch: task.source.epoch})
 	}
 	if err := f.link.listOffsets(highWatermark, ends); err != nil {
 		return err

@@ -71,7 +71,7 @@ func (f *fetcher) admitGap(task *copyTask, sparse []byte, wasEmpty bool) error {
 	// The stored time applies until this leader has caught up itself.
 	image := f.m.image.Load()
 	mirrored, _ := image.MirrorTopic(task.local.TopicID())
-	state, _ := image.MirrorPartition(mirrored.ID, task.number)
+	state, _ := image.MirrorPartition(mirrored.ID, task.Partition)
 	ageMs, initial := f.m.o.Sched.WallMs()-mirrored.CopiedMs, mirrored.IncompleteAt != 0
 	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs relied on
 		ageMs, initial = f.m.o.Sched.WallMs()-mirrored.StartedMs, true

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // The newest versions that a mirror sends. Connections negotiate older ones, back to those of Kafka 2.4.
@@ -214,15 +215,9 @@ func sourceError(code wire.ErrorCode) error {
 	return fmt.Errorf("%w %s (%w)%s", errRejected, code.Name(), code, advice)
 }
 
-// partitionName identifies a partition in both clusters.
-type partitionName struct {
-	topic  string
-	number int32
-}
-
 // offsetQuery asks a source leader for one offset, and receives the result.
 type offsetQuery struct {
-	partitionName
+	commitlog.TopicPartition
 	epoch  int32
 	offset int64
 	err    error
@@ -252,18 +247,18 @@ var (
 // listOffsets sets the offset or the err of each query. It returns an error only if the whole request has failed.
 func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
-	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
+	byName, index := map[commitlog.TopicPartition]*offsetQuery{}, map[string]int{}
 	for _, query := range queries {
 		query.err = errOmitted // until the response mentions it
-		byName[query.partitionName] = query
+		byName[query.TopicPartition] = query
 
-		if _, ok := index[query.topic]; !ok {
-			index[query.topic] = len(req.Topics)
-			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: query.topic})
+		if _, ok := index[query.Topic]; !ok {
+			index[query.Topic] = len(req.Topics)
+			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: query.Topic})
 		}
-		t := &req.Topics[index[query.topic]]
+		t := &req.Topics[index[query.Topic]]
 		t.Partitions = append(t.Partitions,
-			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: query.number, CurrentLeaderEpoch: query.epoch, Timestamp: kind.timestamp})
+			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: query.Partition, CurrentLeaderEpoch: query.epoch, Timestamp: kind.timestamp})
 	}
 
 	var resp wire.ListOffsetsResponse
@@ -273,7 +268,7 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			query := byName[partitionName{t.Name, p.PartitionIndex}]
+			query := byName[commitlog.TopicPartition{Topic: t.Name, Partition: p.PartitionIndex}]
 			if query == nil {
 				continue
 			}

@@ -208,7 +208,8 @@ func (m *Manager) report(req *PeerRequest) (resp PeerResponse, _ error) {
 			if p.Leader != m.o.BrokerID {
 				continue
 			}
-			if r, err := m.reportPartition(image, partitionID{t.ID, number}, req); err == nil { // the others count as having no leader
+			id := metadata.PartitionID{TopicID: t.ID, Partition: number}
+			if r, err := m.reportPartition(image, id, req); err == nil { // the others count as having no leader
 				resp.Partitions = append(resp.Partitions, r)
 			}
 		}
@@ -226,8 +227,8 @@ func (m *Manager) report(req *PeerRequest) (resp PeerResponse, _ error) {
 }
 
 // reportPartition returns an error unless this broker leads the partition and can read its log.
-func (m *Manager) reportPartition(image *metadata.Image, id partitionID, req *PeerRequest) (PartitionReport, error) {
-	report := PartitionReport{TopicID: id.topic.String(), Partition: id.number, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
+func (m *Manager) reportPartition(image *metadata.Image, id metadata.PartitionID, req *PeerRequest) (PartitionReport, error) {
+	report := PartitionReport{TopicID: id.TopicID.String(), Partition: id.Partition, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
 	local, epoch, err := m.leading(image, id)
 	if err != nil {
 		return report, err
@@ -293,7 +294,7 @@ type leaderReports struct {
 	requestedAt time.Time
 	requestedMs int64
 	responses   []brokerResponse
-	partitions  map[partitionID]*PartitionReport
+	partitions  map[metadata.PartitionID]*PartitionReport
 	findings    Findings
 }
 
@@ -314,7 +315,7 @@ func (m *Manager) gather(req PeerRequest) *leaderReports {
 			t := all.image.TopicByID(id)
 			exists := t != nil && report.Partition >= 0 && int(report.Partition) < t.PartitionCount()
 			if exists && t.Partition(report.Partition).LeaderEpoch == report.LeaderEpoch {
-				all.partitions[partitionID{id, report.Partition}] = report
+				all.partitions[metadata.PartitionID{TopicID: id, Partition: report.Partition}] = report
 			}
 		}
 	}
@@ -325,7 +326,7 @@ func (m *Manager) gather(req PeerRequest) *leaderReports {
 func (m *Manager) noReports() *leaderReports {
 	return &leaderReports{
 		image: m.image.Load(), requestedAt: m.o.Sched.Now(), requestedMs: m.o.Sched.WallMs(),
-		partitions: map[partitionID]*PartitionReport{},
+		partitions: map[metadata.PartitionID]*PartitionReport{},
 	}
 }
 

@@ -49,7 +49,7 @@ func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 func (r *leaderReports) lastWrite(t *metadata.Topic, source *topicSnapshot) *int64 {
 	var last int64
 	for _, watermark := range source.watermarks {
-		p := r.partitions[partitionID{t.ID, watermark.number}]
+		p := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: watermark.Partition}]
 		if p == nil || p.End < watermark.offset {
 			return nil
 		}

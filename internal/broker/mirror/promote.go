@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // promotion waits until topics can be made writable without losing anything.
@@ -293,7 +294,7 @@ func (p *promotion) mismatch(topic *metadata.Topic, source *topicSnapshot, meta 
 	}
 
 	for i, end := range source.ends {
-		switch local := reports.partitions[partitionID{topic.ID, end.number}]; {
+		switch local := reports.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: end.Partition}]; {
 		case local.Corrupt:
 			return fmt.Sprintf("partition %d: %s", i, corruptCopy)
 		case local.End != end.offset || local.SourceEnd != end.offset:
@@ -303,7 +304,7 @@ func (p *promotion) mismatch(topic *metadata.Topic, source *topicSnapshot, meta 
 		case local.CheckAge > reports.requestedAt.Sub(p.began) || local.SourceEpoch != end.epoch:
 			return fmt.Sprintf("partition %d: %s", i, cmp.Or(local.Error, "the continuity check has not been repeated yet"))
 		case local.Start > source.starts[i]:
-			if err := p.checkExpired(meta.topic(topic.Name), end.partitionName, local.Start-1); err != nil {
+			if err := p.checkExpired(meta.topic(topic.Name), end.TopicPartition, local.Start-1); err != nil {
 				return fmt.Sprintf("partition %d starts at offset %d, and in the source at %d: %v", i, local.Start, source.starts[i], err)
 			}
 			p.warnings = append(p.warnings,
@@ -318,14 +319,14 @@ func (p *promotion) mismatch(topic *metadata.Topic, source *topicSnapshot, meta 
 
 // checkExpired returns an error if a topic's current retention would have kept the source's record at an offset. The copy may have
 // applied an older one, for example while it was paused.
-func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset int64) error {
-	configs := p.m.image.Load().Config(metadata.TopicResource, name.topic)
+func (p *promotion) checkExpired(source *sourceTopic, name commitlog.TopicPartition, offset int64) error {
+	configs := p.m.image.Load().Config(metadata.TopicResource, name.Topic)
 	retention := config.ResolveTopic(configs, func(string) (string, bool) { return "", false }) // a copy sets all these configs itself
 	if retention.Delete && retention.RetentionBytes >= 0 {
 		return nil // retention by size may delete a record of any age
 	}
 
-	task := &copyTask{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
+	task := &copyTask{TopicPartition: name, sourceID: source.id, source: source.partitions[name.Partition], configs: configs}
 	header, err := p.source.header(task, offset)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // origin asks a brolga source from where it has mirrored a topic.
@@ -134,7 +135,7 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 	}
 	permanent = true
 	for number := range topic.Partitions() {
-		report := reports.partitions[partitionID{topic.ID, number}]
+		report := reports.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: number}]
 		if report == nil || report.HighWatermark < report.End {
 			add("partition %d is waiting for its leader or its followers", number)
 			permanent = false
@@ -158,7 +159,7 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 		if report.End <= stop || aborted == 0 {
 			continue
 		}
-		transactions, err := c.abortedAt(partitionName{topic.Name, number}, stop)
+		transactions, err := c.abortedAt(commitlog.TopicPartition{Topic: topic.Name, Partition: number}, stop)
 		if err != nil || int64(len(transactions)) < aborted {
 			add("partition %d: the failover aborted %d transactions that began before offset %d; those that committed exist only here",
 				number, aborted, stop)
@@ -172,18 +173,18 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 }
 
 // abortedAt returns the source's aborted transactions that were open at an offset.
-func (c *client) abortedAt(partition partitionName, offset int64) (aborted []wire.FetchResponseAbortedTransaction, _ error) {
-	meta, err := c.metadata([]string{partition.topic})
+func (c *client) abortedAt(partition commitlog.TopicPartition, offset int64) (aborted []wire.FetchResponseAbortedTransaction, _ error) {
+	meta, err := c.metadata([]string{partition.Topic})
 	if err != nil {
 		return nil, err
 	}
 
-	source := meta.topic(partition.topic)
-	if int(partition.number) >= len(source.partitions) {
+	source := meta.topic(partition.Topic)
+	if int(partition.Partition) >= len(source.partitions) {
 		return nil, errNotListed
 	}
 
-	task := &copyTask{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
+	task := &copyTask{TopicPartition: partition, sourceID: source.id, source: source.partitions[partition.Partition]}
 	err = c.withLink(task.source.address, func(l *link) error {
 		// Only the list of aborted transactions is of interest, so the fetch asks for one byte.
 		req := l.newFetch(true, 1)
@@ -269,7 +270,7 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 		if p.Leader != m.o.BrokerID {
 			continue
 		}
-		task, err := m.newTask(image, &partitionProgress{id: partitionID{local.ID, number}}, remote, nil)
+		task, err := m.newTask(image, &partitionProgress{id: metadata.PartitionID{TopicID: local.ID, Partition: number}}, remote, nil)
 		if err != nil {
 			return resp, err
 		}
@@ -285,7 +286,7 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 		for _, task := range byLeader[address] {
 			switch err := cmp.Or(err, task.err); {
 			case isFatal(err):
-				return PeerResponse{Diverged: fmt.Sprintf("partition %d: %v", task.number, err)}, nil
+				return PeerResponse{Diverged: fmt.Sprintf("partition %d: %v", task.Partition, err)}, nil
 			case err != nil:
 				return PeerResponse{}, err
 			}

@@ -55,7 +55,7 @@ func (t *topicSnapshot) copyDeleted(image *metadata.Image) bool {
 func firstError(queries []*offsetQuery) error {
 	for _, q := range queries {
 		if q.err != nil {
-			return fmt.Errorf("partition %d: %w", q.number, q.err)
+			return fmt.Errorf("partition %d: %w", q.Partition, q.err)
 		}
 	}
 	return nil
@@ -267,19 +267,19 @@ func (s *snapshot) waitsFor(name string, reports *leaderReports) string {
 	}
 
 	for i, end := range source.ends {
-		report := reports.partitions[partitionID{local.ID, end.number}]
+		report := reports.partitions[metadata.PartitionID{TopicID: local.ID, Partition: end.Partition}]
 		confirmed := reports.confirms(report, s.ended)
 		if confirmed && report.SourceEpoch > end.epoch { // the end may have come from a deposed leader
 			end.offset, end.epoch = report.SourceEnd, report.SourceEpoch
 		}
 		if confirmed && report.SourceEnd < end.offset && report.HighWatermark >= report.SourceEnd {
-			return unreplicated(end.number, report.SourceEnd, end.offset) // everything that can be fetched has been copied
+			return unreplicated(end.Partition, report.SourceEnd, end.offset) // everything that can be fetched has been copied
 		}
-		if reason := behind(report, end.number, end.offset); reason != "" {
+		if reason := behind(report, end.Partition, end.offset); reason != "" {
 			return reason
 		}
 		if !confirmed || report.SourceEpoch != end.epoch {
-			return fmt.Sprintf("partition %d: %s", end.number, cmp.Or(report.Error, "waiting for the next response from the source"))
+			return fmt.Sprintf("partition %d: %s", end.Partition, cmp.Or(report.Error, "waiting for the next response from the source"))
 		}
 
 		if i < len(source.starts) { // records are deleted only if two responses agree
@@ -326,7 +326,7 @@ func (s *snapshot) unreplicatedSince(older *snapshot) (issues []issue) {
 		for i := range min(len(now.ends), len(before.ends)) {
 			watermark, end := now.watermarks[i].offset, now.ends[i].offset
 			if watermark < min(end, before.ends[i].offset) {
-				issues = append(issues, issue{Topic: name, Reason: unreplicated(now.ends[i].number, watermark, end)})
+				issues = append(issues, issue{Topic: name, Reason: unreplicated(now.ends[i].Partition, watermark, end)})
 				break
 			}
 		}

@@ -220,7 +220,7 @@ func (r *leaderReports) copyObstacle(topic *metadata.Topic, status *adminapi.Mir
 
 	// The lag is known, so every partition has a report.
 	for number := range topic.Partitions() {
-		report := r.partitions[partitionID{topic.ID, number}]
+		report := r.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: number}]
 		if reason := behind(report, number, report.SourceEnd); reason != "" {
 			return reason
 		}
@@ -258,7 +258,7 @@ func (r *leaderReports) describeTopic(topic *metadata.Topic, mirrored *metadata.
 			continue // it was added after the stop
 		}
 
-		report := r.partitions[partitionID{topic.ID, number}]
+		report := r.partitions[metadata.PartitionID{TopicID: topic.ID, Partition: number}]
 		partition := r.describePartition(mirrored, &state, report)
 		partition.Partition, partition.Leader = number, local.Leader
 

@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/model/wire/wiretest"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // build returns a batch from offset base on, with one record for each letter. A space stands for a compacted record.
@@ -176,7 +177,7 @@ func readEverything(t *testing.T, described, other []byte) {
 		c.readGroups([]*sourceGroup{{name: "g", address: "a:1", kind: kind, state: kind}}, func(string) bool { return true }, false, nil)
 	}
 	_ = c.withAny(func(l *link) error {
-		return l.scan([]*cursor{headerCursor(&copyTask{partitionName: partitionName{"t", 0}}, 1, new(batch.Header))})
+		return l.scan([]*cursor{headerCursor(&copyTask{TopicPartition: commitlog.TopicPartition{Topic: "t"}}, 1, new(batch.Header))})
 	})
 	c.close()
 	if len(c.m.links) > 0 {

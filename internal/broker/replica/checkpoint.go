@@ -47,8 +47,8 @@ type Mark struct {
 }
 
 // Key returns the partition's topic ID and number.
-func (p *Partition) Key() metadata.RemoteLogKey {
-	return metadata.RemoteLogKey{TopicID: p.topic.ID, Partition: p.number}
+func (p *Partition) Key() metadata.PartitionID {
+	return metadata.PartitionID{TopicID: p.topic.ID, Partition: p.number}
 }
 
 // sorted returns the partitions for which match returns true, by topic ID and number.

@@ -93,7 +93,7 @@ func (l *lab) leaderOf(topic string) *Partition { return l.part(l.state(topic).L
 // commit commits a pointer.
 func (l *lab) commit(topic string, r metadata.RemoteLog) {
 	r.Version++
-	record := r.Record(metadata.RemoteLogKey{TopicID: id(topic)})
+	record := r.Record(metadata.PartitionID{TopicID: id(topic)})
 	l.apply(&record)
 }
 
@@ -102,7 +102,7 @@ func (l *lab) remoteLog(topic string) (remotelog.Log, metadata.RemoteLog) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r, _ := l.image.RemoteLog(id(topic), 0)
-	return l.store.connect().Log(id("storage"), metadata.RemoteLogKey{TopicID: id(topic)}, r), r
+	return l.store.connect().Log(id("storage"), metadata.PartitionID{TopicID: id(topic)}, r), r
 }
 
 // upload uploads the leader's records below offset to as one remote segment.

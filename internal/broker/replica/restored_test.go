@@ -39,7 +39,7 @@ func (l *lab) restore(r metadata.RemoteLog, replicas ...int32) {
 	p.SetDefaults()
 	p.PartitionId = 0
 	p.TopicId, p.Replicas, p.Isr, p.Leader, p.LeaderEpoch, p.PartitionEpoch = id("t"), replicas, replicas, replicas[0], 5, 0
-	l.apply(&wire.TopicRecord{Name: "t", TopicId: id("t")}, p, new(r.Record(metadata.RemoteLogKey{TopicID: id("t")})),
+	l.apply(&wire.TopicRecord{Name: "t", TopicId: id("t")}, p, new(r.Record(metadata.PartitionID{TopicID: id("t")})),
 		&wire.RestoredTopicRecord{TopicId: id("t")})
 }
 

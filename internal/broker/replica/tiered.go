@@ -74,12 +74,12 @@ func (p *Partition) remoteLog(remote *manifestPointer) (remotelog.Log, error) {
 	if storage == nil {
 		return remotelog.Log{}, errNoStore
 	}
-	return storage.Log(remote.storage, metadata.RemoteLogKey{TopicID: p.topic.ID, Partition: p.number}, remote.RemoteLog), nil
+	return storage.Log(remote.storage, metadata.PartitionID{TopicID: p.topic.ID, Partition: p.number}, remote.RemoteLog), nil
 }
 
 // applyPointers passes the changed manifest pointers to the existing replicas, and returns those replicas. It must precede
 // the role changes of the same delta, because a new leader compares its log with the pointer.
-func (s *Set) applyPointers(img *metadata.Image, keys []metadata.RemoteLogKey) (changed []*Partition) {
+func (s *Set) applyPointers(img *metadata.Image, keys []metadata.PartitionID) (changed []*Partition) {
 	for _, key := range keys {
 		if t := s.TopicByID(key.TopicID); t != nil {
 			if p := t.Partition(key.Partition); p != nil && p.log != nil {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -15,7 +16,7 @@ type Fetch struct {
 	// Waited is how long the request waited for records.
 	Waited time.Duration
 
-	indexes map[topicPartition]int // index into Parts, by partition
+	indexes map[metadata.PartitionID]int // index into Parts, by partition
 }
 
 // FetchedPart holds a member's records from one partition and the result of its acknowledgements for that partition.
@@ -109,7 +110,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 
 	// Acquired records are delivered only if their confirmation has succeeded.
 	for _, result := range results[ackCount:] {
-		p := sess.byPartition[topicPartition{result.Topic, result.Number}].partition
+		p := sess.byPartition[metadata.PartitionID{TopicID: result.Topic, Partition: result.Number}].partition
 		part := out.part(result.Topic, result.Number)
 		if result.Err == nil {
 			p.startLocks(sess.member, part.Acquired, int64(out.LockMs))
@@ -169,13 +170,13 @@ func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchReque
 
 // part returns the response entry for a partition, adding it if necessary.
 func (f *Fetch) part(topic wire.UUID, number int32) *FetchedPart {
-	i, ok := f.indexes[topicPartition{topic, number}]
+	i, ok := f.indexes[metadata.PartitionID{TopicID: topic, Partition: number}]
 	if !ok {
 		if f.indexes == nil {
-			f.indexes = map[topicPartition]int{}
+			f.indexes = map[metadata.PartitionID]int{}
 		}
 		i = len(f.Parts)
-		f.indexes[topicPartition{topic, number}] = i
+		f.indexes[metadata.PartitionID{TopicID: topic, Partition: number}] = i
 		f.Parts = append(f.Parts, FetchedPart{Topic: topic, Number: number})
 	}
 	return &f.Parts[i]
@@ -306,7 +307,7 @@ func (f *fetchState) poll(last bool) (done bool) {
 		}
 		if err != nil {
 			if code := clientError(err); code != nil {
-				f.out.part(entry.topic, entry.number).Err = code
+				f.out.part(entry.TopicID, entry.Partition).Err = code
 				done = done || entry.lastErr != code // a repeated error does not end the wait
 				entry.lastErr = code
 			}
@@ -348,7 +349,7 @@ func (f *fetchState) poll(last bool) (done bool) {
 
 // resolve returns the share partition for a session entry. A partition that is still loading yields no records.
 func (f *fetchState) resolve(entry *sessionEntry) (*partition, error) {
-	source, err := f.leader.opts.Find(entry.topic, entry.number)
+	source, err := f.leader.opts.Find(entry.TopicID, entry.Partition)
 	if source != nil && !f.mayRead(source.Topic()) {
 		return nil, wire.TopicAuthorizationFailed
 	}
@@ -369,7 +370,7 @@ func (f *fetchState) resolve(entry *sessionEntry) (*partition, error) {
 		entry.partition = nil
 	}
 
-	entry.partition, entry.opened, err = f.leader.partition(partitionKey{f.session.key.group, entry.topic, entry.number}, source)
+	entry.partition, entry.opened, err = f.leader.partition(partitionKey{f.session.key.group, entry.TopicID, entry.Partition}, source)
 	return entry.partition, err
 }
 

@@ -161,13 +161,13 @@ func (p *Persister) round(group string, items, results []item, pending []int, se
 
 // storeResults stores one coordinator's results and returns the items that must be retried.
 func storeResults(items, results []item, indexes []int, responses []item, err error) (retry []int) {
-	found := make(map[topicPartition]*item, len(responses))
+	found := make(map[metadata.PartitionID]*item, len(responses))
 	for i := range responses {
-		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]
+		found[metadata.PartitionID{TopicID: responses[i].topic, Partition: responses[i].partition}] = &responses[i]
 	}
 
 	for _, i := range indexes {
-		response := found[topicPartition{items[i].topic, items[i].partition}]
+		response := found[metadata.PartitionID{TopicID: items[i].topic, Partition: items[i].partition}]
 		if err != nil || response == nil {
 			retry = append(retry, i)
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -35,7 +36,7 @@ type session struct {
 	// closing is set during the session's last request.
 	closing     bool
 	entries     []*sessionEntry // in the order in which the next fetch reads them
-	byPartition map[topicPartition]*sessionEntry
+	byPartition map[metadata.PartitionID]*sessionEntry
 
 	conn    Conn
 	charged int64 // bytes charged to the connection
@@ -74,15 +75,9 @@ type Conn interface {
 	Memory() *memory.Meter
 }
 
-// topicPartition identifies a partition by topic ID.
-type topicPartition struct {
-	topic  wire.UUID
-	number int32
-}
-
 // sessionEntry is a session's entry for one partition.
 type sessionEntry struct {
-	topicPartition
+	metadata.PartitionID
 	// partition is nil until the share partition has been resolved.
 	partition *partition
 	// awaited is the share partition with which the current fetch is registered.
@@ -123,7 +118,7 @@ func (l *Leader) openSession(conn Conn, key sessionKey) (*session, error) {
 
 	sess := &session{
 		mu: newRequestLock(l.opts.Runtime), key: key, member: &member{id: key.member}, conn: conn, epoch: 1,
-		byPartition: map[topicPartition]*sessionEntry{}, abandoned: make(chan struct{}),
+		byPartition: map[metadata.PartitionID]*sessionEntry{}, abandoned: make(chan struct{}),
 	}
 	sess.mu.Lock() // this cannot block, because no one else has the session yet
 	l.sessions[key] = sess
@@ -249,7 +244,7 @@ func (s *session) charge(req *wire.ShareFetchRequest) bool {
 	partitions := len(s.entries)
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			if s.byPartition[topicPartition{t.TopicId, p.PartitionIndex}] == nil {
+			if s.byPartition[metadata.PartitionID{TopicID: t.TopicId, Partition: p.PartitionIndex}] == nil {
 				partitions++
 			}
 		}
@@ -271,14 +266,14 @@ func (s *session) charge(req *wire.ShareFetchRequest) bool {
 
 // add adds a partition to the session and reports whether it is new.
 func (s *session) add(topic wire.UUID, number int32) (added bool) {
-	key := topicPartition{topic, number}
+	key := metadata.PartitionID{TopicID: topic, Partition: number}
 	if entry := s.byPartition[key]; entry != nil {
 		added = entry.dropped
 		entry.dropped = false
 		return added
 	}
 
-	entry := &sessionEntry{topicPartition: key}
+	entry := &sessionEntry{PartitionID: key}
 	s.entries = append(s.entries, entry)
 	s.byPartition[key] = entry
 	return true
@@ -286,7 +281,7 @@ func (s *session) add(topic wire.UUID, number int32) (added bool) {
 
 // drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
 func (s *session) drop(topic wire.UUID, number int32) {
-	if entry := s.byPartition[topicPartition{topic, number}]; entry != nil {
+	if entry := s.byPartition[metadata.PartitionID{TopicID: topic, Partition: number}]; entry != nil {
 		entry.dropped = true
 	}
 }
@@ -322,7 +317,7 @@ func (s *session) pruneDropped() {
 		if entry.partition != nil {
 			entry.partition.leave(s.member)
 		}
-		delete(s.byPartition, entry.topicPartition)
+		delete(s.byPartition, entry.PartitionID)
 		return true
 	})
 }

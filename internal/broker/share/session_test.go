@@ -9,12 +9,13 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // The partition that returned the fewest records is read first in the next fetch, so that none is starved.
 func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
-	s := &session{byPartition: map[topicPartition]*sessionEntry{}}
+	s := &session{byPartition: map[metadata.PartitionID]*sessionEntry{}}
 	for i := range int32(4) {
 		s.add(testTopic, i)
 	}
@@ -27,12 +28,12 @@ func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
 		{map[int32]int64{3: 5, 0: 95}, []int32{1, 2, 3, 0}},
 	} {
 		for _, q := range s.entries {
-			q.acquiredCount = c.got[q.number]
+			q.acquiredCount = c.got[q.Partition]
 		}
 		s.rotate()
 		var order []int32
 		for _, q := range s.entries {
-			order = append(order, q.number)
+			order = append(order, q.Partition)
 		}
 		if !slices.Equal(order, c.want) {
 			t.Errorf("after %v the next fetch reads %v, want %v", c.got, order, c.want)

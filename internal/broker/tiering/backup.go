@@ -24,7 +24,7 @@ func (m *Manager) DeferCollection(postpone func() bool) { m.deferCollection = po
 // ExtendRemoteLog tries once to replace the manifest pointer base by next, which a backup has derived from it in the given
 // leader epoch with objects of a single generation. It does nothing if the remote log has been extended in the meantime or
 // is read-only, and it gives up when ctx ends. A failure only means that the records will be uploaded again.
-func (m *Manager) ExtendRemoteLog(ctx context.Context, key metadata.RemoteLogKey, epoch int32, base, next metadata.RemoteLog) {
+func (m *Manager) ExtendRemoteLog(ctx context.Context, key metadata.PartitionID, epoch int32, base, next metadata.RemoteLog) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer m.o.Sched.AfterFunc(requestTimeout, cancel).Stop()

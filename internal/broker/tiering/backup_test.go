@@ -13,7 +13,7 @@ func TestBackupExtendsThePointer(t *testing.T) {
 	run(t, "", func(b *broker) {
 		b.create(1, "")
 		b.produce(0, 5)
-		key := metadata.RemoteLogKey{TopicID: topicID}
+		key := metadata.PartitionID{TopicID: topicID}
 		extend := func(base metadata.RemoteLog, to int64) {
 			b.m.ExtendRemoteLog(b.t.Context(), key, 0, base, must(b.m.storage.Log(storageID, key, base).Upload(b.t.Context(), b.log(), to, 0)))
 		}
@@ -34,7 +34,7 @@ func TestExtensionEndsWithTheBackup(t *testing.T) {
 	run(t, "", func(b *broker) {
 		b.create(1, "")
 		b.produce(0, 5)
-		key, base := metadata.RemoteLogKey{TopicID: topicID}, b.pointer(0)
+		key, base := metadata.PartitionID{TopicID: topicID}, b.pointer(0)
 		next := must(b.m.storage.Log(storageID, key, base).Upload(b.t.Context(), b.log(), 2, 0))
 		ctx, cancel := context.WithCancel(b.t.Context())
 		defer cancel()

@@ -87,7 +87,7 @@ func (m *Manager) retryCollectionLocked() {
 }
 
 // exportNewLocked has the metadata exported soon if a partition has just become tiered.
-func (m *Manager) exportNewLocked(before *metadata.Image, key metadata.RemoteLogKey) {
+func (m *Manager) exportNewLocked(before *metadata.Image, key metadata.PartitionID) {
 	if _, existed := before.RemoteLog(key.TopicID, key.Partition); existed || !m.collecting {
 		return
 	}

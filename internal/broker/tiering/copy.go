@@ -98,7 +98,7 @@ func (m *Manager) runCopier() {
 // copySource copies the source's objects that the pointers of image refer to. Later pointers cannot refer to any others. Tiered
 // topics go first, because the replicas of the rest may finish their downloads meanwhile.
 func (m *Manager) copySource(image *metadata.Image) error {
-	var keys, restoring []metadata.RemoteLogKey
+	var keys, restoring []metadata.PartitionID
 	var bytes int64
 	for key, pointer := range image.RemoteLogs() {
 		bytes += pointer.Bytes
@@ -154,7 +154,7 @@ func (m *Manager) copySource(image *metadata.Image) error {
 }
 
 // copyLog copies the segments of one remote log, except those in copied and those that are no longer needed.
-func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copied map[remotelog.Object]bool) error {
+func (m *Manager) copyLog(image *metadata.Image, key metadata.PartitionID, copied map[remotelog.Object]bool) error {
 	id, generation := image.Storage().ID, image.Restore().SourceGeneration
 	pointer, _ := image.RemoteLog(key.TopicID, key.Partition)
 	left := pointer.Bytes

@@ -91,7 +91,7 @@ func TestUploadsThatTheMetadataHasLostAreFound(t *testing.T) {
 			b.failAll(objstore.ErrUnreachable)
 			old.StaleGeneration = staleGeneration
 			b.apply(elect(metadata.NoLeader))
-			b.apply(new(old.Record(metadata.RemoteLogKey{TopicID: topicID})), elect(1))
+			b.apply(new(old.Record(metadata.PartitionID{TopicID: topicID})), elect(1))
 			b.pass(time.Minute)
 			if _, leads := b.partition(0).Leads(); leads == old.Stale() || b.status().Problem == "" {
 				t.Errorf("leads: %v; status: %+v", leads, b.status())
@@ -165,7 +165,7 @@ func TestAcceptLossFreesALeaderThatCannotReadTheManifest(t *testing.T) {
 		ahead := b.pointer(0)
 		ahead.Manifest.Object, ahead.EndOffset, ahead.Version = wire.UUID{9}, 40, ahead.Version+1
 		b.apply(elect(metadata.NoLeader))
-		b.apply(new(ahead.Record(metadata.RemoteLogKey{TopicID: topicID})), elect(1))
+		b.apply(new(ahead.Record(metadata.PartitionID{TopicID: topicID})), elect(1))
 		b.pass(time.Minute)
 		if _, leads := b.partition(0).Leads(); leads || b.status().Problem == "" {
 			t.Fatalf("leads: %v; status: %+v", leads, b.status())

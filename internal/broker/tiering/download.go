@@ -41,7 +41,7 @@ type download struct {
 func (m *Manager) replicaStarted(part *replica.Partition) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if p := m.partitionLocked(metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}); p != nil {
+	if p := m.partitionLocked(metadata.PartitionID{TopicID: part.TopicID(), Partition: part.Number()}); p != nil {
 		m.enqueueLocked(p)
 		m.scheduleScanLocked()
 	}

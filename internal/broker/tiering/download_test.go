@@ -89,7 +89,7 @@ func (b *broker) restored(name string, id wire.UUID, n int64, configs string, re
 		builder.Append(time.Now().UnixMilli(), nil, make([]byte, 32))
 		must(src.Append(0, builder.Build(nil), commitlog.AppendCheck{}))
 	}
-	key, pointer := metadata.RemoteLogKey{TopicID: id}, metadata.RemoteLog{LastEpoch: -1, Version: 1}
+	key, pointer := metadata.PartitionID{TopicID: id}, metadata.RemoteLog{LastEpoch: -1, Version: 1}
 	storage := remotelog.New(remotelog.Options{Store: b.source, SegmentBytes: segmentBytes / 2})
 	for pointer.EndOffset < n {
 		pointer = must(storage.Log(sourceID, key, pointer).Upload(b.t.Context(), src, n, 3))
@@ -180,7 +180,7 @@ func TestSourceIsHeldUntilEveryObjectIsCopiedIntact(t *testing.T) {
 		b.apply(b.restored("t", topicID, 20, "remote.storage.enable=true")...)
 		b.pass(time.Second)
 		var first string
-		for s, err := range b.m.storage.Log(storageID, metadata.RemoteLogKey{TopicID: topicID}, b.pointer(0)).Segments(t.Context()) {
+		for s, err := range b.m.storage.Log(storageID, metadata.PartitionID{TopicID: topicID}, b.pointer(0)).Segments(t.Context()) {
 			first = must(s, err).Object.Name(sourceID)
 			break
 		}

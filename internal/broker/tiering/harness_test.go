@@ -296,7 +296,7 @@ func (b *broker) status() adminapi.TieredPartition {
 
 // objects returns the names of the remote segments of partition 0, oldest first.
 func (b *broker) objects() (names []string) {
-	for s, err := range b.m.storage.Log(storageID, metadata.RemoteLogKey{TopicID: topicID}, b.pointer(0)).Segments(b.t.Context()) {
+	for s, err := range b.m.storage.Log(storageID, metadata.PartitionID{TopicID: topicID}, b.pointer(0)).Segments(b.t.Context()) {
 		names = append(names, must(s, err).Object.Name(storageID))
 	}
 	return names
@@ -315,7 +315,7 @@ func (b *broker) lose(names ...string) {
 func (b *broker) expectIntact() {
 	b.t.Helper()
 	p := b.pointer(0)
-	log := remotelog.New(remotelog.Options{Store: b.store}).Log(storageID, metadata.RemoteLogKey{TopicID: topicID}, p)
+	log := remotelog.New(remotelog.Options{Store: b.store}).Log(storageID, metadata.PartitionID{TopicID: topicID}, p)
 	if d, err := log.FindDamage(b.t.Context(), p.EndOffset, 1<<30); d != nil || err != nil {
 		b.t.Fatalf("the remote log is unreadable: %v, %v", d, err)
 	}

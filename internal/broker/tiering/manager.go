@@ -120,7 +120,7 @@ type topic struct {
 
 // partition is the tiering state of a replica. Except where noted, it is guarded by Manager.mu.
 type partition struct {
-	key     metadata.RemoteLogKey
+	key     metadata.PartitionID
 	topic   *topic
 	removed bool
 	queued  bool // waiting for the scanner
@@ -383,7 +383,7 @@ func (m *Manager) trackLocked(meta *metadata.Topic, numbers []int32) {
 
 		switch {
 		case hosted && part == nil:
-			part = &partition{key: metadata.RemoteLogKey{TopicID: meta.ID, Partition: number}, topic: tracked, replaced: noVersion}
+			part = &partition{key: metadata.PartitionID{TopicID: meta.ID, Partition: number}, topic: tracked, replaced: noVersion}
 			tracked.partitions[number] = part
 			m.scanner.all = append(m.scanner.all, part)
 			m.enqueueLocked(part)
@@ -433,7 +433,7 @@ func (m *Manager) dropLocked(id wire.UUID) {
 	}
 }
 
-func (m *Manager) partitionLocked(key metadata.RemoteLogKey) *partition {
+func (m *Manager) partitionLocked(key metadata.PartitionID) *partition {
 	if t := m.topics[key.TopicID]; t != nil {
 		return t.partitions[key.Partition]
 	}

@@ -101,7 +101,7 @@ func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (part 
 	}
 
 	_, isTiered := m.image.RemoteLog(meta.ID, number)
-	switch part = m.partitionLocked(metadata.RemoteLogKey{TopicID: meta.ID, Partition: number}); {
+	switch part = m.partitionLocked(metadata.PartitionID{TopicID: meta.ID, Partition: number}); {
 	case !isTiered:
 		return nil, nil, wire.Errorf(wire.InvalidRequest, "Partition %s-%d has no remote log.", topic, number)
 	case part == nil:
@@ -330,7 +330,7 @@ func (m *Manager) search(view *partitionView) (*update, error) {
 }
 
 // noteRepairLocked clears the reports of damage if a change of a pointer is the result of a repair.
-func (m *Manager) noteRepairLocked(before *metadata.Image, key metadata.RemoteLogKey) {
+func (m *Manager) noteRepairLocked(before *metadata.Image, key metadata.PartitionID) {
 	old, _ := before.RemoteLog(key.TopicID, key.Partition)
 	now, _ := m.image.RemoteLog(key.TopicID, key.Partition)
 

@@ -21,7 +21,7 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 		return fmt.Errorf("%w: %w", wire.KafkaStorageError, errNoStore)
 	}
 
-	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}
+	key := metadata.PartitionID{TopicID: part.TopicID(), Partition: part.Number()}
 	return m.updateNow(key, requestTimeout, func(ctx context.Context, view *partitionView) (*update, error) {
 		if view.remote.StartOffset >= offset {
 			return nil, nil
@@ -40,7 +40,7 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 
 // updateNow submits the updates that propose returns for the current state of a partition, until it returns none.
 func (m *Manager) updateNow(
-	key metadata.RemoteLogKey, timeout time.Duration, propose func(context.Context, *partitionView) (*update, error),
+	key metadata.PartitionID, timeout time.Duration, propose func(context.Context, *partitionView) (*update, error),
 ) error {
 	ctx, cancel := m.withTimeout(timeout)
 	defer cancel()
@@ -49,7 +49,7 @@ func (m *Manager) updateNow(
 
 // updateUntil is like updateNow, but gives up when ctx ends. It returns the error that propose returns in place of an update.
 func (m *Manager) updateUntil(
-	ctx context.Context, key metadata.RemoteLogKey, propose func(context.Context, *partitionView) (*update, error),
+	ctx context.Context, key metadata.PartitionID, propose func(context.Context, *partitionView) (*update, error),
 ) error {
 	for ctx.Err() == nil {
 		// The channel is taken before the state is read, so that no change in between is missed.

@@ -20,7 +20,7 @@ const (
 // RestoreExpiry returns what retention would delete from the restored partitions that this broker leads, if it were resumed now.
 func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 	type led struct {
-		key   metadata.RemoteLogKey
+		key   metadata.PartitionID
 		topic int // index in result.Topics
 	}
 
@@ -35,7 +35,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 
 		for number, p := range t.Partitions() {
 			if p.Leader == m.o.BrokerID {
-				partitions = append(partitions, led{metadata.RemoteLogKey{TopicID: id, Partition: number}, len(result.Topics)})
+				partitions = append(partitions, led{metadata.PartitionID{TopicID: id, Partition: number}, len(result.Topics)})
 			}
 		}
 		result.Topics = append(result.Topics, adminapi.ExpiringTopic{
@@ -65,7 +65,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 // retainedSegments returns the units in which retention deletes a partition's records, oldest first and without overlaps. They are
 // not final during a download, which may split them.
 func (m *Manager) retainedSegments(
-	ctx context.Context, image *metadata.Image, key metadata.RemoteLogKey,
+	ctx context.Context, image *metadata.Image, key metadata.PartitionID,
 ) (segments []commitlog.SegmentInfo, final bool, _ error) {
 	part, err := m.o.Find(image, key.TopicID, key.Partition)
 	if err != nil || part.Log() == nil {

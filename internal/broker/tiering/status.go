@@ -88,7 +88,7 @@ func (m *Manager) setReport(p *partition, r inspectionReport) {
 
 // snapshot is a copy of a partition's state, for use without the mutex.
 type snapshot struct {
-	key      metadata.RemoteLogKey
+	key      metadata.PartitionID
 	topic    string
 	remote   metadata.RemoteLog
 	leads    bool

@@ -5,12 +5,13 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // addRequest adds partitions to a transaction, or verifies that they belong to it.
 type addRequest struct {
 	txnRequest
-	partitions []Partition
+	partitions []commitlog.TopicPartition
 	verifyOnly bool
 	reply      *shard.Reply[[]wire.ErrorCode]
 }
@@ -19,7 +20,7 @@ type addRequest struct {
 type Addition struct {
 	TransactionalID string
 	Producer        Producer
-	Partitions      []Partition
+	Partitions      []commitlog.TopicPartition
 	// VerifyOnly checks that the partitions belong to the transaction without adding them.
 	VerifyOnly bool
 }
@@ -86,7 +87,7 @@ func (m *machine) add(op *shard.Operation, req *addRequest) {
 		return
 	}
 
-	if tx.status == ongoing && !slices.ContainsFunc(req.partitions, func(p Partition) bool { return !tx.has(p) }) {
+	if tx.status == ongoing && !slices.ContainsFunc(req.partitions, func(p commitlog.TopicPartition) bool { return !tx.has(p) }) {
 		return // all partitions belong to the transaction already
 	}
 

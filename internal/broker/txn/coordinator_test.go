@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // TestCommitAndAbort runs a complete transaction with and without KIP-890 epoch bumps.
@@ -17,8 +18,8 @@ func TestCommitAndAbort(t *testing.T) {
 			withEnv(t, func(w *testEnv) {
 				p := w.init("x")
 				for _, commit := range []bool{true, false, true} {
-					w.wantCode("add", w.add("x", p, Partition{"a", 1}, Partition{"b", 0}), wire.None)
-					w.wantCode("add again", w.add("x", p, Partition{"a", 1}), wire.None)
+					w.wantCode("add", w.add("x", p, tp("a", 1), tp("b", 0)), wire.None)
+					w.wantCode("add again", w.add("x", p, tp("a", 1)), wire.None)
 					next, code := w.c.End(1, "x", p, commit, bumps)
 					w.wantCode("end", code, wire.None)
 					version, epoch := 0, p.Epoch
@@ -46,19 +47,19 @@ func TestCommitAndAbort(t *testing.T) {
 func TestInitProducerIDFencesPreviousProducer(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		old := w.init("x")
-		w.wantCode("add", w.add("x", old, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", old, tp("a", 0)), wire.None)
 		now := w.init("x")
 		w.want("the new producer", now, Producer{old.ID, old.Epoch + 2})
 		w.want("markers", w.taken(), []string{"a-0@1 false 1/2"})
-		w.wantCode("add by the old one", w.add("x", old, Partition{"a", 0}), wire.ProducerFenced)
+		w.wantCode("add by the old one", w.add("x", old, tp("a", 0)), wire.ProducerFenced)
 		for _, bumps := range []bool{false, true} {
 			_, code := w.c.End(1, "x", old, true, bumps)
 			w.wantCode("commit by the old one", code, wire.ProducerFenced)
 		}
 		_, code := w.c.InitProducerID(1, "x", 60_000, old)
 		w.wantCode("init by the old one", code, wire.ProducerFenced)
-		w.wantCode("another id", w.add("x", Producer{7, 0}, Partition{"a", 0}), wire.InvalidProducerIdMapping)
-		w.wantCode("unknown", w.add("y", now, Partition{"a", 0}), wire.InvalidProducerIdMapping)
+		w.wantCode("another id", w.add("x", Producer{7, 0}, tp("a", 0)), wire.InvalidProducerIdMapping)
+		w.wantCode("unknown", w.add("y", now, tp("a", 0)), wire.InvalidProducerIdMapping)
 	})
 }
 
@@ -67,7 +68,7 @@ func TestZombieDoesNotAbort(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		zombie := w.init("x")
 		now := w.init("x")
-		w.wantCode("add", w.add("x", now, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", now, tp("a", 0)), wire.None)
 		_, code := w.c.InitProducerID(1, "x", 60_000, zombie)
 		w.wantCode("init by the zombie", code, wire.ProducerFenced)
 		w.want("state", w.state("x"), fmt.Sprintf("Ongoing %d/%d", now.ID, now.Epoch))
@@ -81,7 +82,7 @@ func TestZombieDoesNotGetTheOutcomeOfItsSuccessor(t *testing.T) {
 			zombie := w.init("x")
 			now := w.init("x")
 			w.want("the successor", now, Producer{zombie.ID, zombie.Epoch + 1})
-			w.wantCode("add", w.add("x", now, Partition{"a", 0}), wire.None)
+			w.wantCode("add", w.add("x", now, tp("a", 0)), wire.None)
 			_, code := w.c.End(1, "x", now, commit, false)
 			w.wantCode("end by the successor", code, wire.None)
 			_, code = w.c.End(1, "x", zombie, commit, true)
@@ -107,7 +108,7 @@ func TestInitProducerIDRetry(t *testing.T) {
 			p := Producer{7, tc.epoch}
 			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
 			if tc.open {
-				w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+				w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 			}
 			for range 2 {
 				for range 2 {
@@ -162,7 +163,7 @@ func TestFilterKnowsAllStatesOfKafka(t *testing.T) {
 func TestTimeout(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 2}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 2)), wire.None)
 		w.advance(59 * time.Second)
 		w.want("early", w.state("x"), fmt.Sprintf("Ongoing %d/0", p.ID))
 		w.failOver() // the timeout restarts, because the producer may have been unable to reach a coordinator
@@ -176,7 +177,7 @@ func TestTimeout(t *testing.T) {
 		next, code := w.c.End(1, "x", p, false, true)
 		w.wantCode("abort of an aborted transaction", code, wire.None)
 		w.want("next producer", next, Producer{p.ID, 1})
-		w.wantCode("the next transaction", w.add("x", next, Partition{"a", 2}), wire.None)
+		w.wantCode("the next transaction", w.add("x", next, tp("a", 2)), wire.None)
 	})
 }
 
@@ -185,7 +186,7 @@ func TestTimeout(t *testing.T) {
 func TestTimeoutAfterFailedEnd(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 2}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 2)), wire.None)
 		w.advance(30 * time.Second)
 		w.log.FailAppends(wire.NotEnoughReplicas)
 		if _, code := w.c.End(1, "x", p, true, true); code == wire.None {
@@ -204,9 +205,9 @@ func TestTimeoutAfterFailedEnd(t *testing.T) {
 func TestMarkersAreRetried(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}, Partition{"a", 1}), wire.None)
-		w.respond = func(p Partition) wire.ErrorCode {
-			if p.Number == 1 {
+		w.wantCode("add", w.add("x", p, tp("a", 0), tp("a", 1)), wire.None)
+		w.respond = func(p commitlog.TopicPartition) wire.ErrorCode {
+			if p.Partition == 1 {
 				return wire.NotLeaderOrFollower
 			}
 			return wire.None
@@ -215,7 +216,7 @@ func TestMarkersAreRetried(t *testing.T) {
 		w.wantCode("end", code, wire.None)
 		w.want("markers", w.taken(), []string{"a-0@1 true 1/2"})
 		begun := time.Now()
-		w.wantCode("add meanwhile", w.add("x", p, Partition{"b", 0}), wire.ConcurrentTransactions)
+		w.wantCode("add meanwhile", w.add("x", p, tp("b", 0)), wire.ConcurrentTransactions)
 		w.want("waited", time.Since(begun), time.Second)
 		w.mu.Lock()
 		w.lost = true
@@ -226,7 +227,7 @@ func TestMarkersAreRetried(t *testing.T) {
 		w.mu.Lock()
 		w.lost, w.respond = false, nil
 		w.mu.Unlock()
-		w.wantCode("add", w.add("x", p, Partition{"b", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("b", 0)), wire.None)
 		w.want("markers", w.taken(), []string{"a-0@1 true 1/2", "a-1@2 true 1/2"})
 	})
 }
@@ -235,7 +236,7 @@ func TestMarkersAreRetried(t *testing.T) {
 func TestDeletedTopic(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"b", 0}, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("b", 0), tp("a", 0)), wire.None)
 		w.setTopics("a")
 		_, code := w.c.End(1, "x", p, true, false)
 		w.wantCode("end", code, wire.None)
@@ -264,7 +265,7 @@ func TestEpochExhaustion(t *testing.T) {
 		renewed("init", next, p.ID)
 
 		p = at(next)
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		next, code := w.c.End(1, "x", p, true, true)
 		w.wantCode("end", code, wire.None)
 		renewed("end", next, p.ID)
@@ -272,17 +273,17 @@ func TestEpochExhaustion(t *testing.T) {
 		again, code := w.c.End(1, "x", p, true, true)
 		w.wantCode("end again", code, wire.None)
 		w.want("the same response", again, next)
-		w.wantCode("add", w.add("x", next, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", next, tp("a", 0)), wire.None)
 
 		p = at(next)
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		w.advance(61 * time.Second)
 		next, code = w.c.End(1, "x", p, false, true)
 		w.wantCode("abort after the timeout", code, wire.None)
 		renewed("time-out", next, p.ID)
 
 		p = at(next)
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		if got := w.init("x"); got.ID == p.ID || got.Epoch != 1 { // the abort used epoch 0 of the new producer ID
 			t.Errorf("init that aborts: %v after id %d", got, p.ID)
 		}
@@ -294,7 +295,7 @@ func TestEpochExhaustion(t *testing.T) {
 func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		w.log.Hold()
 		done := make(chan wire.ErrorCode, 1)
 		go func() {
@@ -319,7 +320,8 @@ func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
 func TestLateRequestOfAnOldConnection(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.c.AddPartitions(5, Addition{TransactionalID: "x", Producer: p, Partitions: []Partition{{"a", 0}}}), wire.None)
+		add := Addition{TransactionalID: "x", Producer: p, Partitions: []commitlog.TopicPartition{tp("a", 0)}}
+		w.wantCode("add", w.c.AddPartitions(5, add), wire.None)
 		_, code := w.c.End(4, "x", p, false, false)
 		w.want("a late end", code, Stale)
 		w.want("state", w.state("x"), fmt.Sprintf("Ongoing %d/0", p.ID))
@@ -329,18 +331,18 @@ func TestLateRequestOfAnOldConnection(t *testing.T) {
 func TestVerification(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		verify := func(partitions ...Partition) []wire.ErrorCode {
+		verify := func(partitions ...commitlog.TopicPartition) []wire.ErrorCode {
 			return w.c.AddForLeaders([]Addition{{TransactionalID: "x", Producer: p, Partitions: partitions, VerifyOnly: true}})[0]
 		}
-		w.want("nothing is open", verify(Partition{"a", 0}), []wire.ErrorCode{wire.TransactionAbortable})
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
-		w.want("one is in it", verify(Partition{"a", 0}, Partition{"a", 1}), []wire.ErrorCode{wire.None, wire.TransactionAbortable})
+		w.want("nothing is open", verify(tp("a", 0)), []wire.ErrorCode{wire.TransactionAbortable})
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
+		w.want("one is in it", verify(tp("a", 0), tp("a", 1)), []wire.ErrorCode{wire.None, wire.TransactionAbortable})
 		w.mu.Lock()
 		w.lost = true
 		w.mu.Unlock()
 		_, code := w.c.End(1, "x", p, true, false)
 		w.wantCode("end", code, wire.None)
-		w.want("it is ending", verify(Partition{"a", 0}), []wire.ErrorCode{wire.ConcurrentTransactions})
+		w.want("it is ending", verify(tp("a", 0)), []wire.ErrorCode{wire.ConcurrentTransactions})
 	})
 }
 
@@ -430,7 +432,7 @@ func TestTimeoutAtNextCheck(t *testing.T) {
 		w.failOver()
 		p, code := w.c.InitProducerID(1, "x", 12_000, noProducer)
 		w.wantCode("init", code, wire.None)
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		w.advance(19 * time.Second)
 		w.want("markers before the check", w.taken(), []string{})
 		w.advance(time.Second)
@@ -443,7 +445,7 @@ func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 		withEnv(t, func(w *testEnv) {
 			p := Producer{7, epoch}
 			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
-			w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+			w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 			w.advance(61 * time.Second)
 			w.failOver()
 			next, code := w.c.InitProducerID(1, "x", 60_000, p)
@@ -453,9 +455,9 @@ func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 			again, code := w.c.InitProducerID(1, "x", 60_000, p)
 			w.wantCode("retried init", code, wire.None)
 			w.want("producer", again, next)
-			w.wantCode("add with the old epoch", w.add("x", p, Partition{"a", 0}),
+			w.wantCode("add with the old epoch", w.add("x", p, tp("a", 0)),
 				map[int16]wire.ErrorCode{0: wire.ProducerFenced, maxProducerEpoch: wire.InvalidProducerIdMapping}[epoch])
-			w.wantCode("add", w.add("x", next, Partition{"a", 0}), wire.None)
+			w.wantCode("add", w.add("x", next, tp("a", 0)), wire.None)
 		})
 	}
 }
@@ -463,7 +465,7 @@ func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 func TestTimedOutProducerIsFencedByItsSuccessor(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
-		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.wantCode("add", w.add("x", p, tp("a", 0)), wire.None)
 		w.advance(61 * time.Second)
 		w.init("x")
 		for _, zombie := range []Producer{p, {p.ID, p.Epoch + 1}} {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // Description is the state of one transactional ID.
@@ -15,7 +16,7 @@ type Description struct {
 	Producer   Producer
 	TimeoutMs  int32
 	StartMs    int64 // start of the current or last transaction; -1 if there was none
-	Partitions []Partition
+	Partitions []commitlog.TopicPartition
 }
 
 func (tx *transaction) describe(id string) Description {

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/shard/shardtest"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // Snapshot returns the state, for shardtest to compare with the log.
@@ -38,9 +39,9 @@ type testEnv struct {
 
 	mu      sync.Mutex
 	image   *metadata.Image
-	markers []string                         // markers that brokers have accepted
-	respond func(p Partition) wire.ErrorCode // response to a marker; nil for success
-	lost    bool                             // brokers do not respond
+	markers []string                                        // markers that brokers have accepted
+	respond func(p commitlog.TopicPartition) wire.ErrorCode // response to a marker; nil for success
+	lost    bool                                            // brokers do not respond
 }
 
 func withEnv(t *testing.T, fn func(w *testEnv)) {
@@ -130,7 +131,7 @@ func (w *testEnv) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequ
 			for _, p := range t.PartitionIndexes {
 				code := wire.None
 				if w.respond != nil {
-					code = w.respond(Partition{t.Name, p})
+					code = w.respond(tp(t.Name, p))
 				}
 				if code == wire.None {
 					w.markers = append(w.markers, fmt.Sprintf("%s-%d@%d %v %d/%d",
@@ -192,7 +193,11 @@ func (w *testEnv) init(id string) Producer {
 	return p
 }
 
-func (w *testEnv) add(id string, p Producer, partitions ...Partition) wire.ErrorCode {
+func tp(topic string, partition int32) commitlog.TopicPartition {
+	return commitlog.TopicPartition{Topic: topic, Partition: partition}
+}
+
+func (w *testEnv) add(id string, p Producer, partitions ...commitlog.TopicPartition) wire.ErrorCode {
 	return w.c.AddPartitions(1, Addition{TransactionalID: id, Producer: p, Partitions: partitions})
 }
 

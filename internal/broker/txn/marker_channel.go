@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // A broker responds to WriteTxnMarkers when all its markers are committed or have timed out, so a
@@ -32,20 +33,22 @@ type markerChannel struct {
 	outbox *outbox[*markerJob]
 
 	mu        sync.Mutex
-	stalled   map[Partition]int64 // expiry of the stalled status, in monotonic ms
-	pruneMs   int64               // time of the next removal of expired entries from stalled
+	stalled   map[commitlog.TopicPartition]int64 // expiry of the stalled status, in monotonic ms
+	pruneMs   int64                              // time of the next removal of expired entries from stalled
 	abandoned map[route]bool
 }
 
 func newMarkerChannel(rt *shard.Runtime, sender Sender) *markerChannel {
-	c := &markerChannel{rt: rt, sender: sender, stalled: map[Partition]int64{}, abandoned: map[route]bool{}}
+	c := &markerChannel{rt: rt, sender: sender, stalled: map[commitlog.TopicPartition]int64{}, abandoned: map[route]bool{}}
 	c.outbox = newOutbox(rt, c.send)
 	return c
 }
 
 // add queues a marker for partitions that one broker leads. done may be called several times, on any goroutine, each
 // time with the results for a subset of the partitions.
-func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition, done func([]Partition, []wire.ErrorCode)) {
+func (c *markerChannel) add(
+	broker int32, marker Marker, partitions []commitlog.TopicPartition, done func([]commitlog.TopicPartition, []wire.ErrorCode),
+) {
 	regular, stalled := &markerJob{marker: marker, done: done}, &markerJob{marker: marker, done: done}
 	c.mu.Lock()
 	for _, p := range partitions {
@@ -129,7 +132,7 @@ func (c *markerChannel) finish(jobs []*markerJob, resp *wire.WriteTxnMarkersResp
 }
 
 // recordStalled records which partitions have timed out, and which have recovered.
-func (c *markerChannel) recordStalled(partitions []Partition, codes []wire.ErrorCode) {
+func (c *markerChannel) recordStalled(partitions []commitlog.TopicPartition, codes []wire.ErrorCode) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	nowMs := c.rt.MonotonicMs()
@@ -144,7 +147,7 @@ func (c *markerChannel) recordStalled(partitions []Partition, codes []wire.Error
 
 	if nowMs >= c.pruneMs {
 		c.pruneMs = nowMs + stalledMs
-		maps.DeleteFunc(c.stalled, func(_ Partition, untilMs int64) bool { return untilMs <= nowMs })
+		maps.DeleteFunc(c.stalled, func(_ commitlog.TopicPartition, untilMs int64) bool { return untilMs <= nowMs })
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // interceptedSender calls before for each marker request, which fails if it returns an error.
@@ -30,7 +31,7 @@ func (w *testEnv) intercept(before func(broker, lane int32, req *wire.WriteTxnMa
 }
 
 // commit commits a transaction for a new producer, and waits until its markers start being sent.
-func (w *testEnv) commit(id string, partitions ...Partition) {
+func (w *testEnv) commit(id string, partitions ...commitlog.TopicPartition) {
 	p := w.init(id)
 	w.wantCode("add", w.add(id, p, partitions...), wire.None)
 	_, code := w.c.End(1, id, p, true, true)
@@ -51,7 +52,7 @@ func hasTopic(req *wire.WriteTxnMarkersRequest, topic string) bool {
 
 func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
-		w.respond = func(p Partition) wire.ErrorCode {
+		w.respond = func(p commitlog.TopicPartition) wire.ErrorCode {
 			return map[string]wire.ErrorCode{"a": wire.RequestTimedOut}[p.Topic]
 		}
 		w.intercept(func(_, _ int32, req *wire.WriteTxnMarkersRequest) error {
@@ -60,12 +61,12 @@ func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
 			}
 			return nil
 		})
-		w.commit("first", Partition{"a", 0})
-		w.commit("during the first wait", Partition{"b", 0})
+		w.commit("first", tp("a", 0))
+		w.commit("during the first wait", tp("b", 0))
 		w.want("markers", w.taken(), []string{"b-0@1 true 1/2"})
 		w.advance(time.Second)
 		for i := range 50 {
-			w.commit(fmt.Sprint("stalled", i), Partition{"a", 0}, Partition{"b", 0})
+			w.commit(fmt.Sprint("stalled", i), tp("a", 0), tp("b", 0))
 			w.want("markers", w.taken(), []string{"b-0@1 true 1/2"})
 			w.advance(37 * time.Millisecond)
 		}
@@ -100,7 +101,7 @@ func TestAbandonedMarkerRequestsAreFencedBeforeOthersSucceed(t *testing.T) {
 			return nil
 		})
 		for i := range 3 {
-			w.commit(fmt.Sprint("x", i), Partition{"a", 0})
+			w.commit(fmt.Sprint("x", i), tp("a", 0))
 		}
 		w.advance(5 * time.Second)
 		w.want("markers", len(w.taken()), 3)
@@ -118,7 +119,7 @@ func TestMarkerInFlightIsNotSentAgain(t *testing.T) {
 			}
 			return nil
 		})
-		w.commit("x", Partition{"a", 0}, Partition{"a", 1})
+		w.commit("x", tp("a", 0), tp("a", 1))
 		w.advance(5 * time.Second)
 		w.want("markers", w.taken(), []string{"a-0@1 true 1/2", "a-1@2 true 1/2"})
 	})

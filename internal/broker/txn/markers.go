@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // Bounds of the backoff for retrying failed markers.
@@ -31,19 +32,19 @@ type Marker struct {
 // partitions that already have one report success.
 type pendingMarkers struct {
 	marker    Marker
-	remaining []Partition // sorted
+	remaining []commitlog.TopicPartition // sorted
 	// inFlight holds the remaining partitions whose marker is awaiting a response. They are not resent, because a
 	// duplicate could arrive after the transaction is complete and end the next one.
-	inFlight map[Partition]bool
+	inFlight map[commitlog.TopicPartition]bool
 	backoff  sched.Backoff
 }
 
 // markerJob is the part of a transaction's markers that goes to one broker.
 type markerJob struct {
 	marker     Marker
-	partitions []Partition
+	partitions []commitlog.TopicPartition
 	// done is called with a code for each partition, on any goroutine.
-	done func(partitions []Partition, codes []wire.ErrorCode)
+	done func(partitions []commitlog.TopicPartition, codes []wire.ErrorCode)
 }
 
 // writeMarkers starts writing the markers of a prepared transaction.
@@ -55,7 +56,7 @@ func (m *machine) writeMarkers(id string) {
 
 	pending := &pendingMarkers{
 		marker:    Marker{Producer: tx.producer, Commit: tx.status.commits(), CoordinatorEpoch: m.Shard.Epoch(), Bumped: tx.bumped},
-		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
+		remaining: slices.Clone(tx.partitions), inFlight: map[commitlog.TopicPartition]bool{},
 		backoff: sched.Backoff{Min: minMarkerBackoff, Max: maxMarkerBackoff},
 	}
 	m.softStateOf(id).pendingMarkers = pending
@@ -66,17 +67,17 @@ func (m *machine) writeMarkers(id string) {
 // need none.
 func (m *machine) sendMarkers(id string, pending *pendingMarkers) {
 	image := m.opts.Image()
-	byLeader := map[int32][]Partition{}
-	pending.remaining = slices.DeleteFunc(pending.remaining, func(p Partition) bool {
+	byLeader := map[int32][]commitlog.TopicPartition{}
+	pending.remaining = slices.DeleteFunc(pending.remaining, func(p commitlog.TopicPartition) bool {
 		if pending.inFlight[p] {
 			return false
 		}
 
 		topic := image.TopicByName(p.Topic)
-		if topic == nil || topic.Partition(p.Number) == nil {
+		if topic == nil || topic.Partition(p.Partition) == nil {
 			return true
 		}
-		leader := topic.Partition(p.Number).Leader
+		leader := topic.Partition(p.Partition).Leader
 		byLeader[leader] = append(byLeader[leader], p)
 		return false
 	})
@@ -87,7 +88,7 @@ func (m *machine) sendMarkers(id string, pending *pendingMarkers) {
 		for _, p := range byLeader[leader] {
 			pending.inFlight[p] = true
 		}
-		m.markers.add(leader, pending.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
+		m.markers.add(leader, pending.marker, byLeader[leader], func(partitions []commitlog.TopicPartition, codes []wire.ErrorCode) {
 			// This may run on any goroutine, so the results are handed over to the loop.
 			decide := m.Decision(nil, func(op *shard.Operation) { m.markersWritten(op, id, pending, partitions, codes) })
 			m.Shard.Submit(decide, nil)
@@ -119,13 +120,15 @@ func (m *machine) retryMarkers(id string, pending *pendingMarkers) {
 }
 
 // markersWritten handles the response of one broker.
-func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
+func (m *machine) markersWritten(
+	op *shard.Operation, id string, pending *pendingMarkers, partitions []commitlog.TopicPartition, codes []wire.ErrorCode,
+) {
 	soft := m.softStates[id]
 	if soft == nil || soft.pendingMarkers != pending {
 		return
 	}
 
-	retry, written := false, map[Partition]bool{}
+	retry, written := false, map[commitlog.TopicPartition]bool{}
 	for i, p := range partitions {
 		delete(pending.inFlight, p)
 		switch codes[i] {
@@ -137,7 +140,7 @@ func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendin
 			// A retry would be rejected again, so the partition counts as done and the transaction can complete.
 			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
 				"producerId", pending.marker.Producer.ID, "producerEpoch", pending.marker.Producer.Epoch,
-				"markerTopic", p.Topic, "markerPartition", p.Number)
+				"markerTopic", p.Topic, "markerPartition", p.Partition)
 		default:
 			retry = true
 			continue
@@ -145,7 +148,7 @@ func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendin
 		written[p] = true
 	}
 
-	pending.remaining = slices.DeleteFunc(pending.remaining, func(p Partition) bool { return written[p] })
+	pending.remaining = slices.DeleteFunc(pending.remaining, func(p commitlog.TopicPartition) bool { return written[p] })
 	switch {
 	case len(pending.remaining) == 0:
 		m.complete(op, id, pending)
@@ -177,11 +180,11 @@ func (m *machine) complete(op *shard.Operation, id string, pending *pendingMarke
 }
 
 // markerCode returns the result for a partition. One that the response omits counts as timed out.
-func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p Partition) wire.ErrorCode {
+func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p commitlog.TopicPartition) wire.ErrorCode {
 	for i := range result.Topics {
 		if t := &result.Topics[i]; t.Name == p.Topic {
 			for _, r := range t.Partitions {
-				if r.PartitionIndex == p.Number {
+				if r.PartitionIndex == p.Partition {
 					return r.ErrorCode
 				}
 			}
@@ -197,7 +200,7 @@ type topicPartitions struct {
 }
 
 // byTopic groups partitions by topic, in the order in which the topics first occur.
-func byTopic(partitions []Partition) []topicPartitions {
+func byTopic(partitions []commitlog.TopicPartition) []topicPartitions {
 	var topics []topicPartitions
 	indexes := map[string]int{}
 	for _, p := range partitions {
@@ -207,7 +210,7 @@ func byTopic(partitions []Partition) []topicPartitions {
 			indexes[p.Topic] = i
 			topics = append(topics, topicPartitions{name: p.Topic})
 		}
-		topics[i].numbers = append(topics[i].numbers, p.Number)
+		topics[i].numbers = append(topics[i].numbers, p.Partition)
 	}
 	return topics
 }

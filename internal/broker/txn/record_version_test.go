@@ -6,6 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 func (w *testEnv) setMetadataVersion(level int16) {
@@ -44,7 +45,7 @@ func TestZombieIsFencedInOpenTransactionFromKafka(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		w.put("x", &transaction{
 			producer: Producer{7, 5}, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, status: ongoing, bumped: true,
-			partitions: []Partition{{"a", 0}},
+			partitions: []commitlog.TopicPartition{tp("a", 0)},
 		})
 		_, code := w.c.InitProducerID(1, "x", 60_000, Producer{7, 4})
 		w.wantCode("init", code, wire.ProducerFenced)

@@ -85,20 +85,21 @@ type Orphans struct {
 	// settled holds the partitions of __transaction_state that have settled, which is permanent, and logged those whose
 	// orphans have been logged. Both belong to the goroutine.
 	settled map[int32]bool
-	logged  map[Partition]bool
+	logged  map[commitlog.TopicPartition]bool
 	closing chan struct{}
 	running sync.WaitGroup
 
 	mu              sync.Mutex
 	image           *metadata.Image
-	queued          map[Partition]bool
+	queued          map[commitlog.TopicPartition]bool
 	started, closed bool
 }
 
 // NewOrphans returns an idle Orphans.
 func NewOrphans(o OrphanOptions) *Orphans {
 	return &Orphans{
-		opts: o, settled: map[int32]bool{}, logged: map[Partition]bool{}, queued: map[Partition]bool{}, closing: make(chan struct{}),
+		opts: o, settled: map[int32]bool{}, logged: map[commitlog.TopicPartition]bool{}, queued: map[commitlog.TopicPartition]bool{},
+		closing: make(chan struct{}),
 	}
 }
 
@@ -115,7 +116,7 @@ func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 	queue := func(topic *metadata.Topic, number int32) {
 		// Only restored partitions can have orphans.
 		if topic.Partition(number).Leader == s.opts.BrokerID && (image.RetentionSuspended(topic.ID) || image.Restoring(topic.ID, number)) {
-			s.queued[Partition{topic.Name, number}] = true
+			s.queued[commitlog.TopicPartition{Topic: topic.Name, Partition: number}] = true
 		}
 	}
 	for _, topic := range delta.CreatedTopics {
@@ -152,7 +153,7 @@ func (s *Orphans) Close() {
 // run checks the queued partitions until none are left or Orphans is closed.
 func (s *Orphans) run() {
 	defer s.running.Done()
-	pending := map[Partition]bool{}
+	pending := map[commitlog.TopicPartition]bool{}
 	for {
 		s.opts.Runtime.SleepUnless(s.closing, orphanBackoff)
 
@@ -212,24 +213,24 @@ func (s *Orphans) querySettled(broker int32) (settled []int32) {
 }
 
 // abortOrphans aborts the orphans of a partition, and reports whether it needs no further check.
-func (s *Orphans) abortOrphans(image *metadata.Image, part Partition) (done bool) {
+func (s *Orphans) abortOrphans(image *metadata.Image, part commitlog.TopicPartition) (done bool) {
 	topic := image.TopicByName(part.Topic)
-	if topic == nil || topic.Partition(part.Number) == nil || topic.Partition(part.Number).Leader != s.opts.BrokerID {
+	if topic == nil || topic.Partition(part.Partition) == nil || topic.Partition(part.Partition).Leader != s.opts.BrokerID {
 		return true
 	}
 
-	producers, err := s.opts.Producers(image, topic.ID, part.Number) // after an error, the partition is checked again
+	producers, err := s.opts.Producers(image, topic.ID, part.Partition) // after an error, the partition is checked again
 	var jobs []*markerJob
 	for _, state := range producers {
 		if state.TxnStartOffset < 0 || !retired(image, state.ProducerID) {
 			continue
 		}
 		if !s.logged[part] {
-			s.opts.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", part.Topic, "partition", part.Number,
+			s.opts.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", part.Topic, "partition", part.Partition,
 				"producerId", state.ProducerID, "firstOffset", state.TxnStartOffset)
 		}
 		abort := Marker{Producer: Producer{state.ProducerID, state.ProducerEpoch}, CoordinatorEpoch: max(state.CoordinatorEpoch, 0)}
-		jobs = append(jobs, &markerJob{marker: abort, partitions: []Partition{part}})
+		jobs = append(jobs, &markerJob{marker: abort, partitions: []commitlog.TopicPartition{part}})
 	}
 
 	if len(jobs) > 0 {

@@ -35,9 +35,9 @@ func (w *testEnv) restore(more ...wire.Record) *metadata.Delta {
 }
 
 // prepareCommit leaves a transaction in PrepareCommit until the returned function is called.
-func (w *testEnv) prepareCommit(id string, partition Partition) (release func()) {
+func (w *testEnv) prepareCommit(id string, partition commitlog.TopicPartition) (release func()) {
 	var released atomic.Bool
-	w.respond = func(p Partition) wire.ErrorCode {
+	w.respond = func(p commitlog.TopicPartition) wire.ErrorCode {
 		if p == partition && !released.Load() {
 			return wire.NotLeaderOrFollower
 		}
@@ -54,21 +54,21 @@ func (w *testEnv) prepareCommit(id string, partition Partition) (release func())
 func TestRestoreEndsTransactionsAndRetiresProducers(t *testing.T) {
 	withEnv(t, func(w *testEnv) {
 		open, idle := w.init("open"), w.init("idle")
-		w.add("open", open, Partition{"a", 0}, Partition{"omitted", 0})
-		release := w.prepareCommit("prepared", Partition{"b", 1})
+		w.add("open", open, tp("a", 0), tp("omitted", 0))
+		release := w.prepareCommit("prepared", tp("b", 1))
 		w.restore()
 		release()
 		w.advance(time.Second)
 		w.want("markers", w.taken(), "[a-0@1 false 1/2 b-1@2 true 0/0]")
 
-		w.wantCode("a surviving producer's transaction", w.add("idle", idle, Partition{"a", 0}), wire.ProducerFenced)
+		w.wantCode("a surviving producer's transaction", w.add("idle", idle, tp("a", 0)), wire.ProducerFenced)
 		_, code := w.c.InitProducerID(1, "idle", 60_000, idle)
 		w.wantCode("a surviving producer's epoch bump", code, wire.ProducerFenced)
 		restarted := w.init("idle")
 		w.want("a restarted producer", restarted, Producer{firstRestoredID, 0})
 		w.want("its next restart", w.init("idle"), Producer{firstRestoredID, 1})
 
-		w.wantCode("a new transaction", w.add("idle", Producer{firstRestoredID, 1}, Partition{"a", 0}), wire.None)
+		w.wantCode("a new transaction", w.add("idle", Producer{firstRestoredID, 1}, tp("a", 0)), wire.None)
 		w.failOver()
 		w.advance(time.Second)
 		w.want("the new transaction after a failover", w.state("idle"), "Ongoing 3000/1")
@@ -82,7 +82,7 @@ func TestOrphansAreAbortedOnceAllCoordinatorsHaveSettled(t *testing.T) {
 		withEnv(t, func(w *testEnv) {
 			var otherSettled, ready atomic.Bool
 			conditions := []func(){
-				w.prepareCommit("prepared", Partition{"b", 1}), func() { otherSettled.Store(true) }, func() { ready.Store(true) },
+				w.prepareCommit("prepared", tp("b", 1)), func() { otherSettled.Store(true) }, func() { ready.Store(true) },
 			}
 			id := wire.UUID{9}
 			delta := w.restore(&wire.TopicRecord{Name: Topic, TopicId: id},

@@ -9,6 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // status is the state of a transactional ID. The values match Kafka's TransactionState.
@@ -52,17 +53,11 @@ type Producer struct {
 
 var noProducer = Producer{noProducerID, noProducerEpoch}
 
-// Partition identifies a topic partition in a transaction.
-type Partition struct {
-	Topic  string
-	Number int32
-}
-
-func comparePartitions(a, b Partition) int {
+func comparePartitions(a, b commitlog.TopicPartition) int {
 	if c := strings.Compare(a.Topic, b.Topic); c != 0 {
 		return c
 	}
-	return int(a.Number) - int(b.Number)
+	return int(a.Partition) - int(b.Partition)
 }
 
 // transaction is the replicated state of a transactional ID. It is immutable: a decision
@@ -78,7 +73,7 @@ type transaction struct {
 	// ended a transaction, whose markers carry the bumped epoch (KIP-890), or the producer asked for it (KIP-360).
 	bumped bool
 	// partitions are sorted, and empty unless a transaction is open or ending.
-	partitions []Partition
+	partitions []commitlog.TopicPartition
 	startMs    int64 // start of the current or last transaction, or noStartMs
 	updatedMs  int64
 }
@@ -106,7 +101,7 @@ func (tx *transaction) isPreviousEpoch(p Producer) bool {
 }
 
 // has reports whether the partition belongs to the transaction.
-func (tx *transaction) has(p Partition) bool {
+func (tx *transaction) has(p commitlog.TopicPartition) bool {
 	_, found := slices.BinarySearchFunc(tx.partitions, p, comparePartitions)
 	return found
 }
@@ -150,7 +145,7 @@ func (tx *transaction) recordIn(id string, version int16) shard.Record {
 			last++
 		}
 		t := &value.TransactionPartitions[last]
-		t.PartitionIds = append(t.PartitionIds, p.Number)
+		t.PartitionIds = append(t.PartitionIds, p.Partition)
 	}
 
 	return shard.Record{
@@ -210,7 +205,7 @@ func fromLog(value *wire.TransactionLogValue) (*transaction, error) {
 
 	for _, t := range value.TransactionPartitions {
 		for _, number := range t.PartitionIds {
-			tx.partitions = append(tx.partitions, Partition{t.Topic, number})
+			tx.partitions = append(tx.partitions, commitlog.TopicPartition{Topic: t.Topic, Partition: number})
 		}
 	}
 	slices.SortFunc(tx.partitions, comparePartitions)

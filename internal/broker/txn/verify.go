@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // minVerifyBackoff is the initial backoff while a coordinator is still ending the previous transaction. It doubles up
@@ -129,11 +130,11 @@ func (v *Verifier) send(to route, pending []*verification) {
 }
 
 // addedCode returns the result for a partition, or COORDINATOR_NOT_AVAILABLE if the response omits it.
-func addedCode(result *wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, p Partition) wire.ErrorCode {
+func addedCode(result *wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, p commitlog.TopicPartition) wire.ErrorCode {
 	for i := range result.TopicResults {
 		if t := &result.TopicResults[i]; t.Name == p.Topic {
 			for _, r := range t.ResultsByPartition {
-				if r.PartitionIndex == p.Number {
+				if r.PartitionIndex == p.Partition {
 					return r.PartitionErrorCode
 				}
 			}

@@ -123,7 +123,7 @@ func (i *Image) SuspendedTopics() iter.Seq2[wire.UUID, []string] { return i.rest
 // Restoring reports whether a partition has a manifest pointer although its topic is not tiered, which is the case from a
 // restore until every replica has downloaded the records.
 func (i *Image) Restoring(topicID wire.UUID, partition int32) bool {
-	_, ok := i.remoteLogs.get(RemoteLogKey{topicID, partition})
+	_, ok := i.remoteLogs.get(PartitionID{topicID, partition})
 	return ok && !config.IsTiered(i.Config(TopicResource, i.TopicByID(topicID).Name))
 }
 
@@ -145,7 +145,7 @@ func (e *Editor) applyBackup(record wire.Record) error {
 		touch(&e.touched.backups, record.Id)
 		treeRemove(&e.next.backups, e.owner, record.Id)
 	case *wire.RemoveRemoteLogRecord:
-		key := RemoteLogKey{record.TopicId, record.PartitionId}
+		key := PartitionID{record.TopicId, record.PartitionId}
 		touch(&e.touched.remoteLogs, key)
 		treeRemove(&e.next.remoteLogs, e.owner, key)
 	case *wire.RestoreRecord:

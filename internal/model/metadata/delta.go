@@ -28,7 +28,7 @@ type Delta struct {
 	ACLs             []wire.UUID
 	ScramCredentials []ScramKey
 	// RemoteLogs are the manifest pointers that were set or removed. They do not count as partition changes.
-	RemoteLogs []RemoteLogKey
+	RemoteLogs []PartitionID
 	// Backups are the backups that were registered, changed or removed.
 	Backups []wire.UUID
 	// RestoredTopics are the topics for which Image.RetentionSuspended has changed.
@@ -70,7 +70,7 @@ type touched struct {
 	features    map[string]struct{}
 	acls        map[wire.UUID]struct{}
 	scram       map[ScramKey]struct{}
-	remoteLogs  map[RemoteLogKey]struct{}
+	remoteLogs  map[PartitionID]struct{}
 	backups     map[wire.UUID]struct{}
 	restored    map[wire.UUID]struct{}
 	storage     bool
@@ -131,7 +131,7 @@ func (t *touched) delta(from, to *Image) *Delta {
 		Features:         sortedKeys(t.features, strings.Compare),
 		ACLs:             sortedKeys(t.acls, compareUUIDs),
 		ScramCredentials: sortedKeys(t.scram, compareScramKeys),
-		RemoteLogs:       sortedKeys(t.remoteLogs, compareRemoteLogKeys),
+		RemoteLogs:       sortedKeys(t.remoteLogs, comparePartitionIDs),
 		Backups:          sortedKeys(t.backups, compareUUIDs),
 		RestoredTopics:   sortedKeys(t.restored, compareUUIDs),
 		Storage:          t.storage,

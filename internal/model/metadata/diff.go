@@ -38,7 +38,7 @@ func Diff(from, to *Image) *Delta {
 	delta.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
 	delta.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
 	delta.Restore = from.restore != to.restore
-	delta.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), compareRemoteLogKeys, func(a, b *RemoteLog) bool {
+	delta.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), comparePartitionIDs, func(a, b *RemoteLog) bool {
 		return *a == *b
 	})
 	delta.Storage = !equalDeep(from.storage, to.storage)

@@ -29,7 +29,7 @@ type Image struct {
 	tokens       tree[string, *DelegationToken]
 	producerIDs  ProducerIDs
 	schemas      schemaIDs
-	remoteLogs   tree[RemoteLogKey, *RemoteLog]
+	remoteLogs   tree[PartitionID, *RemoteLog]
 	storage      Storage
 	backups      tree[wire.UUID, *Backup]
 	restore      Restore
@@ -64,7 +64,7 @@ func Empty() *Image {
 		schemas:      newSchemaIDs(),
 		mirrors:      newMirrors(),
 		producerIDs:  ProducerIDs{Broker: -1, BrokerEpoch: -1},
-		remoteLogs:   newTree[RemoteLogKey, *RemoteLog](compareRemoteLogKeys),
+		remoteLogs:   newTree[PartitionID, *RemoteLog](comparePartitionIDs),
 	}
 }
 

@@ -282,7 +282,7 @@ func (i *Image) MirrorTopics(mirror string) iter.Seq2[*Topic, MirrorTopic] {
 
 // MirrorPartition returns the state of a partition that is or was mirrored.
 func (i *Image) MirrorPartition(topicID wire.UUID, partition int32) (MirrorPartition, bool) {
-	return i.mirrors.partitions.get(RemoteLogKey{topicID, partition})
+	return i.mirrors.partitions.get(PartitionID{topicID, partition})
 }
 
 // MirrorRelease returns the release of a topic name, if the mirror has one.

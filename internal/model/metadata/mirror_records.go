@@ -14,7 +14,7 @@ import (
 type mirrors struct {
 	byName     tree[string, *Mirror]
 	topics     tree[wire.UUID, *MirrorTopic]
-	partitions tree[RemoteLogKey, MirrorPartition]
+	partitions tree[PartitionID, MirrorPartition]
 	// released outlives the topics, so that deleting a promoted topic does not bring back the source's.
 	released tree[releasedName, MirrorRelease]
 	jump     ProducerIDJump
@@ -30,7 +30,7 @@ func newMirrors() mirrors {
 	return mirrors{
 		byName:     newTree[string, *Mirror](strings.Compare),
 		topics:     newTree[wire.UUID, *MirrorTopic](compareUUIDs),
-		partitions: newTree[RemoteLogKey, MirrorPartition](compareRemoteLogKeys),
+		partitions: newTree[PartitionID, MirrorPartition](comparePartitionIDs),
 		released:   newTree[releasedName, MirrorRelease](compareReleasedNames),
 	}
 }
@@ -276,7 +276,7 @@ func (e *Editor) removeMirrorTopic(t *Topic) {
 
 	touch(&e.touched.mirrorTopics, t.ID)
 	for number := range t.Partitions() {
-		treeRemove(&e.next.mirrors.partitions, e.owner, RemoteLogKey{t.ID, number})
+		treeRemove(&e.next.mirrors.partitions, e.owner, PartitionID{t.ID, number})
 	}
 }
 
@@ -286,7 +286,7 @@ func (e *Editor) setMirrorPartition(record *wire.MirrorPartitionRecord) error {
 	}
 
 	touch(&e.touched.mirrorTopics, record.TopicId)
-	treeSet(&e.next.mirrors.partitions, e.owner, RemoteLogKey{record.TopicId, record.PartitionId}, MirrorPartition{
+	treeSet(&e.next.mirrors.partitions, e.owner, PartitionID{record.TopicId, record.PartitionId}, MirrorPartition{
 		BaseEpoch:      record.BaseEpoch,
 		LogStart:       record.LogStart,
 		RestartOffset:  record.RestartOffset,
@@ -349,7 +349,7 @@ func (d *Delta) diffMirrors() {
 		touch(&changed.mirrorTopics, id)
 	}
 	same := func(a, b MirrorPartition) bool { return a == b }
-	for _, key := range diffKeys(from.partitions.all(), to.partitions.all(), compareRemoteLogKeys, same) {
+	for _, key := range diffKeys(from.partitions.all(), to.partitions.all(), comparePartitionIDs, same) {
 		touch(&changed.mirrorTopics, key.TopicID)
 	}
 

@@ -13,13 +13,14 @@ import (
 // so it is never finalized and is not visible to clients.
 const StorageConfigured = "brolga.storage"
 
-// RemoteLogKey identifies a tiered partition.
-type RemoteLogKey struct {
+// PartitionID identifies a partition by topic ID, like Kafka's TopicIdPartition. A topic that is deleted and created again has
+// other partitions.
+type PartitionID struct {
 	TopicID   wire.UUID
 	Partition int32
 }
 
-func compareRemoteLogKeys(a, b RemoteLogKey) int {
+func comparePartitionIDs(a, b PartitionID) int {
 	return cmp.Or(compareUUIDs(a.TopicID, b.TopicID), cmp.Compare(a.Partition, b.Partition))
 }
 
@@ -64,7 +65,7 @@ func (l RemoteLog) Valid() bool {
 }
 
 // Record returns the record that sets the pointer.
-func (l RemoteLog) Record(key RemoteLogKey) wire.RemoteLogRecord {
+func (l RemoteLog) Record(key PartitionID) wire.RemoteLogRecord {
 	return wire.RemoteLogRecord{
 		TopicId:            key.TopicID,
 		PartitionId:        key.Partition,
@@ -82,8 +83,8 @@ func (l RemoteLog) Record(key RemoteLogKey) wire.RemoteLogRecord {
 }
 
 // RemoteLogOf is the inverse of RemoteLog.Record.
-func RemoteLogOf(record *wire.RemoteLogRecord) (RemoteLogKey, RemoteLog) {
-	return RemoteLogKey{record.TopicId, record.PartitionId}, RemoteLog{
+func RemoteLogOf(record *wire.RemoteLogRecord) (PartitionID, RemoteLog) {
+	return PartitionID{record.TopicId, record.PartitionId}, RemoteLog{
 		Manifest:        ManifestLocation{record.ManifestObject, record.ManifestGeneration, record.ManifestOffset, record.ManifestLength},
 		StartOffset:     record.StartOffset,
 		EndOffset:       record.EndOffset,
@@ -127,15 +128,15 @@ func (s Storage) Record() wire.StorageRecord {
 
 // RemoteLog returns the manifest pointer of a partition, or false if it has none.
 func (i *Image) RemoteLog(topicID wire.UUID, partition int32) (RemoteLog, bool) {
-	if l, ok := i.remoteLogs.get(RemoteLogKey{topicID, partition}); ok {
+	if l, ok := i.remoteLogs.get(PartitionID{topicID, partition}); ok {
 		return *l, true
 	}
 	return RemoteLog{}, false
 }
 
 // RemoteLogs returns all manifest pointers, sorted by topic ID and partition.
-func (i *Image) RemoteLogs() iter.Seq2[RemoteLogKey, RemoteLog] {
-	return func(yield func(RemoteLogKey, RemoteLog) bool) {
+func (i *Image) RemoteLogs() iter.Seq2[PartitionID, RemoteLog] {
+	return func(yield func(PartitionID, RemoteLog) bool) {
 		for key, l := range i.remoteLogs.all() {
 			if !yield(key, *l) {
 				return
@@ -180,8 +181,8 @@ func (e *Editor) setRemoteLog(r *wire.RemoteLogRecord) error {
 // removeRemoteLogs removes the manifest pointers of all partitions of a topic.
 func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 	// The keys are collected first, because the tree must not change during an iteration.
-	var keys []RemoteLogKey
-	for key := range e.next.remoteLogs.from(RemoteLogKey{TopicID: topicID}) {
+	var keys []PartitionID
+	for key := range e.next.remoteLogs.from(PartitionID{TopicID: topicID}) {
 		if key.TopicID != topicID {
 			break
 		}

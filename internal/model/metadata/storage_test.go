@@ -10,10 +10,10 @@ import (
 
 func TestPointersSurviveSnapshotsAndAreRemovedWithTheirTopic(t *testing.T) {
 	records := []wire.Record{&wire.StorageRecord{StorageId: wire.UUID{9}, Generation: 2, Version: 3, Tokens: []wire.UUID{{8}}}}
-	var keys []metadata.RemoteLogKey
+	var keys []metadata.PartitionID
 	for i, name := range []string{"a", "b", "c"} {
 		id := wire.UUID{byte(i + 1)}
-		keys = append(keys, metadata.RemoteLogKey{TopicID: id})
+		keys = append(keys, metadata.PartitionID{TopicID: id})
 		records = append(records, &wire.TopicRecord{Name: name, TopicId: id},
 			&wire.PartitionRecord{TopicId: id, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
 			&wire.RemoteLogRecord{TopicId: id, StartOffset: 4, EndOffset: 4, Version: 1})

@@ -48,7 +48,7 @@ func (r Request) withLaterUploads(ctx context.Context, export *catalog.Descripto
 			"(see --allow-damaged), they conflict, or the topic was not tiered at the time of the export: "+Abbreviate(omitted)+".")
 	}
 
-	unknown := slices.DeleteFunc(inventory.UploadedAfter(export.TimeMs), func(key metadata.RemoteLogKey) bool {
+	unknown := slices.DeleteFunc(inventory.UploadedAfter(export.TimeMs), func(key metadata.PartitionID) bool {
 		return export.Partition(key) != nil
 	})
 	if len(unknown) > 0 {

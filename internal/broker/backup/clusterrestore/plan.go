@@ -207,7 +207,7 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 	// A lazy copy still downloads the internal topics, because coordinators load only downloaded partitions.
 	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(topic.Name))
 	for number, old := range topic.Partitions() {
-		key := metadata.RemoteLogKey{TopicID: topic.ID, Partition: number}
+		key := metadata.PartitionID{TopicID: topic.ID, Partition: number}
 		saved := p.backup.Partition(key)
 		if saved == nil || !saved.Log.Valid() {
 			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", topic.Name, number)

@@ -80,7 +80,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 	for topic := range d.Image.Topics() {
 		for p := range topic.Partitions() {
 			d.Partitions = append(d.Partitions, catalog.Partition{
-				Key: metadata.RemoteLogKey{TopicID: topic.ID, Partition: p}, Log: metadata.RemoteLog{StartOffset: 100, EndOffset: 100, LastEpoch: -1},
+				Key: metadata.PartitionID{TopicID: topic.ID, Partition: p}, Log: metadata.RemoteLog{StartOffset: 100, EndOffset: 100, LastEpoch: -1},
 			})
 		}
 	}

@@ -180,7 +180,7 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 		}
 		summary := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, TopicID: t.ID.String(), Partitions: t.PartitionCount()}}
 		for number := range t.Partitions() {
-			if p := desc.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
+			if p := desc.Partition(metadata.PartitionID{TopicID: t.ID, Partition: number}); p != nil {
 				summary.Bytes += p.Log.Bytes
 				summary.Excluded = summary.Excluded || p.Excluded
 			}

@@ -30,7 +30,7 @@ type fixture struct {
 	store    *objstoretest.Client
 	storage  *remotelog.Storage
 	r        *Restorer
-	logs     map[metadata.RemoteLogKey]*commitlog.Log
+	logs     map[metadata.PartitionID]*commitlog.Log
 	ids      byte
 	room     int64 // of each broker
 
@@ -54,7 +54,7 @@ func must(t *testing.T, err error) {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t, store: objstoretest.New(), current: metadata.Empty(), ids: 1, room: 1 << 30,
-		logs: map[metadata.RemoteLogKey]*commitlog.Log{}, offsets: map[string]int64{}}
+		logs: map[metadata.PartitionID]*commitlog.Log{}, offsets: map[string]int64{}}
 	f.storage = remotelog.New(remotelog.Options{Store: f.store})
 	static, err := config.Load(config.Standalone(), nil)
 	must(t, err)
@@ -112,7 +112,7 @@ func (f *fixture) deleteTopic(name string) {
 
 func (f *fixture) append(topic string, partition int32, b []byte) {
 	f.t.Helper()
-	key := metadata.RemoteLogKey{TopicID: f.image().TopicByName(topic).ID, Partition: partition}
+	key := metadata.PartitionID{TopicID: f.image().TopicByName(topic).ID, Partition: partition}
 	if f.logs[key] == nil {
 		env := &commitlog.Env{FS: vfstest.NewMem(), Now: func() int64 { return 0 }, FDs: commitlog.NewFDCache(8)}
 		must(f.t, env.FS.MkdirAll("t-0", 0o755))
@@ -170,7 +170,7 @@ func (f *fixture) backup(name string, change ...func(*catalog.Descriptor)) *cata
 	d.Backup = metadata.Backup{ID: f.newID(), Name: name, TimeMs: int64(f.ids), Complete: true}
 	for t := range d.Image.Topics() {
 		for number := range t.Partitions() {
-			p := catalog.Partition{Key: metadata.RemoteLogKey{TopicID: t.ID, Partition: number}, Log: metadata.RemoteLog{LastEpoch: -1}}
+			p := catalog.Partition{Key: metadata.PartitionID{TopicID: t.ID, Partition: number}, Log: metadata.RemoteLog{LastEpoch: -1}}
 			for l := f.logs[p.Key]; l != nil && p.Log.EndOffset < l.EndOffset(); { // one segment per batch
 				var err error
 				p.Log, err = f.storage.Log(storageID, p.Key, p.Log).Upload(f.t.Context(), l, p.Log.EndOffset+1, 0)
@@ -190,7 +190,7 @@ func (f *fixture) backup(name string, change ...func(*catalog.Descriptor)) *cata
 
 // partitionIn returns the entry for partition 0 of a topic.
 func partitionIn(d *catalog.Descriptor, topic string) *catalog.Partition {
-	return d.Partition(metadata.RemoteLogKey{TopicID: d.Image.TopicByName(topic).ID})
+	return d.Partition(metadata.PartitionID{TopicID: d.Image.TopicByName(topic).ID})
 }
 
 func (f *fixture) control(req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
@@ -259,7 +259,7 @@ func (f *fixture) content(partition int32) string {
 	f.t.Helper()
 	r := f.created[len(f.created)-1]
 	var out []string
-	l := f.storage.Log(storageID, metadata.RemoteLogKey{TopicID: r.TopicID, Partition: partition}, r.Logs[partition].RemoteLog())
+	l := f.storage.Log(storageID, metadata.PartitionID{TopicID: r.TopicID, Partition: partition}, r.Logs[partition].RemoteLog())
 	must(f.t, l.Scan(f.t.Context(), func(h batch.Header, raw []byte) error {
 		if !h.IsControl() {
 			return eachRecord(raw, func(_ int64, _, value []byte) error { out = append(out, string(value)); return nil })

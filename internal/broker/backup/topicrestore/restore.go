@@ -188,7 +188,7 @@ func errExists(req *adminapi.RestoreTopic) error {
 func (j *job) logsOf(topic *metadata.Topic) ([]metadata.RemoteLog, error) {
 	logs := make([]metadata.RemoteLog, topic.PartitionCount())
 	for i := range logs {
-		switch p := j.backup.Partition(metadata.RemoteLogKey{TopicID: topic.ID, Partition: int32(i)}); {
+		switch p := j.backup.Partition(metadata.PartitionID{TopicID: topic.ID, Partition: int32(i)}); {
 		case p == nil || p.Incomplete:
 			return nil, wire.Errorf(wire.InvalidRequest, "Backup %s is incomplete: it lacks records of %s-%d. Choose another backup with --at.",
 				j.result.Backup.Name, topic.Name, i)
@@ -203,7 +203,7 @@ func (j *job) logsOf(topic *metadata.Topic) ([]metadata.RemoteLog, error) {
 }
 
 func (j *job) log(t *metadata.Topic, partition int, l metadata.RemoteLog) remotelog.Log {
-	return j.o.Storage.Log(j.backup.StorageID, metadata.RemoteLogKey{TopicID: t.ID, Partition: int32(partition)}, l)
+	return j.o.Storage.Log(j.backup.StorageID, metadata.PartitionID{TopicID: t.ID, Partition: int32(partition)}, l)
 }
 
 // damageError reports a missing or corrupt object.

@@ -42,13 +42,8 @@ type replayer struct {
 	inTransaction bool
 
 	// Kafka writes a topic's partitions in the order of a hash table, but an Editor needs them in sequence.
-	partitions map[wire.UUID]int32                    // number of partitions of each topic
-	early      map[partitionKey]*wire.PartitionRecord // partitions that have arrived before their predecessors
-}
-
-type partitionKey struct {
-	topic  wire.UUID
-	number int32
+	partitions map[wire.UUID]int32                            // number of partitions of each topic
+	early      map[metadata.PartitionID]*wire.PartitionRecord // partitions that have arrived before their predecessors
 }
 
 func newReplayer() *replayer {
@@ -56,14 +51,14 @@ func newReplayer() *replayer {
 		replayed:   replayed{topicNames: map[string]bool{}},
 		editor:     metadata.NewEditor(metadata.Empty()),
 		partitions: map[wire.UUID]int32{},
-		early:      map[partitionKey]*wire.PartitionRecord{},
+		early:      map[metadata.PartitionID]*wire.PartitionRecord{},
 	}
 }
 
 // finish returns the result, or an error if a topic's partitions are incomplete.
 func (r *replayer) finish() (*replayed, error) {
 	for key := range r.early {
-		return nil, fmt.Errorf("the metadata has partition %d of topic %v, but not all partitions before it", key.number, key.topic)
+		return nil, fmt.Errorf("the metadata has partition %d of topic %v, but not all partitions before it", key.Partition, key.TopicID)
 	}
 	r.image, _ = r.editor.Publish(r.end.EndOffset, r.end.Epoch)
 	return &r.replayed, nil
@@ -113,19 +108,19 @@ func (r *replayer) apply(record wire.Record) error {
 	case *wire.TopicRecord:
 		r.topicNames[record.Name] = true
 	case *wire.PartitionRecord:
-		next := partitionKey{record.TopicId, r.partitions[record.TopicId]}
-		if record.PartitionId < next.number {
+		next := metadata.PartitionID{TopicID: record.TopicId, Partition: r.partitions[record.TopicId]}
+		if record.PartitionId < next.Partition {
 			break // the record replaces an existing partition, so it needs no ordering
 		}
 
-		r.early[partitionKey{record.TopicId, record.PartitionId}] = record
-		for ; r.early[next] != nil; next.number++ {
+		r.early[metadata.PartitionID{TopicID: record.TopicId, Partition: record.PartitionId}] = record
+		for ; r.early[next] != nil; next.Partition++ {
 			if err := r.editor.Apply(r.early[next]); err != nil {
 				return err
 			}
 			delete(r.early, next)
 		}
-		r.partitions[next.topic] = next.number
+		r.partitions[next.TopicID] = next.Partition
 		return nil
 	}
 	return r.editor.Apply(record)

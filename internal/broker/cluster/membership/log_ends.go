@@ -23,13 +23,8 @@ type LogEndReporter struct {
 	done sync.WaitGroup
 
 	mu         sync.Mutex
-	epoch      int64                 // broker epoch
-	leaderless map[partitionID]int32 // the partitions to report, with their leader epochs
-}
-
-type partitionID struct {
-	topic  wire.UUID
-	number int32
+	epoch      int64                          // broker epoch
+	leaderless map[metadata.PartitionID]int32 // the partitions to report, with their leader epochs
 }
 
 // LogEndReporterOptions configures a LogEndReporter.
@@ -44,7 +39,7 @@ type LogEndReporterOptions struct {
 
 // StartLogEndReporter returns a running reporter.
 func StartLogEndReporter(o LogEndReporterOptions) *LogEndReporter {
-	r := &LogEndReporter{opts: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), leaderless: map[partitionID]int32{}}
+	r := &LogEndReporter{opts: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), leaderless: map[metadata.PartitionID]int32{}}
 	r.done.Go(r.run)
 	return r
 }
@@ -66,24 +61,24 @@ func (r *LogEndReporter) Step(image *metadata.Image, delta *metadata.Delta) {
 
 	for _, t := range delta.DeletedTopics {
 		for number := range t.Partitions() {
-			delete(r.leaderless, partitionID{t.ID, number})
+			delete(r.leaderless, metadata.PartitionID{TopicID: t.ID, Partition: number})
 		}
 	}
 	for _, t := range delta.CreatedTopics {
 		for number, p := range t.Partitions() {
-			r.trackLocked(partitionID{t.ID, number}, p)
+			r.trackLocked(metadata.PartitionID{TopicID: t.ID, Partition: number}, p)
 		}
 	}
 	for _, c := range delta.ChangedTopics {
 		for _, number := range c.Partitions {
-			r.trackLocked(partitionID{c.New.ID, number}, c.New.Partition(number))
+			r.trackLocked(metadata.PartitionID{TopicID: c.New.ID, Partition: number}, c.New.Partition(number))
 		}
 	}
 }
 
 // trackLocked decides whether to report a partition. A replica in the ISR or ELR is not reported: it will be elected
 // cleanly.
-func (r *LogEndReporter) trackLocked(id partitionID, p *metadata.Partition) {
+func (r *LogEndReporter) trackLocked(id metadata.PartitionID, p *metadata.Partition) {
 	self := r.opts.Broker
 	leaderlessHere := p != nil && p.Leader == metadata.NoLeader && slices.Contains(p.Replicas, self)
 	if !leaderlessHere || slices.Contains(p.ISR, self) || slices.Contains(p.ELR, self) {
@@ -117,7 +112,7 @@ func (r *LogEndReporter) report() bool {
 	epoch := r.epoch
 	ends := make([]wire.LogEnd, 0, len(r.leaderless))
 	for id, leaderEpoch := range r.leaderless {
-		ends = append(ends, wire.LogEnd{TopicId: id.topic, Partition: id.number, CurrentLeaderEpoch: leaderEpoch})
+		ends = append(ends, wire.LogEnd{TopicId: id.TopicID, Partition: id.Partition, CurrentLeaderEpoch: leaderEpoch})
 	}
 	r.mu.Unlock()
 

@@ -65,7 +65,7 @@ func (c *storeCluster) backUp(name string) (files map[string]string) {
 	must(c.t, err)
 	d, err := catalog.Read(c.t.Context(), store, e)
 	must(c.t, err)
-	at := d.Partition(metadata.RemoteLogKey{TopicID: d.Image.TopicByName("t").ID}).Log.Manifest
+	at := d.Partition(metadata.PartitionID{TopicID: d.Image.TopicByName("t").ID}).Log.Manifest
 	return map[string]string{
 		"published":  filepath.Join(c.dir, e.Object.Name),
 		"descriptor": filepath.Join(c.dir, catalog.DataObject(d.Backup).Name(d.StorageID)),

@@ -23,7 +23,7 @@ func storeWithIncompleteBackup(t *testing.T) string {
 	for i, name := range []string{"orders", "orders-archive"} {
 		id := wire.UUID{byte(i + 1)}
 		records = append(records, &wire.TopicRecord{Name: name, TopicId: id}, &wire.PartitionRecord{TopicId: id, Replicas: []int32{1, 2}})
-		d.Partitions = append(d.Partitions, catalog.Partition{Key: metadata.RemoteLogKey{TopicID: id}, Incomplete: true})
+		d.Partitions = append(d.Partitions, catalog.Partition{Key: metadata.PartitionID{TopicID: id}, Incomplete: true})
 	}
 	var err error
 	if d.Image, _, err = metadata.Empty().Apply(records, 1, 1); err != nil {

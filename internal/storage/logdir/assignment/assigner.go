@@ -19,12 +19,6 @@ const (
 	assignPause    = 100 * time.Millisecond // between two requests
 )
 
-// assignment identifies a replica on this broker.
-type assignment struct {
-	topic     wire.UUID
-	partition int32
-}
-
 // Assigner reports the data directory of each replica to the controller (KIP-858). This lets the controller determine
 // which replicas are affected by a directory failure, and lets a replica lead again after its directory was replaced.
 type Assigner struct {
@@ -35,7 +29,7 @@ type Assigner struct {
 	done chan struct{}
 
 	mu      sync.Mutex
-	pending map[assignment]wire.UUID // directory ID to report for each replica
+	pending map[metadata.PartitionID]wire.UUID // directory ID to report for each replica
 }
 
 // AssignerOptions configures an Assigner.
@@ -67,7 +61,7 @@ func (a *Assigner) Check(topic *metadata.Topic, index int32) {
 	if partition == nil {
 		return
 	}
-	key := assignment{topic.ID, index}
+	key := metadata.PartitionID{TopicID: topic.ID, Partition: index}
 	assigned := partition.Directory(a.Broker)
 	actual, known := a.place(commitlog.TopicPartition{Topic: topic.Name, Partition: index}, assigned)
 
@@ -151,7 +145,7 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 		if byDir[dir] == nil {
 			byDir[dir] = map[wire.UUID][]int32{}
 		}
-		byDir[dir][key.topic] = append(byDir[dir][key.topic], key.partition)
+		byDir[dir][key.TopicID] = append(byDir[dir][key.TopicID], key.Partition)
 	}
 
 	req := &wire.AssignReplicasToDirsRequest{BrokerId: a.Broker, BrokerEpoch: a.Epoch()}
@@ -176,7 +170,7 @@ func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
 	for _, dir := range resp.Directories {
 		for _, topic := range dir.Topics {
 			for _, partition := range topic.Partitions {
-				key := assignment{topic.TopicId, partition.PartitionIndex}
+				key := metadata.PartitionID{TopicID: topic.TopicId, Partition: partition.PartitionIndex}
 				// If the replica has moved again since the request, its new directory must still be reported.
 				if a.pending[key] == dir.Id && !partition.ErrorCode.Retriable() {
 					delete(a.pending, key)
@@ -193,7 +187,7 @@ func NewAssigner(o AssignerOptions) *Assigner {
 		wake:            make(chan struct{}, 1),
 		stop:            make(chan struct{}),
 		done:            make(chan struct{}),
-		pending:         make(map[assignment]wire.UUID),
+		pending:         make(map[metadata.PartitionID]wire.UUID),
 	}
 }
 

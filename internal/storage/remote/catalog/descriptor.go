@@ -35,7 +35,7 @@ type Descriptor struct {
 
 // Partition is what a backup has of one partition.
 type Partition struct {
-	Key metadata.RemoteLogKey
+	Key metadata.PartitionID
 	// Log has the records. In a complete backup, its offsets are the log start offset and the high watermark at the checkpoint.
 	// Its Version is 0.
 	Log metadata.RemoteLog
@@ -48,8 +48,8 @@ type Partition struct {
 }
 
 // Partition returns the entry of a partition, or nil.
-func (d *Descriptor) Partition(key metadata.RemoteLogKey) *Partition {
-	i, ok := slices.BinarySearchFunc(d.Partitions, key, func(p Partition, key metadata.RemoteLogKey) int {
+func (d *Descriptor) Partition(key metadata.PartitionID) *Partition {
+	i, ok := slices.BinarySearchFunc(d.Partitions, key, func(p Partition, key metadata.PartitionID) int {
 		return CompareKeys(p.Key, key)
 	})
 	if !ok {
@@ -105,7 +105,7 @@ func (d *Descriptor) Validate() error {
 func validName(name string) bool { return name == "" || metadata.InvalidTopicNameReason(name) == "" }
 
 // CompareKeys is the order of Descriptor.Partitions.
-func CompareKeys(a, b metadata.RemoteLogKey) int {
+func CompareKeys(a, b metadata.PartitionID) int {
 	return cmp.Or(bytes.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Partition, b.Partition))
 }
 

@@ -323,7 +323,7 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	}
 	for i := range descriptor.Partitions {
 		p := &descriptor.Partitions[i]
-		p.Key = metadata.RemoteLogKey{TopicID: body.uuid(), Partition: body.int32()}
+		p.Key = metadata.PartitionID{TopicID: body.uuid(), Partition: body.int32()}
 		p.Log.Manifest = metadata.ManifestLocation{
 			Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32(),
 		}
@@ -391,7 +391,7 @@ func decodeExport(b []byte) (*Descriptor, error) {
 			if !ok {
 				log.LastEpoch = -1 // unknown
 			}
-			key := metadata.RemoteLogKey{TopicID: topic.ID, Partition: index}
+			key := metadata.PartitionID{TopicID: topic.ID, Partition: index}
 			descriptor.Partitions = append(descriptor.Partitions, Partition{Key: key, Log: log, Incomplete: true})
 		}
 	}

@@ -232,7 +232,7 @@ func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(re
 	progress := Progress{TotalBytes: descriptor.Bytes()}
 	var problems []Problem
 	// noteLocked adds damage to the problems, and returns the errors that end the walk.
-	noteLocked := func(key metadata.RemoteLogKey, err error) error {
+	noteLocked := func(key metadata.PartitionID, err error) error {
 		if damage, ok := errors.AsType[*remotelog.DamageError](err); ok {
 			topic := descriptor.Image.TopicByID(key.TopicID)
 			problems = append(problems, Problem{Topic: topic.Name, Partition: key.Partition, Err: damage})
@@ -245,7 +245,7 @@ func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(re
 	}
 
 	type task struct {
-		key     metadata.RemoteLogKey
+		key     metadata.PartitionID
 		segment remotelog.StoredSegment
 	}
 

@@ -150,7 +150,7 @@ func (c *Collector) readDescriptor(ctx context.Context, ref *reference) (*catalo
 
 // lastReadLogs holds the objects of the remote log that was last read for each partition. Consecutive backups of an idle partition
 // have the same one.
-type lastReadLogs map[metadata.RemoteLogKey]*logObjects
+type lastReadLogs map[metadata.PartitionID]*logObjects
 
 type logObjects struct {
 	log     metadata.RemoteLog

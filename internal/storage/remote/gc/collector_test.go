@@ -108,8 +108,8 @@ func (c *cluster) update(_ context.Context, next metadata.Storage) error {
 	return nil
 }
 
-func key(partition int32) metadata.RemoteLogKey {
-	return metadata.RemoteLogKey{TopicID: topicID, Partition: partition}
+func key(partition int32) metadata.PartitionID {
+	return metadata.PartitionID{TopicID: topicID, Partition: partition}
 }
 
 func (c *cluster) log(partition int32) remotelog.Log {

@@ -48,7 +48,7 @@ func compareObjects(a, b remotelog.Object) int {
 
 // marks holds the reachable objects of an image.
 type marks struct {
-	keys    []metadata.RemoteLogKey
+	keys    []metadata.PartitionID
 	objects []mark  // sorted, without duplicates
 	damaged []error // per key; if any is set, objects is incomplete
 

@@ -101,7 +101,7 @@ func (l Log) Adopt(ctx context.Context, adoption Adoption) (metadata.RemoteLog, 
 			return l.pointer, err
 		}
 		manifest = manifest.successor(next.StartOffset)
-		id := identity{metadata.RemoteLogKey{TopicID: adoption.TopicID, Partition: l.key.Partition}, object.ID}
+		id := identity{metadata.PartitionID{TopicID: adoption.TopicID, Partition: l.key.Partition}, object.ID}
 		if _, err := b.finish(manifest, epochs, id, adoption.Generation, l.storage.opts.Now().UnixMilli()); err != nil {
 			return l.pointer, err
 		}

@@ -33,7 +33,7 @@ const (
 // itemKey identifies a section or a block. It includes the partition, so that an item which has passed the identity check
 // for one partition is not found by another.
 type itemKey struct {
-	log      metadata.RemoteLogKey
+	log      metadata.PartitionID
 	object   wire.UUID
 	position int32
 }

@@ -95,7 +95,7 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 // which the other brokers upload. It samples the partitions of every leader, because a broker with a store of its own can
 // still read the logs that it has uploaded itself.
 func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error {
-	samples := map[int32][]metadata.RemoteLogKey{}
+	samples := map[int32][]metadata.PartitionID{}
 	for key, pointer := range image.RemoteLogs() {
 		leader := image.TopicByID(key.TopicID).Partition(key.Partition).Leader
 		if !pointer.Empty() && len(samples[leader]) < checkedLogs {
@@ -113,7 +113,7 @@ func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error 
 
 // findAnyManifest reads the manifests of remote logs until it finds one that is not missing. Only a corrupt manifest
 // results in a *DamageError.
-func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, keys []metadata.RemoteLogKey) (err error) {
+func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, keys []metadata.PartitionID) (err error) {
 	for _, key := range keys {
 		pointer, _ := image.RemoteLog(key.TopicID, key.Partition)
 		_, err = s.Log(image.Storage().ID, key, pointer).access(ctx, fresh).root()

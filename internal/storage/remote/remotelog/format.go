@@ -76,7 +76,7 @@ func locationOf(m metadata.ManifestLocation) location {
 
 // identity is what a section belongs to.
 type identity struct {
-	log    metadata.RemoteLogKey
+	log    metadata.PartitionID
 	object wire.UUID
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 func sampleSections() (identity, *manifest, *footer) {
-	id := identity{metadata.RemoteLogKey{TopicID: wire.UUID{1}, Partition: 2}, wire.UUID{3}}
+	id := identity{metadata.PartitionID{TopicID: wire.UUID{1}, Partition: 2}, wire.UUID{3}}
 	m := &manifest{
 		firstUnstable: 19, epochs: []commitlog.EpochEntry{{Epoch: 4, StartOffset: 5}},
 		pages:   []page{{span{5, 10, 700, 1000, noAborts}, location{Object{wire.UUID{4}, 6}, 800, 900}}},

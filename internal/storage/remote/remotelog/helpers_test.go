@@ -31,7 +31,7 @@ type partition struct {
 	store   *objstoretest.Client
 	fault   atomic.Pointer[func(objstoretest.Op, string) objstoretest.Fault]
 	leader  *Storage // the uploader
-	key     metadata.RemoteLogKey
+	key     metadata.PartitionID
 	pointer metadata.RemoteLog
 	batches [][]byte
 	next    int64
@@ -51,7 +51,7 @@ func must(t testing.TB, err error) {
 func newPartition(t testing.TB) *partition { return newPartitionIn(t, vfstest.NewMem(), "t-0", 1<<20) }
 
 func newPartitionIn(t testing.TB, fs vfs.FS, dir string, segmentBytes int64) *partition {
-	p := &partition{t: t, fs: fs, store: objstoretest.New(), key: metadata.RemoteLogKey{TopicID: wire.UUID{2}},
+	p := &partition{t: t, fs: fs, store: objstoretest.New(), key: metadata.PartitionID{TopicID: wire.UUID{2}},
 		pointer: metadata.RemoteLog{LastEpoch: -1, Version: 1}, random: rand.NewChaCha8([32]byte{})}
 	p.store.Sleep, p.store.Now = sched.Sleep, time.Now
 	p.store.Inject = func(op objstoretest.Op, name string) objstoretest.Fault {

@@ -58,7 +58,7 @@ type Inventory struct {
 	sizes   map[Object]int64 // nil until the store has been listed
 	objects []Object
 	// heads and damaged describe the segments whose generation is at least surveyedFrom.
-	heads        map[metadata.RemoteLogKey][]head
+	heads        map[metadata.PartitionID][]head
 	damaged      []damagedObject
 	surveyedFrom int32
 	knownHeads   map[Object]*head // the intact heads that this or an earlier inventory has surveyed
@@ -67,12 +67,12 @@ type Inventory struct {
 // damagedObject is a segment whose manifest is corrupt.
 type damagedObject struct {
 	Object
-	key metadata.RemoteLogKey // according to its footer; zero if that is lost too
+	key metadata.PartitionID // according to its footer; zero if that is lost too
 }
 
 // head is a remote log as it was after one upload, according to the manifest at the end of that object.
 type head struct {
-	key        metadata.RemoteLogKey
+	key        metadata.PartitionID
 	pointer    metadata.RemoteLog // without Bytes
 	uploadedMs int64
 }
@@ -83,7 +83,7 @@ func (s *Storage) NewInventory(storageID wire.UUID, list ListFunc) *Inventory {
 		storage:      s,
 		storageID:    storageID,
 		list:         list,
-		heads:        map[metadata.RemoteLogKey][]head{},
+		heads:        map[metadata.PartitionID][]head{},
 		surveyedFrom: math.MaxInt32,
 		knownHeads:   map[Object]*head{},
 	}
@@ -184,7 +184,7 @@ func (v *Inventory) readDamaged(ctx context.Context, object Object) (*damagedObj
 // identityIn returns the identity in the header of a section, without verifying it.
 func identityIn(section []byte) identity {
 	d := decoder{b: section[identityPosition:]}
-	return identity{metadata.RemoteLogKey{TopicID: d.uuid(), Partition: d.int32()}, d.uuid()}
+	return identity{metadata.PartitionID{TopicID: d.uuid(), Partition: d.int32()}, d.uuid()}
 }
 
 // readHead returns the head in a listed object, or nil if the object is not a segment or its manifest is corrupt.
@@ -250,7 +250,7 @@ func trailingManifest(object []byte) (*manifest, identity, error) {
 
 // survey returns the heads of a partition from a generation on. They are ordered as Raft orders logs: by their last leader epoch,
 // and then by their end offset.
-func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, generation int32) ([]head, error) {
+func (v *Inventory) survey(ctx context.Context, key metadata.PartitionID, generation int32) ([]head, error) {
 	if err := v.load(ctx); err != nil {
 		return nil, err
 	}
@@ -304,7 +304,7 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 }
 
 // UploadedAfter returns the partitions of which a search has found an upload after a time in Unix milliseconds, in no particular order.
-func (v *Inventory) UploadedAfter(ms int64) (keys []metadata.RemoteLogKey) {
+func (v *Inventory) UploadedAfter(ms int64) (keys []metadata.PartitionID) {
 	for key, heads := range v.heads {
 		if slices.ContainsFunc(heads, func(h head) bool { return h.uploadedMs > ms }) {
 			keys = append(keys, key)

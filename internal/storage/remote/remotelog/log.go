@@ -17,7 +17,7 @@ import (
 type Log struct {
 	storage   *Storage
 	storageID wire.UUID
-	key       metadata.RemoteLogKey
+	key       metadata.PartitionID
 	pointer   metadata.RemoteLog
 	// rewound is set if pointer was derived from an object that a repair has found. Its manifest may then be that of the topic from
 	// which this one was restored.
@@ -25,7 +25,7 @@ type Log struct {
 }
 
 // Log returns the remote log of a partition. The pointer need not be committed.
-func (s *Storage) Log(storageID wire.UUID, key metadata.RemoteLogKey, pointer metadata.RemoteLog) Log {
+func (s *Storage) Log(storageID wire.UUID, key metadata.PartitionID, pointer metadata.RemoteLog) Log {
 	return Log{storage: s, storageID: storageID, key: key, pointer: pointer}
 }
 

@@ -32,7 +32,7 @@ const (
 
 // readKey identifies a pending read. It excludes the pointer, which may change faster than a slow store responds.
 type readKey struct {
-	log       metadata.RemoteLogKey
+	log       metadata.PartitionID
 	offset    int64
 	committed bool
 }
@@ -64,7 +64,7 @@ type pendingReads struct {
 	byKey   map[readKey]*pendingRead
 	running int              // reads that are not done
 	slow    map[readKey]bool // the positions at which slow readers would continue
-	damaged map[metadata.RemoteLogKey]readDamage
+	damaged map[metadata.PartitionID]readDamage
 }
 
 func (p *pendingReads) count() int {
@@ -234,7 +234,7 @@ func (p *pendingReads) discard(storage *Storage, key readKey, read *pendingRead)
 func (p *pendingReads) noteDamageLocked(key readKey, err error, now time.Time) {
 	if d, ok := errors.AsType[*DamageError](err); ok {
 		if len(p.damaged) >= maxDamagedLogs {
-			maps.DeleteFunc(p.damaged, func(_ metadata.RemoteLogKey, d readDamage) bool { return now.Sub(d.at) > damageTime })
+			maps.DeleteFunc(p.damaged, func(_ metadata.PartitionID, d readDamage) bool { return now.Sub(d.at) > damageTime })
 		}
 		if _, known := p.damaged[key.log]; known || len(p.damaged) < maxDamagedLogs {
 			p.damaged[key.log] = readDamage{err: d, at: now, offset: key.offset}

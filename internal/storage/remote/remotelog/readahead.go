@@ -18,7 +18,7 @@ const (
 
 // streamKey is the position at which a sequential reader is expected to continue.
 type streamKey struct {
-	log    metadata.RemoteLogKey
+	log    metadata.PartitionID
 	offset int64
 }
 

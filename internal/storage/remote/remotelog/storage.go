@@ -173,7 +173,7 @@ func New(opts Options) *Storage {
 	s.cache.init(&s.opts)
 	s.reads.byKey = map[readKey]*pendingRead{}
 	s.reads.slow = map[readKey]bool{}
-	s.reads.damaged = map[metadata.RemoteLogKey]readDamage{}
+	s.reads.damaged = map[metadata.PartitionID]readDamage{}
 	opts.Metrics.State.Set(s.state)
 	return s
 }

@@ -50,7 +50,7 @@ func New(t testing.TB, store objstore.Store, storageID wire.UUID) *Cluster {
 	for i := range int32(2) {
 		c.Apply(&wire.PartitionRecord{TopicId: topicID, PartitionId: i, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1})
 		c.Partitions = append(c.Partitions, catalog.Partition{
-			Key: metadata.RemoteLogKey{TopicID: topicID, Partition: i},
+			Key: metadata.PartitionID{TopicID: topicID, Partition: i},
 			Log: metadata.RemoteLog{LastEpoch: -1},
 		})
 	}
