@@ -60,9 +60,17 @@ func TestAlterPartition(t *testing.T) {
 	} {
 		before := l.image().TopicByName("t").Partition(0).PartitionEpoch
 		got, code := l.alterISR(step.isr)
-		if code != wire.None || got.LeaderId != 1 || got.LeaderEpoch != 0 || got.PartitionEpoch != before+1 ||
-			!slices.Equal(got.Isr, step.isr) {
-			t.Fatalf("%v: %s, %+v", step.isr, code.Name(), got)
+		if code != wire.None {
+			t.Fatalf("%v: got %s, want NONE", step.isr, code.Name())
+		}
+		if got.LeaderId != 1 || got.LeaderEpoch != 0 {
+			t.Fatalf("%v: got leader %d in epoch %d, want 1 in epoch 0", step.isr, got.LeaderId, got.LeaderEpoch)
+		}
+		if got.PartitionEpoch != before+1 {
+			t.Fatalf("%v: the partition epoch is %d, want %d", step.isr, got.PartitionEpoch, before+1)
+		}
+		if !slices.Equal(got.Isr, step.isr) {
+			t.Fatalf("the ISR is %v, want %v", got.Isr, step.isr)
 		}
 		l.mustBe(fmt.Sprint(step.isr), step.want)
 	}
@@ -182,8 +190,14 @@ func TestAlterPartitionTwice(t *testing.T) {
 		responses = *resp
 	})
 	got := responses.Topics[0].Partitions
-	if got[0].ErrorCode != wire.None || got[1].ErrorCode != wire.InvalidUpdateVersion || code != wire.InvalidUpdateVersion {
-		t.Fatalf("%+v, then %s", responses, code.Name())
+	if got[0].ErrorCode != wire.None {
+		t.Fatalf("the first change: got %s, want NONE", got[0].ErrorCode.Name())
+	}
+	if got[1].ErrorCode != wire.InvalidUpdateVersion {
+		t.Fatalf("the second change: got %s, want INVALID_UPDATE_VERSION", got[1].ErrorCode.Name())
+	}
+	if code != wire.InvalidUpdateVersion {
+		t.Fatalf("the next request: got %s, want INVALID_UPDATE_VERSION", code.Name())
 	}
 }
 
@@ -204,12 +218,27 @@ func TestAlterPartitionSpansBatches(t *testing.T) {
 	unknown := wire.AlterPartitionRequestTopicData{TopicId: wire.UUID{77}, Partitions: requested.Partitions[:2]}
 	req.Topics = []wire.AlterPartitionRequestTopicData{unknown, requested, {TopicId: topic.ID}, unknown}
 	resp, err := l.c.AlterPartition(Caller{Version: 3}, req)
-	if err != nil || len(resp.Topics) != 4 || len(resp.Topics[1].Partitions) != len(requested.Partitions) || len(requested.Partitions) < 7 {
-		t.Fatalf("%+v, %v", resp, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(resp.Topics) != 4 {
+		t.Fatalf("got %d topics, want 4", len(resp.Topics))
+	}
+	if len(resp.Topics[1].Partitions) != len(requested.Partitions) {
+		t.Fatalf("got %d partitions, want %d", len(resp.Topics[1].Partitions), len(requested.Partitions))
+	}
+	if len(requested.Partitions) < 7 {
+		t.Fatalf("requested %d partitions, want at least 7", len(requested.Partitions))
 	}
 	for i, p := range resp.Topics[1].Partitions {
-		if p.ErrorCode != wire.None || p.PartitionIndex != requested.Partitions[i].PartitionIndex || len(p.Isr) != 1 {
-			t.Errorf("%+v", p)
+		if p.ErrorCode != wire.None {
+			t.Errorf("result %d: got %s, want NONE", i, p.ErrorCode.Name())
+		}
+		if want := requested.Partitions[i].PartitionIndex; p.PartitionIndex != want {
+			t.Errorf("result %d is for partition %d, want %d", i, p.PartitionIndex, want)
+		}
+		if len(p.Isr) != 1 {
+			t.Errorf("result %d: the ISR is %v, want one member", i, p.Isr)
 		}
 	}
 	if code := resp.Topics[3].Partitions[1].ErrorCode; code != wire.UnknownTopicId {
@@ -261,7 +290,13 @@ func TestLeaderResigns(t *testing.T) {
 		t.Fatal(code.Name())
 	}
 	p := l.image().TopicByName("t").Partition(0)
-	if p.Leader != 3 || p.LeaderEpoch != 1 || !slices.Equal(p.ISR, []int32{3}) || p.LeaderRecoveryState != metadata.Recovered {
-		t.Errorf("%+v", p)
+	if p.Leader != 3 || p.LeaderEpoch != 1 {
+		t.Errorf("got leader %d in epoch %d, want 3 in epoch 1", p.Leader, p.LeaderEpoch)
+	}
+	if !slices.Equal(p.ISR, []int32{3}) {
+		t.Errorf("the ISR is %v, want [3]", p.ISR)
+	}
+	if p.LeaderRecoveryState != metadata.Recovered {
+		t.Errorf("the recovery state is %v, want %v", p.LeaderRecoveryState, metadata.Recovered)
 	}
 }

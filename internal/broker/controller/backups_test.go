@@ -18,8 +18,17 @@ func (f *tieredFixture) callBackup(operation string, arguments any, want wire.Er
 		}}
 	var result StorageCommit
 	err := client.Call(operation, arguments, &result)
-	if (want != wire.None && !errors.Is(err, want)) || (want == wire.None && (err != nil || result.EndOffset != f.log.End())) {
-		f.t.Fatalf("%s returned %+v and %v, want %v at offset %d", operation, result, err, want, f.log.End())
+	if want != wire.None {
+		if !errors.Is(err, want) {
+			f.t.Fatalf("%s returned %v, want %v", operation, err, want)
+		}
+		return
+	}
+	if err != nil {
+		f.t.Fatalf("%s: %v", operation, err)
+	}
+	if result.EndOffset != f.log.End() {
+		f.t.Fatalf("%s returned the end offset %d, want %d", operation, result.EndOffset, f.log.End())
 	}
 }
 
@@ -28,8 +37,18 @@ func TestRegisterBackup(t *testing.T) {
 	f.callBackup(SyncStorage, struct{}{}, wire.None)
 	state, end := f.image().Storage(), f.log.End()
 	f.callBackup(SyncStorage, struct{}{}, wire.None)
-	if now := f.image().Storage(); state.ID.IsZero() || now.ID != state.ID || now.Version != state.Version || f.log.End() == end {
-		t.Fatalf("the state changed from %+v to %+v, or nothing was written", state, now)
+	if state.ID.IsZero() {
+		t.Fatal("the storage has no ID")
+	}
+	now := f.image().Storage()
+	if now.ID != state.ID {
+		t.Fatalf("the storage ID is %v, want %v", now.ID, state.ID)
+	}
+	if now.Version != state.Version {
+		t.Fatalf("the storage version is %d, want %d", now.Version, state.Version)
+	}
+	if f.log.End() == end {
+		t.Fatal("the second sync wrote nothing")
 	}
 	next := func(name string, base BackupDocument) BackupRegistration {
 		return BackupRegistration{StorageID: state.ID, Base: base, Backup: BackupDocument{ID: f.newUUID(), Length: 1, Name: name}}

@@ -13,17 +13,35 @@ func TestRegistrationFences(t *testing.T) {
 	f := newFixture(t)
 	epoch := f.register(registration(1, 1))
 	b := f.image().Broker(1)
-	if b.Epoch != epoch || !b.Fenced || b.InControlledShutdown || len(b.LogDirs) != 1 || b.Endpoints[0].Host != "localhost" {
-		t.Fatalf("broker %+v", b)
+	if b.Epoch != epoch {
+		t.Fatalf("the broker's epoch is %d, want %d", b.Epoch, epoch)
+	}
+	if !b.Fenced {
+		t.Fatal("the new broker is not fenced")
+	}
+	if b.InControlledShutdown {
+		t.Fatal("the new broker is in controlled shutdown")
+	}
+	if len(b.LogDirs) != 1 {
+		t.Fatalf("the broker has %d log directories, want 1", len(b.LogDirs))
+	}
+	if b.Endpoints[0].Host != "localhost" {
+		t.Fatalf("the broker's host is %q, want localhost", b.Endpoints[0].Host)
 	}
 	// The broker has not seen its registration yet.
 	resp := f.heartbeat(1, epoch, func(r *wire.BrokerHeartbeatRequest) { r.CurrentMetadataOffset-- })
-	if resp.IsCaughtUp || !resp.IsFenced || !f.image().Broker(1).Fenced {
-		t.Fatalf("unfenced too early: %+v", resp)
+	if resp.IsCaughtUp || !resp.IsFenced {
+		t.Fatalf("got caught up %t and fenced %t, want false and true", resp.IsCaughtUp, resp.IsFenced)
+	}
+	if !f.image().Broker(1).Fenced {
+		t.Fatal("the broker was unfenced before it caught up")
 	}
 	resp = f.heartbeat(1, epoch)
-	if !resp.IsCaughtUp || resp.IsFenced || f.image().Broker(1).Fenced {
-		t.Fatalf("not unfenced: %+v", resp)
+	if !resp.IsCaughtUp || resp.IsFenced {
+		t.Fatalf("got caught up %t and fenced %t, want true and false", resp.IsCaughtUp, resp.IsFenced)
+	}
+	if f.image().Broker(1).Fenced {
+		t.Fatal("the broker is still fenced after it caught up")
 	}
 	f.check()
 }
@@ -54,8 +72,14 @@ func TestInvalidRegistrationIsRejected(t *testing.T) {
 			req := registration(2, 1)
 			c.change(req)
 			resp, err := f.c.BrokerRegistration(Caller{Broker: 2}, req)
-			if err != nil || resp.ErrorCode != c.want || resp.BrokerEpoch != -1 {
-				t.Fatalf("%+v, %v, want %v", resp, err, c.want.Name())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if resp.ErrorCode != c.want {
+				t.Fatalf("got %s, want %s", resp.ErrorCode.Name(), c.want.Name())
+			}
+			if resp.BrokerEpoch != -1 {
+				t.Fatalf("the broker's epoch is %d, want -1", resp.BrokerEpoch)
 			}
 			if f.log.End() != end {
 				t.Fatal("records were written")
@@ -118,8 +142,14 @@ func TestRegistrationInProcess(t *testing.T) {
 	f := newFixture(t)
 	epoch := f.start(1)[1]
 	resp, err := f.c.BrokerRegistration(Caller{Broker: 1, InProcess: true}, registration(1, 2))
-	if err != nil || resp.ErrorCode != wire.None || resp.BrokerEpoch <= epoch {
-		t.Fatalf("%+v, %v", resp, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if resp.ErrorCode != wire.None {
+		t.Fatalf("got %s, want NONE", resp.ErrorCode.Name())
+	}
+	if resp.BrokerEpoch <= epoch {
+		t.Fatalf("the broker's epoch is %d, want more than %d", resp.BrokerEpoch, epoch)
 	}
 }
 
@@ -287,8 +317,12 @@ func TestDirectoryFails(t *testing.T) {
 	}
 	for id, p := range f.image().TopicByName("t").Partitions() {
 		inISR := len(p.ISR) == 2
-		if want := id%2 == 0; inISR != want || (!want && p.Leader != 2) {
-			t.Errorf("partition %d: %s", id, partitionState(p))
+		want := id%2 == 0
+		if inISR != want {
+			t.Errorf("partition %d: %s, want both replicas in sync: %t", id, partitionState(p), want)
+		}
+		if !want && p.Leader != 2 {
+			t.Errorf("partition %d: %s, want leader 2", id, partitionState(p))
 		}
 	}
 	end := f.log.End()
@@ -342,8 +376,17 @@ func TestProducerIDs(t *testing.T) {
 	for i := range int64(3) {
 		id := int32(i%2) + 1
 		resp, err := f.c.AllocateProducerIDs(Caller{}, &wire.AllocateProducerIdsRequest{BrokerId: id, BrokerEpoch: epochs[id]})
-		if err != nil || resp.ErrorCode != wire.None || resp.ProducerIdStart != 1000*i || resp.ProducerIdLen != 1000 {
-			t.Fatalf("block %d: %+v, %v", i, resp, err)
+		if err != nil {
+			t.Fatalf("block %d: %v", i, err)
+		}
+		if resp.ErrorCode != wire.None {
+			t.Fatalf("block %d: got %s, want NONE", i, resp.ErrorCode.Name())
+		}
+		if resp.ProducerIdStart != 1000*i {
+			t.Fatalf("block %d starts at %d, want %d", i, resp.ProducerIdStart, 1000*i)
+		}
+		if resp.ProducerIdLen != 1000 {
+			t.Fatalf("block %d has %d IDs, want 1000", i, resp.ProducerIdLen)
 		}
 	}
 	f.check()

@@ -25,8 +25,14 @@ func TestUnregisterBroker(t *testing.T) {
 		t.Fatalf("%+v", resp)
 	}
 	resp, err := l.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: 1})
-	if err != nil || resp.ErrorCode != wire.BrokerIdNotRegistered || *resp.ErrorMessage != "Broker ID 1 is not currently registered" {
-		t.Fatalf("again: %+v, %v", resp, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if resp.ErrorCode != wire.BrokerIdNotRegistered {
+		t.Fatalf("again: got %s, want BROKER_ID_NOT_REGISTERED", resp.ErrorCode.Name())
+	}
+	if want := "Broker ID 1 is not currently registered"; *resp.ErrorMessage != want {
+		t.Fatalf("again: the message is %q, want %q", *resp.ErrorMessage, want)
 	}
 	// The previous epoch is ignored, because the broker is unknown.
 	l.restart(1, true)

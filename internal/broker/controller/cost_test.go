@@ -146,8 +146,14 @@ func (f *fixture) rejoinAll(b *testing.B, epochs []int64) {
 	}
 	for leader, req := range reqs {
 		resp, err := f.c.AlterPartition(Caller{Version: 3}, req)
-		if err != nil || resp.ErrorCode != wire.None || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
-			b.Fatalf("leader %d: %v, %v", leader, resp.ErrorCode, err)
+		if err != nil {
+			b.Fatalf("leader %d: %v", leader, err)
+		}
+		if resp.ErrorCode != wire.None {
+			b.Fatalf("leader %d: got %s, want NONE", leader, resp.ErrorCode.Name())
+		}
+		if code := resp.Topics[0].Partitions[0].ErrorCode; code != wire.None {
+			b.Fatalf("leader %d, first partition: got %s, want NONE", leader, code.Name())
 		}
 	}
 }

@@ -59,8 +59,14 @@ func TestDelegationTokenLifetimes(t *testing.T) {
 		f := newFixture(t, tokenSecret, "delegation.token.expiry.time.ms=1000", "delegation.token.max.lifetime.ms=2500")
 		begin := time.Now().UnixMilli()
 		token := f.createToken("alice", 9000)
-		if token.IssueTimestampMs != begin || token.ExpiryTimestampMs != begin+1000 || token.MaxTimestampMs != begin+2500 {
-			t.Errorf("created %+v at %d", token, begin)
+		if token.IssueTimestampMs != begin {
+			t.Errorf("the token was issued at %d, want %d", token.IssueTimestampMs, begin)
+		}
+		if token.ExpiryTimestampMs != begin+1000 {
+			t.Errorf("the token expires at %d, want %d", token.ExpiryTimestampMs, begin+1000)
+		}
+		if token.MaxTimestampMs != begin+2500 {
+			t.Errorf("the token can be renewed until %d, want %d", token.MaxTimestampMs, begin+2500)
 		}
 		for _, step := range []struct{ periodMs, want int64 }{{950, 1750}, {math.MaxInt64, 2500}} {
 			time.Sleep(800 * time.Millisecond)
@@ -157,8 +163,10 @@ func TestUnregisterController(t *testing.T) {
 	f.expectCode("a voter", unregister(f, 3), wire.InvalidRequest)
 	f.expectCode("another controller", unregister(f, 2), wire.None)
 	f.expectCode("twice", unregister(f, 2), wire.ControllerIdNotRegistered)
-	if image := f.image(); image.Controller(1) == nil || image.Controller(2) != nil || image.Controller(3) == nil {
-		t.Error("want only controllers 1 and 3 to be registered")
+	for id, want := range map[int32]bool{1: true, 2: false, 3: true} {
+		if got := f.image().Controller(id) != nil; got != want {
+			t.Errorf("controller %d is registered: %t, want %t", id, got, want)
+		}
 	}
 	f.check()
 	f.expectCode("metadata.version 4.4-IV1", unregister(newFixtureWith(t, atMetadataVersion(32)), 2), wire.UnsupportedVersion)

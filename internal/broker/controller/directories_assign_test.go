@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -63,8 +64,9 @@ func TestAssignReplicasToDirs(t *testing.T) {
 			}
 		}
 	}
-	if codes := l.assign(1, wire.UUID{7}, topic, 0, 0); len(codes) != 2 || codes[0] != wire.None || codes[1] != wire.InvalidRequest {
-		t.Errorf("twice: %v", codes)
+	twice := []wire.ErrorCode{wire.None, wire.InvalidRequest}
+	if codes := l.assign(1, wire.UUID{7}, topic, 0, 0); !slices.Equal(codes, twice) {
+		t.Errorf("twice: got %v, want %v", codes, twice)
 	}
 	l.epochs[1]--
 	if codes := l.assign(1, wire.UUID{7}, topic, 0); codes[0] != wire.StaleBrokerEpoch {
@@ -94,14 +96,33 @@ func TestControllerRegistration(t *testing.T) {
 		{Name: metadata.MetadataVersion, MinSupportedVersion: 7, MaxSupportedVersion: 33},
 	}
 	resp, err := f.c.ControllerRegistration(Caller{}, req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if resp.ErrorCode != wire.None {
+		t.Fatalf("got %s, want NONE", resp.ErrorCode.Name())
+	}
 	c := f.image().Controller(2)
-	if err != nil || resp.ErrorCode != wire.None || c == nil || c.IncarnationID != req.IncarnationId ||
-		c.Endpoints[0].Port != 9093 || c.Features[0].Max != 33 {
-		t.Fatalf("%+v, %v: %+v", resp, err, c)
+	if c == nil {
+		t.Fatal("controller 2 is not registered")
+	}
+	if c.IncarnationID != req.IncarnationId {
+		t.Fatalf("the incarnation is %v, want %v", c.IncarnationID, req.IncarnationId)
+	}
+	if c.Endpoints[0].Port != 9093 {
+		t.Fatalf("the port is %d, want 9093", c.Endpoints[0].Port)
+	}
+	if c.Features[0].Max != 33 {
+		t.Fatalf("the highest metadata version is %d, want 33", c.Features[0].Max)
 	}
 	end := f.image().EndOffset()
-	if resp, err := f.c.ControllerRegistration(Caller{}, req); err != nil || resp.ErrorCode != wire.None || f.image().EndOffset() != end {
-		t.Errorf("retry: %+v, %v, records up to %d", resp, err, f.image().EndOffset())
+	resp, err = f.c.ControllerRegistration(Caller{}, req)
+	if err != nil {
+		t.Fatalf("retry: %v", err)
+	}
+	f.expectCode("retry", resp.ErrorCode, wire.None)
+	if got := f.image().EndOffset(); got != end {
+		t.Errorf("retry: the records end at %d, want %d", got, end)
 	}
 	f.check()
 }

@@ -114,7 +114,14 @@ func TestSourceIsReleasedOnlyWhenNoBrokerNeedsIt(t *testing.T) {
 	f.reportDownload(2, f.partition().PartitionEpoch, false)
 	expect(f, MarkSourceCopied, nil)
 	expect(f, MarkHoldReleased, nil)
-	if r := f.image().Restore(); !r.Copied || !r.HoldID.IsZero() || r.BackupID.IsZero() {
-		t.Errorf("the state is %+v", r)
+	r := f.image().Restore()
+	if !r.Copied {
+		t.Error("the source is not marked as copied")
+	}
+	if !r.HoldID.IsZero() {
+		t.Errorf("the hold %v was not released", r.HoldID)
+	}
+	if r.BackupID.IsZero() {
+		t.Error("the backup ID was cleared")
 	}
 }

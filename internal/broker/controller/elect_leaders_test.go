@@ -12,8 +12,11 @@ func (l *partitionFixture) elect(kind int8, topic string, partition int32) wire.
 	req := &wire.ElectLeadersRequest{ElectionType: kind}
 	req.TopicPartitions = []wire.ElectLeadersRequestTopicPartitions{{Topic: topic, Partitions: []int32{partition}}}
 	resp, err := l.c.ElectLeaders(Caller{}, req)
-	if err != nil || len(resp.ReplicaElectionResults) != 1 || len(resp.ReplicaElectionResults[0].PartitionResult) != 1 {
-		l.t.Fatalf("%s, %v", describe(resp), err)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	if len(resp.ReplicaElectionResults) != 1 || len(resp.ReplicaElectionResults[0].PartitionResult) != 1 {
+		l.t.Fatalf("got %s, want the result of one partition", describe(resp))
 	}
 	return resp.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }

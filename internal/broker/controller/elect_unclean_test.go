@@ -19,8 +19,14 @@ func TestUncleanElectionRanking(t *testing.T) {
 		"records over unknown":       {log(0, 1), &uncleanCandidate{}},
 		"unknown over empty":         {&uncleanCandidate{}, log(-1, 0)},
 	} {
-		if !c.better.outranks(c.worse) || c.worse.outranks(c.better) || c.better.outranks(c.better) {
+		if !c.better.outranks(c.worse) {
 			t.Errorf("%s: %v does not rank above %v", name, c.better, c.worse)
+		}
+		if c.worse.outranks(c.better) {
+			t.Errorf("%s: %v ranks above %v", name, c.worse, c.better)
+		}
+		if c.better.outranks(c.better) {
+			t.Errorf("%s: %v ranks above itself", name, c.better)
 		}
 	}
 }
@@ -50,8 +56,14 @@ func TestReportLogEndsKeepsOnlyCurrentReports(t *testing.T) {
 	report(me, epochs[me], wire.LogEnd{TopicId: topic.ID}, wire.LogEnd{TopicId: topic.ID, Partition: -1}, wire.LogEnd{})
 	report(other, epochs[other], current)
 	stale, large := report(me, epochs[me]-1, current), report(me, epochs[me], make([]wire.LogEnd, wire.MaxLogEnds+1)...)
-	if stale != wire.StaleBrokerEpoch || large != wire.InvalidRequest || stored() != 0 {
-		t.Fatalf("got %v and %v, and %d partitions are stored", stale, large, stored())
+	if stale != wire.StaleBrokerEpoch {
+		t.Fatalf("a stale report: got %s, want STALE_BROKER_EPOCH", stale.Name())
+	}
+	if large != wire.InvalidRequest {
+		t.Fatalf("a large report: got %s, want INVALID_REQUEST", large.Name())
+	}
+	if got := stored(); got != 0 {
+		t.Fatalf("%d partitions are stored, want 0", got)
 	}
 	if report(me, epochs[me], current); stored() != 1 {
 		t.Error("a current report was not stored")

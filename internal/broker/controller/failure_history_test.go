@@ -117,8 +117,14 @@ func TestKAFKA13091ChangeIsSentAgain(t *testing.T) {
 	}
 	end := l.log.End()
 	resp, err := l.c.AlterPartition(Caller{Version: 3}, &lost)
-	if err != nil || resp.Topics[0].Partitions[0].ErrorCode != wire.InvalidUpdateVersion || l.log.End() != end {
-		t.Fatalf("%+v, %v", resp, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if code := resp.Topics[0].Partitions[0].ErrorCode; code != wire.InvalidUpdateVersion {
+		t.Fatalf("the repeated request: got %s, want INVALID_UPDATE_VERSION", code.Name())
+	}
+	if l.log.End() != end {
+		t.Fatalf("the log ends at %d, want %d", l.log.End(), end)
 	}
 }
 

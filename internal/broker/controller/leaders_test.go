@@ -195,8 +195,14 @@ func TestLeadersWithoutELR(t *testing.T) {
 	f.heartbeat(first, epochs[first], fence)
 	f.heartbeat(other, epochs[other], fence)
 	p := f.image().TopicByName("t").Partition(0)
-	if p.Leader != metadata.NoLeader || len(p.ISR) != 1 || p.ISR[0] != other || len(p.ELR)+len(p.LastKnownELR) != 0 {
-		t.Fatal(partitionState(p))
+	if p.Leader != metadata.NoLeader {
+		t.Fatalf("the leader is %d, want none", p.Leader)
+	}
+	if len(p.ISR) != 1 || p.ISR[0] != other {
+		t.Fatalf("the ISR is %v, want [%d]", p.ISR, other)
+	}
+	if len(p.ELR)+len(p.LastKnownELR) != 0 {
+		t.Fatalf("the ELR is %v and the last known ELR %v, want both empty", p.ELR, p.LastKnownELR)
 	}
 	f.heartbeat(first, epochs[first])
 	if p := f.image().TopicByName("t").Partition(0); p.Leader != metadata.NoLeader {

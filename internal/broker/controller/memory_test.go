@@ -16,9 +16,11 @@ func TestPartitionsMustFitIntoMemory(t *testing.T) {
 	created, err := f.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{
 		{Name: "fits", NumPartitions: 6, ReplicationFactor: 1}, {Name: "extra", NumPartitions: 1, ReplicationFactor: 1},
 	}})
-	if err != nil || created.Topics[0].ErrorCode != wire.None || created.Topics[1].ErrorCode != wire.PolicyViolation {
-		t.Errorf("creating topics: %s, %v", describe(created), err)
+	if err != nil {
+		t.Fatal(err)
 	}
+	f.expectCode("the topic that fits", created.Topics[0].ErrorCode, wire.None)
+	f.expectCode("the extra topic", created.Topics[1].ErrorCode, wire.PolicyViolation)
 	grown, err := f.c.CreatePartitions(Caller{}, &wire.CreatePartitionsRequest{
 		Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "t", Count: 5}},
 	})

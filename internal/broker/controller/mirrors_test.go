@@ -105,8 +105,14 @@ func selectTopics(names ...string) MirrorSelection {
 func TestMirrorCreation(t *testing.T) {
 	f := newMirrorFixture(t)
 	next := f.image().NextProducerID()
-	if next < 1<<40 || next > 1<<48 || f.image().ProducerIDJump().Floor != next || f.image().SchemaIDFloor() != 0 {
-		t.Errorf("next producer ID %d, schema ID floor %d", next, f.image().SchemaIDFloor())
+	if next < 1<<40 || next > 1<<48 {
+		t.Errorf("the next producer ID is %d, want 2^40 to 2^48", next)
+	}
+	if got := f.image().ProducerIDJump().Floor; got != next {
+		t.Errorf("the producer ID floor is %d, want %d", got, next)
+	}
+	if got := f.image().SchemaIDFloor(); got != 0 {
+		t.Errorf("the schema ID floor is %d, want 0", got)
 	}
 	f.ok(f.Create(testMirror()))
 	f.ok(f.Create(MirrorDefinition{Name: "n", SourceClusterID: "other", ValidateOnly: true}))

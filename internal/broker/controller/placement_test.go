@@ -143,8 +143,13 @@ func TestPlacementWithFencedBrokers(t *testing.T) {
 	f.heartbeat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	topic := f.create("t", 6, 3)
 	for id, p := range topic.Partitions() {
-		if len(p.Replicas) != 3 || len(p.ISR) != 2 || slices.Contains(p.ISR, 3) || p.Leader != p.ISR[0] || p.Replicas[2] != 3 {
-			t.Errorf("partition %d on %v: %s", id, p.Replicas, partitionState(p))
+		if len(p.Replicas) != 3 || p.Replicas[2] != 3 {
+			t.Errorf("partition %d is on %v, want 3 replicas with the fenced broker 3 last", id, p.Replicas)
+		}
+		if len(p.ISR) != 2 || slices.Contains(p.ISR, 3) {
+			t.Errorf("partition %d has the ISR %v, want the two unfenced brokers", id, p.ISR)
+		} else if p.Leader != p.ISR[0] {
+			t.Errorf("partition %d has the leader %d, want %d", id, p.Leader, p.ISR[0])
 		}
 	}
 	for _, id := range []int32{1, 2} {

@@ -186,8 +186,14 @@ func (w *model) registerAny(id int32) {
 		w.lose(id)
 	}
 	resp, err := w.c.BrokerRegistration(Caller{Broker: id, InProcess: true}, req)
-	if err != nil || resp.ErrorCode != wire.None || resp.BrokerEpoch <= w.epochs[id] {
-		w.rt.Fatalf("broker %d: %+v, %v", id, resp, err)
+	if err != nil {
+		w.rt.Fatalf("broker %d: %v", id, err)
+	}
+	if resp.ErrorCode != wire.None {
+		w.rt.Fatalf("broker %d: got %s, want NONE", id, resp.ErrorCode.Name())
+	}
+	if resp.BrokerEpoch <= w.epochs[id] {
+		w.rt.Fatalf("broker %d has the epoch %d, want more than %d", id, resp.BrokerEpoch, w.epochs[id])
 	}
 	// The new process must not lead any partition in the same epoch as the old one.
 	for t := range w.image().Topics() {

@@ -19,8 +19,14 @@ func (l *partitionFixture) reassignIn(topic string, mayResize bool, replicas ...
 	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: mayResize}
 	req.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: topic, Partitions: []reassignable{{Replicas: replicas}}}}
 	resp, err := l.c.AlterPartitionReassignments(Caller{}, req)
-	if err != nil || resp.ErrorCode != wire.None || len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 1 {
-		l.t.Fatalf("%+v, %v", resp, err)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	if resp.ErrorCode != wire.None {
+		l.t.Fatalf("got %s, want NONE", resp.ErrorCode.Name())
+	}
+	if len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 1 {
+		l.t.Fatalf("got %+v, want the result of one partition", resp.Responses)
 	}
 	return &resp.Responses[0].Partitions[0]
 }
@@ -188,8 +194,11 @@ func TestInvalidReassignmentIsRejected(t *testing.T) {
 			}
 			before := l.assigned()
 			got := l.reassignIn(c.topic, c.mayResize, c.replicas...)
-			if got.ErrorCode != c.want || got.ErrorMessage == nil || *got.ErrorMessage != c.text {
-				t.Errorf("%s %v, want %s %s", got.ErrorCode.Name(), got.ErrorMessage, c.want.Name(), c.text)
+			l.expectCode("reassigning", got.ErrorCode, c.want)
+			if got.ErrorMessage == nil {
+				t.Errorf("got no message, want %q", c.text)
+			} else if *got.ErrorMessage != c.text {
+				t.Errorf("the message is %q, want %q", *got.ErrorMessage, c.text)
 			}
 			if after := l.assigned(); after != before {
 				t.Errorf("%s became %s", before, after)

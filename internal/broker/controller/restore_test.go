@@ -57,8 +57,14 @@ func TestRestoreOfManyPartitionsSpansBatches(t *testing.T) {
 		o.Bootstrap, o.MetadataLog = restoredRecords(100, 1000), limitedLog{Log: o.MetadataLog.(*shardtest.Log), maxBytes: 300_000}
 	})
 	image := f.image()
-	if image.PartitionCount() != 100_000 || image.RemoteLogCount() != 100_000 || image.Storage().ID.IsZero() {
-		t.Errorf("%d partitions, %d pointers, %+v", image.PartitionCount(), image.RemoteLogCount(), image.Storage())
+	if got := image.PartitionCount(); got != 100_000 {
+		t.Errorf("got %d partitions, want 100000", got)
+	}
+	if got := image.RemoteLogCount(); got != 100_000 {
+		t.Errorf("got %d pointers, want 100000", got)
+	}
+	if image.Storage().ID.IsZero() {
+		t.Error("the storage has no ID")
 	}
 	if got := image.Config(metadata.BrokerResource, "")[minISRKey]; got != "2" {
 		t.Errorf("the controller's own %s replaced the restored one: %s", minISRKey, got)
@@ -81,8 +87,14 @@ func TestInterruptedRestoreStartsOver(t *testing.T) {
 		}
 		for i, records := range [][]wire.Record{restoredRecords(5, 10), nil} { // the second controller has no backup
 			c := lead(int32(i+1), records, 3+100*i)
-			if _, err := c.BrokerRegistration(Caller{}, registration(1, 1)); err == nil || len(f.active) > 0 || len(log.Batches()) != 3 {
-				t.Fatalf("controller %d serves a partial restore, or has written %d batches", i+1, len(log.Batches()))
+			if _, err := c.BrokerRegistration(Caller{}, registration(1, 1)); err == nil {
+				t.Fatalf("controller %d registers a broker after a partial restore", i+1)
+			}
+			if len(f.active) > 0 {
+				t.Fatalf("controller %d became active after a partial restore", i+1)
+			}
+			if got := len(log.Batches()); got != 3 {
+				t.Fatalf("controller %d: the log has %d batches, want 3", i+1, got)
 			}
 			c.Close()
 		}
@@ -145,9 +157,17 @@ func TestFinishRestoreRemovesOnlyInheritedConfigsThatEqualTheDefaults(t *testing
 				return f.c.ChangeStorage(Caller{}, req)
 			}}
 		_, err := client.FinishRestore(map[string]string{"retention.ms": "5", "retention.bytes": "4", "delete.retention.ms": "5"})
+		if err != nil {
+			t.Fatalf("with %d brokers: %v", brokers, err)
+		}
 		got := f.image().Config(metadata.TopicResource, "t0")
-		if err != nil || len(got) != want || got["retention.bytes"] != "5" || got["delete.retention.ms"] != "5" {
-			t.Errorf("with %d brokers: %v, %v", brokers, got, err)
+		if len(got) != want {
+			t.Errorf("with %d brokers: got %v, want %d settings", brokers, got, want)
+		}
+		for _, key := range []string{"retention.bytes", "delete.retention.ms"} {
+			if got[key] != "5" {
+				t.Errorf("with %d brokers: %s is %q, want 5", brokers, key, got[key])
+			}
 		}
 	}
 }
@@ -160,8 +180,15 @@ func TestFinishRestore(t *testing.T) {
 			return f.c.ChangeStorage(Caller{}, req)
 		}}
 	for _, want := range []int{maxRecords + 5, 0} {
-		if topics, err := client.FinishRestore(nil); err != nil || topics != want || len(maps.Collect(f.image().SuspendedTopics())) > 0 {
-			t.Errorf("FinishRestore() = %d, %v, want %d and no suspended topic", topics, err, want)
+		topics, err := client.FinishRestore(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if topics != want {
+			t.Errorf("FinishRestore() = %d, want %d", topics, want)
+		}
+		if suspended := maps.Collect(f.image().SuspendedTopics()); len(suspended) != 0 {
+			t.Errorf("%d topics are suspended, want 0", len(suspended))
 		}
 	}
 }

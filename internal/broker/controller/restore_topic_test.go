@@ -56,8 +56,17 @@ func TestRestoredTopicIsCreatedWithItsPointers(t *testing.T) {
 	for i, want := range r.Logs {
 		got, _ := image.RemoteLog(r.TopicID, int32(i))
 		p := image.TopicByName("new").Partition(int32(i))
-		if want.Version = got.Version; got != want.RemoteLog() || got.Version <= 0 || p.LeaderEpoch != 9 || len(p.Replicas) != 2 {
-			t.Errorf("partition %d: %+v with pointer %+v", i, p, got)
+		if want.Version = got.Version; got != want.RemoteLog() {
+			t.Errorf("partition %d has the pointer %+v, want %+v", i, got, want.RemoteLog())
+		}
+		if got.Version <= 0 {
+			t.Errorf("partition %d has a pointer of version %d, want more than 0", i, got.Version)
+		}
+		if p.LeaderEpoch != 9 {
+			t.Errorf("partition %d has the leader epoch %d, want 9", i, p.LeaderEpoch)
+		}
+		if len(p.Replicas) != 2 {
+			t.Errorf("partition %d has %d replicas, want 2", i, len(p.Replicas))
 		}
 	}
 	if !image.RetentionSuspended(r.TopicID) || image.Config(metadata.TopicResource, "new")["cleanup.policy"] != "compact" {

@@ -111,8 +111,15 @@ func TestSchemaReservationsAreLimitedAndInSnapshots(t *testing.T) {
 	}
 	loaded, _ := e.Publish(1, 1)
 	counter, _ := loaded.SchemaCounter(metadata.SchemaContext{Topic: "custom", Name: "."})
-	if got := loaded.SchemaUsageOf("User:other"); got.Topics != 1 || got.Contexts != 1 || got.Fingerprints != 1 {
-		t.Errorf("the snapshot has %+v", got)
+	other := loaded.SchemaUsageOf("User:other")
+	if other.Topics != 1 {
+		t.Errorf("the other user has %d topics in the snapshot, want 1", other.Topics)
+	}
+	if other.Contexts != 1 {
+		t.Errorf("the other user has %d contexts in the snapshot, want 1", other.Contexts)
+	}
+	if other.Fingerprints != 1 {
+		t.Errorf("the other user has %d fingerprints in the snapshot, want 1", other.Fingerprints)
 	}
 	want := metadata.SchemaUsage{Topics: 3, Contexts: maxSchemaContexts/2 + 1, Fingerprints: maxSchemaFingerprints/2 + 1}
 	if got := loaded.SchemaUsage("custom"); got != want || counter.Highest != 110_001 {

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -243,8 +244,8 @@ func TestProbe(t *testing.T) {
 		for _, id := range []int32{2, 3, 1} {
 			w.c.BrokerConnectionLost(id, w.epochs[id])
 		}
-		if len(w.probed) != 2 || w.probed[0] != 2 || w.probed[1] != 3 {
-			t.Fatalf("probed %v", w.probed)
+		if want := []int32{2, 3}; !slices.Equal(w.probed, want) {
+			t.Fatalf("probed %v, want %v", w.probed, want)
 		}
 	})
 }

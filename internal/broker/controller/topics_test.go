@@ -33,8 +33,14 @@ func TestTopicNameCollision(t *testing.T) {
 			want = want || metricName(n) == metricName(requested)
 		}
 		got := collidingTopic(image, "", requested)
-		if (got != "") != want || (want && (!taken[got] || metricName(got) != metricName(requested))) {
-			t.Fatalf("%q among %v: %q", requested, taken, got)
+		if (got != "") != want {
+			t.Fatalf("%q among %v: got %q, want a collision: %t", requested, taken, got, want)
+		}
+		if want && !taken[got] {
+			t.Fatalf("%q among %v: got %q, which does not exist", requested, taken, got)
+		}
+		if want && metricName(got) != metricName(requested) {
+			t.Fatalf("%q among %v: got %q, which has another metric name", requested, taken, got)
 		}
 	})
 }
@@ -95,8 +101,14 @@ func TestDeletedTopicLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	image := f.image()
-	if image.TopicCount() != 0 || image.PartitionCount() != 0 || image.Config(metadata.TopicResource, "t") != nil {
-		t.Fatal("something is left")
+	if got := image.TopicCount(); got != 0 {
+		t.Fatalf("%d topics are left, want 0", got)
+	}
+	if got := image.PartitionCount(); got != 0 {
+		t.Fatalf("%d partitions are left, want 0", got)
+	}
+	if got := image.Config(metadata.TopicResource, "t"); got != nil {
+		t.Fatalf("the settings %v are left", got)
 	}
 	second := f.create("t", 1, 1)
 	if second.ID == first.ID || f.image().Config(metadata.TopicResource, "t") != nil {
@@ -115,8 +127,12 @@ func TestDeletionDisabled(t *testing.T) {
 		resp, err := f.c.DeleteTopics(Caller{Version: version}, &wire.DeleteTopicsRequest{
 			TopicNames: []string{"t"}, Topics: []wire.DeleteTopicsRequestDeleteTopicState{{TopicId: topic.ID}},
 		})
-		if err != nil || len(resp.Responses) != 1 || resp.Responses[0].ErrorCode != want {
-			t.Errorf("version %d: %+v, %v", version, resp, err)
+		if err != nil {
+			t.Errorf("version %d: %v", version, err)
+		} else if len(resp.Responses) != 1 {
+			t.Errorf("version %d: got %d responses, want 1", version, len(resp.Responses))
+		} else if code := resp.Responses[0].ErrorCode; code != want {
+			t.Errorf("version %d: got %s, want %s", version, code.Name(), want.Name())
 		}
 	}
 	if f.image().TopicByName("t") == nil {
@@ -131,8 +147,14 @@ func TestDeleteByNameAndIDOfTheSameTopic(t *testing.T) {
 	resp, err := f.c.DeleteTopics(Caller{Version: 6}, &wire.DeleteTopicsRequest{
 		Topics: []wire.DeleteTopicsRequestDeleteTopicState{{TopicId: topic.ID}, {Name: &name}},
 	})
-	if err != nil || len(resp.Responses) != 2 || f.image().TopicByName("t") == nil {
-		t.Fatalf("%+v, %v", resp, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(resp.Responses) != 2 {
+		t.Fatalf("got %d responses, want 2", len(resp.Responses))
+	}
+	if f.image().TopicByName("t") == nil {
+		t.Fatal("the topic was deleted")
 	}
 	for _, r := range resp.Responses {
 		if r.ErrorCode != wire.InvalidRequest {
@@ -149,8 +171,14 @@ func TestLargestRequests(t *testing.T) {
 	resp, err := f.c.CreatePartitions(Caller{}, &wire.CreatePartitionsRequest{
 		Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "t", Count: 19_999}},
 	})
-	if err != nil || resp.Results[0].ErrorCode != wire.None || f.image().PartitionCount() != 19_999 {
-		t.Fatalf("%s, %v", describe(resp), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if resp.Results[0].ErrorCode != wire.None {
+		t.Fatalf("got %s, want NONE", describe(resp))
+	}
+	if got := f.image().PartitionCount(); got != 19_999 {
+		t.Fatalf("got %d partitions, want 19999", got)
 	}
 	var req wire.AlterConfigsRequest
 	for i := range maxRecords + 1 {
@@ -163,8 +191,14 @@ func TestLargestRequests(t *testing.T) {
 	}
 	end := f.log.End()
 	altered, err := f.c.AlterConfigs(Caller{}, &req)
-	if err != nil || len(altered.Responses) != len(req.Resources) || f.log.End() != end {
-		t.Fatalf("%d answers, %v", len(altered.Responses), err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(altered.Responses) != len(req.Resources) {
+		t.Fatalf("got %d responses, want %d", len(altered.Responses), len(req.Resources))
+	}
+	if f.log.End() != end {
+		t.Fatalf("the log ends at %d, want %d", f.log.End(), end)
 	}
 	for _, r := range altered.Responses {
 		if r.ErrorCode != wire.PolicyViolation {
@@ -208,9 +242,14 @@ func TestReassignmentsAreListed(t *testing.T) {
 		}
 		for _, topic := range resp.Topics {
 			p := topic.Partitions[0]
-			if topic.Name != "moving" || len(topic.Partitions) != 1 || p.PartitionIndex != 1 || p.AddingReplicas[0] != 2 ||
-				p.RemovingReplicas[0] != 1 {
-				t.Errorf("%s: %+v", name, topic)
+			if topic.Name != "moving" {
+				t.Errorf("%s: got the topic %q, want moving", name, topic.Name)
+			} else if len(topic.Partitions) != 1 || p.PartitionIndex != 1 {
+				t.Errorf("%s: got %+v, want only partition 1", name, topic.Partitions)
+			} else if p.AddingReplicas[0] != 2 {
+				t.Errorf("%s: adding %v, want 2 first", name, p.AddingReplicas)
+			} else if p.RemovingReplicas[0] != 1 {
+				t.Errorf("%s: removing %v, want 1 first", name, p.RemovingReplicas)
 			}
 		}
 	}
@@ -241,9 +280,17 @@ func TestAutoTopic(t *testing.T) {
 		for _, kv := range topic.Configs {
 			configs = append(configs, kv.Name+"="+*kv.Value)
 		}
-		if topic.Name != c.name || int(topic.NumPartitions) != c.partitions || int(topic.ReplicationFactor) != c.replicas ||
-			strings.Join(configs, " ") != c.configs {
-			t.Errorf("%s: %d partitions, %d replicas, %v", topic.Name, topic.NumPartitions, topic.ReplicationFactor, configs)
+		if topic.Name != c.name {
+			t.Errorf("the name is %q, want %q", topic.Name, c.name)
+		}
+		if int(topic.NumPartitions) != c.partitions {
+			t.Errorf("%s has %d partitions, want %d", c.name, int(topic.NumPartitions), c.partitions)
+		}
+		if int(topic.ReplicationFactor) != c.replicas {
+			t.Errorf("%s has %d replicas, want %d", c.name, int(topic.ReplicationFactor), c.replicas)
+		}
+		if got := strings.Join(configs, " "); got != c.configs {
+			t.Errorf("%s has the settings %q, want %q", c.name, got, c.configs)
 		}
 		if c.static != own {
 			continue

@@ -52,8 +52,14 @@ func TestInvalidFeatureUpdateIsRejected(t *testing.T) {
 	} {
 		resp := f.update(false, featureUpdate{Feature: "group.version", MaxVersionLevel: 0, UpgradeType: 2}, tc.update)
 		_, got, _ := strings.Cut(*resp.ErrorMessage, "had an error: ")
-		if resp.ErrorCode != wire.InvalidUpdateVersion || got != tc.want || resp.Results != nil {
-			t.Errorf("%+v: %s %q", tc.update, resp.ErrorCode.Name(), got)
+		if resp.ErrorCode != wire.InvalidUpdateVersion {
+			t.Errorf("%+v: got %s, want INVALID_UPDATE_VERSION", tc.update, resp.ErrorCode.Name())
+		}
+		if got != tc.want {
+			t.Errorf("%+v: the message is %q, want %q", tc.update, got, tc.want)
+		}
+		if resp.Results != nil {
+			t.Errorf("%+v: got the results %+v, want nil", tc.update, resp.Results)
 		}
 	}
 	if level := f.image().Feature(metadata.GroupVersion); level != 1 {
@@ -68,8 +74,14 @@ func TestUpdateFeatures(t *testing.T) {
 		t.Fatalf("validate only: %s", describe(resp))
 	}
 	resp := f.update(false, down, featureUpdate{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: 1})
-	if resp.ErrorCode != wire.None || len(resp.Results) != 2 || *resp.Results[0].ErrorMessage != "NONE" {
-		t.Fatalf("%s", describe(resp))
+	if resp.ErrorCode != wire.None {
+		t.Fatalf("got %s, want NONE", describe(resp))
+	}
+	if len(resp.Results) != 2 {
+		t.Fatalf("got %d results, want 2", len(resp.Results))
+	}
+	if got := *resp.Results[0].ErrorMessage; got != "NONE" {
+		t.Fatalf("the first result has the message %q, want NONE", got)
 	}
 	image := f.image()
 	if image.Feature(metadata.StreamsVersion) != 0 || image.Feature(metadata.GroupVersion) != 1 {
@@ -90,8 +102,14 @@ func TestUpgradeToARelease(t *testing.T) {
 	}
 	for _, validateOnly := range []bool{true, false} {
 		resp := f.update(validateOnly, all...)
-		if resp.ErrorCode != wire.None || len(resp.Results) != len(all) || quorum.dynamic == validateOnly {
-			t.Fatalf("validate only %t: %s with %d results, dynamic %t", validateOnly, resp.ErrorCode.Name(), len(resp.Results), quorum.dynamic)
+		if resp.ErrorCode != wire.None {
+			t.Fatalf("validate only %t: got %s, want NONE", validateOnly, resp.ErrorCode.Name())
+		}
+		if len(resp.Results) != len(all) {
+			t.Fatalf("validate only %t: got %d results, want %d", validateOnly, len(resp.Results), len(all))
+		}
+		if quorum.dynamic == validateOnly {
+			t.Fatalf("validate only %t: dynamic is %t, want %t", validateOnly, quorum.dynamic, !validateOnly)
 		}
 	}
 	f.check()

@@ -57,8 +57,14 @@ func TestIdentifyStandaloneNode(t *testing.T) {
 			if c.want.ClusterID == "" && len(got.ClusterID) == len(stored) {
 				c.want.ClusterID = got.ClusterID
 			}
-			if err != nil || got != c.want || got.ClusterID == "" {
-				t.Errorf("Identify() = %+v, %v, want %+v", got, err, c.want)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got != c.want {
+				t.Errorf("Identify() = %+v, want %+v", got, c.want)
+			}
+			if got.ClusterID == "" {
+				t.Error("Identify() returned no cluster ID")
 			}
 		})
 	}
@@ -75,8 +81,10 @@ func TestNewBrokerWithoutControllersAdvisesCheckingThem(t *testing.T) {
 		refuse := func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
 		o := Options{Config: cfg, FS: vfstest.NewMem(), Log: slog.New(slog.DiscardHandler), Peer: peer.Options{Dial: refuse}}
 		_, err = Identify(t.Context(), o)
-		if err == nil || !strings.Contains(err.Error(), "localhost:1") || !strings.Contains(err.Error(), "Start the controllers") {
-			t.Errorf("Identify() returned %v", err)
+		for _, want := range []string{"localhost:1", "Start the controllers"} {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("Identify() returned %v, want an error with %q", err, want)
+			}
 		}
 	})
 }

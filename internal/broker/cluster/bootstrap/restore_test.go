@@ -85,8 +85,14 @@ func TestRestoringNodeJoinsOnlyItsOwnRestore(t *testing.T) {
 		step(metadata.Empty(), nil)
 		step(image, nil)
 		records, err := Records(o.FS, "/a")
-		if !strings.Contains(fmt.Sprint(failure), want) || err != nil || (records == nil) != (failure == nil) {
-			t.Errorf("failure %v, want %s; the plan has %d records, %v", failure, want, len(records), err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(fmt.Sprint(failure), want) {
+			t.Errorf("failure %v, want %s", failure, want)
+		}
+		if (records == nil) != (failure == nil) {
+			t.Errorf("the plan has %d records after failure %v, want a plan only after a failure", len(records), failure)
 		}
 	}
 }

@@ -95,8 +95,13 @@ func TestKRaftVersionIsKept(t *testing.T) {
 		for range 2 { // the second import reads the result of the first
 			f.check(f.start(f.fs))
 			s := load(t, f.fs)
-			if s.Mode.Dynamic != dynamic || (dynamic && len(s.Members[0].Endpoints) != 1) || s.image.Controller(2) != nil {
-				t.Errorf("dynamic is %v: got %+v", dynamic, s.Stored)
+			if s.Mode.Dynamic != dynamic {
+				t.Errorf("dynamic is %t, want %t", s.Mode.Dynamic, dynamic)
+			} else if dynamic && len(s.Members[0].Endpoints) != 1 {
+				t.Errorf("the voter has the endpoints %v, want one", s.Members[0].Endpoints)
+			}
+			if c := s.image.Controller(2); c != nil {
+				t.Errorf("dynamic is %t: controller 2 is still registered: %+v", dynamic, c)
 			}
 			f.write(stateFile, `{"leaderEpoch":9}`)
 		}
@@ -120,8 +125,13 @@ func TestImportKeepsKafkasFilesAndRunsOnce(t *testing.T) {
 	}
 	// Kafka before 3.7 requires the same properties in all directories.
 	added, _ := strings.CutPrefix(f.read("/b/meta.properties"), meta)
-	if m, err := logdir.ReadMetaProperties(f.fs, "/b"); err != nil || m.DirectoryID == (logdir.UUID{}) || !strings.HasPrefix(added, "\n#") {
-		t.Errorf("got %+v, %v after adding %q", m, err, added)
+	if m, err := logdir.ReadMetaProperties(f.fs, "/b"); err != nil {
+		t.Errorf("reading the properties after adding %q: %v", added, err)
+	} else if m.DirectoryID == (logdir.UUID{}) {
+		t.Errorf("no directory ID after adding %q", added)
+	}
+	if !strings.HasPrefix(added, "\n#") {
+		t.Errorf("added %q, want a comment on a new line", added)
 	}
 	before := files(t, f.fs, "/")
 	if f.check(f.start(f.fs)); !maps.Equal(before, files(t, f.fs, "/")) {
@@ -318,8 +328,14 @@ func checkAfterCrash(t *testing.T, f *fixture, after *vfstest.Mem, want *metadat
 	if err := f.start(after); err != nil {
 		t.Fatal(err)
 	}
-	if s := load(t, after); !sameImage(s.image, want) || ranKafka(after, logDir) || !quorum.HasOwnState(after, logDir) {
-		t.Fatalf("got the topics %q after the next start", topics(s.image))
+	if s := load(t, after); !sameImage(s.image, want) {
+		t.Fatalf("the metadata differs after the next start: got the topics %q, want %q", topics(s.image), topics(want))
+	}
+	if ranKafka(after, logDir) {
+		t.Fatal("the directory still looks like Kafka's after the next start")
+	}
+	if !quorum.HasOwnState(after, logDir) {
+		t.Fatal("the quorum has no state of its own after the next start")
 	}
 	if got := recoverLog(after); got != "0 31 <nil>" {
 		t.Errorf("the compacted log has the offsets %s", got)

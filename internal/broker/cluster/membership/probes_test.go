@@ -52,8 +52,11 @@ func TestProbes(t *testing.T) {
 				if want := map[bool][]string{true: {"4 9"}}[tc.dead]; !slices.Equal(dead, want) {
 					t.Errorf("dead: %v, want %v", dead, want)
 				}
-				if len(at) != len(tc.dials) || (len(at) == 2 && at[1]-at[0] < probePause) {
-					t.Errorf("dialled after %v", at)
+				if len(at) != len(tc.dials) {
+					t.Errorf("dialled after %v, want %d dials", at, len(tc.dials))
+				}
+				if len(at) == 2 && at[1]-at[0] < probePause {
+					t.Errorf("dialled after %v, want a pause of at least %v", at, probePause)
 				}
 			})
 		})

@@ -24,8 +24,14 @@ func TestRecoveredISRWithoutELR(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := &wire.PartitionRecord{Replicas: c.replicas, Isr: c.isr, EligibleLeaderReplicas: c.elr, Leader: 1}
 			recoverPartition(r, lost, false)
-			if r.Leader != metadata.NoLeader || !slices.Equal(r.Isr, c.want) || len(r.EligibleLeaderReplicas) > 0 {
-				t.Errorf("leader %d, ISR %v, ELR %v; want no leader, ISR %v, no ELR", r.Leader, r.Isr, r.EligibleLeaderReplicas, c.want)
+			if r.Leader != metadata.NoLeader {
+				t.Errorf("the leader is %d, want none", r.Leader)
+			}
+			if !slices.Equal(r.Isr, c.want) {
+				t.Errorf("the ISR is %v, want %v", r.Isr, c.want)
+			}
+			if len(r.EligibleLeaderReplicas) > 0 {
+				t.Errorf("the ELR is %v, want none", r.EligibleLeaderReplicas)
 			}
 		})
 	}

@@ -28,8 +28,18 @@ func TestRecoveryDistrustsTheStorageState(t *testing.T) {
 		}
 		image = r.image
 		p, _ := image.RemoteLog(topic, 0)
-		if s := image.Storage(); p.StaleGeneration != 8 || len(s.Tokens) > 0 || s.Generation < generationGap || s.StoreID != (wire.UUID{4}) {
-			t.Errorf("got %+v and %+v", p, s)
+		if p.StaleGeneration != 8 {
+			t.Errorf("the stale generation is %d, want 8", p.StaleGeneration)
+		}
+		s := image.Storage()
+		if len(s.Tokens) > 0 {
+			t.Errorf("got the tokens %v, want none", s.Tokens)
+		}
+		if s.Generation < generationGap {
+			t.Errorf("the generation is %d, want at least %d", s.Generation, generationGap)
+		}
+		if want := (wire.UUID{4}); s.StoreID != want {
+			t.Errorf("the store ID is %v, want %v", s.StoreID, want)
 		}
 	}
 }
