@@ -54,8 +54,14 @@ func checkTaskAssignment(t *rapid.T, in *taskInput, targets map[string]assignmen
 			for _, process := range copies[task] {
 				used[zones[process]] = true
 			}
-			if active[task] != 1 || len(copies[task]) != want || len(used) != min(want, len(all)) {
-				t.Fatalf("task %d has %d owners and is on %v in the zones %v of %v", n, active[task], copies[task], used, all)
+			if active[task] != 1 {
+				t.Fatalf("task %d has %d owners, want 1", n, active[task])
+			}
+			if len(copies[task]) != want {
+				t.Fatalf("task %d is on %v, want %d copies", n, copies[task], want)
+			}
+			if len(used) != min(want, len(all)) {
+				t.Fatalf("task %d is in the zones %v of %v, want %d zones", n, used, all, min(want, len(all)))
 			}
 		}
 	}
@@ -109,8 +115,11 @@ func TestStickyAssignorBalancesAndKeepsStandbys(t *testing.T) {
 	targets := in.assign()
 	again := in.withTargets(targets).assign()
 	for id, tasks := range targets {
-		if len(tasks) < 7 || len(tasks) > 9 || !again[id].same(tasks) {
-			t.Errorf("member %s has %d of 64 tasks, and then %d", id, len(tasks), len(again[id]))
+		if len(tasks) < 7 || len(tasks) > 9 {
+			t.Errorf("member %s has %d of 64 tasks, want 7 to 9", id, len(tasks))
+		}
+		if !again[id].same(tasks) {
+			t.Errorf("the tasks of member %s changed from %v to %v", id, tasks, again[id])
 		}
 	}
 }

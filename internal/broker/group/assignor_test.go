@@ -75,8 +75,14 @@ func checkTargets(t *testing.T, what string, in *assignorInput, targets map[stri
 			t.Fatalf("%s: not sorted: %v", what, target)
 		}
 		for _, p := range target {
-			if other := holder[p.topicPartition]; other != "" || !slices.Contains(m.topics, p.topic) || p.number >= in.topics[p.topic].partitions {
-				t.Fatalf("%s: %s has %v, which is assigned to %q; it subscribes to %v", what, m.id, p, other, m.topics)
+			if other := holder[p.topicPartition]; other != "" {
+				t.Fatalf("%s: %s has %v, which is also assigned to %q", what, m.id, p, other)
+			}
+			if !slices.Contains(m.topics, p.topic) {
+				t.Fatalf("%s: %s has %v, but subscribes to %v", what, m.id, p, m.topics)
+			}
+			if count := in.topics[p.topic].partitions; p.number >= count {
+				t.Fatalf("%s: %s has %v, but the topic has %d partitions", what, m.id, p, count)
 			}
 			holder[p.topicPartition] = m.id
 		}

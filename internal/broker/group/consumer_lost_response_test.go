@@ -42,8 +42,11 @@ func TestLostAssignmentIsResent(t *testing.T) {
 			t.Fatalf("a has nothing to revoke: %+v", lost)
 		}
 		again := a.send(short)
-		if again.Assignment == nil || len(again.Assignment.TopicPartitions) != 1 || len(again.Assignment.TopicPartitions[0].Partitions) != 2 {
+		if again.Assignment == nil {
 			t.Fatalf("the assignment was not resent to a: %+v", again)
+		}
+		if got := again.Assignment.TopicPartitions; len(got) != 1 || len(got[0].Partitions) != 2 {
+			t.Fatalf("a was assigned %+v, want two partitions of one topic", got)
 		}
 		wantCode(t, "a revokes", a.heartbeat(), wire.None)
 		wantCode(t, "a has revoked", a.heartbeat(), wire.None)

@@ -170,9 +170,14 @@ func runConsumers(tb *bubbleTB, moves []move) {
 func (w *testEnv) checkSettled(consumers []*randomConsumer) {
 	w.t.Helper()
 	g := w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
-	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(consumers) {
-		w.t.Fatalf("the group did not stabilize: %s, epochs %d and %d, %d members",
-			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
+	if g.GroupState != "Stable" {
+		w.t.Fatalf("the group is %s, want Stable", g.GroupState)
+	}
+	if g.AssignmentEpoch != g.GroupEpoch {
+		w.t.Fatalf("the assignment has the epoch %d, want %d", g.AssignmentEpoch, g.GroupEpoch)
+	}
+	if len(g.Members) != len(consumers) {
+		w.t.Fatalf("the group has %d members, want %d", len(g.Members), len(consumers))
 	}
 	times, wanted := map[string]int{}, map[string]bool{}
 	for _, c := range consumers {

@@ -52,43 +52,51 @@ func TestDescribeGroups(t *testing.T) {
 			}).result().Groups[0]
 		}
 		d := describe(6, "g")
-		if m := d.Members[0]; m.MemberId != a.memberID || *m.GroupInstanceId != "ia" || m.ClientId != "a" ||
-			m.ClientHost != "/127.0.0.1" || string(m.MemberMetadata) != string(subscription("t")) || string(m.MemberAssignment) != "a" {
-			t.Errorf("member %+v", m)
-		}
-		if d.AuthorizedOperations != math.MinInt32 || d.ErrorMessage != nil || d.ErrorCode != wire.None {
-			t.Errorf("described as %+v", d)
+		m := d.Members[0]
+		expectEqual(t, "member ID", m.MemberId, a.memberID)
+		expectEqual(t, "instance ID", *m.GroupInstanceId, "ia")
+		expectEqual(t, "client ID", m.ClientId, "a")
+		expectEqual(t, "client host", m.ClientHost, "/127.0.0.1")
+		expectEqual(t, "member metadata", string(m.MemberMetadata), string(subscription("t")))
+		expectEqual(t, "assignment", string(m.MemberAssignment), "a")
+		expectEqual(t, "authorized operations", d.AuthorizedOperations, math.MinInt32)
+		expectEqual(t, "error code", d.ErrorCode.Name(), wire.None.Name())
+		if d.ErrorMessage != nil {
+			t.Errorf("got the error message %q, want none", *d.ErrorMessage)
 		}
 		t.Run("metadata and protocol belong to a stable group only", func(t *testing.T) {
 			a.applyJoinResponse(a.join().result())
 			d := describe(6, "g")
-			if d.GroupState != "CompletingRebalance" || d.ProtocolType != "consumer" || d.ProtocolData != "" ||
-				len(d.Members[0].MemberMetadata) != 0 {
-				t.Errorf("described as %+v", d)
-			}
+			expectEqual(t, "state", d.GroupState, "CompletingRebalance")
+			expectEqual(t, "protocol type", d.ProtocolType, "consumer")
+			expectEqual(t, "protocol", d.ProtocolData, "")
+			expectEqual(t, "member metadata", string(d.Members[0].MemberMetadata), "")
 		})
 		t.Run("unknown, version 5", func(t *testing.T) {
-			if d := describe(5, "nobody"); d.GroupState != "Dead" || d.ErrorCode != wire.None || d.GroupId != "nobody" {
-				t.Errorf("described as %+v", d)
-			}
+			d := describe(5, "nobody")
+			wantCode(t, "describe", d.ErrorCode, wire.None)
+			expectEqual(t, "state", d.GroupState, "Dead")
+			expectEqual(t, "group ID", d.GroupId, "nobody")
 		})
 		t.Run("unknown, version 6", func(t *testing.T) {
-			if d := describe(6, "nobody"); d.GroupState != "Dead" || d.ErrorCode != wire.GroupIdNotFound ||
-				*d.ErrorMessage != "Group nobody not found." {
-				t.Errorf("described as %+v", d)
-			}
+			d := describe(6, "nobody")
+			wantCode(t, "describe", d.ErrorCode, wire.GroupIdNotFound)
+			expectEqual(t, "state", d.GroupState, "Dead")
+			expectEqual(t, "error message", *d.ErrorMessage, "Group nobody not found.")
 		})
 		t.Run("simple", func(t *testing.T) {
 			w.commit("simple", "t", 0, 1).code()
-			if d := describe(6, "simple"); d.GroupState != "Empty" || d.ProtocolType != "" || len(d.Members) != 0 {
-				t.Errorf("described as %+v", d)
-			}
+			d := describe(6, "simple")
+			expectEqual(t, "state", d.GroupState, "Empty")
+			expectEqual(t, "protocol type", d.ProtocolType, "")
+			expectEqual(t, "members", len(d.Members), 0)
 		})
 		t.Run("empty", func(t *testing.T) {
 			wantCode(t, "leave", a.leave(), wire.None)
-			if d := describe(6, "g"); d.GroupState != "Empty" || d.ProtocolType != "consumer" || d.ProtocolData != "" {
-				t.Errorf("described as %+v", d)
-			}
+			d := describe(6, "g")
+			expectEqual(t, "state", d.GroupState, "Empty")
+			expectEqual(t, "protocol type", d.ProtocolType, "consumer")
+			expectEqual(t, "protocol", d.ProtocolData, "")
 		})
 	})
 }

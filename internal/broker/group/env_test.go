@@ -390,4 +390,12 @@ func wantCode(t testing.TB, what string, got, want wire.ErrorCode) {
 	}
 }
 
+// expectEqual reports a value that differs from the wanted one, and lets the test continue.
+func expectEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %#v, want %#v", what, got, want)
+	}
+}
+
 func newTestLog() *shardtest.Log { return shardtest.NewLog() }

@@ -25,11 +25,23 @@ func TestJoinTakesTwoStepsFromVersion4(t *testing.T) {
 		}
 		c.memberID = first.MemberId
 		resp := c.applyJoinResponse(c.join().result())
-		if resp.MemberId != first.MemberId || resp.Leader != first.MemberId || resp.GenerationId != 1 {
-			t.Fatalf("joined as %+v", resp)
+		if resp.MemberId != first.MemberId {
+			t.Fatalf("the member ID is %q, want %q", resp.MemberId, first.MemberId)
 		}
-		if *resp.ProtocolType != "consumer" || *resp.ProtocolName != "range" || resp.SkipAssignment {
-			t.Fatalf("joined as %+v", resp)
+		if resp.Leader != first.MemberId {
+			t.Fatalf("the leader is %q, want %q", resp.Leader, first.MemberId)
+		}
+		if resp.GenerationId != 1 {
+			t.Fatalf("the generation is %d, want 1", resp.GenerationId)
+		}
+		if *resp.ProtocolType != "consumer" {
+			t.Fatalf("the protocol type is %q, want consumer", *resp.ProtocolType)
+		}
+		if *resp.ProtocolName != "range" {
+			t.Fatalf("the protocol is %q, want range", *resp.ProtocolName)
+		}
+		if resp.SkipAssignment {
+			t.Fatal("the leader was told to skip the assignment")
 		}
 		if len(resp.Members) != 1 || !bytes.Equal(resp.Members[0].Metadata, subscription("t")) {
 			t.Fatalf("the leader sees %+v", resp.Members)
@@ -190,8 +202,17 @@ func TestInitialRebalanceDelay(t *testing.T) {
 		jb.waiting()
 		w.advance(2 * time.Second)
 		ra, rb := a.applyJoinResponse(ja.result()), b.applyJoinResponse(jb.result())
-		if ra.GenerationId != 1 || rb.GenerationId != 1 || ra.Leader != a.memberID || len(ra.Members) != 2 || len(rb.Members) != 0 {
-			t.Fatalf("joined as %+v and %+v", ra, rb)
+		if ra.GenerationId != 1 || rb.GenerationId != 1 {
+			t.Fatalf("joined the generations %d and %d, want 1 for both", ra.GenerationId, rb.GenerationId)
+		}
+		if ra.Leader != a.memberID {
+			t.Fatalf("the leader is %q, want %q", ra.Leader, a.memberID)
+		}
+		if len(ra.Members) != 2 {
+			t.Fatalf("the leader sees %d members, want 2", len(ra.Members))
+		}
+		if len(rb.Members) != 0 {
+			t.Fatalf("the follower sees %d members, want 0", len(rb.Members))
 		}
 	})
 }
@@ -226,11 +247,19 @@ func TestNewMemberTriggersRebalance(t *testing.T) {
 		before := clients[0].generation
 		j0, j1 := clients[0].join(), clients[1].join()
 		r0, r1, r2 := clients[0].applyJoinResponse(j0.result()), clients[1].applyJoinResponse(j1.result()), third.applyJoinResponse(join.result())
-		if r0.GenerationId != before+1 || r1.GenerationId != before+1 || r2.GenerationId != before+1 {
-			t.Fatal("not the same next generation")
+		for i, r := range []*wire.JoinGroupResponse{r0, r1, r2} {
+			if r.GenerationId != before+1 {
+				t.Fatalf("member %d joined generation %d, want %d", i, r.GenerationId, before+1)
+			}
 		}
-		if len(r0.Members) != 3 || len(r1.Members) != 0 || len(r2.Members) != 0 || r2.Leader != clients[0].memberID {
-			t.Fatal("the member list is for the leader only")
+		if len(r0.Members) != 3 {
+			t.Fatalf("the leader sees %d members, want 3", len(r0.Members))
+		}
+		if len(r1.Members) != 0 || len(r2.Members) != 0 {
+			t.Fatalf("the followers see %d and %d members, want none", len(r1.Members), len(r2.Members))
+		}
+		if r2.Leader != clients[0].memberID {
+			t.Fatalf("the leader is %q, want %q", r2.Leader, clients[0].memberID)
 		}
 	})
 }

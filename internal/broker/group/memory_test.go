@@ -85,8 +85,12 @@ func TestMirroredOffsetsAreNeverRejected(t *testing.T) {
 	budget := fair.NewStateBudget(100)
 	withEnv(t, func(o *Options) { o.Stored = budget }, func(w *testEnv) {
 		w.mirror(metadata.Mirroring, metadata.Mirror{Version: 1})
-		if r := w.storeMirrored("g", 1, 1, 10, false); r.err != nil || w.committed("g", "t", 0) != 10 || budget.Used() < 100 {
-			t.Errorf("got %+v with %d bytes in use", r, budget.Used())
+		if r := w.storeMirrored("g", 1, 1, 10, false); r.err != nil {
+			t.Fatalf("storing the offset: %v", r.err)
+		}
+		expectEqual(t, "committed offset", w.committed("g", "t", 0), 10)
+		if used := budget.Used(); used < 100 {
+			t.Errorf("%d bytes are in use, want at least 100", used)
 		}
 	})
 }

@@ -42,8 +42,14 @@ func TestOlderSnapshotsCannotReplaceMirroredOffsets(t *testing.T) {
 		} {
 			r := w.storeMirrored("g", step.version, step.snapshot, step.offset, step.final)
 			w.restart()
-			if got := w.committed("g", "t", 0); got != step.want || r.skipped != "" || (r.err != nil) != step.rejected {
-				t.Fatalf("step %d: got offset %d and %+v", i, got, r)
+			if got := w.committed("g", "t", 0); got != step.want {
+				t.Fatalf("step %d: got offset %d, want %d", i, got, step.want)
+			}
+			if r.skipped != "" {
+				t.Fatalf("step %d was skipped: %s", i, r.skipped)
+			}
+			if (r.err != nil) != step.rejected {
+				t.Fatalf("step %d: got the error %v, want a rejection: %t", i, r.err, step.rejected)
 			}
 		}
 	})

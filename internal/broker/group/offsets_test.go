@@ -18,13 +18,16 @@ func TestCommitAndFetchRoundTrip(t *testing.T) {
 				{Name: "t", PartitionIndexes: []int32{0, 1}}, {Name: "nothing", PartitionIndexes: []int32{9}},
 			}})
 			none, got, other := resp.Topics[0].Partitions[0], resp.Topics[0].Partitions[1], resp.Topics[1].Partitions[0]
-			if got.CommittedOffset != 42 || got.CommittedLeaderEpoch != 7 || *got.Metadata != "m42" || got.ErrorCode != wire.None {
-				t.Errorf("fetched %+v", got)
-			}
+			wantCode(t, "fetch", got.ErrorCode, wire.None)
+			expectEqual(t, "offset", got.CommittedOffset, 42)
+			expectEqual(t, "leader epoch", got.CommittedLeaderEpoch, 7)
+			expectEqual(t, "metadata", *got.Metadata, "m42")
 			for _, p := range []wire.OffsetFetchResponsePartitions{none, other} {
-				if p.CommittedOffset != -1 || p.CommittedLeaderEpoch != -1 || *p.Metadata != "" || p.ErrorCode != wire.None {
-					t.Errorf("fetched %+v, want no offset", p)
-				}
+				what := fmt.Sprintf("partition %d without a commit", p.PartitionIndex)
+				wantCode(t, what, p.ErrorCode, wire.None)
+				expectEqual(t, "offset of "+what, p.CommittedOffset, -1)
+				expectEqual(t, "leader epoch of "+what, p.CommittedLeaderEpoch, -1)
+				expectEqual(t, "metadata of "+what, *p.Metadata, "")
 			}
 			w.restart()
 		}
@@ -96,9 +99,10 @@ func TestFetchBeforeVersion8(t *testing.T) {
 		}
 		one := []wire.OffsetFetchRequestTopic{{Name: "t", PartitionIndexes: []int32{1}}}
 		for version := int16(1); version < 8; version++ {
-			if p := fetch(version, one).Topics[0].Partitions[0]; p.CommittedOffset != 5 || p.CommittedLeaderEpoch != 7 || *p.Metadata != "m5" {
-				t.Errorf("version %d: %+v", version, p)
-			}
+			p := fetch(version, one).Topics[0].Partitions[0]
+			expectEqual(t, fmt.Sprint("offset in version ", version), p.CommittedOffset, 5)
+			expectEqual(t, fmt.Sprint("leader epoch in version ", version), p.CommittedLeaderEpoch, 7)
+			expectEqual(t, fmt.Sprint("metadata in version ", version), *p.Metadata, "m5")
 		}
 		if resp := fetch(7, nil); len(resp.Topics) != 1 || resp.Topics[0].Name != "t" {
 			t.Errorf("all topics: %+v", resp)

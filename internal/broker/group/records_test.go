@@ -160,8 +160,14 @@ func TestOlderRecordVersions(t *testing.T) {
 			gs := replayed(t, shard.Record{Key: groupMetadataKey("g"), Value: value(version, v)}).group("g")
 			m := newMachine(0, &Options{MaxMessageBytes: func() int { return 1 << 20 }, Log: discard})
 			g := emptyGroup(m, "g", gs.meta)
-			if g.generation != 3 || (g.stateMs == 7) != (version >= 2) || (gs.meta.Members[0].GroupInstanceId != nil) != (version >= 3) {
-				t.Errorf("version %d: %+v", version, gs.meta)
+			if g.generation != 3 {
+				t.Errorf("version %d: the generation is %d, want 3", version, g.generation)
+			}
+			if (g.stateMs == 7) != (version >= 2) {
+				t.Errorf("version %d: the state's timestamp is %d, want 7 only from version 2", version, g.stateMs)
+			}
+			if static := gs.meta.Members[0].GroupInstanceId != nil; static != (version >= 3) {
+				t.Errorf("version %d: the member has an instance ID: %t, want one only from version 3", version, static)
 			}
 		}
 	})

@@ -24,9 +24,11 @@ func TestGroupSurvivesARestart(t *testing.T) {
 			wantCode(t, "commit", c.commit("t", 0, 5), wire.None)
 		}
 		d := w.c.DescribeGroups(6, &wire.DescribeGroupsRequest{Groups: []string{"g"}}).Groups[0]
-		if d.GroupState != "Stable" || d.Members[2].ClientHost != "/127.0.0.1" || string(d.Members[2].MemberAssignment) != "c2" {
-			t.Errorf("described as %+v", d)
+		if d.GroupState != "Stable" {
+			t.Fatalf("the group is %s, want Stable", d.GroupState)
 		}
+		expectEqual(t, "client host", d.Members[2].ClientHost, "/127.0.0.1")
+		expectEqual(t, "assignment", string(d.Members[2].MemberAssignment), "c2")
 		// The group leader is unchanged.
 		j := clients[0].join()
 		j.waiting()
@@ -63,9 +65,9 @@ func TestGroupThatIsTooLargeAfterARestartRebalances(t *testing.T) {
 		for _, j := range joins {
 			results = append(results, j.result().ErrorCode)
 		}
-		if results[0] != wire.None || results[1] != wire.None || results[2] != wire.GroupMaxSizeReached {
-			t.Fatalf("joined with %v", results)
-		}
+		wantCode(t, "first join", results[0], wire.None)
+		wantCode(t, "second join", results[1], wire.None)
+		wantCode(t, "third join", results[2], wire.GroupMaxSizeReached)
 	})
 }
 

@@ -138,9 +138,14 @@ func (w *testEnv) injectShareFault(mv move, partitions *int32) {
 func (w *testEnv) checkShared(members []*randomShareMember) {
 	w.t.Helper()
 	g := w.c.ShareGroupDescribe(&wire.ShareGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
-	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(members) {
-		w.t.Fatalf("the group did not stabilize: %s, epochs %d and %d, %d members",
-			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
+	if g.GroupState != "Stable" {
+		w.t.Fatalf("the group is %s, want Stable", g.GroupState)
+	}
+	if g.AssignmentEpoch != g.GroupEpoch {
+		w.t.Fatalf("the assignment has the epoch %d, want %d", g.AssignmentEpoch, g.GroupEpoch)
+	}
+	if len(g.Members) != len(members) {
+		w.t.Fatalf("the group has %d members, want %d", len(g.Members), len(members))
 	}
 	times := map[topicPartition]int{}
 	for _, s := range members {
@@ -222,8 +227,14 @@ func TestSimpleAssignor(t *testing.T) {
 				counts[p.topicPartition]++
 			}
 		}
-		if least == 0 || most-least > 1 || len(counts) != total {
-			t.Fatalf("members have %d to %d partitions, %d of %d are assigned", least, most, len(counts), total)
+		if least == 0 {
+			t.Fatal("a member has no partition")
+		}
+		if most-least > 1 {
+			t.Fatalf("members have %d to %d partitions, want a difference of at most 1", least, most)
+		}
+		if len(counts) != total {
+			t.Fatalf("%d partitions are assigned, want %d", len(counts), total)
 		}
 		fewest, highest := members, 0
 		for _, n := range counts {

@@ -28,9 +28,20 @@ func TestStaticMemberRejoinsWithoutRebalance(t *testing.T) {
 		a, b := w.staticPair()
 		next := b.restarted()
 		resp := next.applyJoinResponse(next.join().result())
-		if resp.GenerationId != b.generation || resp.MemberId == b.memberID || resp.Leader != a.memberID ||
-			resp.SkipAssignment || len(resp.Members) != 0 {
-			t.Fatalf("joined as %+v", resp)
+		if resp.GenerationId != b.generation {
+			t.Fatalf("the generation is %d, want %d", resp.GenerationId, b.generation)
+		}
+		if resp.MemberId == b.memberID {
+			t.Fatalf("the member kept the ID %q, want a new one", resp.MemberId)
+		}
+		if resp.Leader != a.memberID {
+			t.Fatalf("the leader is %q, want %q", resp.Leader, a.memberID)
+		}
+		if resp.SkipAssignment {
+			t.Fatal("the follower was told to skip the assignment")
+		}
+		if len(resp.Members) != 0 {
+			t.Fatalf("the follower sees %d members, want 0", len(resp.Members))
 		}
 		if got := next.sync(nil).result(); string(got.Assignment) != "b" {
 			t.Fatalf("synced as %+v", got)
@@ -57,8 +68,14 @@ func TestStaticLeaderRejoins(t *testing.T) {
 		a, _ := w.staticPair()
 		next := a.restarted()
 		resp := next.applyJoinResponse(next.join().result())
-		if !resp.SkipAssignment || resp.Leader != resp.MemberId || len(resp.Members) != 2 {
-			t.Fatalf("joined as %+v", resp)
+		if !resp.SkipAssignment {
+			t.Fatal("the leader was not told to skip the assignment")
+		}
+		if resp.Leader != resp.MemberId {
+			t.Fatalf("the leader is %q, want %q", resp.Leader, resp.MemberId)
+		}
+		if len(resp.Members) != 2 {
+			t.Fatalf("the leader sees %d members, want 2", len(resp.Members))
 		}
 	})
 }
@@ -71,8 +88,14 @@ func TestStaticLeaderRejoinsWithOldVersion(t *testing.T) {
 		next := a.restarted()
 		next.version = 8
 		resp := next.applyJoinResponse(next.join().result())
-		if resp.SkipAssignment || resp.Leader != a.memberID || len(resp.Members) != 0 {
-			t.Fatalf("joined as %+v", resp)
+		if resp.SkipAssignment {
+			t.Fatal("the member was told to skip the assignment")
+		}
+		if resp.Leader != a.memberID {
+			t.Fatalf("the leader is %q, want %q", resp.Leader, a.memberID)
+		}
+		if len(resp.Members) != 0 {
+			t.Fatalf("the member sees %d members, want 0", len(resp.Members))
 		}
 	})
 }

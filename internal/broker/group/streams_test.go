@@ -38,8 +38,13 @@ func TestRejectedStreamsHeartbeatsStoreNothing(t *testing.T) {
 			req := m.request()
 			change(req)
 			resp := m.send(req)
-			if resp.ErrorMessage == nil || !strings.HasPrefix(resp.ErrorCode.Name()+" "+*resp.ErrorMessage, want) || w.log.End() > 0 {
-				t.Errorf("got %+v and %d records, want %s", resp, w.log.End(), want)
+			if resp.ErrorMessage == nil {
+				t.Errorf("got %s without a message, want %s", resp.ErrorCode.Name(), want)
+			} else if got := resp.ErrorCode.Name() + " " + *resp.ErrorMessage; !strings.HasPrefix(got, want) {
+				t.Errorf("got %s, want %s", got, want)
+			}
+			if end := w.log.End(); end > 0 {
+				t.Errorf("%s: %d records were written, want none", want, end)
 			}
 		})
 	}
@@ -74,9 +79,9 @@ func TestStreamsGroupConversion(t *testing.T) {
 		wantCode(t, "streams leave", m.leave(leaveEpoch), wire.None)
 		w.stableGroup("g", 1)
 		w.restart()
-		if got := w.committed("g", "t", 0); got != 7 || w.describeStreams().ErrorCode != wire.GroupIdNotFound || w.state("g") != "Stable" {
-			t.Errorf("as a classic group again: offset %d, %+v", got, w.describeStreams())
-		}
+		expectEqual(t, "offset as a classic group again", w.committed("g", "t", 0), 7)
+		wantCode(t, "describing it as a streams group", w.describeStreams().ErrorCode, wire.GroupIdNotFound)
+		expectEqual(t, "state as a classic group again", w.state("g"), "Stable")
 	})
 }
 
@@ -89,8 +94,14 @@ func TestLaterGroupReplacesIgnoredStreamsGroup(t *testing.T) {
 	})
 	for _, later := range []shard.Record{groupMetadataRecord("g", &wire.GroupMetadataValue{}), epochRecord("g", 1, 0)} {
 		s := replayed(t, append(slices.Clone(records), later)...)
-		if s.streamsGroup("g", false) != nil || s.group("g") == nil || len(s.topics) > 0 {
-			t.Errorf("group %+v, topics %v", s.group("g"), s.topics)
+		if s.streamsGroup("g", false) != nil {
+			t.Errorf("the streams group remains after the record %q", later.Key)
+		}
+		if s.group("g") == nil {
+			t.Errorf("there is no group after the record %q", later.Key)
+		}
+		if len(s.topics) > 0 {
+			t.Errorf("the topics %v remain after the record %q", s.topics, later.Key)
 		}
 	}
 }

@@ -27,9 +27,9 @@ func TestFollowersWaitForTheLeadersAssignment(t *testing.T) {
 		for want, s := range map[string]*call[*wire.SyncGroupResponse]{"L": ls, "F": fs} {
 			resp := s.result()
 			wantCode(t, "sync", resp.ErrorCode, wire.None)
-			if string(resp.Assignment) != want || *resp.ProtocolType != "consumer" || *resp.ProtocolName != "range" {
-				t.Errorf("synced as %+v, want %s", resp, want)
-			}
+			expectEqual(t, "assignment", string(resp.Assignment), want)
+			expectEqual(t, "protocol type for "+want, *resp.ProtocolType, "consumer")
+			expectEqual(t, "protocol for "+want, *resp.ProtocolName, "range")
 		}
 		if again := follower.sync(nil).result(); string(again.Assignment) != "F" {
 			t.Errorf("later sync: %+v", again)

@@ -52,8 +52,18 @@ func TestUserCanTakeMostOfWhatIsLeft(t *testing.T) {
 			t.Errorf("%s got %d MiB, want %d", step.user, got, step.want)
 		}
 	}
-	if u := s.Usage(); u.Largest != "User:alice" || u.LargestUsed != 800*mib || u.Used != 992*mib || u.Rejections != 0 {
-		t.Errorf("the usage is %+v", u)
+	u := s.Usage()
+	if u.Largest != "User:alice" {
+		t.Errorf("the largest user is %q, want User:alice", u.Largest)
+	}
+	if u.LargestUsed != 800*mib {
+		t.Errorf("the largest user has %d bytes, want %d", u.LargestUsed, 800*mib)
+	}
+	if u.Used != 992*mib {
+		t.Errorf("%d bytes are in use, want %d", u.Used, 992*mib)
+	}
+	if u.Rejections != 0 {
+		t.Errorf("got %d rejections, want 0", u.Rejections)
 	}
 }
 
@@ -150,8 +160,14 @@ func TestSessionsLeaveRoomForConnectionsAndRequests(t *testing.T) {
 	m := s.meter("alice")
 	for m.RetainSession(mib) {
 	}
-	if s.Used() != 50*mib || !m.Admit(mib) || s.fill("alice") < 30 {
-		t.Errorf("%d MiB are in use", s.Used()/mib)
+	if used := s.Used(); used != 50*mib {
+		t.Fatalf("the sessions use %d bytes, want %d", used, 50*mib)
+	}
+	if !m.Admit(mib) {
+		t.Fatal("a connection was not admitted")
+	}
+	if got := s.fill("alice"); got < 30 {
+		t.Errorf("%d MiB are left for requests, want at least 30", got)
 	}
 }
 
@@ -160,8 +176,14 @@ func TestEachUserHasOneOverdraft(t *testing.T) {
 		s := withTotal(10 * mib)
 		first, second, bob := s.meter("alice"), s.meter("alice"), s.meter("bob")
 		overdrawn, waiting := start(first.Acquire, 100*mib), start(second.Acquire, 100*mib)
-		if !overdrawn.done || waiting.done || !start(first.Reserve, 100*mib).done {
-			t.Fatal("exactly one request must proceed, through all of its stages")
+		if !overdrawn.done {
+			t.Fatal("the first request did not get the overdraft")
+		}
+		if waiting.done {
+			t.Fatal("the second request got an overdraft too")
+		}
+		if !start(first.Reserve, 100*mib).done {
+			t.Fatal("the first request waits in its next stage")
 		}
 		if got := s.fill("carol"); got != 8 {
 			t.Errorf("the overdraft left %d MiB for another user, want 8", got)

@@ -97,8 +97,18 @@ func TestBackstopClosesTheLargestConnectionsOfTheLargestUser(t *testing.T) {
 		if want := []string{"first", "second"}; !slices.Equal(w.closed, want) {
 			t.Errorf("closed %q, want %q", w.closed, want)
 		}
-		if u := w.HeapUsage(); u.Rejections != 2 || u.Used > 151*mib || u.Capacity != 640*mib || u.Largest != "alice" {
-			t.Errorf("the usage is %+v", u)
+		u := w.HeapUsage()
+		if u.Rejections != 2 {
+			t.Errorf("got %d rejections, want 2", u.Rejections)
+		}
+		if u.Used > 151*mib {
+			t.Errorf("%d bytes are in use, want at most %d", u.Used, 151*mib)
+		}
+		if u.Capacity != 640*mib {
+			t.Errorf("the capacity is %d, want %d", u.Capacity, 640*mib)
+		}
+		if u.Largest != "alice" {
+			t.Errorf("the largest user is %q, want alice", u.Largest)
 		}
 		if !w.meter("alice").TryReserve(300 * mib) {
 			t.Error("large requests are still delayed")
@@ -152,8 +162,14 @@ func TestBackstopClosesSmallConnectionsAsALastResort(t *testing.T) {
 		}
 		w.heap.cycle()
 		time.Sleep(time.Second)
-		if live := w.heap.Live(); live > 711*mib || len(w.closed) > 5000 || slices.Contains(w.closed, "bob") {
-			t.Errorf("%d MiB are live after closing %d connections", live/mib, len(w.closed))
+		if live := w.heap.Live(); live > 711*mib {
+			t.Errorf("%d MiB are live, want at most 711", live/mib)
+		}
+		if len(w.closed) > 5000 {
+			t.Errorf("closed %d connections, want at most 5000", len(w.closed))
+		}
+		if slices.Contains(w.closed, "bob") {
+			t.Error("bob's connection was closed")
 		}
 	})
 }
@@ -185,8 +201,14 @@ func TestBackstopIgnoresGarbage(t *testing.T) {
 		w.connect("alice", "busy", 400*mib, 400*mib)
 		w.heap.add(0, 300*mib)
 		w.heap.cycle()
-		if len(w.closed) > 0 || w.heap.collections != 1 || w.HeapUsage().Used != 400*mib {
-			t.Errorf("closed %q after %d collections", w.closed, w.heap.collections)
+		if len(w.closed) > 0 {
+			t.Errorf("closed %q, want none", w.closed)
+		}
+		if w.heap.collections != 1 {
+			t.Errorf("ran %d collections, want 1", w.heap.collections)
+		}
+		if used := w.HeapUsage().Used; used != 400*mib {
+			t.Errorf("%d bytes are in use, want %d", used, 400*mib)
 		}
 	})
 }
@@ -237,8 +259,12 @@ func TestBackstopSparesClientsThatAreNotTheCause(t *testing.T) {
 			if u := w.HeapUsage(); u.Largest != "" {
 				t.Errorf("%s is blamed for %d of %d MiB", u.Largest, u.LargestUsed/mib, u.Used/mib)
 			}
-			if admin := w.meter("admin"); !admin.Admit(16<<10) || !admin.TryReserve(mib) || admin.Settle(2*mib) != nil {
-				t.Error("an administrator cannot delete anything")
+			if admin := w.meter("admin"); !admin.Admit(16 << 10) {
+				t.Error("an administrator cannot connect")
+			} else if !admin.TryReserve(mib) {
+				t.Error("an administrator cannot reserve memory for a request")
+			} else if err := admin.Settle(2 * mib); err != nil {
+				t.Errorf("an administrator cannot settle a request: %v", err)
 			}
 		})
 	}

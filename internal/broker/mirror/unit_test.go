@@ -65,8 +65,14 @@ func FuzzFetchedRecords(f *testing.F) {
 		next := int64(5)
 		for i, part := range [][]byte{dense, sparse} {
 			err := batch.ForEach(part, func(h batch.Header, raw []byte) error {
-				if h.BaseOffset < next || h.NextOffset() > 100 || (i == 0 && h.NextOffset() != next+int64(h.Count)) {
-					t.Errorf("part %d accepts %+v after offset %d", i, h, next)
+				if h.BaseOffset < next {
+					t.Errorf("part %d accepts a batch at offset %d, want at least %d", i, h.BaseOffset, next)
+				}
+				if h.NextOffset() > 100 {
+					t.Errorf("part %d accepts a batch that ends at %d, want at most 100", i, h.NextOffset())
+				}
+				if i == 0 && h.NextOffset() != next+int64(h.Count) {
+					t.Errorf("the dense part has a gap: it accepts %+v after offset %d", h, next)
 				}
 				next = h.NextOffset()
 				_, _ = compareBatches(build(5, "ab"), raw, defaultResponseBytes)
@@ -240,8 +246,14 @@ func TestOversizedResponseWaitsForTheWholeBudget(t *testing.T) {
 		early := size.Load()
 		release()
 		synctest.Wait()
-		if early != 0 || size.Load() != 3<<20 || m.free.TryAcquire(1) {
-			t.Fatalf("got %d bytes before the release and %d after it", early, size.Load())
+		if early != 0 {
+			t.Fatalf("got %d bytes before the release, want 0", early)
+		}
+		if got := size.Load(); got != 3<<20 {
+			t.Fatalf("got %d bytes after the release, want %d", got, 3<<20)
+		}
+		if m.free.TryAcquire(1) {
+			t.Fatal("memory is still free after all of it was taken")
 		}
 	})
 }
@@ -250,8 +262,14 @@ func TestBusyBrokerGetsTheUnusedThrottle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rate = 1 << 20
 		shares := divide([]float64{0, 1, 0.2})
-		if math.Abs(shares[0]+shares[1]+shares[2]-1) > 1e-9 || shares[0] <= 0 || shares[2] < 0.2 {
-			t.Fatalf("got shares %v", shares)
+		if math.Abs(shares[0]+shares[1]+shares[2]-1) > 1e-9 {
+			t.Fatalf("got shares %v, want a sum of 1", shares)
+		}
+		if shares[0] <= 0 {
+			t.Fatalf("the idle broker has the share %v, want more than 0", shares[0])
+		}
+		if shares[2] < 0.2 {
+			t.Fatalf("the third broker has the share %v, want at least 0.2", shares[2])
 		}
 		limit := newThrottle(sched.Scheduler{})
 		limit.configure(rate, 1.0/3)
@@ -263,8 +281,12 @@ func TestBusyBrokerGetsTheUnusedThrottle(t *testing.T) {
 				limit.charge(int(size))
 			}
 		}
-		if copied, limited := limit.usage(); !limited || copied < 0.75*60*rate || copied > 0.8*60*rate {
-			t.Fatalf("copied %d bytes per second", copied/60)
+		copied, limited := limit.usage()
+		if !limited {
+			t.Fatal("the throttle did not limit the copying")
+		}
+		if copied < 0.75*60*rate || copied > 0.8*60*rate {
+			t.Fatalf("copied %d bytes per second, want 75 to 80%% of %d", copied/60, rate)
 		}
 	})
 }
@@ -274,8 +296,11 @@ func TestLagInSecondsStaysAccurateUnderSteadyLag(t *testing.T) {
 	for second := range int64(5000) {
 		now := time.Unix(second, 0)
 		p.observe(reading{at: now, end: second}, second-600)
-		if lag := now.Sub(p.caughtUp).Seconds(); (second >= 600 && (lag < 600 || lag > 660)) || len(p.ahead) > maxReadings {
-			t.Fatalf("after %d seconds, the lag is %v with %d readings", second, lag, len(p.ahead))
+		if lag := now.Sub(p.caughtUp).Seconds(); second >= 600 && (lag < 600 || lag > 660) {
+			t.Fatalf("after %d seconds, the lag is %v, want 600 to 660", second, lag)
+		}
+		if len(p.ahead) > maxReadings {
+			t.Fatalf("after %d seconds, there are %d readings, want at most %d", second, len(p.ahead), maxReadings)
 		}
 	}
 }

@@ -87,8 +87,14 @@ func TestWaitingSubtopologiesAreScannedOnce(t *testing.T) {
 		lookups++
 		return existing(name)
 	})
-	if !sized || counts["r0"] != 3 || lookups != 10 {
-		t.Errorf("counts %v after %d lookups", counts, lookups)
+	if !sized {
+		t.Errorf("the sinks were not sized: %v", counts)
+	}
+	if counts["r0"] != 3 {
+		t.Errorf("r0 has %d partitions, want 3", counts["r0"])
+	}
+	if lookups != 10 {
+		t.Errorf("got %d lookups, want 10", lookups)
 	}
 }
 
@@ -113,8 +119,10 @@ func TestInvalidTopologies(t *testing.T) {
 		"but the limit is 1048576":       parse(strings.Repeat(strings.Repeat("x", 200)+" ", 6_000)),
 	} {
 		topology := New(v)
-		if topology.Invalid == nil || !strings.Contains(topology.Invalid.Error(), want) || topology.Configure(existing).Problem == nil {
+		if topology.Invalid == nil || !strings.Contains(topology.Invalid.Error(), want) {
 			t.Errorf("got %v, want %q", topology.Invalid, want)
+		} else if topology.Configure(existing).Problem == nil {
+			t.Errorf("%s: the invalid topology was configured without a problem", want)
 		}
 	}
 }
