@@ -175,8 +175,14 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 		t.Errorf("directories before %v, after %v", before, after)
 	}
 	for line := range strings.Lines(n.text.String()) {
-		if strings.HasPrefix(line, "[2026-01-01]") || strings.ContainsAny(line, "\x1b\x00") || len(line) > 4096 {
-			t.Errorf("logged: %.80q", line)
+		if strings.HasPrefix(line, "[2026-01-01]") {
+			t.Errorf("logged a forged line: %.80q", line)
+		}
+		if strings.ContainsAny(line, "\x1b\x00") {
+			t.Errorf("logged a control character: %.80q", line)
+		}
+		if len(line) > 4096 {
+			t.Errorf("logged a line of %d bytes, want at most 4096: %.80q", len(line), line)
 		}
 	}
 	// A one-megabyte group ID exceeds the maximum string length. Before version 6, such a length cannot be encoded.

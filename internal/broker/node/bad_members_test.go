@@ -96,8 +96,14 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 		req.GroupInstanceId = &instance
 		first := n.join(version, req)
 		second := n.join(version, req)
-		if first.ErrorCode != wire.None || second.ErrorCode != wire.None || first.MemberId == second.MemberId {
-			t.Fatalf("version %d: %+v, %+v", version, first, second)
+		if first.ErrorCode != wire.None {
+			t.Fatalf("version %d, first join: got %s, want NONE", version, first.ErrorCode.Name())
+		}
+		if second.ErrorCode != wire.None {
+			t.Fatalf("version %d, second join: got %s, want NONE", version, second.ErrorCode.Name())
+		}
+		if first.MemberId == second.MemberId {
+			t.Fatalf("version %d: both joins got the member ID %q", version, first.MemberId)
 		}
 		old := joinRequest(group)
 		old.GroupInstanceId, old.MemberId = &instance, first.MemberId
@@ -313,8 +319,13 @@ func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 		for group, want := range map[string]string{"g105": "Group g105 is not a consumer group.", "nobody": "Group nobody not found."} {
 			resp := roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{group}}, version, &wire.ConsumerGroupDescribeResponse{})
 			got := resp.Groups[0]
-			if got.ErrorCode != wire.GroupIdNotFound || got.ErrorMessage == nil || *got.ErrorMessage != want {
-				t.Errorf("version %d: %+v, want %q", version, got, want)
+			if got.ErrorCode != wire.GroupIdNotFound {
+				t.Errorf("version %d, group %s: got %s, want GROUP_ID_NOT_FOUND", version, group, got.ErrorCode.Name())
+			}
+			if got.ErrorMessage == nil {
+				t.Errorf("version %d: got no message, want %q", version, want)
+			} else if *got.ErrorMessage != want {
+				t.Errorf("version %d: the message is %q, want %q", version, *got.ErrorMessage, want)
 			}
 		}
 		n.mustBeMember("g105", member)

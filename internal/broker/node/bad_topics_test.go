@@ -199,9 +199,14 @@ func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 		for _, r := range resp.Topics {
 			got[r.Name] = r.ErrorCode
 		}
-		if len(resp.Topics) != 3 || got["twice"] != wire.InvalidRequest || got["__cluster_metadata"] != wire.InvalidRequest ||
-			got[good] != wire.None {
-			t.Errorf("version %d: %+v", version, got)
+		if len(resp.Topics) != 3 {
+			t.Errorf("version %d: got %d topics, want 3", version, len(resp.Topics))
+		}
+		want := map[string]wire.ErrorCode{"twice": wire.InvalidRequest, "__cluster_metadata": wire.InvalidRequest, good: wire.None}
+		for name, code := range want {
+			if got[name] != code {
+				t.Errorf("version %d, topic %s: got %s, want %s", version, name, got[name].Name(), code.Name())
+			}
 		}
 		n.mustBeHealthy("78")
 	})

@@ -136,8 +136,11 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 			}
 			b.start(t, fs)
 			for topic, end := range b.ends() {
-				if served := end == 1; served == b.inBad[topic] || (!served && end != -1) {
-					t.Errorf("%s ends at %d; it was in the broken directory: %v", topic, end, b.inBad[topic])
+				if b.inBad[topic] && end != -1 {
+					t.Errorf("%s ends at %d, want -1 because it was in the broken directory", topic, end)
+				}
+				if !b.inBad[topic] && end != 1 {
+					t.Errorf("%s ends at %d, want 1 because it was not in the broken directory", topic, end)
 				}
 				if place, ok := b.dirs.Describe(commitlog.TopicPartition{Topic: topic}); ok && b.inBad[topic] && place.Dir != b.bad {
 					t.Errorf("%s was made in %s", topic, place.Dir)

@@ -19,7 +19,7 @@ func TestCleanerSettings(t *testing.T) {
 	e := &config.Effective{Static: static, Cluster: map[string]string{"log.cleaner.threads": "3", "log.cleaner.backoff.ms": "100",
 		"log.cleaner.io.max.bytes.per.second": "1000000.5"}}
 	got := cleanerConfig(static, e)
-	if got.Threads != 3 || got.Backoff != 100*time.Millisecond || got.MaxBytesPerSecond != 1000000.5 {
-		t.Errorf("%+v", got)
-	}
+	mustEqual(t, got.Threads, 3)
+	mustEqual(t, got.Backoff, 100*time.Millisecond)
+	mustEqual(t, got.MaxBytesPerSecond, 1000000.5)
 }

@@ -63,8 +63,10 @@ func TestDelegationTokenAuthentication(t *testing.T) {
 	c := n.raw()
 	mustEqual(t, c.authenticateWithToken(long, func() {}).SessionLifetimeMs, 3_600_000)
 	mustEqual(t, c.createToken(wire.CreateDelegationTokenRequest{}).ErrorCode, wire.DelegationTokenRequestNotAllowed)
-	if resp := login(short); resp.ErrorCode != wire.None || resp.SessionLifetimeMs <= 0 || resp.SessionLifetimeMs > 601_000 {
-		t.Errorf("got %+v, want a session that ends with the token", resp)
+	if resp := login(short); resp.ErrorCode != wire.None {
+		t.Errorf("logging in with the short token: got %s, want NONE", resp.ErrorCode.Name())
+	} else if resp.SessionLifetimeMs <= 0 || resp.SessionLifetimeMs > 601_000 {
+		t.Errorf("the session lasts %d ms, want it to end with the token, within 601000 ms", resp.SessionLifetimeMs)
 	}
 	mustEqual(t, n.raw().authenticateWithToken(revoked, func() { alice.expireToken(revoked, -1) }).ErrorCode, wire.SaslAuthenticationFailed)
 	mustEqual(t, login(expired).ErrorCode, wire.SaslAuthenticationFailed) // the failure above was delayed for longer than its lifetime

@@ -58,8 +58,15 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	mustAlter(admin.AlterBrokerConfigs(ctx, set(kadm.SetConfig, "log.flush.interval.messages", "7")))
 	mustAlter(admin.AlterBrokerConfigs(ctx, set(kadm.SetConfig, "message.max.bytes", "5000")))
 	mustAlter(admin.AlterTopicConfigs(ctx, set(kadm.SetConfig, "segment.bytes", "1048576"), "t"))
-	if c := effective(); c.FlushMessages != 7 || c.MaxMessageBytes != 5000 || c.SegmentBytes != 1<<20 {
-		t.Errorf("in force: %+v", *c)
+	c := effective()
+	if c.FlushMessages != 7 {
+		t.Errorf("FlushMessages is %d, want 7", c.FlushMessages)
+	}
+	if c.MaxMessageBytes != 5000 {
+		t.Errorf("MaxMessageBytes is %d, want 5000", c.MaxMessageBytes)
+	}
+	if c.SegmentBytes != 1<<20 {
+		t.Errorf("SegmentBytes is %d, want %d", c.SegmentBytes, 1<<20)
 	}
 }
 
@@ -85,8 +92,15 @@ func TestInvalidStoredConfigsAreIgnored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := p.Log().Config(); c.RetentionMs != 5000 || c.SegmentMs != 604800000 || c.MaxMessageBytes != 5000 {
-		t.Errorf("in force: %+v", *c)
+	c := p.Log().Config()
+	if c.RetentionMs != 5000 {
+		t.Errorf("RetentionMs is %d, want 5000", c.RetentionMs)
+	}
+	if c.SegmentMs != 604800000 {
+		t.Errorf("SegmentMs is %d, want 604800000", c.SegmentMs)
+	}
+	if c.MaxMessageBytes != 5000 {
+		t.Errorf("MaxMessageBytes is %d, want 5000", c.MaxMessageBytes)
 	}
 	if threads := cleanerConfig(n.cfg, n.effective.Load()).Threads; threads != 1 {
 		t.Errorf("%d cleaner threads", threads)

@@ -110,8 +110,11 @@ func limit(t *testing.T) context.Context {
 func mustBeOneLine(t *testing.T, text, part string) {
 	t.Helper()
 	text = strings.TrimSpace(text)
-	if !strings.Contains(text, part) || strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {
-		t.Errorf("told %q, want one line with %q", text, part)
+	if !strings.Contains(text, part) {
+		t.Errorf("told %q, want it to contain %q", text, part)
+	}
+	if strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {
+		t.Errorf("told %q, want one line without a stack trace", text)
 	}
 }
 

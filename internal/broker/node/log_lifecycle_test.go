@@ -153,8 +153,15 @@ func TestRecreatedTopicStartsEmpty(t *testing.T) {
 	if id := n.publisher.Image().TopicByName("t").ID; id == old {
 		t.Error("the topic id is the old one")
 	}
-	if got := n.fetchRaw("t", 0); got.ErrorCode != wire.None || got.HighWatermark != 0 || len(got.Records) != 0 {
-		t.Errorf("the new topic has %+v", got)
+	fetched := n.fetchRaw("t", 0)
+	if fetched.ErrorCode != wire.None {
+		t.Errorf("fetching from the new topic: got %s, want NONE", fetched.ErrorCode.Name())
+	}
+	if fetched.HighWatermark != 0 {
+		t.Errorf("the new topic has the high watermark %d, want 0", fetched.HighWatermark)
+	}
+	if len(fetched.Records) != 0 {
+		t.Errorf("the new topic has %d bytes of records, want 0", len(fetched.Records))
 	}
 	req := &wire.FetchRequest{}
 	req.SetDefaults()
@@ -229,13 +236,26 @@ func TestCompressionTypeRecompresses(t *testing.T) {
 			r := must(batch.NewReader(stored, 1<<20))(t)
 			count := 0
 			for r.Next() {
-				if rec := r.Record(); rec.Timestamp != now+int64(count) || len(rec.Value) != 1000 || rec.Offset != got.BaseOffset+int64(count) {
-					t.Errorf("%s to %s: record %d is %d, %d", sent, topic, count, rec.Offset, rec.Timestamp)
+				rec := r.Record()
+				if want := now + int64(count); rec.Timestamp != want {
+					t.Errorf("%s to %s: record %d has the timestamp %d, want %d", sent, topic, count, rec.Timestamp, want)
+				}
+				if len(rec.Value) != 1000 {
+					t.Errorf("%s to %s: record %d has %d bytes, want 1000", sent, topic, count, len(rec.Value))
+				}
+				if want := got.BaseOffset + int64(count); rec.Offset != want {
+					t.Errorf("%s to %s: record %d has the offset %d, want %d", sent, topic, count, rec.Offset, want)
 				}
 				count++
 			}
-			if h := r.Header(); r.Err() != nil || count != 3 || h.Codec() != want || !batch.CheckCRC(stored[:h.Size()]) {
-				t.Errorf("%s to %s is stored as %s with %d records: %v", sent, topic, h.Codec(), count, r.Err())
+			if h := r.Header(); r.Err() != nil {
+				t.Errorf("%s to %s: %v", sent, topic, r.Err())
+			} else if count != 3 {
+				t.Errorf("%s to %s: got %d records, want 3", sent, topic, count)
+			} else if h.Codec() != want {
+				t.Errorf("%s to %s is stored as %s, want %s", sent, topic, h.Codec(), want)
+			} else if !batch.CheckCRC(stored[:h.Size()]) {
+				t.Errorf("%s to %s is stored with a wrong CRC", sent, topic)
 			}
 		}
 	}

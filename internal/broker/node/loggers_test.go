@@ -35,8 +35,17 @@ func (r *testNode) loggerLevels(version int16, keys ...string) map[string]string
 	}
 	levels := map[string]string{}
 	for _, c := range row.Configs {
-		if c.ConfigSource != int8(config.SourceBrokerLogger) || c.IsSensitive || c.ReadOnly || len(c.Synonyms) > 0 {
-			r.t.Errorf("%+v", c)
+		if c.ConfigSource != int8(config.SourceBrokerLogger) {
+			r.t.Errorf("%s has the source %d, want %d", c.Name, c.ConfigSource, int8(config.SourceBrokerLogger))
+		}
+		if c.IsSensitive {
+			r.t.Errorf("%s is sensitive", c.Name)
+		}
+		if c.ReadOnly {
+			r.t.Errorf("%s is read-only", c.Name)
+		}
+		if len(c.Synonyms) > 0 {
+			r.t.Errorf("%s has the synonyms %+v, want none", c.Name, c.Synonyms)
 		}
 		levels[c.Name] = *c.Value
 	}
@@ -77,9 +86,11 @@ func TestBrokerLoggers(t *testing.T) {
 		t.Errorf("log:\n%s", log)
 	}
 	listed := roundTrip(n, &wire.ListConfigResourcesRequest{ResourceTypes: []int8{8}}, 1, &wire.ListConfigResourcesResponse{})
-	if len(listed.ConfigResources) != 1 || listed.ConfigResources[0].ResourceName != "1" || listed.ConfigResources[0].ResourceType != 8 {
-		t.Errorf("listed: %+v", listed)
+	if len(listed.ConfigResources) != 1 {
+		t.Fatalf("listed %d resources, want 1", len(listed.ConfigResources))
 	}
+	mustEqual(t, listed.ConfigResources[0].ResourceName, "1")
+	mustEqual(t, listed.ConfigResources[0].ResourceType, 8)
 }
 
 func TestInvalidBrokerLoggerChangesAreRejected(t *testing.T) {
@@ -134,8 +145,13 @@ func TestInvalidBrokerLoggerChangesAreRejected(t *testing.T) {
 			Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: broker}},
 		}
 		row := roundTrip(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0]
-		if row.ErrorCode != wire.InvalidRequest || row.ErrorMessage == nil || *row.ErrorMessage != want {
-			t.Errorf("%q: %+v", broker, row)
+		if row.ErrorCode != wire.InvalidRequest {
+			t.Errorf("%q: got %s, want INVALID_REQUEST", broker, row.ErrorCode.Name())
+		}
+		if row.ErrorMessage == nil {
+			t.Errorf("%q: got no message, want %q", broker, want)
+		} else if *row.ErrorMessage != want {
+			t.Errorf("%q: the message is %q, want %q", broker, *row.ErrorMessage, want)
 		}
 	}
 }

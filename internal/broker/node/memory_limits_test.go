@@ -47,8 +47,11 @@ func TestMemoryWatchReportsLastingUsageAndRejections(t *testing.T) {
 			for _, p := range w.check() {
 				cause = p.Cause()
 			}
-			if lines != step.lines || (cause == "") != (step.cause == "") || !strings.Contains(cause, step.cause) {
-				t.Fatalf("%s: the cause is %q, and the log is:\n%s", step.what, cause, text)
+			if lines != step.lines {
+				t.Fatalf("%s: got %d warnings, want %d; the log is:\n%s", step.what, lines, step.lines, text)
+			}
+			if (cause == "") != (step.cause == "") || !strings.Contains(cause, step.cause) {
+				t.Fatalf("%s: the cause is %q, want %q; the log is:\n%s", step.what, cause, step.cause, text)
 			}
 		}
 	})

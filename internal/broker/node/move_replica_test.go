@@ -75,8 +75,14 @@ func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 	}
 	described := must(admin.DescribeAllLogDirs(ctx, nil))(t)
 	future, ok := described[1][target].Topics["t"][0]
-	if !ok || !future.IsFuture || future.OffsetLag > 100 {
-		t.Fatalf("%+v", described[1])
+	if !ok {
+		t.Fatalf("the partition is not in %s: %+v", target, described[1])
+	}
+	if !future.IsFuture {
+		t.Fatalf("the replica in %s is not a future replica", target)
+	}
+	if future.OffsetLag > 100 {
+		t.Fatalf("the future replica lags by %d, want at most 100", future.OffsetLag)
 	}
 	produce(100, 200)
 	n.dirs.SetMoveRate(1 << 40)
@@ -91,7 +97,11 @@ func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 	produce(200, 300)
 	n.stop()
 	n = start(t, strings.Join(paths, ","))
-	if log, err := n.dirs.Get(tp); err != nil || log.EndOffset() != 300 || log.Check() != nil {
-		t.Fatalf("%v, %v", log, err)
+	log := must(n.dirs.Get(tp))(t)
+	if end := log.EndOffset(); end != 300 {
+		t.Fatalf("the moved log ends at %d, want 300", end)
+	}
+	if err := log.Check(); err != nil {
+		t.Fatalf("checking the moved log: %v", err)
 	}
 }

@@ -14,8 +14,12 @@ func TestStartAndClose(t *testing.T) {
 	n := start(t, t.TempDir())
 	admin := n.client()
 	meta, err := admin.Metadata(limit(t))
-	if err != nil || len(meta.Brokers) != 1 || meta.Brokers[0].NodeID != 1 || meta.Cluster != n.clusterID {
-		t.Errorf("metadata %+v, %v", meta, err)
+	if err != nil {
+		t.Errorf("requesting metadata: %v", err)
+	} else if len(meta.Brokers) != 1 || meta.Brokers[0].NodeID != 1 {
+		t.Errorf("the brokers are %+v, want only broker 1", meta.Brokers)
+	} else if meta.Cluster != n.clusterID {
+		t.Errorf("the cluster ID is %q, want %q", meta.Cluster, n.clusterID)
 	}
 	n.stop()
 	for _, line := range []string{
@@ -70,8 +74,13 @@ func TestStateSurvivesRestart(t *testing.T) {
 		t.Errorf("cluster %s became %s", cluster, n.clusterID)
 	}
 	topic := must(admin.ListTopics(ctx, "t"))(t)["t"]
-	if topic.ID != id || len(topic.Partitions) != 2 || topic.Partitions[0].Leader != 1 {
-		t.Errorf("topic %+v", topic)
+	if topic.ID != id {
+		t.Errorf("the topic ID is %v, want %v", topic.ID, id)
+	}
+	if len(topic.Partitions) != 2 {
+		t.Errorf("the topic has %d partitions, want 2", len(topic.Partitions))
+	} else if topic.Partitions[0].Leader != 1 {
+		t.Errorf("partition 0 has the leader %d, want 1", topic.Partitions[0].Leader)
 	}
 	if end, _ := must(admin.ListEndOffsets(ctx, "t"))(t).Lookup("t", 0); end.Offset != 2 {
 		t.Errorf("the log ends at %d", end.Offset)

@@ -85,8 +85,17 @@ func TestSnapshotReplacesTheImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := (*updates)[len(*updates)-1]
-	if len(last.delta.CreatedTopics) != 1 || len(last.delta.DeletedTopics) != 1 || last.image.EndOffset() != 9 || last.image.Epoch() != 2 {
-		t.Errorf("%+v at %d", last.delta, last.image.EndOffset())
+	if len(last.delta.CreatedTopics) != 1 {
+		t.Errorf("%d topics were created, want 1", len(last.delta.CreatedTopics))
+	}
+	if len(last.delta.DeletedTopics) != 1 {
+		t.Errorf("%d topics were deleted, want 1", len(last.delta.DeletedTopics))
+	}
+	if last.image.EndOffset() != 9 {
+		t.Errorf("the image ends at %d, want 9", last.image.EndOffset())
+	}
+	if last.image.Epoch() != 2 {
+		t.Errorf("the image has the epoch %d, want 2", last.image.Epoch())
 	}
 }
 

@@ -107,8 +107,13 @@ func fillWithWarning(t *testing.T, n *testNode, owner string, add func(i int) bo
 	for ; add(count); count++ {
 		before = n.Health().Find(health.MemoryLimit)
 	}
-	if before == nil || !strings.Contains(before.Cause, "is near "+storedStateKey) || !strings.Contains(before.Cause, owner) {
-		t.Fatalf("the finding before the first rejection is %+v", before)
+	if before == nil {
+		t.Fatal("there is no finding before the first rejection")
+	}
+	for _, want := range []string{"is near " + storedStateKey, owner} {
+		if !strings.Contains(before.Cause, want) {
+			t.Fatalf("the cause before the first rejection is %q, want it to contain %q", before.Cause, want)
+		}
 	}
 	mustEqual(t, n.Health().Find(health.MemoryLimit).Summary, "node 1 is at a memory limit")
 	mustEqual(t, strings.Count(n.text.String(), owner+". "+storedStateRemedy), 2)

@@ -35,8 +35,15 @@ func TestOverLoopback(t *testing.T) {
 	mustFindCoordinator(t, c, "one")
 	mustFindCoordinator(t, c, strings.Repeat("long", 5000))
 	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { return false })
-	if _, err := findCoordinator(c, "two"); err == nil || Refused(err) || NotSent(err) {
-		t.Fatalf("request without a response: %v", err)
+	_, err := findCoordinator(c, "two")
+	if err == nil {
+		t.Fatal("a request without a response succeeded")
+	}
+	if Refused(err) {
+		t.Fatalf("a request without a response counts as refused: %v", err)
+	}
+	if NotSent(err) {
+		t.Fatalf("a request without a response counts as not sent: %v", err)
 	}
 	a.on(a.echo)
 	mustFindCoordinator(t, c, "three")
@@ -45,8 +52,13 @@ func TestOverLoopback(t *testing.T) {
 	if _, err := findCoordinator(c, "four"); !Refused(err) || !NotSent(err) {
 		t.Errorf("nobody listens: %v", err)
 	}
-	if len(reported) != 2 || !lost(reported[0]) || !lost(reported[1]) {
-		t.Errorf("reported lost connections: %v", reported)
+	if len(reported) != 2 {
+		t.Errorf("reported %v, want two lost connections", reported)
+	}
+	for _, err := range reported {
+		if !lost(err) {
+			t.Errorf("reported %v, want a lost connection", err)
+		}
 	}
 }
 
@@ -147,8 +159,11 @@ func TestRequestTimesOut(t *testing.T) {
 		begin := time.Now()
 		_, err := findCoordinator(c, "k")
 		var timeout net.Error
-		if !errors.As(err, &timeout) || !timeout.Timeout() || time.Since(begin) != time.Second {
-			t.Errorf("%v after %v", err, time.Since(begin))
+		if !errors.As(err, &timeout) || !timeout.Timeout() {
+			t.Errorf("got %v, want a timeout", err)
+		}
+		if took := time.Since(begin); took != time.Second {
+			t.Errorf("the request took %v, want %v", took, time.Second)
 		}
 	})
 }

@@ -26,8 +26,14 @@ func TestSlowLookupServesLaterDials(t *testing.T) {
 			synctest.Wait()
 			begin := time.Now()
 			got, err := d.resolve("node", time.Second)
-			if !slices.Equal(got, want) || (err != nil) != (want == nil) || time.Since(begin) != took {
-				t.Errorf("%s: got %v, %v after %v", when, got, err, time.Since(begin))
+			if !slices.Equal(got, want) {
+				t.Errorf("%s: got %v, want %v", when, got, want)
+			}
+			if (err != nil) != (want == nil) {
+				t.Errorf("%s: got the error %v, want an error: %t", when, err, want == nil)
+			}
+			if elapsed := time.Since(begin); elapsed != took {
+				t.Errorf("%s: took %v, want %v", when, elapsed, took)
 			}
 		}
 		expect("at first", time.Second)

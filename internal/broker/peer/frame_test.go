@@ -65,8 +65,10 @@ func TestBufferIsKeptWhileBusyAndReleasedWhenIdle(t *testing.T) {
 		}
 		first := read(2 << 20)
 		for i := range 20 {
-			if read(20) != first || read(64<<10) != first || read(2<<20+i*1000) != first {
-				t.Fatalf("the buffer was replaced in round %d", i)
+			for _, size := range []int{20, 64 << 10, 2<<20 + i*1000} {
+				if read(size) != first {
+					t.Fatalf("the buffer was replaced for %d bytes in round %d", size, i)
+				}
 			}
 		}
 		for begin := time.Now(); time.Since(begin) <= shrinkAfter; {

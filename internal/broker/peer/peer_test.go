@@ -88,8 +88,16 @@ func (a *fakeServer) run(nc net.Conn) {
 		h, err := wire.DecodeRequestHeader(r)
 		var req wire.FindCoordinatorRequest
 		req.Decode(r, testVersion)
-		if err != nil || r.Err() != nil || r.Remaining() != 0 {
-			a.t.Errorf("request %+v: %v, %v", h, err, r.Err())
+		if err != nil {
+			a.t.Errorf("decoding a request header: %v", err)
+			return
+		}
+		if r.Err() != nil {
+			a.t.Errorf("decoding request %+v: %v", h, r.Err())
+			return
+		}
+		if r.Remaining() != 0 {
+			a.t.Errorf("request %+v has %d bytes left, want 0", h, r.Remaining())
 			return
 		}
 		a.mu.Lock()

@@ -61,7 +61,10 @@ func TestVersionsAreNegotiated(t *testing.T) {
 		conn := NewConn(Options{Dial: serveVersions(t, c.lowest, c.highest, &requested), Negotiate: true}, at("x"))
 		for range 2 {
 			err := conn.RoundTrip(&wire.FindCoordinatorRequest{}, ours.MaxVersion, &wire.FindCoordinatorResponse{})
-			if rejected := errors.Is(err, ErrVersion); rejected != (c.want < 0) || (err != nil && !rejected) {
+			if c.want < 0 && !errors.Is(err, ErrVersion) {
+				t.Errorf("%d to %d: got %v, want %v", c.lowest, c.highest, err, ErrVersion)
+			}
+			if c.want >= 0 && err != nil {
 				t.Errorf("%d to %d: %v", c.lowest, c.highest, err)
 			}
 		}

@@ -67,8 +67,11 @@ func TestElectionBackoff(t *testing.T) {
 		return times
 	}
 	// The election timeout is 0.7 to 1.4 s, and the backoff adds 10 s on average.
-	if often, seldom := stands(0), stands(20*time.Second); often < 200 || seldom == 0 || seldom > 80 {
-		t.Errorf("stood %d times without and %d times with a backoff", often, seldom)
+	if often := stands(0); often < 200 {
+		t.Errorf("stood %d times without a backoff, want at least 200", often)
+	}
+	if seldom := stands(20 * time.Second); seldom == 0 || seldom > 80 {
+		t.Errorf("stood %d times with a backoff, want 1 to 80", seldom)
 	}
 }
 
@@ -148,8 +151,15 @@ func TestDeleteDelay(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			n.fill(epoch, 300, 3)
 			n.snapshot()
-			if second := deleted(); (first > 0) != (delay > 0) || (delay == 0 && second > 0) || (delay > 0 && second >= first+5) {
-				t.Errorf("delay %d: %d deleted segments on disk, %d later", delay, first, second)
+			second := deleted()
+			if (first > 0) != (delay > 0) {
+				t.Errorf("delay %d: %d deleted segments on disk, want some only with a delay", delay, first)
+			}
+			if delay == 0 && second > 0 {
+				t.Errorf("no delay: %d deleted segments on disk later, want none", second)
+			}
+			if delay > 0 && second >= first+5 {
+				t.Errorf("delay %d: %d deleted segments on disk later, want fewer than %d", delay, second, first+5)
 			}
 			n.close()
 		})

@@ -125,8 +125,14 @@ func flipEach(t *testing.T, clean bool) {
 		t.Logf("%s: %d bytes", name, len(all[name]))
 	}
 	t.Logf("harmless %v, rejected %v", harmless, rejected)
-	if rejected["log"] == 0 || rejected[hardStateName] != len(all[path.Join(metadataDir, hardStateName)]) || harmless["checkpoint"] == 0 {
-		t.Error("the directory lacks an expected file")
+	if rejected["log"] == 0 {
+		t.Error("no flip in the log was rejected")
+	}
+	if want := len(all[path.Join(metadataDir, hardStateName)]); rejected[hardStateName] != want {
+		t.Errorf("%s: %d flips were rejected, want %d", hardStateName, rejected[hardStateName], want)
+	}
+	if harmless["checkpoint"] == 0 {
+		t.Error("no flip in a checkpoint was harmless")
 	}
 }
 

@@ -85,8 +85,14 @@ func TestControllersJoinAndLeave(t *testing.T) {
 		time.Sleep(time.Second)
 		expect(t, n.values(), want)
 		members := leader.q.Members()
-		if len(members) != 3 || members[2].RaftID != m.RaftID || members[2].Learner {
-			t.Fatalf("members %+v", members)
+		if len(members) != 3 {
+			t.Fatalf("the members are %+v, want 3", members)
+		}
+		if members[2].RaftID != m.RaftID {
+			t.Fatalf("the last member has the Raft ID %d, want %d", members[2].RaftID, m.RaftID)
+		}
+		if members[2].Learner {
+			t.Fatal("the new member is still a learner")
 		}
 		// The new voter and one of the other two remaining voters form a majority.
 		c.crash(leader.id(), vfstest.CrashOptions{})
@@ -384,8 +390,14 @@ func TestVoterMoves(t *testing.T) {
 		c.converge()
 		for _, n := range c.nodes {
 			m := members(n.q.Members()).find(f.id())
-			if len(m.Endpoints) != 1 || m.Endpoints[0] != place[0] || m.Learner || m.DirectoryID != f.opts.DirectoryID {
-				t.Errorf("controller %d knows %+v", n.opts.NodeID, m)
+			if len(m.Endpoints) != 1 || m.Endpoints[0] != place[0] {
+				t.Errorf("controller %d knows the endpoints %v, want only %v", n.opts.NodeID, m.Endpoints, place[0])
+			}
+			if m.Learner {
+				t.Errorf("controller %d knows the member as a learner", n.opts.NodeID)
+			}
+			if m.DirectoryID != f.opts.DirectoryID {
+				t.Errorf("controller %d knows the directory %v, want %v", n.opts.NodeID, m.DirectoryID, f.opts.DirectoryID)
 			}
 		}
 	})

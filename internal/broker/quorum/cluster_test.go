@@ -50,8 +50,17 @@ func TestStatusOfThree(t *testing.T) {
 		more := leader.write(epoch, "b")
 		time.Sleep(time.Second)
 		st := leader.q.Status()
-		if st.LeaderID != leader.opts.NodeID || st.LeaderEpoch != epoch || st.HighWatermark != more || len(st.Voters) != 3 {
-			t.Fatalf("%+v", st)
+		if st.LeaderID != leader.opts.NodeID {
+			t.Fatalf("the leader is %d, want %d", st.LeaderID, leader.opts.NodeID)
+		}
+		if st.LeaderEpoch != epoch {
+			t.Fatalf("the epoch is %d, want %d", st.LeaderEpoch, epoch)
+		}
+		if st.HighWatermark != more {
+			t.Fatalf("the high watermark is %d, want %d", st.HighWatermark, more)
+		}
+		if len(st.Voters) != 3 {
+			t.Fatalf("got %d voters, want 3", len(st.Voters))
 		}
 		nowMs := time.Now().UnixMilli()
 		for _, v := range st.Voters {

@@ -49,8 +49,12 @@ func TestLastAcknowledgedBatchIsNeverDropped(t *testing.T) {
 			if _, err := Inspect(after, metadataDir); !errors.Is(err, ErrLostEntries) {
 				t.Errorf("%s: Inspect() = %v", name, err)
 			}
-			if s, err := Salvage(after, metadataDir, new(collector)); err != nil || s.EndOffset != end-1 || s.LostEndOffset != end {
-				t.Errorf("%s: Salvage() = %+v, %v", name, s, err)
+			if s, err := Salvage(after, metadataDir, new(collector)); err != nil {
+				t.Errorf("%s: Salvage() = %v", name, err)
+			} else if s.EndOffset != end-1 {
+				t.Errorf("%s: the salvaged log ends at %d, want %d", name, s.EndOffset, end-1)
+			} else if s.LostEndOffset != end {
+				t.Errorf("%s: the lost entries end at %d, want %d", name, s.LostEndOffset, end)
 			}
 		}
 	})
@@ -73,8 +77,15 @@ func TestRecoveryFromEveryDamagedFile(t *testing.T) {
 				rewrite(t, mem, name, change)
 				var got collector
 				s, err := Salvage(mem, metadataDir, &got)
-				if err != nil || len(got.values) < len(want)-6 || len(got.values) < len(want) != (s.LostEndOffset > s.EndOffset) {
-					t.Fatalf("%s %s: %d of %d values, %+v, %v", name, fault, len(got.values), len(want), s, err)
+				if err != nil {
+					t.Fatalf("%s %s: %v", name, fault, err)
+				}
+				lost := len(want) - len(got.values)
+				if lost > 6 {
+					t.Fatalf("%s %s: lost %d of %d values, want at most 6", name, fault, lost, len(want))
+				}
+				if (lost > 0) != (s.LostEndOffset > s.EndOffset) {
+					t.Fatalf("%s %s: lost %d values, but Salvage() reports %+v", name, fault, lost, s)
 				}
 				self := Member{NodeID: o.NodeID, DirectoryID: o.DirectoryID}
 				if _, err := Recover(mem, metadataDir, Recovery{Old: s, Self: self, Records: adder(got.values...)}); err != nil {

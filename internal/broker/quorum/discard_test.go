@@ -102,8 +102,10 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 					t.Fatal(err)
 				}
 				left, err := b.fs.ReadDir(metadataDir)
-				if err != nil || (began && len(left) != 1) {
-					t.Errorf("killed at operation %d, %s: %v are left, %v", at, kind, left, err)
+				if err != nil {
+					t.Errorf("killed at operation %d, %s: %v", at, kind, err)
+				} else if began && len(left) != 1 {
+					t.Errorf("killed at operation %d, %s: %v are left, want one file", at, kind, left)
 				}
 				if len(left) > 1 { // Discard had not started, or had already finished
 					return
@@ -125,8 +127,17 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 // isDiscarding reports whether the log in a directory is being deleted.
 func isDiscarding(t *testing.T, fsys vfs.FS) bool {
 	h, found, err := loadHardState(fsys, metadataDir)
-	if err != nil || !found || h.Term != 5 || h.Vote != InitialRaftID(1) {
-		t.Fatalf("%+v, %v", h, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !found {
+		t.Fatal("the hard state is missing")
+	}
+	if h.Term != 5 {
+		t.Fatalf("the term is %d, want 5", h.Term)
+	}
+	if h.Vote != InitialRaftID(1) {
+		t.Fatalf("the vote is for %d, want %d", h.Vote, InitialRaftID(1))
 	}
 	return h.RestartOffset == discarding
 }
@@ -204,8 +215,14 @@ func TestPastMembershipDoesNotCount(t *testing.T) {
 		o.Source, o.Transport, o.Role = source, nil, nil
 		ob := mustOpen(t, o)
 		time.Sleep(5 * time.Second)
-		if ob.q.HighWatermark() != past || members(ob.q.Members()).find(m.RaftID) == nil || ob.memberSince() {
-			t.Errorf("up to %d of %d, members %+v, taken in: %v", ob.q.HighWatermark(), past, ob.q.Members(), ob.memberSince())
+		if got := ob.q.HighWatermark(); got != past {
+			t.Errorf("the observer's high watermark is %d, want %d", got, past)
+		}
+		if members(ob.q.Members()).find(m.RaftID) == nil {
+			t.Errorf("the members are %+v, want %d among them", ob.q.Members(), m.RaftID)
+		}
+		if ob.memberSince() {
+			t.Error("the observer takes its earlier membership for a current one")
 		}
 		source.limit.Store(1 << 40)
 		c.awaitObserver(ob, leader)
@@ -243,8 +260,19 @@ func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
 			}
 		}
 		p, ok := ob.q.table.find(first)
-		if !ok || ob.q.confAtLocked(p.index).members.find(m.RaftID) == nil || first <= 3 || ob.q.MemberSince(0) || ob.q.MemberSince(1<<40) {
-			t.Fatalf("taken in at %d of %d", first, ob.q.HighWatermark())
+		if !ok {
+			t.Fatalf("taken in at %d of %d, which is not in the log", first, ob.q.HighWatermark())
+		}
+		if ob.q.confAtLocked(p.index).members.find(m.RaftID) == nil {
+			t.Fatalf("taken in at %d, where it is not a member", first)
+		}
+		if first <= 3 {
+			t.Fatalf("taken in at %d, want after 3", first)
+		}
+		for _, at := range []int64{0, 1 << 40} {
+			if ob.q.MemberSince(at) {
+				t.Fatalf("MemberSince(%d) = true, want false", at)
+			}
 		}
 		// After a second removal, earlier images no longer make the node a member.
 		mustChange(t, func(done func(error)) { leader.q.Remove(m.RaftID, done) })

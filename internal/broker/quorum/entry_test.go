@@ -39,12 +39,33 @@ func TestEntriesAreStoredAndReadBack(t *testing.T) {
 				t.Fatal(err)
 			}
 			h, _, rest, err := batch.Next(raw)
-			if err != nil || len(rest) != 0 || h.BaseOffset != 41 || h.PartitionLeaderEpoch != 3 || !batch.CheckCRC(raw) {
-				t.Fatalf("stored as %+v (%v)", h, err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(rest) != 0 {
+				t.Fatalf("%d bytes follow the batch, want 0", len(rest))
+			}
+			if h.BaseOffset != 41 {
+				t.Fatalf("stored at offset %d, want 41", h.BaseOffset)
+			}
+			if h.PartitionLeaderEpoch != 3 {
+				t.Fatalf("stored in epoch %d, want 3", h.PartitionLeaderEpoch)
+			}
+			if !batch.CheckCRC(raw) {
+				t.Fatal("stored with a wrong CRC")
 			}
 			back, err := storedEntry(e.GetIndex(), h, raw)
-			if err != nil || back.GetTerm() != 3 || back.GetIndex() != e.GetIndex() || back.GetType() != e.GetType() {
-				t.Fatalf("read back as %v (%v)", back, err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if back.GetTerm() != 3 {
+				t.Fatalf("read back with the term %d, want 3", back.GetTerm())
+			}
+			if back.GetIndex() != e.GetIndex() {
+				t.Fatalf("read back with the index %d, want %d", back.GetIndex(), e.GetIndex())
+			}
+			if back.GetType() != e.GetType() {
+				t.Fatalf("read back with the type %v, want %v", back.GetType(), e.GetType())
 			}
 			// An entry that was read and forwarded must be stored as the same bytes.
 			again, err := appendStored(nil, back, 41)
@@ -74,8 +95,14 @@ func TestStoredEntriesUseKafkaFormat(t *testing.T) {
 	}
 	var voters wire.VotersRecord
 	r := wire.NewReader(value)
-	if voters.Decode(r, 0); r.Err() != nil || r.Remaining() != 0 || len(voters.Voters) != 3 {
-		t.Fatalf("voters %+v, %d bytes left (%v)", voters, r.Remaining(), r.Err())
+	if voters.Decode(r, 0); r.Err() != nil {
+		t.Fatalf("decoding the voters: %v", r.Err())
+	}
+	if r.Remaining() != 0 {
+		t.Fatalf("%d bytes follow the voters, want 0", r.Remaining())
+	}
+	if len(voters.Voters) != 3 {
+		t.Fatalf("got %d voters, want 3", len(voters.Voters))
 	}
 }
 

@@ -30,16 +30,25 @@ func TestHardStateRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, found, err := loadHardState(fs.CrashClone(vfstest.CrashOptions{}), "d")
-	if err != nil || (found != false && !reflect.DeepEqual(got, want)) {
-		t.Fatalf("got %+v, found %v (%v)", got, found, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found && !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v, want %+v or nothing", got, want)
 	}
 	// The entry for the directory itself was never synced.
 	if err := fs.SyncDir("."); err != nil {
 		t.Fatal(err)
 	}
 	got, found, err = loadHardState(fs.CrashClone(vfstest.CrashOptions{}), "d")
-	if err != nil || !found || !reflect.DeepEqual(got, want) {
-		t.Fatalf("got %+v, found %v (%v) after a crash, want %+v", got, found, err, want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !found {
+		t.Fatal("the hard state is missing after a crash")
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v after a crash, want %+v", got, want)
 	}
 }
 

@@ -126,8 +126,11 @@ func TestStalledDisk(t *testing.T) {
 				}
 				next, newer := c.leader()
 				next.write(newer, "e")
-				if took := time.Since(began); next == leader || took < stallLimit || took > 5*time.Second {
-					t.Errorf("the next change came after %v", took)
+				if next == leader {
+					t.Error("the stalled leader still leads")
+				}
+				if took := time.Since(began); took < stallLimit || took > 5*time.Second {
+					t.Errorf("the next change came after %v, want %v to 5s", took, stallLimit)
 				}
 				time.Sleep(10 * time.Second)
 				if now, _ := next.role.leads(); now != newer {

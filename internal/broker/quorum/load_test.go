@@ -73,8 +73,17 @@ func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
 	}
 	term := slices.Index(r.ops, "rename "+hardStateName+".tmp")
 	entry := slices.Index(r.ops, "write 00000000000000000000.log")
-	if term < 0 || entry < 0 || term > entry || !slices.Contains(r.ops[:term], "sync "+hardStateName+".tmp") {
-		t.Fatalf("operations %q", r.ops)
+	if term < 0 {
+		t.Fatalf("the hard state was not renamed: %q", r.ops)
+	}
+	if entry < 0 {
+		t.Fatalf("the entry was not written: %q", r.ops)
+	}
+	if term > entry {
+		t.Fatalf("the entry was written before the hard state was renamed: %q", r.ops)
+	}
+	if !slices.Contains(r.ops[:term], "sync "+hardStateName+".tmp") {
+		t.Fatalf("the hard state was not synced before it was renamed: %q", r.ops)
 	}
 }
 
@@ -109,8 +118,12 @@ func TestEntriesAreBounded(t *testing.T) {
 		{1, 6, math.MaxUint64, 5}, {1, 6, 0, 1}, {1, 6, 1, 1}, {1, 6, one, 1}, {1, 6, 2*one - 1, 1}, {1, 6, 2 * one, 2}, {2, 4, 10 * one, 2},
 	} {
 		got, err := (*storage)(q).Entries(c.lo, c.hi, c.maxSize)
-		if err != nil || uint64(len(got)) != c.want || got[0].GetIndex() != c.lo {
-			t.Errorf("Entries(%d, %d, %d): %d entries, want %d (%v)", c.lo, c.hi, c.maxSize, len(got), c.want, err)
+		if err != nil {
+			t.Errorf("Entries(%d, %d, %d): %v", c.lo, c.hi, c.maxSize, err)
+		} else if uint64(len(got)) != c.want {
+			t.Errorf("Entries(%d, %d, %d): %d entries, want %d", c.lo, c.hi, c.maxSize, len(got), c.want)
+		} else if got[0].GetIndex() != c.lo {
+			t.Errorf("Entries(%d, %d, %d): the first index is %d, want %d", c.lo, c.hi, c.maxSize, got[0].GetIndex(), c.lo)
 		}
 	}
 	for _, c := range []struct {
@@ -235,8 +248,14 @@ func TestRestartInterruptedBeforeFirstStep(t *testing.T) {
 		t.Fatal(err)
 	}
 	h, _, err := loadHardState(fs, metadataDir)
-	if last := q.table.at(q.table.lastIndex()); err != nil || last.endOffset != 7 || h.RestartOffset != 0 {
-		t.Fatalf("the log ends at %+v, %s says %+v (%v)", last, hardStateName, h, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if last := q.table.at(q.table.lastIndex()); last.endOffset != 7 {
+		t.Fatalf("the log ends at %d, want 7", last.endOffset)
+	}
+	if h.RestartOffset != 0 {
+		t.Fatalf("%s has the restart offset %d, want 0", hardStateName, h.RestartOffset)
 	}
 }
 
@@ -263,8 +282,14 @@ func TestSnapshotInsideTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer q.Close()
-	if want := (position{index: 5, endOffset: 9, term: 2}); q.table.at(5) != want || q.table.firstIndex() != 1 || q.applied != 4 {
-		t.Fatalf("the log is [%d, %d], applied %d", q.table.firstIndex(), q.table.lastIndex(), q.applied)
+	if want := (position{index: 5, endOffset: 9, term: 2}); q.table.at(5) != want {
+		t.Fatalf("entry 5 is at %+v, want %+v", q.table.at(5), want)
+	}
+	if q.table.firstIndex() != 1 {
+		t.Fatalf("the first index is %d, want 1", q.table.firstIndex())
+	}
+	if q.applied != 4 {
+		t.Fatalf("the applied index is %d, want 4", q.applied)
 	}
 }
 

@@ -77,8 +77,17 @@ func TestMembersWithAndWithout(t *testing.T) {
 	if len(ms) != 3 || ms[1].Learner {
 		t.Fatalf("with changed the original: %+v", ms)
 	}
-	if len(more) != 4 || !more.find(3).Learner || more.check() != nil || more.voters() != 3 {
-		t.Fatalf("%+v", more)
+	if len(more) != 4 {
+		t.Fatalf("the members are %+v, want 4", more)
+	}
+	if !more.find(3).Learner {
+		t.Fatal("member 3 is not a learner")
+	}
+	if err := more.check(); err != nil {
+		t.Fatalf("the members %+v are invalid: %v", more, err)
+	}
+	if more.voters() != 3 {
+		t.Fatalf("got %d voters, want 3", more.voters())
 	}
 	if less := more.without(3); len(less) != 3 || less.find(3) != nil {
 		t.Fatalf("%+v", less)

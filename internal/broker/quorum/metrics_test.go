@@ -52,8 +52,12 @@ func TestMetrics(t *testing.T) {
 		}
 		c.converge()
 		m := scraped(t, of[leader.opts.NodeID])
-		if a, most := m["commit_latency_avg"], m["commit_latency_max"]; a < 1 || a > 60 || most < a || most > 100 {
-			t.Errorf("commits took %v ms, at most %v", a, most)
+		average := m["commit_latency_avg"]
+		if average < 1 || average > 60 {
+			t.Errorf("commits took %v ms on average, want 1 to 60", average)
+		}
+		if most := m["commit_latency_max"]; most < average || most > 100 {
+			t.Errorf("the slowest commit took %v ms, want %v to 100", most, average)
 		}
 		if r := m["append_records_rate"]; r <= want || r > 100 {
 			t.Errorf("%v records were appended per second, %v before", r, want)
@@ -79,8 +83,18 @@ func TestMetrics(t *testing.T) {
 		if n := of[next.opts.NodeID].Quorum.NewLeaders.Value(); n < 2 {
 			t.Errorf("%d leaders were seen", n)
 		}
-		if st := next.q.Status(); st.State != "leader" || st.Vote != next.opts.NodeID || st.LogEndEpoch != st.LeaderEpoch || st.Changing {
-			t.Errorf("the leader's status is %+v", st)
+		st := next.q.Status()
+		if st.State != "leader" {
+			t.Errorf("the leader's state is %q, want leader", st.State)
+		}
+		if st.Vote != next.opts.NodeID {
+			t.Errorf("the leader voted for %d, want %d", st.Vote, next.opts.NodeID)
+		}
+		if st.LogEndEpoch != st.LeaderEpoch {
+			t.Errorf("the leader's log ends in epoch %d, want %d", st.LogEndEpoch, st.LeaderEpoch)
+		}
+		if st.Changing {
+			t.Error("the leader reports a membership change in progress")
 		}
 	})
 }

@@ -263,8 +263,11 @@ func TestObserverRejectsInvalidBatches(t *testing.T) {
 				ob := mustOpen(t, Options{FS: vfstest.NewMem(), Dir: metadataDir, NodeID: 20, DirectoryID: dir, RaftID: JoinedRaftID(dir),
 					Source: &badSource{linkSource{c: c, closed: make(chan struct{})}, corrupt}, Logger: quiet(t)})
 				time.Sleep(3 * time.Second)
-				if (ob.q.HighWatermark() != 0 && name != "half a batch") || ob.failure() != nil {
-					t.Errorf("the observer has %d, failed: %v", ob.q.HighWatermark(), ob.failure())
+				if got := ob.q.HighWatermark(); name != "half a batch" && got != 0 {
+					t.Errorf("the observer's high watermark is %d, want 0", got)
+				}
+				if err := ob.failure(); err != nil {
+					t.Errorf("the observer failed: %v", err)
 				}
 			})
 		})

@@ -3,6 +3,7 @@ package quorum
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"reflect"
 	"sync/atomic"
 	"testing"
@@ -67,8 +68,15 @@ func (c *cluster) mustHaveRejoined(values ...string) {
 		}
 		for _, other := range c.nodes {
 			m := members(other.q.Members()).find(id)
-			if bound, ok := other.q.hard.Bindings[id]; m.Learner || m.DirectoryID != n.opts.DirectoryID || (ok && bound != m.DirectoryID) {
-				c.t.Errorf("controller %d knows controller %d as %+v, bound to %v", other.opts.NodeID, n.opts.NodeID, m, bound)
+			who := fmt.Sprintf("controller %d knows controller %d", other.opts.NodeID, n.opts.NodeID)
+			if m.Learner {
+				c.t.Errorf("%s as a learner", who)
+			}
+			if m.DirectoryID != n.opts.DirectoryID {
+				c.t.Errorf("%s with the directory %v, want %v", who, m.DirectoryID, n.opts.DirectoryID)
+			}
+			if bound, ok := other.q.hard.Bindings[id]; ok && bound != m.DirectoryID {
+				c.t.Errorf("%s as bound to %v, want %v", who, bound, m.DirectoryID)
 			}
 		}
 	}

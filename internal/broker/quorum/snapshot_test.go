@@ -93,8 +93,14 @@ func checkKafkaFormat(t *testing.T, mode Mode, want ...string) {
 		}
 		for r.Next() {
 			rec := r.Record()
-			if rec.Timestamp != 12345 || rec.Offset != int64(len(kinds)) || h.PartitionLeaderEpoch != 5 {
-				t.Errorf("record %+v in a batch of epoch %d", rec, h.PartitionLeaderEpoch)
+			if rec.Timestamp != 12345 {
+				t.Errorf("record %d has the timestamp %d, want 12345", len(kinds), rec.Timestamp)
+			}
+			if rec.Offset != int64(len(kinds)) {
+				t.Errorf("got the offset %d, want %d", rec.Offset, len(kinds))
+			}
+			if h.PartitionLeaderEpoch != 5 {
+				t.Errorf("record %d is in a batch of epoch %d, want 5", len(kinds), h.PartitionLeaderEpoch)
 			}
 			kind := string(rec.Value)
 			if h.IsControl() {
@@ -175,8 +181,14 @@ func TestListSnapshotsRemovesHalfWrittenOnes(t *testing.T) {
 		t.Fatal(err)
 	}
 	ids, err := cleanAndListSnapshots(fs, ".")
-	if err != nil || len(ids) != 2 || ids[0].EndOffset != 40 || ids[1].EndOffset != 50 {
-		t.Fatalf("%v (%v)", ids, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(ids) != 2 {
+		t.Fatalf("got the snapshots %v, want 2", ids)
+	}
+	if ids[0].EndOffset != 40 || ids[1].EndOffset != 50 {
+		t.Fatalf("the snapshots end at %d and %d, want 40 and 50", ids[0].EndOffset, ids[1].EndOffset)
 	}
 	left, _ := fs.ReadDir(".")
 	if len(left) != 2 {

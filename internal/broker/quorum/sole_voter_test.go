@@ -168,12 +168,30 @@ func TestSoleVoterStatus(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		end := n.write(n.role.wait(), "a")
 		st := n.q.Status()
-		if st.LeaderID != 1 || st.LeaderEpoch != 1 || st.HighWatermark != end || len(st.Voters) != 1 || len(st.Learners) != 0 {
-			t.Fatalf("%+v", st)
+		if st.LeaderID != 1 || st.LeaderEpoch != 1 {
+			t.Fatalf("got leader %d in epoch %d, want 1 in epoch 1", st.LeaderID, st.LeaderEpoch)
 		}
-		if v := st.Voters[0]; v.NodeID != 1 || v.DirectoryID != testDir(1) || v.LogEndOffset != end ||
-			v.LastCaughtUpMs != time.Now().UnixMilli() {
-			t.Fatalf("%+v", v)
+		if st.HighWatermark != end {
+			t.Fatalf("the high watermark is %d, want %d", st.HighWatermark, end)
+		}
+		if len(st.Voters) != 1 {
+			t.Fatalf("got %d voters, want 1", len(st.Voters))
+		}
+		if len(st.Learners) != 0 {
+			t.Fatalf("got %d learners, want 0", len(st.Learners))
+		}
+		v := st.Voters[0]
+		if v.NodeID != 1 {
+			t.Fatalf("the voter is node %d, want 1", v.NodeID)
+		}
+		if v.DirectoryID != testDir(1) {
+			t.Fatalf("the voter has the directory %v, want %v", v.DirectoryID, testDir(1))
+		}
+		if v.LogEndOffset != end {
+			t.Fatalf("the voter's log ends at %d, want %d", v.LogEndOffset, end)
+		}
+		if now := time.Now().UnixMilli(); v.LastCaughtUpMs != now {
+			t.Fatalf("the voter last caught up at %d, want %d", v.LastCaughtUpMs, now)
 		}
 		n.close()
 	})

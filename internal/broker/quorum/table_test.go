@@ -23,9 +23,14 @@ func (p *plainTable) last() position {
 
 func (p *plainTable) compare(t *rapid.T, got *entryTable) {
 	last := p.last()
-	if got.lastIndex() != last.index || got.end != last.endOffset || got.firstIndex() != p.anchor.index+1 {
-		t.Fatalf("table is [%d, %d] to offset %d, want [%d, %d] to %d",
-			got.firstIndex(), got.lastIndex(), got.end, p.anchor.index+1, last.index, last.endOffset)
+	if got.firstIndex() != p.anchor.index+1 {
+		t.Fatalf("the first index is %d, want %d", got.firstIndex(), p.anchor.index+1)
+	}
+	if got.lastIndex() != last.index {
+		t.Fatalf("the last index is %d, want %d", got.lastIndex(), last.index)
+	}
+	if got.end != last.endOffset {
+		t.Fatalf("the table ends at offset %d, want %d", got.end, last.endOffset)
 	}
 	cached := 0
 	for i, e := range p.entries {
