@@ -28,8 +28,14 @@ func TestSkip(t *testing.T) {
 		t.Helper()
 		offsets, err := kadm.NewClient(f.client()).FetchOffsets(t.Context(), "g")
 		copies := f.readAll("dlq")
-		if at, _ := offsets.Lookup("t", 0); err != nil || at.At != committed || len(copies) != letters {
-			t.Fatalf("%s: offset %d, %d dead letters, %v", when, at.At, len(copies), err)
+		if err != nil {
+			t.Fatalf("%s: fetching the offsets: %v", when, err)
+		}
+		if at, _ := offsets.Lookup("t", 0); at.At != committed {
+			t.Fatalf("%s: got committed offset %d, want %d", when, at.At, committed)
+		}
+		if len(copies) != letters {
+			t.Fatalf("%s: got %d dead letters, want %d", when, len(copies), letters)
 		}
 		return copies
 	}
@@ -37,8 +43,17 @@ func TestSkip(t *testing.T) {
 	plan, err := f.dryRun().ResetGroup("g", skip(3, 4, "dlq"))
 	f.check(err)
 	const following = 5 // records that are shown after the skipped ones
-	if r := plan.Records; plan.Blocked == "" || len(r) != 2+following || r[0].Value.Data != "3" || !r[1].Skipped || r[2].Skipped {
-		t.Errorf("plan %+v", plan)
+	if plan.Blocked == "" {
+		t.Error("the plan is not blocked, although the group has a member")
+	}
+	if r := plan.Records; len(r) != 2+following {
+		t.Errorf("the plan shows %d records, want %d", len(r), 2+following)
+	} else if r[0].Value.Data != "3" {
+		t.Errorf("the first record of the plan is %q, want 3", r[0].Value.Data)
+	} else if !r[1].Skipped {
+		t.Error("the plan does not skip offset 4")
+	} else if r[2].Skipped {
+		t.Error("the plan skips offset 5, which follows the range")
 	}
 	f.rejected(errorOf(f.operation().ResetGroup("g", skip(3, 4, "dlq"))), 409, "NON_EMPTY_GROUP")
 	member.Close()
@@ -69,8 +84,19 @@ func TestSkip(t *testing.T) {
 
 	f.check(errorOf(f.operation().ResetGroup("g", skip(3, 4, "dlq"))))
 	for _, l := range expect("after the skip", 5, 2) {
-		if o := deadletter.Of(l.Headers); o == nil || o.Topic != "t" || o.Reader != "g" || strconv.Itoa(int(o.Offset)) != string(l.Value) {
-			t.Errorf("dead letter %+v from %+v", l, o)
+		o := deadletter.Of(l.Headers)
+		if o == nil {
+			t.Errorf("dead letter %q has no origin in its headers %v", l.Value, l.Headers)
+			continue
+		}
+		if o.Topic != "t" {
+			t.Errorf("dead letter %q: got topic %q, want t", l.Value, o.Topic)
+		}
+		if o.Reader != "g" {
+			t.Errorf("dead letter %q: got reader %q, want g", l.Value, o.Reader)
+		}
+		if strconv.Itoa(int(o.Offset)) != string(l.Value) {
+			t.Errorf("got a dead letter from offset %d, want %s", o.Offset, l.Value)
 		}
 	}
 	f.rejected(errorOf(f.operation().ResetGroup("g", skip(3, 4, "dlq"))), 409, "INVALID_REQUEST")

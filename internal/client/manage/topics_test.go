@@ -33,8 +33,14 @@ func TestTopicLifecycle(t *testing.T) {
 		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
 	})
 	f.check(err)
-	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.Contains(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
-		t.Errorf("dry run %+v", dry)
+	if !dry.DryRun {
+		t.Error("the result is not marked as a dry run")
+	}
+	if len(dry.Warnings) != 2 {
+		t.Errorf("got warnings %q, want 2", dry.Warnings)
+	}
+	if want := "--config min.insync.replicas=2 --config retention.ms=1000"; !strings.Contains(dry.Command, want) {
+		t.Errorf("got command %q, want %q in it", dry.Command, want)
 	}
 	f.failsWith(errorOf(f.Topic("x.y")), "UNKNOWN_TOPIC_OR_PARTITION")
 
@@ -47,8 +53,16 @@ func TestTopicLifecycle(t *testing.T) {
 	f.check(err)
 	configs := list.Configs
 	i := slices.IndexFunc(configs, func(c manage.Config) bool { return c.Name == "retention.ms" })
-	if i < 0 || *configs[i].Value != "1000" || configs[i].Source != "topic" || configs[i].Doc == "" || configs[i].Unit != "ms" {
-		t.Errorf("configs %+v", configs)
+	if i < 0 {
+		t.Errorf("retention.ms is not among %+v", configs)
+	} else if c := configs[i]; *c.Value != "1000" {
+		t.Errorf("retention.ms: got value %q, want 1000", *c.Value)
+	} else if c.Source != "topic" {
+		t.Errorf("retention.ms: got source %q, want topic", c.Source)
+	} else if c.Doc == "" {
+		t.Error("retention.ms has no documentation")
+	} else if c.Unit != "ms" {
+		t.Errorf("retention.ms: got unit %q, want ms", c.Unit)
 	}
 	f.rejected(errorOf(f.operation().ChangeTopicConfigs("orders", manage.ConfigChange{})), 400, "INVALID_REQUEST")
 	contradiction := manage.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}}
@@ -62,8 +76,14 @@ func TestTopicLifecycle(t *testing.T) {
 
 	bulk, err := f.DeleteTopics([]string{"orders", "unknown"}, false)
 	f.check(err)
-	if bulk.Message != "1 topic was deleted. 1 topic failed." || !bulk.Results[0].OK || bulk.Results[1].OK {
-		t.Errorf("bulk %+v", bulk)
+	if want := "1 topic was deleted. 1 topic failed."; bulk.Message != want {
+		t.Errorf("got message %q, want %q", bulk.Message, want)
+	}
+	if !bulk.Results[0].OK {
+		t.Errorf("deleting orders failed: %+v", bulk.Results[0])
+	}
+	if bulk.Results[1].OK {
+		t.Error("deleting an unknown topic succeeded")
 	}
 	if left, err := f.Topics(); err != nil || len(left) != 0 {
 		t.Errorf("left: %+v, %v", left, err)
@@ -86,8 +106,14 @@ func TestDeleteRecords(t *testing.T) {
 	}
 	dry, err := f.dryRun().DeleteRecords("t", manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})
 	f.check(err)
-	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, "--before-offset 5") || starts() != "[0 0]" {
-		t.Errorf("dry run %+v", dry)
+	if want := "5 records will"; !strings.Contains(dry.Message, want) {
+		t.Errorf("got message %q, want %q in it", dry.Message, want)
+	}
+	if want := "--before-offset 5"; !strings.Contains(dry.Command, want) {
+		t.Errorf("got command %q, want %q in it", dry.Command, want)
+	}
+	if got := starts(); got != "[0 0]" {
+		t.Errorf("got start offsets %s after a dry run, want [0 0]", got)
 	}
 	f.check(errorOf(f.operation().DeleteRecords("t", manage.DeleteRecords{Offsets: []manage.BeforeOffset{{Partition: 1, Offset: 5}}})))
 	if got := starts(); got != "[0 5]" {

@@ -56,8 +56,17 @@ func TestFramedRecordsAreDecodedAndSearched(t *testing.T) {
 	}
 	for i, m := range page.Messages {
 		want := codec.RecordSchema{ID: 1, Subject: "orders-value", Version: 1, Type: "AVRO", InHeader: i == 1}
-		if m.Value.Text != text || *m.Value.Schema != want || *m.Fields[0] != "21" || m.Value.Format != records.KindJSON {
-			t.Errorf("record %d: %+v with schema %+v", i, m.Value, m.Value.Schema)
+		if m.Value.Text != text {
+			t.Errorf("record %d: got text %q, want %q", i, m.Value.Text, text)
+		}
+		if got := m.Value.Schema; got == nil || *got != want {
+			t.Errorf("record %d: got schema %+v, want %+v", i, got, want)
+		}
+		if got := *m.Fields[0]; got != "21" {
+			t.Errorf("record %d: got value.id %s, want 21", i, got)
+		}
+		if m.Value.Format != records.KindJSON {
+			t.Errorf("record %d: got format %v, want %v", i, m.Value.Format, records.KindJSON)
 		}
 	}
 	if n := len(f.scan("orders", records.MessageQuery{Search: `"id":21`}).Messages); n != 2 {
@@ -79,8 +88,14 @@ func TestOrdinaryBinaryDataIsNotMistakenForFramedData(t *testing.T) {
 		f.write("orders", &kgo.Record{Key: []byte(text), Value: value})
 	}
 	for _, m := range f.scan("orders", records.MessageQuery{}).Messages {
-		if m.Value.Text != m.Key.Data || m.Value.Error != "" || m.Value.Schema != nil {
-			t.Errorf("value = %+v, want %q", m.Value, m.Key.Data)
+		if m.Value.Text != m.Key.Data {
+			t.Errorf("got text %q, want %q", m.Value.Text, m.Key.Data)
+		}
+		if m.Value.Error != "" {
+			t.Errorf("%q: got error %q, want none", m.Key.Data, m.Value.Error)
+		}
+		if m.Value.Schema != nil {
+			t.Errorf("%q: got schema %+v, want none", m.Key.Data, m.Value.Schema)
 		}
 	}
 	q := records.MessageQuery{Search: "33841506", Deserializers: records.Deserializers{ValueDeserializer: "schema"}}
@@ -135,8 +150,18 @@ func TestUndecodableRecordsFallBackWithAReason(t *testing.T) {
 			}
 			f.write("orders", &kgo.Record{Value: c.value}, &kgo.Record{Value: c.value}, &kgo.Record{Value: []byte("text")})
 			page := f.scan("orders", records.MessageQuery{Position: records.PositionOldest, Filter: "offset != 1"})
-			if v := page.Messages[0].Value; len(page.Messages) != 2 || !strings.Contains(v.Error, want) || v.Text != "" || v.Size != len(c.value) {
-				t.Errorf("value = %+v", v)
+			if len(page.Messages) != 2 {
+				t.Fatalf("got %d records, want 2", len(page.Messages))
+			}
+			v := page.Messages[0].Value
+			if !strings.Contains(v.Error, want) {
+				t.Errorf("got error %q, want %q in it", v.Error, want)
+			}
+			if v.Text != "" {
+				t.Errorf("got text %q, want none", v.Text)
+			}
+			if v.Size != len(c.value) {
+				t.Errorf("got size %d, want %d", v.Size, len(c.value))
 			}
 			if p := page.Progress; p.Errors != 1 || !strings.Contains(p.Problem, want) {
 				t.Errorf("the search does not report the record that it could not decode: %+v", p)

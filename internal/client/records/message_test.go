@@ -18,8 +18,18 @@ func TestBigMessages(t *testing.T) {
 	batch := []*kgo.Record{{Topic: "t", Value: []byte(big)}}
 	f.check(records.Write(t.Context(), f.producers(), batch, records.ProducerOptions{Compression: "zstd"}, new(records.Produced)))
 	listed := f.scan("t", records.MessageQuery{}).Messages[0]
-	if v := listed.Value; !v.Truncated || v.Size != len(big) || len(v.Data) > records.PreviewBytes || strings.Trim(v.Data, "é") != "" {
-		t.Errorf("listed: %d of %d bytes", len(v.Data), v.Size)
+	v := listed.Value
+	if !v.Truncated {
+		t.Error("the listed value is not marked as truncated")
+	}
+	if v.Size != len(big) {
+		t.Errorf("got size %d, want %d", v.Size, len(big))
+	}
+	if len(v.Data) > records.PreviewBytes {
+		t.Errorf("got a preview of %d bytes, want at most %d", len(v.Data), records.PreviewBytes)
+	}
+	if rest := strings.Trim(v.Data, "é"); rest != "" {
+		t.Errorf("the preview contains %q, want only whole characters", rest)
 	}
 	if listed.Compression != "zstd" {
 		t.Errorf("compression %s", listed.Compression)
@@ -39,8 +49,12 @@ func TestListIncludesFieldsAndSearchMatch(t *testing.T) {
 	})
 	page := f.scan("t", records.MessageQuery{Position: records.PositionOldest, Search: "nEEdle", Fields: []string{"value.id", "value.none"}})
 	for i, m := range page.Messages {
-		if len(m.Fields) != 2 || *m.Fields[0] != strconv.Itoa(i) || m.Fields[1] != nil {
-			t.Errorf("fields %v", m.Fields)
+		if len(m.Fields) != 2 {
+			t.Errorf("record %d: got %d fields, want 2", i, len(m.Fields))
+		} else if *m.Fields[0] != strconv.Itoa(i) {
+			t.Errorf("got value.id %s, want %d", *m.Fields[0], i)
+		} else if m.Fields[1] != nil {
+			t.Errorf("record %d: got value.none %q, want nil", i, *m.Fields[1])
 		}
 		if !strings.Contains(m.Value.Hit, "the Needle is") || m.Key.Hit != "" {
 			t.Errorf("hit %q", m.Value.Hit)
@@ -69,8 +83,16 @@ func TestExport(t *testing.T) {
 		rows = append(rows, records.NewExportedRecord(p.Decoder.Decode(r)))
 		return nil
 	}))
-	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != records.EncodingBase64 ||
-		*rows[10].Value != raw {
-		t.Fatalf("exported %+v", rows)
+	if len(rows) != 11 {
+		t.Fatalf("exported %d rows, want 11", len(rows))
+	}
+	if got, want := *rows[3].Value, `{"id":9007199254740996}`; got != want {
+		t.Fatalf("row 3: got value %s, want %s", got, want)
+	}
+	if got := rows[10].Encoding; got != records.EncodingBase64 {
+		t.Fatalf("row 10: got encoding %q, want %q", got, records.EncodingBase64)
+	}
+	if got := *rows[10].Value; got != raw {
+		t.Fatalf("row 10: got value %q, want %q", got, raw)
 	}
 }

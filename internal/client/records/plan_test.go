@@ -108,12 +108,30 @@ func TestScanReportsProgress(t *testing.T) {
 			t.Errorf("precision was lost: %s", m.Value.Data)
 		}
 	}
-	if p := all.Progress; len(all.Messages) != 9 || !p.Complete || p.Scanned != 600 || p.Matched != 9 || all.Next != "" {
-		t.Fatalf("%d found, progress %+v", len(all.Messages), p)
+	if len(all.Messages) != 9 {
+		t.Fatalf("got %d records, want 9", len(all.Messages))
+	}
+	if !all.Progress.Complete {
+		t.Fatalf("the scan is not complete: %+v", all.Progress)
+	}
+	if all.Progress.Scanned != 600 {
+		t.Fatalf("scanned %d records, want 600", all.Progress.Scanned)
+	}
+	if all.Progress.Matched != 9 {
+		t.Fatalf("matched %d records, want 9", all.Progress.Matched)
+	}
+	if all.Next != "" {
+		t.Fatalf("a complete scan has the cursor %q, want none", all.Next)
 	}
 	first := f.scan("t", records.MessageQuery{Limit: 5})
-	if len(first.Messages) != 5 || first.Next == "" || first.Progress.Stopped != "limit" {
-		t.Fatalf("a limited scan: %+v", first.Progress)
+	if len(first.Messages) != 5 {
+		t.Fatalf("a limited scan: got %d records, want 5", len(first.Messages))
+	}
+	if first.Next == "" {
+		t.Fatal("a limited scan has no cursor")
+	}
+	if got := first.Progress.Stopped; got != "limit" {
+		t.Fatalf("a limited scan was stopped by %q, want limit", got)
 	}
 	if next := f.scan("t", records.MessageQuery{Limit: 5, Cursor: first.Next}); next.Messages[0].Timestamp >= first.Messages[4].Timestamp {
 		t.Error("the scan cursor does not resume the scan")
@@ -188,8 +206,14 @@ func TestTimeRangeNamesUnreadOffsets(t *testing.T) {
 	f.topic("t", 1)
 	f.fill("t", 1, 800, func(int) string { return strings.Repeat("x", 10_000) })
 	page := f.scan("t", records.MessageQuery{Position: records.PositionOldest, Until: number(1_700_000_003_000)})
-	if len(page.Messages) != 3 || page.Next != "" || !strings.Contains(page.Progress.Warning, "799") {
-		t.Errorf("got %d records: %+v", len(page.Messages), page.Progress)
+	if len(page.Messages) != 3 {
+		t.Errorf("got %d records, want 3", len(page.Messages))
+	}
+	if page.Next != "" {
+		t.Errorf("got cursor %q, want none", page.Next)
+	}
+	if got := page.Progress.Warning; !strings.Contains(got, "799") {
+		t.Errorf("got warning %q, want it to name offset 799", got)
 	}
 }
 
@@ -212,8 +236,14 @@ func TestLargeBatchIsDecodedIncrementally(t *testing.T) {
 			t.Fatalf("%s: %d messages", position, len(page.Messages))
 		}
 		for i, m := range page.Messages {
-			if int(m.Offset) != max(first-i, i-first) || m.Compression != "zstd" || m.Value.Size != 200<<10 {
-				t.Fatalf("%s: record %d has offset %d, %s, %d bytes", position, i, m.Offset, m.Compression, m.Value.Size)
+			if want := max(first-i, i-first); int(m.Offset) != want {
+				t.Fatalf("%s: record %d has offset %d, want %d", position, i, m.Offset, want)
+			}
+			if m.Compression != "zstd" {
+				t.Fatalf("%s: record %d has compression %q, want zstd", position, i, m.Compression)
+			}
+			if m.Value.Size != 200<<10 {
+				t.Fatalf("%s: record %d has %d bytes, want 200 KiB", position, i, m.Value.Size)
 			}
 		}
 	}

@@ -63,12 +63,21 @@ func TestRedrive(t *testing.T) {
 	}
 	trial, err := f.tryRedrive(records.RedriveOptions{DryRun: true})
 	f.check(err)
-	if trial.Sent != 6 || trial.Before != 1 || trial.Failed != 1 || len(trial.Reasons) != 1 || len(trial.Targets) != 1 ||
-		trial.Targets[0].Name != "orders" {
-		t.Errorf("trial: %+v", trial)
+	if got, want := fmt.Sprint(trial.Sent, trial.Before, trial.Failed), "6 1 1"; got != want {
+		t.Errorf("trial: sent, sent before and failed are %s, want %s", got, want)
 	}
-	if all := f.redrive(records.Redrive{}); all.Sent != 6 || all.Before != 1 || all.Failed != 1 || len(all.Warnings) != 0 {
-		t.Errorf("all: %+v", all)
+	if len(trial.Reasons) != 1 {
+		t.Errorf("trial: got reasons %+v, want 1", trial.Reasons)
+	}
+	if len(trial.Targets) != 1 || trial.Targets[0].Name != "orders" {
+		t.Errorf("trial: got targets %+v, want only orders", trial.Targets)
+	}
+	all := f.redrive(records.Redrive{})
+	if got, want := fmt.Sprint(all.Sent, all.Before, all.Failed), "6 1 1"; got != want {
+		t.Errorf("all: sent, sent before and failed are %s, want %s", got, want)
+	}
+	if len(all.Warnings) != 0 {
+		t.Errorf("all: got warnings %q, want none", all.Warnings)
 	}
 	if twice := f.redrive(records.Redrive{}); twice.Sent != 0 || twice.Before != 7 {
 		t.Errorf("twice: %+v", twice)
@@ -84,8 +93,14 @@ func TestRedrive(t *testing.T) {
 	for _, m := range page.Messages {
 		var i int32
 		fmt.Sscanf(m.Key.Data, "k%d", &i)
-		if m.Partition != i%3 || m.Value.Data != fmt.Sprintf("v%d", i) || len(m.Headers) != 1 || m.Headers[0].Name != "trace" {
-			t.Errorf("got %+v", m)
+		if want := i % 3; m.Partition != want {
+			t.Errorf("%s: got partition %d, want %d", m.Key.Data, m.Partition, want)
+		}
+		if want := fmt.Sprintf("v%d", i); m.Value.Data != want {
+			t.Errorf("%s: got value %q, want %q", m.Key.Data, m.Value.Data, want)
+		}
+		if len(m.Headers) != 1 || m.Headers[0].Name != "trace" {
+			t.Errorf("%s: got headers %+v, want only trace", m.Key.Data, m.Headers)
 		}
 	}
 	p, err := f.Plan(t.Context(), "orders-dlq", records.MessageQuery{})
@@ -121,8 +136,14 @@ func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	if end := f.redrive(records.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
 		t.Errorf("with a search: %+v", end)
 	}
-	if end := f.redrive(records.Redrive{}); end.Sent != 1 || end.Failed != 1 || !strings.Contains(end.Reasons[0].Name, "re-created") {
-		t.Errorf("the rest: %+v", end)
+	rest := f.redrive(records.Redrive{})
+	if rest.Sent != 1 {
+		t.Errorf("the rest: sent %d records, want 1", rest.Sent)
+	}
+	if rest.Failed != 1 {
+		t.Errorf("the rest: %d records failed, want 1", rest.Failed)
+	} else if got := rest.Reasons[0].Name; !strings.Contains(got, "re-created") {
+		t.Errorf("the rest: got reason %q, want a re-created topic", got)
 	}
 	if end := f.redrive(records.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
 		t.Errorf("ignoring timestamps: %+v", end)

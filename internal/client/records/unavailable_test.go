@@ -32,9 +32,14 @@ func TestScanSaysWhatItDidNotRead(t *testing.T) {
 		return nil, nil, false
 	})
 	page := f.scan("t", records.MessageQuery{Position: records.PositionOldest, Filter: "value.n==1"})
-	if len(page.Messages) != 5 || !strings.Contains(page.Progress.Warning, "offsets 0 to 3 of partition 0") ||
-		!strings.Contains(page.Progress.Problem, "offset 7 of partition 0") {
-		t.Errorf("%d records, %+v", len(page.Messages), page.Progress)
+	if len(page.Messages) != 5 {
+		t.Errorf("got %d records, want 5", len(page.Messages))
+	}
+	if got, want := page.Progress.Warning, "offsets 0 to 3 of partition 0"; !strings.Contains(got, want) {
+		t.Errorf("got warning %q, want %q in it", got, want)
+	}
+	if got, want := page.Progress.Problem, "offset 7 of partition 0"; !strings.Contains(got, want) {
+		t.Errorf("got problem %q, want %q in it", got, want)
 	}
 }
 
@@ -70,8 +75,14 @@ func TestUnavailablePartitionIsSkippedWithWarning(t *testing.T) {
 	if got := page.Progress.UnavailablePartitions; !slices.Equal(got, []int32{2}) {
 		t.Errorf("got the unavailable partitions %v", got)
 	}
-	if len(page.Messages) != 6 || page.Progress.Complete || !strings.Contains(page.Progress.Warning, "Partition 2 is unavailable") {
-		t.Errorf("got %d records and %+v", len(page.Messages), page.Progress)
+	if len(page.Messages) != 6 {
+		t.Errorf("got %d records, want 6", len(page.Messages))
+	}
+	if page.Progress.Complete {
+		t.Error("the scan is complete, although a partition is unavailable")
+	}
+	if got, want := page.Progress.Warning, "Partition 2 is unavailable"; !strings.Contains(got, want) {
+		t.Errorf("got warning %q, want %q in it", got, want)
 	}
 	f.rejected(errorOf(f.Plan(t.Context(), "t", records.MessageQuery{Partitions: []int32{2}})), 503, "KAFKA_STORAGE_ERROR")
 	f.rejected(errorOf(f.StrictPlan(t.Context(), "t", records.MessageQuery{})), 503, "KAFKA_STORAGE_ERROR")

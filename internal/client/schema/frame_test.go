@@ -28,9 +28,18 @@ func TestWireFormat(t *testing.T) {
 		payload := []byte("\x00\x00\x00\x00\x09\x00data")
 		for _, in := range [][2][]byte{{slices.Concat(prefix, payload), nil}, {payload, prefix}} {
 			id, _, ok := Unframe(in[0], in[1])
+			if !ok || id != c.id {
+				t.Errorf("%s: Unframe(%q) = %v, %t, want %v, true", c.name, in, id, ok, c.id)
+			}
 			message, got, err := c.t.Payload(in[0], in[1])
-			if !ok || id != c.id || err != nil || !slices.Equal(message, c.message) || !bytes.Equal(got, payload) {
-				t.Errorf("%s: %q = ID %v, message %v, payload %q, %v", c.name, in, id, message, got, err)
+			if err != nil {
+				t.Errorf("%s: Payload(%q): %v", c.name, in, err)
+			}
+			if !slices.Equal(message, c.message) {
+				t.Errorf("%s: %q has message index %v, want %v", c.name, in, message, c.message)
+			}
+			if !bytes.Equal(got, payload) {
+				t.Errorf("%s: %q has payload %q, want %q", c.name, in, got, payload)
 			}
 		}
 	}
@@ -48,9 +57,15 @@ func FuzzWireFormat(f *testing.F) {
 		if err != nil {
 			return
 		}
+		if !ok {
+			t.Fatalf("Unframe rejects %q, which Payload accepts", data)
+		}
 		again, _, err := Protobuf.Payload(payload, Protobuf.AppendID(nil, id, message))
-		if !ok || err != nil || !slices.Equal(again, message) {
-			t.Errorf("message index %v was encoded as %v (%v)", message, again, err)
+		if err != nil {
+			t.Fatalf("decoding message index %v: %v", message, err)
+		}
+		if !slices.Equal(again, message) {
+			t.Errorf("message index %v came back as %v", message, again)
 		}
 	})
 }

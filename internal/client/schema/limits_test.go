@@ -233,8 +233,10 @@ func TestCompatibilityChecksAreBounded(t *testing.T) {
 	} {
 		bounded(t, c.name, func(t *testing.T) {
 			reasons := schema.Incompatibilities(parse(t, c.typ, c.new), parse(t, c.typ, c.old))
-			if len(reasons) == 0 || len(reasons) > schema.MaxReasons || !strings.Contains(reasons[0], c.want) {
-				t.Errorf("got %d reasons, want %s: %.500q", len(reasons), c.want, reasons)
+			if len(reasons) == 0 || len(reasons) > schema.MaxReasons {
+				t.Errorf("got %d reasons, want 1 to %d", len(reasons), schema.MaxReasons)
+			} else if !strings.Contains(reasons[0], c.want) {
+				t.Errorf("the first reason is %.500q, want %s in it", reasons[0], c.want)
 			}
 		})
 	}

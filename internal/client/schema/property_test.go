@@ -173,8 +173,14 @@ func TestCompatibleJSONSchemasReadOldData(t *testing.T) {
 		}
 	}
 	t.Logf("%d compatible pairs with %d values, %d incompatible pairs", compatible, checked, incompatible)
-	if compatible < 300 || incompatible < 300 || checked < 20_000 {
-		t.Error("the generator does not cover both outcomes")
+	if compatible < 300 {
+		t.Errorf("generated %d compatible pairs, want at least 300", compatible)
+	}
+	if incompatible < 300 {
+		t.Errorf("generated %d incompatible pairs, want at least 300", incompatible)
+	}
+	if checked < 20_000 {
+		t.Errorf("checked %d values, want at least 20000", checked)
 	}
 }
 

@@ -84,9 +84,14 @@ func showValue(t testing.TB, typ column.Type, v column.Value) string {
 }
 
 func measureType(t testing.TB, typ column.Type) (columns, depth int) {
-	if (typ.Kind == column.Struct && len(typ.Fields) == 0) ||
-		typ.Scale < 0 || typ.Scale > typ.Precision || typ.Precision > column.MaxPrecision {
-		t.Fatalf("invalid type %s", showType(typ))
+	if typ.Kind == column.Struct && len(typ.Fields) == 0 {
+		t.Fatalf("the struct %s has no fields", showType(typ))
+	}
+	if typ.Scale < 0 || typ.Scale > typ.Precision {
+		t.Fatalf("%s has scale %d, want 0 to %d", showType(typ), typ.Scale, typ.Precision)
+	}
+	if typ.Precision > column.MaxPrecision {
+		t.Fatalf("%s has precision %d, want at most %d", showType(typ), typ.Precision, column.MaxPrecision)
 	}
 	for _, f := range typ.Fields {
 		c, d := measureType(t, f.Type)

@@ -86,8 +86,11 @@ func TestDamagedRecordsAreSkipped(t *testing.T) {
 			}
 			h := s.Cluster(alice(), at(20), time.Hour)
 			for j, rate := range h.RecordsIn {
-				if (rate != Unknown && rate != float64(h.Times[j]-millis(epoch))/5000) || (len(damaged) == len(intact) && len(h.Times) < 2) {
-					t.Fatalf("damage at byte %d: got rates %v", i, h.RecordsIn)
+				if want := float64(h.Times[j]-millis(epoch)) / 5000; rate != Unknown && rate != want {
+					t.Fatalf("damage at byte %d: rate %d is %v, want %v or unknown", i, j, rate, want)
+				}
+				if len(damaged) == len(intact) && len(h.Times) < 2 {
+					t.Fatalf("a flipped bit at byte %d leaves %d samples, want at least 2", i, len(h.Times))
 				}
 			}
 		}

@@ -151,8 +151,14 @@ func TestEventsExcludeHiddenResources(t *testing.T) {
 		"Down: 1 partition went offline, 1 replica left the ISR, the active controller changed.", "secret2", "3 topics were created.")
 	checkEvents(t, s, alice(), "Own. alice", "Down: 1 replica left the ISR.", "a1")
 	page := s.Events(alice(), at(100), EventQuery{Limit: 3})
-	if text := fmt.Sprint(page); page.More || strings.Contains(text, "secret") || page.Events[1].MoreDetails != 0 {
-		t.Errorf("hidden resources show in %s", text)
+	if page.More {
+		t.Error("the page announces more events, although the rest is hidden")
+	}
+	if text := fmt.Sprint(page); strings.Contains(text, "secret") {
+		t.Errorf("the hidden topic shows in %s", text)
+	}
+	if n := page.Events[1].MoreDetails; n != 0 {
+		t.Errorf("got %d more details, want 0 because the rest is hidden", n)
 	}
 	if page := s.Events(alice(), at(100), EventQuery{Limit: 9, Topic: "secret"}); len(page.Events) > 0 {
 		t.Errorf("a query for a hidden topic found %v", page.Events)

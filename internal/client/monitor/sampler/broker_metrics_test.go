@@ -18,9 +18,17 @@ time{request="Produce",quantile="0.99"} 1.5
 odd{note="a } b"} 1e+03
 none NaN
 `))
-	if err != nil || len(samples) != 4 || samples["bytes_total"] != 5 || samples[`time{request="Produce",quantile="0.99"}`] != 1.5 ||
-		samples[`odd{note="a } b"}`] != 1000 {
-		t.Errorf("%v %v", samples, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := Samples{"bytes_total": 5, `time{request="Produce",quantile="0.99"}`: 1.5, `odd{note="a } b"}`: 1000}
+	for name, value := range want {
+		if samples[name] != value {
+			t.Errorf("%s is %v, want %v", name, samples[name], value)
+		}
+	}
+	if len(samples) != 4 {
+		t.Errorf("got samples %v, want 4", samples)
 	}
 	now := &BrokerMetrics{
 		At: time.Unix(10, 0), Brokers: map[int32]Samples{1: samples, 2: {"bytes_total": 1}, 3: {"bytes_total": 100, "none": math.NaN()}},

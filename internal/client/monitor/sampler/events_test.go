@@ -46,8 +46,15 @@ func TestBrokerFailureAndRecoveryAreTwoEvents(t *testing.T) {
 		twoBrokers(20, true, 60, 1, 1), twoBrokers(22, true, 60, 1, 1, 2), twoBrokers(320, true, 60, 2, 1, 2),
 	}, "Broker 2 is back online: 60 partitions changed leader, 60 replicas joined the ISR.",
 		"Broker 2 went offline: 60 partitions changed leader, 60 replicas left the ISR.")
-	if e := events[1]; len(e.Details) != 50 || e.MoreDetails != 70 || e.Details[0].Sentence != "t-0: leader changed from 2 to 1." {
-		t.Errorf("got %d details and %d more, the first is %q", len(e.Details), e.MoreDetails, e.Details[0].Sentence)
+	e := events[1]
+	if len(e.Details) != 50 {
+		t.Fatalf("got %d details, want 50", len(e.Details))
+	}
+	if e.MoreDetails != 70 {
+		t.Errorf("got %d more details, want 70", e.MoreDetails)
+	}
+	if got, want := e.Details[0].Sentence, "t-0: leader changed from 2 to 1."; got != want {
+		t.Errorf("the first detail is %q, want %q", got, want)
 	}
 }
 
@@ -58,8 +65,14 @@ func TestInternalTopicsDoNotDisplaceDetails(t *testing.T) {
 		slices.Sort(m.Names)
 	}
 	e := checkEvents(t, []*clusterinfo.Metadata{before, after}, "Broker 2 went offline: 51 replicas left the ISR.")[0]
-	if len(e.Details) != 50 || e.MoreDetails != 1 || e.Details[0].Topic != "t" {
-		t.Errorf("got %d details and %d more, the first is %q", len(e.Details), e.MoreDetails, e.Details[0].Sentence)
+	if len(e.Details) != 50 {
+		t.Fatalf("got %d details, want 50", len(e.Details))
+	}
+	if e.MoreDetails != 1 {
+		t.Errorf("got %d more details, want 1", e.MoreDetails)
+	}
+	if got := e.Details[0].Topic; got != "t" {
+		t.Errorf("the first detail is about topic %q, want t", got)
 	}
 }
 
@@ -99,7 +112,12 @@ func TestUnresponsiveBroker(t *testing.T) {
 		k.Store.AddBatch(b)
 	}
 	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(1000, 0), history.EventQuery{Limit: 9}).Events
-	if len(events) != 2 || events[0].Sentence != "Broker 2 is responding again." || events[1].Sentence != "Broker 2 is down or unreachable." {
-		t.Errorf("got %+v", events)
+	if len(events) != 2 {
+		t.Fatalf("got events %+v, want 2", events)
+	}
+	for i, want := range []string{"Broker 2 is responding again.", "Broker 2 is down or unreachable."} {
+		if got := events[i].Sentence; got != want {
+			t.Errorf("event %d is %q, want %q", i, got, want)
+		}
 	}
 }

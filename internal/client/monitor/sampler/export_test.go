@@ -32,8 +32,14 @@ func TestUnknownLagIsNotExportedAsANumber(t *testing.T) {
 	}})
 	all, ok := f.Lags()
 	known := slices.DeleteFunc(slices.Clone(all), func(g metrics.GroupLag) bool { return g.Lag < 0 })
-	if want := []metrics.GroupLag{{Group: "current", Topic: "online", Lag: 20}}; !ok || len(all) != 6 || !slices.Equal(known, want) {
-		t.Errorf("got %+v, %t", all, ok)
+	if !ok {
+		t.Error("no lags are reported for current samples")
+	}
+	if len(all) != 6 {
+		t.Errorf("got lags %+v, want 6", all)
+	}
+	if want := []metrics.GroupLag{{Group: "current", Topic: "online", Lag: 20}}; !slices.Equal(known, want) {
+		t.Errorf("got known lags %+v, want %+v", known, want)
 	}
 	f.Now = func() time.Time { return now.Add(time.Hour) }
 	if _, ok := f.Lags(); ok {

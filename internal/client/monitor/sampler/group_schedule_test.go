@@ -118,8 +118,14 @@ func TestViewedGroupIsCurrentAndOthersAreMarkedStale(t *testing.T) {
 	}
 	s := f.CurrentGroups(t.Context(), g, name, name, "unknown").Get(name)
 	at := clusterinfo.TopicPartition{Topic: "t", Partition: 0}
-	if s.Commits[at].Offset != 2 || f.Freshness().Commits(s).Stale || g.Get(name).Commits[at].Offset != 1 {
-		t.Errorf("the current offset is %d, and the one in the snapshot %d", s.Commits[at].Offset, g.Get(name).Commits[at].Offset)
+	if got := s.Commits[at].Offset; got != 2 {
+		t.Errorf("the current offset is %d, want 2", got)
+	}
+	if f.Freshness().Commits(s).Stale {
+		t.Error("the current commits are stale")
+	}
+	if got := g.Get(name).Commits[at].Offset; got != 1 {
+		t.Errorf("the offset in the snapshot is %d, want 1", got)
 	}
 	for range 2 {
 		if f.pollAfter(time.Second)[name] != 1 {

@@ -104,8 +104,14 @@ func (f *groupFixture) poll(complete bool, names ...string) {
 	s.groups = f.Groups.Newest.Load()
 	fresh := f.Freshness()
 	stale, charted := fresh.GroupList().Stale, s.sampleSince(snapshot{}).Known.Groups
-	if !slices.Equal(s.groups.Names, names) || stale == complete || charted != complete {
-		f.t.Errorf("got groups %v, stale %t, charted %t; want %v, complete %t", s.groups.Names, stale, charted, names, complete)
+	if !slices.Equal(s.groups.Names, names) {
+		f.t.Errorf("got groups %v, want %v", s.groups.Names, names)
+	}
+	if stale == complete {
+		f.t.Errorf("groups %v: got stale %t, want %t", names, stale, !complete)
+	}
+	if charted != complete {
+		f.t.Errorf("groups %v: got charted %t, want %t", names, charted, complete)
 	}
 	if fresh.Commits(s.groups.Get("a")).Stale {
 		f.t.Error("the available group is stale")

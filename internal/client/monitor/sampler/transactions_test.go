@@ -37,8 +37,20 @@ func TestUnavailableCoordinatorsCauseNoHangingTransactions(t *testing.T) {
 	}
 	part.combine([]*Transaction{known}, before, []openProducer{o,
 		{HangingTransaction{clusterinfo.TopicPartition{Topic: "t", Partition: 1}, 7, 1, 9, 0}, 0}}, true)
-	if s := part.Get(7); s == nil || len(s.Partitions) != 2 || s.Partitions[0].Hanging == nil || s.Partitions[1].Hanging != nil ||
-		s.Partitions[1].From != 9 {
-		t.Errorf("open %+v", part.Open)
+	s := part.Get(7)
+	if s == nil {
+		t.Fatalf("producer 7 is not among the open transactions %+v", part.Open)
+	}
+	if len(s.Partitions) != 2 {
+		t.Fatalf("got partitions %+v, want 2", s.Partitions)
+	}
+	if s.Partitions[0].Hanging == nil {
+		t.Error("the partition that the coordinator does not know is not hanging")
+	}
+	if h := s.Partitions[1].Hanging; h != nil {
+		t.Errorf("the partition that the coordinator knows is hanging: %+v", h)
+	}
+	if got := s.Partitions[1].From; got != 9 {
+		t.Errorf("the known partition is open from offset %d, want 9", got)
 	}
 }

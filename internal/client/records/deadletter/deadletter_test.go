@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -27,10 +29,18 @@ func TestOrigin(t *testing.T) {
 			"__streams.errors.partition", "3", "__streams.errors.offset", "42", "trace", "t"),
 	} {
 		o := Of(headers)
-		if o == nil || o.By != by || o.Topic != "orders" || o.Partition != 3 || o.Offset != 42 || o.Message != "no" ||
-			o.Error != map[bool]string{true: "", false: "E"}[by == "share"] ||
-			o.Reader != map[bool]string{true: "", false: "sink"}[by == "streams"] {
-			t.Errorf("%s: %+v", by, o)
+		if o == nil {
+			t.Fatalf("%s: the headers have no origin", by)
+		}
+		want := Origin{By: by, Topic: "orders", Partition: 3, Offset: 42, Reader: "sink", Error: "E", Message: "no"}
+		switch by {
+		case "share":
+			want.Error = ""
+		case "streams":
+			want.Reader = ""
+		}
+		if diff := cmp.Diff(want, *o, cmpopts.IgnoreFields(Origin{}, "Trace", "Attempts")); diff != "" {
+			t.Errorf("%s: origin (-want +got):\n%s", by, diff)
 		}
 		if kept := Without(headers); len(kept) != 1 || kept[0].Key != "trace" {
 			t.Errorf("%s keeps %v", by, kept)
@@ -39,8 +49,11 @@ func TestOrigin(t *testing.T) {
 	// A record can fail again while another framework processes its dead letter topic.
 	for _, older := range []string{"__connect.errors.topic", "kafka_dlt-original-topic", "__streams.errors.topic"} {
 		headers := header(older, "first", "__dlq.errors.topic", "second")
-		if o, kept := Of(headers), Without(headers); o.Topic != "second" || len(kept) != 1 || kept[0].Key != older {
-			t.Errorf("after %s: %+v, keeping %v", older, o, kept)
+		if o := Of(headers); o.Topic != "second" {
+			t.Errorf("after %s: got topic %q, want second", older, o.Topic)
+		}
+		if kept := Without(headers); len(kept) != 1 || kept[0].Key != older {
+			t.Errorf("after %s: kept %v, want only that header", older, kept)
 		}
 		if o := Of(header("__dlq.errors.topic", "first", older, "second")); o.Topic != "second" {
 			t.Errorf("before %s: %+v", older, o)
@@ -82,8 +95,11 @@ func TestTooManyOffsetsForTheMetadata(t *testing.T) {
 	if whole || len(text) > MaxMetadata {
 		t.Fatalf("%d bytes, whole %v", len(text), whole)
 	}
-	if back := ParseOffsets(o.Next, text); !back.Has(1) || back.Has(2) || back.Has(19_999) {
-		t.Error("what fits is not what is kept")
+	back := ParseOffsets(o.Next, text)
+	for offset, want := range map[int64]bool{1: true, 2: false, 19_999: false} {
+		if got := back.Has(offset); got != want {
+			t.Errorf("after truncation, Has(%d) = %t, want %t", offset, got, want)
+		}
 	}
 	for _, foreign := range []string{"", "x", "sent back: !", "sent back: 1+", "sent back: -5", "sent back: zzzzzzzzzzzz zzzzzzzzzzzz"} {
 		ParseOffsets(7, foreign)

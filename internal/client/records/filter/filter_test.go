@@ -183,8 +183,14 @@ func FuzzCompile(f *testing.F) {
 		p, err := filter.Compile(expression)
 		if err != nil {
 			var e *filter.Error
-			if !errors.As(err, &e) || e.Pos < 0 || e.Text == "" {
-				t.Fatalf("%q: %v", expression, err)
+			if !errors.As(err, &e) {
+				t.Fatalf("%q: got %T (%v), want a *filter.Error", expression, err, err)
+			}
+			if e.Pos < 0 {
+				t.Fatalf("%q: the error %q has the negative position %d", expression, err, e.Pos)
+			}
+			if e.Text == "" {
+				t.Fatalf("%q: the error %q has no text", expression, err)
 			}
 			return
 		}

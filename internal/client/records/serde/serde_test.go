@@ -64,8 +64,14 @@ func TestDeserialize(t *testing.T) {
 	for _, c := range cases {
 		d, _ := Lookup(c.deserializer)
 		got, err := d.Deserialize(unhex(t, c.input))
-		if (err != nil) != (c.format == "") || got.Format != c.format || string(got.Text) != c.text {
-			t.Errorf("%s(%.40s) = %s %q, %v; want %s %q", c.deserializer, c.input, got.Format, got.Text, err, c.format, c.text)
+		if wantErr := c.format == ""; (err != nil) != wantErr {
+			t.Errorf("%s(%.40s): got error %v, want an error: %t", c.deserializer, c.input, err, wantErr)
+		}
+		if got.Format != c.format {
+			t.Errorf("%s(%.40s): got format %q, want %q", c.deserializer, c.input, got.Format, c.format)
+		}
+		if string(got.Text) != c.text {
+			t.Errorf("%s(%.40s): got text %q, want %q", c.deserializer, c.input, got.Text, c.text)
 		}
 	}
 	if _, ok := Lookup("avro"); ok {

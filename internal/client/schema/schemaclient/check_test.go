@@ -83,8 +83,11 @@ func TestConsumerGroupsWithFailedDescription(t *testing.T) {
 			}
 			defer admin.Close()
 			got, err := ConsumerGroups(t.Context(), admin, "orders")
-			if !errors.Is(err, want) || (err == nil && !slices.Equal(got, []string{"billing"})) {
-				t.Errorf("got %v, %v; want the error %v, or else the group billing", got, err, want)
+			if !errors.Is(err, want) {
+				t.Fatalf("got error %v, want %v", err, want)
+			}
+			if err == nil && !slices.Equal(got, []string{"billing"}) {
+				t.Errorf("got groups %v, want only billing", got)
 			}
 		})
 	}

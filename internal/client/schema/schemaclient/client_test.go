@@ -45,8 +45,11 @@ func TestConcurrentCallersShareASchema(t *testing.T) {
 			}
 			close(ready)
 			synctest.Wait()
-			if got[1] == nil || (!firstGivesUp && got[0] != got[1]) {
-				t.Errorf("if the first caller gives up (%v), the callers get %p and %p", firstGivesUp, got[0], got[1])
+			if got[1] == nil {
+				t.Errorf("the second caller gets no schema (the first gives up: %t)", firstGivesUp)
+			}
+			if !firstGivesUp && got[0] != got[1] {
+				t.Errorf("the callers get %p and %p, want the same schema", got[0], got[1])
 			}
 		})
 	}
