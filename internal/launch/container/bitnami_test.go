@@ -138,9 +138,17 @@ func TestClientOf(t *testing.T) {
 	p["ssl.truststore.location"], p["listener.name.internal.ssl.truststore.location"] = "/a", "/b"
 	name, address := localListener(p)
 	got := clientOf(p, name)
-	if address != "kafka:9094" || got["security.protocol"] != "SASL_PLAINTEXT" || got["sasl.mechanism"] != "PLAIN" ||
-		got["ssl.truststore.location"] != "/b" ||
-		!strings.Contains(got["sasl.jaas.config"], `password="n"`) {
-		t.Errorf("%s at %s: %v", name, address, got)
+	if address != "kafka:9094" {
+		t.Errorf("listener %s is at %s, want kafka:9094", name, address)
+	}
+	for key, want := range map[string]string{
+		"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "ssl.truststore.location": "/b",
+	} {
+		if got[key] != want {
+			t.Errorf("listener %s: got %s=%q, want %q", name, key, got[key], want)
+		}
+	}
+	if jaas, want := got["sasl.jaas.config"], `password="n"`; !strings.Contains(jaas, want) {
+		t.Errorf("listener %s: got sasl.jaas.config=%q, want %s in it", name, jaas, want)
 	}
 }

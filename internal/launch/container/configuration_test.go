@@ -26,8 +26,14 @@ func TestConfigurationNamesVariables(t *testing.T) {
 // those that the image adds.
 func TestConfigurationOmitsImageDefaults(t *testing.T) {
 	p, variables, err := Configuration([]string{"KAFKA_CFG_NUM_PARTITIONS=3", "KAFKA_LOG_DIRS=" + t.TempDir()})
-	if err != nil || p["num.partitions"] != "3" || variables["num.partitions"] != "KAFKA_CFG_NUM_PARTITIONS" {
-		t.Errorf("%v, %v, %v", p, variables, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := p["num.partitions"]; got != "3" {
+		t.Errorf("got num.partitions=%q, want 3", got)
+	}
+	if got, want := variables["num.partitions"], "KAFKA_CFG_NUM_PARTITIONS"; got != want {
+		t.Errorf("num.partitions is from %q, want %s", got, want)
 	}
 	if v := variables["offsets.topic.replication.factor"]; v != "" || p["offsets.topic.replication.factor"] != "1" {
 		t.Errorf("the default of the image is from %q", v)

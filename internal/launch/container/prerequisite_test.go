@@ -59,9 +59,12 @@ func TestPrerequisites(t *testing.T) {
 	} {
 		b := &fakeContainer{}
 		code := Run(strings.Fields(c.command), b.host("SET=x", "UNSET="))
-		if output := b.stdout.String() + b.stderr.String(); code != c.code || !strings.Contains(output, c.output) ||
-			(c.output == "" && output != "") {
-			t.Errorf("%s: %d %q", c.command, code, output)
+		output := b.stdout.String() + b.stderr.String()
+		if code != c.code {
+			t.Errorf("%s: got exit code %d, want %d\n%s", c.command, code, c.code, output)
+		}
+		if !strings.Contains(output, c.output) || (c.output == "" && output != "") {
+			t.Errorf("%s: got output %q, want %q", c.command, output, c.output)
 		}
 	}
 }

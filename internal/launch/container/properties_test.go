@@ -148,8 +148,11 @@ func TestWritePropertiesRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := config.Parse(&text)
-		if err != nil || (len(p) > 0 && !reflect.DeepEqual(map[string]string(got), p)) {
-			t.Errorf("%q came back as %q (%v)", p, got, err)
+		if err != nil {
+			t.Fatalf("parsing %q: %v", p, err)
+		}
+		if len(p) > 0 && !reflect.DeepEqual(map[string]string(got), p) {
+			t.Errorf("%q came back as %q", p, got)
 		}
 	})
 }
@@ -172,7 +175,15 @@ func TestLocalListener(t *testing.T) {
 
 func TestAgreedClusterID(t *testing.T) {
 	a, b := agreedClusterID("3001@zoo1:2888,3002@zoo2:2888"), agreedClusterID("3001@zoo1:2888,3002@zoo3:2888")
-	if a == b || len(a) != 22 || a[0] == '-' || a != agreedClusterID("3001@zoo1:2888,3002@zoo2:2888") {
-		t.Errorf("%s and %s", a, b)
+	if a == b {
+		t.Errorf("different voters have the same ID %s", a)
+	}
+	if len(a) != 22 {
+		t.Errorf("ID %q has %d characters, want 22", a, len(a))
+	} else if a[0] == '-' {
+		t.Errorf("ID %q starts with a dash", a)
+	}
+	if again := agreedClusterID("3001@zoo1:2888,3002@zoo2:2888"); again != a {
+		t.Errorf("the same voters have the IDs %s and %s", a, again)
 	}
 }

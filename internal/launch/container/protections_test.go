@@ -78,9 +78,17 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		b, env := &fakeContainer{}, strings.Split(c.env, "|")
 		code := Run([]string{"configure"}, b.host(env...))
 		stdout, stderr := b.stdout.String(), b.stderr.String()
-		if (code != 0) != (c.refused != "") || !strings.Contains(stderr, c.refused) || strings.Contains(stdout+stderr, "hunter2") ||
-			strings.Contains(stdout, "WARN") != (c.warning != "") || !strings.Contains(stdout, c.warning) {
-			t.Errorf("%+v: exit code %d\n%s%s", c, code, stdout, stderr)
+		if refused := c.refused != ""; (code != 0) != refused {
+			t.Errorf("%s: got exit code %d, want a refusal: %t\n%s%s", c.env, code, refused, stdout, stderr)
+		}
+		if !strings.Contains(stderr, c.refused) {
+			t.Errorf("%s: %q is not in stderr:\n%s", c.env, c.refused, stderr)
+		}
+		if strings.Contains(stdout+stderr, "hunter2") {
+			t.Errorf("%s: the output reveals the password:\n%s%s", c.env, stdout, stderr)
+		}
+		if strings.Contains(stdout, "WARN") != (c.warning != "") || !strings.Contains(stdout, c.warning) {
+			t.Errorf("%s: want the warning %q, got:\n%s", c.env, c.warning, stdout)
 		}
 		var text strings.Builder
 		p, _, _ := Configuration(env)
@@ -137,8 +145,17 @@ func TestPropertiesThatAScriptHasWrittenAreNotLost(t *testing.T) {
 	if err := c.readFiles([]string{edited, copied}); err != nil {
 		t.Fatal(err)
 	}
-	if c.edited != edited || c.env["KAFKA_SUPER_USERS"] != "User:a" || c.env.has("KAFKA_LISTENERS") || len(c.mounts) != 1 {
-		t.Errorf("got %+v", c)
+	if c.edited != edited {
+		t.Errorf("the edited file is %q, want %q", c.edited, edited)
+	}
+	if got := c.env["KAFKA_SUPER_USERS"]; got != "User:a" {
+		t.Errorf("got KAFKA_SUPER_USERS=%q, want User:a", got)
+	}
+	if c.env.has("KAFKA_LISTENERS") {
+		t.Errorf("got KAFKA_LISTENERS=%q, want it unset", c.env["KAFKA_LISTENERS"])
+	}
+	if len(c.mounts) != 1 {
+		t.Errorf("got mounts %v, want 1", c.mounts)
 	}
 }
 

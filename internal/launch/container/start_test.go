@@ -62,8 +62,16 @@ func TestRunSingle(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	code := Run([]string{"run", "KAFKA_BROKER_ID=7"},
 		b.host("KAFKA_LOG_DIRS="+data, "KAFKA_LOG4J_LOGGERS=kafka=WARN,x", "KAFKA_JMX_PORT=9999", "KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:9092"))
-	if code != 0 || len(b.calls) != 2 || !strings.Contains(b.calls[1], "broker.id=7") || !strings.Contains(b.calls[1], "log.dirs="+data) {
-		t.Fatalf("%d: %q\n%s", code, b.calls, b.stderr.String())
+	if code != 0 {
+		t.Fatalf("got exit code %d, want 0\n%s", code, b.stderr.String())
+	}
+	if len(b.calls) != 2 {
+		t.Fatalf("got calls %q, want 2", b.calls)
+	}
+	for _, want := range []string{"broker.id=7", "log.dirs=" + data} {
+		if !strings.Contains(b.calls[1], want) {
+			t.Fatalf("%q is not in the call %q", want, b.calls[1])
+		}
 	}
 	for _, line := range []string{"===> Overriding env params with args ...\n===> User\nuid=", "===> Configuring ...\n",
 		"INFO Ignoring JVM settings", ": KAFKA_JMX_PORT (brolga.container)\n",
@@ -130,9 +138,17 @@ func TestReadMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &container{env: Environ{"KAFKA_NODE_ID": "5"}, fromFile: map[string]string{}}
-	if err := c.readMounted(file); err != nil || c.env["KAFKA_NODE_ID"] != "5" || c.env["KAFKA_LOG_RETENTION_MS"] != "5" ||
-		KindOf(c.env) != KRaft {
-		t.Errorf("%v, %v", c.env, err)
+	if err := c.readMounted(file); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.env["KAFKA_NODE_ID"]; got != "5" {
+		t.Errorf("got KAFKA_NODE_ID=%q, want 5 from the environment", got)
+	}
+	if got := c.env["KAFKA_LOG_RETENTION_MS"]; got != "5" {
+		t.Errorf("got KAFKA_LOG_RETENTION_MS=%q, want 5 from the file", got)
+	}
+	if got := KindOf(c.env); got != KRaft {
+		t.Errorf("got kind %v, want KRaft", got)
 	}
 	if err := c.readMounted(""); err != nil {
 		t.Error(err)
@@ -203,8 +219,17 @@ func TestRunLeavesForeignDirectoriesUnchanged(t *testing.T) {
 			t.Fatal(err)
 		}
 		code := Run([]string{"run"}, b.host("KAFKA_LOG_DIRS="+empty+","+filepath.Join(dir, "old"), "CLUSTER_ID=Zg7nR3vXQ0a5wBfK1mPd8A"))
-		if _, err := os.Stat(empty); code != 1 || !strings.Contains(b.stderr.String(), want) || err == nil || len(b.calls) > 0 {
-			t.Errorf("%s: exit code %d, calls %q, %s", name, code, b.calls, b.stderr.String())
+		if code != 1 {
+			t.Errorf("%s: got exit code %d, want 1", name, code)
+		}
+		if !strings.Contains(b.stderr.String(), want) {
+			t.Errorf("%s: %q is not in stderr:\n%s", name, want, b.stderr.String())
+		}
+		if _, err := os.Stat(empty); err == nil {
+			t.Errorf("%s: the other log directory was created", name)
+		}
+		if len(b.calls) > 0 {
+			t.Errorf("%s: got calls %q, want none", name, b.calls)
 		}
 	}
 }
@@ -224,8 +249,15 @@ func TestRunDoesNotFormatARestoreWithTheSourcesClusterID(t *testing.T) {
 			"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:9093,2@b:9093", "KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER",
 			"KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092"))
 		formatted := strings.Contains(strings.Join(b.calls, "\n"), "kafka-storage format")
-		if formatted == rejected || (code != 0) != rejected || strings.Contains(b.stderr.String(), "Set CLUSTER_ID to a new ID") != rejected {
-			t.Errorf("%s: exit code %d, formatted: %v, %s", args, code, formatted, b.stderr.String())
+		stderr := b.stderr.String()
+		if formatted == rejected {
+			t.Errorf("%s: got formatted %t, want %t\n%s", args, formatted, !rejected, stderr)
+		}
+		if (code != 0) != rejected {
+			t.Errorf("%s: got exit code %d, want a failure: %t\n%s", args, code, rejected, stderr)
+		}
+		if advised := strings.Contains(stderr, "Set CLUSTER_ID to a new ID"); advised != rejected {
+			t.Errorf("%s: advises a new CLUSTER_ID: %t, want %t\n%s", args, advised, rejected, stderr)
 		}
 	}
 }

@@ -22,8 +22,10 @@ func TestParseTopics(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
-	if got, err = parseTopics(Environ{"KAFKA_CREATE_TOPICS": "other:2:1"}); err != nil || len(got) != 1 || got[0].Partitions != 2 {
-		t.Errorf("KAFKA_CREATE_TOPICS: %v, %v", got, err)
+	if got, err = parseTopics(Environ{"KAFKA_CREATE_TOPICS": "other:2:1"}); err != nil {
+		t.Errorf("KAFKA_CREATE_TOPICS: %v", err)
+	} else if len(got) != 1 || got[0].Partitions != 2 {
+		t.Errorf("KAFKA_CREATE_TOPICS: got %+v, want one topic with 2 partitions", got)
 	}
 	if got, err = parseTopics(Environ{}); err != nil || got != nil {
 		t.Errorf("none: %v, %v", got, err)

@@ -186,8 +186,12 @@ func TestLowerCaseVariables(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := strings.Join(tr.notes, "\n")
-	if len(tr.notes) != 2 || !strings.Contains(got, "kafka_advertised_listeners has no effect") ||
-		!strings.Contains(got, ": KAFKA_BROKER_ID") {
-		t.Errorf("it said %q", got)
+	if len(tr.notes) != 2 {
+		t.Errorf("got notes %q, want 2", tr.notes)
+	}
+	for _, want := range []string{"kafka_advertised_listeners has no effect", ": KAFKA_BROKER_ID"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in the notes %q", want, got)
+		}
 	}
 }

@@ -34,8 +34,14 @@ func TestConsoleListsDenialsWithTheirACLs(t *testing.T) {
 		t.Helper()
 		list := decodeJSON[view.DenialList](t, b.expect(http.StatusOK, "GET", cluster+"/denials?hideConsole=true", ""))
 		i := slices.IndexFunc(list.Denials, func(d view.Denial) bool { return d.Name == name })
-		if i < 0 || len(list.Denials) != 2 || len(list.Warnings) > 0 {
-			t.Fatalf("%+v", list)
+		if i < 0 {
+			t.Fatalf("%q is not among the denials %+v", name, list.Denials)
+		}
+		if len(list.Denials) != 2 {
+			t.Fatalf("got denials %+v, want 2", list.Denials)
+		}
+		if len(list.Warnings) > 0 {
+			t.Fatalf("got warnings %v, want none", list.Warnings)
 		}
 		return list.Denials[i]
 	}

@@ -109,8 +109,11 @@ func TestConsoleShowsSchemasByPermission(t *testing.T) {
 		b.expectText("GET", subjects, "", `"total":0`)
 		b.expect(http.StatusForbidden, "GET", subjects+"/payroll-value/versions/1", "")
 		got := b.expect(http.StatusOK, "GET", records, "")
-		if strings.Contains(got, "salary") || strings.Contains(got, "payroll") || !strings.Contains(got, "denied access") {
-			t.Errorf("records = %s, want raw bytes with the reason", got)
+		for _, hidden := range []string{"salary", "payroll"} {
+			if strings.Contains(got, hidden) {
+				t.Errorf("the records reveal %q, want raw bytes: %s", hidden, got)
+			}
 		}
+		mustContain(t, got, "denied access")
 	}
 }

@@ -65,8 +65,14 @@ func (r *running) address() string { return r.Address("PLAINTEXT") }
 func mustBeOneLine(t *testing.T, text, part string) {
 	t.Helper()
 	text = strings.TrimSpace(text)
-	if !strings.Contains(text, part) || strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {
-		t.Errorf("told %q, want one line with %q", text, part)
+	if !strings.Contains(text, part) {
+		t.Errorf("got %q, want %q in it", text, part)
+	}
+	if strings.Contains(text, "\n") {
+		t.Errorf("got %q, want one line", text)
+	}
+	if strings.Contains(text, "goroutine") {
+		t.Errorf("got %q, want no stack trace", text)
 	}
 }
 

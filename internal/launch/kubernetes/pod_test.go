@@ -233,8 +233,12 @@ func TestRackAndLoadBalancerComeFromTheAPI(t *testing.T) {
 		return configure(t, p)
 	}
 	got, err := start("--broker --rack-label=zone --external-port=9094")
-	if err != nil || got["broker.rack"] != "b" || !strings.Contains(got["advertised.listeners"], "EXTERNAL://lb.example.com:9094") {
-		t.Errorf("got %v, %v", got, err)
+	must(t, err)
+	if rack := got["broker.rack"]; rack != "b" {
+		t.Errorf("got broker.rack=%q, want b", rack)
+	}
+	if listeners, want := got["advertised.listeners"], "EXTERNAL://lb.example.com:9094"; !strings.Contains(listeners, want) {
+		t.Errorf("got advertised.listeners=%q, want %s in it", listeners, want)
 	}
 	_, err = start("--broker --rack-label=region")
 	wantError(t, err, "n1 has no label region")

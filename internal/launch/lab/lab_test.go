@@ -198,8 +198,14 @@ func TestControlSocket(t *testing.T) {
 func TestNoLabIsRunning(t *testing.T) {
 	var out, errOut bytes.Buffer
 	code := runCommand([]string{"stop", "1", "--dir", t.TempDir()}, &out, &errOut)
-	if code != 1 || !strings.HasPrefix(errOut.String(), "Error: No lab is running in ") || strings.Count(errOut.String(), "\n") != 1 {
-		t.Fatalf("%d %s %s", code, &out, &errOut)
+	if code != 1 {
+		t.Fatalf("got exit code %d, want 1\n%s%s", code, &out, &errOut)
+	}
+	if want := "Error: No lab is running in "; !strings.HasPrefix(errOut.String(), want) {
+		t.Fatalf("got stderr %q, want the prefix %q", &errOut, want)
+	}
+	if strings.Count(errOut.String(), "\n") != 1 {
+		t.Fatalf("got stderr %q, want one line", &errOut)
 	}
 }
 
@@ -288,8 +294,11 @@ func TestChangedBrokerCountIsExplained(t *testing.T) {
 		if err != nil {
 			out.WriteString(err.Error())
 		}
-		if got := out.String(); (err != nil) != (brokers == 1) || !strings.Contains(got, want) || (want == "" && got != "") {
-			t.Errorf("%d brokers after 3: got %q and the error %v, want %q", brokers, got, err, want)
+		if wantErr := brokers == 1; (err != nil) != wantErr {
+			t.Errorf("%d brokers after 3: got error %v, want an error: %t", brokers, err, wantErr)
+		}
+		if got := out.String(); !strings.Contains(got, want) || (want == "" && got != "") {
+			t.Errorf("%d brokers after 3: got %q, want %q", brokers, got, want)
 		}
 	}
 }

@@ -92,8 +92,12 @@ func TestBrokerDoesNotSeeTheFreeSpaceOfTheHost(t *testing.T) {
 	check(t, err)
 	want, err := diskspace.Fake(dir)
 	check(t, err)
-	if len(resp.Dirs) != 1 || resp.Dirs[0].TotalBytes != want.Total || resp.Dirs[0].UsableBytes != want.Usable {
-		t.Errorf("got %+v, want %+v", resp.Dirs, want)
+	if len(resp.Dirs) != 1 {
+		t.Errorf("got log directories %+v, want 1", resp.Dirs)
+	} else if got := resp.Dirs[0]; got.TotalBytes != want.Total {
+		t.Errorf("got %d total bytes, want %d", got.TotalBytes, want.Total)
+	} else if got.UsableBytes != want.Usable {
+		t.Errorf("got %d usable bytes, want %d", got.UsableBytes, want.Usable)
 	}
 	check(t, p.Stop(syscall.SIGTERM, waittest.Timeout))
 	if text, err := os.ReadFile(log); !strings.Contains(string(text), "WARN Reporting fake free space") {
