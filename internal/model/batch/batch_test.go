@@ -12,6 +12,13 @@ import (
 
 const testNow = 1_700_000_000_000
 
+func mustEqual[T comparable](t rapid.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
 // sample builds a batch as a producer would.
 func sample(codec Codec, n, size int) []byte {
 	o := NoProducer()
@@ -84,10 +91,13 @@ func TestBuildRead(t *testing.T) {
 		if err != nil || !CheckCRC(raw) {
 			rt.Fatalf("header %+v: %v", h, err)
 		}
-		if h.BaseOffset != 1000 || h.LastOffset() != recs[len(recs)-1].Offset || int(h.Count) != len(recs) ||
-			h.MaxTimestamp != maxTs || h.PartitionLeaderEpoch != 5 || h.Size() != len(raw) || h.Codec() != o.Codec {
-			rt.Fatalf("header %+v", h)
-		}
+		mustEqual(rt, "base offset", h.BaseOffset, 1000)
+		mustEqual(rt, "last offset", h.LastOffset(), recs[len(recs)-1].Offset)
+		mustEqual(rt, "count", int(h.Count), len(recs))
+		mustEqual(rt, "max timestamp", h.MaxTimestamp, maxTs)
+		mustEqual(rt, "leader epoch", h.PartitionLeaderEpoch, 5)
+		mustEqual(rt, "size", h.Size(), len(raw))
+		mustEqual(rt, "codec", h.Codec(), o.Codec)
 		if got := readAll(t, raw); !reflect.DeepEqual(got, recs) {
 			rt.Fatalf("got %+v\nwant %+v", got, recs)
 		}
@@ -102,11 +112,15 @@ func TestAgainstKmsg(t *testing.T) {
 		t.Fatal(err)
 	}
 	h, _ := ParseHeader(raw)
-	if kb.FirstOffset != h.BaseOffset || kb.Length != h.BatchLength || uint32(kb.CRC) != h.CRC ||
-		kb.MaxTimestamp != h.MaxTimestamp || kb.NumRecords != h.Count || kb.ProducerID != h.ProducerID ||
-		kb.FirstSequence != h.BaseSequence || kb.LastOffsetDelta != h.LastOffsetDelta || kb.Attributes != h.Attributes {
-		t.Fatalf("%+v\n%+v", kb, h)
-	}
+	mustEqual(t, "base offset", h.BaseOffset, kb.FirstOffset)
+	mustEqual(t, "length", h.BatchLength, kb.Length)
+	mustEqual(t, "CRC", h.CRC, uint32(kb.CRC))
+	mustEqual(t, "max timestamp", h.MaxTimestamp, kb.MaxTimestamp)
+	mustEqual(t, "count", h.Count, kb.NumRecords)
+	mustEqual(t, "producer ID", h.ProducerID, kb.ProducerID)
+	mustEqual(t, "base sequence", h.BaseSequence, kb.FirstSequence)
+	mustEqual(t, "last offset delta", h.LastOffsetDelta, kb.LastOffsetDelta)
+	mustEqual(t, "attributes", h.Attributes, kb.Attributes)
 	var kr kmsg.Record
 	if err := kr.ReadFrom(kb.Records); err != nil {
 		t.Fatal(err)
@@ -191,9 +205,14 @@ func TestPatches(t *testing.T) {
 	}
 	SetLogAppendTime(raw, 99)
 	h, err := ParseHeader(raw)
-	if err != nil || !CheckCRC(raw) || h.BaseOffset != 12345 || h.PartitionLeaderEpoch != 7 || !h.LogAppendTime() || h.MaxTimestamp != 99 {
-		t.Fatalf("%+v %v", h, err)
+	if err != nil {
+		t.Fatal(err)
 	}
+	mustEqual(t, "valid CRC", CheckCRC(raw), true)
+	mustEqual(t, "base offset", h.BaseOffset, 12345)
+	mustEqual(t, "leader epoch", h.PartitionLeaderEpoch, 7)
+	mustEqual(t, "log append time flag", h.LogAppendTime(), true)
+	mustEqual(t, "max timestamp", h.MaxTimestamp, 99)
 	for i, r := range readAll(t, raw) {
 		if r.Timestamp != 99 || r.Offset != 12345+int64(i) {
 			t.Fatalf("%+v", r)
@@ -219,13 +238,23 @@ func TestMarkers(t *testing.T) {
 	for _, commit := range []bool{true, false} {
 		raw := BuildMarker(77, 3, EndTxnMarker{Commit: commit, CoordinatorEpoch: 12}, testNow)
 		h, err := ParseHeader(raw)
-		if err != nil || !h.IsControl() || !h.IsTransactional() || h.ProducerID != 77 || h.ProducerEpoch != 3 || h.BaseSequence != NoSequence {
-			t.Fatalf("%+v %v", h, err)
+		if err != nil {
+			t.Fatal(err)
 		}
+		mustEqual(t, "control flag", h.IsControl(), true)
+		mustEqual(t, "transactional flag", h.IsTransactional(), true)
+		mustEqual(t, "producer ID", h.ProducerID, 77)
+		mustEqual(t, "producer epoch", h.ProducerEpoch, 3)
+		mustEqual(t, "base sequence", h.BaseSequence, NoSequence)
 		m, ts, ok, err := ParseMarker(raw)
-		if err != nil || !ok || m.Commit != commit || m.CoordinatorEpoch != 12 || ts != testNow {
-			t.Fatal(m, ts, ok, err)
+		if err != nil {
+			t.Fatal(err)
 		}
+		if !ok {
+			t.Fatal("the batch is not recognized as a marker")
+		}
+		mustEqual(t, "marker", m, EndTxnMarker{Commit: commit, CoordinatorEpoch: 12})
+		mustEqual(t, "timestamp", ts, testNow)
 	}
 	if _, _, ok, err := ParseMarker(BuildControl(ControlLeaderChange, []byte{0}, 1)); ok || err != nil {
 		t.Fatal(ok, err)

@@ -182,8 +182,15 @@ func TestRecompressKeepsTheRecords(t *testing.T) {
 			b := sample(from, 300, 1000)
 			h, _ := ParseHeader(b)
 			b, err := Recompress(&h, b, to, DefaultLevel, 0)
-			if stored, invalid := Validate(b, lenient); err != nil || invalid != nil || stored != h {
-				t.Fatalf("%s to %s: %v, %v, header %+v", from, to, err, invalid, h)
+			if err != nil {
+				t.Fatalf("%s to %s: %v", from, to, err)
+			}
+			stored, err := Validate(b, lenient)
+			if err != nil {
+				t.Fatalf("%s to %s: the result is invalid: %v", from, to, err)
+			}
+			if stored != h {
+				t.Fatalf("%s to %s: the stored header is %+v, want %+v", from, to, stored, h)
 			}
 			if got, err := Decompress(to, b[HeaderSize:], 1<<20); !bytes.Equal(got, want) {
 				t.Errorf("%s to %s: the records differ: %v", from, to, err)
@@ -197,8 +204,11 @@ func TestRecompressDoesNotBufferTheRecords(t *testing.T) {
 	h, _ := ParseHeader(b)
 	before := allocated()
 	_, err := Recompress(&h, b, None, DefaultLevel, 1<<20)
-	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != TooLarge || allocated()-before > 16<<20 {
-		t.Errorf("%v after allocating %d bytes", err, allocated()-before)
+	if e, ok := errors.AsType[*Error](err); !ok || e.Kind != TooLarge {
+		t.Errorf("got error %v, want one of kind TooLarge", err)
+	}
+	if n := allocated() - before; n > 16<<20 {
+		t.Errorf("allocated %d bytes, want at most 16 MiB", n)
 	}
 }
 

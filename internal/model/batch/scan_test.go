@@ -55,8 +55,11 @@ func TestScanAgreesWithWalkRecord(t *testing.T) {
 		if gotOK && err != nil {
 			t.Fatalf("records were read successfully, but with error: %v", err)
 		}
-		if gotOK != wantOK || (wantOK && got != want) {
-			t.Fatalf("scan: %v %+v, %v; walk: %v %+v", gotOK, got, err, wantOK, want)
+		if gotOK != wantOK {
+			t.Fatalf("scan accepts the record: %t (%v), walk: %t", gotOK, err, wantOK)
+		}
+		if wantOK && got != want {
+			t.Fatalf("scan returned %+v, walk returned %+v", got, want)
 		}
 		if cap(w.buf) > 16*windowSize {
 			t.Fatalf("the window grew to %d", cap(w.buf))

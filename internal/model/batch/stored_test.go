@@ -167,8 +167,15 @@ func TestFindRecordDoesNotKeepTheRecords(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		offset, timestamp, found := FindRecord(headerOf(t, b), b, 0, func(timestamp int64) bool { return timestamp > 1030 })
 		runtime.ReadMemStats(&after)
-		if allocated := after.TotalAlloc - before.TotalAlloc; !found || offset != 131 || timestamp != 1031 || allocated > 24<<20 {
-			t.Errorf("%v: found %v at offset %d and time %d, with %d bytes", codec, found, offset, timestamp, allocated)
+		if !found {
+			t.Errorf("%v: found no record", codec)
+		} else if offset != 131 {
+			t.Errorf("%v: got offset %d, want 131", codec, offset)
+		} else if timestamp != 1031 {
+			t.Errorf("%v: got timestamp %d, want 1031", codec, timestamp)
+		}
+		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 24<<20 {
+			t.Errorf("%v: allocated %d bytes, want at most 24 MiB", codec, allocated)
 		}
 	}
 }

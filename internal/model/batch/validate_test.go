@@ -164,8 +164,10 @@ func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 			b.Append(testNow, key, []byte("v"))
 		}
 		e := wantKind(t, "49 null keys", b.Build(nil), keyed, InvalidRecord)
-		if len(e.Records) != 10 || e.Records[0].Index != 3 || e.Records[9].Index != 93 {
-			t.Errorf("%s: %+v", codec, e.Records)
+		if len(e.Records) != 10 {
+			t.Errorf("%s: got %d record errors, want 10", codec, len(e.Records))
+		} else if first, last := e.Records[0].Index, e.Records[9].Index; first != 3 || last != 93 {
+			t.Errorf("%s: got errors for records %d to %d, want 3 to 93", codec, first, last)
 		}
 	}
 	b := NewBuilder(NoProducer())
@@ -212,9 +214,10 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	b.Append(testNow, nil, nil)
 	b.Append(math.MaxInt64, nil, nil)
 	var rejected *Error
-	if _, err := Validate(b.Build(nil), hour); !errors.As(err, &rejected) || rejected.Kind != InvalidTimestamp ||
-		len(rejected.Records) != 1 || rejected.Records[0].Index != 1 {
-		t.Errorf("50 record of a compressed batch: %v", err)
+	if _, err := Validate(b.Build(nil), hour); !errors.As(err, &rejected) || rejected.Kind != InvalidTimestamp {
+		t.Errorf("50 record of a compressed batch: got error %v, want one of kind InvalidTimestamp", err)
+	} else if len(rejected.Records) != 1 || rejected.Records[0].Index != 1 {
+		t.Errorf("50 record of a compressed batch: got record errors %+v, want one for index 1", rejected.Records)
 	}
 	append1 := hour
 	append1.LogAppendTime = true
@@ -230,8 +233,17 @@ func TestMaxTimestampCorrected(t *testing.T) {
 		raw := edit(sample(codec, 5, 5), func(h *Header, _ *[]byte) { h.MaxTimestamp = testNow + 999 })
 		info, err := Validate(raw, lenient)
 		h, _ := ParseHeader(raw)
-		if err != nil || info.MaxTimestamp != testNow+4 || h.MaxTimestamp != testNow+4 || !CheckCRC(raw) {
-			t.Errorf("%s: %+v %v", codec, info, err)
+		if err != nil {
+			t.Fatalf("%s: %v", codec, err)
+		}
+		if info.MaxTimestamp != testNow+4 {
+			t.Errorf("%s: the returned max timestamp is %d, want %d", codec, info.MaxTimestamp, int64(testNow+4))
+		}
+		if h.MaxTimestamp != testNow+4 {
+			t.Errorf("%s: the stored max timestamp is %d, want %d", codec, h.MaxTimestamp, int64(testNow+4))
+		}
+		if !CheckCRC(raw) {
+			t.Errorf("%s: the CRC is invalid after the correction", codec)
 		}
 	}
 }

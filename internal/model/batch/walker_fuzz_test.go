@@ -32,8 +32,14 @@ func FuzzWalker(f *testing.F) {
 				t.Fatalf("the walker has %d records", i)
 			}
 			got := briefs[i]
-			if h.BaseOffset+int64(got.OffsetDelta) != rec.Offset || !bytes.Equal(got.Key, rec.Key) || got.HasValue != (rec.Value != nil) {
-				t.Fatalf("record %d: walker returned %+v, reader returned %+v", i, got, rec)
+			if offset := h.BaseOffset + int64(got.OffsetDelta); offset != rec.Offset {
+				t.Fatalf("record %d: the walker has offset %d, the reader %d", i, offset, rec.Offset)
+			}
+			if !bytes.Equal(got.Key, rec.Key) {
+				t.Fatalf("record %d: the walker has key %q, the reader %q", i, got.Key, rec.Key)
+			}
+			if want := rec.Value != nil; got.HasValue != want {
+				t.Fatalf("record %d: the walker finds a value: %t, the reader: %t", i, got.HasValue, want)
 			}
 			i++
 		}

@@ -46,8 +46,14 @@ func TestAPITable(t *testing.T) {
 func checkBodies(t *testing.T, api API) {
 	request, response := lookupMessage(t, api.Name+"Request"), lookupMessage(t, api.Name+"Response")
 	for _, info := range []messageInfo{request, response} {
-		if info.key != int(api.Key) || info.low != api.MinVersion || info.high != api.MaxVersion || info.flexibleFrom != api.FlexibleFrom {
-			t.Errorf("%s is %+v", api.Name, info)
+		if info.key != int(api.Key) {
+			t.Errorf("%s has key %d, want %d", info.name, info.key, api.Key)
+		}
+		if info.low != api.MinVersion || info.high != api.MaxVersion {
+			t.Errorf("%s has versions %d to %d, want %d to %d", info.name, info.low, info.high, api.MinVersion, api.MaxVersion)
+		}
+		if info.flexibleFrom != api.FlexibleFrom {
+			t.Errorf("%s is flexible from version %d, want %d", info.name, info.flexibleFrom, api.FlexibleFrom)
 		}
 	}
 	if body := NewRequest(api.Key); body == nil || body.APIKey() != api.Key {
@@ -61,12 +67,21 @@ func checkBodies(t *testing.T, api API) {
 func TestVersions(t *testing.T) {
 	metadata, _ := LookupAPI(APIKeyMetadata)
 	handshake, _ := LookupAPI(APIKeySaslHandshake)
-	if !metadata.Valid(0) || metadata.Valid(-1) || metadata.Valid(metadata.MaxVersion+1) || handshake.Flexible(1) {
-		t.Error("versions")
+	for version, want := range map[int16]bool{-1: false, 0: true, metadata.MaxVersion + 1: false} {
+		if got := metadata.Valid(version); got != want {
+			t.Errorf("Metadata: Valid(%d) = %t, want %t", version, got, want)
+		}
 	}
-	if metadata.RequestHeaderVersion(8) != 1 || metadata.RequestHeaderVersion(9) != 2 ||
-		metadata.ResponseHeaderVersion(8) != 0 || metadata.ResponseHeaderVersion(9) != 1 {
-		t.Error("unexpected header versions")
+	if handshake.Flexible(1) {
+		t.Error("SaslHandshake version 1 is flexible")
+	}
+	for _, c := range []struct{ version, request, response int16 }{{8, 1, 0}, {9, 2, 1}} {
+		if got := metadata.RequestHeaderVersion(c.version); got != c.request {
+			t.Errorf("Metadata: RequestHeaderVersion(%d) = %d, want %d", c.version, got, c.request)
+		}
+		if got := metadata.ResponseHeaderVersion(c.version); got != c.response {
+			t.Errorf("Metadata: ResponseHeaderVersion(%d) = %d, want %d", c.version, got, c.response)
+		}
 	}
 }
 

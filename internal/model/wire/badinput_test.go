@@ -142,8 +142,10 @@ func TestArrayLimit(t *testing.T) {
 		body := append(AppendInt32(nil, int32(n)), make([]byte, n)...)
 		r := NewReader(body)
 		s := r.int8s(nil, false, false)
-		if ok := r.Err() == nil; ok != (n <= MaxArrayLength) || (ok && len(s) != n) {
-			t.Errorf("%d elements: %d, %v", n, len(s), r.Err())
+		if ok, want := r.Err() == nil, n <= MaxArrayLength; ok != want {
+			t.Errorf("%d elements: got error %v, want success: %t", n, r.Err(), want)
+		} else if ok && len(s) != n {
+			t.Errorf("decoded %d elements, want %d", len(s), n)
 		}
 	}
 }

@@ -20,8 +20,17 @@ func TestSubscription(t *testing.T) {
 		t.Errorf("%+v, %v", back, err)
 	}
 	back, err = DecodeSubscription(AppendSubscription(nil, &s, 0))
-	if err != nil || back.GenerationId != -1 || back.RackId != nil || len(back.OwnedPartitions) != 0 {
-		t.Errorf("version 0: %+v, %v", back, err)
+	if err != nil {
+		t.Fatalf("version 0: %v", err)
+	}
+	if back.GenerationId != -1 {
+		t.Errorf("version 0: got generation %d, want -1", back.GenerationId)
+	}
+	if back.RackId != nil {
+		t.Errorf("version 0: got rack %q, want none", *back.RackId)
+	}
+	if len(back.OwnedPartitions) != 0 {
+		t.Errorf("version 0: got owned partitions %+v, want none", back.OwnedPartitions)
 	}
 }
 

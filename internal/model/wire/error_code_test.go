@@ -25,16 +25,28 @@ func TestErrorCodes(t *testing.T) {
 		{GroupDeletionFailed, 134, "GROUP_DELETION_FAILED", false},
 		{StreamsTopologyDescriptionUpdateFailed, 135, "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", false},
 	} {
-		if int(c.code) != c.number || c.code.Name() != c.name || c.code.Retriable() != c.retriable {
-			t.Errorf("%d %s %t, want %+v", c.code, c.code.Name(), c.code.Retriable(), c)
+		if int(c.code) != c.number {
+			t.Errorf("%s has number %d, want %d", c.name, c.code, c.number)
+		}
+		if got := c.code.Name(); got != c.name {
+			t.Errorf("code %d has the name %s, want %s", c.number, got, c.name)
+		}
+		if got := c.code.Retriable(); got != c.retriable {
+			t.Errorf("%s: Retriable() = %t, want %t", c.name, got, c.retriable)
 		}
 	}
 }
 
 func TestUnknownErrorCode(t *testing.T) {
 	for _, code := range []ErrorCode{-2, ErrorCode(len(errorCodes)), 32767, -32768} {
-		if code.Retriable() || !strings.Contains(code.Name(), fmt.Sprint(int(code))) || code.Error() == "" {
-			t.Errorf("%d: %s, %s", code, code.Name(), code.Error())
+		if code.Retriable() {
+			t.Errorf("unknown code %d is retriable", code)
+		}
+		if !strings.Contains(code.Name(), fmt.Sprint(int(code))) {
+			t.Errorf("unknown code %d has the name %q, want the number in it", code, code.Name())
+		}
+		if code.Error() == "" {
+			t.Errorf("unknown code %d has no message", code)
 		}
 	}
 }
@@ -42,8 +54,11 @@ func TestUnknownErrorCode(t *testing.T) {
 func TestErrorCodeIsAnError(t *testing.T) {
 	err := fmt.Errorf("topic t: %w", UnknownTopicOrPartition)
 	var code ErrorCode
-	if !errors.Is(err, UnknownTopicOrPartition) || !errors.As(err, &code) || code != 3 {
-		t.Errorf("%v, code %d", err, code)
+	if !errors.Is(err, UnknownTopicOrPartition) {
+		t.Errorf("errors.Is does not find the code in %q", err)
+	}
+	if !errors.As(err, &code) || code != 3 {
+		t.Errorf("errors.As finds code %d in %q, want 3", code, err)
 	}
 	if got := UnknownTopicOrPartition.Error(); got != "This server does not host this topic-partition." {
 		t.Errorf("message %q", got)

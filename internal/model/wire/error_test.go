@@ -11,8 +11,11 @@ func TestErrorHasCodeAndMessage(t *testing.T) {
 		"100%":                 (&DocumentResponse{ErrorCode: InvalidRequest, ErrorMessage: new("100%")}).Err(),
 		InvalidRequest.Error(): (&DocumentResponse{ErrorCode: InvalidRequest}).Err(),
 	} {
-		if e, ok := errors.AsType[*Error](err); !ok || e.Error() != want || !errors.Is(err, InvalidRequest) {
-			t.Errorf("got %#v, want %q", err, want)
+		if e, ok := errors.AsType[*Error](err); !ok || e.Error() != want {
+			t.Errorf("got %#v, want an *Error with the message %q", err, want)
+		}
+		if !errors.Is(err, InvalidRequest) {
+			t.Errorf("got %#v, want the code InvalidRequest", err)
 		}
 	}
 	if err := new(DocumentResponse).Err(); err != nil {

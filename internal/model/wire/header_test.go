@@ -26,8 +26,12 @@ func TestRequestHeaderBytes(t *testing.T) {
 		}
 		r := NewReader(append(c.want, "body"...))
 		back, err := DecodeRequestHeader(r)
-		if err != nil || !reflect.DeepEqual(back, c.header) || string(r.Rest()) != "body" {
-			t.Errorf("%s: %+v, %v", c.name, back, err)
+		if err != nil {
+			t.Errorf("%s: %v", c.name, err)
+		} else if !reflect.DeepEqual(back, c.header) {
+			t.Errorf("%s: decoded %+v, want %+v", c.name, back, c.header)
+		} else if rest := string(r.Rest()); rest != "body" {
+			t.Errorf("%s: %q follows the header, want body", c.name, rest)
 		}
 	}
 }
@@ -59,8 +63,12 @@ func TestBadRequestHeaders(t *testing.T) {
 func TestUnusualClientIDsArePreserved(t *testing.T) {
 	for _, id := range []string{"", "\xff\xfe", "a\nb", "\x1b[31m", string(make([]byte, MaxStringLength))} {
 		h, err := DecodeRequestHeader(NewReader(RequestHeader{APIKeyFetch, 12, 1, &id}.Append(nil)))
-		if err != nil || h.ClientID == nil || *h.ClientID != id {
+		if err != nil {
 			t.Errorf("%.20q: %v", id, err)
+		} else if h.ClientID == nil {
+			t.Errorf("%.20q came back as null", id)
+		} else if *h.ClientID != id {
+			t.Errorf("%.20q came back as %.20q", id, *h.ClientID)
 		}
 	}
 }
@@ -90,8 +98,12 @@ func TestResponseHeaderBytes(t *testing.T) {
 			t.Errorf("%s: % x", c.name, got)
 		}
 		r := NewReader(c.want)
-		if id, err := DecodeResponseHeader(r, c.key, c.version); id != 7 || err != nil || r.Remaining() != 0 {
-			t.Errorf("%s: %d, %v", c.name, id, err)
+		if id, err := DecodeResponseHeader(r, c.key, c.version); err != nil {
+			t.Errorf("%s: %v", c.name, err)
+		} else if id != 7 {
+			t.Errorf("%s: got correlation ID %d, want 7", c.name, id)
+		} else if r.Remaining() != 0 {
+			t.Errorf("%s: %d bytes remain, want 0", c.name, r.Remaining())
 		}
 	}
 }

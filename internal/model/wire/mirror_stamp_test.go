@@ -17,8 +17,14 @@ func FuzzMirrorStamp(f *testing.F) {
 		value := want.AppendStamped(nil, stamp)
 		r := NewReader(value)
 		got.Decode(r, r.Int16())
-		if r.Err() != nil || got != want || MirrorStampOf(value) != stamp {
-			t.Fatalf("got %+v with %+v: %v", got, MirrorStampOf(value), r.Err())
+		if err := r.Err(); err != nil {
+			t.Fatal(err)
+		}
+		if got != want {
+			t.Fatalf("decoded %+v, want %+v", got, want)
+		}
+		if back := MirrorStampOf(value); back != stamp {
+			t.Fatalf("got stamp %+v, want %+v", back, stamp)
 		}
 		if MirrorStampOf(want.Append([]byte{0, 4}, 4)) != (MirrorStamp{}) {
 			t.Fatal("a local commit has a stamp")

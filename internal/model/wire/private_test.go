@@ -7,8 +7,20 @@ import (
 
 func TestPrivateAPIs(t *testing.T) {
 	a, ok := LookupAPI(APIKeyRaftMessages)
-	if !ok || a.Name != "RaftMessages" || a.RequestHeaderVersion(0) != 2 || a.ResponseHeaderVersion(0) != 1 || !a.Valid(0) || a.Valid(1) {
-		t.Errorf("%+v, %v", a, ok)
+	if !ok {
+		t.Fatal("the API is unknown")
+	}
+	if a.Name != "RaftMessages" {
+		t.Errorf("got name %q, want RaftMessages", a.Name)
+	}
+	if got := a.RequestHeaderVersion(0); got != 2 {
+		t.Errorf("got request header version %d, want 2", got)
+	}
+	if got := a.ResponseHeaderVersion(0); got != 1 {
+		t.Errorf("got response header version %d, want 1", got)
+	}
+	if !a.Valid(0) || a.Valid(1) {
+		t.Errorf("got versions %d to %d, want only 0", a.MinVersion, a.MaxVersion)
 	}
 	if a.Listeners.Has(BrokerListener) {
 		t.Error("raft messages are allowed on client listeners")

@@ -42,8 +42,14 @@ func TestReaderErrorIsSticky(t *testing.T) {
 		t.Fatalf("error %v", first)
 	}
 	r.UVarint()
-	if got := r.Int8(); got != 0 || r.Err() != first || r.Remaining() != 0 {
-		t.Errorf("after the error: %d, %v, %d bytes", got, r.Err(), r.Remaining())
+	if got := r.Int8(); got != 0 {
+		t.Errorf("read %d after the error, want 0", got)
+	}
+	if r.Err() != first {
+		t.Errorf("got error %v, want the first one: %v", r.Err(), first)
+	}
+	if r.Remaining() != 0 {
+		t.Errorf("%d bytes remain after the error, want 0", r.Remaining())
 	}
 	r.Reset([]byte{7})
 	if got := r.Int8(); got != 7 || r.Err() != nil {
@@ -62,8 +68,14 @@ func TestNulls(t *testing.T) {
 	if b := r.NullableBytes(); b != nil {
 		t.Errorf("NullableBytes % x", b)
 	}
-	if b := r.NullableCompactBytes(); b != nil || r.Err() != nil || r.Remaining() != 0 {
-		t.Errorf("NullableCompactBytes % x, %v, %d left", b, r.Err(), r.Remaining())
+	if b := r.NullableCompactBytes(); b != nil {
+		t.Errorf("NullableCompactBytes % x, want nil", b)
+	}
+	if err := r.Err(); err != nil {
+		t.Fatal(err)
+	}
+	if r.Remaining() != 0 {
+		t.Errorf("%d bytes remain, want 0", r.Remaining())
 	}
 }
 
@@ -75,9 +87,20 @@ func TestEmptyIsNotNull(t *testing.T) {
 	b = AppendNullableBytes(b, []byte{})
 	b = AppendNullableCompactBytes(b, []byte{})
 	r := NewReader(b)
-	if r.NullableString() == nil || r.NullableCompactString() == nil || r.NullableBytes() == nil ||
-		r.NullableCompactBytes() == nil || r.Err() != nil {
-		t.Errorf("something empty became null, or %v", r.Err())
+	if r.NullableString() == nil {
+		t.Error("an empty NullableString became null")
+	}
+	if r.NullableCompactString() == nil {
+		t.Error("an empty NullableCompactString became null")
+	}
+	if r.NullableBytes() == nil {
+		t.Error("empty NullableBytes became null")
+	}
+	if r.NullableCompactBytes() == nil {
+		t.Error("empty NullableCompactBytes became null")
+	}
+	if err := r.Err(); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -114,8 +137,14 @@ func TestAppendTruncatesLongStrings(t *testing.T) {
 	} {
 		r := NewReader(b)
 		s := r.string(name == "CompactString")
-		if r.Err() != nil || len(s) != MaxStringLength || r.Remaining() != 0 {
-			t.Errorf("%s: %d bytes, %v, %d left", name, len(s), r.Err(), r.Remaining())
+		if err := r.Err(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if len(s) != MaxStringLength {
+			t.Errorf("%s: got %d bytes, want %d", name, len(s), MaxStringLength)
+		}
+		if r.Remaining() != 0 {
+			t.Errorf("%s: %d bytes remain, want 0", name, r.Remaining())
 		}
 	}
 }

@@ -43,8 +43,12 @@ func TestMetadataRecordBytes(t *testing.T) {
 			t.Errorf("%T: % x, want % x", c.record, got, want)
 		}
 		back, version, err := DecodeMetadataRecord(want)
-		if err != nil || version != c.version || back.RecordType() != c.record.RecordType() {
-			t.Errorf("%T: %T version %d, %v", c.record, back, version, err)
+		if err != nil {
+			t.Errorf("%T: %v", c.record, err)
+		} else if version != c.version {
+			t.Errorf("%T: got version %d, want %d", c.record, version, c.version)
+		} else if back.RecordType() != c.record.RecordType() {
+			t.Errorf("%T came back as %T", c.record, back)
 		}
 	}
 }

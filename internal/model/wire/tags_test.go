@@ -24,8 +24,17 @@ func readTags(b []byte) (tags []uint32, text string, r *Reader) {
 
 func TestTags(t *testing.T) {
 	tags, text, r := readTags([]byte{3, 0, 2, 9, 9, 1, 3, 3, 'h', 'i', 0x80, 0x01, 0, 'e', 'n', 'd'})
-	if r.Err() != nil || !slices.Equal(tags, []uint32{0, 1, 128}) || text != "hi" || string(r.Rest()) != "end" {
-		t.Errorf("tags %d, %q, %v", tags, text, r.Err())
+	if err := r.Err(); err != nil {
+		t.Fatal(err)
+	}
+	if want := []uint32{0, 1, 128}; !slices.Equal(tags, want) {
+		t.Errorf("got tags %d, want %d", tags, want)
+	}
+	if text != "hi" {
+		t.Errorf("tag 1 is %q, want hi", text)
+	}
+	if rest := string(r.Rest()); rest != "end" {
+		t.Errorf("%q follows the tags, want end", rest)
 	}
 }
 
@@ -71,8 +80,12 @@ func TestLongTaggedField(t *testing.T) {
 			t.Fatalf("%d: prefix became % x", n, dst[:7])
 		}
 		_, text, r := readTags(dst[6:])
-		if r.Err() != nil || text != long || string(r.Rest()) != "end" {
-			t.Errorf("%d: %d bytes, %v", n, len(text), r.Err())
+		if err := r.Err(); err != nil {
+			t.Errorf("%d: %v", n, err)
+		} else if text != long {
+			t.Errorf("%d: got another text of %d bytes, want the %d that were written", n, len(text), len(long))
+		} else if rest := string(r.Rest()); rest != "end" {
+			t.Errorf("%d: %.20q follows the tags, want end", n, rest)
 		}
 	}
 }

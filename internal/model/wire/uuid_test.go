@@ -45,8 +45,15 @@ func TestParseUUIDIgnoresUnusedBits(t *testing.T) {
 func TestUUIDRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		u := UUID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "uuid"))
-		if back, err := ParseUUID(u.String()); err != nil || back != u || u.IsZero() != (u == ZeroUUID) {
-			t.Fatalf("%s became %s, %v", u, back, err)
+		back, err := ParseUUID(u.String())
+		if err != nil {
+			t.Fatalf("parsing %s: %v", u, err)
+		}
+		if back != u {
+			t.Fatalf("%s came back as %s", u, back)
+		}
+		if want := u == ZeroUUID; u.IsZero() != want {
+			t.Fatalf("%s: IsZero() = %t, want %t", u, u.IsZero(), want)
 		}
 	})
 }

@@ -54,8 +54,20 @@ func TestVarintsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		u, i, l := rapid.Uint32().Draw(t, "u"), rapid.Int32().Draw(t, "i"), rapid.Int64().Draw(t, "l")
 		r := NewReader(AppendVarlong(AppendVarint(AppendUVarint(nil, u), i), l))
-		if r.UVarint() != u || r.Varint() != i || r.Varlong() != l || r.Err() != nil || r.Remaining() != 0 {
-			t.Fatalf("%d %d %d: %v", u, i, l, r.Err())
+		if got := r.UVarint(); got != u {
+			t.Fatalf("UVarint() = %d, want %d (error: %v)", got, u, r.Err())
+		}
+		if got := r.Varint(); got != i {
+			t.Fatalf("Varint() = %d, want %d (error: %v)", got, i, r.Err())
+		}
+		if got := r.Varlong(); got != l {
+			t.Fatalf("Varlong() = %d, want %d (error: %v)", got, l, r.Err())
+		}
+		if err := r.Err(); err != nil {
+			t.Fatal(err)
+		}
+		if r.Remaining() != 0 {
+			t.Fatalf("%d bytes remain, want 0", r.Remaining())
 		}
 	})
 }

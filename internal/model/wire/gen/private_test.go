@@ -52,8 +52,11 @@ func TestTaggedFieldsCannotCollideWithKafkas(t *testing.T) {
 		return []fieldDefinition{{Name: "Topics", Fields: []fieldDefinition{f}}}
 	}
 	merged, err := mergeFields(existing(), inTopics(fieldDefinition{Name: "Own", Tag: new(firstPrivateTag)}))
-	if err != nil || len(merged) != 1 || len(merged[0].Fields) != 2 {
-		t.Errorf("got %+v, %v", merged, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(merged) != 1 || len(merged[0].Fields) != 2 {
+		t.Errorf("got %+v, want one field with 2 nested fields", merged)
 	}
 	for _, f := range []fieldDefinition{{Name: "Untagged"}, {Name: "LowTag", Tag: new(2)}, {Name: "Name", Tag: new(firstPrivateTag)}} {
 		if _, err := mergeFields(existing(), inTopics(f)); err == nil {

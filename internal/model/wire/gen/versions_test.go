@@ -72,7 +72,13 @@ func TestVersionSets(t *testing.T) {
 	if got := versionRange(4, 9).before(versionRange(4, 9)); !got.empty() {
 		t.Errorf("before itself: %s", got)
 	}
-	if versionRange(1, 3).has(0) || !versionRange(1, 3).has(3) || (versions{}).has(0) {
-		t.Error("has")
+	if versionRange(1, 3).has(0) {
+		t.Error("the range 1-3 has version 0")
+	}
+	if !versionRange(1, 3).has(3) {
+		t.Error("the range 1-3 lacks version 3")
+	}
+	if (versions{}).has(0) {
+		t.Error("the empty range has version 0")
 	}
 }
