@@ -32,8 +32,10 @@ func TestBearerMessages(t *testing.T) {
 		"n,,\x01auth=Bearer t\x01\x01n,,\x01auth=Bearer u\x01\x01": "",
 	} {
 		user, token, err := parseBearer(message)
-		if got := user + "/" + token; (err == nil) != (want != "") || (err == nil && got != want) {
-			t.Errorf("%q: %q, %v, want %q", message, got, err, want)
+		if got := user + "/" + token; (err == nil) != (want != "") {
+			t.Errorf("%q: got %q and error %v, want %q", message, got, err, want)
+		} else if err == nil && got != want {
+			t.Errorf("%q: got user and token %q, want %q", message, got, want)
 		}
 	}
 }
@@ -60,9 +62,14 @@ func TestBearerExchange(t *testing.T) {
 		if e := (*LoginError)(nil); errors.As(err, &e) {
 			response = append(response, e.Response...)
 		}
-		if user != want.user || string(response) != want.response || (err == nil) != (want.err == "") ||
-			(err != nil && !strings.HasPrefix(err.Error(), want.err)) {
-			t.Errorf("%q: %q, %q, %v", message, response, user, err)
+		if user != want.user {
+			t.Errorf("%q: got user %q, want %q", message, user, want.user)
+		}
+		if string(response) != want.response {
+			t.Errorf("%q: got response %q, want %q", message, response, want.response)
+		}
+		if (err == nil) != (want.err == "") || (err != nil && !strings.HasPrefix(err.Error(), want.err)) {
+			t.Errorf("%q: got error %v, want %q", message, err, want.err)
 		}
 		if err == nil && x.UntilMs() != 1234 {
 			t.Errorf("the login ends at %d", x.UntilMs())

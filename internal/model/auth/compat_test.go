@@ -44,8 +44,11 @@ func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 		s, first := begin()
 		message, verifier := final(first, c.before, c.password)
 		response, user, err := s.Step(message)
-		if (user == "alice") != c.accepted || (c.accepted && string(response) != verifier) {
-			t.Errorf("%+v: got %q, %q, %v", c, response, user, err)
+		if accepted := user == "alice"; accepted != c.accepted {
+			t.Errorf("%+v: got user %q and error %v, want accepted: %t", c, user, err, c.accepted)
+		}
+		if c.accepted && string(response) != verifier {
+			t.Errorf("%+v: got response %q, want %q", c, response, verifier)
 		}
 		other, _ := begin()
 		for _, server := range []*ScramServer{s, other} {
@@ -61,8 +64,14 @@ func TestFakeSaltLooksLikeRealOnes(t *testing.T) {
 	for _, model := range []string{strings.Repeat("\xff", 16), strings.Repeat("\x80", 64), "1abcdefghijklmnopqrstuvwxy"} {
 		s := UnknownUsers{Secret: []byte("secret"), Iterations: []int{4096}, Salts: [][]byte{[]byte(model)}}
 		salt := string(s.credential(ScramSHA256, "nobody").Salt)
-		if len(salt) != len(model) || salt == model || (strings.Trim(salt, digits) == "") != (strings.Trim(model, digits) == "") {
-			t.Errorf("got %q for real salts like %q", salt, model)
+		if len(salt) != len(model) {
+			t.Errorf("the fake salt for %q has %d bytes, want %d", model, len(salt), len(model))
+		}
+		if salt == model {
+			t.Errorf("the fake salt is the real salt %q", model)
+		}
+		if (strings.Trim(salt, digits) == "") != (strings.Trim(model, digits) == "") {
+			t.Errorf("the fake salt %q has another alphabet than %q", salt, model)
 		}
 	}
 }

@@ -101,10 +101,14 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			"nothing but a comma": {"a,b=c", "päss", func(int, string) string { return "," }},
 		} {
 			user, err := login(t, server(), mechanism, tc.user, tc.password, tc.change)
-			var errRejected *LoginError
-			if user != "" || !errors.As(err, &errRejected) ||
-				err.Error() != "Authentication failed during authentication due to invalid credentials with SASL mechanism "+mechanism {
-				t.Errorf("%s, %s: %q, %v", mechanism, what, user, err)
+			if user != "" {
+				t.Errorf("%s, %s: logged in as %q, want no user", mechanism, what, user)
+			}
+			want := "Authentication failed during authentication due to invalid credentials with SASL mechanism " + mechanism
+			if _, ok := errors.AsType[*LoginError](err); !ok {
+				t.Errorf("%s, %s: got %T (%v), want a *LoginError", mechanism, what, err, err)
+			} else if err.Error() != want {
+				t.Errorf("%s, %s: got error %q, want %q", mechanism, what, err, want)
 			}
 		}
 	}
@@ -148,8 +152,14 @@ func TestFakeSaltIsStable(t *testing.T) {
 		return salt
 	}
 	salt := exchange("a", "1")
-	if again := exchange("a", "1"); again != salt || salt == exchange("b", "1") || salt == exchange("a", "2") {
-		t.Error("salts do not depend on secret and user alone")
+	if again := exchange("a", "1"); again != salt {
+		t.Errorf("the same secret and user have the salts %s and %s", salt, again)
+	}
+	if salt == exchange("b", "1") {
+		t.Error("the salt does not depend on the user")
+	}
+	if salt == exchange("a", "2") {
+		t.Error("the salt does not depend on the secret")
 	}
 	if !strings.HasSuffix(salt, ",i=4096") {
 		t.Errorf("%s without other users", salt)

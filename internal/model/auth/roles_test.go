@@ -62,8 +62,15 @@ func FuzzDecodeGroups(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := DecodeGroups(groups.Encode()); err != nil || again != groups || !groups.Reported() {
-			t.Errorf("%q becomes %q, %v", text, again.Encode(), err)
+		again, err := DecodeGroups(groups.Encode())
+		if err != nil {
+			t.Fatalf("%q: decoding %q: %v", text, groups.Encode(), err)
+		}
+		if again != groups {
+			t.Errorf("%q: %q came back as %q", text, groups.Encode(), again.Encode())
+		}
+		if !groups.Reported() {
+			t.Errorf("%q: the decoded groups do not count as reported", text)
 		}
 	})
 }

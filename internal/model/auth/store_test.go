@@ -40,8 +40,12 @@ func TestStores(t *testing.T) {
 		}
 	}
 	for _, tc := range []struct{ file, password string }{{"trust.p12", "secret"}, {"trust.jks", "secret"}, {"trust.jks", ""}} {
-		if trusted, err := trustedIn(testFile(t, tc.file), tc.password); err != nil || len(trusted) != 1 || !trusted[0].Equal(want[0]) {
-			t.Errorf("%s with %q: %v, %v", tc.file, tc.password, trusted, err)
+		if trusted, err := trustedIn(testFile(t, tc.file), tc.password); err != nil {
+			t.Errorf("%s with %q: %v", tc.file, tc.password, err)
+		} else if len(trusted) != 1 {
+			t.Errorf("%s with %q: got %d certificates, want 1", tc.file, tc.password, len(trusted))
+		} else if !trusted[0].Equal(want[0]) {
+			t.Errorf("%s with %q: got another certificate (%v), want %v", tc.file, tc.password, trusted[0].Subject, want[0].Subject)
 		}
 	}
 	if _, err := trustedIn(testFile(t, "trust.jks"), "wrong"); err == nil {

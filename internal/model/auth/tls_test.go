@@ -121,8 +121,10 @@ func TestClientsAreNeverVerifiedWithPublicAuthorities(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := loaded.Server(); (err != nil) != rejected || (rejected && !strings.Contains(err.Error(), "ssl.truststore.location")) {
-			t.Errorf("ssl.client.auth=%s: %v", clientAuth, err)
+		if _, err := loaded.Server(); (err != nil) != rejected {
+			t.Errorf("ssl.client.auth=%s: got error %v, want an error: %t", clientAuth, err, rejected)
+		} else if rejected && !strings.Contains(err.Error(), "ssl.truststore.location") {
+			t.Errorf("ssl.client.auth=%s: got error %q, want it to name ssl.truststore.location", clientAuth, err)
 		}
 	}
 }

@@ -64,8 +64,14 @@ func TestIAMSignatureEqualsThatOfAWS(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var sent map[string]string
 				err := json.Unmarshal([]byte(firstMessage(t, mustLogin(t, props), c.address)), &sent)
-				if err != nil || sent["x-amz-signature"] != c.want || sent["x-amz-security-token"] != c.token {
-					t.Errorf("sent %v, %v, want the signature %s", sent, err, c.want)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got := sent["x-amz-signature"]; got != c.want {
+					t.Errorf("%s: sent the signature %q, want %q", c.address, got, c.want)
+				}
+				if got := sent["x-amz-security-token"]; got != c.token {
+					t.Errorf("%s: sent the security token %q, want %q", c.address, got, c.token)
 				}
 			})
 		}

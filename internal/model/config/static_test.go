@@ -156,12 +156,17 @@ func TestTablesAreSorted(t *testing.T) {
 			t.Error("a table is not sorted or holds a name twice")
 		}
 		for _, d := range defs {
-			if d.Doc == "" || d.Doc[len(d.Doc)-1] != '.' || len(d.Doc) > 130 {
-				t.Errorf("%s: documentation %q is not one short sentence", d.Name, d.Doc)
+			if d.Doc == "" || d.Doc[len(d.Doc)-1] != '.' {
+				t.Errorf("%s: documentation %q does not end with a period", d.Name, d.Doc)
+			}
+			if len(d.Doc) > 130 {
+				t.Errorf("%s: documentation has %d bytes, want at most 130", d.Name, len(d.Doc))
 			}
 			if d.HasDefault() {
-				if got, err := d.Parse(d.Default); err != nil || (got != d.Default && d.Name != "sasl.kerberos.principal.to.local.rules") {
-					t.Errorf("%s: default %q parses as %q, %v", d.Name, d.Default, got, err)
+				if got, err := d.Parse(d.Default); err != nil {
+					t.Errorf("%s: default %q: %v", d.Name, d.Default, err)
+				} else if got != d.Default && d.Name != "sasl.kerberos.principal.to.local.rules" {
+					t.Errorf("%s: default %q parses as %q, want it unchanged", d.Name, d.Default, got)
 				}
 			}
 			for _, syn := range d.Synonyms {

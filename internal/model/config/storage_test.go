@@ -45,14 +45,19 @@ func TestStorageSettings(t *testing.T) {
 	} {
 		s, err := Load(Standalone(), strings.Fields(c.settings))
 		if err != nil || c.err != "" {
-			if err == nil || c.err == "" || !strings.Contains(err.Error(), c.err) || strings.Contains(err.Error(), "hunter2") {
+			if err == nil || c.err == "" || !strings.Contains(err.Error(), c.err) {
 				t.Errorf("%s: got error %v, want %q", c.settings, err, c.err)
+			} else if strings.Contains(err.Error(), "hunter2") {
+				t.Errorf("%s: the error reveals the secret: %v", c.settings, err)
 			}
 			continue
 		}
 		got, ok := s.StorageLocation()
-		if ok != (c.want != StorageLocation{}) || (ok && got != c.want) || s.Bool(storageEnableKey) != ok {
-			t.Errorf("%s: got %+v, %t, want %+v", c.settings, got, ok, c.want)
+		if ok != (c.want != StorageLocation{}) || (ok && got != c.want) {
+			t.Errorf("%s: got location %+v, %t, want %+v", c.settings, got, ok, c.want)
+		}
+		if enabled := s.Bool(storageEnableKey); enabled != ok {
+			t.Errorf("%s: got %s=%t, want %t", c.settings, storageEnableKey, enabled, ok)
 		}
 	}
 

@@ -62,8 +62,11 @@ func TestStoredListenerSecurityConfigsAreIgnored(t *testing.T) {
 	}
 	const key = "listener.name.a.ssl.client.auth"
 	e, ignored := config.ResolveEffective(s, nil, map[string]string{key: "none", "listener.name.a.ssl.keystore.location": "/a"})
-	if len(ignored) != 1 || ignored[0].Name != key || len(e.PerBroker) != 1 {
-		t.Errorf("got %v in force and %v ignored, want only %s ignored", e.PerBroker, ignored, key)
+	if len(ignored) != 1 || ignored[0].Name != key {
+		t.Errorf("got %v ignored, want only %s", ignored, key)
+	}
+	if len(e.PerBroker) != 1 {
+		t.Errorf("got %v in force, want only the keystore location", e.PerBroker)
 	}
 }
 

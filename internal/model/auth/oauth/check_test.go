@@ -112,8 +112,12 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 		"ended within the skew": signed(t, jose.RS256, r, kid("r"), claims("exp", at.Unix()-29)),
 		"one audience":          signed(t, jose.RS256, r, kid("r"), claims("aud", "kafka", "scope", "a b")),
 	} {
-		if user, untilMs, err := c.Check(token); user.Name != "alice" || err != nil || untilMs <= at.UnixMilli() {
-			t.Errorf("%s: %q until %d, %v", what, user.Name, untilMs, err)
+		if user, untilMs, err := c.Check(token); err != nil {
+			t.Errorf("%s: %v", what, err)
+		} else if user.Name != "alice" {
+			t.Errorf("%s: got user %q, want alice", what, user.Name)
+		} else if untilMs <= at.UnixMilli() {
+			t.Errorf("%s: the login ends at %d, want after %d", what, untilMs, at.UnixMilli())
 		}
 	}
 	public := x509.MarshalPKCS1PublicKey(&r.PublicKey)
@@ -173,8 +177,15 @@ func TestClaimNames(t *testing.T) {
 	_, e, c := provided(t)
 	c.Rules = Rules{SubClaim: "client_id", ScopeClaim: "scp"}
 	token := signed(t, jose.ES256, e, map[string]any{"kid": "e"}, claims("client_id", "app", "aud", nil, "iss", nil, "scope", ""))
-	if user, untilMs, err := c.Check(token); user.Name != "app" || untilMs != (at.Unix()+300)*1000 || err != nil {
-		t.Errorf("%q until %d, %v", user.Name, untilMs, err)
+	user, untilMs, err := c.Check(token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if user.Name != "app" {
+		t.Errorf("got user %q, want app", user.Name)
+	}
+	if want := (at.Unix() + 300) * 1000; untilMs != want {
+		t.Errorf("the login ends at %d, want %d", untilMs, want)
 	}
 }
 

@@ -89,7 +89,15 @@ func TestUnusableKeysAreSkipped(t *testing.T) {
 		`"},{"kid":"padded","kty":"RSA","e":"AQAB","x5t":"odd","n":"` + modulus(2048) + `"}]}`
 	var skipped []string
 	keys, err := parseKeys([]byte(set), func(id string, _ error) { skipped = append(skipped, id) })
-	if err != nil || len(keys) != 1 || keys[0].KeyID != "padded" || len(skipped) != 3 {
-		t.Errorf("got %d keys, %v, and skipped %q, want only the key padded", len(keys), err, skipped)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(keys) != 1 {
+		t.Errorf("got %d keys, want 1", len(keys))
+	} else if keys[0].KeyID != "padded" {
+		t.Errorf("got key %q, want padded", keys[0].KeyID)
+	}
+	if len(skipped) != 3 {
+		t.Errorf("skipped the keys %q, want 3", skipped)
 	}
 }

@@ -94,8 +94,11 @@ func TestTokenEndpointErrors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, err := token(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) || requests.Load() != tc.requests {
-			t.Errorf("%s: %q, %v after %d requests, want %s", tc.url, text, err, requests.Load(), tc.want)
+		if text, err := token(t.Context()); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: got %q, %v, want the error %q", tc.url, text, err, tc.want)
+		}
+		if got := requests.Load(); got != tc.requests {
+			t.Errorf("%s: got %d requests, want %d", tc.url, got, tc.requests)
 		}
 	}
 }

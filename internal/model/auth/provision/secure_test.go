@@ -63,8 +63,14 @@ func TestSecondRunRenewsCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if first.Renewed || !second.Renewed || !second.Until.After(first.Until) {
-		t.Errorf("%v %v, then %v %v", first.Renewed, first.Until, second.Renewed, second.Until)
+	if first.Renewed {
+		t.Error("the first run reports a renewal")
+	}
+	if !second.Renewed {
+		t.Error("the second run reports no renewal")
+	}
+	if !second.Until.After(first.Until) {
+		t.Errorf("the renewed certificate expires at %v, want after %v", second.Until, first.Until)
 	}
 	for name, text := range kept {
 		if read(t, dir, name) != text {

@@ -43,8 +43,14 @@ kafka.clusters:
 		}
 		warnings, err := s.Check()
 		warned := strings.Join(warnings, "\n")
-		if strings.Join(got, " ") != c.want || err != nil || !strings.Contains(warned, c.warning) || (c.warning == "" && warned != "") {
-			t.Errorf("%s: got %s, %q, %v", c.environ, got, warnings, err)
+		if err != nil {
+			t.Errorf("%s: %v", c.environ, err)
+		}
+		if types := strings.Join(got, " "); types != c.want {
+			t.Errorf("%s: got types %q, want %q", c.environ, types, c.want)
+		}
+		if !strings.Contains(warned, c.warning) || (c.warning == "" && warned != "") {
+			t.Errorf("%s: got warnings %q, want %q", c.environ, warnings, c.warning)
 		}
 	}
 }

@@ -41,8 +41,12 @@ func TestSpellingsAndSources(t *testing.T) {
 		{"application-p.properties", "kafka.clusters[0].readOnly=true", "SPRING_CONFIG_LOCATION=DIR/ SPRING_PROFILES_ACTIVE=o,p"},
 	} {
 		s, err := load(t, c.file, c.text, strings.Fields(c.variables)...)
-		if err != nil || !s.On("KAFKA_CLUSTERS_0_READONLY") || !s.Recognized() {
-			t.Errorf("%+v: %v, %v", c, s, err)
+		if err != nil {
+			t.Errorf("%+v: %v", c, err)
+		} else if !s.On("KAFKA_CLUSTERS_0_READONLY") {
+			t.Errorf("%+v: the cluster is not read-only", c)
+		} else if !s.Recognized() {
+			t.Errorf("%+v: the settings are not recognized", c)
 		}
 	}
 }
@@ -61,9 +65,20 @@ func TestUnusableFiles(t *testing.T) {
 func TestReplacedClusterKeepsOnlyItsRestrictions(t *testing.T) {
 	s, err := load(t, "a.yml", "pin: 007\nkafka.clusters: [{readOnly: true, properties: {sasl.jaas.config: x}}, {name: second}]",
 		"SPRING_CONFIG_LOCATION=DIR/a.yml", "KAFKA_CLUSTERS_0_NAME=b", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=b:1")
-	if err != nil || s.Get("PIN") != "007" || !s.On("KAFKA_CLUSTERS_0_READONLY") || len(s.Properties("KAFKA_CLUSTERS_0_PROPERTIES", "")) > 0 ||
-		!slices.Equal(s.List("KAFKA_CLUSTERS"), []string{"KAFKA_CLUSTERS_0_"}) {
-		t.Error(s, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Get("PIN"); got != "007" {
+		t.Errorf("got PIN %q, want 007", got)
+	}
+	if !s.On("KAFKA_CLUSTERS_0_READONLY") {
+		t.Error("the cluster is no longer read-only")
+	}
+	if got := s.Properties("KAFKA_CLUSTERS_0_PROPERTIES", ""); len(got) > 0 {
+		t.Errorf("the cluster keeps the properties %v, want none", got)
+	}
+	if got, want := s.List("KAFKA_CLUSTERS"), []string{"KAFKA_CLUSTERS_0_"}; !slices.Equal(got, want) {
+		t.Errorf("got clusters %q, want %q", got, want)
 	}
 }
 
