@@ -31,7 +31,22 @@ func TestDenialsOfBrokersAreCombined(t *testing.T) {
 	}
 	collector := ClientErrorCollector{Query: ClientErrorsQuery{AllErrors: true, Controller: true}, Timeout: time.Minute}
 	all, err := collector.Collect(t.Context(), brokers)
-	if err != nil || len(all) != 2 || all[0].Count != 3 || !all[0].Failing() || all[1].Failing() || len(collector.Missing) != 2 {
-		t.Errorf("got %+v, %v; missing %v", all, err, collector.Missing)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) != 2 {
+		t.Fatalf("got client errors %+v, want 2", all)
+	}
+	if all[0].Count != 3 {
+		t.Errorf("the first error has count %d, want 3", all[0].Count)
+	}
+	if !all[0].Failing() {
+		t.Errorf("the first client is not failing: %+v", all[0])
+	}
+	if all[1].Failing() {
+		t.Errorf("the second client is failing: %+v", all[1])
+	}
+	if len(collector.Missing) != 2 {
+		t.Errorf("got missing nodes %v, want 2", collector.Missing)
 	}
 }

@@ -214,14 +214,27 @@ func TestEvaluate(t *testing.T) {
 		o := healthy()
 		fault.inject(&o)
 		r := Evaluate(o)
-		if r.Summary != fault.summary || (len(r.Findings) == 0) != (fault.cause == "") ||
-			(fault.cause != "" && !strings.Contains(r.Findings[0].Cause, fault.cause)) {
-			t.Errorf("want %q with cause %q, got %+v", fault.summary, fault.cause, r)
+		if r.Summary != fault.summary {
+			t.Errorf("got summary %q, want %q", r.Summary, fault.summary)
+		}
+		if (len(r.Findings) == 0) != (fault.cause == "") {
+			t.Errorf("%q: got findings %+v, want the cause %q", fault.summary, r.Findings, fault.cause)
+		} else if fault.cause != "" && !strings.Contains(r.Findings[0].Cause, fault.cause) {
+			t.Errorf("%q: got cause %q, want %q in it", fault.summary, r.Findings[0].Cause, fault.cause)
 		}
 		for _, f := range r.Findings {
 			missing = slices.DeleteFunc(missing, func(n Name) bool { return n == f.Name })
-			if f.Cause == "" || f.Remedy == "" || f.Count < 1 || !slices.Contains(r.Checked, f.Name) {
-				t.Errorf("incomplete finding %+v", f)
+			if f.Cause == "" {
+				t.Errorf("%q: finding %v has no cause", fault.summary, f.Name)
+			}
+			if f.Remedy == "" {
+				t.Errorf("%q: finding %v has no remedy", fault.summary, f.Name)
+			}
+			if f.Count < 1 {
+				t.Errorf("%q: finding %v has count %d, want at least 1", fault.summary, f.Name, f.Count)
+			}
+			if !slices.Contains(r.Checked, f.Name) {
+				t.Errorf("%q: finding %v is not among the checks %v", fault.summary, f.Name, r.Checked)
 			}
 		}
 	}
@@ -298,8 +311,15 @@ func TestReportHasTheAgeOfTheLastBackup(t *testing.T) {
 func TestExpiredSamplesAreNotChecked(t *testing.T) {
 	o := healthy()
 	o.Now = now.Add(time.Minute)
-	if r := Evaluate(o); !slices.Equal(r.Checked, []Name{StatusUnknown}) || len(r.Stale) != 9 || r.Critical() {
-		t.Errorf("got %+v", r)
+	r := Evaluate(o)
+	if want := []Name{StatusUnknown}; !slices.Equal(r.Checked, want) {
+		t.Errorf("checked %v, want %v", r.Checked, want)
+	}
+	if len(r.Stale) != 9 {
+		t.Errorf("got stale entries %v, want 9", r.Stale)
+	}
+	if r.Critical() {
+		t.Errorf("the report is critical: %+v", r.Findings)
 	}
 }
 

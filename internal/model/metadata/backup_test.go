@@ -31,21 +31,55 @@ func TestBackupsAndRestoresSurviveSnapshots(t *testing.T) {
 		}
 	}
 	loaded, _ := editor.Publish(1, 0)
-	if !slices.Equal(loaded.Backups(), []metadata.Backup{older, newer}) || loaded.Restore() != restore ||
-		!loaded.RetentionSuspended(topic) || !loaded.Restoring(topic, 0) || len(maps.Collect(loaded.SuspendedTopics())[topic]) != 1 {
-		t.Errorf("the snapshot has backups %+v and restore %+v", loaded.Backups(), loaded.Restore())
+	if got, want := loaded.Backups(), []metadata.Backup{older, newer}; !slices.Equal(got, want) {
+		t.Errorf("the snapshot has backups %+v, want %+v", got, want)
 	}
-	if d := metadata.Diff(metadata.Empty(), loaded); !d.Restore || len(d.Backups) != 2 || len(d.RestoredTopics) != 1 {
-		t.Errorf("difference from the empty image: %+v", d)
+	if got := loaded.Restore(); got != restore {
+		t.Errorf("the snapshot has restore %+v, want %+v", got, restore)
+	}
+	if !loaded.RetentionSuspended(topic) {
+		t.Error("retention is not suspended in the snapshot")
+	}
+	if !loaded.Restoring(topic, 0) {
+		t.Error("partition 0 is not being restored in the snapshot")
+	}
+	if got := maps.Collect(loaded.SuspendedTopics())[topic]; len(got) != 1 {
+		t.Errorf("the suspended topic has the entries %v in the snapshot, want 1", got)
+	}
+	diff := metadata.Diff(metadata.Empty(), loaded)
+	if !diff.Restore {
+		t.Error("the difference from the empty image lacks the restore")
+	}
+	if len(diff.Backups) != 2 {
+		t.Errorf("the difference from the empty image has backups %v, want 2", diff.Backups)
+	}
+	if len(diff.RestoredTopics) != 1 {
+		t.Errorf("the difference from the empty image has restored topics %v, want 1", diff.RestoredTopics)
 	}
 
 	next, d, err := image.Apply([]wire.Record{&wire.RemoveBackupRecord{Id: older.ID}, &wire.RemoveRemoteLogRecord{TopicId: topic}}, 2, 0)
-	if err != nil || len(next.Backups()) != 1 || next.Restoring(topic, 0) || len(d.Backups) != 1 || len(d.RemoteLogs) != 1 {
-		t.Errorf("delta %+v, %v", d, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := next.Backups(); len(got) != 1 {
+		t.Errorf("got backups %+v after the removal, want 1", got)
+	}
+	if next.Restoring(topic, 0) {
+		t.Error("partition 0 is still being restored after its remote log was removed")
+	}
+	if len(d.Backups) != 1 {
+		t.Errorf("the delta has backups %v, want 1", d.Backups)
+	}
+	if len(d.RemoteLogs) != 1 {
+		t.Errorf("the delta has remote logs %v, want 1", d.RemoteLogs)
 	}
 	for _, r := range []wire.Record{&wire.RestoredTopicRecord{TopicId: topic, Finished: true}, &wire.RemoveTopicRecord{TopicId: topic}} {
-		if next, d, err := image.Apply([]wire.Record{r}, 2, 0); err != nil || next.RetentionSuspended(topic) || len(d.RestoredTopics) != 1 {
-			t.Errorf("%T did not resume retention: %v", r, err)
+		if next, d, err := image.Apply([]wire.Record{r}, 2, 0); err != nil {
+			t.Errorf("%T: %v", r, err)
+		} else if next.RetentionSuspended(topic) {
+			t.Errorf("%T did not resume retention", r)
+		} else if len(d.RestoredTopics) != 1 {
+			t.Errorf("%T: the delta has restored topics %v, want 1", r, d.RestoredTopics)
 		}
 	}
 }

@@ -15,9 +15,14 @@ func TestBrolgaLevels(t *testing.T) {
 		{version: LatestBrolgaLevel + 1, ownFormats: true, newer: true},
 	} {
 		image := &Image{features: map[string]int16{BrolgaVersion: c.version, developmentStorageVersion: c.storage}}
-		err := image.CheckBrolgaFeatures()
-		if image.HasOwnFormats() != c.ownFormats || image.IsFromDevelopmentBuild() != c.development || (err != nil) != c.newer {
-			t.Errorf("%+v: got %v, %v and %v", c, image.HasOwnFormats(), image.IsFromDevelopmentBuild(), err)
+		if err := image.CheckBrolgaFeatures(); (err != nil) != c.newer {
+			t.Errorf("%+v: CheckBrolgaFeatures() = %v, want an error: %t", c, err, c.newer)
+		}
+		if got := image.HasOwnFormats(); got != c.ownFormats {
+			t.Errorf("%+v: HasOwnFormats() = %t, want %t", c, got, c.ownFormats)
+		}
+		if got := image.IsFromDevelopmentBuild(); got != c.development {
+			t.Errorf("%+v: IsFromDevelopmentBuild() = %t, want %t", c, got, c.development)
 		}
 	}
 }

@@ -103,18 +103,38 @@ func checkDelta(t *rapid.T, delta *Delta, from, to *Image) {
 		if i < 0 || !includes(delta.ChangedTopics[i].Partitions, want.Partitions) {
 			t.Fatalf("topic %s: partitions %v are not all in the delta", want.New.Name, want.Partitions)
 		}
-		if c := delta.ChangedTopics[i]; c.Old != want.Old || c.New != want.New || !slices.IsSorted(c.Partitions) {
-			t.Fatalf("topic %s: %+v, want %+v", want.New.Name, c, want)
+		c := delta.ChangedTopics[i]
+		if c.Old != want.Old {
+			t.Fatalf("topic %s: the old topic is %+v, want the instance %+v", want.New.Name, c.Old, want.Old)
+		}
+		if c.New != want.New {
+			t.Fatalf("topic %s: the new topic is %+v, want the instance %+v", want.New.Name, c.New, want.New)
+		}
+		if !slices.IsSorted(c.Partitions) {
+			t.Fatalf("topic %s: partitions %v are not sorted", want.New.Name, c.Partitions)
 		}
 	}
-	if !includes(delta.Configs, diff.Configs) || !includes(delta.Brokers, diff.Brokers) ||
-		!includes(delta.Controllers, diff.Controllers) || !includes(delta.Features, diff.Features) ||
-		!includes(delta.ACLs, diff.ACLs) || !includes(delta.ScramCredentials, diff.ScramCredentials) {
-		t.Fatalf("the delta %+v lacks something of %+v", delta, diff)
+	mustInclude(t, "configs", delta.Configs, diff.Configs)
+	mustInclude(t, "brokers", delta.Brokers, diff.Brokers)
+	mustInclude(t, "controllers", delta.Controllers, diff.Controllers)
+	mustInclude(t, "features", delta.Features, diff.Features)
+	mustInclude(t, "ACLs", delta.ACLs, diff.ACLs)
+	mustInclude(t, "SCRAM credentials", delta.ScramCredentials, diff.ScramCredentials)
+	if diff.ClientQuotas && !delta.ClientQuotas {
+		t.Fatal("the delta lacks the change of client quotas")
 	}
-	if (diff.ClientQuotas && !delta.ClientQuotas) || (diff.DelegationTokens && !delta.DelegationTokens) ||
-		(diff.ProducerIDs && !delta.ProducerIDs) {
-		t.Fatalf("the delta %+v lacks something of %+v", delta, diff)
+	if diff.DelegationTokens && !delta.DelegationTokens {
+		t.Fatal("the delta lacks the change of delegation tokens")
+	}
+	if diff.ProducerIDs && !delta.ProducerIDs {
+		t.Fatal("the delta lacks the change of producer IDs")
+	}
+}
+
+func mustInclude[E comparable](t *rapid.T, what string, got, want []E) {
+	t.Helper()
+	if !includes(got, want) {
+		t.Fatalf("the delta has the %s %v, want at least %v", what, got, want)
 	}
 }
 

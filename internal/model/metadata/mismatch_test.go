@@ -152,7 +152,16 @@ func TestTopicRecreated(t *testing.T) {
 	if again.TopicByName("t").ID != (wire.UUID{2}) || again.TopicByID(wire.UUID{1}) != nil {
 		t.Error("the topic has its old id")
 	}
-	if len(delta.CreatedTopics) != 1 || len(delta.DeletedTopics) != 1 || len(delta.ChangedTopics) != 0 || len(delta.Configs) != 1 {
-		t.Errorf("delta %+v", delta)
+	if n := len(delta.CreatedTopics); n != 1 {
+		t.Errorf("the delta has %d created topics, want 1", n)
+	}
+	if n := len(delta.DeletedTopics); n != 1 {
+		t.Errorf("the delta has %d deleted topics, want 1", n)
+	}
+	if n := len(delta.ChangedTopics); n != 0 {
+		t.Errorf("the delta has %d changed topics, want 0", n)
+	}
+	if len(delta.Configs) != 1 {
+		t.Errorf("the delta has the configs %v, want 1", delta.Configs)
 	}
 }

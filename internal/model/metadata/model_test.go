@@ -315,8 +315,14 @@ func sameState(t *rapid.T, i *Image, m *model) {
 	for name, want := range m.topics {
 		partitions += len(want.parts)
 		got := i.TopicByName(name)
-		if got == nil || got != i.TopicByID(want.id) || got.PartitionCount() != len(want.parts) {
-			t.Fatalf("topic %s is %+v, want %+v", name, got, want)
+		if got == nil {
+			t.Fatalf("topic %s is missing", name)
+		}
+		if byID := i.TopicByID(want.id); byID != got {
+			t.Fatalf("topic %s is %+v by name, but %+v by ID", name, got, byID)
+		}
+		if got.PartitionCount() != len(want.parts) {
+			t.Fatalf("topic %s has %d partitions, want %d", name, got.PartitionCount(), len(want.parts))
 		}
 		if got.Partition(int32(len(want.parts))) != nil || got.Partition(-1) != nil {
 			t.Fatalf("topic %s has partitions that do not exist", name)
@@ -335,8 +341,14 @@ func sameState(t *rapid.T, i *Image, m *model) {
 			t.Fatalf("configs of %v are %v, want %v", key, got, want)
 		}
 	}
-	if i.Config(TopicResource, "none") != nil || i.Broker(99) != nil || i.TopicByName("none") != nil {
-		t.Fatal("lookup of a missing key succeeded")
+	if got := i.Config(TopicResource, "none"); got != nil {
+		t.Fatalf("a missing topic has the configs %v, want nil", got)
+	}
+	if got := i.Broker(99); got != nil {
+		t.Fatalf("a missing broker is %+v, want nil", got)
+	}
+	if got := i.TopicByName("none"); got != nil {
+		t.Fatalf("a missing topic is %+v, want nil", got)
 	}
 	if i.Feature(GroupVersion) != m.features[GroupVersion] {
 		t.Fatalf("group.version %d", i.Feature(GroupVersion))

@@ -40,17 +40,44 @@ func TestRecordsWrittenByKafka(t *testing.T) {
 		t.Errorf("features %v", image.FinalizedFeatures())
 	}
 	b := image.Broker(1)
-	if b == nil || !b.Fenced || !b.InControlledShutdown || len(b.LogDirs) != 1 || len(b.Endpoints) != 1 || image.Controller(1) == nil {
-		t.Fatalf("broker %+v", b)
+	if b == nil {
+		t.Fatal("broker 1 is not registered")
+	}
+	if !b.Fenced {
+		t.Fatal("broker 1 is not fenced")
+	}
+	if !b.InControlledShutdown {
+		t.Fatal("broker 1 is not in controlled shutdown")
+	}
+	if len(b.LogDirs) != 1 {
+		t.Fatalf("broker 1 has log directories %v, want 1", b.LogDirs)
+	}
+	if len(b.Endpoints) != 1 {
+		t.Fatalf("broker 1 has endpoints %+v, want 1", b.Endpoints)
+	}
+	if image.Controller(1) == nil {
+		t.Fatal("controller 1 is not registered")
 	}
 	created := image.TopicByName("a.b_c")
 	if created == nil || created.Partition(0).Directory(1) != b.LogDirs[0] {
 		t.Fatalf("topic %+v", created)
 	}
 	// The broker was stopped, so the partition has no leader and the broker is in its ELR.
-	if p := created.Partition(0); p.Leader != NoLeader || p.LeaderEpoch != 1 || len(p.ISR) != 0 || len(p.ELR) != 1 ||
-		len(p.LastKnownELR) != 1 {
-		t.Errorf("partition %+v %+v", p, p.Placement)
+	p := created.Partition(0)
+	if p.Leader != NoLeader {
+		t.Errorf("got leader %d, want none", p.Leader)
+	}
+	if p.LeaderEpoch != 1 {
+		t.Errorf("got leader epoch %d, want 1", p.LeaderEpoch)
+	}
+	if len(p.ISR) != 0 {
+		t.Errorf("got ISR %v, want it empty", p.ISR)
+	}
+	if len(p.ELR) != 1 {
+		t.Errorf("got ELR %v, want one broker", p.ELR)
+	}
+	if len(p.LastKnownELR) != 1 {
+		t.Errorf("got last known ELR %v, want one broker", p.LastKnownELR)
 	}
 	if image.Config(BrokerResource, "")["min.insync.replicas"] == "" {
 		t.Error("the cluster has no min.insync.replicas")

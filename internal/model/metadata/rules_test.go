@@ -155,8 +155,15 @@ func TestOldPartitionRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := image.TopicByName("t").Partition(0); len(p.Directories) != 2 || p.Leader != 1 || p.LeaderRecoveryState != Recovered {
-		t.Fatalf("%+v %+v", p, p.Placement)
+	p := image.TopicByName("t").Partition(0)
+	if len(p.Directories) != 2 {
+		t.Fatalf("got directories %v, want 2", p.Directories)
+	}
+	if p.Leader != 1 {
+		t.Fatalf("got leader %d, want 1", p.Leader)
+	}
+	if p.LeaderRecoveryState != Recovered {
+		t.Fatalf("got leader recovery state %v, want Recovered", p.LeaderRecoveryState)
 	}
 }
 

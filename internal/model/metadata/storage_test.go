@@ -42,8 +42,14 @@ func TestPointersSurviveSnapshotsAndAreRemovedWithTheirTopic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := next.RemoteLog(keys[2].TopicID, 0); !ok || next.RemoteLogCount() != 1 || image.RemoteLogCount() != 3 {
-		t.Errorf("%d pointers became %d", image.RemoteLogCount(), next.RemoteLogCount())
+	if _, ok := next.RemoteLog(keys[2].TopicID, 0); !ok {
+		t.Error("the remote log of the untouched topic was removed")
+	}
+	if n := next.RemoteLogCount(); n != 1 {
+		t.Errorf("the new image has %d remote logs, want 1", n)
+	}
+	if n := image.RemoteLogCount(); n != 3 {
+		t.Errorf("the old image has %d remote logs, want 3", n)
 	}
 	if !slices.Equal(delta.RemoteLogs, keys[:2]) || len(delta.ChangedTopics) > 0 {
 		t.Errorf("delta %+v", delta)

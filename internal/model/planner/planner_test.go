@@ -230,8 +230,14 @@ func TestDrainMovesOnlyTheBrokersReplicas(t *testing.T) {
 	in := newCluster(1, 6, 0, 3, 40, 3, sizes()["skewed"])
 	in.Brokers[2].State, in.DrainOnly = Draining, true
 	r := Plan(in)
-	if r.MovedBytes != r.Before[2].Bytes || len(r.Moves) != r.Before[2].Replicas || r.After[2] != (Load{}) {
-		t.Errorf("%d moves of %d bytes: %v to %v", len(r.Moves), r.MovedBytes, r.Before, r.After)
+	if want := r.Before[2].Bytes; r.MovedBytes != want {
+		t.Errorf("moved %d bytes, want the %d of the drained broker", r.MovedBytes, want)
+	}
+	if want := r.Before[2].Replicas; len(r.Moves) != want {
+		t.Errorf("got %d moves, want %d, one for each replica of the drained broker", len(r.Moves), want)
+	}
+	if r.After[2] != (Load{}) {
+		t.Errorf("the drained broker keeps the load %+v, want none", r.After[2])
 	}
 	if rest := slices.Delete(r.After, 2, 3); spread(rest, bytesOf) > 1.1 {
 		t.Errorf("loads are %v", rest)
@@ -296,8 +302,14 @@ func TestPlansKeepTheInvariants(t *testing.T) {
 				loads[id-1].Bytes += after.Bytes
 				loads[id-1].Replicas++
 				added, state := !slices.Contains(before.Replicas, id), in.Brokers[id-1].State
-				if slices.Contains(after.Replicas[:j], id) || (added && state != Active) || (state == Draining && !failed && !before.Pinned) {
-					t.Fatalf("partition %d moves from %v to %v", i, before.Replicas, after.Replicas)
+				if slices.Contains(after.Replicas[:j], id) {
+					t.Fatalf("partition %d moves from %v to %v, which has broker %d twice", i, before.Replicas, after.Replicas, id)
+				}
+				if added && state != Active {
+					t.Fatalf("partition %d moves from %v to %v, but broker %d is not active", i, before.Replicas, after.Replicas, id)
+				}
+				if state == Draining && !failed && !before.Pinned {
+					t.Fatalf("partition %d moves from %v to %v, but broker %d is draining", i, before.Replicas, after.Replicas, id)
 				}
 				if added {
 					incoming[id-1] += after.Bytes

@@ -283,8 +283,15 @@ func FuzzShorten(f *testing.F) {
 	f.Add("client")
 	f.Add(strings.Repeat("é\xff", 200))
 	f.Fuzz(func(t *testing.T, name string) {
-		if short := shorten(name); len(short) > maxNameBytes || !utf8.ValidString(short) || short == shorten(name+"x") {
-			t.Errorf("shorten(%q) = %q", name, short)
+		short := shorten(name)
+		if len(short) > maxNameBytes {
+			t.Errorf("shorten(%q) has %d bytes, want at most %d", name, len(short), maxNameBytes)
+		}
+		if !utf8.ValidString(short) {
+			t.Errorf("shorten(%q) = %q, want valid UTF-8", name, short)
+		}
+		if short == shorten(name+"x") {
+			t.Errorf("%q and %q are both shortened to %q", name, name+"x", short)
 		}
 	})
 }
