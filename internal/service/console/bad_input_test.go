@@ -42,15 +42,29 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 		t.Fatalf("got %d records, want %d", len(page.Messages), len(nasty))
 	}
 	for i, m := range page.Messages {
-		if m.Key.Data != nasty[i] || m.Value.Data != nasty[i] || m.Headers[0].Name != nasty[i] || m.Headers[0].Value.Data != nasty[i] {
-			t.Errorf("%q was returned as %+v", nasty[i], m)
+		if m.Key.Data != nasty[i] {
+			t.Errorf("key is %q, want %q", m.Key.Data, nasty[i])
+		}
+		if m.Value.Data != nasty[i] {
+			t.Errorf("value is %q, want %q", m.Value.Data, nasty[i])
+		}
+		if m.Headers[0].Name != nasty[i] {
+			t.Errorf("header name is %q, want %q", m.Headers[0].Name, nasty[i])
+		}
+		if m.Headers[0].Value.Data != nasty[i] {
+			t.Errorf("header value is %q, want %q", m.Headers[0].Value.Data, nasty[i])
 		}
 	}
 	for _, path := range []string{"/", "/api/v1/clusters/fake/topics/t/messages", "/nowhere"} {
 		_, h, _ := w.raw("GET", path, "")
 		csp := h.Get("Content-Security-Policy")
-		if !strings.Contains(csp, "default-src 'none'") || !strings.Contains(csp, "script-src 'self'") || strings.Contains(csp, "unsafe") {
-			t.Errorf("%s: policy %q", path, csp)
+		for _, want := range []string{"default-src 'none'", "script-src 'self'"} {
+			if !strings.Contains(csp, want) {
+				t.Errorf("%s: policy %q lacks %q", path, csp, want)
+			}
+		}
+		if strings.Contains(csp, "unsafe") {
+			t.Errorf("%s: policy %q allows something unsafe", path, csp)
 		}
 	}
 	big := strings.Repeat(`{"a":`, 1000) + strings.Repeat("x", 10<<20)
@@ -428,9 +442,14 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 		t.Errorf("the log lacks the cause: %s", log)
 	}
 	for _, body := range []string{`{"name":`, `[]`, `{"name":1}`, `{"unknown":true}`, `{} {}`, "\x00"} {
-		if status, _, text := w.raw("POST", "/api/v1/clusters/fake/topics", body); status != 400 || strings.Contains(text, "view.") ||
-			strings.Contains(text, "goroutine") {
-			t.Errorf("%q: %d %s", body, status, text)
+		status, _, text := w.raw("POST", "/api/v1/clusters/fake/topics", body)
+		if status != 400 {
+			t.Errorf("%q: status is %v, want 400: %s", body, status, text)
+		}
+		for _, internal := range []string{"view.", "goroutine"} {
+			if strings.Contains(text, internal) {
+				t.Errorf("%q: the response reveals %q: %s", body, internal, text)
+			}
 		}
 	}
 }

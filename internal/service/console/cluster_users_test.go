@@ -58,8 +58,18 @@ func (w *testEnv) topicNames() string {
 // TestUsersSeeOnlyAuthorizedResources verifies that concurrent users each see the cluster with their own permissions.
 func TestUsersSeeOnlyAuthorizedResources(t *testing.T) {
 	w := newSecured(t)
-	if m := get[view.Meta](w, "GET", "/api/v1/meta", nil); !m.LoginRequired || !m.ClusterLogin || m.DefaultCluster != "" || m.Version != "" {
-		t.Errorf("before a login: %+v", m)
+	meta := get[view.Meta](w, "GET", "/api/v1/meta", nil)
+	if !meta.LoginRequired {
+		t.Error("before a login: LoginRequired is false, want true")
+	}
+	if !meta.ClusterLogin {
+		t.Error("before a login: ClusterLogin is false, want true")
+	}
+	if meta.DefaultCluster != "" {
+		t.Errorf("before a login: default cluster is %q, want none", meta.DefaultCluster)
+	}
+	if meta.Version != "" {
+		t.Errorf("before a login: version is %q, want none", meta.Version)
 	}
 	for _, r := range w.rows() {
 		if r.ID != "getMeta" && r.ID != "login" && r.ID != "beginSingleSignOn" {
@@ -129,10 +139,14 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 	w.login("root", "pw")
 	root := w.extra
 	trial := get[jsontype.Done](w, "POST", "users?dryRun=true", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
-	if !strings.HasPrefix(trial.Command, "brolga user set-password ada") ||
-		!strings.HasSuffix(trial.Command, "--command-config client.properties") ||
-		strings.Contains(trial.Command, "n3w") {
-		t.Errorf("command %s", trial.Command)
+	if want := "brolga user set-password ada"; !strings.HasPrefix(trial.Command, want) {
+		t.Errorf("command %q does not start with %q", trial.Command, want)
+	}
+	if want := "--command-config client.properties"; !strings.HasSuffix(trial.Command, want) {
+		t.Errorf("command %q does not end with %q", trial.Command, want)
+	}
+	if strings.Contains(trial.Command, "n3w") {
+		t.Errorf("command %q reveals the password", trial.Command)
 	}
 	get[jsontype.Done](w, "POST", "users", manage.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
 	waittest.Until(t, "ada is asked for her new password", func() bool {
@@ -147,9 +161,12 @@ func TestPasswordChangeEndsSessions(t *testing.T) {
 		t.Errorf("ada sees %q", got)
 	}
 	w.extra = root
-	if got := get[manage.UserList](w, "GET", "users", nil); len(got.Users) < 2 || got.Users[0].Name != "ada" ||
-		got.Users[0].Credentials[0].Mechanism != "SCRAM-SHA-256" {
-		t.Errorf("users %+v", got)
+	if users := get[manage.UserList](w, "GET", "users", nil).Users; len(users) < 2 {
+		t.Errorf("got the users %+v, want at least 2", users)
+	} else if users[0].Name != "ada" {
+		t.Errorf("the first user is %q, want ada", users[0].Name)
+	} else if got := users[0].Credentials[0].Mechanism; got != "SCRAM-SHA-256" {
+		t.Errorf("ada's mechanism is %q, want SCRAM-SHA-256", got)
 	}
 	get[jsontype.Done](w, "DELETE", "users/ada", nil)
 	w.rejected("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
@@ -239,9 +256,17 @@ func TestEnvironmentLogins(t *testing.T) {
 	}
 	all, err := environmentClusters(append(at("0", "SASL_MECHANISM=PLAIN"),
 		at("1", `SASL_JAAS_CONFIG=x required username="a" password="b";`)...))
-	if err != nil || !slices.Equal(all[0].Mechanisms, []string{"PLAIN"}) || all[0].Properties["security.protocol"] != "SSL" ||
-		all[1].Mechanisms != nil {
-		t.Errorf("%+v %v", all, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(all[0].Mechanisms, []string{"PLAIN"}) {
+		t.Errorf("the first cluster has the mechanisms %q, want only PLAIN", all[0].Mechanisms)
+	}
+	if got := all[0].Properties["security.protocol"]; got != "SSL" {
+		t.Errorf("the first cluster's security.protocol is %q, want SSL", got)
+	}
+	if all[1].Mechanisms != nil {
+		t.Errorf("the second cluster has the mechanisms %q, want nil", all[1].Mechanisms)
 	}
 	_, err = New(Options{Log: slog.New(slog.DiscardHandler), Clusters: []ClusterOptions{all[0], all[0]}})
 	if err == nil || !strings.Contains(err.Error(), "requires sasl.jaas.config") {

@@ -87,8 +87,16 @@ func TestConnectorEditKeepsAndHidesSecrets(t *testing.T) {
 	send := func(status int, method, path string, body any, want string) {
 		t.Helper()
 		got, text := w.send(method, path, body)
-		if got != status || !strings.Contains(text, want) || strings.Contains(text, "stored-") || strings.Contains(text, "new-pin") {
-			t.Errorf("%s %s: %d %s, want %d with %q and no secret", method, path, got, text, status, want)
+		if got != status {
+			t.Errorf("%s %s: status is %v, want %v: %s", method, path, got, status, text)
+		}
+		if !strings.Contains(text, want) {
+			t.Errorf("%s %s: the response lacks %q: %s", method, path, want, text)
+		}
+		for _, secret := range []string{"stored-", "new-pin"} {
+			if strings.Contains(text, secret) {
+				t.Errorf("%s %s: the response reveals the secret %q: %s", method, path, secret, text)
+			}
 		}
 	}
 	send(200, "GET", "connectors", nil, "failed with hidden")

@@ -48,17 +48,26 @@ func TestDecodedValuesAreListedSearchedAndExported(t *testing.T) {
 			t.Fatalf("search for %s returned %+v", c.text, page.Messages)
 		}
 		m := page.Messages[0]
-		if m.Value.Text != c.text || string(m.Value.Deserializer) != c.deserializer || cell(m.Fields[0]) != c.field {
-			t.Errorf("list: got %+v with field %q, want %+v", m.Value, cell(m.Fields[0]), c)
+		if m.Value.Text != c.text {
+			t.Errorf("list: text is %q, want %q", m.Value.Text, c.text)
+		}
+		if string(m.Value.Deserializer) != c.deserializer {
+			t.Errorf("list of %s: deserializer is %q, want %q", c.text, string(m.Value.Deserializer), c.deserializer)
+		}
+		if got := cell(m.Fields[0]); got != c.field {
+			t.Errorf("list of %s: field is %q, want %q", c.text, got, c.field)
 		}
 		full := get[records.Message](w, "GET", "topics/t/messages/0/"+text(offset)+"?valueDeserializer="+c.choice, nil)
 		if full.Value != m.Value {
 			t.Errorf("single record: got %+v, want %+v", full.Value, m.Value)
 		}
 		_, body := w.send("GET", "topics/t/messages/export"+query, nil)
-		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 || *rows[0].Value != c.text ||
-			rows[0].ValueDeserializer != c.deserializer {
-			t.Errorf("export of %s: %s", c.text, body)
+		if rows := readLines[records.ExportedRecord](t, body); len(rows) != 1 {
+			t.Errorf("export of %s: got %d rows, want 1: %s", c.text, len(rows), body)
+		} else if *rows[0].Value != c.text {
+			t.Errorf("export of %s: value is %q", c.text, *rows[0].Value)
+		} else if rows[0].ValueDeserializer != c.deserializer {
+			t.Errorf("export of %s: deserializer is %q, want %q", c.text, rows[0].ValueDeserializer, c.deserializer)
 		}
 	}
 	if page := get[view.MessagePage](w, "GET", "topics/t/messages?filter="+url.QueryEscape("key.id > 2000"), nil); len(page.Messages) != 1 {

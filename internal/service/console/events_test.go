@@ -63,9 +63,14 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 	w.extra = http.Header{}
 	w.login("ada", "pw")
 	waittest.Until(t, "ada sees an event", func() bool { return len(w.eventSentences()) > 0 })
-	if _, text := w.send("GET", "events", nil); strings.Contains(text, "secret") || strings.Contains(text, "hidden") ||
-		strings.Contains(text, "root") || !strings.Contains(text, "Topic orders was deleted.") {
-		t.Errorf("ada sees %s", text)
+	_, text := w.send("GET", "events", nil)
+	for _, private := range []string{"secret", "hidden", "root"} {
+		if strings.Contains(text, private) {
+			t.Errorf("ada sees %q in %s", private, text)
+		}
+	}
+	if want := "Topic orders was deleted."; !strings.Contains(text, want) {
+		t.Errorf("ada does not see %q in %s", want, text)
 	}
 	w.extra = root
 	if got := w.eventSentences(); len(got) != 3 {

@@ -86,8 +86,12 @@ func TestARestartingConsumerHasOneLink(t *testing.T) {
 	current := view.FlowClient{ClientID: "g-2", Rate: &view.FlowRate{Records: 6}}
 	for want, members := range map[float64][]view.FlowClient{4: nil, 10: {current}} {
 		flow := view.TopicFlow{Consumers: []view.FlowClient{former}, Groups: []view.FlowGroup{{Name: "g", Committed: 3, Clients: members}}}
-		if got := (applications{"g": "g"}).links(&flow); len(got) != 1 || got[0].Records != want || !got[0].Rereading {
-			t.Errorf("got %+v, want one link that re-reads at the rate %v", got, want)
+		if got := (applications{"g": "g"}).links(&flow); len(got) != 1 {
+			t.Errorf("got the links %+v, want one with the rate %v", got, want)
+		} else if got[0].Records != want {
+			t.Errorf("the link's rate is %v, want %v", got[0].Records, want)
+		} else if !got[0].Rereading {
+			t.Errorf("the link with the rate %v is not marked as re-reading", want)
 		}
 	}
 }

@@ -19,8 +19,14 @@ func TestDataFlowWithoutBrokerSupportClaimsNoProducerRate(t *testing.T) {
 	w.topic("orders", 1)
 	w.topic("other", 1)
 	v := get[view.DataFlow](w, "GET", "/api/v1/clusters/fake/data-flow?q=ORD", nil)
-	if !v.Unsupported || v.Matched != 1 || v.Topics[0].Written != nil {
-		t.Errorf("got %+v", v)
+	if !v.Unsupported {
+		t.Error("Unsupported is false, want true")
+	}
+	if v.Matched != 1 {
+		t.Fatalf("got %d matching topics, want 1", v.Matched)
+	}
+	if v.Topics[0].Written != nil {
+		t.Errorf("the producer rate is %+v, want none", *v.Topics[0].Written)
 	}
 }
 
@@ -32,8 +38,12 @@ func TestFlowsOfSeveralBrokersAreAddedUp(t *testing.T) {
 	}
 	// The consumer reads 100 records per second, and the leader moved five seconds ago.
 	b := flowBuilder{reports: []*adminapi.Flows{report(1500, 90_000), report(500, 5000)}, complete: true}
-	if got := b.topic(manage.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 || got[0].Rate.Records != 100 || *got[0].Lag != 8 {
-		t.Errorf("got %+v, want one consumer with rate 100 and lag 8", got)
+	if got := b.topic(manage.TopicRow{Name: "t"}, 10).Consumers; len(got) != 1 {
+		t.Errorf("got the consumers %+v, want one", got)
+	} else if got[0].Rate.Records != 100 {
+		t.Errorf("the consumer's rate is %v, want 100", got[0].Rate.Records)
+	} else if *got[0].Lag != 8 {
+		t.Errorf("the consumer's lag is %v, want 8", *got[0].Lag)
 	}
 	b.reports[1].Topics["t"][0].FlowClient = adminapi.FlowClient{API: adminapi.FlowFetch, Combined: adminapi.FlowOverflow}
 	if got := b.topic(manage.TopicRow{Name: "t"}, 10).Consumers[1]; !got.Partial || got.Lag != nil {
@@ -51,8 +61,13 @@ func TestMissingBrokersAreNamedOncePerReason(t *testing.T) {
 		errs:    []error{nil, context.DeadlineExceeded, wire.UnsupportedVersion, wire.BrokerNotAvailable},
 	}
 	got := s.warnings()
-	if len(got) != 2 || !strings.Contains(got[0], "broker 3 are missing (earlier release)") || !strings.Contains(got[1], "brokers 2, 4") {
-		t.Errorf("got %q", got)
+	if len(got) != 2 {
+		t.Fatalf("got the warnings %q, want 2", got)
+	}
+	for i, want := range []string{"broker 3 are missing (earlier release)", "brokers 2, 4"} {
+		if !strings.Contains(got[i], want) {
+			t.Errorf("warning %q lacks %q", got[i], want)
+		}
 	}
 }
 

@@ -75,8 +75,14 @@ func TestGroupRoutes(t *testing.T) {
 		t.Errorf("why: %+v", g.Why)
 	}
 	page := get[view.GroupPage](w, "GET", "groups?q=PIZ&state=empty&topic=t", nil)
-	if page.Matched != 1 || page.Groups[0].Lag != 10 || page.States[0] != "Empty" || page.Groups[0].TimeBehind == nil {
-		t.Errorf("page %+v", page)
+	if page.Matched != 1 {
+		t.Errorf("got %d matching groups, want 1", page.Matched)
+	} else if page.Groups[0].Lag != 10 {
+		t.Errorf("lag is %v, want 10", page.Groups[0].Lag)
+	} else if page.States[0] != "Empty" {
+		t.Errorf("the first state is %q, want Empty", page.States[0])
+	} else if page.Groups[0].TimeBehind == nil {
+		t.Error("the group has no TimeBehind")
 	}
 	if of := get[view.GroupPage](w, "GET", "topics/t/groups", nil); of.Matched != 1 || of.Groups[0].Lag != 10 {
 		t.Errorf("topic: got %+v", of)

@@ -126,8 +126,18 @@ func TestHiddenTransactionBlocksAGroupWithHiddenMembers(t *testing.T) {
 		clock.forward(200 * time.Millisecond)
 		return len(open) == 1
 	})
-	if s := open[0]; s.Hanging || s.PartitionList[0].Hanging || !s.PartitionList[0].HoldsUp || s.State != "Ongoing" {
-		t.Errorf("a transaction that may be active: %+v", s)
+	active := open[0]
+	if active.Hanging {
+		t.Error("a transaction that may be active is reported as hanging")
+	}
+	if active.PartitionList[0].Hanging {
+		t.Error("the partition of a transaction that may be active is reported as hanging")
+	}
+	if !active.PartitionList[0].HoldsUp {
+		t.Error("the transaction does not hold up its partition")
+	}
+	if active.State != "Ongoing" {
+		t.Errorf("the transaction's state is %q, want Ongoing", active.State)
 	}
 	waittest.Until(t, "the group is reported as blocked", func() bool {
 		clock.forward(200 * time.Millisecond)

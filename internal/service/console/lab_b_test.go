@@ -21,16 +21,33 @@ func TestLabPartB(t *testing.T) {
 	}
 	// 1. Find it, with its replicas, in-sync replicas and configs.
 	page := get[view.TopicPage](w, "GET", "topics?q=MYTO", nil)
-	if page.Matched != 1 || page.Topics[0].Name != "mytopic" || page.Topics[0].ReplicationFactor != 3 || page.Topics[0].Partitions != 5 {
-		t.Fatalf("found %+v", page)
+	if page.Matched != 1 {
+		t.Fatalf("got %d matching topics, want 1", page.Matched)
+	}
+	if page.Topics[0].Name != "mytopic" {
+		t.Fatalf("the matching topic is %q, want mytopic", page.Topics[0].Name)
+	}
+	if page.Topics[0].ReplicationFactor != 3 {
+		t.Fatalf("replication factor is %v, want 3", page.Topics[0].ReplicationFactor)
+	}
+	if page.Topics[0].Partitions != 5 {
+		t.Fatalf("got %d partitions, want 5", page.Topics[0].Partitions)
 	}
 	topic := get[manage.Topic](w, "GET", "topics/mytopic", nil)
 	if len(topic.PartitionList) != 5 {
 		t.Fatalf("got %d partitions, want 5", len(topic.PartitionList))
 	}
 	for _, p := range topic.PartitionList {
-		if p.Leader < 0 || len(p.Replicas) != 3 || !p.Replicas[0].InSync || p.End != 0 {
-			t.Errorf("partition %+v", p)
+		if p.Leader < 0 {
+			t.Errorf("partition %d: leader is %d, want a broker", p.Partition, p.Leader)
+		}
+		if len(p.Replicas) != 3 {
+			t.Errorf("partition %d: got %d replicas, want 3", p.Partition, len(p.Replicas))
+		} else if !p.Replicas[0].InSync {
+			t.Errorf("partition %d: the first replica is not in sync", p.Partition)
+		}
+		if p.End != 0 {
+			t.Errorf("partition %d: end offset is %v, want 0", p.Partition, p.End)
 		}
 	}
 	if c := get[manage.ConfigList](w, "GET", "topics/mytopic/configs", nil); len(c.Configs) < 10 {
@@ -53,8 +70,14 @@ func TestLabPartB(t *testing.T) {
 	keyed := get[records.Produced](w, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &value}}, Copies: 10,
 	})
-	if len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 || keyed.Partitions[0].Count != 10 {
-		t.Fatalf("written: %+v", keyed.Partitions)
+	if len(keyed.Partitions) != 1 {
+		t.Fatalf("one key was written to %+v, want one partition", keyed.Partitions)
+	}
+	if keyed.Partitions[0].Partition != 3 {
+		t.Fatalf("the key's partition is %v, want 3", keyed.Partitions[0].Partition)
+	}
+	if keyed.Partitions[0].Count != 10 {
+		t.Fatalf("got %d written records, want 10", keyed.Partitions[0].Count)
 	}
 	read := get[view.MessagePage](w, "GET", "topics/mytopic/messages?limit=100", nil)
 	if len(read.Messages) != 20 || !read.Progress.Complete {
@@ -66,7 +89,13 @@ func TestLabPartB(t *testing.T) {
 		}
 	}
 	facts := get[view.LearnFacts](w, "GET", "learn", nil)
-	if facts.Keyless != 10 || facts.WithKey != 10 || len(facts.KeyPartitions) != 1 || facts.KeyPartitions[0] != facts.Partitioner.Partition {
-		t.Errorf("tour facts: got %+v", facts)
+	if facts.Keyless != 10 {
+		t.Errorf("tour facts: got %d records without a key, want 10", facts.Keyless)
+	}
+	if facts.WithKey != 10 {
+		t.Errorf("tour facts: got %d records with a key, want 10", facts.WithKey)
+	}
+	if len(facts.KeyPartitions) != 1 || facts.KeyPartitions[0] != facts.Partitioner.Partition {
+		t.Errorf("tour facts: the key is in the partitions %v, want only %d", facts.KeyPartitions, facts.Partitioner.Partition)
 	}
 }

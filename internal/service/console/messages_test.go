@@ -77,8 +77,17 @@ func TestScanRoute(t *testing.T) {
 			}
 		}
 		end := events[len(events)-1].End
-		if values != want.values || end == nil || end.Progress.Matched != 2 || end.Progress.Stopped != want.stopped {
-			t.Fatalf("got %s, want %+v", text, want)
+		if values != want.values {
+			t.Fatalf("got the values %q, want %q: %s", values, want.values, text)
+		}
+		if end == nil {
+			t.Fatalf("the last event is not the end: %s", text)
+		}
+		if end.Progress.Matched != 2 {
+			t.Fatalf("got %d matches, want 2: %s", end.Progress.Matched, text)
+		}
+		if end.Progress.Stopped != want.stopped {
+			t.Fatalf("the reason to stop is %q, want %q: %s", end.Progress.Stopped, want.stopped, text)
 		}
 		q.Cursor = end.Next
 	}
@@ -93,12 +102,24 @@ func TestSingleMessageRoutes(t *testing.T) {
 	big := strings.Repeat("é", 700_000)
 	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
 	full := get[records.Message](w, "GET", "topics/t/messages/0/0?maxBytes=8000000", nil)
-	if full.Value.Data != big || full.Value.Truncated || full.Compression != "zstd" {
-		t.Errorf("the full record has %d bytes and compression %s", len(full.Value.Data), full.Compression)
+	if full.Value.Data != big {
+		t.Errorf("the full value (%d bytes) differs from the written one (%d bytes)", len(full.Value.Data), len(big))
+	}
+	if full.Value.Truncated {
+		t.Error("the full value is marked as truncated")
+	}
+	if full.Compression != "zstd" {
+		t.Errorf("compression is %q, want zstd", full.Compression)
 	}
 	_, h, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/0/0/value", "")
-	if text != big || h.Get("Content-Type") != "application/octet-stream" || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") {
-		t.Errorf("downloaded %d bytes as %s", len(text), h.Get("Content-Type"))
+	if text != big {
+		t.Errorf("the download (%d bytes) differs from the written value (%d bytes)", len(text), len(big))
+	}
+	if got, want := h.Get("Content-Type"), "application/octet-stream"; got != want {
+		t.Errorf("Content-Type is %q, want %q", got, want)
+	}
+	if got := h.Get("Content-Disposition"); !strings.HasPrefix(got, "attachment") {
+		t.Errorf("Content-Disposition is %q, want an attachment", got)
 	}
 	w.rejected("GET", "topics/t/messages/0/1", nil, 404, "NOT_FOUND")
 	w.rejected("GET", "topics/t/messages/0/0/header-0", nil, 404, "NOT_FOUND")
@@ -148,9 +169,17 @@ func TestProduceChecks(t *testing.T) {
 		}
 	}
 	dry := get[records.Produced](w, "POST", "topics/t/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{{Key: &text}}})
-	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != records.PartitionOf([]byte("x"), 2) ||
-		!strings.Contains(dry.Command, "brolga produce") {
-		t.Errorf("dry run %+v", dry)
+	if !dry.DryRun {
+		t.Error("the dry run is not marked as one")
+	}
+	if dry.Written != 0 {
+		t.Errorf("dry run: got %d written records, want 0", dry.Written)
+	}
+	if want := records.PartitionOf([]byte("x"), 2); dry.Records[0].Partition != want {
+		t.Errorf("dry run: partition is %v, want %v", dry.Records[0].Partition, want)
+	}
+	if !strings.Contains(dry.Command, "brolga produce") {
+		t.Errorf("dry run: command is %q, want brolga produce", dry.Command)
 	}
 	one := int32(1)
 	at := jsontype.Int64(1234)
@@ -158,8 +187,17 @@ func TestProduceChecks(t *testing.T) {
 		Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
 	})
 	m := get[records.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
-	if !m.Key.Null || !m.Value.Null || !m.Headers[0].Value.Null || m.Timestamp != 1234 {
-		t.Errorf("a tombstone was returned as %+v", m)
+	if !m.Key.Null {
+		t.Errorf("tombstone: key is %+v, want null", m.Key)
+	}
+	if !m.Value.Null {
+		t.Errorf("tombstone: value is %+v, want null", m.Value)
+	}
+	if !m.Headers[0].Value.Null {
+		t.Errorf("tombstone: header value is %+v, want null", m.Headers[0].Value)
+	}
+	if m.Timestamp != 1234 {
+		t.Errorf("tombstone: timestamp is %v, want 1234", m.Timestamp)
 	}
 	binary := view.Produce{Messages: []view.NewMessage{{Partition: &one, Value: new("AP8="), Encoding: records.EncodingBase64}}}
 	get[records.Produced](w, "POST", "topics/t/messages", binary)
@@ -190,8 +228,12 @@ func TestResendAndCopy(t *testing.T) {
 	}
 	page := get[view.MessagePage](w, "GET",
 		"topics/b/messages?position=oldest&filter="+url.QueryEscape(`headers["brolga-origin-topic"] == "a"`), nil)
-	if len(page.Messages) != 10 || page.Messages[0].Timestamp != 1_700_000_050_000 || page.Messages[0].Value.Data != "50" {
-		t.Errorf("topic b has %d records", len(page.Messages))
+	if len(page.Messages) != 10 {
+		t.Errorf("got %d records in topic b, want 10", len(page.Messages))
+	} else if page.Messages[0].Timestamp != 1_700_000_050_000 {
+		t.Errorf("the first copy's timestamp is %v, want 1700000050000", page.Messages[0].Timestamp)
+	} else if page.Messages[0].Value.Data != "50" {
+		t.Errorf("the first copy's value is %q, want 50", page.Messages[0].Value.Data)
 	}
 	in.To = "a"
 	if status, text := w.send("POST", "topics/a/messages/copy", in); status != 400 {
@@ -233,8 +275,14 @@ func TestTail(t *testing.T) {
 		read()
 	}
 	read()
-	if int(status.Dropped)+int(status.Sent) != 501+3 || status.Dropped == 0 || status.Sent > 3+501 {
-		t.Errorf("status %+v", status)
+	if int(status.Dropped)+int(status.Sent) != 501+3 {
+		t.Errorf("%d records were dropped and %d sent, want %d in all", status.Dropped, status.Sent, 501+3)
+	}
+	if status.Dropped == 0 {
+		t.Error("no record over the rate limit was dropped")
+	}
+	if status.Sent > 3+501 {
+		t.Errorf("%d records were sent, want at most %d", status.Sent, 3+501)
 	}
 	get[jsontype.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{Paused: true})
 	get[records.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})

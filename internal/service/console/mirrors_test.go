@@ -25,8 +25,15 @@ func TestMirrorWarningIsNotShownAsUncopied(t *testing.T) {
 
 func TestMirrorTopicWithUnknownLagIsNotReady(t *testing.T) {
 	topic := adminapi.MirrorTopic{State: adminapi.MirrorMirroring, CopiedRecords: new(int64(5))}
-	if v := mirrorTopicView(&topic); v.Ready || v.Percent != nil || v.Lag.Records != nil {
-		t.Errorf("%+v", v)
+	unknown := mirrorTopicView(&topic)
+	if unknown.Ready {
+		t.Error("a topic with unknown lag is ready")
+	}
+	if unknown.Percent != nil {
+		t.Errorf("progress is %v percent, want unknown", *unknown.Percent)
+	}
+	if unknown.Lag.Records != nil {
+		t.Errorf("lag is %v records, want unknown", *unknown.Lag.Records)
 	}
 	topic.LagRecords = new(int64(15))
 	if v := mirrorTopicView(&topic); v.Ready || *v.Percent != 25 {

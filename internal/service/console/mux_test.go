@@ -49,8 +49,11 @@ func FuzzPaths(f *testing.F) {
 		if to.row == nil {
 			return
 		}
-		if !known || (to.row.Method != method && method != "HEAD") {
-			t.Fatalf("%s %q leads to %s", method, path, to.row.ID)
+		if !known {
+			t.Fatalf("%s %q leads to %s, but is reported as unknown", method, path, to.row.ID)
+		}
+		if to.row.Method != method && method != "HEAD" {
+			t.Fatalf("%s %q leads to %s, which has the method %s", method, path, to.row.ID, to.row.Method)
 		}
 		for _, name := range to.row.Names() {
 			if to.vars(name) == "" {
@@ -63,8 +66,12 @@ func FuzzPaths(f *testing.F) {
 // TestNamesInPaths verifies that names may contain characters that are special in URL paths.
 func TestNamesInPaths(t *testing.T) {
 	find := routeResolver(false)
-	if to, _ := find("GET", "/clusters/c/groups/a%2Fb%20%25c"); to.row == nil || to.row.ID != "getGroup" || to.vars("group") != "a/b %c" {
-		t.Errorf("%+v", to)
+	if to, _ := find("GET", "/clusters/c/groups/a%2Fb%20%25c"); to.row == nil {
+		t.Error("a group with an escaped name has no route")
+	} else if to.row.ID != "getGroup" {
+		t.Errorf("the route of a group with an escaped name is %q, want getGroup", to.row.ID)
+	} else if got, want := to.vars("group"), "a/b %c"; got != want {
+		t.Errorf("group is %q, want %q", got, want)
 	}
 	if to, _ := find("GET", "/clusters/c/groups/..%2F%2F."); to.row == nil || to.vars("group") != "..//." {
 		t.Errorf("%+v", to)
@@ -72,8 +79,12 @@ func TestNamesInPaths(t *testing.T) {
 	if to, _ := find("POST", "/clusters/c/topics/bulk"); to.row == nil || to.row.ID != "bulkTopics" {
 		t.Errorf("%+v", to)
 	}
-	if to, _ := find("GET", "/clusters/c/topics/bulk"); to.row == nil || to.row.ID != "getTopic" || to.vars("topic") != "bulk" {
-		t.Errorf("topic named like a route: %+v", to)
+	if to, _ := find("GET", "/clusters/c/topics/bulk"); to.row == nil {
+		t.Error("topic named like a route: no route")
+	} else if to.row.ID != "getTopic" {
+		t.Errorf("topic named like a route: route is %q, want getTopic", to.row.ID)
+	} else if got := to.vars("topic"); got != "bulk" {
+		t.Errorf("topic named like a route: topic is %q, want bulk", got)
 	}
 	if to, known := find("PATCH", "/meta"); to.row != nil || !known {
 		t.Error("a path with a route for another method is reported as unknown")
@@ -85,8 +96,14 @@ func TestNamesInPaths(t *testing.T) {
 	}
 	ids := map[string]bool{}
 	for _, r := range table() {
-		if ids[r.ID] || r.Doc == "" || r.Tag == "" {
-			t.Errorf("row %+v", r.Route)
+		if ids[r.ID] {
+			t.Errorf("two routes have the ID %s", r.ID)
+		}
+		if r.Doc == "" {
+			t.Errorf("route %s has no documentation", r.ID)
+		}
+		if r.Tag == "" {
+			t.Errorf("route %s has no tag", r.ID)
 		}
 		ids[r.ID] = true
 	}

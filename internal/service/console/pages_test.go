@@ -80,8 +80,14 @@ func TestLab(t *testing.T) {
 func TestOverviewAndBrokers(t *testing.T) {
 	w := newTestEnv(t)
 	empty := get[view.Overview](w, "GET", "overview", nil)
-	if !empty.FirstRun || empty.Verdict.Status != history.LevelGood || !strings.Contains(empty.Verdict.Sentence, "3 brokers") {
-		t.Errorf("overview %+v", empty.Verdict)
+	if !empty.FirstRun {
+		t.Error("an empty cluster is not reported as a first run")
+	}
+	if empty.Verdict.Status != history.LevelGood {
+		t.Errorf("status is %v, want %v", empty.Verdict.Status, history.LevelGood)
+	}
+	if !strings.Contains(empty.Verdict.Sentence, "3 brokers") {
+		t.Errorf("verdict %q does not mention 3 brokers", empty.Verdict.Sentence)
 	}
 	w.topic("t", 6)
 	w.fill("t", 6, 60, func(int) string { return "x" })
@@ -108,8 +114,13 @@ func TestOverviewAndBrokers(t *testing.T) {
 	w.rejected("GET", "brokers/77", nil, 404, "NOT_FOUND")
 	w.rejected("GET", "brokers/x", nil, 404, "NOT_FOUND")
 	connect := get[view.Connect](w, "GET", "connect", nil)
-	if len(connect.Snippets) != 8 || len(connect.Advertised) != 3 || !strings.Contains(connect.Snippets[0].Text, connect.Bootstrap) {
-		t.Errorf("connect %+v", connect)
+	if len(connect.Snippets) != 8 {
+		t.Errorf("got %d snippets, want 8", len(connect.Snippets))
+	} else if !strings.Contains(connect.Snippets[0].Text, connect.Bootstrap) {
+		t.Errorf("the first snippet lacks %q: %s", connect.Bootstrap, connect.Snippets[0].Text)
+	}
+	if len(connect.Advertised) != 3 {
+		t.Errorf("got %d advertised addresses, want 3", len(connect.Advertised))
 	}
 	for _, s := range connect.Snippets {
 		if strings.Contains(s.Text, "BOOTSTRAP") || !strings.Contains(s.Text, ":") {
@@ -153,8 +164,14 @@ func TestAddedClustersSurviveRestart(t *testing.T) {
 	}
 	again := newTestEnv(t, func(o *Options) { o.StateFile = file })
 	list := get[view.ClusterList](again, "GET", "/api/v1/clusters", nil).Clusters
-	if len(list) != 2 || list[1].ID != "other-one" || list[1].Source != sampler.SourceAdded {
-		t.Fatalf("kept %+v", list)
+	if len(list) != 2 {
+		t.Fatalf("kept the clusters %+v, want 2", list)
+	}
+	if list[1].ID != "other-one" {
+		t.Fatalf("the added cluster's ID is %q, want other-one", list[1].ID)
+	}
+	if list[1].Source != sampler.SourceAdded {
+		t.Fatalf("the added cluster's source is %v, want %v", list[1].Source, sampler.SourceAdded)
 	}
 	get[view.TopicPage](again, "GET", "/api/v1/clusters/other-one/topics", nil)
 	again.rejected("DELETE", "/api/v1/clusters/fake", nil, 403, "FORBIDDEN")
@@ -198,8 +215,18 @@ func TestEnvironment(t *testing.T) {
 	if err != nil || len(got) != 2 {
 		t.Fatal(got, err)
 	}
-	if a := got[0]; a.Name != "local" || a.Bootstrap[0] != "a:1" || !a.ReadOnly || a.Properties["security.protocol"] != "SSL" {
-		t.Errorf("first %+v", a)
+	first := got[0]
+	if first.Name != "local" {
+		t.Errorf("first cluster: name is %q, want local", first.Name)
+	}
+	if first.Bootstrap[0] != "a:1" {
+		t.Errorf("first cluster: bootstrap servers are %q, want a:1 first", first.Bootstrap)
+	}
+	if !first.ReadOnly {
+		t.Error("first cluster: not read-only")
+	}
+	if protocol := first.Properties["security.protocol"]; protocol != "SSL" {
+		t.Errorf("first cluster: security.protocol is %q, want SSL", protocol)
 	}
 	if b := got[1]; b.Name != "b:2" || len(b.Bootstrap) != 2 {
 		t.Errorf("second %+v", b)
@@ -239,9 +266,21 @@ func TestArguments(t *testing.T) {
 		"--bootstrap", "a:1,b:2", "--name", "one", "--bootstrap=c:3", "--read-only", "--listener", "http://0.0.0.0:9/x",
 		"--allowed-host", "h.example,i.example",
 	}, nil, none)
-	if err != nil || len(a.Clusters) != 2 || a.Clusters[0].Name != "one" || len(a.Clusters[0].Bootstrap) != 2 ||
-		!a.ReadOnly || a.Hosts[0] != "h.example" {
-		t.Errorf("%+v %v", a, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(a.Clusters) != 2 {
+		t.Errorf("got %d clusters, want 2", len(a.Clusters))
+	} else if a.Clusters[0].Name != "one" {
+		t.Errorf("the first cluster's name is %q, want one", a.Clusters[0].Name)
+	} else if len(a.Clusters[0].Bootstrap) != 2 {
+		t.Errorf("the first cluster has the bootstrap servers %q, want 2", a.Clusters[0].Bootstrap)
+	}
+	if !a.ReadOnly {
+		t.Error("--read-only had no effect")
+	}
+	if a.Hosts[0] != "h.example" {
+		t.Errorf("the first allowed host is %q, want h.example", a.Hosts[0])
 	}
 	for _, wrong := range [][]string{{"--name", "x"}, {"--bootstrap", ""}, {"rest"}, {"--nothing"}} {
 		if _, err := parseArguments(wrong, nil, none); err == nil {

@@ -66,8 +66,14 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	}
 	same("the edited value", all[2].Value, []byte(edited))
 	same("the kept key", all[2].Key, old.Key)
-	if h := all[2].Headers; len(h) != 2 || h[0].Key != "\xffname" || h[1].Key != "new" || h[1].Value != nil {
-		t.Errorf("headers %v", h)
+	if h := all[2].Headers; len(h) != 2 {
+		t.Errorf("got the headers %v, want 2", h)
+	} else if h[0].Key != "\xffname" {
+		t.Errorf("the kept header's name is %q, want %q", h[0].Key, "\xffname")
+	} else if h[1].Key != "new" {
+		t.Errorf("the new header's name is %q, want new", h[1].Key)
+	} else if h[1].Value != nil {
+		t.Errorf("the new header's value is %q, want null", h[1].Value)
 	}
 
 	five := int32(5)

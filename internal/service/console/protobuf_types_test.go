@@ -13,8 +13,12 @@ func TestProtobufTypeOptionAndVariable(t *testing.T) {
 		a, err := parseArguments([]string{"--bootstrap-server", "localhost:1", "--protobuf-type", option}, environ, os.Getenv)
 		return a.Clusters, err
 	}
-	if k, err := parse(good, good); err != nil || len(k[0].Types) != 2 || !k[0].Types[0].Topics.MatchString("orders-eu") {
-		t.Errorf("got %+v, %v", k, err)
+	if k, err := parse(good, good); err != nil {
+		t.Errorf("valid types were rejected: %v", err)
+	} else if len(k[0].Types) != 2 {
+		t.Errorf("got %d types, want 2", len(k[0].Types))
+	} else if !k[0].Types[0].Topics.MatchString("orders-eu") {
+		t.Errorf("pattern %v does not match orders-eu", k[0].Types[0].Topics)
 	}
 	for _, bad := range [][2]string{{"orders=shop.Order", good}, {good, "orders=Order:" + namedTypeDir}} {
 		if _, err := parse(bad[0], bad[1]); err == nil {

@@ -69,9 +69,14 @@ func TestFramedRecordsAreDecodedEverywhere(t *testing.T) {
 		t.Errorf("list = %+v", got)
 	}
 	_, export := w.send("GET", "topics/orders/messages/export?position=oldest", nil)
-	if line := readLines[records.ExportedRecord](t, export)[1]; *line.Value != text || line.ValueDeserializer != "schema" ||
-		line.ValueSchema.ID != 1 {
-		t.Errorf("export = %s", export)
+	line := readLines[records.ExportedRecord](t, export)[1]
+	if *line.Value != text {
+		t.Errorf("export: value is %q, want %q", *line.Value, text)
+	}
+	if line.ValueDeserializer != "schema" {
+		t.Errorf("export: deserializer is %q, want schema", line.ValueDeserializer)
+	} else if line.ValueSchema.ID != 1 {
+		t.Errorf("export: schema ID is %v, want 1", line.ValueSchema.ID)
 	}
 	if got := get[view.DeadLetterPage](w, "GET", "topics/orders/dead-letters", nil).Letters[1].Value.Text; got != text {
 		t.Errorf("dead letter = %q", got)
@@ -98,8 +103,14 @@ func TestProduceWithSchema(t *testing.T) {
 	good := view.NewMessage{Value: new(`{"id":21,"note":"urgent"}`), ValueSchema: order}
 	bad := view.NewMessage{Value: new(`{"id":"x","note":null}`), ValueSchema: order}
 	p := w.rejected("POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{good, bad}}, 400, "INVALID_REQUEST")
-	if p.Field != "messages.1.value" || !strings.HasPrefix(p.Message, "Record 2: ") || len(w.orders("").Messages) != 0 {
-		t.Errorf("problem = %+v; nothing may be written", p)
+	if p.Field != "messages.1.value" {
+		t.Errorf("the rejected field is %q, want messages.1.value", p.Field)
+	}
+	if !strings.HasPrefix(p.Message, "Record 2: ") {
+		t.Errorf("message %q does not start by naming record 2", p.Message)
+	}
+	if n := len(w.orders("").Messages); n != 0 {
+		t.Errorf("a rejected request wrote %d records, want none", n)
 	}
 	example := get[view.SchemaExample](w, "GET", "subjects/events/versions/latest/example?message=B", nil).JSON
 	get[records.Produced](w, "POST", "topics/orders/messages", view.Produce{Messages: []view.NewMessage{
@@ -119,8 +130,21 @@ func TestProduceWithSchema(t *testing.T) {
 		t.Errorf("key = %q", got[1].Key)
 	}
 	page := w.orders("")
-	if v := page.Messages[3].Value; v.Text != `{"a":""}` || v.Schema.Message != "A" || v.Schema.Subject != "events" || v.Schema.GUID == "" {
-		t.Errorf("an empty message with its GUID in a header: %+v with schema %+v", v, v.Schema)
+	empty := page.Messages[3].Value
+	if want := `{"a":""}`; empty.Text != want {
+		t.Errorf("an empty message with its GUID in a header: text is %v, want %v", empty.Text, want)
+	}
+	if empty.Schema == nil {
+		t.Fatal("an empty message with its GUID in a header: no schema")
+	}
+	if empty.Schema.Message != "A" {
+		t.Errorf("an empty message with its GUID in a header: message type is %q, want A", empty.Schema.Message)
+	}
+	if empty.Schema.Subject != "events" {
+		t.Errorf("an empty message with its GUID in a header: subject is %q, want events", empty.Schema.Subject)
+	}
+	if empty.Schema.GUID == "" {
+		t.Error("an empty message with its GUID in a header: no GUID")
 	}
 }
 
@@ -178,11 +202,30 @@ func TestSchemaCheckReportsUnreadableRecordsAndGroups(t *testing.T) {
 			view.SchemaCheck{SchemaText: view.SchemaText{Schema: orderV2}, Records: 5})
 		return len(v.Groups) == 1 && v.Groups[0].Name == "billing"
 	})
-	if v.Checked != 5 || v.Unreadable != 3 || v.Null != 1 || len(v.Problems) != 2 {
-		t.Fatalf("result = %+v", v)
+	if v.Checked != 5 {
+		t.Fatalf("got %d checked records, want 5", v.Checked)
 	}
-	if p := v.Problems[0]; p.Count != 2 || p.SchemaID != "1" || p.Examples[0].Offset != 5 || p.Examples[0].Data != `{"id":1,"note":null}` {
-		t.Errorf("problem = %+v", p)
+	if v.Unreadable != 3 {
+		t.Fatalf("got %d unreadable records, want 3", v.Unreadable)
+	}
+	if v.Null != 1 {
+		t.Fatalf("got %d null records, want 1", v.Null)
+	}
+	if len(v.Problems) != 2 {
+		t.Fatalf("got the problems %+v, want 2", v.Problems)
+	}
+	first := v.Problems[0]
+	if first.Count != 2 {
+		t.Errorf("first problem: count is %v, want 2", first.Count)
+	}
+	if first.SchemaID != "1" {
+		t.Errorf("first problem: schema ID is %q, want 1", first.SchemaID)
+	}
+	if first.Examples[0].Offset != 5 {
+		t.Errorf("first problem: the example's offset is %v, want 5", first.Examples[0].Offset)
+	}
+	if want := `{"id":1,"note":null}`; first.Examples[0].Data != want {
+		t.Errorf("first problem: the example is %v, want %v", first.Examples[0].Data, want)
 	}
 	if p := w.rejected("POST", "topics/orders/schema-check", view.SchemaText{Schema: "{"}, 400, "INVALID_REQUEST"); p.Field != "schema" {
 		t.Errorf("problem = %+v", p)

@@ -16,17 +16,44 @@ func TestStatistics(t *testing.T) {
 		t.Helper()
 		status, text := w.send("POST", "topics/orders/statistics", q)
 		events := readLines[view.StatisticsEvent](t, text)
-		if status != 200 || len(events) == 0 || events[len(events)-1].End == nil {
-			t.Fatalf("%d %s", status, text)
+		if status != 200 {
+			t.Fatalf("status is %v, want 200: %s", status, text)
+		}
+		if len(events) == 0 || events[len(events)-1].End == nil {
+			t.Fatalf("the response has no end event: %s", text)
 		}
 		return *events[len(events)-1].End
 	}
 	v := count(view.StatisticsQuery{})
-	if v.Records != 700 || v.Seen != 700 || v.Total != 700 || v.NullKeys != 0 || v.Distinct != 7 || v.Estimated ||
-		len(v.TopKeys) != 7 || v.TopKeys[0].Count != 100 ||
-		v.Values.Max != 699 || v.Values.Sum != 699*350 || v.Newest-v.Oldest != 699_000 || len(v.Partitions) != 3 ||
-		v.Partitions[0].Records != 234 {
-		t.Errorf("%+v", v)
+	for _, c := range []struct {
+		what      string
+		got, want int64
+	}{
+		{"record count", int64(v.Records), 700},
+		{"seen count", int64(v.Seen), 700},
+		{"total", int64(v.Total), 700},
+		{"null key count", int64(v.NullKeys), 0},
+		{"distinct key count", int64(v.Distinct), 7},
+		{"largest value size", int64(v.Values.Max), 699},
+		{"sum of value sizes", int64(v.Values.Sum), 699 * 350},
+		{"time span", int64(v.Newest - v.Oldest), 699_000},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s is %d, want %d", c.what, c.got, c.want)
+		}
+	}
+	if v.Estimated {
+		t.Error("the statistics are estimated, want exact ones")
+	}
+	if len(v.TopKeys) != 7 {
+		t.Errorf("got %d top keys, want 7", len(v.TopKeys))
+	} else if v.TopKeys[0].Count != 100 {
+		t.Errorf("got %d records with the top key, want 100", v.TopKeys[0].Count)
+	}
+	if len(v.Partitions) != 3 {
+		t.Errorf("got %d partitions, want 3", len(v.Partitions))
+	} else if v.Partitions[0].Records != 234 {
+		t.Errorf("got %d records in the first partition, want 234", v.Partitions[0].Records)
 	}
 	sum := 0.0
 	for _, n := range v.Times.Values {

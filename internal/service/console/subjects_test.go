@@ -77,8 +77,18 @@ func TestSubjectListFetchesOnlyItsPage(t *testing.T) {
 	page := get[view.SubjectPage](w, "GET", "subjects?q=T201+value&offset=2&limit=3", nil)
 	want := view.SubjectRow{Name: "t2012-value", Type: "AVRO", Versions: 1, Latest: 1, ID: 1, Compatibility: "BACKWARD", Inherited: true,
 		Topic: "t2012", Part: "value"}
-	if page.Total != 3000 || page.Matched != 10 || len(page.Subjects) != 3 || page.Subjects[0] != want || page.Subjects[1].Topic != "" {
-		t.Errorf("page = %+v", page)
+	if page.Total != 3000 {
+		t.Errorf("got %d subjects in all, want 3000", page.Total)
+	}
+	if page.Matched != 10 {
+		t.Errorf("got %d matching subjects, want 10", page.Matched)
+	}
+	if len(page.Subjects) != 3 {
+		t.Errorf("got %d listed subjects, want 3", len(page.Subjects))
+	} else if page.Subjects[0] != want {
+		t.Errorf("the first subject is %+v, want %+v", page.Subjects[0], want)
+	} else if page.Subjects[1].Topic != "" {
+		t.Errorf("the second subject's topic is %q, want none", page.Subjects[1].Topic)
 	}
 	if n := r.requests.Load(); n > 3+3*3 {
 		t.Errorf("a page of 3 subjects took %d requests", n)
@@ -166,9 +176,14 @@ func TestAddedClusterKeepsItsRegistry(t *testing.T) {
 	_, list := restarted.send("GET", "/api/v1/clusters/other/subjects", nil)
 	_, deletion := restarted.send("POST", "/api/v1/clusters/other/subjects/orders-value/delete?dryRun=true", struct{}{})
 	_, clusters := restarted.send("GET", "/api/v1/clusters", nil)
-	if all := list + deletion + clusters + w.log.String(); !strings.Contains(list, "orders-value") ||
-		!strings.Contains(deletion, "--registry-user ada") || strings.Contains(all, "hunter2") {
-		t.Errorf("responses and log:\n%s", all)
+	if !strings.Contains(list, "orders-value") {
+		t.Errorf("the list lacks orders-value: %s", list)
+	}
+	if !strings.Contains(deletion, "--registry-user ada") {
+		t.Errorf("the deletion lacks --registry-user ada: %s", deletion)
+	}
+	if all := list + deletion + clusters + w.log.String(); strings.Contains(all, "hunter2") {
+		t.Errorf("the responses or the log reveal the password:\n%s", all)
 	}
 }
 
@@ -201,8 +216,17 @@ func TestRegistryURLCannotReadOtherServices(t *testing.T) {
 	} {
 		in := view.NewCluster{Name: "x", BootstrapServers: w.fake.ListenAddrs(), SchemaRegistry: &view.NewSchemaRegistry{URL: url}}
 		status, text := w.send("POST", "/api/v1/clusters?dryRun=true", in)
-		if status == http.StatusOK || !strings.Contains(text, want) || strings.Contains(text, "confidential") || followed.Load() {
-			t.Errorf("%s: %d %.300s, want %q", url, status, text, want)
+		if status == http.StatusOK {
+			t.Errorf("%s: the registry was accepted", url)
+		}
+		if !strings.Contains(text, want) {
+			t.Errorf("%s: the response lacks %q: %.300s", url, want, text)
+		}
+		if strings.Contains(text, "confidential") {
+			t.Errorf("%s: the response reveals what the server sent: %.300s", url, text)
+		}
+		if followed.Load() {
+			t.Errorf("%s: a redirect was followed", url)
 		}
 	}
 }
@@ -227,9 +251,14 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 		TLS: map[string]string{"ssl.keystore.location": "/key.jks", "ssl.keystore.password": "k", "ssl.truststore.location": "/trust.jks"},
 	}
 	o := all[0]
-	if !reflect.DeepEqual(o.Registry, want) || len(o.Properties) != 1 ||
-		o.Deserializers != (records.Deserializers{KeyDeserializer: "long", ValueDeserializer: "schema"}) {
-		t.Errorf("options = %+v", o)
+	if !reflect.DeepEqual(o.Registry, want) {
+		t.Errorf("registry is %+v, want %+v", o.Registry, want)
+	}
+	if len(o.Properties) != 1 {
+		t.Errorf("got the properties %v, want one", o.Properties)
+	}
+	if want := (records.Deserializers{KeyDeserializer: "long", ValueDeserializer: "schema"}); o.Deserializers != want {
+		t.Errorf("deserializers are %+v, want %+v", o.Deserializers, want)
 	}
 	if topic, part := want.TopicOf("k.orders", func(name string) bool { return name == "orders" }); topic != "orders" || part != "key" {
 		t.Errorf("subject k.orders belongs to %q, %q", topic, part)

@@ -134,8 +134,16 @@ func TestLook(t *testing.T) {
 	w.topic("t", 1)
 	got := get[view.Looks](w, "POST", "/api/v1/look", view.Look{At: []view.Subscription{
 		{Name: "x", Kind: view.SubTopics, Cluster: "fake"}, {Name: "y", Kind: view.SubTopic, Cluster: "fake", Topic: "none"}}})
-	if len(got.Events) != 2 || got.Events[0].Snapshot == nil || got.Events[0].Snapshot.Sub != "x" || got.Events[1].Error == nil {
-		t.Errorf("%+v", got)
+	if len(got.Events) != 2 {
+		t.Fatalf("got the events %+v, want 2", got.Events)
+	}
+	if got.Events[0].Snapshot == nil {
+		t.Errorf("the first event is %+v, want a snapshot", got.Events[0])
+	} else if got.Events[0].Snapshot.Sub != "x" {
+		t.Errorf("the snapshot's subscription is %q, want x", got.Events[0].Snapshot.Sub)
+	}
+	if got.Events[1].Error == nil {
+		t.Errorf("the event for a missing topic is %+v, want an error", got.Events[1])
 	}
 	w.rejected("POST", "/api/v1/look", view.Look{At: make([]view.Subscription, maxSubs+1)}, 400, "INVALID_REQUEST")
 }

@@ -35,8 +35,15 @@ func TestTopicRoutes(t *testing.T) {
 	}
 
 	get[jsontype.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
-	if c := get[manage.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
-		t.Errorf("the clone is %+v", c.TopicRow)
+	clone := get[manage.Topic](w, "GET", "topics/copy", nil)
+	if clone.Partitions != 2 {
+		t.Errorf("clone: got %d partitions, want 2", clone.Partitions)
+	}
+	if clone.ReplicationFactor != 3 {
+		t.Errorf("clone: replication factor is %v, want 3", clone.ReplicationFactor)
+	}
+	if clone.Records != 0 {
+		t.Errorf("clone: got %d records, want 0", clone.Records)
 	}
 	get[jsontype.Done](w, "POST", "topics/orders/partitions", manage.AddPartitions{Total: 4})
 	if c := get[manage.Topic](w, "GET", "topics/orders", nil); c.Partitions != 4 {
@@ -112,8 +119,13 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 func TestTopicRows(t *testing.T) {
 	k, m := clusterWithTopics(500)
 	rows, total := k.topicRows(m, view.TopicQuery{Search: "topic 49", Sort: "records", Desc: true})
-	if total != 500 || len(rows) != 15 || rows[0].Name != "topic-00499" {
-		t.Errorf("%d of %d, first %+v", len(rows), total, rows[0])
+	if total != 500 {
+		t.Errorf("got %d topics in all, want 500", total)
+	}
+	if len(rows) != 15 {
+		t.Errorf("got %d matching topics, want 15", len(rows))
+	} else if rows[0].Name != "topic-00499" {
+		t.Errorf("the first topic is %q, want topic-00499", rows[0].Name)
 	}
 	for _, sort := range view.TopicSort("").Values() {
 		up, _ := k.topicRows(m, view.TopicQuery{Sort: view.TopicSort(sort)})

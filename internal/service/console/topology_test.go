@@ -53,8 +53,15 @@ func TestTopologyShowsOwnersStandbysAndLag(t *testing.T) {
 
 func TestTopologyLimitsItsTasks(t *testing.T) {
 	v := topologyView(countingGroup(), metadataOf(map[string]int{"a": maxTopologyTasks - 1, "keys": 3}), nil)
-	if last := v.Subtopologies[1]; v.OmittedTasks != 2 || len(last.Tasks) != 1 || last.TaskCount != 3 {
-		t.Errorf("%d tasks are omitted, and the last subtopology lists %d of %d; want 2, 1 of 3", v.OmittedTasks, len(last.Tasks), last.TaskCount)
+	if v.OmittedTasks != 2 {
+		t.Errorf("got %d omitted tasks, want 2", v.OmittedTasks)
+	}
+	last := v.Subtopologies[1]
+	if len(last.Tasks) != 1 {
+		t.Errorf("last subtopology: got %d listed tasks, want 1", len(last.Tasks))
+	}
+	if last.TaskCount != 3 {
+		t.Errorf("last subtopology: task count is %v, want 3", last.TaskCount)
 	}
 }
 

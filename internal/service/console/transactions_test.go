@@ -70,9 +70,33 @@ func TestOpenTransactions(t *testing.T) {
 		shop = found.Transactions[0]
 		return slices.Equal(shop.Groups, []string{"Pizza"})
 	})
-	if p := shop.PartitionList; shop.ID != "shop" || shop.State != "Ongoing" || shop.Partitions != 2 || shop.Began == nil || shop.Hanging ||
-		len(p) != 2 || p[1].Partition != 2 || p[1].From == nil || *p[1].From != 10 || !p[1].HoldsUp || p[1].Waiting != 1 {
-		t.Errorf("transaction %+v", shop)
+	if shop.ID != "shop" {
+		t.Errorf("transactional ID is %q, want shop", shop.ID)
+	}
+	if shop.State != "Ongoing" {
+		t.Errorf("state is %q, want Ongoing", shop.State)
+	}
+	if shop.Partitions != 2 {
+		t.Errorf("partition count is %v, want 2", shop.Partitions)
+	}
+	if shop.Began == nil {
+		t.Error("the transaction has no start time")
+	}
+	if shop.Hanging {
+		t.Error("the transaction is reported as hanging")
+	}
+	if len(shop.PartitionList) != 2 {
+		t.Errorf("got %d listed partitions, want 2", len(shop.PartitionList))
+	} else if p := shop.PartitionList[1]; p.Partition != 2 {
+		t.Errorf("the second partition is %v, want 2", p.Partition)
+	} else if p.From == nil {
+		t.Error("partition 2 has no first offset, want 10")
+	} else if *p.From != 10 {
+		t.Errorf("the first offset in partition 2 is %v, want 10", *p.From)
+	} else if !p.HoldsUp {
+		t.Error("the transaction does not hold up partition 2")
+	} else if p.Waiting != 1 {
+		t.Errorf("got %d waiting records in partition 2, want 1", p.Waiting)
 	}
 	if m := list("?q=SHOP-2").Matched; m != 1 {
 		t.Errorf("%d found", m)
@@ -95,8 +119,14 @@ func TestOpenTransactions(t *testing.T) {
 	at := "transactions/" + text(shop.ProducerID)
 	abort := view.AbortTransaction{Epoch: shop.Epoch, Began: shop.Began}
 	trial := get[view.AbortedTransaction](w, "POST", at+"/abort?dryRun=true", abort)
-	if !trial.DryRun || trial.Blocked != "" || !strings.HasSuffix(trial.Command, "forceTerminateTransaction --transactionalId shop") {
-		t.Errorf("trial %+v", trial)
+	if !trial.DryRun {
+		t.Error("the dry run is not marked as one")
+	}
+	if trial.Blocked != "" {
+		t.Errorf("the abort is blocked: %s", trial.Blocked)
+	}
+	if want := "forceTerminateTransaction --transactionalId shop"; !strings.HasSuffix(trial.Command, want) {
+		t.Errorf("command %q does not end with %q", trial.Command, want)
 	}
 	if list("").Total != 2 {
 		t.Error("the dry run aborted the transaction")
@@ -106,9 +136,12 @@ func TestOpenTransactions(t *testing.T) {
 	w.rejected("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch, Began: &earlier}, 409, "INVALID_TXN_STATE")
 	w.rejected("POST", "transactions/x/abort", abort, 404, "NOT_FOUND")
 	get[view.AbortedTransaction](w, "POST", at+"/abort", abort)
-	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 || now.Transactions[0].State != "Empty" ||
-		now.Transactions[1].State != "Ongoing" {
-		t.Errorf("after it %+v", now)
+	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 {
+		t.Errorf("after the abort: got %d transactions, want 2", now.Total)
+	} else if now.Transactions[0].State != "Empty" {
+		t.Errorf("after the abort: the aborted transaction's state is %q, want Empty", now.Transactions[0].State)
+	} else if now.Transactions[1].State != "Ongoing" {
+		t.Errorf("after the abort: the other transaction's state is %q, want Ongoing", now.Transactions[1].State)
 	}
 	if last := get[view.Transaction](w, "GET", at, nil); last.ID != "shop" || last.State != "Empty" {
 		t.Errorf("completed transaction: got %+v", last)
@@ -173,8 +206,19 @@ func TestHangingTransaction(t *testing.T) {
 		return len(open) == 1
 	})
 	found := list()[0]
-	if !found.Hanging || found.ID != "" || found.Coordinator != -1 || found.Partitions != 2 || !found.PartitionList[0].HoldsUp {
-		t.Errorf("found %+v", found)
+	if !found.Hanging {
+		t.Error("the transaction is not reported as hanging")
+	}
+	if found.ID != "" {
+		t.Errorf("transactional ID is %q, want none", found.ID)
+	}
+	if found.Coordinator != -1 {
+		t.Errorf("coordinator is %v, want -1", found.Coordinator)
+	}
+	if found.Partitions != 2 {
+		t.Errorf("got %d partitions, want 2", found.Partitions)
+	} else if !found.PartitionList[0].HoldsUp {
+		t.Error("the transaction does not hold up its first partition")
 	}
 	at := "transactions/" + text(found.ProducerID) + "/abort"
 	abort := view.AbortTransaction{Epoch: found.Epoch}
@@ -187,9 +231,14 @@ func TestHangingTransaction(t *testing.T) {
 		return trial.Blocked == "" && strings.Count(trial.Command, "abort --topic t --partition") == 2 &&
 			strings.Contains(trial.Command, "--start-offset 0")
 	})
-	if done := get[view.AbortedTransaction](w, "POST", at, abort); len(done.Partitions) != 2 || !done.Partitions[0].OK ||
-		!done.Partitions[1].OK {
-		t.Errorf("done %+v", done)
+	done := get[view.AbortedTransaction](w, "POST", at, abort)
+	if len(done.Partitions) != 2 {
+		t.Errorf("got %d aborted partitions, want 2", len(done.Partitions))
+	}
+	for _, p := range done.Partitions {
+		if !p.OK {
+			t.Errorf("the abort failed in %+v", p)
+		}
 	}
 	if open := list(); len(open) != 0 {
 		t.Errorf("still open: %+v", open)

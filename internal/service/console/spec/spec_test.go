@@ -76,12 +76,22 @@ func TestOpenAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	get := doc.Paths["/a/{x}/b/{y}"]["get"]
-	if get.OperationID != "getThing" || len(get.Parameters) != 3 || get.Parameters[2].In != "query" {
-		t.Errorf("get %+v", get)
+	if get.OperationID != "getThing" {
+		t.Errorf("operation ID is %q, want getThing", get.OperationID)
+	}
+	if len(get.Parameters) != 3 {
+		t.Errorf("got the parameters %+v, want 3", get.Parameters)
+	} else if get.Parameters[2].In != "query" {
+		t.Errorf("the last parameter's location is %q, want query", get.Parameters[2].In)
 	}
 	s := doc.Components.Schemas["thing"]
-	if strings.Join(s.Required, " ") != "offset names maybe map raw path" || s.Properties["offset"]["format"] != "int64" ||
-		s.Properties["level"]["$ref"] != "#/components/schemas/Level" {
-		t.Errorf("schema %+v", s)
+	if got, want := strings.Join(s.Required, " "), "offset names maybe map raw path"; got != want {
+		t.Errorf("required properties are %q, want %q", got, want)
+	}
+	if got := s.Properties["offset"]["format"]; got != "int64" {
+		t.Errorf("the format of offset is %q, want int64", got)
+	}
+	if got, want := s.Properties["level"]["$ref"], "#/components/schemas/Level"; got != want {
+		t.Errorf("the $ref of level is %v, want %v", got, want)
 	}
 }

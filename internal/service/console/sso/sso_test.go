@@ -234,13 +234,23 @@ func TestRefresh(t *testing.T) {
 	e := newEnv(t)
 	s := e.login()
 	first := e.token(s)
-	if next, err := s.Refresh(); next != 45*time.Minute || err != nil || e.token(s) != first {
-		t.Fatal(next, err)
+	if next, err := s.Refresh(); err != nil {
+		t.Fatalf("early refresh: %v", err)
+	} else if next != 45*time.Minute {
+		t.Fatalf("the next refresh is in %v, want 45m", next)
+	}
+	if e.token(s) != first {
+		t.Fatal("an early refresh replaced the token")
 	}
 	e.advance(45 * time.Minute)
 	e.idp.Set(func(b *ssotest.Behavior) { b.Down = true })
-	if next, err := s.Refresh(); next != retryInterval || err != nil || e.token(s) != first {
-		t.Fatalf("during an outage: %v, %v", next, err)
+	if next, err := s.Refresh(); err != nil {
+		t.Fatalf("refresh during an outage: %v", err)
+	} else if next != retryInterval {
+		t.Fatalf("during an outage: the next refresh is in %v, want %v", next, retryInterval)
+	}
+	if e.token(s) != first {
+		t.Fatal("during an outage: the token was replaced")
 	}
 	e.idp.Set(func(b *ssotest.Behavior) { b.Down = false })
 	for range 2 { // each refresh token is valid once
@@ -296,8 +306,16 @@ func TestSessionWithoutRefreshTokenEndsWithItsToken(t *testing.T) {
 	s := e.login()
 	mustFail(t, s.Rejected(), "not a JWT")
 	e.advance(59 * time.Second)
-	if next, err := s.Refresh(); next != time.Second || err != nil || s.User != "alice" || e.token(s) != "opaque" {
-		t.Fatal(next, err, s.User)
+	if next, err := s.Refresh(); err != nil {
+		t.Fatalf("refresh before the expiry: %v", err)
+	} else if next != time.Second {
+		t.Fatalf("the next refresh is in %v, want 1s", next)
+	}
+	if s.User != "alice" {
+		t.Fatalf("user is %q, want alice", s.User)
+	}
+	if got := e.token(s); got != "opaque" {
+		t.Fatalf("token is %q, want opaque", got)
 	}
 	e.advance(time.Second)
 	_, err := s.Token()
@@ -310,9 +328,14 @@ func TestLogoutURLNeverContainsTheClusterCredential(t *testing.T) {
 		e := newEnv(t, func(c *Config) { c.UseIDToken = useID })
 		s := e.login()
 		to := s.LogoutURL()
-		if strings.Contains(to, e.token(s)) || strings.Contains(to, "id_token_hint") == useID ||
-			!strings.Contains(to, "post_logout_redirect_uri="+url.QueryEscape("https://console.example.com/kafka/")) {
-			t.Error(to)
+		if strings.Contains(to, e.token(s)) {
+			t.Errorf("UseIDToken %v: %s contains the cluster credential", useID, to)
+		}
+		if got := strings.Contains(to, "id_token_hint"); got == useID {
+			t.Errorf("UseIDToken %v: id_token_hint is present: %v, want %v: %s", useID, got, !useID, to)
+		}
+		if want := "post_logout_redirect_uri=" + url.QueryEscape("https://console.example.com/kafka/"); !strings.Contains(to, want) {
+			t.Errorf("UseIDToken %v: %s lacks %s", useID, to, want)
 		}
 	}
 }

@@ -30,8 +30,12 @@ func TestKeysFindsFrequentKeys(t *testing.T) {
 			t.Errorf("%s: %d, at most %d too high, not %d", got.Key, got.Count, got.Over, want)
 		}
 	}
-	if n, exact := k.Distinct(); exact || n < distinct*9/10 || n > distinct*11/10 {
-		t.Errorf("%d distinct keys, exact %v", n, exact)
+	n, exact := k.Distinct()
+	if exact {
+		t.Error("the number of distinct keys is reported as exact, want an estimate")
+	}
+	if n < distinct*9/10 || n > distinct*11/10 {
+		t.Errorf("got %d distinct keys, want within a tenth of %d", n, distinct)
 	}
 	if len(k.at) > maxCounted || len(k.hashes) > maxHashes {
 		t.Errorf("%d counters, %d hashes", len(k.at), len(k.hashes))
@@ -42,8 +46,10 @@ func TestSizes(t *testing.T) {
 	var s Sizes
 	for i := range int64(10_000) {
 		s.Add(i)
-		if b := bucketOf(i); upperBound(b) < i || (b > 0 && upperBound(b-1) >= i) {
-			t.Fatalf("%d is in bucket %d, up to %d", i, b, upperBound(b))
+		if b := bucketOf(i); upperBound(b) < i {
+			t.Fatalf("%d is in bucket %d, which ends at %d", i, b, upperBound(b))
+		} else if b > 0 && upperBound(b-1) >= i {
+			t.Fatalf("%d is in bucket %d, but the previous one reaches %d", i, b, upperBound(b-1))
 		}
 	}
 	for _, part := range []float64{0.5, 0.9, 0.99} {
@@ -66,8 +72,13 @@ func TestTimesGrow(t *testing.T) {
 		times.Add(1_700_000_000_000 + i*time.Minute.Milliseconds())
 	}
 	at, counts := times.Series()
-	if times.StepMs() != time.Hour.Milliseconds() || len(at) < 50 || len(at) > 52 || counts[10] != 60 {
-		t.Errorf("%d ms, %d buckets: %v", times.StepMs(), len(at), counts)
+	if times.StepMs() != time.Hour.Milliseconds() {
+		t.Errorf("step is %d ms, want an hour", times.StepMs())
+	}
+	if len(at) < 50 || len(at) > 52 {
+		t.Errorf("got %d buckets, want 50 to 52", len(at))
+	} else if counts[10] != 60 {
+		t.Errorf("the count of bucket 10 is %v, want 60", counts[10])
 	}
 	for _, far := range []int64{-1 << 62, 1<<63 - 1, -1} {
 		times.Add(far)

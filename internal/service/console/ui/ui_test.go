@@ -68,9 +68,17 @@ func TestContentEncoding(t *testing.T) {
 			}
 			continue
 		}
-		if !ok || h.Get("Content-Encoding") != c.encoding || h.Get("Content-Type") != c.kind || h.Get("Cache-Control") != c.cache ||
-			(c.body != "" && w.Body.String() != c.body) {
-			t.Errorf("%s for %q: %v %q %v", c.path, c.accepts, ok, w.Body, h)
+		if !ok {
+			t.Errorf("%s for %q: not served", c.path, c.accepts)
+			continue
+		}
+		for name, want := range map[string]string{"Content-Encoding": c.encoding, "Content-Type": c.kind, "Cache-Control": c.cache} {
+			if got := h.Get(name); got != want {
+				t.Errorf("%s for %q: %s is %q, want %q", c.path, c.accepts, name, got, want)
+			}
+		}
+		if c.body != "" && w.Body.String() != c.body {
+			t.Errorf("%s for %q: body is %q, want %q", c.path, c.accepts, w.Body, c.body)
 		}
 	}
 }

@@ -111,9 +111,13 @@ func (p *Provider) Authorize(authorizeURL string) *url.URL {
 	}
 	request := at.Query()
 	back, err := url.Parse(request.Get("redirect_uri"))
-	if err != nil || request.Get("client_id") != ClientID || request.Get("response_type") != "code" ||
-		request.Get("code_challenge_method") != "S256" {
-		p.t.Fatalf("invalid authorization request %s", authorizeURL)
+	if err != nil {
+		p.t.Fatalf("authorization request %s: redirect_uri: %v", authorizeURL, err)
+	}
+	for name, want := range map[string]string{"client_id": ClientID, "response_type": "code", "code_challenge_method": "S256"} {
+		if got := request.Get(name); got != want {
+			p.t.Fatalf("authorization request %s: %s is %q, want %q", authorizeURL, name, got, want)
+		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
