@@ -41,8 +41,14 @@ func FuzzNormalizeEscapes(f *testing.F) {
 			return
 		}
 		got := normalizeEscapes(text)
-		if err := json.Unmarshal(got, &after); err != nil || !reflect.DeepEqual(before, after) || !bytes.Equal(got, normalizeEscapes(got)) {
-			t.Fatalf("%s became %s: %v", text, got, err)
+		if err := json.Unmarshal(got, &after); err != nil {
+			t.Fatalf("%s became %s, which is invalid: %v", text, got, err)
+		}
+		if !reflect.DeepEqual(before, after) {
+			t.Fatalf("%s became %s, which has another value", text, got)
+		}
+		if again := normalizeEscapes(got); !bytes.Equal(got, again) {
+			t.Fatalf("%s became %s, which a second pass changes to %s", text, got, again)
 		}
 		if (checkSurrogates(text) == nil) != (checkSurrogates(got) == nil) {
 			t.Fatalf("%s became %s", text, got)
@@ -63,8 +69,11 @@ func FuzzProduceV2(f *testing.F) {
 		records := req.records
 		err = req.encode(&encoder{format: formatBinary}, &encoder{format: formatJSON})
 		for _, r := range records {
-			if (r.Value != nil && !json.Valid(r.Value)) || r.Partition < anyPartition {
-				t.Fatalf("got %+v", r)
+			if r.Value != nil && !json.Valid(r.Value) {
+				t.Fatalf("value %q is not JSON", r.Value)
+			}
+			if r.Partition < anyPartition {
+				t.Fatalf("partition is %d, want at least %d", r.Partition, anyPartition)
 			}
 		}
 		if _, response := v2Response(records, nil, nil, nil); err == nil && (len(records) == 0 || !json.Valid(response)) {
@@ -102,8 +111,14 @@ func FuzzEventID(f *testing.F) {
 			return
 		}
 		again, err := parsePosition(p.String())
-		if err != nil || !slices.Equal(p.cursors, again.cursors) || p.cursors[len(p.cursors)-1].partition < 0 {
-			t.Fatalf("%v became %v, %v", p, again, err)
+		if err != nil {
+			t.Fatalf("%v cannot be parsed again: %v", p, err)
+		}
+		if !slices.Equal(p.cursors, again.cursors) {
+			t.Fatalf("the cursors %v became %v", p.cursors, again.cursors)
+		}
+		if last := p.cursors[len(p.cursors)-1]; last.partition < 0 {
+			t.Fatalf("%q has the negative partition %d", id, last.partition)
 		}
 	})
 }
@@ -114,8 +129,15 @@ func TestTheWidestPositionFitsInAnEventID(t *testing.T) {
 		p.cursors = append(p.cursors, cursor{i * 100, 1<<49 - 1, 1<<21 - 2})
 	}
 	id := p.String() + endedSuffix
-	if got, err := parsePosition(id); err != nil || len(id) > maxEventID || !slices.Equal(got.cursors, p.cursors) {
+	got, err := parsePosition(id)
+	if err != nil {
 		t.Fatalf("an ID of %d bytes: %v", len(id), err)
+	}
+	if len(id) > maxEventID {
+		t.Fatalf("the ID has %d bytes, want at most %d", len(id), maxEventID)
+	}
+	if !slices.Equal(got.cursors, p.cursors) {
+		t.Fatalf("got the cursors %v, want %v", got.cursors, p.cursors)
 	}
 	if _, err := parsePosition(strings.TrimSuffix(id, endedSuffix)[:2000]); err == nil {
 		t.Fatal("a part of an ID was accepted")

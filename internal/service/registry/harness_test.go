@@ -115,8 +115,12 @@ func (r *instance) fails(request, body string, code int, parts ...string) {
 		Code    int `json:"error_code"`
 		Message string
 	}
-	if json.Unmarshal([]byte(got), &e) != nil || e.Code != code || !strings.HasPrefix(fmt.Sprint(code), fmt.Sprint(status)) {
+	if err := json.Unmarshal([]byte(got), &e); err != nil {
+		r.t.Errorf("%.100s: got %d %.500s, want error %d as JSON: %v", request, status, got, code, err)
+	} else if e.Code != code {
 		r.t.Errorf("%.100s: got %d %.500s, want error %d", request, status, got, code)
+	} else if !strings.HasPrefix(fmt.Sprint(code), fmt.Sprint(status)) {
+		r.t.Errorf("%.100s: HTTP status %d does not match error %d", request, status, code)
 	}
 	for _, part := range parts {
 		if !strings.Contains(e.Message, part) {

@@ -151,8 +151,17 @@ func TestAFullTableStillFillsItsColumns(t *testing.T) {
 			f.sendValues(`{"more":1,"price":2}`)
 			last := f.sales(f.writer(nil))[2]
 			p := must(progressOf(f.table()))
-			if last.Price != 2 || p.ErrorRows != 0 || p.OverflowRows != 1 || len(f.table().Schema().Fields) != columns {
-				t.Errorf("%s: got %+v and %+v", name, last, p)
+			if last.Price != 2 {
+				t.Errorf("%s: the last price is %v, want 2", name, last.Price)
+			}
+			if p.ErrorRows != 0 {
+				t.Errorf("%s: got %d error rows, want 0", name, p.ErrorRows)
+			}
+			if p.OverflowRows != 1 {
+				t.Errorf("%s: got %d overflow rows, want 1", name, p.OverflowRows)
+			}
+			if got := len(f.table().Schema().Fields); got != columns {
+				t.Errorf("%s: got %d columns, want %d", name, got, columns)
 			}
 			f.expectOmission("limit of 200 inferred columns")
 		})
@@ -163,8 +172,14 @@ func TestNewKafkaColumnsLeaveAnEarlierFieldOfTheirNameAlone(t *testing.T) {
 	own := column.Field{Name: "kafka_type", Type: column.Type{Kind: column.String}}
 	earlier, _, _ := iceberg.Schema{}.Union(append(kafkaFields()[:7], own), 0)
 	later, binding, _ := earlier.Union(append(kafkaFields(), own), 1)
-	if len(kafkaColumns(earlier)) != 7 || kafkaColumns(later)[own.Name] != "kafka_type_string" || binding[7].Index != len(kafkaFields()) {
-		t.Errorf("got %+v and %+v", later, binding)
+	if got := kafkaColumns(earlier); len(got) != 7 {
+		t.Errorf("the earlier schema has the Kafka columns %v, want 7", got)
+	}
+	if got := kafkaColumns(later)[own.Name]; got != "kafka_type_string" {
+		t.Errorf("the new Kafka column's name is %q, want kafka_type_string", got)
+	}
+	if want := len(kafkaFields()); binding[7].Index != want {
+		t.Errorf("the index in binding 7 is %v, want %v", binding[7].Index, want)
 	}
 }
 

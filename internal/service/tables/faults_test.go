@@ -177,8 +177,15 @@ func TestAHungStoreMakesTheTableFallBehind(t *testing.T) {
 		}
 		close(resume)
 		time.Sleep(time.Second)
-		if status := w.Status()[0]; status.Behind || status.State != adminapi.TableCurrent || status.Rows != 2 {
-			t.Errorf("got %+v", status)
+		status := w.Status()[0]
+		if status.Behind {
+			t.Error("the table is still behind after it resumed")
+		}
+		if status.State != adminapi.TableCurrent {
+			t.Errorf("state is %v, want %v", status.State, adminapi.TableCurrent)
+		}
+		if status.Rows != 2 {
+			t.Errorf("got %d rows, want 2", status.Rows)
 		}
 	})
 }
@@ -196,8 +203,12 @@ func TestRetentionDropsOnlyOldRows(t *testing.T) {
 			time.Sleep(step)
 		}
 		rows := f.rows(f.table())
-		if n := len(rows); n < kept || n > kept*5/4+1 || rows[0].Offset != int64(100-n) || rows[n-1].Partition != 0 {
-			t.Errorf("%d rows remain, from %+v to %+v", n, rows[0], rows[n-1])
+		if n := len(rows); n < kept || n > kept*5/4+1 {
+			t.Errorf("%d rows remain, want %d to %d", n, kept, kept*5/4+1)
+		} else if rows[0].Offset != int64(100-n) {
+			t.Errorf("the first of %d rows has offset %d, want %d", n, rows[0].Offset, 100-n)
+		} else if rows[n-1].Partition != 0 {
+			t.Errorf("the last row's partition is %v, want 0", rows[n-1].Partition)
 		}
 		if !must(f.warehouse.Describe(t.Context(), orders)).Retention {
 			t.Error("the table does not remember that it has dropped rows")
@@ -249,8 +260,14 @@ func TestAWeekOfCommits(t *testing.T) {
 			}
 		}
 		t.Logf("at most %d live files, %d snapshots and %d objects", files, snapshots, objects)
-		if files > 45 || snapshots > 190 || objects > 800 {
-			t.Error("that is too many")
+		if files > 45 {
+			t.Errorf("got up to %d live files, want at most 45", files)
+		}
+		if snapshots > 190 {
+			t.Errorf("got up to %d snapshots, want at most 190", snapshots)
+		}
+		if objects > 800 {
+			t.Errorf("got up to %d objects, want at most 800", objects)
 		}
 
 		time.Sleep(8 * time.Hour)
@@ -258,8 +275,14 @@ func TestAWeekOfCommits(t *testing.T) {
 		time.Sleep(3 * time.Hour)
 		idle := f.store.Stats(objstoretest.Put) == writes
 		status := f.expectExact(f.writer(nil))
-		if !idle || status.Snapshots > 2 || len(f.store.Names("kafka/orders/data/")) != int(status.Files) {
-			t.Errorf("the idle table has not come to rest: %+v", status)
+		if !idle {
+			t.Error("the idle table is still written to")
+		}
+		if status.Snapshots > 2 {
+			t.Errorf("the idle table has %d snapshots, want at most 2", status.Snapshots)
+		}
+		if got := len(f.store.Names("kafka/orders/data/")); got != int(status.Files) {
+			t.Errorf("the store has %d data files, want only the %d live ones", got, status.Files)
 		}
 	})
 }
@@ -273,8 +296,15 @@ func TestSlowLookupsEndTheRound(t *testing.T) {
 			f.send(kgo.StringRecord(f.want[id]))
 		}
 		w := f.writer(nil)
-		if status := visit(w); status.Rows == 0 || status.Lag == 0 || time.Until(w.jobs[orders].due) > 0 {
-			t.Errorf("got %+v", status)
+		status := visit(w)
+		if status.Rows == 0 {
+			t.Error("the visit wrote no rows")
+		}
+		if status.Lag == 0 {
+			t.Error("the visit left no lag, want it to end early")
+		}
+		if wait := time.Until(w.jobs[orders].due); wait > 0 {
+			t.Errorf("the next visit is due in %v, want at once", wait)
 		}
 		f.expectExact(w)
 	})

@@ -70,11 +70,25 @@ func TestFilesAndRoundsEndInsideABatch(t *testing.T) {
 			return objstoretest.Fault{}
 		})
 		w.limits.file = 1
-		if status := visit(w); status.State != adminapi.TableFailing || status.Rows != 0 || status.Lag != count {
-			t.Errorf("after a failed upload: %+v", status)
+		failed := visit(w)
+		if failed.State != adminapi.TableFailing {
+			t.Errorf("after a failed upload: state is %v, want %v", failed.State, adminapi.TableFailing)
 		}
-		if status := visit(w); status.State != adminapi.TableCopying || status.Files != maxRoundFiles || status.Lag != 5 {
-			t.Errorf("after a full round: %+v", status)
+		if failed.Rows != 0 {
+			t.Errorf("after a failed upload: got %d rows, want 0", failed.Rows)
+		}
+		if failed.Lag != count {
+			t.Errorf("after a failed upload: lag is %v, want %v", failed.Lag, count)
+		}
+		full := visit(w)
+		if full.State != adminapi.TableCopying {
+			t.Errorf("after a full round: state is %v, want %v", full.State, adminapi.TableCopying)
+		}
+		if full.Files != maxRoundFiles {
+			t.Errorf("after a full round: got %d files, want %d", full.Files, maxRoundFiles)
+		}
+		if full.Lag != 5 {
+			t.Errorf("after a full round: lag is %v, want 5", full.Lag)
 		}
 		f.reach(f.writer(nil), adminapi.TableCurrent)
 		var want []row
@@ -104,9 +118,23 @@ func TestARecordThatDoesNotFitPausesItsPartition(t *testing.T) {
 			}
 			status := visit(w)
 			problems := status.Problems()
-			if len(problems) != 1 || problems[0].Name != health.TableBlocked || !strings.Contains(status.Problem, "--offset 0=2") ||
-				status.Rows != mergeCount+1 || status.Lag != 2 || status.Files != 1 || len(f.table().Schemas) != 1 {
-				t.Errorf("%s: got %+v", phase, status)
+			if len(problems) != 1 || problems[0].Name != health.TableBlocked {
+				t.Errorf("%s: got the problems %+v, want only %v", phase, problems, health.TableBlocked)
+			}
+			if !strings.Contains(status.Problem, "--offset 0=2") {
+				t.Errorf("%s: problem %q lacks --offset 0=2", phase, status.Problem)
+			}
+			if status.Rows != mergeCount+1 {
+				t.Errorf("%s: got %d rows, want %d", phase, status.Rows, mergeCount+1)
+			}
+			if status.Lag != 2 {
+				t.Errorf("%s: lag is %v, want 2", phase, status.Lag)
+			}
+			if status.Files != 1 {
+				t.Errorf("%s: got %d files, want 1", phase, status.Files)
+			}
+			if got := len(f.table().Schemas); got != 1 {
+				t.Errorf("%s: got %d schemas, want 1", phase, got)
 			}
 			if status = f.reach(f.writer(nil), adminapi.TableCurrent); status.Rows != mergeCount+3 || status.ErrorRows != 0 {
 				t.Errorf("%s, with more memory: got %+v", phase, status)
@@ -244,9 +272,20 @@ func TestAnUnwritableRecordAddsNoColumns(t *testing.T) {
 		f.sendBatch(longNames, wide, manyNulls, []byte("last"))
 		status := f.reach(f.writer(nil), adminapi.TableCurrent)
 		rows := f.rows(f.table())
-		if len(rows) != 4 || status.ErrorRows != 2 || len(f.table().Schemas) != 2 ||
-			!strings.Contains(rows[0].Error, "would exceed 1 MiB") || !strings.Contains(rows[2].Error, "values") {
-			t.Errorf("got %+v and %d schemas", status, len(f.table().Schemas))
+		if status.ErrorRows != 2 {
+			t.Errorf("got %d error rows, want 2", status.ErrorRows)
+		}
+		if got := len(f.table().Schemas); got != 2 {
+			t.Errorf("got %d schemas, want 2", got)
+		}
+		if len(rows) != 4 {
+			t.Fatalf("got %d rows, want 4", len(rows))
+		}
+		if want := "would exceed 1 MiB"; !strings.Contains(rows[0].Error, want) {
+			t.Errorf("long names: error %q lacks %q", rows[0].Error, want)
+		}
+		if want := "values"; !strings.Contains(rows[2].Error, want) {
+			t.Errorf("many nulls: error %q lacks %q", rows[2].Error, want)
 		}
 	})
 }
@@ -266,8 +305,13 @@ func TestMergesAreChosenByTheirCost(t *testing.T) {
 		for _, group := range m.groupSmallFiles(table, slices.Repeat([]iceberg.Entry{e}, 10)) {
 			got = append(got, len(group))
 		}
-		if l, own := labelOf(table, e); !own || l.newestMs != 1 || !slices.Equal(got, want) {
-			t.Errorf("%s: got %+v and groups of %v, want %v", label, l, got, want)
+		if l, own := labelOf(table, e); !own {
+			t.Errorf("%s: the file is not recognized as the table's own", label)
+		} else if l.newestMs != 1 {
+			t.Errorf("%s: newestMs is %v, want 1", label, l.newestMs)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got groups of %v, want %v", label, got, want)
 		}
 	}
 }
@@ -313,8 +357,11 @@ func TestASmallTableWaitsForOnlyOneLargeTable(t *testing.T) {
 		for range 300 {
 			time.Sleep(time.Second)
 			for _, status := range w.Status() {
-				if status.Behind || (status.Topic == orders && status.StaleMs > (w.o.Interval+visitTime).Milliseconds()) {
-					t.Fatalf("got %+v", status)
+				if status.Behind {
+					t.Fatalf("table %s is behind: %+v", status.Topic, status)
+				}
+				if limit := (w.o.Interval + visitTime).Milliseconds(); status.Topic == orders && status.StaleMs > limit {
+					t.Fatalf("table %s is stale by %d ms, want at most %d", status.Topic, status.StaleMs, limit)
 				}
 			}
 		}

@@ -89,13 +89,22 @@ func TestBadRecordsBecomeErrorRows(t *testing.T) {
 	for i, c := range cases {
 		got := rows[i]
 		kept := (got.Value == nil && c.record.Value == nil) || (got.Value != nil && c.record.Value != nil && *got.Value == string(c.record.Value))
-		if !kept || !strings.Contains(got.Error, c.reason) || (c.reason == "" && got.Error != "") {
-			t.Errorf("got %+v, want the bytes and the reason %q", got, c.reason)
+		if !kept {
+			t.Errorf("row %d: got %+v, want the bytes %q", i, got, c.record.Value)
+		}
+		if !strings.Contains(got.Error, c.reason) || (c.reason == "" && got.Error != "") {
+			t.Errorf("row %d: error is %q, want the reason %q", i, got.Error, c.reason)
 		}
 	}
 	last := rows[len(cases)]
-	if last != (row{Offset: 10, Code: 7}) || status.ErrorRows != 6 || !strings.Contains(status.LastError, "offset 9") {
-		t.Errorf("got the row %+v and the status %+v", last, status)
+	if want := (row{Offset: 10, Code: 7}); last != want {
+		t.Errorf("the last row is %+v, want %+v", last, want)
+	}
+	if status.ErrorRows != 6 {
+		t.Errorf("got %d error rows, want 6", status.ErrorRows)
+	}
+	if !strings.Contains(status.LastError, "offset 9") {
+		t.Errorf("the last error %q does not mention offset 9", status.LastError)
 	}
 }
 
@@ -106,8 +115,15 @@ func TestAFailedRegistryMakesNoErrorRows(t *testing.T) {
 		f.send(kgo.StringRecord("plain"), kgo.SliceRecord(f.avro(`{"name":"code","type":"long"}`, `{"code":7}`)))
 		for _, code := range []int{401, 403, 429, 500, 503} {
 			f.statuses = map[string]int{"/": code}
-			if status := f.reach(w, adminapi.TableFailing); status.Rows != 1 || status.Lag != 1 || !strings.Contains(status.Problem, "registry") {
-				t.Errorf("status %d: got %+v", code, status)
+			status := f.reach(w, adminapi.TableFailing)
+			if status.Rows != 1 {
+				t.Errorf("status %d: got %d rows, want 1", code, status.Rows)
+			}
+			if status.Lag != 1 {
+				t.Errorf("status %d: lag is %v, want 1", code, status.Lag)
+			}
+			if !strings.Contains(status.Problem, "registry") {
+				t.Errorf("status %d: problem %q does not mention the registry", code, status.Problem)
 			}
 		}
 		f.statuses = nil
@@ -148,8 +164,15 @@ func TestOnlyRecordsDeletedAfterCreationAreGaps(t *testing.T) {
 		t.Errorf("got %+v", status)
 	}
 	f.reset(ResetCurrent)
-	if status := f.reach(w, adminapi.TableCurrent); status.Rows != 10 || status.Gaps != nil || status.MissedOffsets != 2 {
-		t.Errorf("after the reset: %+v", status)
+	status = f.reach(w, adminapi.TableCurrent)
+	if status.Rows != 10 {
+		t.Errorf("after the reset: got %d rows, want 10", status.Rows)
+	}
+	if status.Gaps != nil {
+		t.Errorf("after the reset: got the gaps %+v, want nil", status.Gaps)
+	}
+	if status.MissedOffsets != 2 {
+		t.Errorf("after the reset: got %d missed offsets, want 2", status.MissedOffsets)
 	}
 }
 
@@ -271,8 +294,17 @@ func TestUnusualBatchesDoNotStopTheTable(t *testing.T) {
 	f.send(kgo.StringRecord("last"))
 	f.reach(f.writer(nil), adminapi.TableCurrent)
 	rows := f.rows(f.table())
-	if len(rows) != 4 || *rows[1].Value != "second" || !strings.Contains(rows[2].Error, "offsets 2 to 3") || *rows[3].Value != "last" {
-		t.Errorf("got %+v", rows)
+	if len(rows) != 4 {
+		t.Fatalf("got %d rows, want 4", len(rows))
+	}
+	if *rows[1].Value != "second" {
+		t.Errorf("the value of row 1 is %q, want second", *rows[1].Value)
+	}
+	if want := "offsets 2 to 3"; !strings.Contains(rows[2].Error, want) {
+		t.Errorf("the error of row 2 is %q, want it to mention %s", rows[2].Error, want)
+	}
+	if *rows[3].Value != "last" {
+		t.Errorf("the value of row 3 is %q, want last", *rows[3].Value)
 	}
 }
 

@@ -51,8 +51,11 @@ func TestSplitColumnsAreJoinedOnlyInAnExactType(t *testing.T) {
 		if c.want != "" {
 			want = `coalesce(CAST("n" AS ` + c.want + `), CAST("` + sibling + `" AS ` + c.want + `))`
 		}
-		if len(got.Splits) != 1 || got.Splits[0].Expression != want || strings.Contains(got.View.DuckDB, `AS "`+sibling) != (want == "") {
-			t.Errorf("%v: got %v and %s", c, got.Splits, got.View.DuckDB)
+		if len(got.Splits) != 1 || got.Splits[0].Expression != want {
+			t.Errorf("%v: got the splits %v, want one with the expression %q", c, got.Splits, want)
+		}
+		if listed := strings.Contains(got.View.DuckDB, `AS "`+sibling); listed != (want == "") {
+			t.Errorf("%v: the view has a column %s: %v, want %v: %s", c, sibling, listed, want == "", got.View.DuckDB)
 		}
 	}
 }

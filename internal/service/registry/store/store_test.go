@@ -26,8 +26,14 @@ func TestGUIDFollowsConfluentsDerivation(t *testing.T) {
 	want := GUID(md5.Sum([]byte("\"int\"ns\x00\x00\x01\x02\x01pxya1b2b\x01rCONDITIONWRITECELe\x01")))
 	s := New()
 	s.Apply(toLog(s.Register("s", 1, 1, c)))
-	if parsed, _ := ParseGUID(want.String()); c.GUID() != want || s.Version("s", 1).GUID != want || parsed != want {
-		t.Errorf("got %v, and %v after loading; want %v", c.GUID(), s.Version("s", 1).GUID, want)
+	if got := c.GUID(); got != want {
+		t.Errorf("GUID is %v, want %v", got, want)
+	}
+	if got := s.Version("s", 1).GUID; got != want {
+		t.Errorf("GUID after loading is %v, want %v", got, want)
+	}
+	if got, _ := ParseGUID(want.String()); got != want {
+		t.Errorf("parsed GUID is %v, want %v", got, want)
 	}
 }
 
@@ -159,8 +165,12 @@ func TestSizeCoversTheHeap(t *testing.T) {
 			s.Apply(toLog(OwnedBy("User:a", change(s, fmt.Sprint(id), id))))
 		}
 		retained := heap() - before
-		if _, size := s.Size(); retained > size || size > 4*retained || s.UsageOf("User:a").Bytes != size {
-			t.Errorf("%s: %d bytes are retained, %d are counted, and the owner has %+v", name, retained, size, s.UsageOf("User:a"))
+		_, size := s.Size()
+		if retained > size || size > 4*retained {
+			t.Errorf("%s: %d bytes are counted, want 1 to 4 times the %d that are retained", name, size, retained)
+		}
+		if got := s.UsageOf("User:a").Bytes; got != size {
+			t.Errorf("%s: got %d bytes for the owner, want %d", name, got, size)
 		}
 	}
 }

@@ -167,8 +167,14 @@ func TestAMergeDecodesOnePageAtATime(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Cost{Decoded: 20 * (900_000 + valueOverhead), Memory: 900_000 + valueOverhead}
-	if file, _ := finish(t, w, nil); file.Rows != 20 || first.Cost() != want || w.Cost() != want {
-		t.Errorf("got %d rows and the costs %+v and %+v, want %+v", file.Rows, first.Cost(), w.Cost(), want)
+	if file, _ := finish(t, w, nil); file.Rows != 20 {
+		t.Errorf("got %d rows, want 20", file.Rows)
+	}
+	if got := first.Cost(); got != want {
+		t.Errorf("the original costs %+v, want %+v", got, want)
+	}
+	if got := w.Cost(); got != want {
+		t.Errorf("the copy costs %+v, want %+v", got, want)
 	}
 }
 

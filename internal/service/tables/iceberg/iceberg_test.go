@@ -61,8 +61,13 @@ func TestUnion(t *testing.T) {
 			for _, f := range versions {
 				before := must(json.Marshal(s))
 				next, _, err := s.Union([]column.Field{f}, s.ID+1)
-				if err != nil || (pass == 1 && next.ID != s.ID) || !slices.Equal(before, must(json.Marshal(s))) {
-					t.Errorf("%s: a known field or a union has changed the schema: %v", want, err)
+				if err != nil {
+					t.Errorf("%s: union: %v", want, err)
+				} else if pass == 1 && next.ID != s.ID {
+					t.Errorf("%s: a known field has changed the schema ID from %d to %d", want, s.ID, next.ID)
+				}
+				if after := must(json.Marshal(s)); !slices.Equal(before, after) {
+					t.Errorf("%s: the union has changed its receiver from %s to %s", want, before, after)
 				}
 				s = Schema{lastColumnID: next.lastColumnID}
 				if err := json.Unmarshal(must(json.Marshal(next)), &s); err != nil || !reflect.DeepEqual(s, next) {
@@ -180,8 +185,13 @@ func TestRESTCatalog(t *testing.T) {
 	for _, code := range []int32{http.StatusFound, http.StatusConflict, http.StatusBadGateway} {
 		status.Store(code)
 		_, err := must(loaded.Begin(t.Context())).Commit(t.Context(), Append)
-		if sent := commits.Swap(0); err == nil || sent != 1 || errors.Is(err, ErrConflict) != (code == http.StatusConflict) {
-			t.Errorf("status %d: got %v after %d attempts", code, err, sent)
+		if sent := commits.Swap(0); sent != 1 {
+			t.Errorf("status %d: got %d attempts, want 1", code, sent)
+		}
+		if err == nil {
+			t.Errorf("status %d: the commit succeeded", code)
+		} else if conflict := code == http.StatusConflict; errors.Is(err, ErrConflict) != conflict {
+			t.Errorf("status %d: got %v, want a conflict: %v", code, err, conflict)
 		}
 	}
 	if _, err := catalog.Load(t.Context(), "other"); err == nil || errors.Is(err, ErrNoTable) {
@@ -197,8 +207,11 @@ func TestManifestsMayHaveOtherFields(t *testing.T) {
 	schema := avro.MustParse(`{"type": "record", "name": "entry", "fields": [{"name": "data_file", "type":
 		{"type": "record", "name": "file", "fields": [{"name": "other", "type": "int"}, {"name": "file_path", "type": "string"}]}}]}`)
 	entries, err := decodeAvro[Entry](must(encodeAvro(schema, nil, []object{{"data_file": object{"other": 1, "file_path": "a"}}})))
-	if err != nil || len(entries) != 1 || entries[0].File.Path != "a" {
-		t.Errorf("got %+v and %v", entries, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(entries) != 1 || entries[0].File.Path != "a" {
+		t.Errorf("got %+v, want one entry with the path a", entries)
 	}
 }
 
