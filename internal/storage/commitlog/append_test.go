@@ -51,8 +51,12 @@ func TestLogAppendTime(t *testing.T) {
 		t.Errorf("duplicate should have the timestamp of the original: %+v", dup)
 	}
 	found, ok, err := l.OffsetForTime(at)
-	if err != nil || !ok || found.Offset != 0 || found.Timestamp != at {
-		t.Errorf("%+v %v %v", found, ok, err)
+	if err != nil || !ok {
+		t.Errorf("lookup by time: found %v, error %v; want a record", ok, err)
+	} else if found.Offset != 0 {
+		t.Errorf("the found offset is %v, want 0", found.Offset)
+	} else if found.Timestamp != at {
+		t.Errorf("the found timestamp is %v, want %v", found.Timestamp, at)
 	}
 	w.checked(l)
 }
@@ -272,8 +276,14 @@ func TestFollowerOfATrimmedLeader(t *testing.T) {
 	if err := f.TruncateFullyAndStartAt(3); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.AppendAsFollower(fetched); err != nil || f.StartOffset() != 3 || f.EndOffset() != 10 {
-		t.Errorf("[%d, %d) %v", f.StartOffset(), f.EndOffset(), err)
+	if _, err := f.AppendAsFollower(fetched); err != nil {
+		t.Fatalf("append as follower: %v", err)
+	}
+	if f.StartOffset() != 3 {
+		t.Errorf("start offset is %v, want 3", f.StartOffset())
+	}
+	if f.EndOffset() != 10 {
+		t.Errorf("end offset is %v, want 10", f.EndOffset())
 	}
 	fw.checked(f)
 }

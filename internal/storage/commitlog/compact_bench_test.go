@@ -33,8 +33,14 @@ func BenchmarkCompact(b *testing.B) {
 					done, err := c.Compact(l, d, 1_700_000_000_000)
 					spent += cpuTime(b) - start
 					b.StopTimer()
-					if err != nil || done.Records != records || done.Kept > int64(keys) {
-						b.Fatalf("%+v %v", done, err)
+					if err != nil {
+						b.Fatalf("compact: %v", err)
+					}
+					if done.Records != records {
+						b.Fatalf("got %d records, want %d", done.Records, records)
+					}
+					if done.Kept > int64(keys) {
+						b.Fatalf("kept %d records, want at most %d", done.Kept, keys)
 					}
 					if err := l.Close(false); err != nil {
 						b.Fatal(err)

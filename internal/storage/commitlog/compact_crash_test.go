@@ -235,8 +235,10 @@ func (f *compactRun) compare(l *Log, what string) {
 		f.t.Fatalf("%s: %v", what, err)
 	}
 	// Only a first segment that was never synced may be missing.
-	if start := l.StartOffset(); (start > f.start && f.synced > f.start) || start < f.startSaved {
-		f.t.Fatalf("%s: log start offset is %d, want %d (checkpointed %d, durable %d)", what, start, f.start, f.startSaved, f.synced)
+	if start := l.StartOffset(); start > f.start && f.synced > f.start {
+		f.t.Fatalf("%s: log start offset is %d, want at most %d (durable %d)", what, start, f.start, f.synced)
+	} else if start < f.startSaved {
+		f.t.Fatalf("%s: log start offset is %d, want at least the checkpointed %d", what, start, f.startSaved)
 	}
 	stable, err := l.LastStableOffset(l.EndOffset())
 	if err != nil {

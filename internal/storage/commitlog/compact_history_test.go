@@ -95,8 +95,20 @@ func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, err := l.CleanableRange(Unknown, 9, w.nowMs)
-		if err != nil || d.From != start || d.To < d.From || d.DirtyBytes < 0 || (start > 6 && d.DirtyBytes != 0) {
-			t.Fatalf("start %d: %+v %v", start, d, err)
+		if err != nil {
+			t.Fatalf("start %d: cleanable range: %v", start, err)
+		}
+		if d.From != start {
+			t.Fatalf("start %d: the range begins at %d, want the start offset", start, d.From)
+		}
+		if d.To < d.From {
+			t.Fatalf("start %d: the range [%d, %d) ends before it begins", start, d.From, d.To)
+		}
+		if d.DirtyBytes < 0 {
+			t.Fatalf("start %d: got %d dirty bytes, want at least 0", start, d.DirtyBytes)
+		}
+		if start > 6 && d.DirtyBytes != 0 {
+			t.Fatalf("start %d: got %d dirty bytes, want 0", start, d.DirtyBytes)
 		}
 		w.compact(l, Unknown)
 		state := map[string]string{}
@@ -137,8 +149,12 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	if err := l.TruncateTo(18); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := l.CleanableRange(done.Next, l.EndOffset(), w.nowMs); err != nil || !d.Reset || d.From != 18 {
-		t.Fatalf("%+v %v", d, err)
+	if d, err := l.CleanableRange(done.Next, l.EndOffset(), w.nowMs); err != nil {
+		t.Fatalf("after the truncation: cleanable range: %v", err)
+	} else if !d.Reset {
+		t.Fatal("after the truncation: the checkpoint was not reset")
+	} else if d.From != 18 {
+		t.Fatalf("after the truncation: the first dirty offset is %v, want 18", d.From)
 	}
 	for i := range 9 {
 		w.append(l, 2, keyed(w.nowMs, put("k2", fmt.Sprint("new ", i))))
@@ -152,8 +168,12 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = w.open(cleanAt(end))
-	if d, err := l.CleanableRange(end+1, end, w.nowMs); err != nil || !d.Reset || d.From != 0 {
-		t.Fatalf("%+v %v", d, err)
+	if d, err := l.CleanableRange(end+1, end, w.nowMs); err != nil {
+		t.Fatalf("after the restart: cleanable range: %v", err)
+	} else if !d.Reset {
+		t.Fatal("after the restart: the checkpoint was not reset")
+	} else if d.From != 0 {
+		t.Fatalf("after the restart: the first dirty offset is %v, want 0", d.From)
 	}
 }
 
@@ -186,8 +206,17 @@ func TestFullMapKeepsAbortedTransactions(t *testing.T) {
 		}
 		d.From = done.Next
 		state, err := replayCommitted(l, l.EndOffset(), func(int64, int32, kv) error { return nil })
-		if err != nil || state["k0"] != "v" || state["k1"] != "w" || len(state) != 9 {
-			t.Fatalf("%v %v", state, err)
+		if err != nil {
+			t.Fatalf("compacted to %d: replay: %v", want, err)
+		}
+		if state["k0"] != "v" {
+			t.Fatalf("compacted to %d: k0 is %q, want v", want, state["k0"])
+		}
+		if state["k1"] != "w" {
+			t.Fatalf("compacted to %d: k1 is %q, want w", want, state["k1"])
+		}
+		if len(state) != 9 {
+			t.Fatalf("compacted to %d: got the state %v, want 9 keys", want, state)
 		}
 	}
 }

@@ -133,8 +133,14 @@ func TestCompactKeepsLastValues(t *testing.T) {
 	w.append(l, 1, keyed(w.nowMs, put("d", "2"))) // the active segment is neither read nor modified
 	done := w.compact(l, Unknown)
 	wantContent(t, l, "2 a=2", "3 c=1", "4 b=2", "5 d=1", "6 d=2")
-	if done.Next != 6 || done.Kept != 4 || done.Records != 6 {
-		t.Fatalf("%+v", done)
+	if done.Next != 6 {
+		t.Fatalf("the next dirty offset is %v, want 6", done.Next)
+	}
+	if done.Kept != 4 {
+		t.Fatalf("got %d kept records, want 4", done.Kept)
+	}
+	if done.Records != 6 {
+		t.Fatalf("got %d examined records, want 6", done.Records)
 	}
 	if l.StartOffset() != 0 || l.EndOffset() != 7 {
 		t.Fatalf("offsets [%d, %d)", l.StartOffset(), l.EndOffset())
@@ -164,12 +170,32 @@ func TestCompactLeavesUntouchedBatchesVerbatim(t *testing.T) {
 				t.Fatal("batch changed although no records were removed")
 			}
 			h, second, _, err := batch.Next(raw[len(whole):])
-			if err != nil || h.Codec() != codec || h.Count != 1 || h.BaseOffset != 2 || h.LastOffset() != 4 || h.MaxTimestamp != w.nowMs+5 {
-				t.Fatalf("%+v %v", h, err)
+			w.must(err)
+			if h.Codec() != codec {
+				t.Fatalf("rewritten batch: codec is %v, want %v", h.Codec(), codec)
+			}
+			if h.Count != 1 {
+				t.Fatalf("rewritten batch: got %d records, want 1", h.Count)
+			}
+			if h.BaseOffset != 2 || h.LastOffset() != 4 {
+				t.Fatalf("rewritten batch: offsets are %d to %d, want 2 to 4", h.BaseOffset, h.LastOffset())
+			}
+			if h.MaxTimestamp != w.nowMs+5 {
+				t.Fatalf("rewritten batch: max timestamp is %v, want %v", h.MaxTimestamp, w.nowMs+5)
 			}
 			r, err := batch.NewReader(second, 1<<20)
-			if err != nil || !r.Next() || string(r.Record().Value) != value || r.Record().Offset != 3 || r.Record().Timestamp != w.nowMs+5 {
-				t.Fatalf("%+v %v", r.Record(), err)
+			w.must(err)
+			if !r.Next() {
+				t.Fatal("the rewritten batch has no readable record")
+			}
+			if got := string(r.Record().Value); got != value {
+				t.Fatalf("kept record: value is %q, want %q", got, value)
+			}
+			if got := r.Record().Offset; got != 3 {
+				t.Fatalf("kept record: offset is %v, want 3", got)
+			}
+			if got := r.Record().Timestamp; got != w.nowMs+5 {
+				t.Fatalf("kept record: timestamp is %v, want %v", got, w.nowMs+5)
 			}
 		})
 	}
@@ -185,8 +211,11 @@ func TestCompactDoesNotRewriteCleanSegments(t *testing.T) {
 	w.roll(l)
 	first := l.segmentList()[0]
 	done := w.compact(l, Unknown)
-	if l.segmentList()[0] != first || done.Before != 1 || done.After != 1 {
+	if l.segmentList()[0] != first {
 		t.Fatalf("the segment without replaced records was rewritten: %+v", done)
+	}
+	if done.Before != 1 || done.After != 1 {
+		t.Fatalf("%d segments became %d, want 1 and 1", done.Before, done.After)
 	}
 	wantContent(t, l, "0 a=1", "1 b=1", "3 c=2")
 }
@@ -211,8 +240,14 @@ func TestCompactTombstones(t *testing.T) {
 		done := w.compact(l, Unknown)
 		wantContent(t, l, "2 c=1", "3 a", "5 b=2")
 		found, ok, err := l.OffsetForTime(w.nowMs - 77)
-		if err != nil || !ok || found.Offset != 2 || found.Timestamp != w.nowMs-77 {
-			t.Fatalf("the horizon changed timestamps: %+v %v %v", found, ok, err)
+		if err != nil || !ok {
+			t.Fatalf("lookup by time: found %v, error %v; want a record", ok, err)
+		}
+		if found.Offset != 2 {
+			t.Fatalf("the horizon changed timestamps: the found offset is %v, want 2", found.Offset)
+		}
+		if found.Timestamp != w.nowMs-77 {
+			t.Fatalf("the horizon changed timestamps: the found timestamp is %v, want %v", found.Timestamp, w.nowMs-77)
 		}
 		w.nowMs += 999
 		w.append(l, 1, batchOf(o, w.nowMs, put("x", "1")))
@@ -263,8 +298,12 @@ func TestCompactKeepsLastBatchOfProducer(t *testing.T) {
 	if _, err := l.Append(1, produced(7, 0, 9, 1, w.nowMs), AppendCheck{}); !errors.Is(err, ErrOutOfOrderSequence) {
 		t.Fatalf("%v", err)
 	}
-	if info, err := l.Append(1, produced(8, 3, 0, 2, w.nowMs), AppendCheck{}); err != nil || !info.Duplicate || info.BaseOffset != 4 {
-		t.Fatalf("%+v %v", info, err)
+	if info, err := l.Append(1, produced(8, 3, 0, 2, w.nowMs), AppendCheck{}); err != nil {
+		t.Fatalf("retry: %v", err)
+	} else if !info.Duplicate {
+		t.Fatal("the retry was not recognized as a duplicate")
+	} else if info.BaseOffset != 4 {
+		t.Fatalf("the duplicate's base offset is %v, want 4", info.BaseOffset)
 	}
 	w.append(l, 1, produced(7, 0, 4, 1, w.nowMs))
 	// Expired producers do not prevent records from being removed.
@@ -302,13 +341,21 @@ func TestCompactGroupsSmallSegments(t *testing.T) {
 		t.Fatalf("%d segments became %d", before, after)
 	}
 	wantContent(t, l, "56 k0=value number 56", "57 k1=value number 57", "58 k2=value number 58", "59 k3=value number 59", "63 active=2")
-	if found, ok, err := l.OffsetForTime(w.nowMs + 57); err != nil || !ok || found.Offset != 57 {
-		t.Fatalf("%+v %v %v", found, ok, err)
+	if found, ok, err := l.OffsetForTime(w.nowMs + 57); err != nil || !ok {
+		t.Fatalf("lookup by time: found %v, error %v; want a record", ok, err)
+	} else if found.Offset != 57 {
+		t.Fatalf("the found offset is %v, want 57", found.Offset)
 	}
 	for offset := int64(0); offset <= 63; offset++ {
 		s, err := l.Read(offset, 1, l.EndOffset(), true)
-		if err != nil || s.Len() == 0 || s.NextOffset <= offset {
-			t.Fatalf("read at %d: %+v %v", offset, s, err)
+		if err != nil {
+			t.Fatalf("read at %d: %v", offset, err)
+		}
+		if s.Len() == 0 {
+			t.Fatalf("read at %d: got no bytes", offset)
+		}
+		if s.NextOffset <= offset {
+			t.Fatalf("read at %d: next offset is %d, want a later one", offset, s.NextOffset)
 		}
 		s.Release()
 	}
@@ -363,8 +410,13 @@ func TestCompactResumesAfterFullMap(t *testing.T) {
 		checkpoint = done.Next
 		passes++
 	}
-	if got := content(t, l); passes != 10 || len(got) != 50 || got[0] != "50 k0=50" {
-		t.Fatalf("%d passes, %q", passes, got)
+	if passes != 10 {
+		t.Fatalf("got %d passes, want 10", passes)
+	}
+	if got := content(t, l); len(got) != 50 {
+		t.Fatalf("got %d records, want 50: %q", len(got), got)
+	} else if got[0] != "50 k0=50" {
+		t.Fatalf("the first record is %q, want %q", got[0], "50 k0=50")
 	}
 	// A single batch has more keys than the map can hold.
 	var many []kv
@@ -410,8 +462,14 @@ func TestCleanableRangeBounds(t *testing.T) {
 		{"max lag exceeded but clean", 3, 4, t0 + 90_000, 3, 3, false},
 	} {
 		d, err := l.CleanableRange(tc.checkpoint, tc.hw, tc.nowMs)
-		if err != nil || d.From != tc.from || d.To != tc.to || d.Overdue != tc.overdue || d.Reset {
-			t.Errorf("%s: %+v %v", tc.name, d, err)
+		if err != nil {
+			t.Errorf("%s: cleanable range: %v", tc.name, err)
+		} else if d.From != tc.from || d.To != tc.to {
+			t.Errorf("%s: range is [%d, %d), want [%d, %d)", tc.name, d.From, d.To, tc.from, tc.to)
+		} else if d.Overdue != tc.overdue {
+			t.Errorf("%s: Overdue is %v, want %v", tc.name, d.Overdue, tc.overdue)
+		} else if d.Reset {
+			t.Errorf("%s: the checkpoint was reset", tc.name)
 		}
 	}
 	d, _ := l.CleanableRange(1, 4, t0+5000)
@@ -423,8 +481,11 @@ func TestCleanableRangeBounds(t *testing.T) {
 	l.mu.Lock()
 	err := l.rollLocked(l.next)
 	l.mu.Unlock()
-	if d, derr := l.CleanableRange(3, 5, t0+5000); err != nil || derr != nil || d.To != 3 {
-		t.Errorf("%+v %v %v", d, err, derr)
+	w.must(err)
+	if d, err := l.CleanableRange(3, 5, t0+5000); err != nil {
+		t.Errorf("cleanable range with unsynced records: %v", err)
+	} else if d.To != 3 {
+		t.Errorf("the end of the range with unsynced records is %v, want 3", d.To)
 	}
 }
 
@@ -439,8 +500,14 @@ func TestMaxTimestampOfAnEmptiedBatch(t *testing.T) {
 	w.compact(l, Unknown)
 	wantContent(t, l, "0 a=1", "2 b=1", "3 k0=2", "4 c=1")
 	found, ok, err := l.MaxTimestamp()
-	if err != nil || !ok || found.Offset != 0 || found.Timestamp != w.nowMs+5 {
-		t.Fatalf("%+v %v %v", found, ok, err)
+	if err != nil || !ok {
+		t.Fatalf("max timestamp: found %v, error %v; want a record", ok, err)
+	}
+	if found.Offset != 0 {
+		t.Fatalf("the offset of the max timestamp is %v, want 0", found.Offset)
+	}
+	if found.Timestamp != w.nowMs+5 {
+		t.Fatalf("max timestamp is %v, want %v", found.Timestamp, w.nowMs+5)
 	}
 	if found, ok, err := l.OffsetForTime(w.nowMs + 6); err != nil || ok {
 		t.Fatalf("%+v %v", found, err)

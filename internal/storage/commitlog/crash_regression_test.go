@@ -148,8 +148,14 @@ func TestRetentionKeepsProducersDurably(t *testing.T) {
 	w.losePower()
 	l = w.open(recoveryPoint(4))
 	info, err := l.Append(1, produced(3, 0, 0, 1, w.nowMs), AppendCheck{})
-	if err != nil || !info.Duplicate || info.BaseOffset != 0 {
-		t.Fatalf("a repeated batch: %+v, %v", info, err)
+	if err != nil {
+		t.Fatalf("a repeated batch: %v", err)
+	}
+	if !info.Duplicate {
+		t.Fatal("a repeated batch was not recognized as a duplicate")
+	}
+	if info.BaseOffset != 0 {
+		t.Fatalf("the duplicate's base offset is %v, want 0", info.BaseOffset)
 	}
 }
 

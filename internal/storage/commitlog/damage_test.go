@@ -283,8 +283,15 @@ func TestMissingSegmentsNeverRaiseTheStartOffset(t *testing.T) {
 		w.deleteSegment(bases[0])
 		w.deleteSegment(bases[1])
 		l := w.open(recoveryPoint(damageEnd), func(o *Options) { o.Salvage = salvage })
-		if _, to := l.MissingPrefix(); l.StartOffset() != 0 || (salvage && l.EndOffset() != 0) || (!salvage && to != bases[2]) {
-			t.Errorf("salvage %v: the log is [%d, %d), and missing below %d", salvage, l.StartOffset(), l.EndOffset(), to)
+		_, to := l.MissingPrefix()
+		if l.StartOffset() != 0 {
+			t.Errorf("salvage %v: start offset is %d, want 0", salvage, l.StartOffset())
+		}
+		if salvage && l.EndOffset() != 0 {
+			t.Errorf("with salvage: end offset is %d, want 0", l.EndOffset())
+		}
+		if !salvage && to != bases[2] {
+			t.Errorf("without salvage: the missing prefix ends at %d, want %d", to, bases[2])
 		}
 	}
 }
@@ -403,8 +410,16 @@ func TestUnflushedRecordsAreLostOnlyIfCommitted(t *testing.T) {
 			t.Errorf("%s: reported %v before the release", name, early)
 		}
 		lost, err := l.ReleaseSalvaged(c.onlyCopy)
-		if err != nil || (len(lost) > 0) != c.lost || !slices.Equal(lost, l.LostFiles()) || len(w.filesWith(unflushedSuffix)) > 0 {
-			t.Errorf("%s: lost %v, error %v, files %v", name, lost, err, w.filesWith(lostSuffix, unflushedSuffix))
+		if err != nil {
+			t.Errorf("%s: release: %v", name, err)
+		} else if (len(lost) > 0) != c.lost {
+			t.Errorf("%s: lost the files %v, want a loss: %v", name, lost, c.lost)
+		}
+		if got := l.LostFiles(); !slices.Equal(lost, got) {
+			t.Errorf("%s: LostFiles is %v, but the release returned %v", name, got, lost)
+		}
+		if left := w.filesWith(unflushedSuffix); len(left) > 0 {
+			t.Errorf("%s: the unflushed files %v remain", name, left)
 		}
 	}
 }

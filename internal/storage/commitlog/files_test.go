@@ -238,15 +238,19 @@ func TestOffsetForTimeInsideBatch(t *testing.T) {
 			{0, 0, 1000}, {1000, 0, 1000}, {1001, 1, 1010}, {1455, 46, 1460}, {1990, 99, 1990},
 		} {
 			got, ok, err := l.OffsetForTime(c.ts)
-			if err != nil || !ok || got != (TimestampedOffset{c.offset, c.timestamp, 4}) {
-				t.Errorf("%s: time %d: %+v %v %v", codec, c.ts, got, ok, err)
+			if err != nil || !ok {
+				t.Errorf("%s: time %d: found %v, error %v; want a record", codec, c.ts, ok, err)
+			} else if want := (TimestampedOffset{c.offset, c.timestamp, 4}); got != want {
+				t.Errorf("%s: time %d: got %+v, want %+v", codec, c.ts, got, want)
 			}
 		}
 		if _, ok, err := l.OffsetForTime(1991); ok || err != nil {
 			t.Errorf("%s: %v %v", codec, ok, err)
 		}
-		if got, ok, err := l.MaxTimestamp(); err != nil || !ok || got.Offset != 99 {
-			t.Errorf("%s: %+v %v %v", codec, got, ok, err)
+		if got, ok, err := l.MaxTimestamp(); err != nil || !ok {
+			t.Errorf("%s: max timestamp: found %v, error %v; want a record", codec, ok, err)
+		} else if got.Offset != 99 {
+			t.Errorf("%s: the offset of the max timestamp is %v, want 99", codec, got.Offset)
 		}
 	}
 }

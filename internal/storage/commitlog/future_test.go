@@ -59,8 +59,17 @@ func TestFutureLogReplacesCurrentLog(t *testing.T) {
 			if err := w.takeOver(f); err != nil {
 				t.Fatal(err)
 			}
-			if l.Dir() != movedDir || l.RecoveryPoint() != 120 || f.End() != 120 || f.Bytes() != l.Size() {
-				t.Fatalf("%s, durable to %d, copied %d and %d bytes", l.Dir(), l.RecoveryPoint(), f.End(), f.Bytes())
+			if l.Dir() != movedDir {
+				t.Fatalf("directory is %v, want %v", l.Dir(), movedDir)
+			}
+			if l.RecoveryPoint() != 120 {
+				t.Fatalf("recovery point is %v, want 120", l.RecoveryPoint())
+			}
+			if f.End() != 120 {
+				t.Fatalf("the end of the copy is %v, want 120", f.End())
+			}
+			if f.Bytes() != l.Size() {
+				t.Fatalf("got %d copied bytes, want %d", f.Bytes(), l.Size())
 			}
 			// The producer state moved with the log.
 			again, err := l.Append(4, produced(7, 0, 39*3, 3, w.nowMs), AppendCheck{Origin: Client})
@@ -187,8 +196,14 @@ func TestFutureFollowsTheLog(t *testing.T) {
 		if err := w.takeOver(f); err != nil {
 			r.Fatal(err)
 		}
-		if got := contents(r, l); !bytes.Equal(got, want) || l.StartOffset() != start || l.EndOffset() != end {
-			r.Fatalf("%d bytes, [%d, %d), before %d, [%d, %d)", len(got), l.StartOffset(), l.EndOffset(), len(want), start, end)
+		if got := contents(r, l); !bytes.Equal(got, want) {
+			r.Fatalf("the contents changed in the move: %d bytes, before %d", len(got), len(want))
+		}
+		if l.StartOffset() != start {
+			r.Fatalf("start offset is %v, want %v", l.StartOffset(), start)
+		}
+		if l.EndOffset() != end {
+			r.Fatalf("end offset is %v, want %v", l.EndOffset(), end)
 		}
 		if err := l.Check(); err != nil {
 			r.Fatal(err)
@@ -325,7 +340,13 @@ func TestFutureFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.append(l, 0, records(3, 100, w.nowMs))
-	if l.Dir() != testDir || l.Err() != nil || l.EndOffset() != 6 {
-		t.Fatal(l.Dir(), l.Err())
+	if l.Dir() != testDir {
+		t.Fatalf("directory is %v, want %v", l.Dir(), testDir)
+	}
+	if err := l.Err(); err != nil {
+		t.Fatalf("the log failed with the target: %v", err)
+	}
+	if l.EndOffset() != 6 {
+		t.Fatalf("end offset is %v, want 6", l.EndOffset())
 	}
 }

@@ -95,8 +95,14 @@ func TestStagedBatchesOfAFailedLog(t *testing.T) {
 		}
 	}
 	first, second := l.Commit(), l.Commit()
-	if !errors.Is(first, ErrStorage) || !errors.Is(second, ErrStorage) || l.EndOffset() != 0 {
-		t.Errorf("%v, %v, end %d", first, second, l.EndOffset())
+	if !errors.Is(first, ErrStorage) {
+		t.Errorf("the first commit returned %v, want ErrStorage", first)
+	}
+	if !errors.Is(second, ErrStorage) {
+		t.Errorf("the second commit returned %v, want ErrStorage", second)
+	}
+	if l.EndOffset() != 0 {
+		t.Errorf("end offset is %v, want 0", l.EndOffset())
 	}
 }
 
@@ -131,8 +137,12 @@ func TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates(t *testing.T) {
 			}
 			l = w.open(options)
 			info, err := l.Append(0, produced(7, 3, 7, 1, w.nowMs), AppendCheck{})
-			if err != nil || !info.Duplicate || info.BaseOffset != 7 {
-				t.Errorf("%s, clean %v: retry: %+v %v", name, clean, info, err)
+			if err != nil {
+				t.Errorf("%s, clean %v: retry: %v", name, clean, err)
+			} else if !info.Duplicate {
+				t.Errorf("%s, clean %v: the retry was not recognized as a duplicate", name, clean)
+			} else if info.BaseOffset != 7 {
+				t.Errorf("%s, clean %v: the duplicate's base offset is %v, want 7", name, clean, info.BaseOffset)
 			}
 			if _, err := l.Append(0, produced(7, 3, 9, 1, w.nowMs), AppendCheck{}); !errors.Is(err, ErrOutOfOrderSequence) {
 				t.Errorf("%s, clean %v: gap: %v", name, clean, err)
@@ -273,8 +283,10 @@ func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
 	}
 	w.env.FS = w.mem
 	l = w.open(recoveryPoint(0))
-	if aborted, err := l.AbortedTxns(0, l.EndOffset()); err != nil || (l.EndOffset() == 2 && len(aborted) != 1) {
-		t.Errorf("after recovery to %d: %+v %v", l.EndOffset(), aborted, err)
+	if aborted, err := l.AbortedTxns(0, l.EndOffset()); err != nil {
+		t.Errorf("after recovery to %d: aborted transactions: %v", l.EndOffset(), err)
+	} else if l.EndOffset() == 2 && len(aborted) != 1 {
+		t.Errorf("after recovery to %d: got the aborted transactions %+v, want one", l.EndOffset(), aborted)
 	}
 	w.append(l, 0, records(1, 1, w.nowMs))
 	w.checked(l)
@@ -327,8 +339,9 @@ func TestOpenTransactionsDoNotExpire(t *testing.T) {
 	}
 	expireIdle(l, 1)
 	ps, err := l.ActiveProducers()
-	if err != nil || len(ps) != 1 || ps[0].TxnStartOffset != 0 {
-		t.Errorf("%+v %v", ps, err)
+	w.must(err)
+	if len(ps) != 1 || ps[0].TxnStartOffset != 0 {
+		t.Errorf("got the producers %+v, want one with a transaction from offset 0", ps)
 	}
 }
 

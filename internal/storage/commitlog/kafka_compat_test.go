@@ -129,16 +129,26 @@ func TestKafkaTransactions(t *testing.T) {
 			t.Fatal(l.EndOffset())
 		}
 		aborted, err := l.AbortedTxns(0, 61)
-		if err != nil || len(aborted) != 3 || aborted[0].FirstOffset != 6 || aborted[0].LastOffset != 11 ||
-			aborted[2].FirstOffset != 42 || aborted[2].LastStableOffset != 48 {
-			t.Errorf("%+v %v", aborted, err)
+		w.must(err)
+		if len(aborted) != 3 {
+			t.Fatalf("got the aborted transactions %+v, want 3", aborted)
+		}
+		if a := aborted[0]; a.FirstOffset != 6 || a.LastOffset != 11 {
+			t.Errorf("the first aborted transaction has the offsets %d to %d, want 6 to 11", a.FirstOffset, a.LastOffset)
+		}
+		if aborted[2].FirstOffset != 42 {
+			t.Errorf("last aborted transaction: first offset is %v, want 42", aborted[2].FirstOffset)
+		}
+		if aborted[2].LastStableOffset != 48 {
+			t.Errorf("last aborted transaction: last stable offset is %v, want 48", aborted[2].LastStableOffset)
 		}
 		if lso, err := l.LastStableOffset(61); err != nil || lso != 60 {
 			t.Errorf("last stable offset %d %v", lso, err)
 		}
 		ps, err := l.ActiveProducers()
-		if err != nil || len(ps) != 1 || ps[0].TxnStartOffset != 60 {
-			t.Errorf("%+v %v", ps, err)
+		w.must(err)
+		if len(ps) != 1 || ps[0].TxnStartOffset != 60 {
+			t.Errorf("got the producers %+v, want one with a transaction from offset 60", ps)
 		}
 		kafka := fromKafka(t, "killed/txn-0")
 		if !bytes.Equal(w.get(firstTxn), kafka.get(firstTxn)) {

@@ -43,8 +43,14 @@ func TestFilesChangedAfterCleanShutdown(t *testing.T) {
 			l = w.open(cleanAt(end))
 			err := l.Load()
 			if c.salvage == 0 {
-				if err != nil || l.EndOffset() != end || l.Recovered().TruncatedBytes != c.cut {
-					t.Fatalf("end %d, %+v, %v", l.EndOffset(), l.Recovered(), err)
+				if err != nil {
+					t.Fatalf("load: %v", err)
+				}
+				if l.EndOffset() != end {
+					t.Fatalf("end offset is %v, want %v", l.EndOffset(), end)
+				}
+				if got := l.Recovered().TruncatedBytes; got != c.cut {
+					t.Fatalf("got %d truncated bytes, want %d", got, c.cut)
 				}
 			} else {
 				if !errors.Is(err, ErrCorrupt) {

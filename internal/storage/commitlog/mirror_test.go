@@ -55,8 +55,10 @@ func FuzzAppendMirrored(f *testing.F) {
 		if _, err := l.AppendMirrored(3, mirroredAt(0)); err != nil {
 			t.Fatal(err)
 		}
-		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 || (err != nil && l.next != 2) {
-			t.Fatalf("the log ends at %d: %v", end, err)
+		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 {
+			t.Fatalf("the log ends at %d, want at least 2 (error %v)", end, err)
+		} else if err != nil && l.next != 2 {
+			t.Fatalf("the next offset is %d, want 2 after the error %v", l.next, err)
 		}
 		if _, err := l.AppendReset(4); err != nil {
 			t.Fatal(err)

@@ -104,8 +104,14 @@ func (mc *machine) produce(rt *rapid.T) {
 	mc.add(rt, raw, ts)
 	base := mc.m.end - int64(n)
 	info, err := mc.l.Append(mc.m.epoch, again, AppendCheck{})
-	if err != nil || !info.Duplicate || info.BaseOffset != base {
-		rt.Fatalf("duplicate: %+v %v", info, err)
+	if err != nil {
+		rt.Fatalf("retry: %v", err)
+	}
+	if !info.Duplicate {
+		rt.Fatal("the retry was not recognized as a duplicate")
+	}
+	if info.BaseOffset != base {
+		rt.Fatalf("the duplicate's base offset is %v, want %v", info.BaseOffset, base)
 	}
 	mc.seq[id] = seq + int32(n)
 }

@@ -15,9 +15,20 @@ func TestOverviewOfUnloadedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := l.Overview()
-	if empty.Bytes != 0 || empty.Start != 0 || empty.End != 0 || want.Segments < 3 || want.Start != 3 || want.End != 10 ||
-		want.Bytes != l.Size() {
-		t.Fatalf("empty %+v, filled %+v", empty, want)
+	if empty.Bytes != 0 {
+		t.Fatalf("got %d bytes in the empty log, want 0", empty.Bytes)
+	}
+	if empty.Start != 0 || empty.End != 0 {
+		t.Fatalf("the empty log is [%d, %d), want [0, 0)", empty.Start, empty.End)
+	}
+	if want.Segments < 3 {
+		t.Fatalf("got %d segments, want at least 3", want.Segments)
+	}
+	if want.Start != 3 || want.End != 10 {
+		t.Fatalf("the filled log is [%d, %d), want [3, 10)", want.Start, want.End)
+	}
+	if want.Bytes != l.Size() {
+		t.Fatalf("got %d bytes in the filled log, want %d", want.Bytes, l.Size())
 	}
 	if err := l.Close(true); err != nil {
 		t.Fatal(err)

@@ -23,8 +23,17 @@ func TestPinKeepsDeletedRecordsAndTheirEpochs(t *testing.T) {
 	w.roll(l)
 	size := l.Size()
 	w.must(l.AdvanceStartOffset(4))
-	if _, err := l.EnforceRetention(w.nowMs, 4); err != nil || l.Size() != size || !p.Blocking() || p.Check() != nil {
-		t.Fatalf("retention left %d of %d bytes: %v", l.Size(), size, err)
+	if _, err := l.EnforceRetention(w.nowMs, 4); err != nil {
+		t.Fatalf("retention: %v", err)
+	}
+	if l.Size() != size {
+		t.Fatalf("got %d bytes after retention, want %d", l.Size(), size)
+	}
+	if !p.Blocking() {
+		t.Fatal("the pin does not report that it blocks retention")
+	}
+	if err := p.Check(); err != nil {
+		t.Fatalf("the pin is broken after retention: %v", err)
 	}
 	if _, err := l.Read(0, 100, 4, true); !errors.Is(err, ErrOffsetOutOfRange) {
 		t.Errorf("a client can read a deleted record: %v", err)
@@ -36,8 +45,14 @@ func TestPinKeepsDeletedRecordsAndTheirEpochs(t *testing.T) {
 		t.Errorf("the pin's epochs are %v", got)
 	}
 	p.Release()
-	if _, err := l.EnforceRetention(w.nowMs, 4); err != nil || l.Size() != 0 || !errors.Is(p.Check(), ErrUnpinned) {
-		t.Errorf("%d bytes are left after the release: %v", l.Size(), err)
+	if _, err := l.EnforceRetention(w.nowMs, 4); err != nil {
+		t.Fatalf("retention after the release: %v", err)
+	}
+	if l.Size() != 0 {
+		t.Errorf("got %d bytes after the release, want 0", l.Size())
+	}
+	if err := p.Check(); !errors.Is(err, ErrUnpinned) {
+		t.Errorf("the released pin returned %v, want ErrUnpinned", err)
 	}
 }
 
@@ -107,7 +122,14 @@ func TestCompactionOutlastsPins(t *testing.T) {
 		}
 		return nil
 	}})
-	if done, err := compactor.Compact(l, dirty, w.nowMs); err != nil || done.Kept != 1 || done.After != 1 || waits != 3 {
-		t.Errorf("got %+v, %v after %d waits", done, err, waits)
+	if done, err := compactor.Compact(l, dirty, w.nowMs); err != nil {
+		t.Errorf("compact after %d waits: %v", waits, err)
+	} else if done.Kept != 1 {
+		t.Errorf("got %d kept records, want 1", done.Kept)
+	} else if done.After != 1 {
+		t.Errorf("got %d resulting segments, want 1", done.After)
+	}
+	if waits != 3 {
+		t.Errorf("got %d waits, want 3", waits)
 	}
 }

@@ -52,8 +52,10 @@ func TestPowerLossDuringPrepend(t *testing.T) {
 		if !bytes.Equal(readAll(t, l, 0, 1<<20), all) || len(w.filesWith(cleanedSuffix)) > 0 {
 			t.Fatalf("%s: the batches differ, or these files remain: %v", what, w.filesWith(cleanedSuffix))
 		}
-		if found, ok, err := l.OffsetForTime(0); !ok || err != nil || found.Offset != 0 {
-			t.Fatalf("%s: the lookup by time returned %+v, %v", what, found, err)
+		if found, ok, err := l.OffsetForTime(0); err != nil || !ok {
+			t.Fatalf("%s: lookup by time: found %v, error %v; want a record", what, ok, err)
+		} else if found.Offset != 0 {
+			t.Fatalf("%s: the offset found by time is %v, want 0", what, found.Offset)
 		}
 		w.wantHistory(what, l)
 	}
@@ -125,8 +127,14 @@ func TestPrependRejects(t *testing.T) {
 	l, all := w.restoredHistory()
 	expect := func(what string, p *Prefix, want error) {
 		t.Helper()
-		if err := l.Prepend(p); !errors.Is(err, want) || l.Size() > 0 || l.Err() != nil {
-			t.Errorf("%s: got %v and %d bytes, want %v; log failure: %v", what, err, l.Size(), want, l.Err())
+		if err := l.Prepend(p); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", what, err, want)
+		}
+		if l.Size() > 0 {
+			t.Errorf("%s: the log has %d bytes, want none", what, l.Size())
+		}
+		if err := l.Err(); err != nil {
+			t.Errorf("%s: the log failed: %v", what, err)
 		}
 	}
 	expect("a gap before the local log", historyPrefix(t, all, 5, 15), ErrSegmentsChanged)

@@ -32,8 +32,14 @@ func TestLastFiveBatchesSurviveRestart(t *testing.T) {
 			l = reopen(w, l)
 			for _, i := range []int32{3, 5, 4, 7, 6} {
 				info, err := l.Append(0, produced(7, 0, i*2, 2, w.nowMs), AppendCheck{})
-				if want := int64(i) * 3; err != nil || !info.Duplicate || info.BaseOffset != want {
-					t.Fatalf("batch %d: %+v, %v, want a duplicate at %d", i, info, err, want)
+				if err != nil {
+					t.Fatalf("batch %d: retry: %v", i, err)
+				}
+				if !info.Duplicate {
+					t.Fatalf("batch %d: the retry was not recognized as a duplicate", i)
+				}
+				if want := int64(i) * 3; info.BaseOffset != want {
+					t.Fatalf("batch %d: the duplicate's base offset is %v, want %v", i, info.BaseOffset, want)
 				}
 			}
 			if _, err := l.Append(0, produced(7, 0, 2*2, 2, w.nowMs), AppendCheck{}); !errors.Is(err, ErrOutOfOrderSequence) {

@@ -103,8 +103,10 @@ func TestResetMarkerKeepsOpenTransactions(t *testing.T) {
 	l := w.open()
 	w.append(l, 0, txnBatch(7, 0, 0, 1, true))
 	w.replicateReset(l)
-	if producers, err := l.ActiveProducers(); err != nil || len(producers) != 1 || producers[0].TxnStartOffset != 0 {
-		t.Errorf("got %+v, %v", producers, err)
+	producers, err := l.ActiveProducers()
+	w.must(err)
+	if len(producers) != 1 || producers[0].TxnStartOffset != 0 {
+		t.Errorf("got the producers %+v, want one with a transaction from offset 0", producers)
 	}
 }
 

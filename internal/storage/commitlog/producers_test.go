@@ -70,8 +70,14 @@ func TestDuplicateOfAStagedBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := l.Stage(0, produced(1, 0, 0, 2, w.nowMs), AppendCheck{})
-	if err != nil || !again.Duplicate || again.BaseOffset != first.BaseOffset || again.LastOffset != 1 {
-		t.Errorf("%+v %v", again, err)
+	if err != nil {
+		t.Errorf("retry: %v", err)
+	} else if !again.Duplicate {
+		t.Error("the retry was not recognized as a duplicate")
+	} else if again.BaseOffset != first.BaseOffset {
+		t.Errorf("the duplicate's base offset is %v, want %v", again.BaseOffset, first.BaseOffset)
+	} else if again.LastOffset != 1 {
+		t.Errorf("the duplicate's last offset is %v, want 1", again.LastOffset)
 	}
 	if err := l.Commit(); err != nil || l.EndOffset() != 2 {
 		t.Error(l.EndOffset(), err)
@@ -225,8 +231,17 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	}
 	b := ps.encode()
 	again, err := decodeProducers(b, 10)
-	if err != nil || !bytes.Equal(again.encode(), b) || len(again.open) != 3 || again.open[0].firstOffset != 0 {
-		t.Fatalf("%+v %v", again, err)
+	if err != nil {
+		t.Fatalf("decode: %v", err)
+	}
+	if got := again.encode(); !bytes.Equal(got, b) {
+		t.Fatalf("the decoded state is encoded as %x, want %x", got, b)
+	}
+	if len(again.open) != 3 {
+		t.Fatalf("got %d open transactions, want 3", len(again.open))
+	}
+	if again.open[0].firstOffset != 0 {
+		t.Fatalf("the first open transaction's offset is %v, want 0", again.open[0].firstOffset)
 	}
 	for i := range b {
 		bad := bytes.Clone(b)

@@ -74,8 +74,17 @@ func TestReadCommittedIsConsistent(t *testing.T) {
 			}
 			armed = true
 			s, aborted, err := l.ReadCommitted(0, 1<<20, 3, true)
-			if err != nil || s.FirstOffset != 0 || s.Len() == 0 || len(aborted) != 1 || aborted[0].ProducerID != 7 {
-				t.Fatalf("read %d bytes at offset %d with aborted transactions %v: %v", s.Len(), s.FirstOffset, aborted, err)
+			if err != nil {
+				t.Fatalf("read: %v", err)
+			}
+			if s.FirstOffset != 0 {
+				t.Fatalf("first offset is %v, want 0", s.FirstOffset)
+			}
+			if s.Len() == 0 {
+				t.Fatal("read no bytes")
+			}
+			if len(aborted) != 1 || aborted[0].ProducerID != 7 {
+				t.Fatalf("got the aborted transactions %+v, want one of producer 7", aborted)
 			}
 			defer s.Release()
 			if !changed {
@@ -114,8 +123,14 @@ func TestSliceRejectsReplacedBytes(t *testing.T) {
 		w.abort(l, 8)
 		_, copyErr := s.Bytes()
 		n, readErr := s.ReadAt(make([]byte, s.Len()), 0)
-		if !errors.Is(copyErr, ErrTruncated) || !errors.Is(readErr, ErrTruncated) || n != 0 {
-			t.Errorf("after a truncation to %d: %v; %d bytes, %v", to, copyErr, n, readErr)
+		if !errors.Is(copyErr, ErrTruncated) {
+			t.Errorf("after a truncation to %d: Bytes returned %v, want ErrTruncated", to, copyErr)
+		}
+		if !errors.Is(readErr, ErrTruncated) {
+			t.Errorf("after a truncation to %d: ReadAt returned %v, want ErrTruncated", to, readErr)
+		}
+		if n != 0 {
+			t.Errorf("after a truncation to %d: got %d bytes from ReadAt, want 0", to, n)
 		}
 		s.Release()
 	}

@@ -50,8 +50,14 @@ func TestWrongIndexes(t *testing.T) {
 			b, _ := s.Bytes()
 			s.Release()
 			at := bytes.Index(want, b)
-			if len(b) == 0 || at < 0 || s.FirstOffset > offset || s.NextOffset <= offset {
-				t.Fatalf("%s: read at %d: [%d, %d)", name, offset, s.FirstOffset, s.NextOffset)
+			if len(b) == 0 {
+				t.Fatalf("%s: read at %d: got no bytes", name, offset)
+			}
+			if at < 0 {
+				t.Fatalf("%s: read at %d: got %d bytes that were not written", name, offset, len(b))
+			}
+			if s.FirstOffset > offset || s.NextOffset <= offset {
+				t.Fatalf("%s: read at %d: got [%d, %d), which lacks the offset", name, offset, s.FirstOffset, s.NextOffset)
 			}
 		}
 		if !bytes.Equal(readAll(t, l, 0, 1500), want) {
@@ -95,8 +101,12 @@ func (w *testEnv) loseUnsynced() {
 func TestReadBounds(t *testing.T) {
 	w := newTestEnv(t)
 	l := w.open()
-	if s, err := l.Read(0, 100, 100, true); err != nil || s.Len() != 0 || s.NextOffset != 0 {
-		t.Errorf("empty log: %+v %v", s, err)
+	if s, err := l.Read(0, 100, 100, true); err != nil {
+		t.Errorf("empty log: read: %v", err)
+	} else if s.Len() != 0 {
+		t.Errorf("empty log: got %d bytes, want 0", s.Len())
+	} else if s.NextOffset != 0 {
+		t.Errorf("empty log: next offset is %v, want 0", s.NextOffset)
 	}
 	for range 4 {
 		w.append(l, 0, records(3, 10, w.nowMs))
@@ -127,9 +137,16 @@ func TestReadBounds(t *testing.T) {
 		{-1, 100, 12, true, 0, 0, ErrOffsetOutOfRange},
 	} {
 		s, err := l.Read(c.offset, c.maxBytes, c.bound, c.minOne)
-		if !errors.Is(err, c.err) || (err == nil &&
-			(int64(s.Len()) != c.n*int64(one) || (c.n > 0 && (s.FirstOffset != c.first || s.NextOffset != c.first+3*c.n)))) {
-			t.Errorf("%+v: %d bytes [%d, %d) %v", c, s.Len(), s.FirstOffset, s.NextOffset, err)
+		if !errors.Is(err, c.err) {
+			t.Errorf("%+v: got the error %v, want %v", c, err, c.err)
+		}
+		if err == nil {
+			if want := c.n * int64(one); int64(s.Len()) != want {
+				t.Errorf("%+v: got %d bytes, want %d", c, s.Len(), want)
+			}
+			if next := c.first + 3*c.n; c.n > 0 && (s.FirstOffset != c.first || s.NextOffset != next) {
+				t.Errorf("%+v: got [%d, %d), want [%d, %d)", c, s.FirstOffset, s.NextOffset, c.first, next)
+			}
 		}
 		s.Release()
 		s.Release()

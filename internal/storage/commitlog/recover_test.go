@@ -135,13 +135,22 @@ func TestCorruption(t *testing.T) {
 		w.put(last, damaged)
 		_, err := w.tryOpen(recoveryPoint(30))
 		var ce *CorruptError
-		if !errors.As(err, &ce) || !errors.Is(err, ErrCorrupt) || filepath.Base(ce.File) != last {
-			t.Fatalf("%s: %v", name, err)
+		if !errors.As(err, &ce) {
+			t.Fatalf("%s: got %v, want a CorruptError", name, err)
+		}
+		if !errors.Is(err, ErrCorrupt) {
+			t.Fatalf("%s: got %v, want ErrCorrupt", name, err)
+		}
+		if got := filepath.Base(ce.File); got != last {
+			t.Fatalf("%s: the corrupt file is %v, want %v", name, got, last)
 		}
 		l := w.open(recoveryPoint(30), func(o *Options) { o.Salvage = true })
 		r := l.Recovered()
-		if l.EndOffset() >= 30 || r.LostFrom != l.EndOffset() || r.LostTo != 30 {
-			t.Errorf("%s: end %d, %+v", name, l.EndOffset(), r)
+		if l.EndOffset() >= 30 {
+			t.Errorf("%s: end offset is %d, want less than 30", name, l.EndOffset())
+		}
+		if r.LostFrom != l.EndOffset() || r.LostTo != 30 {
+			t.Errorf("%s: lost [%d, %d), want [%d, 30)", name, r.LostFrom, r.LostTo, l.EndOffset())
 		}
 		w.append(l, 9, records(1, 1, w.nowMs))
 		w.checked(l)
@@ -202,8 +211,10 @@ func TestCompactionGapsAreNotCorruption(t *testing.T) {
 			t.Fatalf("recovery point %d: log is [%d, %d)", point, l.StartOffset(), l.EndOffset())
 		}
 		s, err := l.Read(20, 1000, 62, true)
-		if err != nil || s.FirstOffset != 60 || s.NextOffset != 62 {
-			t.Errorf("read in the gap: %+v %v", s, err)
+		if err != nil {
+			t.Errorf("recovery point %d: read in the gap: %v", point, err)
+		} else if s.FirstOffset != 60 || s.NextOffset != 62 {
+			t.Errorf("recovery point %d: a read in the gap returned [%d, %d), want [60, 62)", point, s.FirstOffset, s.NextOffset)
 		}
 		s.Release()
 	}

@@ -152,8 +152,14 @@ func TestPowerLossWhileExpiredFilesRemain(t *testing.T) {
 				t.Fatal(err)
 			}
 			again := reopen(crashNothingKept, "at the end")
-			if again.LocalStartOffset() != c.start || again.EndOffset() != c.end || again.segmentList()[0].base != c.start {
-				t.Errorf("the log has [%d, %d), from segment %d", again.StartOffset(), again.EndOffset(), again.segmentList()[0].base)
+			if again.LocalStartOffset() != c.start {
+				t.Errorf("local start offset is %v, want %v", again.LocalStartOffset(), c.start)
+			}
+			if again.EndOffset() != c.end {
+				t.Errorf("end offset is %v, want %v", again.EndOffset(), c.end)
+			}
+			if got := again.segmentList()[0].base; got != c.start {
+				t.Errorf("the first segment's base offset is %v, want %v", got, c.start)
 			}
 		})
 	}
@@ -167,8 +173,13 @@ func TestRetentionResumesAfterAShutdown(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = w.open(cleanAt(8))
-	if done, err := l.EnforceRetention(0, 8); err != nil || len(done.Deleted) != 4 || l.StartOffset() != 6 {
-		t.Errorf("deleted %d segments, and the log starts at %d: %v", len(done.Deleted), l.StartOffset(), err)
+	if done, err := l.EnforceRetention(0, 8); err != nil {
+		t.Errorf("retention: %v", err)
+	} else if len(done.Deleted) != 4 {
+		t.Errorf("got %d deleted segments, want 4", len(done.Deleted))
+	}
+	if l.StartOffset() != 6 {
+		t.Errorf("start offset is %v, want 6", l.StartOffset())
 	}
 	w.checked(l)
 }

@@ -103,8 +103,12 @@ func TestDeleteRecords(t *testing.T) {
 	} else {
 		s.Release()
 	}
-	if found, ok, err := l.OffsetForTime(0); err != nil || !ok || found.Offset != 25 || found.LeaderEpoch != 2 {
-		t.Errorf("%+v %v %v", found, ok, err)
+	if found, ok, err := l.OffsetForTime(0); err != nil || !ok {
+		t.Errorf("lookup by time: found %v, error %v; want a record", ok, err)
+	} else if found.Offset != 25 {
+		t.Errorf("the found offset is %v, want 25", found.Offset)
+	} else if found.LeaderEpoch != 2 {
+		t.Errorf("the found leader epoch is %v, want 2", found.LeaderEpoch)
 	}
 	if done, err := l.EnforceRetention(w.nowMs, 60); err != nil || len(done.Deleted) != 2 {
 		t.Errorf("%d deleted, %v", len(done.Deleted), err)
@@ -114,14 +118,25 @@ func TestDeleteRecords(t *testing.T) {
 		t.Error(start)
 	}
 	l = w.open(func(o *Options) { o.RecoveryPoint, o.LogStartOffset = 0, start })
-	if l.StartOffset() != 25 || l.EpochAt(25) != 2 || l.EpochAt(24) != -1 {
-		t.Errorf("start %d, epochs %v", l.StartOffset(), l.Epochs())
+	if l.StartOffset() != 25 {
+		t.Errorf("after reopening: start offset is %v, want 25", l.StartOffset())
+	}
+	if got := l.EpochAt(25); got != 2 {
+		t.Errorf("after reopening: the epoch at offset 25 is %v, want 2", got)
+	}
+	if got := l.EpochAt(24); got != -1 {
+		t.Errorf("after reopening: the epoch at offset 24 is %v, want -1", got)
 	}
 	if err := l.AdvanceStartOffset(60); err != nil {
 		t.Fatal(err)
 	}
-	if done, err := l.EnforceRetention(w.nowMs, 60); err != nil || len(done.Deleted) != 4 || l.Size() != 0 {
-		t.Errorf("%d deleted, %d bytes left, %v", len(done.Deleted), l.Size(), err)
+	if done, err := l.EnforceRetention(w.nowMs, 60); err != nil {
+		t.Errorf("retention: %v", err)
+	} else if len(done.Deleted) != 4 {
+		t.Errorf("got %d deleted segments, want 4", len(done.Deleted))
+	}
+	if l.Size() != 0 {
+		t.Errorf("got %d remaining bytes, want 0", l.Size())
 	}
 	w.checked(l)
 }
@@ -131,8 +146,11 @@ func TestStartBeyondTheEnd(t *testing.T) {
 	w, l := hourly(t)
 	l.Close(false)
 	l = w.open(func(o *Options) { o.RecoveryPoint, o.LogStartOffset = 10, 100 })
-	if l.StartOffset() != 100 || l.EndOffset() != 100 || l.Size() != 0 {
-		t.Errorf("[%d, %d)", l.StartOffset(), l.EndOffset())
+	if l.StartOffset() != 100 || l.EndOffset() != 100 {
+		t.Errorf("the log is [%d, %d), want [100, 100)", l.StartOffset(), l.EndOffset())
+	}
+	if l.Size() != 0 {
+		t.Errorf("got %d bytes, want 0", l.Size())
 	}
 	if info := w.append(l, 9, records(1, 1, w.nowMs)); info.BaseOffset != 100 {
 		t.Errorf("%+v", info)
@@ -147,8 +165,11 @@ func TestTruncateFully(t *testing.T) {
 		if err := l.TruncateFullyAndStartAt(offset); err != nil {
 			t.Fatal(err)
 		}
-		if l.StartOffset() != offset || l.EndOffset() != offset || l.Size() != 0 {
-			t.Errorf("[%d, %d)", l.StartOffset(), l.EndOffset())
+		if l.StartOffset() != offset || l.EndOffset() != offset {
+			t.Errorf("restarted at %d: the log is [%d, %d), want it empty at that offset", offset, l.StartOffset(), l.EndOffset())
+		}
+		if l.Size() != 0 {
+			t.Errorf("restarted at %d: got %d bytes, want 0", offset, l.Size())
 		}
 		if _, ok := l.LatestEpoch(); ok {
 			t.Error("an epoch entry remains")

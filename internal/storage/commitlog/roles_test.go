@@ -20,26 +20,36 @@ func TestRolesFenceEachOther(t *testing.T) {
 		t.Errorf("leading in an older epoch: %v", err)
 	}
 	end, epoch, err := l.BeginFollowing(5)
-	if end != 1 || epoch != 3 || err != nil {
-		t.Errorf("following: end %d epoch %d %v", end, epoch, err)
+	if err != nil {
+		t.Errorf("following: %v", err)
+	} else if end != 1 || epoch != 3 {
+		t.Errorf("following: the log ends at %d in epoch %d, want 1 in epoch 3", end, epoch)
 	}
 	for what, do := range map[string]func() (int64, int32, error){
 		"replicate": func() (int64, int32, error) { return l.Replicate(4, sent, 0) },
 		"truncate":  func() (int64, int32, error) { return l.TruncateForLeader(4, 0) },
 		"restart":   func() (int64, int32, error) { return l.RestartForLeader(4, LogStart{9, -1}) },
 	} {
-		if end, epoch, err := do(); !errors.Is(err, ErrStaleEpoch) || end != 1 || epoch != 3 {
-			t.Errorf("%s for an older leader: end %d epoch %d %v", what, end, epoch, err)
+		if end, epoch, err := do(); !errors.Is(err, ErrStaleEpoch) {
+			t.Errorf("%s for an older leader: got %v, want ErrStaleEpoch", what, err)
+		} else if end != 1 || epoch != 3 {
+			t.Errorf("%s for an older leader: the log ends at %d in epoch %d, want 1 in epoch 3", what, end, epoch)
 		}
 	}
-	if end, epoch, err := l.TruncateForLeader(5, 0); end != 0 || epoch != -1 || err != nil {
-		t.Errorf("truncate: end %d epoch %d %v", end, epoch, err)
+	if end, epoch, err := l.TruncateForLeader(5, 0); err != nil {
+		t.Errorf("truncate: %v", err)
+	} else if end != 0 || epoch != -1 {
+		t.Errorf("truncate: the log ends at %d in epoch %d, want 0 in epoch -1", end, epoch)
 	}
-	if end, epoch, err := l.Replicate(5, sent, 0); end != 1 || epoch != 3 || err != nil {
-		t.Errorf("replicate: end %d epoch %d %v", end, epoch, err)
+	if end, epoch, err := l.Replicate(5, sent, 0); err != nil {
+		t.Errorf("replicate: %v", err)
+	} else if end != 1 || epoch != 3 {
+		t.Errorf("replicate: the log ends at %d in epoch %d, want 1 in epoch 3", end, epoch)
 	}
-	if end, epoch, err := l.RestartForLeader(5, LogStart{9, -1}); end != 9 || epoch != -1 || err != nil {
-		t.Errorf("restart: end %d epoch %d %v", end, epoch, err)
+	if end, epoch, err := l.RestartForLeader(5, LogStart{9, -1}); err != nil {
+		t.Errorf("restart: %v", err)
+	} else if end != 9 || epoch != -1 {
+		t.Errorf("restart: the log ends at %d in epoch %d, want 9 in epoch -1", end, epoch)
 	}
 	if err := l.Check(); err != nil {
 		t.Error(err)

@@ -34,8 +34,11 @@ func (w *testEnv) layoutWithoutEmptyBatches(l *Log) (layout string) {
 	w.must(err)
 	w.must(iotest.TestReader(io.NewSectionReader(&s, 0, int64(s.Len())), b))
 	w.must(batch.ForEach(b, func(h batch.Header, raw []byte) error {
-		if !batch.CheckCRC(raw) || (layout == "" && h.BaseOffset != s.FirstOffset) {
-			w.t.Errorf("the batch at %d is damaged, or the slice does not start at %d", h.BaseOffset, s.FirstOffset)
+		if !batch.CheckCRC(raw) {
+			w.t.Errorf("the batch at %d has a wrong CRC", h.BaseOffset)
+		}
+		if layout == "" && h.BaseOffset != s.FirstOffset {
+			w.t.Errorf("the first batch is at %d, but the slice starts at %d", h.BaseOffset, s.FirstOffset)
 		}
 		layout += string("er"[h.Count])
 		return nil

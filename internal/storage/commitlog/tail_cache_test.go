@@ -40,8 +40,14 @@ func TestReadersOfTheTailDoNotReadTheFile(t *testing.T) {
 			s, err := l.Read(offset, 1<<20, offset+1, true)
 			got, copyErr := s.Bytes()
 			s.Release()
-			if err != nil || copyErr != nil || !bytes.Equal(got, raw) {
-				t.Fatalf("batch %d differs: %v, %v", i, err, copyErr)
+			if err != nil {
+				t.Fatalf("batch %d: read: %v", i, err)
+			}
+			if copyErr != nil {
+				t.Fatalf("batch %d: copy: %v", i, copyErr)
+			}
+			if !bytes.Equal(got, raw) {
+				t.Fatalf("batch %d: the %d bytes read differ from the %d written", i, len(got), len(raw))
 			}
 		}
 		if reads > 0 && i%100 > 1 {

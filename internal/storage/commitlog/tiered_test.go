@@ -140,9 +140,21 @@ func TestEvictStopsAtTheRemoteEnd(t *testing.T) {
 		wantOffsets(t, fmt.Sprint("below ", c[0]), l, 0, c[1], historyEnd)
 	}
 	segments, err := l.Segments()
-	if err != nil || len(segments) != 2 || segments[0].Base != 12 || segments[0].End != 16 || segments[1].End != historyEnd ||
-		segments[0].Bytes+segments[1].Bytes != l.Size() || l.Size() >= before {
-		t.Fatalf("segments %+v, %v", segments, err)
+	w.must(err)
+	if len(segments) != 2 {
+		t.Fatalf("got the segments %+v, want 2", segments)
+	}
+	if segments[0].Base != 12 || segments[0].End != 16 {
+		t.Fatalf("the first segment is [%d, %d), want [12, 16)", segments[0].Base, segments[0].End)
+	}
+	if segments[1].End != historyEnd {
+		t.Fatalf("the second segment's end is %v, want %v", segments[1].End, historyEnd)
+	}
+	if got := segments[0].Bytes + segments[1].Bytes; got != l.Size() {
+		t.Fatalf("got %d bytes in the segments, want %d", got, l.Size())
+	}
+	if l.Size() >= before {
+		t.Fatalf("the log has %d bytes after the eviction, want less than %d", l.Size(), before)
 	}
 	w.must(l.AdvanceStartOffset(2))
 	for offset, want := range map[int64]error{1: ErrOffsetOutOfRange, 2: ErrNotLocal, 11: ErrNotLocal, 12: nil} {
@@ -206,8 +218,14 @@ func TestAppendsContinueDuringEviction(t *testing.T) {
 		l.mu.Unlock()
 		return nil
 	})
-	if _, err := l.Evict(16); err != nil || syncs == 0 || l.LocalStartOffset() != 16 {
-		t.Errorf("the local log starts at %d after %d syncs: %v", l.LocalStartOffset(), syncs, err)
+	if _, err := l.Evict(16); err != nil {
+		t.Fatalf("evict: %v", err)
+	}
+	if syncs == 0 {
+		t.Error("the eviction synced nothing")
+	}
+	if l.LocalStartOffset() != 16 {
+		t.Errorf("local start offset is %v, want 16", l.LocalStartOffset())
 	}
 }
 
@@ -444,8 +462,13 @@ func TestRepairState(t *testing.T) {
 			w.removeFiles(lost...)
 			l := w.open()
 			w.must(l.AttachRemote(0, 16))
-			if n, err := l.Evict(16); !l.NeedsRemoteState() || n > 0 || err != nil {
-				t.Fatalf("without %v: needs remote state: %v; evicted %d bytes, %v", lost, l.NeedsRemoteState(), n, err)
+			if n, err := l.Evict(16); err != nil {
+				t.Fatalf("without %v: evict: %v", lost, err)
+			} else if n > 0 {
+				t.Fatalf("without %v: evicted %d bytes, want none", lost, n)
+			}
+			if !l.NeedsRemoteState() {
+				t.Fatalf("without %v: the log does not ask for the remote state", lost)
 			}
 			other := historyState(t, boundary+1)
 			other.Epochs = []EpochEntry{{5, 0}}
@@ -498,8 +521,14 @@ func TestMemorySlice(t *testing.T) {
 	batches := s.Batches()
 	_, end, err := batches.Next()
 	batches.Close()
-	if f, _, _ := s.File(); f != nil || err != nil || end != len(first) {
-		t.Fatalf("the first batch ends at %d, %v", end, err)
+	if f, _, _ := s.File(); f != nil {
+		t.Fatal("a slice in memory has a file")
+	}
+	if err != nil {
+		t.Fatalf("the first batch: %v", err)
+	}
+	if end != len(first) {
+		t.Fatalf("the first batch's end is %v, want %v", end, len(first))
 	}
 	s.Cut(end, s.Len())
 	if got, err := io.ReadAll(io.NewSectionReader(&s, 0, 1<<20)); err != nil || !bytes.Equal(got, second) {

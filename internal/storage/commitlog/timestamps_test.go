@@ -23,8 +23,11 @@ func TestTimestampLookupReadsNoOlderSegment(t *testing.T) {
 	}
 	counting = true
 	found, ok, err := l.OffsetForTime(w.nowMs + batches - 1)
-	if err != nil || !ok || found.Offset != batches-1 {
-		t.Fatalf("found %+v, %v: %v", found, ok, err)
+	if err != nil || !ok {
+		t.Fatalf("lookup by time: found %v, error %v; want a record", ok, err)
+	}
+	if found.Offset != batches-1 {
+		t.Fatalf("the found offset is %v, want %v", found.Offset, batches-1)
 	}
 	if ops > 10 {
 		t.Errorf("%d file operations for %d segments", ops, len(l.segmentList()))

@@ -113,8 +113,15 @@ func TestCopyVerifiedAcrossChunks(t *testing.T) {
 			return true, nil
 		})
 		s.Release()
-		if (c.batch < 5 && !errors.Is(err, ErrCorrupt)) || (c.batch == 5 && (err != nil || reported != len(good))) {
-			t.Errorf("%+v: got %v after %d bytes", c, err, reported)
+		if c.batch < 5 && !errors.Is(err, ErrCorrupt) {
+			t.Errorf("%+v: got %v after %d bytes, want ErrCorrupt", c, err, reported)
+		}
+		if c.batch == 5 {
+			if err != nil {
+				t.Errorf("%+v: got %v after %d bytes, want no error", c, err, reported)
+			} else if reported != len(good) {
+				t.Errorf("%+v: got %d intact bytes, want %d", c, reported, len(good))
+			}
 		}
 	}
 }
