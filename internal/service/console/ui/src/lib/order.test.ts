@@ -1,31 +1,44 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ago, bytes, count, duration, rate, recent } from "./format.ts";
-import { sortOrder } from "./order.ts";
+import { age, amount, type SortValue, sortRows } from "./order.ts";
 
-const sorted = (cells: string[], descending: boolean) => sortOrder(cells, descending).map((i) => cells[i]);
+const itself = (value: SortValue) => value;
 
-test("formatted values sort like the values themselves", () => {
-  const values = [0, 2, 10, 999, 1500, 59_000, 61_000, 119_000, 3_700_000, 7_100_000, 90_000_000, 2 ** 31, 2 ** 41];
-  const now = Date.UTC(2026, 5, 15, 12);
-  const columns = [
-    ...[bytes, count, duration].map((format) => values.map((n) => format(n))),
-    values.map((n) => rate(n / 7, " records")),
-    values.map((n) => `≤ ${count(n)}`),
-    values.map((n) => `${bytes(n)}/s`),
-    [0, 5000, 120_000, 7_200_000].map((n) => ago(now - n, now)),
-    [2 * 86_400_000, 86_400_000, 10_000_000, 0].map((n) => recent(now - n, "UTC", now)),
-    ["-1,200", "-3", "0.25", "0.5", "2%", "1,000", "1.235e+4", "unlimited"],
-    ["10.0.0.2", "10.0.0.10", "orders-2", "orders-10", "Payments"],
-  ];
-  for (const cells of columns) {
-    const reversed = [...cells].reverse();
-    assert.deepEqual(sorted(reversed, false), cells);
-    assert.deepEqual(sorted(cells, true), reversed);
-  }
+function assertOrder<T>(ascending: T[], value: (row: T) => SortValue) {
+  const descending = ascending.toReversed();
+  assert.deepEqual(sortRows(descending, value, false), ascending);
+  assert.deepEqual(sortRows(ascending, value, true), descending);
+}
+
+test("numbers sort by size, and precede text", () => {
+  assertOrder([-1200n, -1, 0, 0.25, 0.5, 2n, 10, Number.MAX_VALUE, "excluded"], itself);
 });
 
-test("cells without a value are last in both directions", () => {
-  assert.deepEqual(sorted(["–", "5", "unknown", "40"], false).slice(0, 2), ["5", "40"]);
-  assert.deepEqual(sorted(["–", "5", "unknown", "40"], true).slice(0, 2), ["40", "5"]);
+test("offsets stay exact beyond 2^53", () => {
+  assertOrder(["0", "9", "10", "9007199254740992", "9007199254740993", "9223372036854775807"], amount);
+});
+
+test("names are in natural order, whatever they say", () => {
+  assertOrder(["10.0.0.2", "10.0.0.10", "none", "orders-2", "orders-10", "Payments"], itself);
+});
+
+test("the latest event has the smallest age", () => {
+  assertOrder([3000, "2000", 1000], age);
+  assert.equal(age("0"), undefined);
+});
+
+test("equal rows keep their order in both directions", () => {
+  const rows = ["bb", "c", "aa", "a"];
+  const length = (row: string) => row.length;
+  assert.deepEqual(sortRows(rows, length, false), ["c", "a", "bb", "aa"]);
+  assert.deepEqual(sortRows(rows, length, true), ["bb", "aa", "c", "a"]);
+  assert.deepEqual(rows, ["bb", "c", "aa", "a"], "the input is unchanged");
+});
+
+test("rows without a value are last in both directions", () => {
+  const rows = ["-1", "40", null, 0, -1, undefined, "", NaN];
+  const unknown = ["-1", null, -1, undefined, "", NaN];
+  assert.deepEqual(sortRows(rows, amount, false), [0, "40", ...unknown]);
+  assert.deepEqual(sortRows(rows, amount, true), ["40", 0, ...unknown]);
+  assert.deepEqual(sortRows(["", "b", "a"], itself, false), ["a", "b", ""]);
 });

@@ -1,37 +1,41 @@
-// Orders table cells by the values that they show. It reads what format.ts writes.
+// Orders the rows of a table by the values of a column.
 
-const factors: Record<string, number> = {
-  KiB: 2 ** 10,
-  MiB: 2 ** 20,
-  GiB: 2 ** 30,
-  TiB: 2 ** 40,
-  PiB: 2 ** 50,
-  s: 1000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
+/** What a cell is sorted by. null, undefined, NaN and "" stand for a cell without a value. */
+export type SortValue = string | number | bigint | null | undefined;
 
-const absent = /^(–|$|(unknown|none|never|not yet|no data)(\s|$))/;
-/** A number with an optional unit, and the second part of a duration. Dates and addresses do not match. */
-const quantity = /^(?:[≤≥≈~+] ?|about )?(-?\d+(?:,\d{3})*(?:\.\d+)?(?:e[+-]\d+)?)(?![\w.:-])(?: (\w+)(?: (\d+) (h|min|s)\b)?)?/;
-const collator = new Intl.Collator("en", { numeric: true });
+/**
+ * Returns the sort value of a count, offset, size, rate or time. The API sends 64-bit integers as decimal strings, which a number
+ * would round, and -1 if it does not know the value.
+ */
+export function amount(value: string | number | null | undefined): SortValue {
+  if (value === null || value === undefined || value === "") return undefined;
 
-function parse(cell: string) {
-  // The events of today have no date, and follow those that have one.
-  const text = cell.trim().replace(/^(?=\d\d:\d\d:\d\d)/, "9999-");
-  const [, number, unit = "", rest = "0", restUnit = ""] = quantity.exec(text.replace(/^just now/, "0")) ?? [];
-  const value = number ? Number(number.replaceAll(",", "")) * (factors[unit] ?? 1) + Number(rest) * (factors[restUnit] ?? 1) : Infinity;
-  return { text, value, absent: absent.test(text) };
+  const exact = typeof value === "string" ? BigInt(value) : value;
+  return exact < 0 ? undefined : exact;
 }
 
-/** Returns the indexes of the cells in sorted order. Numbers precede text, and cells without a value are last in both directions. */
-export function sortOrder(cells: string[], descending: boolean): number[] {
-  return cells
-    .map((cell, index) => ({ ...parse(cell), index }))
-    .sort((a, b) => {
-      const order = a.value === b.value ? collator.compare(a.text, b.text) : a.value - b.value;
-      return Number(a.absent) - Number(b.absent) || (descending ? -order : order);
-    })
-    .map((cell) => cell.index);
+/** Returns the sort value of a cell that shows how long ago something happened. A time of 0 means never. */
+export const age = (epochMs: string | number | undefined): SortValue => (Number(epochMs) > 0 ? -Number(epochMs) : undefined);
+
+/** Returns a sorted copy of rows. Equal rows keep their order, and rows without a value are last in both directions. */
+export function sortRows<T>(rows: readonly T[], value: (row: T) => SortValue, descending: boolean): T[] {
+  const known: { row: T; key: string | number | bigint }[] = [];
+  const unknown: T[] = [];
+  for (const row of rows) {
+    const key = value(row) ?? "";
+    if (key === "" || Number.isNaN(key)) unknown.push(row);
+    else known.push({ row, key });
+  }
+
+  known.sort((a, b) => (descending ? compare(b.key, a.key) : compare(a.key, b.key)));
+  return [...known.map(({ row }) => row), ...unknown];
+}
+
+const collator = new Intl.Collator("en", { numeric: true });
+
+/** Numbers precede text, and text is in natural order: orders-2 precedes orders-10. */
+function compare(a: string | number | bigint, b: string | number | bigint): number {
+  if (typeof a === "string") return typeof b === "string" ? collator.compare(a, b) : 1;
+  if (typeof b === "string") return -1;
+  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -5,6 +5,7 @@ import type { Cluster, ClusterList, Meta, NewCluster } from "../api/types.ts";
 import { seg } from "../api/client.ts";
 import { to } from "../lib/cluster.ts";
 import { count } from "../lib/format.ts";
+import { amount } from "../lib/order.ts";
 import { ChangeDialog } from "../parts/ChangeDialog.tsx";
 import { Check, Field } from "../parts/Field.tsx";
 import { Page } from "../parts/Page.tsx";
@@ -29,23 +30,20 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
     >
       <PlainTable
         label="Clusters"
-        head={
-          <tr>
-            <th>Name</th>
-            <th>State</th>
-            <th>Bootstrap servers</th>
-            <th>Version</th>
-            <th className="num">Brokers</th>
-            <th className="num">Topics</th>
-            <th className="num">Partitions</th>
-            <th>Source</th>
-            <th>
-              <span className="sr">Actions</span>
-            </th>
-          </tr>
-        }
+        rows={list.data?.clusters ?? []}
+        columns={[
+          { title: "Name", value: (c) => c.name },
+          { title: "State", value: (c) => c.status },
+          { title: "Bootstrap servers", value: (c) => c.bootstrapServers.join(", ") },
+          { title: "Version", value: (c) => c.version },
+          { title: "Brokers", num: true, value: (c) => amount(c.brokers) },
+          { title: "Topics", num: true, value: (c) => amount(c.topics) },
+          { title: "Partitions", num: true, value: (c) => amount(c.partitions) },
+          { title: "Source", value: (c) => sources[c.source] },
+          { title: "" },
+        ]}
       >
-        {(list.data?.clusters ?? []).map((c) => (
+        {(c) => (
           <tr key={c.id}>
             <td>
               <Link href={to.cluster(c.id)}>{c.name}</Link>
@@ -68,7 +66,7 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
               )}
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       {adding && <AddCluster onClose={() => setAdding(false)} />}
       {removing && (

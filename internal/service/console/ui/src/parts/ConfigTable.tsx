@@ -44,20 +44,10 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
           <PlainTable
             label="Configs"
             fixedOrder
-            head={
-              <tr>
-                <th>Name</th>
-                <th>Value</th>
-                <th>
-                  <Term name="source">Source</Term>
-                </th>
-                <th>
-                  <span className="sr">Actions</span>
-                </th>
-              </tr>
-            }
+            rows={bySubject(configs.filter(matches), own)}
+            columns={[{ title: "Name" }, { title: "Value" }, { title: "Source", head: <Term name="source">Source</Term> }, { title: "" }]}
           >
-            {bySubject(configs.filter(matches), own).map(([subject, list]) => (
+            {([subject, list]) => (
               <Fragment key={subject}>
                 <tr>
                   <th colSpan={4} scope="rowgroup" className={css.subject}>
@@ -92,7 +82,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
                   </tr>
                 ))}
               </Fragment>
-            ))}
+            )}
           </PlainTable>
         )}
       </Show>

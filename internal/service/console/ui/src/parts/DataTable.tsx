@@ -1,24 +1,22 @@
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { type MouseEvent, type ReactNode, useEffect, useRef, useState } from "react";
+import { sortRows } from "../lib/order.ts";
 import { usePhone } from "../lib/phone.ts";
 import css from "./DataTable.module.css";
-import { direction, type Sort, SortButton, useSortedRows } from "./Sorting.tsx";
+import { type BaseColumn, direction, heading, type Sort, SortButton } from "./Sorting.tsx";
 
-export interface Column<T> {
+export interface Column<T> extends BaseColumn<T> {
   id: string;
-  title: string;
   /** A CSS grid track size. A column such as "160px" widens to fit its content, and one such as "minmax(200px, 2fr)" wraps it. */
   width: string;
-  cell: (row: T, index: number) => ReactNode;
-  num?: boolean;
+  /** Defaults to the value. */
+  cell?: (row: T, index: number) => ReactNode;
   /** Shows only one line, for the contents of records, which can have any length. */
   preview?: boolean;
-  /** Whether the server can sort by this column. A table that has all of its rows sorts by every column that has a title. */
+  /** Whether the server can sort by this column. A table that has all of its rows sorts by every column that has a value. */
   sortable?: boolean;
   /** Shows only the icon of a status. Its label remains for screen readers. */
   iconOnly?: boolean;
-  /** Custom header content that replaces the title, such as a select-all checkbox. */
-  head?: ReactNode;
 }
 
 export type { Sort };
@@ -60,21 +58,13 @@ interface Props<T> {
 export function DataTable<T>(p: Props<T>) {
   const [sort, setSort] = useState<Sort>();
   const complete = !p.onSort && !p.onRange && !p.partial;
-  const column = complete ? p.columns.find((c) => c.id === sort?.by) : undefined;
-  const cell = (row: T | undefined, i: number) => (
-    <tr key={i}>
-      <td>{row && column?.cell(row, i)}</td>
-    </tr>
-  );
-  const { probe, position } = useSortedRows(column && Array.from({ length: p.total }, (_, i) => cell(p.row(i), i)), 0, sort?.descending);
   if (!complete) return <VirtualTable {...p} />;
-  const columns = p.columns.map((c) => ({ ...c, sortable: c.title !== "" }));
-  return (
-    <>
-      <VirtualTable {...p} columns={columns} row={(i) => p.row(position(i))} sort={sort} onSort={setSort} />
-      {probe}
-    </>
-  );
+
+  const columns = p.columns.map((c) => ({ ...c, sortable: c.value !== undefined }));
+  const value = columns.find((c) => c.id === sort?.by)?.value;
+  const rows = Array.from({ length: p.total }, (_, i) => p.row(i));
+  const sorted = sort && value ? sortRows(rows, (row) => (row === undefined ? undefined : value(row)), sort.descending) : rows;
+  return <VirtualTable {...p} columns={columns} row={(i) => sorted[i]} sort={sort} onSort={setSort} />;
 }
 
 function VirtualTable<T>(p: Props<T>) {
@@ -152,7 +142,7 @@ function VirtualTable<T>(p: Props<T>) {
                       data-preview={c.preview}
                       data-icon-only={c.iconOnly}
                     >
-                      {row ? c.cell(row, item.index) : <div className={css.ghost} />}
+                      {row ? (c.cell ?? c.value)?.(row, item.index) : <div className={css.ghost} />}
                     </div>
                   ))}
                 </div>
@@ -182,7 +172,7 @@ function HeadCell<T>({ column: c, sort, onSort }: { column: Column<T>; sort?: So
   const sortable = c.sortable && onSort;
   return (
     <div role="columnheader" className={`${css.headCell} ${c.num ? css.num : ""}`} aria-sort={sortable ? direction(c.id, sort) : undefined}>
-      {c.head ?? (c.title || <span className="sr">Actions</span>)}
+      {heading(c)}
       {sortable && <SortButton id={c.id} num={c.num === true} sort={sort} onSort={onSort} />}
     </div>
   );

@@ -12,24 +12,25 @@ export function ItemResults({ label, results, good }: { label: string; results: 
     <PlainTable
       label={label}
       fixedOrder={sorted.length > maxListed}
-      head={
-        <tr>
-          <th>Name</th>
-          <th>Result</th>
-        </tr>
+      lastRow={
+        sorted.length > maxListed && (
+          <tr>
+            <td colSpan={2} className="muted">
+              and {sorted.length - maxListed} more
+            </td>
+          </tr>
+        )
       }
+      rows={sorted.slice(0, maxListed)}
+      columns={[
+        { title: "Name", value: (r) => r.name },
+        { title: "Result", value: (r) => (r.ok ? good : (r.problem ?? "failed")) },
+      ]}
     >
-      {sorted.slice(0, maxListed).map((r) => (
+      {(r) => (
         <tr key={r.name}>
           <td className="mono">{r.name}</td>
           <td className="wrap">{r.ok ? <Status level="good">{good}</Status> : <Status level="warning">{r.problem ?? "failed"}</Status>}</td>
-        </tr>
-      ))}
-      {sorted.length > maxListed && (
-        <tr>
-          <td colSpan={2} className="muted">
-            and {sorted.length - maxListed} more
-          </td>
         </tr>
       )}
     </PlainTable>

@@ -1,42 +1,62 @@
-import { Children, cloneElement, type HTMLAttributes, isValidElement, type ReactElement, type ReactNode, useState } from "react";
+import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { to, useCluster } from "../lib/cluster.ts";
+import { sortRows } from "../lib/order.ts";
 import { Icon } from "./Icon.tsx";
 import css from "./Plain.module.css";
-import { direction, type Sort, SortButton, useSortedRows } from "./Sorting.tsx";
+import { type BaseColumn, direction, heading, type Sort, SortButton } from "./Sorting.tsx";
 
-type Markup = ReactElement<HTMLAttributes<HTMLElement>>;
+export interface PlainColumn<T> extends BaseColumn<T> {
+  /** Hides the header on a narrow screen. The cells need the class wide-only. */
+  wideOnly?: boolean;
+}
 
-interface TableProps {
+interface TableProps<T> {
   label: string;
-  /** A tr element with th elements. */
-  head: Markup;
+  rows: readonly T[];
+  /** Titles must be unique. false stands for a column that is left out. */
+  columns: (PlainColumn<T> | false)[];
   /** The number of rows to show, after all have been sorted. */
   limit?: number;
   /** Prevents sorting: the rows are only a part of the result, or their order has a meaning. */
   fixedOrder?: boolean;
-  /** One element for each row. */
-  children: ReactNode;
+  /** A tr element that follows the rows. */
+  lastRow?: ReactNode;
+  /** Returns the tr element of a row, with a key. index is its place in rows, which sorting does not change. */
+  children: (row: T, index: number) => ReactNode;
 }
 
-/** A non-virtualized table for short lists. It can be sorted by every column that has a visible title. */
-export function PlainTable({ label, head, limit, fixedOrder, children }: TableProps) {
+/** A non-virtualized table for short lists. It can be sorted by every column that has a value. */
+export function PlainTable<T>({ label, rows, columns, limit, fixedOrder, lastRow, children: renderRow }: TableProps<T>) {
   const [sort, setSort] = useState<Sort>();
-  const rows = Children.toArray(children);
-  const { probe, position } = useSortedRows(sort && !fixedOrder ? rows : undefined, Number(sort?.by), sort?.descending);
-  const headers = (Children.toArray(head.props.children) as Markup[]).map((th, i) => {
-    const { children: title, className = "" } = th.props;
-    if (fixedOrder || !title || (isValidElement(title) && (title as Markup).props.className === "sr")) return th;
-    const button = <SortButton id={String(i)} num={className.includes("num")} sort={sort} onSort={setSort} />;
-    return cloneElement(th, { "aria-sort": direction(String(i), sort) }, title, button);
+  const shownColumns = columns.filter((column) => column !== false);
+
+  const value = fixedOrder ? undefined : shownColumns.find((column) => column.title === sort?.by)?.value;
+  const entries = [...rows.entries()];
+  const sorted = sort && value ? sortRows(entries, ([, row]) => value(row), sort.descending) : entries;
+
+  const headers = shownColumns.map((column) => {
+    const sortable = column.value && !fixedOrder;
+    const className = [column.num && "num", column.wideOnly && "wide-only"].filter(Boolean).join(" ");
+    return (
+      <th key={column.title} className={className || undefined} aria-sort={sortable ? direction(column.title, sort) : undefined}>
+        {heading(column)}
+        {sortable && <SortButton id={column.title} num={column.num === true} sort={sort} onSort={setSort} />}
+      </th>
+    );
   });
+
   return (
     <div className={css.wrap} tabIndex={0} role="region" aria-label={`${label}, scrollable`}>
       <table className={css.table} aria-label={label}>
-        <thead>{cloneElement(head, {}, headers)}</thead>
-        <tbody>{rows.slice(0, limit).map((_, i) => rows[position(i)])}</tbody>
+        <thead>
+          <tr>{headers}</tr>
+        </thead>
+        <tbody>
+          {sorted.slice(0, limit).map(([index, row]) => renderRow(row, index))}
+          {lastRow}
+        </tbody>
       </table>
-      {probe}
     </div>
   );
 }

@@ -18,11 +18,13 @@ export function Sampled({ staleSince, children }: { staleSince: number | undefin
   );
 }
 
+export const brokerStateLabel = (state: BrokerState) => (state === "down" ? "offline" : state);
+
 /** The observed state of a broker. */
 export function BrokerStatus({ state, pill = false }: { state: BrokerState; pill?: boolean }) {
   return (
     <Status level={state === "online" ? "good" : state === "fenced" ? "warning" : "bad"} pill={pill}>
-      {state === "down" ? "offline" : state}
+      {brokerStateLabel(state)}
     </Status>
   );
 }

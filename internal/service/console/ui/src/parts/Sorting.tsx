@@ -1,6 +1,5 @@
-import { type ReactNode, useLayoutEffect, useState } from "react";
-import { createPortal } from "react-dom";
-import { sortOrder } from "../lib/order.ts";
+import type { ReactNode } from "react";
+import type { SortValue } from "../lib/order.ts";
 import { Icon } from "./Icon.tsx";
 import css from "./Sorting.module.css";
 
@@ -10,24 +9,18 @@ export interface Sort {
   descending: boolean;
 }
 
-/**
- * Sorts rows by the text in one of their columns, so that no table needs comparison functions. rows are tr elements, or undefined
- * while the table is unsorted. The caller must render probe, which draws them outside the document, because the table itself may
- * draw only some. position maps a place in the table to the index of its row.
- */
-export function useSortedRows(rows: ReactNode[] | undefined, column: number, descending = false) {
-  const [body] = useState(() => document.createElement("tbody"));
-  const [order, setOrder] = useState<number[]>([]);
-  useLayoutEffect(() => {
-    const texts = (row: HTMLTableRowElement) => [...row.cells].flatMap((cell) => Array<string>(cell.colSpan).fill(cell.textContent));
-    const cells = [...body.rows].map((row) => texts(row)[column] ?? "");
-    const next = sortOrder(cells, descending);
-    if (next.join() !== order.join()) setOrder(next);
-  });
-  // The order is one render behind the rows, which may have become fewer or more.
-  const known = order.filter((i) => i < (rows?.length ?? 0));
-  return { probe: rows && createPortal(rows, body), position: (i: number) => known[i] ?? i };
+/** What the columns of PlainTable and DataTable have in common. */
+export interface BaseColumn<T> {
+  title: string;
+  /** Custom header content that replaces the title, such as a select-all checkbox. */
+  head?: ReactNode;
+  num?: boolean;
+  /** Returns what the cell shows, before it is formatted. The browser can sort only by a column that has a value. */
+  value?: (row: T) => SortValue;
 }
+
+/** Returns the content of a column header. A column without a title holds buttons. */
+export const heading = <T,>(column: BaseColumn<T>) => column.head ?? (column.title || <span className="sr">Actions</span>);
 
 /** Returns the aria-sort attribute of a column header. */
 export const direction = (id: string, sort?: Sort) => (sort?.by !== id ? "none" : sort.descending ? "descending" : "ascending");
@@ -42,3 +35,6 @@ export function SortButton({ id, num, sort, onSort }: { id: string; num: boolean
     </span>
   );
 }
+
+/** The value of a column whose cells all hold the same buttons. Sorting by it restores the default order. */
+export const sameInEveryRow = () => undefined;

@@ -9,7 +9,7 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
-import { principal, resourceNames, resources } from "./resources.ts";
+import { hostLabel, principal, resourceNames, resources } from "./resources.ts";
 
 /** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
 export function AccessCheck({ topic }: { topic?: string }) {
@@ -125,19 +125,29 @@ function AccessResults({
   );
 }
 
+const principalLabel = (v: AccessVerdict) => (v.principal === "User:*" ? "All other users" : v.principal);
+
 /** If the authorizer settings are unknown, a principal that the ACLs deny may still be a super user. */
 const columns = (complete: boolean): Column<AccessVerdict>[] => [
   {
     id: "principal",
     title: "Principal",
     width: "minmax(140px, 1fr)",
-    cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "All other users" : v.principal}</span>,
+    value: principalLabel,
+    cell: (v) => <span title={v.principal}>{principalLabel(v)}</span>,
   },
-  { id: "host", title: "Host", width: "80px", cell: (v) => (v.host === "*" ? <span className="muted">any</span> : v.host) },
+  {
+    id: "host",
+    title: "Host",
+    width: "80px",
+    value: (v) => hostLabel(v.host),
+    cell: (v) => (v.host === "*" ? <span className="muted">any</span> : v.host),
+  },
   {
     id: "verdict",
     title: "Result",
     width: complete ? "100px" : "210px",
+    value: (v) => (v.allowed ? "allowed" : "denied"),
     cell: (v) =>
       v.allowed ? (
         <Status level="good">allowed</Status>
@@ -147,5 +157,11 @@ const columns = (complete: boolean): Column<AccessVerdict>[] => [
         <Status level="warning">denied unless super user</Status>
       ),
   },
-  { id: "why", title: "Reason", width: "minmax(340px, 3fr)", cell: (v) => <span title={v.sentence}>{v.sentence}</span> },
+  {
+    id: "why",
+    title: "Reason",
+    width: "minmax(340px, 3fr)",
+    value: (v) => v.sentence,
+    cell: (v) => <span title={v.sentence}>{v.sentence}</span>,
+  },
 ];

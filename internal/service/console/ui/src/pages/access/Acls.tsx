@@ -14,7 +14,7 @@ import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { PresetDialog } from "./PresetDialog.tsx";
-import { principal, resourceNames, resources, target } from "./resources.ts";
+import { hostLabel, principal, resourceNames, resources, target } from "./resources.ts";
 
 /** Lists, searches, adds and removes ACLs. */
 export function Acls() {
@@ -93,17 +93,30 @@ export function Acls() {
 }
 
 const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<ACL>[] => [
-  { id: "resource", title: "Resource", width: "80px", cell: (a) => resources[a.resource].name },
-  { id: "name", title: "Name", width: "minmax(160px, 1fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
-  { id: "principal", title: "Principal", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
-  { id: "host", title: "Host", width: "80px", cell: (a) => (a.host === "*" ? <span className="muted">any</span> : a.host) },
+  { id: "resource", title: "Resource", width: "80px", value: (a) => resources[a.resource].name },
+  { id: "name", title: "Name", width: "minmax(160px, 1fr)", value: target, cell: (a) => <span title={a.name}>{target(a)}</span> },
+  {
+    id: "principal",
+    title: "Principal",
+    width: "minmax(140px, 1fr)",
+    value: (a) => a.principal,
+    cell: (a) => <span title={a.principal}>{a.principal}</span>,
+  },
+  {
+    id: "host",
+    title: "Host",
+    width: "80px",
+    value: (a) => hostLabel(a.host),
+    cell: (a) => (a.host === "*" ? <span className="muted">any</span> : a.host),
+  },
   {
     id: "permission",
     title: "Permission",
     width: "90px",
+    value: (a) => a.permission,
     cell: (a) => (a.permission === "ALLOW" ? <Status level="good">Allow</Status> : <Status level="bad">Deny</Status>),
   },
-  { id: "operation", title: "Operation", width: "80px", cell: (a) => a.operation },
+  { id: "operation", title: "Operation", width: "80px", value: (a) => a.operation },
   {
     id: "remove",
     title: "",

@@ -6,6 +6,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { useDebounced } from "../../lib/debounce.ts";
 import { ago, count, time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { age, amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { useQuery } from "../../lib/url.ts";
@@ -13,7 +14,7 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Check, Search } from "../../parts/Field.tsx";
 import { Page, Show } from "../../parts/Page.tsx";
 import { Empty, PlainTable } from "../../parts/Plain.tsx";
-import { Note, Status } from "../../parts/Status.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
 import css from "./Denials.module.css";
 import { PresetDialog, type PresetForm } from "./PresetDialog.tsx";
 import { resources } from "./resources.ts";
@@ -123,20 +124,17 @@ function DenialTable({ label, list, onFix }: { label: string; list: DenialList; 
     <PlainTable
       label={label}
       fixedOrder={list.matched > list.denials.length}
-      head={
-        <tr>
-          <th>Last seen</th>
-          <th>Client</th>
-          <th>Error</th>
-          <th className="num">Count</th>
-          <th>Cause</th>
-          <th>
-            <span className="sr">Actions</span>
-          </th>
-        </tr>
-      }
+      rows={list.denials}
+      columns={[
+        { title: "Last seen", value: (d) => age(d.last) },
+        { title: "Client", value: (d) => `${d.clientId} ${d.principal} ${d.host}` },
+        { title: "Error", value: (d) => `${d.error} ${d.operation ?? ""} ${resourceOf(d)}` },
+        { title: "Count", num: true, value: (d) => amount(d.count) },
+        { title: "Cause", value: (d) => `${causes[d.status]?.label ?? ""}${d.sentence}` },
+        { title: "" },
+      ]}
     >
-      {list.denials.map(({ acl, ...d }) => (
+      {({ acl, ...d }) => (
         <tr key={JSON.stringify([d.principal, d.host, d.resource, d.name, d.operation, d.clientId, d.error, d.first])} className={css.row}>
           <td className="nowrap" title={`From ${time(d.first, zone)} to ${time(d.last, zone)}`}>
             {ago(Number(d.last), Number(list.asOf))}
@@ -153,9 +151,7 @@ function DenialTable({ label, list, onFix }: { label: string; list: DenialList; 
           </td>
           <td className="num">{count(d.count)}</td>
           <td className={css.text}>
-            {d.status === "allowed" && <Status level="good">Now allowed</Status>}
-            {d.status === "denyAcl" && <Status level="bad">DENY ACL</Status>}
-            {d.status === "missingAcl" && <Status level="warning">Missing ACL</Status>}
+            <Cause status={d.status} />
             {d.status !== "allowed" && <div>{d.sentence}</div>}
           </td>
           <td className="num">
@@ -166,7 +162,7 @@ function DenialTable({ label, list, onFix }: { label: string; list: DenialList; 
             )}
           </td>
         </tr>
-      ))}
+      )}
     </PlainTable>
   );
 }
@@ -231,4 +227,15 @@ function AddMissing({ denial: d, onClose, onDone, onPreset }: AddMissingProps) {
       )}
     </ChangeDialog>
   );
+}
+
+const causes: Record<string, { level: Level; label: string }> = {
+  allowed: { level: "good", label: "Now allowed" },
+  denyAcl: { level: "bad", label: "DENY ACL" },
+  missingAcl: { level: "warning", label: "Missing ACL" },
+};
+
+function Cause({ status }: { status: string }) {
+  const cause = causes[status];
+  return cause && <Status level={cause.level}>{cause.label}</Status>;
 }

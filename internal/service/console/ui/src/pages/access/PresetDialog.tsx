@@ -88,17 +88,16 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
                 <p role="status">{dryRun.result.message}</p>
                 <PlainTable
                   label="ACLs of the preset"
-                  head={
-                    <tr>
-                      <th>Resource</th>
-                      <th>Name</th>
-                      <th>Pattern type</th>
-                      <th>Allowed operation</th>
-                      <th>Status</th>
-                    </tr>
-                  }
+                  rows={dryRun.result.acls}
+                  columns={[
+                    { title: "Resource", value: (row) => resources[row.acl.resource].name },
+                    { title: "Name", value: (row) => row.acl.name },
+                    { title: "Pattern type", value: (row) => row.acl.pattern },
+                    { title: "Allowed operation", value: (row) => row.acl.operation },
+                    { title: "Status", value: (row) => (row.exists ? "Exists" : "New") },
+                  ]}
                 >
-                  {dryRun.result.acls.map(({ acl, exists }) => (
+                  {({ acl, exists }) => (
                     <tr key={JSON.stringify(acl)}>
                       <td>{resources[acl.resource].name}</td>
                       <td className="wrap">{acl.name}</td>
@@ -106,7 +105,7 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
                       <td>{acl.operation}</td>
                       <td>{exists ? <span className="muted">Exists</span> : "New"}</td>
                     </tr>
-                  ))}
+                  )}
                 </PlainTable>
               </>
             )}

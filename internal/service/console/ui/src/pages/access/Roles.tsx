@@ -72,14 +72,21 @@ export function Roles() {
 }
 
 const columns = (denied: string | undefined, remove: (m: Membership) => void): Column<Membership>[] => [
-  { id: "role", title: "Role", width: "minmax(160px, 1fr)", cell: (m) => <span title={m.role.name}>{m.role.name}</span> },
+  {
+    id: "role",
+    title: "Role",
+    width: "minmax(160px, 1fr)",
+    value: (m) => m.role.name,
+    cell: (m) => <span title={m.role.name}>{m.role.name}</span>,
+  },
   {
     id: "member",
     title: "Member",
     width: "minmax(200px, 2fr)",
+    value: (m) => m.member,
     cell: (m) => (m.member ? <span title={m.member}>{m.member}</span> : <span className="muted">no members</span>),
   },
-  { id: "acls", title: "ACLs", width: "80px", cell: (m) => `${count(m.role.allows)} allow, ${count(m.role.denies)} deny` },
+  { id: "acls", title: "ACLs", width: "80px", value: (m) => `${count(m.role.allows)} allow, ${count(m.role.denies)} deny` },
   {
     id: "actions",
     title: "",

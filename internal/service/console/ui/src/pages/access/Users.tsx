@@ -69,12 +69,12 @@ export function Users() {
 }
 
 const columns = (denied: string | undefined, change: (name: string) => void, remove: (name: string) => void): Column<User>[] => [
-  { id: "name", title: "Name", width: "minmax(160px, 1fr)", cell: (u) => <span title={u.name}>{u.name}</span> },
+  { id: "name", title: "Name", width: "minmax(160px, 1fr)", value: (u) => u.name, cell: (u) => <span title={u.name}>{u.name}</span> },
   {
     id: "mechanisms",
     title: "Mechanisms",
     width: "minmax(240px, 1fr)",
-    cell: (u) => u.credentials.map((c) => `${c.mechanism} (${count(c.iterations)} iterations)`).join(", "),
+    value: (u) => u.credentials.map((c) => `${c.mechanism} (${count(c.iterations)} iterations)`).join(", "),
   },
   {
     id: "actions",

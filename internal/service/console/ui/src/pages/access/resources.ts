@@ -23,3 +23,6 @@ export function target(a: ACL): string {
 
 /** Adds the "User:" prefix to a bare user name. */
 export const principal = (text: string) => (!text || text.includes(":") ? text : `User:${text}`);
+
+/** Returns the host of an ACL for display. */
+export const hostLabel = (host: string) => (host === "*" ? "any" : host);

@@ -4,13 +4,15 @@ import type { Backup, Backups, NewBackup } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, count, duration, time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { age, amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
-import { Note, Status } from "../../parts/Status.tsx";
+import { sameInEveryRow } from "../../parts/Sorting.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Job, RestoreProgress } from "./Progress.tsx";
 import { deniedByBrokers, Topics } from "./Topics.tsx";
 
@@ -94,9 +96,14 @@ function Content({ state: s, onChanged }: { state: Backups; onChanged: () => voi
   );
 }
 
-function State({ backup: b }: { backup: Backup }) {
-  if (b.damaged) return <Status level="bad">damaged</Status>;
-  return b.complete ? <Status level="good">complete</Status> : <Status level="warning">incomplete</Status>;
+function stateOf(b: Backup): { level: Level; label: string } {
+  if (b.damaged) return { level: "bad", label: "damaged" };
+  return b.complete ? { level: "good", label: "complete" } : { level: "warning", label: "incomplete" };
+}
+
+function State({ backup }: { backup: Backup }) {
+  const { level, label } = stateOf(backup);
+  return <Status level={level}>{label}</Status>;
 }
 
 const pageSize = 8;
@@ -111,17 +118,16 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
       <PlainTable
         label="Backups"
         limit={shown}
-        head={
-          <tr>
-            <th>Name</th>
-            <th>Taken</th>
-            <th>Age</th>
-            <th>State</th>
-            <th>Contents</th>
-          </tr>
-        }
+        rows={backups}
+        columns={[
+          { title: "Name", value: (b) => b.name },
+          { title: "Taken", value: (b) => amount(b.at) },
+          { title: "Age", value: (b) => age(b.at) },
+          { title: "State", value: (b) => stateOf(b).label },
+          { title: "Contents", value: sameInEveryRow },
+        ]}
       >
-        {backups.map((b) => (
+        {(b) => (
           <tr key={b.name}>
             <td>
               {b.name} {b.named && <span className="muted">(does not expire)</span>}
@@ -143,7 +149,7 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
               </button>
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       {backups.length > shown && (
         <div>

@@ -4,12 +4,14 @@ import type { BackupTopic, BackupTopics, RestorePlan, RestoreTopic } from "../..
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, bytes, count, time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { disabledBy, readOnlyReason } from "../../lib/permissions.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field, Search } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
+import { sameInEveryRow } from "../../parts/Sorting.tsx";
 import { Note } from "../../parts/Status.tsx";
 
 const maxRows = 100;
@@ -69,17 +71,16 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
       <PlainTable
         label={label}
         limit={maxRows}
-        head={
-          <tr>
-            <th>Topic</th>
-            <th className="num">Partitions</th>
-            <th className="num">Size</th>
-            <th>Backup</th>
-            <th>Actions</th>
-          </tr>
-        }
+        rows={matching}
+        columns={[
+          { title: "Topic", value: (t) => t.name },
+          { title: "Partitions", num: true, value: (t) => t.partitions },
+          { title: "Size", num: true, value: (t) => (t.excluded ? "excluded" : amount(t.bytes)) },
+          { title: "Backup", value: (t) => t.backup.name },
+          { title: "Actions", value: sameInEveryRow },
+        ]}
       >
-        {matching.map((t) => (
+        {(t) => (
           <tr key={`${t.name}/${t.id}`}>
             <td>
               {t.name} {t.deleted && <span className="muted">(deleted)</span>}
@@ -102,7 +103,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
               </button>
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       {matching.length > maxRows && <p className="muted">{count(matching.length - maxRows)} more are not shown. Search to find them.</p>}
     </>

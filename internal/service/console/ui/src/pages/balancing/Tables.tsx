@@ -1,15 +1,20 @@
 import type { ReactNode } from "react";
 import type { BalancingBroker, BalancingMove } from "../../api/types.ts";
 import { bytes, count } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
 /** Formats a value, followed by its planned value if that differs. */
 const change = (before: string, after: string | undefined) => (after === undefined || after === before ? before : `${before} → ${after}`);
 
+function stateLabel(b: BalancingBroker): string {
+  if (b.online) return b.mode || "in service";
+  return b.mode ? `down, ${b.mode}` : "down";
+}
+
 function State({ broker: b }: { broker: BalancingBroker }) {
-  if (!b.online) return <Status level={b.mode ? "info" : "bad"}>{b.mode ? `down, ${b.mode}` : "down"}</Status>;
-  return <Status level={b.mode ? "info" : "good"}>{b.mode || "in service"}</Status>;
+  return <Status level={b.mode ? "info" : b.online ? "good" : "bad"}>{stateLabel(b)}</Status>;
 }
 
 interface LoadProps {
@@ -23,23 +28,18 @@ export function LoadTable({ label, brokers, actions }: LoadProps) {
   return (
     <PlainTable
       label={label}
-      head={
-        <tr>
-          <th>Broker</th>
-          <th>State</th>
-          <th>Rack</th>
-          <th className="num">Replicas</th>
-          <th className="num">Leaders</th>
-          <th className="num">Disk usage</th>
-          {actions && (
-            <th>
-              <span className="sr">Actions</span>
-            </th>
-          )}
-        </tr>
-      }
+      rows={brokers}
+      columns={[
+        { title: "Broker", value: (b) => b.id },
+        { title: "State", value: stateLabel },
+        { title: "Rack", value: (b) => b.rack },
+        { title: "Replicas", num: true, value: (b) => b.load.replicas },
+        { title: "Leaders", num: true, value: (b) => b.load.leaders },
+        { title: "Disk usage", num: true, value: (b) => amount(b.load.bytes) },
+        actions !== undefined && { title: "" },
+      ]}
     >
-      {brokers.map((b) => (
+      {(b) => (
         <tr key={b.id}>
           <td className="nowrap">Broker {b.id}</td>
           <td>
@@ -51,7 +51,7 @@ export function LoadTable({ label, brokers, actions }: LoadProps) {
           <td className="num nowrap">{change(bytes(b.load.bytes), b.after && bytes(b.after.bytes))}</td>
           {actions && <td className="num nowrap">{actions(b)}</td>}
         </tr>
-      ))}
+      )}
     </PlainTable>
   );
 }
@@ -66,16 +66,15 @@ export function MoveTable({ label, moves, total, progress }: { label: string; mo
         label={label}
         limit={maxRows}
         fixedOrder={total > moves.length}
-        head={
-          <tr>
-            <th>Partition</th>
-            <th>From</th>
-            <th>To</th>
-            <th className="num">{progress ? "Copied" : "To copy"}</th>
-          </tr>
-        }
+        rows={moves}
+        columns={[
+          { title: "Partition", value: (m) => `${m.topic}-${m.partition}` },
+          { title: "From", value: (m) => m.from.join(", ") },
+          { title: "To", value: (m) => m.to.join(", ") },
+          { title: progress ? "Copied" : "To copy", num: true, value: (m) => amount(progress ? m.copied : m.bytes) },
+        ]}
       >
-        {moves.map((m) => (
+        {(m) => (
           <tr key={`${m.topic}/${m.partition}`}>
             <td>
               {m.topic}-{m.partition}
@@ -84,7 +83,7 @@ export function MoveTable({ label, moves, total, progress }: { label: string; mo
             <td>{m.to.join(", ")}</td>
             <td className="num nowrap">{progress ? `${bytes(m.copied)} of ${bytes(m.bytes)}` : bytes(m.bytes)}</td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       {total > maxRows && <p className="muted">and {count(total - maxRows)} more</p>}
     </>

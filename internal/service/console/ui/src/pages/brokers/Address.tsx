@@ -10,3 +10,6 @@ export function Address({ of: b }: { of: BrokerTile }) {
     </>
   );
 }
+
+/** Returns the address that Address shows first. */
+export const firstAddress = (b: BrokerTile) => b.published || `${b.host}:${b.port}`;

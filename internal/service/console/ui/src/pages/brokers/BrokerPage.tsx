@@ -6,6 +6,7 @@ import type { Broker, BrokerPartitions, ConfigList } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { useQuery } from "../../lib/url.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
 import { Search } from "../../parts/Field.tsx";
@@ -120,15 +121,14 @@ function LogDirs({ broker: b }: { broker: Broker }) {
           {d.problem && <Note level="bad">{d.problem}</Note>}
           <PlainTable
             label={`Largest replicas in ${d.path}`}
-            head={
-              <tr>
-                <th>Partition</th>
-                <th className="num">Size</th>
-                <th className="num">Offset lag</th>
-              </tr>
-            }
+            rows={d.largest}
+            columns={[
+              { title: "Partition", value: (l) => `${l.topic}-${l.partition}` },
+              { title: "Size", num: true, value: (l) => amount(l.bytes) },
+              { title: "Offset lag", num: true, value: (l) => amount(l.lag) },
+            ]}
           >
-            {d.largest.map((l) => (
+            {(l) => (
               <tr key={`${l.topic}/${l.partition}/${String(l.future)}`}>
                 <td>
                   {l.topic}-{l.partition}
@@ -137,7 +137,7 @@ function LogDirs({ broker: b }: { broker: Broker }) {
                 <td className="num">{bytes(l.bytes)}</td>
                 <td className="num">{count(l.lag)}</td>
               </tr>
-            ))}
+            )}
           </PlainTable>
         </Section>
       ))}
@@ -173,17 +173,16 @@ function Partitions({ broker }: { broker: number }) {
             <PlainTable
               label="Replicas"
               fixedOrder={page.matched > page.partitions.length}
-              head={
-                <tr>
-                  <th>Partition</th>
-                  <th>Role</th>
-                  <th>Leader</th>
-                  <th>Replicas</th>
-                  <th>ISR</th>
-                </tr>
-              }
+              rows={page.partitions}
+              columns={[
+                { title: "Partition", value: (p) => `${p.topic}-${p.partition}` },
+                { title: "Role", value: (p) => (p.leader === broker ? "leader" : p.isr.includes(broker) ? "follower" : "out of sync") },
+                { title: "Leader", value: (p) => p.leader },
+                { title: "Replicas", value: (p) => p.replicas.join(", ") },
+                { title: "ISR", value: (p) => p.isr.join(", ") },
+              ]}
             >
-              {page.partitions.map((p) => (
+              {(p) => (
                 <tr key={`${p.topic}/${p.partition}`}>
                   <td>
                     <Link href={to.topic(id, p.topic, "partitions")}>
@@ -197,7 +196,7 @@ function Partitions({ broker }: { broker: number }) {
                   <td>{p.replicas.join(", ")}</td>
                   <td>{p.isr.join(", ")}</td>
                 </tr>
-              ))}
+              )}
             </PlainTable>
             <Pager offset={params.offset} size={pageSize} total={page.matched} onChange={(skip) => set({ skip })} />
           </>

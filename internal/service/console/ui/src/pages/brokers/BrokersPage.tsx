@@ -6,17 +6,18 @@ import type { BrokerList, BrokerRow, Quorum } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { ago, bytes, count, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { age, amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
-import { BrokerStatus } from "../../parts/Sampled.tsx";
+import { brokerStateLabel, BrokerStatus } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { HiddenSizes } from "../../shell/Health.tsx";
 import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
-import { Address } from "./Address.tsx";
+import { Address, firstAddress } from "./Address.tsx";
 import { InternalPartitions } from "./InternalPartitions.tsx";
 
 /** The Brokers page: brokers, the metadata quorum and reassignments. */
@@ -38,25 +39,22 @@ export default function BrokersPage() {
           <>
             <PlainTable
               label="Brokers"
-              head={
-                <tr>
-                  <th>Broker</th>
-                  <th>State</th>
-                  <th>Address</th>
-                  <th>Rack</th>
-                  <th className="num">Leaders</th>
-                  <th className="num">Leader share</th>
-                  <th className="num">Replicas</th>
-                  <th className="num">Out of sync</th>
-                  <th className="num">Disk usage</th>
-                  <th className="num">Free space</th>
-                  <th className="num">Records in</th>
-                </tr>
-              }
+              rows={list.brokers}
+              columns={[
+                { title: "Broker", value: (b) => b.id },
+                { title: "State", value: (b) => (b.online && b.problem) || brokerStateLabel(b.state) },
+                { title: "Address", value: firstAddress },
+                { title: "Rack", value: (b) => b.rack },
+                { title: "Leaders", num: true, value: (b) => b.leaders },
+                { title: "Leader share", num: true, value: (b) => b.leaderShare },
+                { title: "Replicas", num: true, value: (b) => b.replicas },
+                { title: "Out of sync", num: true, value: (b) => b.outOfSync },
+                { title: "Disk usage", num: true, value: (b) => amount(b.bytes) },
+                { title: "Free space", num: true, value: (b) => amount(b.freeBytes) },
+                { title: "Records in", num: true, value: (b) => amount(b.in) },
+              ]}
             >
-              {list.brokers.map((b) => (
-                <Row key={b.id} broker={b} />
-              ))}
+              {(b) => <Row key={b.id} broker={b} />}
             </PlainTable>
             <HiddenSizes />
             <InternalPartitions />
@@ -112,20 +110,19 @@ function QuorumSection() {
           <>
             <PlainTable
               label="Metadata quorum"
-              head={
-                <tr>
-                  <th>Node</th>
-                  <th>Role</th>
-                  <th className="num">Log end offset</th>
-                  <th className="num">Lag</th>
-                  <th>Last fetch</th>
-                </tr>
-              }
-            >
-              {[
+              rows={[
                 ...q.voters.map((n) => ({ ...n, role: n.id === q.leader ? "leader" : "follower" })),
                 ...q.observers.map((n) => ({ ...n, role: "observer" })),
-              ].map((n) => (
+              ]}
+              columns={[
+                { title: "Node", value: (n) => n.id },
+                { title: "Role", value: (n) => (n.role === "leader" ? "active" : n.lagging ? "follower, down or lagging" : n.role) },
+                { title: "Log end offset", num: true, value: (n) => amount(n.logEnd) },
+                { title: "Lag", num: true, value: (n) => amount(n.lag) },
+                { title: "Last fetch", value: (n) => age(n.lastFetch) },
+              ]}
+            >
+              {(n) => (
                 <tr key={`${n.role}/${n.id}`}>
                   <td>{n.id}</td>
                   <td>
@@ -141,7 +138,7 @@ function QuorumSection() {
                   <td className="num">{count(n.lag)}</td>
                   <td>{n.lastFetch ? ago(n.lastFetch, now) : "–"}</td>
                 </tr>
-              ))}
+              )}
             </PlainTable>
             <Command text={q.command} />
           </>

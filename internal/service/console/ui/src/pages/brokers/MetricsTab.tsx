@@ -82,6 +82,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       id: "name",
       title: "Metric",
       width: "minmax(320px, 4fr)",
+      value: (v) => v.name,
       cell: (v) => (
         <span className="mono" title={v.name}>
           {v.name}
@@ -93,9 +94,10 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       title: "Value",
       width: "160px",
       num: true,
+      value: (v) => v.value,
       cell: (v) => (Number.isInteger(v.value) ? count(v.value) : v.value.toPrecision(4)),
     },
-    { id: "rate", title: "Per second", width: "112px", num: true, cell: (v) => rate(perSecond(v.name)) },
+    { id: "rate", title: "Per second", width: "112px", num: true, value: (v) => perSecond(v.name), cell: (v) => rate(perSecond(v.name)) },
   ];
   return (
     <>
@@ -116,29 +118,26 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       >
         <PlainTable
           label="Requests"
-          head={
-            <tr>
-              <th>API</th>
-              <th className="num">Requests</th>
-              <th className="num">Errors</th>
-              <th className="num">p50</th>
-              <th className="num">p99</th>
-              <th className="num">Total time</th>
-            </tr>
-          }
+          rows={m.requests.filter((r) => r.count > 0)}
+          columns={[
+            { title: "API", value: (r) => r.api },
+            { title: "Requests", num: true, value: (r) => r.count },
+            { title: "Errors", num: true, value: (r) => r.errors },
+            { title: "p50", num: true, value: (r) => r.medianMs },
+            { title: "p99", num: true, value: (r) => r.p99Ms },
+            { title: "Total time", num: true, value: (r) => r.sumMs },
+          ]}
         >
-          {m.requests
-            .filter((r) => r.count > 0)
-            .map((r) => (
-              <tr key={r.api}>
-                <td>{r.api}</td>
-                <td className="num">{count(r.count)}</td>
-                <td className="num">{r.errors > 0 ? <Status level="warning">{count(r.errors)}</Status> : "0"}</td>
-                <td className="num">{ms(r.medianMs)}</td>
-                <td className="num">{ms(r.p99Ms)}</td>
-                <td className="num">{ms(r.sumMs)}</td>
-              </tr>
-            ))}
+          {(r) => (
+            <tr key={r.api}>
+              <td>{r.api}</td>
+              <td className="num">{count(r.count)}</td>
+              <td className="num">{r.errors > 0 ? <Status level="warning">{count(r.errors)}</Status> : "0"}</td>
+              <td className="num">{ms(r.medianMs)}</td>
+              <td className="num">{ms(r.p99Ms)}</td>
+              <td className="num">{ms(r.sumMs)}</td>
+            </tr>
+          )}
         </PlainTable>
       </Section>
       <Section

@@ -98,15 +98,14 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
             <PlainTable
               label="Plan"
               limit={200}
-              head={
-                <tr>
-                  <th>Partition</th>
-                  <th>Before</th>
-                  <th>After</th>
-                </tr>
-              }
+              rows={plan.partitions}
+              columns={[
+                { title: "Partition", value: (p) => `${p.topic}-${p.partition}` },
+                { title: "Before", value: (p) => p.before.join(", ") },
+                { title: "After", value: (p) => p.after.join(", ") },
+              ]}
             >
-              {plan.partitions.map((p) => (
+              {(p) => (
                 <tr key={`${p.topic}/${p.partition}`}>
                   <td>
                     {p.topic}-{p.partition}
@@ -114,7 +113,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
                   <td>{p.before.join(", ")}</td>
                   <td>{p.after.join(", ")}</td>
                 </tr>
-              ))}
+              )}
             </PlainTable>
           </>
         ))}

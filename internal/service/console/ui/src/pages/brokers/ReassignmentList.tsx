@@ -3,6 +3,7 @@ import { useLive } from "../../api/live.ts";
 import type { Move, Reassigned, Reassignments } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Section } from "../../parts/Page.tsx";
@@ -26,21 +27,18 @@ export function ReassignmentList() {
       ) : (
         <PlainTable
           label="Reassignments in progress"
-          head={
-            <tr>
-              <th>Partition</th>
-              <th>Replicas</th>
-              <th>Adding</th>
-              <th>Removing</th>
-              <th>Copied</th>
-              <th>Progress</th>
-              <th>
-                <span className="sr">Actions</span>
-              </th>
-            </tr>
-          }
+          rows={moves}
+          columns={[
+            { title: "Partition", value: (m) => `${m.topic}-${m.partition}` },
+            { title: "Replicas", value: (m) => m.replicas.join(", ") },
+            { title: "Adding", value: (m) => m.adding.join(", ") },
+            { title: "Removing", value: (m) => m.removing.join(", ") },
+            { title: "Copied", value: (m) => amount(m.copied) },
+            { title: "Progress", value: (m) => m.done },
+            { title: "" },
+          ]}
         >
-          {moves.map((m) => (
+          {(m) => (
             <tr key={`${m.topic}/${m.partition}`}>
               <td>
                 {m.topic}-{m.partition}
@@ -69,7 +67,7 @@ export function ReassignmentList() {
                 </button>
               </td>
             </tr>
-          ))}
+          )}
         </PlainTable>
       )}
       {canceling && (

@@ -156,21 +156,18 @@ function Connectors({
       ) : (
         <PlainTable
           label={`Connectors of ${c.name}`}
-          head={
-            <tr>
-              <th>Connector</th>
-              <th>State</th>
-              <th>Tasks</th>
-              <th>Type</th>
-              <th>Class</th>
-              <th>Topics</th>
-              <th>
-                <span className="sr">Actions</span>
-              </th>
-            </tr>
-          }
+          rows={c.connectors}
+          columns={[
+            { title: "Connector", value: (k) => k.name },
+            { title: "State", value: (k) => k.state },
+            { title: "Tasks", value: (k) => k.failed || k.running },
+            { title: "Type", value: (k) => k.type },
+            { title: "Class", value: (k) => k.class.split(".").at(-1) },
+            { title: "Topics", value: (k) => k.topics },
+            { title: "" },
+          ]}
         >
-          {c.connectors.map((k) => (
+          {(k) => (
             <tr key={k.name}>
               <td>
                 <button type="button" className={`btn quiet small ${css.name}`} onClick={() => onOpen(k.name)}>
@@ -211,7 +208,7 @@ function Connectors({
                 />
               </td>
             </tr>
-          ))}
+          )}
         </PlainTable>
       )}
     </Section>
@@ -244,18 +241,15 @@ function Details({
       )}
       <PlainTable
         label="Tasks"
-        head={
-          <tr>
-            <th>Task</th>
-            <th>State</th>
-            <th>Worker</th>
-            <th>
-              <span className="sr">Actions</span>
-            </th>
-          </tr>
-        }
+        rows={k.tasks}
+        columns={[
+          { title: "Task", value: (t) => t.id },
+          { title: "State", value: (t) => t.state },
+          { title: "Worker", value: (t) => t.worker },
+          { title: "" },
+        ]}
       >
-        {k.tasks.map((t) => (
+        {(t) => (
           <tr key={t.id}>
             <td>{t.id}</td>
             <td>
@@ -280,7 +274,7 @@ function Details({
               </button>
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       {k.tasks
         .filter((t) => t.trace)
@@ -296,21 +290,18 @@ function Details({
         {(v) => (
           <PlainTable
             label="Config"
-            head={
-              <tr>
-                <th>Config</th>
-                <th>Value</th>
-              </tr>
-            }
+            rows={Object.entries(v.config).sort()}
+            columns={[
+              { title: "Config", value: ([name]) => name },
+              { title: "Value", value: ([, value]) => value },
+            ]}
           >
-            {Object.entries(v.config)
-              .sort()
-              .map(([name, value]) => (
-                <tr key={name}>
-                  <td className="mono">{name}</td>
-                  <td className="mono wrap">{value}</td>
-                </tr>
-              ))}
+            {([name, value]) => (
+              <tr key={name}>
+                <td className="mono">{name}</td>
+                <td className="mono wrap">{value}</td>
+              </tr>
+            )}
           </PlainTable>
         )}
       </Show>

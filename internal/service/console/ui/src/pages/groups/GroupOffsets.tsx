@@ -2,6 +2,7 @@ import { Link } from "wouter";
 import type { Group, GroupOffset } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, memberHost, rate } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
@@ -11,23 +12,30 @@ import { Name } from "../../parts/Name.tsx";
 export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: GroupOffset) => void }) {
   const { id } = useCluster();
   const noOwner = group.members < 0 ? "hidden" : "unassigned";
+  const consumer = (o: GroupOffset) => {
+    if (o.problem || o.late) return o.problem ?? `late: ${o.clientId ?? noOwner}`;
+    return o.clientId ? `${o.clientId} ${memberHost(o.host ?? "")}` : noOwner;
+  };
+
   const columns: Column<GroupOffset>[] = [
     {
       id: "topic",
       title: "Topic",
       width: "minmax(140px, 2fr)",
+      value: (o) => o.topic,
       cell: (o) => (
         <Link href={to.topic(id, o.topic)} title={o.topic}>
           <Name of={o.topic} />
         </Link>
       ),
     },
-    { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
+    { id: "partition", title: "Partition", width: "68px", num: true, value: (o) => o.partition },
     {
       id: "committed",
       title: "Committed",
       width: "72px",
       num: true,
+      value: (o) => amount(o.committed),
       cell: (o) => <Sampled staleSince={o.staleSince}>{o.committed === null ? "no commit" : count(o.committed)}</Sampled>,
     },
     {
@@ -35,22 +43,31 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
       title: "End offset",
       width: "72px",
       num: true,
+      value: (o) => amount(o.end),
       cell: (o) => <Sampled staleSince={o.staleSince}>{o.end === "-1" ? "–" : count(o.end)}</Sampled>,
     },
-    { id: "lag", title: "Lag", width: "72px", num: true, cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled> },
-    { id: "behind", title: "Time lag", width: "72px", num: true, cell: (o) => duration(o.timeBehind) },
-    { id: "rates", title: "In / out", width: "72px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
+    {
+      id: "lag",
+      title: "Lag",
+      width: "72px",
+      num: true,
+      value: (o) => amount(o.lag),
+      cell: (o) => <Sampled staleSince={o.staleSince}>{count(o.lag)}</Sampled>,
+    },
+    { id: "behind", title: "Time lag", width: "72px", num: true, value: (o) => amount(o.timeBehind), cell: (o) => duration(o.timeBehind) },
+    { id: "rates", title: "In / out", width: "72px", num: true, value: (o) => amount(o.in), cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
     {
       id: "client",
       title: "Consumer",
       width: "minmax(120px, 2.3fr)",
+      value: consumer,
       cell: (o) =>
         o.problem || o.late ? (
           <Status level="warning">
-            <span title={o.problem}>{o.problem ?? `late: ${o.clientId ?? noOwner}`}</span>
+            <span title={o.problem}>{consumer(o)}</span>
           </Status>
         ) : o.clientId ? (
-          `${o.clientId} ${memberHost(o.host ?? "")}`
+          consumer(o)
         ) : (
           <span className="muted">{noOwner}</span>
         ),

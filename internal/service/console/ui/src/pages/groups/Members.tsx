@@ -1,5 +1,6 @@
 import type { Group, Member, Waiting } from "../../api/types.ts";
 import { count, memberHost, plural } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
@@ -25,19 +26,18 @@ export function Members({ group: g }: { group: Group }) {
       )}
       <PlainTable
         label="Members"
-        head={
-          <tr>
-            <th>Client ID</th>
-            <th className="wide-only">Host</th>
-            <th className="wide-only">Member ID</th>
-            {epochs && <th className="wide-only">Epoch</th>}
-            <th>Assignment</th>
-            {pending && <th>Pending partitions</th>}
-            {g.type !== "share" && <th className="num">Lag</th>}
-          </tr>
-        }
+        rows={g.memberList}
+        columns={[
+          { title: "Client ID", value: (m) => m.clientId },
+          { title: "Host", wideOnly: true, value: (m) => memberHost(m.host) },
+          { title: "Member ID", wideOnly: true, value: (m) => m.id },
+          epochs && { title: "Epoch", wideOnly: true, value: (m) => m.epoch },
+          { title: "Assignment", value: (m) => m.assignment.map((a) => `${a.topic}: ${a.partitions.join(", ")}`).join(" ") },
+          pending && { title: "Pending partitions", value: (m) => m.waitsFor.length || undefined },
+          g.type !== "share" && { title: "Lag", num: true, value: (m) => amount(m.lag) },
+        ]}
       >
-        {g.memberList.map((m) => (
+        {(m) => (
           <tr key={m.id}>
             <td>
               {m.clientId}
@@ -87,7 +87,7 @@ export function Members({ group: g }: { group: Group }) {
             )}
             {g.type !== "share" && <td className="num">{m.lag === "-1" ? "–" : count(m.lag)}</td>}
           </tr>
-        ))}
+        )}
       </PlainTable>
     </>
   );

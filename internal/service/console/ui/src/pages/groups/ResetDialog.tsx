@@ -3,6 +3,7 @@ import { seg } from "../../api/client.ts";
 import type { Group, Reset, ResetResult, ResetTo } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { ChangeDialog, fieldError, type DryRun } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -184,19 +185,18 @@ function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
       <PlainTable
         label="Offset changes"
         limit={200}
-        head={
-          <tr>
-            <th>Topic</th>
-            <th className="num">Partition</th>
-            <th className="num">Current offset</th>
-            <th className="num">New offset</th>
-            <th className="num">Change</th>
-            <th className="num">New lag</th>
-            <th>Note</th>
-          </tr>
-        }
+        rows={r.partitions}
+        columns={[
+          { title: "Topic", value: (p) => p.topic },
+          { title: "Partition", num: true, value: (p) => p.partition },
+          { title: "Current offset", num: true, value: (p) => amount(p.before) },
+          { title: "New offset", num: true, value: (p) => amount(p.after) },
+          { title: "Change", num: true, value: (p) => BigInt(p.change) },
+          { title: "New lag", num: true, value: (p) => amount(p.lag) },
+          { title: "Note", value: (p) => p.problem ?? p.note },
+        ]}
       >
-        {r.partitions.map((p) => (
+        {(p) => (
           <tr key={`${p.topic}/${p.partition}`}>
             <td>{p.topic}</td>
             <td className="num">{p.partition}</td>
@@ -206,7 +206,7 @@ function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
             <td className="num">{count(p.lag)}</td>
             <td>{p.problem ?? p.note ?? ""}</td>
           </tr>
-        ))}
+        )}
       </PlainTable>
     </>
   );

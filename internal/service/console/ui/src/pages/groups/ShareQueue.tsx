@@ -4,6 +4,7 @@ import type { Group, GroupOffset, Queue } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { Name } from "../../parts/Name.tsx";
@@ -27,22 +28,44 @@ export function ShareQueue({ group: g }: { group: Group }) {
       id: "topic",
       title: "Topic",
       width: "minmax(140px, 2fr)",
+      value: (o) => o.topic,
       cell: (o) => (
         <Link href={to.topic(id, o.topic)} title={o.topic}>
           <Name of={o.topic} />
         </Link>
       ),
     },
-    { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
-    { id: "start", title: "Start offset", width: "96px", num: true, cell: (o) => count(o.committed) },
-    { id: "end", title: "End offset", width: "96px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
-    { id: "ready", title: "Ready", width: "88px", num: true, cell: (o) => estimate(o, "ready") },
-    { id: "held", title: "In flight", width: "72px", num: true, cell: (o) => count(of(o)?.held) },
-    { id: "waiting", title: "Waiting", width: "88px", num: true, cell: (o) => estimate(o, "waiting") },
-    { id: "again", title: "Released", width: "76px", num: true, cell: (o) => count(of(o)?.again) },
-    { id: "deadLettered", title: "Dead-lettered", width: "108px", num: true, cell: (o) => count(of(o)?.deadLettered) },
-    { id: "dropped", title: "Dropped", width: "76px", num: true, cell: (o) => count(of(o)?.dropped) },
-    { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
+    { id: "partition", title: "Partition", width: "68px", num: true, value: (o) => o.partition },
+    { id: "start", title: "Start offset", width: "96px", num: true, value: (o) => amount(o.committed), cell: (o) => count(o.committed) },
+    {
+      id: "end",
+      title: "End offset",
+      width: "96px",
+      num: true,
+      value: (o) => amount(o.end),
+      cell: (o) => (o.end === "-1" ? "–" : count(o.end)),
+    },
+    { id: "ready", title: "Ready", width: "88px", num: true, value: (o) => amount(of(o)?.ready), cell: (o) => estimate(o, "ready") },
+    { id: "held", title: "In flight", width: "72px", num: true, value: (o) => amount(of(o)?.held), cell: (o) => count(of(o)?.held) },
+    {
+      id: "waiting",
+      title: "Waiting",
+      width: "88px",
+      num: true,
+      value: (o) => amount(of(o)?.waiting),
+      cell: (o) => estimate(o, "waiting"),
+    },
+    { id: "again", title: "Released", width: "76px", num: true, value: (o) => amount(of(o)?.again), cell: (o) => count(of(o)?.again) },
+    {
+      id: "deadLettered",
+      title: "Dead-lettered",
+      width: "108px",
+      num: true,
+      value: (o) => amount(of(o)?.deadLettered),
+      cell: (o) => count(of(o)?.deadLettered),
+    },
+    { id: "dropped", title: "Dropped", width: "76px", num: true, value: (o) => amount(of(o)?.dropped), cell: (o) => count(of(o)?.dropped) },
+    { id: "behind", title: "Time lag", width: "96px", num: true, value: (o) => amount(o.timeBehind), cell: (o) => duration(o.timeBehind) },
     {
       id: "peek",
       title: "",

@@ -3,6 +3,7 @@ import { seg } from "../../api/client.ts";
 import type { GroupOffset, Reset, ResetResult } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { oneLine } from "../../lib/message.ts";
+import { amount } from "../../lib/order.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -62,16 +63,15 @@ function Preview({ result }: { result: ResetResult }) {
       {result.blocked && <Note level="warning">{result.blocked} You can keep this dialog open meanwhile.</Note>}
       <PlainTable
         label="Next records"
-        head={
-          <tr>
-            <th>Offset</th>
-            <th>Effect</th>
-            <th>Key</th>
-            <th>Value</th>
-          </tr>
-        }
+        rows={result.records ?? []}
+        columns={[
+          { title: "Offset", value: (r) => amount(r.offset) },
+          { title: "Effect", value: (r) => (r.skipped ? "skipped" : "kept") },
+          { title: "Key", value: (r) => oneLine(r.key) },
+          { title: "Value", value: (r) => oneLine(r.value) },
+        ]}
       >
-        {result.records?.map((r) => (
+        {(r) => (
           <tr key={r.offset}>
             <td>{r.offset}</td>
             <td>{r.skipped ? <Status level="warning">skipped</Status> : <span className="muted">kept</span>}</td>
@@ -80,7 +80,7 @@ function Preview({ result }: { result: ResetResult }) {
               {oneLine(r.value)}
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
     </>
   );

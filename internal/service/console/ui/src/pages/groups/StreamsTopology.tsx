@@ -4,6 +4,7 @@ import type { StreamsTask, Subtopology, Topology } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, memberHost, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Search } from "../../parts/Field.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
@@ -50,11 +51,18 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
   if (subtopologies.length === 0) return <p className="muted">No topic, task or member matches the filter.</p>;
   const owner = (t: StreamsTask) => (t.owner === null ? undefined : topology.members[t.owner]);
   const columns: Column<TaskRow>[] = [
-    { id: "task", title: "Task", width: "72px", cell: (r) => <span className="mono">{taskId(r.subtopology, r.task)}</span> },
+    {
+      id: "task",
+      title: "Task",
+      width: "72px",
+      value: (r) => taskId(r.subtopology, r.task),
+      cell: (r) => <span className="mono">{taskId(r.subtopology, r.task)}</span>,
+    },
     {
       id: "owner",
       title: "Owner",
       width: "minmax(200px, 2fr)",
+      value: (r) => (r.task.owner === null ? "unassigned" : names[r.task.owner]),
       cell: ({ task }) => (
         <span title={owner(task)?.clientId}>
           {task.owner === null ? <Status level="warning">unassigned</Status> : names[task.owner]}
@@ -66,12 +74,14 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
       id: "host",
       title: "Host",
       width: "minmax(112px, 1fr)",
+      value: (r) => memberHost(owner(r.task)?.host ?? ""),
       cell: (r) => <span className="mono">{memberHost(owner(r.task)?.host ?? "–")}</span>,
     },
     {
       id: "standbys",
       title: "Standbys",
       width: "minmax(200px, 2fr)",
+      value: (r) => standbys(r.task, names),
       cell: (r) => <span title={standbys(r.task, names)}>{standbys(r.task, names) || "–"}</span>,
     },
     {
@@ -79,6 +89,7 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
       title: "Lag",
       width: "96px",
       num: true,
+      value: (r) => amount(r.task.lag),
       cell: (r) => <Sampled staleSince={topology.staleSince}>{count(r.task.lag)}</Sampled>,
     },
   ];

@@ -8,20 +8,19 @@ import { useLabAction } from "./action.ts";
 
 /** Causes and ends the incidents of the demo shop, and stops and starts its applications. */
 export function LabDemo({ parts }: { parts: DemoPart[] }) {
-  const head = (
-    <tr>
-      <th>Incident or application</th>
-      <th>State</th>
-      <th>Action</th>
-      <th className="wide-only">Description</th>
-    </tr>
-  );
   return (
     <Section title="Demo shop">
-      <PlainTable label="Demo shop" head={head}>
-        {parts.map((p) => (
-          <Row key={p.name} part={p} />
-        ))}
+      <PlainTable
+        label="Demo shop"
+        rows={parts}
+        columns={[
+          { title: "Incident or application", value: (p) => p.name },
+          { title: "State", value: stateLabel },
+          { title: "Action", value: actionLabel },
+          { title: "Description", wideOnly: true, value: (p) => p.description },
+        ]}
+      >
+        {(p) => <Row key={p.name} part={p} />}
       </PlainTable>
     </Section>
   );
@@ -31,9 +30,7 @@ function Row({ part: p }: { part: DemoPart }) {
   const { readOnly } = useCluster();
   const phone = usePhone();
   const { busy, act } = useLabAction(`/lab/demo/${p.name}`);
-  const [start, stop] = p.incident ? ["Cause", "End"] : ["Start", "Stop"];
-  const [on, off] = p.incident ? ["happening", "none"] : ["running", "stopped"];
-  const label = p.running ? stop : start;
+  const label = actionLabel(p);
   return (
     <tr>
       <td>
@@ -41,7 +38,7 @@ function Row({ part: p }: { part: DemoPart }) {
         {phone && <p className="muted">{p.description}</p>}
       </td>
       <td>
-        <Status level={p.running === p.incident ? "warning" : "good"}>{p.running ? on : off}</Status>
+        <Status level={p.running === p.incident ? "warning" : "good"}>{stateLabel(p)}</Status>
       </td>
       <td>
         <button
@@ -57,4 +54,14 @@ function Row({ part: p }: { part: DemoPart }) {
       <td className="wide-only">{p.description}</td>
     </tr>
   );
+}
+
+function stateLabel(p: DemoPart): string {
+  const [on, off] = p.incident ? ["happening", "none"] : ["running", "stopped"];
+  return p.running ? on : off;
+}
+
+function actionLabel(p: DemoPart): string {
+  const [start, stop] = p.incident ? ["Cause", "End"] : ["Start", "Stop"];
+  return p.running ? stop : start;
 }

@@ -4,6 +4,7 @@ import { useLive } from "../../api/live.ts";
 import type { Done, Lab, LabBroker, LabState, LabVerb, Overview } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
+import { age } from "../../lib/order.ts";
 import { Command } from "../../parts/Command.tsx";
 import { ago } from "../../lib/format.ts";
 import { Page, Section, Show } from "../../parts/Page.tsx";
@@ -52,22 +53,19 @@ export default function LabPage() {
           <>
             <PlainTable
               label="Lab brokers"
-              head={
-                <tr>
-                  <th>Broker</th>
-                  <th>State</th>
-                  <th>Actions</th>
-                  <th className="wide-only">Address</th>
-                  <th className="num wide-only">PID</th>
-                  <th className="wide-only">Since</th>
-                  <th className="num wide-only">Leaders</th>
-                  <th className="num wide-only">Out of sync</th>
-                </tr>
-              }
+              rows={brokers}
+              columns={[
+                { title: "Broker", value: (b) => b.id },
+                { title: "State", value: (b) => b.state },
+                { title: "Actions", value: (b) => actions[b.state].map(([, name]) => name).join() },
+                { title: "Address", wideOnly: true, value: (b) => b.address },
+                { title: "PID", num: true, wideOnly: true, value: (b) => b.pid || undefined },
+                { title: "Since", wideOnly: true, value: (b) => age(b.since) },
+                { title: "Leaders", num: true, wideOnly: true, value: (b) => tileOf(b, overview)?.leaders },
+                { title: "Out of sync", num: true, wideOnly: true, value: (b) => tileOf(b, overview)?.outOfSync },
+              ]}
             >
-              {brokers.map((b) => (
-                <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />
-              ))}
+              {(b) => <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />}
             </PlainTable>
             <div className="wide-only">
               <InternalPartitions />
@@ -102,7 +100,7 @@ interface RowProps {
 
 function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
   const { busy, act } = useLabAction(`/lab/brokers/${b.id}`, onDone);
-  const tile = overview?.brokers.find((t) => t.id === b.id);
+  const tile = tileOf(b, overview);
   return (
     <tr>
       <td>Broker {b.id}</td>
@@ -133,3 +131,5 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
     </tr>
   );
 }
+
+const tileOf = (broker: LabBroker, overview?: Overview) => overview?.brokers.find((tile) => tile.id === broker.id);

@@ -16,21 +16,16 @@ export function PartitionerSteps({ math: m }: { math: Partitioner }) {
         <PlainTable
           label="murmur2 steps"
           fixedOrder
-          head={
-            <tr>
-              <th>Step</th>
-              <th>Mixed word</th>
-              <th>Hash</th>
-            </tr>
-          }
+          rows={m.steps}
+          columns={[{ title: "Step" }, { title: "Mixed word" }, { title: "Hash" }]}
         >
-          {m.steps.map((s, i) => (
+          {(s, i) => (
             <tr key={i}>
               <td>{s.what}</td>
               <td className="mono">{s.k ?? ""}</td>
               <td className="mono">{s.h}</td>
             </tr>
-          ))}
+          )}
         </PlainTable>
         <p className="muted">
           The hash is {m.hash} as a signed integer, or {m.positive} with the sign bit cleared. Modulo {m.partitions}, that is partition{" "}

@@ -7,6 +7,7 @@ import { api, to, useCluster } from "../../lib/cluster.ts";
 import { groupBy } from "../../lib/errors.ts";
 import { bytes, count, duration, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { CommandLine } from "../../parts/Command.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
@@ -133,17 +134,16 @@ function Topics({ name, topics, limit, shared }: { name: string; limit: number; 
     <PlainTable
       label={`Topics of mirror ${name}`}
       limit={limit}
-      head={
-        <tr>
-          <th>Topic</th>
-          <th>Lag</th>
-          <th>State</th>
-          <th>Copied</th>
-          <th>Promotion</th>
-        </tr>
-      }
+      rows={topics}
+      columns={[
+        { title: "Topic", value: (t) => t.name },
+        { title: "Lag", value: (t) => (t.state === "STOPPED" ? undefined : amount(t.lag.records)) },
+        { title: "State", value: (t) => t.state },
+        { title: "Copied", value: (t) => (t.state === "STOPPED" ? undefined : t.percent) },
+        { title: "Promotion", value: (t) => (t.state === "STOPPED" ? "writable" : t.ready ? "ready" : "not ready") },
+      ]}
     >
-      {topics.map((t) => (
+      {(t) => (
         <tr key={t.name}>
           <td>
             <Link href={to.topic(id, t.name)}>
@@ -160,7 +160,7 @@ function Topics({ name, topics, limit, shared }: { name: string; limit: number; 
             <Lines lines={t.problems.filter((p) => !shared.includes(p))} />
           </td>
         </tr>
-      ))}
+      )}
     </PlainTable>
   );
 }

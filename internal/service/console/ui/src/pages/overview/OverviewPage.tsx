@@ -5,12 +5,13 @@ import type { BrokerTile, Overview } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration, plural, rate } from "../../lib/format.ts";
 import { causes, displayedHealth } from "../../lib/health.ts";
+import { amount } from "../../lib/order.ts";
 import { markers } from "../../lib/series.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
-import { BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
+import { brokerStateLabel, BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { GroupFinding, Trend } from "../../parts/Trend.tsx";
@@ -19,7 +20,7 @@ import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
 import css from "./Overview.module.css";
 import { Name } from "../../parts/Name.tsx";
-import { Address } from "../brokers/Address.tsx";
+import { Address, firstAddress } from "../brokers/Address.tsx";
 import { InternalPartitions } from "../brokers/InternalPartitions.tsx";
 
 const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that the page renders sooner
@@ -166,19 +167,18 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
   return (
     <PlainTable
       label="Brokers"
-      head={
-        <tr>
-          <th>Broker</th>
-          <th>State</th>
-          <th>Address</th>
-          <th className="num">Leaders</th>
-          <th className="num">Replicas</th>
-          <th className="num">Out of sync</th>
-          <th className="num">Disk usage</th>
-        </tr>
-      }
+      rows={brokers}
+      columns={[
+        { title: "Broker", value: (b) => b.id },
+        { title: "State", value: (b) => brokerStateLabel(b.state) },
+        { title: "Address", value: firstAddress },
+        { title: "Leaders", num: true, value: (b) => b.leaders },
+        { title: "Replicas", num: true, value: (b) => b.replicas },
+        { title: "Out of sync", num: true, value: (b) => b.outOfSync },
+        { title: "Disk usage", num: true, value: (b) => amount(b.bytes) },
+      ]}
     >
-      {brokers.map((b) => (
+      {(b) => (
         <tr key={b.id}>
           <td className="nowrap">
             <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
@@ -195,7 +195,7 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
           <td className="num">{b.outOfSync ? <Status level="warning">{count(b.outOfSync)}</Status> : "0"}</td>
           <td className="num">{bytes(b.bytes)}</td>
         </tr>
-      ))}
+      )}
     </PlainTable>
   );
 }
@@ -207,21 +207,16 @@ function Lagging({ overview: o }: { overview: Overview }) {
     <Section title="Groups with lag">
       <PlainTable
         label="Groups with lag"
-        head={
-          <tr>
-            <th>Group</th>
-            <th className="wide-only">State</th>
-            <th className="num">
-              <Term name="lag">Lag</Term>
-            </th>
-            <th className="num">
-              <Term name="timeBehind">Time lag</Term>
-            </th>
-            <th className="wide-only">Trend</th>
-          </tr>
-        }
+        rows={o.laggingGroups}
+        columns={[
+          { title: "Group", value: (g) => g.group },
+          { title: "State", wideOnly: true, value: (g) => g.finding || g.state },
+          { title: "Lag", head: <Term name="lag">Lag</Term>, num: true, value: (g) => amount(g.lag) },
+          { title: "Time lag", head: <Term name="timeBehind">Time lag</Term>, num: true, value: (g) => amount(g.timeBehind) },
+          { title: "Trend", wideOnly: true, value: (g) => (g.trend === "unknown" ? undefined : g.trend) },
+        ]}
       >
-        {o.laggingGroups.map((g) => (
+        {(g) => (
           <tr key={g.group}>
             <td>
               <Link href={to.group(id, g.group)}>
@@ -237,7 +232,7 @@ function Lagging({ overview: o }: { overview: Overview }) {
               <Trend trend={g.trend} />
             </td>
           </tr>
-        ))}
+        )}
       </PlainTable>
     </Section>
   );
@@ -260,21 +255,20 @@ function Busiest({ overview: o }: { overview: Overview }) {
     <Section title="Busiest topics">
       <PlainTable
         label="Busiest topics"
-        head={
-          <tr>
-            <th>Topic</th>
-            <th className="num">Records in</th>
-          </tr>
-        }
+        rows={busy}
+        columns={[
+          { title: "Topic", value: (t) => t.topic },
+          { title: "Records in", num: true, value: (t) => amount(t.in) },
+        ]}
       >
-        {busy.map((t) => (
+        {(t) => (
           <tr key={t.topic}>
             <td>
               <Link href={to.topic(id, t.topic)}>{t.topic}</Link>
             </td>
             <td className="num">{rate(t.in)}</td>
           </tr>
-        ))}
+        )}
       </PlainTable>
     </Section>
   );

@@ -76,12 +76,13 @@ export default function QuotasPage() {
 }
 
 const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remove: (q: Quota) => void): Column<Quota>[] => [
-  { id: "entity", title: "Applies to", width: "minmax(200px, 1fr)", cell: (q) => describeEntity(q.entity) },
+  { id: "entity", title: "Applies to", width: "minmax(200px, 1fr)", value: (q) => describeEntity(q.entity) },
   ...quotaKeys.map((key) => ({
     id: key,
     title: quotaKinds[key].name,
     width: "80px",
     num: true,
+    value: (q: Quota) => q.values.find((v) => v.key === key)?.value,
     cell: (q: Quota) => {
       const set = q.values.find((v) => v.key === key);
       return set ? formatQuota(key, set.value) : "–";
@@ -149,23 +150,25 @@ function Usage() {
 }
 
 const usageColumns: Column<QuotaClient>[] = [
-  { id: "client", title: "Client", width: "minmax(160px, 2fr)", cell: (c) => describeEntity(c.client, "empty") },
+  { id: "client", title: "Client", width: "minmax(160px, 2fr)", value: (c) => describeEntity(c.client, "empty") },
   {
     id: "status",
     title: "Status",
     width: "80px",
+    value: (c) => (c.throttled ? "Throttled" : "Within quota"),
     cell: (c) => (c.throttled ? <Status level="warning">Throttled</Status> : <Status level="good">Within quota</Status>),
   },
-  { id: "key", title: "Quota", width: "80px", cell: (c) => quotaKinds[c.key].name },
-  { id: "rate", title: "Usage", width: "80px", num: true, cell: (c) => formatQuota(c.key, c.rate) },
-  { id: "limit", title: "Limit", width: "80px", num: true, cell: (c) => formatQuota(c.key, c.limit) },
+  { id: "key", title: "Quota", width: "80px", value: (c) => quotaKinds[c.key].name },
+  { id: "rate", title: "Usage", width: "80px", num: true, value: (c) => c.rate, cell: (c) => formatQuota(c.key, c.rate) },
+  { id: "limit", title: "Limit", width: "80px", num: true, value: (c) => c.limit, cell: (c) => formatQuota(c.key, c.limit) },
   {
     id: "throttle",
     title: "Throttle time",
     width: "80px",
     num: true,
+    value: (c) => (c.throttled ? Math.max(c.throttleMs, c.remainingMs) : undefined),
     cell: (c) => (c.throttled ? duration(Math.round(Math.max(c.throttleMs, c.remainingMs))) : "–"),
   },
-  { id: "broker", title: "Broker", width: "70px", num: true, cell: (c) => c.broker },
-  { id: "entity", title: "Set for", width: "minmax(150px, 1fr)", cell: (c) => describeEntity(c.entity) },
+  { id: "broker", title: "Broker", width: "70px", num: true, value: (c) => c.broker },
+  { id: "entity", title: "Set for", width: "minmax(150px, 1fr)", value: (c) => describeEntity(c.entity) },
 ];

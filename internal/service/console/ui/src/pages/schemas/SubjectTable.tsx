@@ -15,19 +15,18 @@ export function SubjectTable({ subjects, partial }: { subjects: SubjectRow[]; pa
     <PlainTable
       label="Subjects"
       fixedOrder={partial}
-      head={
-        <tr>
-          <th>Subject</th>
-          <th>Type</th>
-          <th className="num">Versions</th>
-          <th className="num">Latest</th>
-          <th className="num">Schema ID</th>
-          <th>Compatibility</th>
-          <th>Topic</th>
-        </tr>
-      }
+      rows={subjects}
+      columns={[
+        { title: "Subject", value: (s) => s.name },
+        { title: "Type", value: (s) => s.problem || (s.type && typeLabels[s.type]) },
+        { title: "Versions", num: true, value: (s) => s.problem || s.versions },
+        { title: "Latest", num: true, value: (s) => s.problem || s.latest },
+        { title: "Schema ID", num: true, value: (s) => s.problem || s.id },
+        { title: "Compatibility", value: (s) => s.problem || s.compatibility },
+        { title: "Topic", value: (s) => s.topic },
+      ]}
     >
-      {subjects.map((s) => (
+      {(s) => (
         <tr key={s.name}>
           <td>
             <span className="row">
@@ -62,7 +61,7 @@ export function SubjectTable({ subjects, partial }: { subjects: SubjectRow[]; pa
             )}
           </td>
         </tr>
-      ))}
+      )}
     </PlainTable>
   );
 }

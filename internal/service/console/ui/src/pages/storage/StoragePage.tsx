@@ -6,7 +6,7 @@ import { ago } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty, PlainTable } from "../../parts/Plain.tsx";
-import { Note, Status } from "../../parts/Status.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { ReplicaTable, TopicTable } from "./Tables.tsx";
 
 /** The Tiered storage page: the object store, and the sizes and upload lag of tiered topics. */
@@ -58,15 +58,14 @@ function Content({ storage: s }: { storage: Storage }) {
       <Section title="Object store" aside={s.collected && `Garbage collected ${ago(Number(s.collected), Date.now())}`}>
         <PlainTable
           label="Object store"
-          head={
-            <tr>
-              <th>Broker</th>
-              <th>Store</th>
-              <th>State</th>
-            </tr>
-          }
+          rows={groupBy(s.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable]))}
+          columns={[
+            { title: "Broker", value: ([b]) => b.id },
+            { title: "Store", value: ([b]) => b.url },
+            { title: "State", value: ([b]) => (b.unreachable ? undefined : stateOf(b).label) },
+          ]}
         >
-          {groupBy(s.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable])).map(([b, ...same]) => (
+          {([b, ...same]) => (
             <tr key={b.id}>
               <td>
                 {same.length > 0 ? "Brokers" : "Broker"} {[b, ...same].map((each) => each.id).join(", ")}
@@ -76,15 +75,20 @@ function Content({ storage: s }: { storage: Storage }) {
                 <State broker={b} />
               </td>
             </tr>
-          ))}
+          )}
         </PlainTable>
       </Section>
     </>
   );
 }
 
-function State({ broker: b }: { broker: StorageBroker }) {
-  if (b.unreachable) return <Status level="unknown">unknown: {b.unreachable}</Status>;
-  if (b.error) return <Status level="bad">{b.error}</Status>;
-  return b.url ? <Status level="good">available</Status> : <Status level="warning">storage.url is not set</Status>;
+function stateOf(b: StorageBroker): { level: Level; label: string } {
+  if (b.unreachable) return { level: "unknown", label: `unknown: ${b.unreachable}` };
+  if (b.error) return { level: "bad", label: b.error };
+  return b.url ? { level: "good", label: "available" } : { level: "warning", label: "storage.url is not set" };
+}
+
+function State({ broker }: { broker: StorageBroker }) {
+  const { level, label } = stateOf(broker);
+  return <Status level={level}>{label}</Status>;
 }

@@ -5,19 +5,18 @@ import { api, to, useCluster } from "../../lib/cluster.ts";
 import { errorKind, groupBy } from "../../lib/errors.ts";
 import { bytes, count, duration, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { Section } from "../../parts/Page.tsx";
-import { PlainTable } from "../../parts/Plain.tsx";
+import { type PlainColumn, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 
 const maxRows = 500;
 
-const sizeHeadings = (
-  <>
-    <th className="num">Local size</th>
-    <th className="num">Remote size</th>
-    <th className="num">Upload lag</th>
-  </>
-);
+const sizeColumns: PlainColumn<{ sizes: StorageSizes }>[] = [
+  { title: "Local size", num: true, value: ({ sizes }) => amount(sizes.localBytes) },
+  { title: "Remote size", num: true, value: ({ sizes }) => amount(sizes.remoteBytes) },
+  { title: "Upload lag", num: true, value: ({ sizes }) => (sizes.lagBytes === "0" ? undefined : amount(sizes.lagBytes)) },
+];
 
 function SizeCells({ sizes: s }: { sizes: StorageSizes }) {
   return (
@@ -44,15 +43,10 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
       <PlainTable
         label="Tiered topics"
         limit={maxRows}
-        head={
-          <tr>
-            <th>Topic</th>
-            <th className="num">Partitions</th>
-            {sizeHeadings}
-          </tr>
-        }
+        rows={largest}
+        columns={[{ title: "Topic", value: (t) => t.name }, { title: "Partitions", num: true, value: (t) => t.partitions }, ...sizeColumns]}
       >
-        {largest.map((t) => (
+        {(t) => (
           <tr key={t.name}>
             <td>
               <Link href={to.topic(id, t.name, "partitions")}>{t.name}</Link>
@@ -60,7 +54,7 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
             <td className="num">{count(t.partitions)}</td>
             <SizeCells sizes={t.sizes} />
           </tr>
-        ))}
+        )}
       </PlainTable>
       <Omitted total={topics.length} />
     </>
@@ -68,6 +62,7 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
 }
 
 /** Formats the offsets from start up to, but excluding, end. */
+const rangeStart = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? undefined : BigInt(start));
 const range = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? "none" : `${count(start)} – ${count(BigInt(end) - 1n)}`);
 
 /** Lists where the records of each replica are stored. */
@@ -98,18 +93,17 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
       <PlainTable
         label={label}
         limit={maxRows}
-        head={
-          <tr>
-            <th>Partition</th>
-            <th>Replica</th>
-            <th className="num">Remote offsets</th>
-            <th className="num">Local offsets</th>
-            {sizeHeadings}
-            <th>State</th>
-          </tr>
-        }
+        rows={replicas}
+        columns={[
+          { title: "Partition", value: (r) => `${r.topic}-${r.partition}` },
+          { title: "Replica", value: (r) => r.broker },
+          { title: "Remote offsets", num: true, value: (r) => rangeStart(r.startOffset, r.remoteEndOffset) },
+          { title: "Local offsets", num: true, value: (r) => rangeStart(r.localStartOffset, r.endOffset) },
+          ...sizeColumns,
+          { title: "State", value: (r) => (r.problem ? problemOf(r) : "OK") },
+        ]}
       >
-        {replicas.map((r) => (
+        {(r) => (
           <tr key={`${r.topic}-${r.partition}/${r.broker}`}>
             <td>
               {r.topic}-{r.partition}
@@ -123,7 +117,7 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
             <SizeCells sizes={r.sizes} />
             <td className="wrap">{r.problem ? <Status level="bad">{problemOf(r)}</Status> : <Status level="good">OK</Status>}</td>
           </tr>
-        ))}
+        )}
       </PlainTable>
       <Omitted total={replicas.length} />
     </>

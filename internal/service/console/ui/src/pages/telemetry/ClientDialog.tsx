@@ -63,7 +63,20 @@ function shortName(s: ClientValue): string {
 }
 
 const columns: Column<ClientValue>[] = [
-  { id: "metric", title: "Metric", width: "minmax(300px, 3fr)", cell: (s) => <span title={s.name}>{shortName(s)}</span> },
-  { id: "labels", title: "Labels", width: "minmax(180px, 2fr)", cell: (s) => <span title={labelText(s)}>{labelText(s)}</span> },
-  { id: "value", title: "Value", width: "140px", num: true, cell: (s) => s.value.toLocaleString("en-US", { maximumFractionDigits: 3 }) },
+  { id: "metric", title: "Metric", width: "minmax(300px, 3fr)", value: shortName, cell: (s) => <span title={s.name}>{shortName(s)}</span> },
+  {
+    id: "labels",
+    title: "Labels",
+    width: "minmax(180px, 2fr)",
+    value: labelText,
+    cell: (s) => <span title={labelText(s)}>{labelText(s)}</span>,
+  },
+  {
+    id: "value",
+    title: "Value",
+    width: "140px",
+    num: true,
+    value: (s) => s.value,
+    cell: (s) => s.value.toLocaleString("en-US", { maximumFractionDigits: 3 }),
+  },
 ];

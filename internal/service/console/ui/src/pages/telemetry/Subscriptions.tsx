@@ -9,6 +9,7 @@ import { Command } from "../../parts/Command.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
+import { sameInEveryRow } from "../../parts/Sorting.tsx";
 
 const newSubscription: MetricsSubscription = { name: "", metrics: ["*"], intervalMs: 30000, match: [] };
 
@@ -31,17 +32,16 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
       ) : (
         <PlainTable
           label="Subscriptions"
-          head={
-            <tr>
-              <th>Name</th>
-              <th>Metrics</th>
-              <th>Clients</th>
-              <th>Interval</th>
-              <th>Actions</th>
-            </tr>
-          }
+          rows={subscriptions}
+          columns={[
+            { title: "Name", value: (s) => s.name },
+            { title: "Metrics", value: (s) => (s.metrics.includes("*") ? "all" : s.metrics.join(", ")) },
+            { title: "Clients", value: (s) => s.match.join(", ") || "all" },
+            { title: "Interval", value: (s) => s.intervalMs },
+            { title: "Actions", value: sameInEveryRow },
+          ]}
         >
-          {subscriptions.map((s) => (
+          {(s) => (
             <tr key={s.name}>
               <td>{s.name}</td>
               <td className="wrap">{s.metrics.includes("*") ? "all" : s.metrics.join(", ") || "none"}</td>
@@ -64,7 +64,7 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
                 </span>
               </td>
             </tr>
-          ))}
+          )}
         </PlainTable>
       )}
       <Command text={telemetry.command} />

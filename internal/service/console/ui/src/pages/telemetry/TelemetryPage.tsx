@@ -4,6 +4,7 @@ import type { Telemetry, TelemetryClient } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { ago, count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { age } from "../../lib/order.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Search } from "../../parts/Field.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
@@ -81,16 +82,29 @@ function lastPush(c: TelemetryClient): string {
 }
 
 const columns = (select: (c: TelemetryClient) => void): Column<TelemetryClient>[] => [
-  { id: "client", title: "Client ID", width: "minmax(160px, 2fr)", cell: (c) => <span title={c.clientId}>{c.clientId}</span> },
-  { id: "software", title: "Software", width: "minmax(160px, 2fr)", cell: (c) => `${c.softwareName} ${c.softwareVersion}` },
-  { id: "principal", title: "Principal", width: "minmax(130px, 1fr)", cell: (c) => <span title={c.principal}>{c.principal}</span> },
-  { id: "address", title: "Address", width: "minmax(110px, 1fr)", cell: (c) => c.address },
-  { id: "interval", title: "Interval", width: "80px", num: true, cell: (c) => duration(c.intervalMs) },
-  { id: "pushed", title: "Last push", width: "150px", cell: lastPush },
+  {
+    id: "client",
+    title: "Client ID",
+    width: "minmax(160px, 2fr)",
+    value: (c) => c.clientId,
+    cell: (c) => <span title={c.clientId}>{c.clientId}</span>,
+  },
+  { id: "software", title: "Software", width: "minmax(160px, 2fr)", value: (c) => `${c.softwareName} ${c.softwareVersion}` },
+  {
+    id: "principal",
+    title: "Principal",
+    width: "minmax(130px, 1fr)",
+    value: (c) => c.principal,
+    cell: (c) => <span title={c.principal}>{c.principal}</span>,
+  },
+  { id: "address", title: "Address", width: "minmax(110px, 1fr)", value: (c) => c.address },
+  { id: "interval", title: "Interval", width: "80px", num: true, value: (c) => c.intervalMs, cell: (c) => duration(c.intervalMs) },
+  { id: "pushed", title: "Last push", width: "150px", value: (c) => age(c.pushed), cell: lastPush },
   {
     id: "series",
     title: "Metrics",
     width: "170px",
+    value: (c) => c.series,
     cell: (c) => (
       <button type="button" className="btn small" onClick={() => select(c)}>
         {count(c.series)} series{c.dropped > 0 && `, ${count(c.dropped)} dropped`}

@@ -3,6 +3,7 @@ import type { ProducerList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { amount } from "../../lib/order.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -39,18 +40,17 @@ function ProducerState({ topic }: { topic: string }) {
           >
             <PlainTable
               label="Producer IDs"
-              head={
-                <tr>
-                  <th className="num">Partition</th>
-                  <th className="num">Producer ID</th>
-                  <th className="num">Epoch</th>
-                  <th className="num">Last sequence</th>
-                  <th>Last write</th>
-                  <th>Transaction start offset</th>
-                </tr>
-              }
+              rows={producers}
+              columns={[
+                { title: "Partition", num: true, value: (p) => p.partition },
+                { title: "Producer ID", num: true, value: (p) => amount(p.producerId) },
+                { title: "Epoch", num: true, value: (p) => p.epoch },
+                { title: "Last sequence", num: true, value: (p) => p.lastSequence },
+                { title: "Last write", value: (p) => amount(p.lastWrite) },
+                { title: "Transaction start offset", value: (p) => amount(p.openTxnFrom) },
+              ]}
             >
-              {producers.map((p) => (
+              {(p) => (
                 <tr key={`${p.partition}/${p.producerId}`}>
                   <td className="num">{p.partition}</td>
                   <td className="num">{p.producerId}</td>
@@ -59,7 +59,7 @@ function ProducerState({ topic }: { topic: string }) {
                   <td>{time(p.lastWrite, zone)}</td>
                   <td>{p.openTxnFrom ?? "–"}</td>
                 </tr>
-              ))}
+              )}
             </PlainTable>
           </Section>
         )

@@ -6,6 +6,7 @@ import { api, to, useCluster } from "../../lib/cluster.ts";
 import { count, plural, time } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { oneLine } from "../../lib/message.ts";
+import { amount } from "../../lib/order.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { useQuery } from "../../lib/url.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
@@ -65,6 +66,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "why",
       title: "Error",
       width: "minmax(200px, 3fr)",
+      value: (l) => l.origin && errorSummary(l.origin),
       cell: (l) =>
         l.origin ? (
           <button type="button" className="btn text" onClick={() => setOpen(l)}>
@@ -78,20 +80,23 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "from",
       title: "Source",
       width: "minmax(140px, 2fr)",
+      value: (l) => l.origin && `${l.origin.topic} ${l.origin.partition}@${l.origin.offset}`,
       cell: (l) => (l.origin ? <SourceLink origin={l.origin} /> : <span className="muted">unknown</span>),
     },
-    { id: "time", title: "Failed at", width: "200px", cell: (l) => time(l.timestamp, zone) },
+    { id: "time", title: "Failed at", width: "200px", value: (l) => amount(l.timestamp), cell: (l) => time(l.timestamp, zone) },
     {
       id: "key",
       title: "Key",
       preview: true,
       width: "fit-content(280px)",
+      value: (l) => (l.key.null ? "null" : oneLine(l.key)),
       cell: (l) => <span className="mono">{l.key.null ? "null" : oneLine(l.key)}</span>,
     },
     {
       id: "state",
       title: "State",
       width: "112px",
+      value: (l) => (l.sentBack ? "redriven" : l.origin && "pending"),
       cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : l.origin ? <Status level="none">pending</Status> : "–"),
     },
   ];

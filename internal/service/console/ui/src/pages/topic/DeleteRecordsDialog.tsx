@@ -3,6 +3,7 @@ import { seg } from "../../api/client.ts";
 import type { DeletedRecords, DeleteRecords, Topic } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, minus, plural } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -61,23 +62,22 @@ export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topi
             <PlainTable
               label="Records to delete"
               limit={64}
-              head={
-                <tr>
-                  <th className="num">Partition</th>
-                  <th className="num">From</th>
-                  <th className="num">To</th>
-                  <th>Records</th>
-                </tr>
-              }
+              rows={dryRun.result.partitions}
+              columns={[
+                { title: "Partition", num: true, value: (p) => p.partition },
+                { title: "From", num: true, value: (p) => amount(p.from) },
+                { title: "To", num: true, value: (p) => amount(p.to) },
+                { title: "Records", value: (p) => p.problem ?? minus(p.to, p.from) },
+              ]}
             >
-              {dryRun.result.partitions.map((p) => (
+              {(p) => (
                 <tr key={p.partition}>
                   <td className="num">{p.partition}</td>
                   <td className="num">{count(p.from)}</td>
                   <td className="num">{count(p.to)}</td>
                   <td>{p.problem ?? plural(minus(p.to, p.from), "record")}</td>
                 </tr>
-              ))}
+              )}
             </PlainTable>
           )}
         </>

@@ -4,12 +4,13 @@ import { seg } from "../../api/client.ts";
 import type { Elected, Partition, Topic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, rate } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
-import { Note, Status } from "../../parts/Status.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { TopicStorage } from "../storage/Tables.tsx";
 import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
@@ -50,15 +51,30 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
 }
 
 const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column<Partition>[] => [
-  { id: "partition", title: "Partition", width: "64px", num: true, cell: (p) => p.partition },
-  { id: "state", title: "State", width: "minmax(112px, 1fr)", cell: (p) => <State partition={p} blocker={blockers.get(p.partition)} /> },
-  { id: "leader", title: "Leader", width: "104px", cell: (p) => (p.leader < 0 ? "–" : `${p.leader} (epoch ${p.leaderEpoch})`) },
-  { id: "replicas", title: "Replicas", width: "80px", cell: (p) => p.replicas.map((r) => r.broker).join(", ") },
+  { id: "partition", title: "Partition", width: "64px", num: true, value: (p) => p.partition },
+  {
+    id: "state",
+    title: "State",
+    width: "minmax(112px, 1fr)",
+    value: (p) => {
+      const { level, label } = stateOf(p, blockers.get(p.partition));
+      return level === "unknown" ? undefined : label;
+    },
+    cell: (p) => <State partition={p} blocker={blockers.get(p.partition)} />,
+  },
+  {
+    id: "leader",
+    title: "Leader",
+    width: "104px",
+    value: (p) => amount(p.leader),
+    cell: (p) => (p.leader < 0 ? "–" : `${p.leader} (epoch ${p.leaderEpoch})`),
+  },
+  { id: "replicas", title: "Replicas", width: "80px", value: (p) => p.replicas.map((r) => r.broker).join(", ") },
   {
     id: "isr",
     title: "ISR",
     width: "80px",
-    cell: (p) =>
+    value: (p) =>
       p.replicas
         .filter((r) => r.inSync)
         .map((r) => r.broker)
@@ -69,6 +85,7 @@ const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column
     title: "Start offset",
     width: "88px",
     num: true,
+    value: (p) => amount(p.start),
     cell: (p) => <Sampled staleSince={p.staleSince}>{p.start === "-1" ? "–" : count(p.start)}</Sampled>,
   },
   {
@@ -76,6 +93,7 @@ const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column
     title: "End offset",
     width: "88px",
     num: true,
+    value: (p) => amount(p.end),
     cell: (p) => <Sampled staleSince={p.staleSince}>{p.end === "-1" ? "–" : count(p.end)}</Sampled>,
   },
   {
@@ -83,30 +101,40 @@ const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column
     title: "Records",
     width: "80px",
     num: true,
+    value: (p) => amount(p.records),
     cell: (p) => (
       <Sampled staleSince={p.staleSince}>
         {p.records === "-1" ? "–" : `${exact || p.records === "0" ? "" : "≤ "}${count(p.records)}`}
       </Sampled>
     ),
   },
-  { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => <Sampled staleSince={p.staleSince}>{bytes(p.bytes)}</Sampled> },
-  { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
+  {
+    id: "bytes",
+    title: "Size",
+    width: "72px",
+    num: true,
+    value: (p) => amount(p.bytes),
+    cell: (p) => <Sampled staleSince={p.staleSince}>{bytes(p.bytes)}</Sampled>,
+  },
+  { id: "in", title: "Records in", width: "80px", num: true, value: (p) => amount(p.in), cell: (p) => rate(p.in) },
 ];
 
-function State({ partition: p, blocker }: { partition: Partition; blocker?: Blocker }) {
-  const { id } = useCluster();
-  if (p.leader < 0) return <Status level="bad">no leader</Status>;
-  if (p.replicas.some((r) => r.adding || r.removing)) return <Status level="info">reassigning</Status>;
+function stateOf(p: Partition, blocker?: Blocker): { level: Level; label: string; blockedBy?: string } {
+  if (p.leader < 0) return { level: "bad", label: "no leader" };
+  if (p.replicas.some((r) => r.adding || r.removing)) return { level: "info", label: "reassigning" };
+
   const out = p.replicas.filter((r) => !r.inSync).length;
-  if (out > 0) return <Status level="warning">{out} out of sync</Status>;
-  if (blocker && (blocker.at.hanging || blocker.at.groups.length > 0))
-    return (
-      <Status level="warning">
-        <Link href={to.transaction(id, blocker.transaction.producerId)}>blocked</Link>
-      </Status>
-    );
-  if (p.staleSince !== undefined) return <Status level="unknown">unknown</Status>;
-  return <Status level="good">in sync</Status>;
+  if (out > 0) return { level: "warning", label: `${out} out of sync` };
+  if (blocker && (blocker.at.hanging || blocker.at.groups.length > 0)) {
+    return { level: "warning", label: "blocked", blockedBy: blocker.transaction.producerId };
+  }
+  return p.staleSince === undefined ? { level: "good", label: "in sync" } : { level: "unknown", label: "unknown" };
+}
+
+function State({ partition, blocker }: { partition: Partition; blocker?: Blocker }) {
+  const { id } = useCluster();
+  const { level, label, blockedBy } = stateOf(partition, blocker);
+  return <Status level={level}>{blockedBy ? <Link href={to.transaction(id, blockedBy)}>{label}</Link> : label}</Status>;
 }
 
 function Elect({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {

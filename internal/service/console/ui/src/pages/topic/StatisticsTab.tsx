@@ -4,6 +4,7 @@ import type { SizeStatistics, Statistics } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration, plural, time } from "../../lib/format.ts";
 import { oneLine } from "../../lib/message.ts";
+import { amount } from "../../lib/order.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { Section } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
@@ -121,15 +122,14 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
         <Section title="Most frequent keys">
           <PlainTable
             label="Most frequent keys"
-            head={
-              <tr>
-                <th>Key</th>
-                <th className="num">Records</th>
-                <th className="num">Share</th>
-              </tr>
-            }
+            rows={r.topKeys}
+            columns={[
+              { title: "Key", value: (k) => oneLine(k.key) },
+              { title: "Records", num: true, value: (k) => amount(k.count) },
+              { title: "Share", num: true, value: (k) => amount(k.count) },
+            ]}
           >
-            {r.topKeys.map((k, i) => (
+            {(k, i) => (
               <tr key={i}>
                 <td className="mono">
                   <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.text ?? k.key.data)}`}>{oneLine(k.key)}</Link>
@@ -140,29 +140,28 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
                 </td>
                 <td className="num">{percent(Number(k.count) / Number(r.records))}</td>
               </tr>
-            ))}
+            )}
           </PlainTable>
         </Section>
         <Section title="Partitions">
           <PlainTable
             label="Records by partition"
-            head={
-              <tr>
-                <th className="num">Partition</th>
-                <th className="num">Records</th>
-                <th className="num">Share</th>
-                <th className="num">Uncompressed</th>
-              </tr>
-            }
+            rows={r.partitions}
+            columns={[
+              { title: "Partition", num: true, value: (p) => p.partition },
+              { title: "Records", num: true, value: (p) => amount(p.records) },
+              { title: "Share", num: true, value: (p) => amount(p.records) },
+              { title: "Uncompressed", num: true, value: (p) => amount(p.bytes) },
+            ]}
           >
-            {r.partitions.map((p) => (
+            {(p) => (
               <tr key={p.partition}>
                 <td className="num">{p.partition}</td>
                 <td className="num">{count(p.records)}</td>
                 <td className="num">{r.records === "0" ? "–" : percent(Number(p.records) / Number(r.records))}</td>
                 <td className="num">{bytes(p.bytes)}</td>
               </tr>
-            ))}
+            )}
           </PlainTable>
         </Section>
       </div>

@@ -66,19 +66,18 @@ function Details({ table: t }: { table: TopicTable }) {
         <Section title="Columns">
           <PlainTable
             label="Columns"
-            head={
-              <tr>
-                <th>Name</th>
-                <th>Type</th>
-              </tr>
-            }
+            rows={columns}
+            columns={[
+              { title: "Name", value: (column) => column.name },
+              { title: "Type", value: (column) => column.type },
+            ]}
           >
-            {columns.map((column) => (
+            {(column) => (
               <tr key={column.name}>
                 <td>{column.name}</td>
                 <td className="mono wrap">{column.type}</td>
               </tr>
-            ))}
+            )}
           </PlainTable>
         </Section>
       )}

@@ -4,6 +4,7 @@ import { useLive } from "../../api/live.ts";
 import type { Transaction, TransactionPartition } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, plural, time } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
@@ -97,18 +98,20 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       id: "topic",
       title: "Topic",
       width: "minmax(140px, 2fr)",
+      value: (p) => p.topic,
       cell: (p) => (
         <Link href={to.topic(cluster, p.topic)} title={p.topic}>
           {p.topic}
         </Link>
       ),
     },
-    { id: "partition", title: "Partition", width: "68px", num: true, cell: (p) => p.partition },
+    { id: "partition", title: "Partition", width: "68px", num: true, value: (p) => p.partition },
     {
       id: "from",
       title: "First offset",
       width: "96px",
       num: true,
+      value: (p) => amount(p.from),
       cell: (p) =>
         p.from === undefined ? (
           "–"
@@ -136,6 +139,7 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       id: "groups",
       title: "Blocked groups",
       width: "minmax(160px, 2fr)",
+      value: (p) => p.groups.join(", "),
       cell: (p) =>
         p.groups.length === 0 ? (
           <span className="muted">none</span>
