@@ -1,7 +1,12 @@
 import { createContext, useContext } from "react";
 import { seg } from "../api/client.ts";
-import type { Deserializers, Limits } from "../api/types.ts";
-import type { Denied } from "./permissions.ts";
+import type { ACLOperation, Deserializers, Limits } from "../api/types.ts";
+
+/**
+ * Returns why an operation on the cluster, or on the current page's topic or group, is unavailable.
+ * Returns undefined if it is not known to be denied. The brokers still authorize every request.
+ */
+export type Denied = (resource: "cluster" | "topic" | "group", operation: ACLOperation) => string | undefined;
 
 /** The currently selected cluster. */
 export interface ClusterContext {

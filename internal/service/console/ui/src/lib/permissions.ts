@@ -1,14 +1,8 @@
 import { useEffect, useMemo } from "react";
 import { get } from "../api/client.ts";
-import type { ACLOperation, Permissions } from "../api/types.ts";
-import { api } from "./cluster.ts";
+import type { Permissions } from "../api/types.ts";
+import { api, type Denied } from "./cluster.ts";
 import { useLoad } from "./load.ts";
-
-/**
- * Returns why an operation on the cluster, or on the current page's topic or group, is unavailable.
- * Returns undefined if it is not known to be denied. The brokers still authorize every request.
- */
-export type Denied = (resource: "cluster" | "topic" | "group", operation: ACLOperation) => string | undefined;
 
 export const readOnlyReason = "The console is read-only.";
 
