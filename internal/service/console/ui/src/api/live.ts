@@ -189,23 +189,21 @@ export function follow(
   };
 }
 
-/** The serialized subscriptions seen so far. The index of each is its name on the server. */
-const subscriptionKeys: string[] = [];
-
-function nameOf(text: string): string {
-  const at = subscriptionKeys.indexOf(text);
-  return String(at >= 0 ? at : subscriptionKeys.push(text) - 1);
-}
+/** The names on the server of the subscriptions seen so far, by their serialized form. */
+const subscriptionNames = new Map<string, string>();
 
 /** Subscribes to a view while the component is mounted. Pass undefined to skip the subscription. */
 export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined): Live<T> {
-  const name = subscription ? nameOf(JSON.stringify(subscription)) : "";
+  const key = subscription ? JSON.stringify(subscription) : "";
   useEffect(() => {
-    if (!name) return;
+    if (!key) return;
+    const name = subscriptionNames.get(key) ?? String(subscriptionNames.size);
+    subscriptionNames.set(key, name);
+
     let view = views.get(name);
     if (!view) {
       view = {
-        subscription: { name, ...(JSON.parse(subscriptionKeys[Number(name)]!) as Omit<Subscription, "name">) },
+        subscription: { name, ...(JSON.parse(key) as Omit<Subscription, "name">) },
         users: 0,
         state: {},
       };
@@ -225,8 +223,8 @@ export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined)
         send({ remove: [name] });
       }, 500);
     };
-  }, [name]);
-  return useSyncExternalStore(subscribeStore, () => views.get(name)?.state ?? none) as Live<T>;
+  }, [key]);
+  return useSyncExternalStore(subscribeStore, () => views.get(subscriptionNames.get(key) ?? "")?.state ?? none) as Live<T>;
 }
 
 const none: Live<unknown> = {};

@@ -1,4 +1,4 @@
-import { useCallback, useEffect, useRef, useState } from "react";
+import { useCallback, useEffect, useEffectEvent, useState } from "react";
 import { ApiError } from "../api/client.ts";
 
 /** The state of a request. The previous data is retained during a reload. */
@@ -17,14 +17,12 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
   const [state, setState] = useState<{ key: string; data?: T; error?: ApiError }>({ key });
   const [generation, setGeneration] = useState(0);
   const [loading, setLoading] = useState(true);
-  const latest = useRef(request);
-  latest.current = request;
+  const send = useEffectEvent(request);
 
   useEffect(() => {
     const stop = new AbortController();
     setLoading(true);
-    latest
-      .current(stop.signal)
+    send(stop.signal)
       .then(
         (data) => !stop.signal.aborted && setState({ key, data }),
         (e: unknown) =>

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { time } from "../lib/format.ts";
@@ -41,8 +41,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   const names = series.map((s) => s.name).join("\n");
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
   const known = series.some((s) => s.values.some((v) => v !== null));
-  const now = useRef({ format, markers });
-  now.current = { format, markers };
+  const latest = useEffectEvent(() => ({ format, markers }));
 
   useEffect(() => {
     const element = host.current!;
@@ -87,7 +86,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
             gap: 6,
             space: 20,
             incrs: binary ? powersOfTwo : undefined,
-            values: (_, ticks) => distinct(ticks.map((v) => now.current.format(v))),
+            values: (_, ticks) => distinct(ticks.map((v) => latest().format(v))),
           },
         ],
         scales: {
@@ -96,7 +95,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
         hooks: {
-          draw: [(u) => drawMarkers(u, now.current.markers, warn)],
+          draw: [(u) => drawMarkers(u, latest().markers, warn)],
           setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)],
         },
       },

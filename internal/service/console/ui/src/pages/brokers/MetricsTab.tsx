@@ -1,4 +1,4 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { get } from "../../api/client.ts";
 import type { Broker, BrokerMetrics, Metric } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -46,22 +46,22 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
 
 /** Returns the per-second rate of each counter between the last two samples. */
 function useRates(now: BrokerMetrics | undefined): (name: string) => number | undefined {
-  const seen = useRef<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
+  const [seen, setSeen] = useState<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
     asOf: 0,
     values: new Map(),
     rates: new Map(),
   });
-  if (now?.known && now.asOf !== seen.current.asOf) {
-    const { asOf, values } = seen.current;
+  if (now?.known && now.asOf !== seen.asOf) {
+    const { asOf, values } = seen;
     const rates = new Map<string, number>();
     const seconds = (now.asOf - asOf) / 1000;
     for (const v of now.values) {
       const before = values.get(v.name);
       if (before !== undefined && /_(total|count|sum)(\{|$)/.test(v.name)) rates.set(v.name, Math.max(0, v.value - before) / seconds);
     }
-    seen.current = { asOf: now.asOf, values: new Map(now.values.map((v) => [v.name, v.value])), rates };
+    setSeen({ asOf: now.asOf, values: new Map(now.values.map((v) => [v.name, v.value])), rates });
   }
-  return (name) => seen.current.rates.get(name);
+  return (name) => seen.rates.get(name);
 }
 
 const ms = (n: number | undefined) =>

@@ -1,4 +1,4 @@
-import { lazy, Suspense, useRef } from "react";
+import { lazy, Suspense, useState } from "react";
 import type { DataFlow, DataFlowSort } from "../../api/types.ts";
 import { useDebounced } from "../../lib/debounce.ts";
 import { plural } from "../../lib/format.ts";
@@ -27,9 +27,9 @@ export default function DataFlowPage() {
   const graph = view === "graph";
   const loaded = useDataFlow({ ...(graph ? { graph } : { q, sort, offset, limit }), internal: showInternal });
   // The previous result stays while a new query loads, so that the page does not flicker.
-  const previous = useRef<{ graph: boolean; flow?: DataFlow }>({ graph });
-  if (loaded.data || loaded.error || previous.current.graph !== graph) previous.current = { graph, flow: loaded.data };
-  const shown = previous.current.flow;
+  const [previous, setPrevious] = useState<{ graph: boolean; flow?: DataFlow }>({ graph });
+  const shown = loaded.data || loaded.error || previous.graph !== graph ? loaded.data : previous.flow;
+  if (previous.graph !== graph || previous.flow !== shown) setPrevious({ graph, flow: shown });
   const matched = shown?.matched ?? 0;
   const search = (text: string) => set({ q: text, offset: null, node: null }, true);
   return (

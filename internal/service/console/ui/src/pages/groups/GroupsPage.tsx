@@ -1,11 +1,12 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { address, get } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
-import type { GroupPage, GroupRow, GroupSort } from "../../api/types.ts";
+import type { GroupPage, GroupSort } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
+import { useRetained } from "../../lib/retained.ts";
 import { useQuery } from "../../lib/url.ts";
-import { useWindow } from "../../lib/window.ts";
+import { useWindow, useWindowRows } from "../../lib/window.ts";
 import { BulkDelete } from "../../parts/BulkDelete.tsx";
 import { Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
@@ -43,11 +44,10 @@ export default function GroupsPage() {
     desc: query.get("desc") === "1",
   };
   const key = JSON.stringify([id, filter]);
-  const view = useWindow<GroupRow>(key);
+  const view = useWindow();
   const live = useLive<GroupPage>({ kind: "groups", cluster: id, groups: { ...filter, offset: view.offset, limit: view.limit } });
-  if (live.data) view.fill(view.offset, live.data.groups, live.data);
-  const total = useRef(0);
-  if (live.data) total.current = live.data.matched;
+  const row = useWindowRows(key, view.offset, live.data?.groups);
+  const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const states = [...new Set([...(live.data?.states ?? []), "late", ...(filter.state ? [filter.state] : [])])];
   return (
     <Page
@@ -70,9 +70,9 @@ export default function GroupsPage() {
         {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected groups">
             <span>{plural(selected.size, "group")} selected</span>
-            {selected.size < total.current && (
+            {selected.size < total && (
               <button type="button" className="btn small" onClick={() => void selectAll()}>
-                Select all {count(total.current)}
+                Select all {count(total)}
               </button>
             )}
             <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...selected].sort())}>
@@ -90,8 +90,8 @@ export default function GroupsPage() {
         </Note>
       )}
       <GroupTable
-        total={total.current}
-        row={view.row}
+        total={total}
+        row={row}
         onRange={view.onRange}
         selected={selected}
         onSelect={toggle}

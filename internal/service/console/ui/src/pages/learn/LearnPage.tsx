@@ -1,4 +1,4 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { useLive } from "../../api/live.ts";
 import type { LearnFacts } from "../../api/types.ts";
 import { useConnectionFlags } from "../../lib/bootstrap.ts";
@@ -10,7 +10,7 @@ import { Icon } from "../../parts/Icon.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Status } from "../../parts/Status.tsx";
 import css from "./Learn.module.css";
-import { trackProgress } from "./progress.ts";
+import { useProgress } from "./progress.ts";
 import { type Names, type Step, steps } from "./steps.tsx";
 
 /** The tutorial. Each step gives instructions, detects its completion and explains the result. */
@@ -22,13 +22,13 @@ export default function LearnPage() {
   const flags = useConnectionFlags();
   const names: Names = { cluster: id, lab, ...requested };
   const facts = live.data;
-  const seen = trackProgress(names, facts, steps);
+  const seen = useProgress(names, facts, steps);
   const done = (s: Step) => seen.has(s.id);
   const firstOpen = steps.find((s) => !done(s)) ?? steps[0]!;
   // A completed step stays open until the user continues, so that its explanation can be read.
-  const pinned = useRef<Step>(null);
-  if (facts) pinned.current ??= firstOpen;
-  const current = steps.find((s) => s.id === query.get("step")) ?? pinned.current ?? firstOpen;
+  const [pinned, setPinned] = useState<Step>();
+  if (facts && !pinned) setPinned(firstOpen);
+  const current = steps.find((s) => s.id === query.get("step")) ?? pinned ?? firstOpen;
   const next = steps[steps.indexOf(current) + 1];
   return (
     <Page

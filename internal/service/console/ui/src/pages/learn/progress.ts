@@ -1,3 +1,4 @@
+import { useEffect } from "react";
 import type { LearnFacts } from "../../api/types.ts";
 import { readKey, wasRead } from "../../lib/read.ts";
 import type { Names } from "./steps.tsx";
@@ -6,24 +7,28 @@ import type { Names } from "./steps.tsx";
  * Persists completed steps in the browser, because conditions such as zero lag or an offline broker are
  * temporary. Deleting the topic resets the tutorial.
  */
-export function trackProgress(
+export function useProgress(
   n: Names,
   facts: LearnFacts | undefined,
   steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[],
 ): ReadonlySet<string> {
   const key = `brolga.tour.${n.cluster}/${n.topic}/${n.group}/${n.key}`;
-  const before = read(key);
-  if (!facts) return before;
-  const now = new Set(facts.topicExists ? before : []);
-  const seen = facts.topicExists && wasRead(n.cluster, n.topic);
-  for (const s of steps) if (s.done(facts, seen)) now.add(s.id);
-  try {
-    if (!facts.topicExists) localStorage.removeItem(readKey(n.cluster, n.topic));
-    localStorage.setItem(key, JSON.stringify([...now]));
-  } catch {
-    // Storage is unavailable; only the currently completed steps are shown.
+  const completed = facts && !facts.topicExists ? new Set<string>() : read(key);
+  if (facts) {
+    const seen = facts.topicExists && wasRead(n.cluster, n.topic);
+    for (const s of steps) if (s.done(facts, seen)) completed.add(s.id);
   }
-  return now;
+
+  useEffect(() => {
+    if (!facts) return;
+    try {
+      if (!facts.topicExists) localStorage.removeItem(readKey(n.cluster, n.topic));
+      localStorage.setItem(key, JSON.stringify([...completed]));
+    } catch {
+      // Storage is unavailable; only the currently completed steps are shown.
+    }
+  });
+  return completed;
 }
 
 function read(key: string): Set<string> {

@@ -1,4 +1,4 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { get } from "../../api/client.ts";
 import type { SubjectPage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -6,6 +6,7 @@ import { useDebounced } from "../../lib/debounce.ts";
 import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
+import { useRetained } from "../../lib/retained.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Check, Search } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
@@ -28,9 +29,8 @@ export default function SchemasPage() {
   const q = useDebounced(query.get("q") ?? "");
   const filter = { q, deleted: query.get("deleted") === "1", offset: Math.max(0, Number(query.get("offset")) || 0), limit: pageSize };
   const loaded = useLoad(JSON.stringify([id, filter]), (signal) => get<SubjectPage>(api(id, "/subjects"), filter, signal));
-  const last = useRef(loaded.data); // stays visible while the next search loads
-  if (loaded.data || loaded.error) last.current = loaded.data;
-  const registry = last.current?.registry;
+  const last = useRetained(loaded.data, Boolean(loaded.data || loaded.error)); // stays visible while the next search loads
+  const registry = last?.registry;
   const restriction = useRestriction(registry);
   if (registry && !registry.configured) {
     return (
@@ -45,7 +45,7 @@ export default function SchemasPage() {
       aside={
         registry && (
           <span className="muted wrap">
-            {plural(last.current?.total ?? 0, "subject")} · {registry.builtIn ? "built-in registry" : "registry"}
+            {plural(last?.total ?? 0, "subject")} · {registry.builtIn ? "built-in registry" : "registry"}
             {registry.url && ` at ${registry.url.replaceAll(",", ", ")}`}
           </span>
         )
@@ -78,7 +78,7 @@ export default function SchemasPage() {
           <Icon name="refresh" /> Refresh
         </button>
       </div>
-      <Show of={{ ...loaded, data: last.current }}>
+      <Show of={{ ...loaded, data: last }}>
         {(page) =>
           page.total === 0 ? (
             <Empty title="No subjects yet" guide="use/schema-registry">

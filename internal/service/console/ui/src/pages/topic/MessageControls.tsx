@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useRef, useState } from "react";
+import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
 import type { Deserializer } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { Check, Field } from "../../parts/Field.tsx";
@@ -163,12 +163,11 @@ function Partitions({ selected, partitions, set }: { selected: number[] } & Pick
 /** An offset input that applies on Enter or after a short debounce. */
 function Offset({ value, onSet }: { value: string; onSet: (value: string) => void }) {
   const [text, setText] = useState(value);
-  const set = useRef(onSet);
-  set.current = onSet;
+  const apply = useEffectEvent(onSet);
   useEffect(() => setText(value), [value]);
   useEffect(() => {
     if (text === value) return;
-    const timer = setTimeout(() => set.current(text), 500);
+    const timer = setTimeout(() => apply(text), 500);
     return () => clearTimeout(timer);
   }, [text, value]);
   return (

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useState } from "react";
 import { address, seg } from "../../api/client.ts";
 import type { Message, Produced } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -38,9 +38,9 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   // Opening a record pushes a history entry; moving between records replaces it.
   const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
   const close = () => ((history.state as { opened?: boolean } | null)?.opened ? history.back() : set({ message: null }, true));
-  const seen = useRef({ written, turn: 0 });
-  if (seen.current.written !== written) seen.current = { written, turn: seen.current.turn + 1 };
-  const key = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.current.turn]);
+  const [seen, setSeen] = useState({ written, turn: 0 });
+  if (seen.written !== written) setSeen({ written, turn: seen.turn + 1 });
+  const key = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.turn]);
   const exported = (format: "ndjson" | "csv", raw = false) =>
     address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw });
   const props = { topic, view, selected, onOpen: open, onClose: close };

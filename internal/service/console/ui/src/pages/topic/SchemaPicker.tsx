@@ -1,4 +1,4 @@
-import { useEffect, useRef } from "react";
+import { useEffect, useEffectEvent } from "react";
 import { get } from "../../api/client.ts";
 import type { RecordSchema, SchemaExample, Subject } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
@@ -32,10 +32,11 @@ export function SchemaPicker({ label, part, onChange }: Props) {
   const example = loaded.data && formatted(loaded.data.json);
 
   const insert = () => onChange({ ...part, text: example!, example: true, kept: undefined });
-  const latest = useRef({ part, insert });
-  latest.current = { part, insert };
+  const refreshExample = useEffectEvent(() => {
+    if (part.example) insert();
+  });
   useEffect(() => {
-    if (example !== undefined && latest.current.part.example) latest.current.insert();
+    if (example !== undefined) refreshExample();
   }, [example]);
 
   const select = (schema: RecordSchema) => onChange({ ...part, kept: undefined, schema });

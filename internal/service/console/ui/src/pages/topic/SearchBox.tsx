@@ -1,4 +1,4 @@
-import { useEffect, useId, useRef, useState } from "react";
+import { useEffect, useEffectEvent, useId, useState } from "react";
 import { post } from "../../api/client.ts";
 import type { FilterVerdict } from "../../api/types.ts";
 import { Note } from "../../parts/Status.tsx";
@@ -22,8 +22,6 @@ export function SearchBox({ q, filter, onSet }: Props) {
   const [plain, setPlain] = useState(filter === ""); // search as text even if it looks like a filter
   const [verdict, setVerdict] = useState<FilterVerdict & { of: string }>();
   const id = useId();
-  const set = useRef(onSet);
-  set.current = onSet;
   const expression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
   const meant = suggestFilter(text);
   const known = verdict?.of === text ? verdict : undefined;
@@ -44,13 +42,14 @@ export function SearchBox({ q, filter, onSet }: Props) {
   }, [text, expression]);
   const search = (asText = !expression) => {
     setPlain(asText);
-    if (asText) set.current({ q: text || null, filter: null });
-    else if (known?.ok) set.current({ q: null, filter: text });
+    if (asText) onSet({ q: text || null, filter: null });
+    else if (known?.ok) onSet({ q: null, filter: text });
   };
+  const searchAfterPause = useEffectEvent(() => search());
   const ready = text !== value && (!expression || known?.ok);
   useEffect(() => {
     if (!ready) return;
-    const timer = setTimeout(() => search(), debounceMs);
+    const timer = setTimeout(() => searchAfterPause(), debounceMs);
     return () => clearTimeout(timer);
   }, [ready, text]);
   return (

@@ -1,13 +1,14 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { Link } from "wouter";
 import { address } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { TopicPage as Rows, TopicRow, TopicSort } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural, rate, retention } from "../../lib/format.ts";
+import { useRetained } from "../../lib/retained.ts";
 import { change, useSettings } from "../../lib/settings.ts";
 import { useQuery } from "../../lib/url.ts";
-import { useWindow } from "../../lib/window.ts";
+import { useWindow, useWindowRows } from "../../lib/window.ts";
 import { BulkDelete } from "../../parts/BulkDelete.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check, Search } from "../../parts/Field.tsx";
@@ -37,12 +38,10 @@ export function TopicsPage() {
     health: query.get("health") ?? "",
   };
   const key = JSON.stringify([cluster.id, filter]);
-  const view = useWindow<TopicRow>(key);
+  const view = useWindow();
   const live = useLive<Rows>({ kind: "topics", cluster: cluster.id, topics: { ...filter, offset: view.offset, limit: view.limit } });
-  if (live.data) view.fill(view.offset, live.data.topics, live.data);
-  const known = useRef({ key, total: 0 });
-  if (live.data) known.current = { key, total: live.data.matched };
-  const total = known.current.total;
+  const row = useWindowRows(key, view.offset, live.data?.topics);
+  const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
 
   const toggle = (name: string) => {
     const next = new Set(selected);
@@ -105,7 +104,7 @@ export function TopicsPage() {
         label="Topics"
         columns={columns(cluster.id, selected, toggle)}
         total={total}
-        row={view.row}
+        row={row}
         rowKey={(t) => t.name}
         onRange={view.onRange}
         selected={(t) => selected.has(t.name)}

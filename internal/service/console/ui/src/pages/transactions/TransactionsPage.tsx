@@ -1,11 +1,12 @@
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { Link } from "wouter";
 import { useLive } from "../../api/live.ts";
 import type { Transaction, TransactionPage, TransactionSort } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
+import { useRetained } from "../../lib/retained.ts";
 import { useQuery } from "../../lib/url.ts";
-import { useWindow } from "../../lib/window.ts";
+import { useWindow, useWindowRows } from "../../lib/window.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check, Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
@@ -29,15 +30,14 @@ export default function TransactionsPage() {
     desc: query.get("sort") ? query.get("desc") === "1" : true,
   };
   const key = JSON.stringify([id, filter]);
-  const view = useWindow<Transaction>(key);
+  const view = useWindow();
   const live = useLive<TransactionPage>({
     kind: "transactions",
     cluster: id,
     transactions: { ...filter, offset: view.offset, limit: view.limit },
   });
-  if (live.data) view.fill(view.offset, live.data.transactions, live.data);
-  const known = useRef({ key, total: 0 });
-  if (live.data) known.current = { key, total: live.data.matched };
+  const row = useWindowRows(key, view.offset, live.data?.transactions);
+  const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const narrow = filter.q || filter.topic;
   return (
     <Page
@@ -83,8 +83,8 @@ export default function TransactionsPage() {
         <DataTable
           label="Transactions"
           columns={columns(id, readOnly, setAborting)}
-          total={known.current.total}
-          row={view.row}
+          total={total}
+          row={row}
           rowKey={(t) => `${t.id}/${t.producerId}`}
           onRange={view.onRange}
           minWidth={940}
