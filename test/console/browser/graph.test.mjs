@@ -40,12 +40,24 @@ test("the graph finds a pipeline among 1,000 topics, and shows what is upstream 
 
 test("a table sorts all of its rows, including those that it has not drawn", slow, async (t) => {
   await run("topics", ["--alter", "--topic", "feed-0", "--partitions", "120"]);
+  // The keys spread the records, so that one partition has about 2 KiB and others about 70 B, which is more if compared as text.
+  const records = [`large\t${"x".repeat(2000)}`, ...["a", "b", "c", "d"].map((key) => `${key}\tsmall`)];
+  await run("console-producer", ["--topic", "feed-0", "--property", "parse.key=true"], records);
   await withPage(t, {}, async (page) => {
     const sortBy = (name) => page.getByRole("columnheader", { name }).getByRole("button", { name: "Sort" }).click();
     await visit(page, "topics/feed-0/partitions", "feed-0");
     await page.locator('[aria-rowcount="121"]').waitFor();
     await sortBy(/^Partition/);
     await page.locator('[aria-rowindex="2"]').getByRole("cell", { name: "119", exact: true }).waitFor();
+    await sortBy(/^Size/);
+    await page
+      .locator('[aria-rowindex="2"]')
+      .getByRole("cell", { name: /^[\d.]+ KiB/ })
+      .waitFor();
+    await page
+      .locator('[aria-rowindex="3"]')
+      .getByRole("cell", { name: /^[1-9]\d+ B/ })
+      .waitFor();
     await visit(page, "topics/orders/messages", "orders");
     await page.getByRole("columnheader", { name: "Offset" }).waitFor();
     assert.equal(await page.getByRole("button", { name: "Sort" }).count(), 0, "a page of records is not the whole topic");
