@@ -43,8 +43,14 @@ func TestRowSelection(t *testing.T) {
 		}
 	}
 	c := latencyBenchmark()
-	if !c.selected(nil) || !c.selected([]string{"zz", "latency-tcp-echo-p99"}) || c.selected([]string{"zz"}) {
-		t.Error("want a benchmark to be selected only by one of its rows or by an empty list")
+	if !c.selected(nil) {
+		t.Error("an empty list does not select the benchmark")
+	}
+	if !c.selected([]string{"zz", "latency-tcp-echo-p99"}) {
+		t.Error("a list with one of its rows does not select the benchmark")
+	}
+	if c.selected([]string{"zz"}) {
+		t.Error("a list with none of its rows selects the benchmark")
 	}
 }
 
@@ -128,8 +134,14 @@ func TestPerfLines(t *testing.T) {
 		"1000000 records sent, 312500.0 records/sec (29.80 MB/sec), 55.17 ms avg latency, 417.00 ms max latency, 2 " +
 		"ms 50th, 371 ms 95th, 403 ms 99th, 416 ms 99.9th.\n"
 	perSecond, p99, err := producerPerf(produced)
-	if err != nil || perSecond != 312500 || p99 != 403 {
-		t.Errorf("%v, %v, %v", perSecond, p99, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if perSecond != 312500 {
+		t.Errorf("got %v records per second, want 312500", perSecond)
+	}
+	if p99 != 403 {
+		t.Errorf("got a p99 of %v ms, want 403", p99)
 	}
 	const consumed = "2026-11-23 08:00:00:000, 2026-11-23 08:00:02:000, 95.3674, 47.6837, 1000000, 500000.0000, " +
 		"400, 1600, 59.6046, 625000.0000\n"

@@ -216,8 +216,11 @@ func TestLogIsShownOnlyAfterAFailure(t *testing.T) {
 		for _, f := range slices.Backward(r.cleanups) {
 			f()
 		}
-		if shown := strings.Contains(r.output, "Kafka Server started"); shown != failed || (!failed && r.output != "") {
-			t.Errorf("failed = %t, output %q", failed, r.output)
+		if failed && !strings.Contains(r.output, "Kafka Server started") {
+			t.Errorf("a failed test printed %q, want the log of the broker", r.output)
+		}
+		if !failed && r.output != "" {
+			t.Errorf("a passed test printed %q, want nothing", r.output)
 		}
 	}
 }
@@ -316,9 +319,10 @@ func TestDoesNotLinkTheConsole(t *testing.T) {
 		t.Fatalf("go list printed %s", out)
 	}
 	for line := range strings.Lines(string(out)) {
-		if strings.Contains(line, "brolga/internal/service/console") || strings.Contains(line, ".html") ||
-			strings.Contains(line, "brolga/internal/cli/") {
-			t.Errorf("package embedded depends on %s", line)
+		for _, unwanted := range []string{"brolga/internal/service/console", ".html", "brolga/internal/cli/"} {
+			if strings.Contains(line, unwanted) {
+				t.Errorf("package embedded must not depend on %q: %s", unwanted, line)
+			}
 		}
 	}
 }

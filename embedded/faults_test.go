@@ -153,8 +153,13 @@ func TestEveryAcceptedErrorReachesTheClient(t *testing.T) {
 				}
 				tried++
 				text, err := json.Marshal(conn.call(version, sample(api.Key, wire.UUID(topics["t"].ID))))
-				if err != nil || injected.Hits() != 1 || !strings.Contains(string(text), `"ErrorCode":44`) {
-					t.Errorf("version %d, %+v: %d hits, response %s, %v", version, f, injected.Hits(), text, err)
+				if err != nil {
+					t.Errorf("version %d, %+v: %v", version, f, err)
+				} else if !strings.Contains(string(text), `"ErrorCode":44`) {
+					t.Errorf("version %d, %+v: got the response %s, want error code 44", version, f, text)
+				}
+				if hits := injected.Hits(); hits != 1 {
+					t.Errorf("version %d, %+v: got %d hits, want 1", version, f, hits)
 				}
 				injected.Remove()
 			}
@@ -195,8 +200,14 @@ func TestFetchErrorKeepsTheSession(t *testing.T) {
 	for _, want := range []int16{kerr.OffsetOutOfRange.Code, 0} {
 		req.SessionEpoch++
 		resp := conn.call(11, req).(*kmsg.FetchResponse)
-		if resp.ErrorCode != 0 || len(resp.Topics) != 1 || resp.Topics[0].Partitions[0].ErrorCode != want {
-			t.Fatalf("got %+v, want partition error %d", resp, want)
+		if resp.ErrorCode != 0 {
+			t.Fatalf("epoch %d: got the top-level error %d, want none", req.SessionEpoch, resp.ErrorCode)
+		}
+		if len(resp.Topics) != 1 {
+			t.Fatalf("epoch %d: got %d topics, want 1", req.SessionEpoch, len(resp.Topics))
+		}
+		if got := resp.Topics[0].Partitions[0].ErrorCode; got != want {
+			t.Fatalf("epoch %d: got the partition error %d, want %d", req.SessionEpoch, got, want)
 		}
 	}
 }
@@ -235,8 +246,15 @@ func TestDropAnswersEarlierRequestsAndSkipsLaterOnes(t *testing.T) {
 		drop := inject(t, c, embedded.Fault{API: name, DropResponse: true, Count: 2})
 		conn.send(7, req, req, req)
 		conn.receive(key, 7, 0)
-		if rest, err := io.ReadAll(conn); err != nil || len(rest) > 0 || drop.Hits() != 1 {
-			t.Errorf("%s: received %x, %v, after %d hits", name, rest, err, drop.Hits())
+		rest, err := io.ReadAll(conn)
+		if err != nil {
+			t.Errorf("%s: reading until the connection closes: %v", name, err)
+		}
+		if len(rest) > 0 {
+			t.Errorf("%s: received %x after the first response, want nothing", name, rest)
+		}
+		if hits := drop.Hits(); hits != 1 {
+			t.Errorf("%s: got %d hits, want 1", name, hits)
 		}
 	}
 }
@@ -255,8 +273,12 @@ func TestFaultsInASeededCluster(t *testing.T) {
 	registry, err := sr.NewClient(sr.URLs(c.SchemaRegistryURL()))
 	check(t, err)
 	second, err := registry.CreateSchema(limit(t), "t-value", sr.Schema{Schema: `["null","string"]`})
-	if err != nil || second.Version != 2 || drop.Hits() != 0 {
-		t.Fatalf("registered version %d, %v, with %d hits", second.Version, err, drop.Hits())
+	check(t, err)
+	if second.Version != 2 {
+		t.Fatalf("registered version %d, want 2", second.Version)
+	}
+	if hits := drop.Hits(); hits != 0 {
+		t.Fatalf("the registry hit the Produce fault %d times, want 0", hits)
 	}
 	produce(t, c, "a", kgo.DisableIdempotentWrite())
 	if fetch.Hits() != 0 {

@@ -33,8 +33,14 @@ func TestPaced(t *testing.T) {
 			t.Fatal(err)
 		}
 		const want = perSecond * 3 / 10
-		if len(l.Produce) != want || len(l.Echo) != want || len(l.EndToEnd) != want*consumers {
-			t.Errorf("round %d: %d responses, %d echoes, %d arrivals, %d consumers", round, len(l.Produce), len(l.Echo), len(l.EndToEnd), consumers)
+		if len(l.Produce) != want {
+			t.Errorf("round %d: got %d responses, want %d", round, len(l.Produce), want)
+		}
+		if len(l.Echo) != want {
+			t.Errorf("round %d: got %d echoes, want %d", round, len(l.Echo), want)
+		}
+		if len(l.EndToEnd) != want*consumers {
+			t.Errorf("round %d: got %d arrivals, want %d for each of %d consumers", round, len(l.EndToEnd), want, consumers)
 		}
 		for _, d := range append(l.Produce, append(l.Echo, l.EndToEnd...)...) {
 			if d <= 0 {

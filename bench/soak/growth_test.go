@@ -118,8 +118,11 @@ func TestEvaluateAll(t *testing.T) {
 		}), ""},
 	} {
 		got := bad(test.samples)
-		if (test.want == "" && len(got) > 0) || (test.want != "" && (len(got) != 1 || got[0] != test.want)) {
-			t.Errorf("%s: %q", name, got)
+		if test.want == "" && len(got) > 0 {
+			t.Errorf("%s: got the findings %q, want none", name, got)
+		}
+		if test.want != "" && (len(got) != 1 || got[0] != test.want) {
+			t.Errorf("%s: got the findings %q, want only %q", name, got, test.want)
 		}
 	}
 	slower := samplesOf(func(int, float64, int) float64 { return 60 })

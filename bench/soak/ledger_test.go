@@ -19,8 +19,11 @@ func TestLedgerKept(t *testing.T) {
 		"all missing": {nil, "2 of 2"},
 	} {
 		err := l.checkKept(test.found)
-		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
-			t.Errorf("%s: %v", name, err)
+		if test.want == "" && err != nil {
+			t.Errorf("%s: got %v, want no error", name, err)
+		}
+		if test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+			t.Errorf("%s: got %v, want an error with %q", name, err, test.want)
 		}
 	}
 }
@@ -81,8 +84,11 @@ func TestLedgerKeys(t *testing.T) {
 		"a key is lost":               {map[string]string{"k": "2"}, `open is "", not "1"`},
 	} {
 		err := l.checkKeys(test.found)
-		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
-			t.Errorf("%s: %v", name, err)
+		if test.want == "" && err != nil {
+			t.Errorf("%s: got %v, want no error", name, err)
+		}
+		if test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+			t.Errorf("%s: got %v, want an error with %q", name, err, test.want)
 		}
 	}
 }

@@ -17,8 +17,15 @@ func TestPayloadsAreJSONWithAnID(t *testing.T) {
 	p := newPayloads()
 	for i := range int64(5000) {
 		id := i * (math.MaxInt64 / 5000)
-		if v := p.value(id); len(v) != RecordBytes || !json.Valid(v) || idOf(v) != id {
-			t.Fatalf("got %d bytes with ID %d, want %d bytes of JSON with ID %d: %s", len(v), idOf(v), RecordBytes, id, v)
+		v := p.value(id)
+		if len(v) != RecordBytes {
+			t.Fatalf("got %d bytes, want %d: %s", len(v), RecordBytes, v)
+		}
+		if !json.Valid(v) {
+			t.Fatalf("the value is not JSON: %s", v)
+		}
+		if got := idOf(v); got != id {
+			t.Fatalf("got the ID %d, want %d: %s", got, id, v)
 		}
 	}
 	for _, foreign := range []string{"", "12", idPrefix, idPrefix + "x"} {
@@ -50,8 +57,15 @@ func TestLatencyIsMeasuredFromTheSchedule(t *testing.T) {
 		}
 		r.receive(6, r.begin)
 		r.receive(7+count, r.begin)
-		if res := r.result(count); res.P99 != test.p99 || res.Sustained != test.sustained || r.consumed() != count {
-			t.Errorf("stall of %v: got %+v after %d records, want p99 %v, sustained %t", test.stall, res, r.consumed(), test.p99, test.sustained)
+		res := r.result(count)
+		if res.P99 != test.p99 {
+			t.Errorf("stall of %v: got a p99 of %v, want %v", test.stall, res.P99, test.p99)
+		}
+		if res.Sustained != test.sustained {
+			t.Errorf("stall of %v: sustained = %t, want %t", test.stall, res.Sustained, test.sustained)
+		}
+		if got := r.consumed(); got != count {
+			t.Errorf("stall of %v: consumed %d records, want %d", test.stall, got, count)
 		}
 		if got := r.exceeded(r.begin.Add(2 * time.Second)); got == test.sustained {
 			t.Errorf("stall of %v: exceeded = %t", test.stall, got)
@@ -82,8 +96,18 @@ func TestClientsDeliverEveryRecordAndReportRejections(t *testing.T) {
 	}
 	defer c.Close()
 	trial := Trial{Rate: 2000, Duration: 100 * time.Millisecond, MaxP99: time.Hour}
-	if res, err := c.Run(t.Context(), trial); err != nil || res.Records != 200 || res.Requests == 0 || !res.Sustained {
-		t.Errorf("got %+v, %v; want 200 records", res, err)
+	res, err := c.Run(t.Context(), trial)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res.Records != 200 {
+		t.Errorf("got %d records, want 200", res.Records)
+	}
+	if res.Requests == 0 {
+		t.Error("no requests were counted")
+	}
+	if !res.Sustained {
+		t.Errorf("the rate was not sustained: %+v", res)
 	}
 	cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()

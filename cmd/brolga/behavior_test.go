@@ -250,8 +250,14 @@ func (s step) check(t *testing.T, state func() string) {
 	if hasFlag(cmd, "bootstrap-server") && cmd.Parent().Name() != "profile" {
 		for flags, want := range map[string]string{" -b $CLOSED": os.Getenv("CLOSED"), " --profile missing": "does not exist"} {
 			r := run(line + os.ExpandEnv(flags))
-			if r.code != native.ExitFailure || !strings.Contains(r.stdout+r.stderr, want) || strings.Contains(r.stderr, "Exception") {
-				t.Errorf("brolga %s%s must fail with %q: %+v", s.line, flags, want, r)
+			if r.code != native.ExitFailure {
+				t.Errorf("brolga %s%s exited with %d, want %d: %+v", s.line, flags, r.code, native.ExitFailure, r)
+			}
+			if !strings.Contains(r.stdout+r.stderr, want) {
+				t.Errorf("brolga %s%s printed %q, want it to contain %q", s.line, flags, r.stdout+r.stderr, want)
+			}
+			if strings.Contains(r.stderr, "Exception") {
+				t.Errorf("brolga %s%s must not name an exception: %s", s.line, flags, r.stderr)
 			}
 		}
 	}
@@ -263,8 +269,12 @@ func (s step) check(t *testing.T, state func() string) {
 		flags += " --yes"
 	}
 	expectJSON := func(flags string) {
-		if r := run(line + flags); (r.code != s.code && s.code != anyCode) || !json.Valid([]byte(r.stdout)) || r.stdout == "null\n" {
-			t.Errorf("brolga %s%s must print JSON and exit with %d: %+v", s.line, flags, s.code, r)
+		r := run(line + flags)
+		if r.code != s.code && s.code != anyCode {
+			t.Errorf("brolga %s%s exited with %d, want %d: %+v", s.line, flags, r.code, s.code, r)
+		}
+		if !json.Valid([]byte(r.stdout)) || r.stdout == "null\n" {
+			t.Errorf("brolga %s%s must print JSON other than null: %+v", s.line, flags, r)
 		}
 	}
 	if hasFlag(cmd, "dry-run") {

@@ -112,8 +112,19 @@ func TestEveryCommandHasTheSameHelp(t *testing.T) {
 		path := pathOf(cmd)
 		help := run(path + " --help")
 		style := regexp.MustCompile(`(?s)\n\nUsage:\n  ` + cmd.CommandPath() + `.*\nExamples:\n.*` + cmd.CommandPath())
-		if help.code != 0 || help.stderr != "" || !style.MatchString(help.stdout) || run(path+" -h") != help || run("help "+path) != help {
-			t.Errorf("brolga %s: --help, -h and help must print the same usage and examples: %+v", path, help)
+		if help.code != 0 {
+			t.Errorf("brolga %s --help exited with %d, want 0", path, help.code)
+		}
+		if help.stderr != "" {
+			t.Errorf("brolga %s --help printed %q to stderr, want nothing", path, help.stderr)
+		}
+		if !style.MatchString(help.stdout) {
+			t.Errorf("brolga %s --help must print usage and examples:\n%s", path, help.stdout)
+		}
+		for _, line := range []string{path + " -h", "help " + path} {
+			if got := run(line); got != help {
+				t.Errorf("brolga %s: got %+v, want the same as with --help: %+v", line, got, help)
+			}
 		}
 		if cmd.HasParent() && !regexp.MustCompile(`^[A-Z].{1,80}[^.]$`).MatchString(cmd.Short) {
 			t.Errorf("brolga %s: %q must be one capitalized line without a period", path, cmd.Short)
@@ -142,8 +153,10 @@ func TestExamplesParse(t *testing.T) {
 					err = errors.Join(cmd.Flags().ParseAll(args, setUnlessProfile), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
 					args = cmd.Flags().Args()
 				}
-				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil || (cmd.HasSubCommands() && len(args) > 0) {
+				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil {
 					t.Errorf("%s: the example %q is invalid: %v", owner.CommandPath(), line, err)
+				} else if cmd.HasSubCommands() && len(args) > 0 {
+					t.Errorf("%s: the example %q has the unknown subcommand %q", owner.CommandPath(), line, args[0])
 				}
 			}
 		}
@@ -161,8 +174,15 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 			mistakes[cmd.Commands()[0].Name()+"x"] = "Did you mean"
 		}
 		for mistake, want := range mistakes {
-			if r := run(path + " " + mistake); r.code != native.ExitUsage || r.stdout != "" || !strings.Contains(r.stderr, want) {
-				t.Errorf("brolga %s %s: %+v", path, mistake, r)
+			r := run(path + " " + mistake)
+			if r.code != native.ExitUsage {
+				t.Errorf("brolga %s %s exited with %d, want %d", path, mistake, r.code, native.ExitUsage)
+			}
+			if r.stdout != "" {
+				t.Errorf("brolga %s %s printed %q to stdout, want nothing", path, mistake, r.stdout)
+			}
+			if !strings.Contains(r.stderr, want) {
+				t.Errorf("brolga %s %s printed %q to stderr, want it to contain %q", path, mistake, r.stderr, want)
 			}
 		}
 	}
