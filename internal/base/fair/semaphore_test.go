@@ -14,16 +14,28 @@ func TestBacklogOfOneOwnerDoesNotDelayAnother(t *testing.T) {
 			go s.Acquire(ctx, "mallory", 1)
 		}
 		synctest.Wait()
-		if s.Used() != 2 || !s.TryAcquire("alice", 2) || s.TryAcquire("bob", 1) {
-			t.Fatalf("%d units are used, want 2 for each of the first two owners", s.Used())
+		if used := s.Used(); used != 2 {
+			t.Fatalf("the first owner uses %d units, want 2", used)
+		}
+		if !s.TryAcquire("alice", 2) {
+			t.Fatal("the second owner did not get the 2 free units")
+		}
+		if s.TryAcquire("bob", 1) {
+			t.Fatal("the third owner got a unit although all are used")
 		}
 		cancel()
 		synctest.Wait()
 		s.Release("mallory", 2)
 		s.Release("alice", 1)
 		s.Release("alice", 1)
-		if s.Used() != 0 || len(s.shares) != 0 || !s.total.TryAcquire(4) {
-			t.Errorf("%d units and %d shares remain", s.Used(), len(s.shares))
+		if used := s.Used(); used != 0 {
+			t.Errorf("%d units are still used, want 0", used)
+		}
+		if len(s.shares) != 0 {
+			t.Errorf("%d shares remain, want 0", len(s.shares))
+		}
+		if !s.total.TryAcquire(4) {
+			t.Error("not all 4 units can be acquired again")
 		}
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 const testCapacity = 1 << 20
@@ -27,8 +29,9 @@ func wantAbout(t *testing.T, what string, got, want int64) {
 func TestOneOwnerFillsAllButTheReserve(t *testing.T) {
 	b := NewStateBudget(testCapacity)
 	wantAbout(t, "first owner", fill(b, ByUser("job"), Create), testCapacity*7/8)
-	if u := b.Usage(); u.Largest != "User:job" || u.LargestUsed != b.Used() || u.Rejections != 1 || u.Capacity != testCapacity {
-		t.Errorf("got %+v", u)
+	want := Usage{Used: b.Used(), Capacity: testCapacity, Largest: "User:job", LargestUsed: b.Used(), Rejections: 1}
+	if diff := cmp.Diff(want, b.Usage()); diff != "" {
+		t.Errorf("usage (-want +got):\n%s", diff)
 	}
 	wantAbout(t, "second owner", fill(b, ByTopic("job"), Create), testCapacity*7/64)
 }
@@ -86,8 +89,11 @@ func TestRestartsGiveNoNewShare(t *testing.T) {
 		b := NewStateBudget(testCapacity)
 		b.Add(ByKind("loaded"), loaded)
 		added := fill(b, ByUser("mallory"), Create)
-		if (restarts > 0 && added > testCapacity/8) || fill(b, ByUser("alice"), Create) < testCapacity/100 {
-			t.Fatalf("after %d restarts, mallory added %d bytes: %+v", restarts, added, b.Usage())
+		if restarts > 0 && added > testCapacity/8 {
+			t.Fatalf("after %d restarts, mallory added %d bytes, want at most %d: %+v", restarts, added, testCapacity/8, b.Usage())
+		}
+		if got := fill(b, ByUser("alice"), Create); got < testCapacity/100 {
+			t.Fatalf("after %d restarts, alice added %d bytes, want at least %d: %+v", restarts, got, testCapacity/100, b.Usage())
 		}
 		loaded += added
 	}
@@ -96,7 +102,13 @@ func TestRestartsGiveNoNewShare(t *testing.T) {
 func TestNilStateBudgetHasNoLimit(t *testing.T) {
 	b := NewStateBudget(0)
 	b.Add(ByUser("a"), 1<<40)
-	if !b.Admit(ByUser("a"), 1<<40, Create) || b.Used() != 0 || b.Usage() != (Usage{}) {
-		t.Errorf("got %+v", b.Usage())
+	if !b.Admit(ByUser("a"), 1<<40, Create) {
+		t.Error("a budget without a limit rejected a request")
+	}
+	if used := b.Used(); used != 0 {
+		t.Errorf("%d bytes are used, want 0", used)
+	}
+	if u := b.Usage(); u != (Usage{}) {
+		t.Errorf("got the usage %+v, want the zero value", u)
 	}
 }

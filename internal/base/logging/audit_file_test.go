@@ -37,8 +37,13 @@ func TestAuditFileIsFull(t *testing.T) {
 		f.write(<-f.queue)
 	}
 	events := auditEvents(t, path)
-	if len(events) != maxQueuedEvents+changes+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
-		t.Errorf("%d events, the first is %q", len(events), events[0])
+	if want := maxQueuedEvents + changes + 1; len(events) != want {
+		t.Errorf("got %d events, want %d", len(events), want)
+	} else if events[0] != "login 0" {
+		t.Errorf(`the first event is %q, want "login 0"`, events[0])
+	}
+	if !slices.Contains(events, "lost 3") {
+		t.Error(`the event "lost 3" is missing`)
 	}
 	if old := auditEvents(t, path+".1"); len(old) != 0 {
 		t.Errorf("%d events are in the renamed file", len(old))

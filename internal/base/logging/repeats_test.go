@@ -52,9 +52,14 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 				out.Reset()
 				time.Sleep(repeatsWindow)
 				synctest.Wait()
-				if got := out.String(); strings.Count(got, "\n") != 1 ||
-					!strings.Contains(got, "Repeated 995 more time(s) in the last minute: a leader is away") || !strings.Contains(got, Replica) {
-					t.Fatalf("after a minute: %s", got)
+				summary := out.String()
+				if n := strings.Count(summary, "\n"); n != 1 {
+					t.Fatalf("after a minute: got %d lines, want 1:\n%s", n, summary)
+				}
+				for _, want := range []string{"Repeated 995 more time(s) in the last minute: a leader is away", Replica} {
+					if !strings.Contains(summary, want) {
+						t.Fatalf("after a minute: got %q, want it to contain %q", summary, want)
+					}
 				}
 				if form == "json" {
 					var line struct{ Broker int }

@@ -76,8 +76,14 @@ func TestParallelLimitsItsWorkers(t *testing.T) {
 			seen.Add(1 << i)
 			return nil
 		})
-		if err != nil || seen.Load() != 1<<10-1 || time.Since(began) != 4*time.Second {
-			t.Errorf("got %v and calls %b after %v", err, seen.Load(), time.Since(began))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := seen.Load(); got != 1<<10-1 {
+			t.Errorf("got the calls %b, want each of the 10 once", got)
+		}
+		if took := time.Since(began); took != 4*time.Second {
+			t.Errorf("took %v, want 4s", took)
 		}
 	})
 }
@@ -120,8 +126,14 @@ func TestHedge(t *testing.T) {
 				}
 				return 0, c.err
 			})
-			if took := time.Since(began); !errors.Is(err, c.err) || calls.Load() != c.calls || took != c.took {
-				t.Errorf("%s: %v after %d calls and %v", name, err, calls.Load(), took)
+			if took := time.Since(began); took != c.took {
+				t.Errorf("%s: took %v, want %v", name, took, c.took)
+			}
+			if !errors.Is(err, c.err) {
+				t.Errorf("%s: got the error %v, want %v", name, err, c.err)
+			}
+			if got := calls.Load(); got != c.calls {
+				t.Errorf("%s: got %d calls, want %d", name, got, c.calls)
 			}
 			time.Sleep(time.Hour)
 		})

@@ -42,13 +42,28 @@ func TestRetryFS(t *testing.T) {
 			}
 			err := errors.Join(p.MkdirAll("dir", 0o755), vfs.WriteFileAtomic(p, "dir/file", []byte("x")))
 			if !c.waits {
-				if !errors.Is(err, c.err) || slept != 0 || notified != 0 {
-					t.Fatalf("got %v after %v, notified %d times", err, slept, notified)
+				if !errors.Is(err, c.err) {
+					t.Fatalf("got the error %v, want %v", err, c.err)
+				}
+				if slept != 0 {
+					t.Fatalf("slept for %v, want no wait", slept)
+				}
+				if notified != 0 {
+					t.Fatalf("notified %d times, want 0", notified)
 				}
 				return
 			}
-			if err != nil || left != 0 || notified != 1 || slept > tries*250*time.Millisecond {
-				t.Fatalf("got %v with %d failures left after %v, notified %d times", err, left, slept, notified)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if left != 0 {
+				t.Fatalf("%d failures are left, want 0", left)
+			}
+			if notified != 1 {
+				t.Fatalf("notified %d times, want 1", notified)
+			}
+			if most := tries * 250 * time.Millisecond; slept > most {
+				t.Fatalf("slept for %v, want at most %v", slept, most)
 			}
 		})
 	}

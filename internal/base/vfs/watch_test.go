@@ -64,8 +64,11 @@ func TestWatchDetectsBlockedOperation(t *testing.T) {
 		if sync {
 			hangs, not = syncs, others
 		}
-		if hangs < 18 || hangs > 20 || not != 0 {
-			t.Errorf("sync %v: after 20 polls, age is %d for fsyncs and %d for other operations", sync, syncs, others)
+		if hangs < 18 || hangs > 20 {
+			t.Errorf("sync %v: after 20 polls, the kind of operation that hangs has the age %d, want 18 to 20", sync, hangs)
+		}
+		if not != 0 {
+			t.Errorf("sync %v: after 20 polls, the other kind of operation has the age %d, want 0", sync, not)
 		}
 		held <- struct{}{}
 		<-done

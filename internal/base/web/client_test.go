@@ -48,8 +48,15 @@ func TestLimitedTransportNeverTruncates(t *testing.T) {
 		body, err := io.ReadAll(iotest.OneByteReader(resp.Body))
 		resp.Body.Close()
 		const want = "the response of the server exceeds the limit of 1600 bytes or 100 values; fix it"
-		if (c.fits && (err != nil || string(body) != c.body)) || (!c.fits && (err == nil || err.Error() != want)) {
-			t.Errorf("%s: read %d bytes: %v", name, len(body), err)
+		switch {
+		case !c.fits:
+			if err == nil || err.Error() != want {
+				t.Errorf("%s: got %v after %d bytes, want the error %q", name, err, len(body), want)
+			}
+		case err != nil:
+			t.Errorf("%s: got %v after %d bytes, want no error", name, err, len(body))
+		case string(body) != c.body:
+			t.Errorf("%s: got the body %q, want %q", name, body, c.body)
 		}
 	}
 }

@@ -55,7 +55,16 @@ func TestEveryServerLimitsSlowAndOversizedRequests(t *testing.T) {
 	}
 	defer s.Close()
 	h := s.http
-	if h.ReadHeaderTimeout == 0 || h.ReadTimeout == 0 || h.IdleTimeout == 0 || h.MaxHeaderBytes == 0 || h.MaxHeaderBytes > 64<<10 {
-		t.Errorf("limits %+v", h)
+	if h.ReadHeaderTimeout == 0 {
+		t.Error("ReadHeaderTimeout is not set")
+	}
+	if h.ReadTimeout == 0 {
+		t.Error("ReadTimeout is not set")
+	}
+	if h.IdleTimeout == 0 {
+		t.Error("IdleTimeout is not set")
+	}
+	if h.MaxHeaderBytes == 0 || h.MaxHeaderBytes > 64<<10 {
+		t.Errorf("MaxHeaderBytes is %d, want a limit of at most 64 KiB", h.MaxHeaderBytes)
 	}
 }

@@ -99,13 +99,17 @@ func TestCrashOfRenameAndRemove(t *testing.T) {
 		return c.Op == vfstest.ChangeRename &&
 			c.NewName == "b"
 	}})
-	if a, b, c := content(t, kept, "a"), content(t, kept, "b"), content(t, kept, "c"); a != "(missing)" || b != "a" || c != "c" {
-		t.Errorf("rename kept: %q %q %q", a, b, c)
+	for name, want := range map[string]string{"a": "(missing)", "b": "a", "c": "c"} {
+		if got := content(t, kept, name); got != want {
+			t.Errorf("rename kept: file %s has %q, want %q", name, got, want)
+		}
 	}
 	must(t, m.SyncDir(""))
 	synced := m.CrashClone(vfstest.CrashOptions{})
-	if a, b, c := content(t, synced, "a"), content(t, synced, "b"), content(t, synced, "c"); a != "(missing)" || b != "a" || c != "(missing)" {
-		t.Errorf("synced: %q %q %q", a, b, c)
+	for name, want := range map[string]string{"a": "(missing)", "b": "a", "c": "(missing)"} {
+		if got := content(t, synced, name); got != want {
+			t.Errorf("synced: file %s has %q, want %q", name, got, want)
+		}
 	}
 }
 
@@ -208,8 +212,11 @@ func TestMemIsLikeOS(t *testing.T) {
 			if errors.Is(aerr, syscall.ENOTDIR) {
 				continue // using a file as a directory is not supported
 			}
-			if a != b || (aerr == nil) != (berr == nil) || errors.Is(aerr, fs.ErrNotExist) != errors.Is(berr, fs.ErrNotExist) {
-				rt.Fatalf("op %d %s %s %d: os %q %v, mem %q %v", kind, name, other, size, a, aerr, b, berr)
+			if (aerr == nil) != (berr == nil) || errors.Is(aerr, fs.ErrNotExist) != errors.Is(berr, fs.ErrNotExist) {
+				rt.Fatalf("op %d %s %s %d: got the error %v, want %v as from the OS", kind, name, other, size, berr, aerr)
+			}
+			if a != b {
+				rt.Fatalf("op %d %s %s %d: got %q, want %q as from the OS", kind, name, other, size, b, a)
 			}
 		}
 	})
