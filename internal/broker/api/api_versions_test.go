@@ -33,9 +33,9 @@ func TestApiVersionsInEveryVersion(t *testing.T) {
 				if r.key == wire.APIKeyProduce {
 					r.min = 0
 				}
-				if k.ApiKey != r.key || k.MinVersion != r.min || k.MaxVersion != r.max {
-					t.Errorf("version %d: %+v, want %d %d-%d", version, k, r.key, r.min, r.max)
-				}
+				expectEqual(t, k.ApiKey, r.key, "version %d: key of entry %d", version, i)
+				expectEqual(t, k.MinVersion, r.min, "version %d: lowest version of key %d", version, r.key)
+				expectEqual(t, k.MaxVersion, r.max, "version %d: highest version of key %d", version, r.key)
 			}
 			if version < 3 {
 				continue
@@ -50,10 +50,10 @@ func TestApiVersionsInEveryVersion(t *testing.T) {
 			if _, ok := supported["kraft.version"]; ok != (version >= 4) {
 				t.Errorf("version %d: kraft.version listed %v", version, ok)
 			}
-			if len(resp.FinalizedFeatures) != 1 || resp.FinalizedFeatures[0].MaxVersionLevel != 25 ||
-				resp.FinalizedFeaturesEpoch != b.now().Offset() {
-				t.Errorf("version %d: finalised %+v at %d", version, resp.FinalizedFeatures, resp.FinalizedFeaturesEpoch)
+			if len(resp.FinalizedFeatures) != 1 || resp.FinalizedFeatures[0].MaxVersionLevel != 25 {
+				t.Errorf("version %d: got the finalized features %+v, want one at level 25", version, resp.FinalizedFeatures)
 			}
+			expectEqual(t, resp.FinalizedFeaturesEpoch, b.now().Offset(), "version %d: epoch of the finalized features", version)
 		}
 	})
 }
@@ -86,7 +86,9 @@ func TestTableMatchesTheProtocol(t *testing.T) {
 	last := int16(-1)
 	for _, r := range table() {
 		api, ok := wire.LookupAPI(r.key)
-		if !ok || r.min < api.MinVersion || r.max > api.MaxVersion {
+		if !ok {
+			t.Errorf("key %d is served, but Kafka does not have it", r.key)
+		} else if r.min < api.MinVersion || r.max > api.MaxVersion {
 			t.Errorf("key %d serves %d-%d, Kafka has %d-%d", r.key, r.min, r.max, api.MinVersion, api.MaxVersion)
 		}
 		if r.key <= last {

@@ -80,8 +80,13 @@ func TestRejectedChangesCannotHideAnother(t *testing.T) {
 	req.Topics[999].Name = "t"
 	b.client().roundTrip(&req, 2, &wire.DeleteRecordsResponse{})
 	got := events.take()
-	if !strings.Contains(got, `"outcome":"Partial","resourceName":"t"`) || !strings.Contains(got, `"omitted":979`) || len(got) > 32<<10 {
-		t.Error(got)
+	for _, want := range []string{`"outcome":"Partial","resourceName":"t"`, `"omitted":979`} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the events lack %s:\n%s", want, got)
+		}
+	}
+	if len(got) > 32<<10 {
+		t.Errorf("the events have %d bytes, want at most 32 KiB", len(got))
 	}
 }
 

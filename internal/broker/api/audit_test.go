@@ -51,9 +51,11 @@ func TestAuditLog(t *testing.T) {
 		if line.Level != c.level || line.Msg != c.want {
 			t.Errorf("%s %s\nwant %s %s", line.Level, line.Msg, c.level, c.want)
 		}
-		if f := line.Audit; f["principal"] != "User:bob" || f["host"] != "10.0.0.7" || f["listener"] != "SASL" ||
-			f["resourceName"] != "orders" || !strings.HasSuffix(c.want, f["rule"]) {
-			t.Errorf("fields %v", f)
+		for field, want := range map[string]string{"principal": "User:bob", "host": "10.0.0.7", "listener": "SASL", "resourceName": "orders"} {
+			expectEqual(t, line.Audit[field], want, "field %s", field)
+		}
+		if got := line.Audit["rule"]; !strings.HasSuffix(c.want, got) {
+			t.Errorf("field rule: got %q, want the end of %q", got, c.want)
 		}
 		out.Reset()
 		a.Audit = slog.New(slog.NewTextHandler(&out, nil)) // level INFO

@@ -45,9 +45,11 @@ func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 				req.SessionEpoch, req.Topics = 1, nil
 			}
 			c.roundTrip(req, 12, &session)
-			if session.SessionId == 0 || len(session.Responses) != 1 || session.Responses[0].Partitions[0].ErrorCode != want {
-				t.Fatalf("read: %+v, want %s", session, want.Name())
+			if session.SessionId == 0 {
+				t.Fatalf("the read that expects %s has no session: %+v", want.Name(), session)
 			}
+			requireEqual(t, len(session.Responses), 1, "topics in the read that expects %s", want.Name())
+			requireEqual(t, session.Responses[0].Partitions[0].ErrorCode, want, "partition error")
 		}
 	})
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,8 +138,8 @@ func TestRepeatedSequenceKeepsFirstContent(t *testing.T) {
 				t.Errorf("version %d: %v at %d", version, got.ErrorCode.Name(), got.BaseOffset)
 			}
 			fetched := values(t, c.fetchOne(12, fetchFrom(topic, 0, 0)).Records, 0)
-			if len(fetched) != 2 || fetched[0] != "first" || fetched[1] != "second" {
-				t.Errorf("version %d: %v", version, fetched)
+			if want := []string{"first", "second"}; !slices.Equal(fetched, want) {
+				t.Errorf("version %d: fetched %q, want %q", version, fetched, want)
 			}
 			// The same first sequence with another number of records is not a duplicate.
 			if got := c.produce(version, produceTo(topic, 0, 1, sequenced(9, 0, "one"))).ErrorCode; got != wire.OutOfOrderSequenceNumber {

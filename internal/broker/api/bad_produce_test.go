@@ -222,8 +222,9 @@ func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 						bld.Append(recordMs, nil, []byte("v"))
 					}
 					got := b.client().produce(version, produceTo("t", 0, 1, bld.Build(nil)))
-					if got.ErrorCode != s.want || (s.want == 0 && got.BaseOffset != next) {
-						t.Errorf("%s, version %d: %v at %d, want %v at %d", s.row, version, got.ErrorCode.Name(), got.BaseOffset, s.want.Name(), next)
+					expectEqual(t, got.ErrorCode, s.want, "%s, version %d: error", s.row, version)
+					if s.want == wire.None {
+						expectEqual(t, got.BaseOffset, next, "%s, version %d: base offset", s.row, version)
 					}
 					if got.ErrorCode == 0 {
 						next++

@@ -22,8 +22,11 @@ func TestDenialsAreAggregatedAndExpire(t *testing.T) {
 	l.recordDenial(deniedRead("ada", "orders"), wire.APIKeyOffsetCommit, "first", 5)
 	l.recordDenial(deniedRead("ada", "orders"), wire.APIKeyFetch, "second", 5)
 	got := l.recent(5)
-	if d := got[0]; len(got) != 2 || d.count != 2 || d.firstMs != 1 || d.lastMs != 5 || d.apiKey != wire.APIKeyOffsetCommit {
-		t.Errorf("got %+v", got)
+	if expectEqual(t, len(got), 2, "entries") {
+		expectEqual(t, got[0].count, 2, "count")
+		expectEqual(t, got[0].firstMs, 1, "time of the first denial")
+		expectEqual(t, got[0].lastMs, 5, "time of the last denial")
+		expectEqual(t, got[0].apiKey, wire.APIKeyOffsetCommit, "API key")
 	}
 	if got := l.recent(5 + clientErrorRetention.Milliseconds()); len(got) != 0 {
 		t.Errorf("expired denials are listed: %+v", got)
@@ -47,17 +50,21 @@ func TestDenialFloodDoesNotDisplaceOtherPrincipals(t *testing.T) {
 			t.Errorf("%d attackers: %d entries, want %d including ada's", attackers, len(all), want)
 		}
 		for _, d := range all {
-			if len(d.request.Name) > maxLoggedName || len(d.clientID) > maxLoggedClientID || d.inexact == (d.request.Name == "orders") {
-				t.Fatalf("%+v", d)
+			if n := len(d.request.Name); n > maxLoggedName {
+				t.Fatalf("%d attackers: a name has %d bytes, want at most %d", attackers, n, maxLoggedName)
 			}
+			if n := len(d.clientID); n > maxLoggedClientID {
+				t.Fatalf("%d attackers: a client ID has %d bytes, want at most %d", attackers, n, maxLoggedClientID)
+			}
+			requireEqual(t, d.inexact, d.request.Name != "orders", "%d attackers: whether the entry for %q is inexact", attackers, d.request.Name)
 		}
 	}
 	for i := range 2 * maxClientErrors {
 		l.recordDenial(deniedRead(fmt.Sprint("user", i), "orders"), wire.APIKeyFetch, "", int64(2+i))
 	}
-	if l.size != maxClientErrors || len(l.byOwner) != maxClientErrors || len(l.recent(1)) != maxClientErrors {
-		t.Errorf("%d entries of %d principals", l.size, len(l.byOwner))
-	}
+	expectEqual(t, l.size, maxClientErrors, "counted entries")
+	expectEqual(t, len(l.byOwner), maxClientErrors, "principals")
+	expectEqual(t, len(l.recent(1)), maxClientErrors, "listed entries")
 }
 
 func TestFloodOfClientIDsDoesNotDisplaceOtherHosts(t *testing.T) {

@@ -20,9 +20,9 @@ func TestTokenRequestsAreCheckedBeforeForwarding(t *testing.T) {
 		c.roundTrip(&wire.CreateDelegationTokenRequest{}, 3, &created)
 		c.roundTrip(&wire.RenewDelegationTokenRequest{}, 2, &renewed)
 		c.roundTrip(&wire.ExpireDelegationTokenRequest{}, 2, &expired)
-		if created.ErrorCode != want || renewed.ErrorCode != want || expired.ErrorCode != want {
-			t.Errorf("got %s, %s and %s, want %s", created.ErrorCode.Name(), renewed.ErrorCode.Name(), expired.ErrorCode.Name(), want.Name())
-		}
+		expectEqual(t, created.ErrorCode, want, "CreateDelegationToken")
+		expectEqual(t, renewed.ErrorCode, want, "RenewDelegationToken")
+		expectEqual(t, expired.ErrorCode, want, "ExpireDelegationToken")
 		b.api.Logins.Of = func(string) *auth.Logins { return &auth.Logins{} } // from now on, the controller responds
 	}
 }

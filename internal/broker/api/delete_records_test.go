@@ -85,9 +85,9 @@ func TestDeleteRecordsToTheEnd(t *testing.T) {
 		c.produce(9, produceTo("t", 0, 1, records("a", "b", "c")))
 		// If a partition occurs twice, the last entry wins.
 		got := c.deleteRecords(2, "t", deletion{PartitionIndex: 0, Offset: 99}, deletion{PartitionIndex: 0, Offset: -1})
-		if len(got) != 1 || got[0].LowWatermark != 3 || got[0].ErrorCode != wire.None {
-			t.Fatalf("%+v", got)
-		}
+		requireEqual(t, len(got), 1, "partitions")
+		requireEqual(t, got[0].ErrorCode, wire.None, "error")
+		requireEqual(t, got[0].LowWatermark, 3, "low watermark")
 		if start := b.partition("t", 0).Log().StartOffset(); start != 3 {
 			t.Errorf("the log starts at %d", start)
 		}
@@ -117,8 +117,8 @@ func TestDeletedRecordsAreSavedFirst(t *testing.T) {
 		}
 		b.logs.unsaved = replica.ErrStorage
 		got := c.deleteRecords(2, "t", deletion{PartitionIndex: 0, Offset: 3}, deletion{PartitionIndex: 7, Offset: 1})
-		if got[0].LowWatermark != -1 || got[0].ErrorCode != wire.KafkaStorageError || got[7].ErrorCode != wire.UnknownTopicOrPartition {
-			t.Errorf("with a failed disk: %+v", got)
-		}
+		expectEqual(t, got[0].LowWatermark, -1, "with a failed disk: low watermark")
+		expectEqual(t, got[0].ErrorCode, wire.KafkaStorageError, "with a failed disk: error of partition 0")
+		expectEqual(t, got[7].ErrorCode, wire.UnknownTopicOrPartition, "with a failed disk: error of partition 7")
 	})
 }

@@ -46,8 +46,9 @@ func TestDescribeClientQuotas(t *testing.T) {
 					var resp wire.DescribeClientQuotasResponse
 					c.roundTrip(&wire.DescribeClientQuotasRequest{Components: tc.filter, Strict: strict}, version, &resp)
 					want := map[bool]int{false: tc.open, true: tc.strict}[strict]
-					if resp.ErrorCode != wire.None || resp.Entries == nil || len(resp.Entries) != want {
-						t.Errorf("version %d, %+v strict %v: %+v, want %d entities", version, tc.filter, strict, resp, want)
+					expectEqual(t, resp.ErrorCode, wire.None, "version %d, %+v strict %v: error", version, tc.filter, strict)
+					if resp.Entries == nil || len(resp.Entries) != want {
+						t.Errorf("version %d, %+v strict %v: got %#v, want a non-null list of %d", version, tc.filter, strict, resp.Entries, want)
 					}
 				}
 			}
@@ -81,8 +82,14 @@ func TestBadQuotaFilters(t *testing.T) {
 		} {
 			var resp wire.DescribeClientQuotasResponse
 			c.roundTrip(&wire.DescribeClientQuotasRequest{Components: tc.filter}, 1, &resp)
-			if resp.ErrorCode != tc.code || *resp.ErrorMessage != tc.text || resp.Entries != nil {
-				t.Errorf("%+v: %s %q", tc.filter, resp.ErrorCode.Name(), *resp.ErrorMessage)
+			expectEqual(t, resp.ErrorCode, tc.code, "%+v: error", tc.filter)
+			if resp.ErrorMessage == nil {
+				t.Errorf("%+v: got no message, want %q", tc.filter, tc.text)
+			} else {
+				expectEqual(t, *resp.ErrorMessage, tc.text, "%+v: message", tc.filter)
+			}
+			if resp.Entries != nil {
+				t.Errorf("%+v: got the entries %+v, want null", tc.filter, resp.Entries)
 			}
 		}
 	})

@@ -30,17 +30,22 @@ func TestDescribeLogDirs(t *testing.T) {
 				t.Fatalf("version %d: %+v", version, resp)
 			}
 			good, failed := resp.Results[0], resp.Results[1]
-			if len(good.Topics) != 2 || good.Topics[0].Name != "a" || good.Topics[0].Partitions[0].OffsetLag != 3 ||
-				len(good.Topics[1].Partitions) != 2 || good.Topics[1].Partitions[1].PartitionSize != 20 ||
-				good.Topics[1].Partitions[0].IsFutureKey || !good.Topics[1].Partitions[1].IsFutureKey {
-				t.Errorf("version %d: %+v", version, good)
+			if expectEqual(t, len(good.Topics), 2, "version %d: topics", version) {
+				expectEqual(t, good.Topics[0].Name, "a", "version %d: first topic", version)
+				expectEqual(t, good.Topics[0].Partitions[0].OffsetLag, 3, "version %d: lag of the first topic", version)
+				second := good.Topics[1].Partitions
+				if expectEqual(t, len(second), 2, "version %d: logs of the second topic", version) {
+					expectEqual(t, second[1].PartitionSize, 20, "version %d: size of its second log", version)
+					expectEqual(t, second[0].IsFutureKey, false, "version %d: IsFutureKey of its first log", version)
+					expectEqual(t, second[1].IsFutureKey, true, "version %d: IsFutureKey of its second log", version)
+				}
 			}
 			if want := map[bool]int64{true: 1000, false: -1}[version >= 4]; good.TotalBytes != want {
 				t.Errorf("version %d: %d bytes in all", version, good.TotalBytes)
 			}
-			if failed.ErrorCode != wire.KafkaStorageError || failed.LogDir != "/failed" || len(failed.Topics) != 0 {
-				t.Errorf("version %d: %+v", version, failed)
-			}
+			expectEqual(t, failed.ErrorCode, wire.KafkaStorageError, "version %d: error of the failed directory", version)
+			expectEqual(t, failed.LogDir, "/failed", "version %d: path of the failed directory", version)
+			expectEqual(t, len(failed.Topics), 0, "version %d: topics in the failed directory", version)
 		}
 	})
 }

@@ -38,10 +38,14 @@ func TestDescribeQuorum(t *testing.T) {
 			var resp wire.DescribeQuorumResponse
 			c.roundTrip(quorumRequest("__cluster_metadata", 0), version, &resp)
 			p := resp.Topics[0].Partitions[0]
-			if p.ErrorCode != wire.None || p.LeaderId != 1 || p.LeaderEpoch != 3 || p.HighWatermark != 10 ||
-				len(p.CurrentVoters) != 1 || p.CurrentVoters[0].LogEndOffset != 12 || len(p.Observers) != 1 || p.Observers[0].ReplicaId != 4 {
-				t.Fatalf("version %d: %+v", version, resp)
-			}
+			requireEqual(t, p.ErrorCode, wire.None, "version %d: error", version)
+			requireEqual(t, p.LeaderId, 1, "version %d: leader", version)
+			requireEqual(t, p.LeaderEpoch, 3, "version %d: leader epoch", version)
+			requireEqual(t, p.HighWatermark, 10, "version %d: high watermark", version)
+			requireEqual(t, len(p.CurrentVoters), 1, "version %d: voters", version)
+			requireEqual(t, p.CurrentVoters[0].LogEndOffset, 12, "version %d: log end offset of the voter", version)
+			requireEqual(t, len(p.Observers), 1, "version %d: observers", version)
+			requireEqual(t, p.Observers[0].ReplicaId, 4, "version %d: ID of the observer", version)
 			if version >= 1 && (p.CurrentVoters[0].LastFetchTimestamp != 7 || p.CurrentVoters[0].LastCaughtUpTimestamp != 6) {
 				t.Errorf("version %d: times %+v", version, p.CurrentVoters[0])
 			}

@@ -82,9 +82,9 @@ func (n *controllerNode) join(c *client, id int32) (epoch int64) {
 	c.roundTrip(registrationOf(id), 4, &registered)
 	var beat wire.BrokerHeartbeatResponse
 	c.roundTrip(&wire.BrokerHeartbeatRequest{BrokerId: id, BrokerEpoch: registered.BrokerEpoch, CurrentMetadataOffset: 1 << 30}, 2, &beat)
-	if registered.ErrorCode != wire.None || beat.ErrorCode != wire.None || beat.IsFenced {
-		n.t.Fatalf("%+v, %+v", registered, beat)
-	}
+	requireEqual(n.t, registered.ErrorCode, wire.None, "broker %d: registration error", id)
+	requireEqual(n.t, beat.ErrorCode, wire.None, "broker %d: heartbeat error", id)
+	requireEqual(n.t, beat.IsFenced, false, "broker %d: fenced", id)
 	return registered.BrokerEpoch
 }
 
@@ -134,10 +134,12 @@ func TestEnvelope(t *testing.T) {
 	if end := r.Int64(); end != n.now().EndOffset() || r.Remaining() > 0 {
 		t.Errorf("true of the metadata up to %d, and %d bytes more", end, r.Remaining())
 	}
-	if resp.ErrorCode != wire.None || id != 77 || err != nil || r.Err() != nil || len(created.Topics) != 1 ||
-		created.Topics[0].ErrorCode != wire.None {
-		t.Fatalf("%+v: %+v", resp, created)
-	}
+	requireEqual(t, resp.ErrorCode, wire.None, "error of the envelope")
+	requireEqual(t, err, nil, "decoding the header")
+	requireEqual(t, id, 77, "correlation ID")
+	requireEqual(t, r.Err(), nil, "decoding the body")
+	requireEqual(t, len(created.Topics), 1, "topics")
+	requireEqual(t, created.Topics[0].ErrorCode, wire.None, "error of the topic")
 }
 
 // TestLostHeartbeatConnectionIsReported verifies that the controller is notified when a broker's heartbeat connection breaks,

@@ -19,9 +19,9 @@ func TestResponseErrorsAreCounted(t *testing.T) {
 	fields := errorFieldsOf(reflect.TypeFor[wire.ListOffsetsResponse]())
 	var tally errorCounts
 	fields.each(reflect.ValueOf(listed).Elem(), func(code *wire.ErrorCode) { tally.add(*code) })
-	if tally.none != 1 || tally.others[wire.OffsetOutOfRange] != 2 || tally.others[wire.InvalidRequest] != 1 {
-		t.Errorf("%+v", tally)
-	}
+	expectEqual(t, tally.none, 1, "count of NONE")
+	expectEqual(t, tally.others[wire.OffsetOutOfRange], 2, "count of OFFSET_OUT_OF_RANGE")
+	expectEqual(t, tally.others[wire.InvalidRequest], 1, "count of INVALID_REQUEST")
 	if empty := errorFieldsOf(reflect.TypeFor[wire.RequestHeader]()); len(empty.codes)+len(empty.nested) > 0 {
 		t.Errorf("%+v", empty)
 	}
@@ -55,9 +55,14 @@ func TestRequestTimesAreSplit(t *testing.T) {
 		if got := fetch.Remote.Sum(); got != 2*time.Second {
 			t.Errorf("waited %v", got)
 		}
-		if fetch.Total.Sum() < 2*time.Second || fetch.Local.Sum() > time.Second || fetch.Total.Count() != 2 ||
-			fetch.Send.Count() != 2 || produce.Total.Count() != 2 {
-			t.Errorf("total %v of %d, local %v", fetch.Total.Sum(), fetch.Total.Count(), fetch.Local.Sum())
+		if got := fetch.Total.Sum(); got < 2*time.Second {
+			t.Errorf("total time of Fetch: got %v, want at least 2s", got)
 		}
+		if got := fetch.Local.Sum(); got > time.Second {
+			t.Errorf("local time of Fetch: got %v, want at most 1s", got)
+		}
+		expectEqual(t, fetch.Total.Count(), 2, "samples of the total time of Fetch")
+		expectEqual(t, fetch.Send.Count(), 2, "samples of the send time of Fetch")
+		expectEqual(t, produce.Total.Count(), 2, "samples of the total time of Produce")
 	})
 }

@@ -83,9 +83,16 @@ func (c *client) readCompacted(t *testing.T, layout string, maxBytes int32, isol
 		req.MaxBytes, req.IsolationLevel = maxBytes, isolation
 		fetched := c.fetchOne(12, req).Records
 		batches, next := layoutOf(t, fetched)
-		tooLarge := len(batches) > 1 && len(fetched) > int(maxBytes)
-		if next <= offset || strings.Contains(batches, "ee") || (batches == "e" && next < end) || tooLarge {
-			t.Fatalf("%.20s: a fetch of %d bytes at %d returns %.20q, up to %d", layout, maxBytes, offset, batches, next)
+		what := fmt.Sprintf("%.20s: a fetch of %d bytes at %d returns %.20q", layout, maxBytes, offset, batches)
+		switch {
+		case next <= offset:
+			t.Fatalf("%s and ends at %d, want progress", what, next)
+		case strings.Contains(batches, "ee"):
+			t.Fatalf("%s, want no two empty batches in a row", what)
+		case batches == "e" && next < end:
+			t.Fatalf("%s and ends at %d, want records unless it reaches %d", what, next, end)
+		case len(batches) > 1 && len(fetched) > int(maxBytes):
+			t.Fatalf("%s in %d bytes, but only a single batch may exceed the limit", what, len(fetched))
 		}
 		got, offset = append(got, values(t, fetched, offset)...), next
 	}

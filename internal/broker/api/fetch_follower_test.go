@@ -32,9 +32,15 @@ func TestFetchOfAFollower(t *testing.T) {
 		var resp wire.FetchResponse
 		c.roundTrip(followerFetch(0, 0, "t", 0, 3, -1), 18, &resp)
 		got := &resp.Responses[0].Partitions[0]
-		if resp.ErrorCode != 0 || resp.SessionId == 0 || got.ErrorCode != 0 || len(got.Records) == 0 || got.HighWatermark != 0 {
-			t.Fatalf("%+v", resp)
+		requireEqual(t, resp.ErrorCode, wire.None, "top-level error")
+		if resp.SessionId == 0 {
+			t.Fatal("the follower got no session")
 		}
+		requireEqual(t, got.ErrorCode, wire.None, "partition error")
+		if len(got.Records) == 0 {
+			t.Fatal("the follower got no records")
+		}
+		requireEqual(t, got.HighWatermark, 0, "high watermark")
 		session := resp.SessionId
 		begin := time.Now()
 		c.roundTrip(followerFetch(session, 1, "t", 2, 3, 3), 18, &resp)
@@ -49,9 +55,9 @@ func TestFetchOfAFollower(t *testing.T) {
 		}
 		c.roundTrip(followerFetch(session, 2, "t", 9, 3, 3), 18, &resp)
 		got = &resp.Responses[0].Partitions[0]
-		if got.DivergingEpoch.Epoch != 3 || got.DivergingEpoch.EndOffset != 2 || got.ErrorCode != 0 {
-			t.Errorf("a longer log: %+v", got)
-		}
+		expectEqual(t, got.DivergingEpoch.Epoch, 3, "a longer log: diverging epoch")
+		expectEqual(t, got.DivergingEpoch.EndOffset, 2, "a longer log: end of the diverging epoch")
+		expectEqual(t, got.ErrorCode, wire.None, "a longer log: error")
 		c.roundTrip(followerFetch(session, 3, "t", 2, 2, 3), 18, &resp)
 		if got := resp.Responses[0].Partitions[0].ErrorCode; got != wire.FencedLeaderEpoch {
 			t.Errorf("in an old epoch: %v", got.Name())

@@ -124,9 +124,10 @@ func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 				t.Helper()
 				var resp wire.FetchResponse
 				c.roundTrip(req, version, &resp)
-				if resp.ErrorCode != want || (want != 0 && (resp.SessionId != 0 || len(resp.Responses) > 0)) {
-					t.Errorf("version %d, %s: %v, session %d, %d topics; want %v",
-						version, what, resp.ErrorCode.Name(), resp.SessionId, len(resp.Responses), want.Name())
+				expectEqual(t, resp.ErrorCode, want, "version %d, %s: error", version, what)
+				if want != wire.None {
+					expectEqual(t, resp.SessionId, 0, "version %d, %s: session ID", version, what)
+					expectEqual(t, len(resp.Responses), 0, "version %d, %s: topics", version, what)
 				}
 			}
 			expect("unknown session", nextFetch(id+1, 1), version, wire.FetchSessionIdNotFound)
@@ -220,9 +221,9 @@ func TestEmptySessionEnds(t *testing.T) {
 		var resp wire.FetchResponse
 		c.roundTrip(req, 12, &resp)
 		synctest.Wait()
-		if resp.SessionId != 0 || time.Since(begin) != 0 || b.set.Sessions().Len() != 0 {
-			t.Errorf("session %d after %v, %d sessions left", resp.SessionId, time.Since(begin), b.set.Sessions().Len())
-		}
+		expectEqual(t, resp.SessionId, 0, "session ID")
+		expectEqual(t, time.Since(begin), 0, "time to respond")
+		expectEqual(t, b.set.Sessions().Len(), 0, "sessions left")
 	})
 }
 

@@ -19,15 +19,17 @@ func TestFetchInEveryVersion(t *testing.T) {
 		c.produce(9, produceTo("t", 0, 1, records("c")))
 		for version := int16(4); version <= 18; version++ {
 			got := c.fetchOne(version, fetchFrom("t", 0, 1))
-			if got.ErrorCode != 0 || got.HighWatermark != 3 || got.LastStableOffset != 3 || got.PreferredReadReplica != -1 {
-				t.Errorf("version %d: %+v", version, got)
-			}
+			expectEqual(t, got.ErrorCode, wire.None, "version %d: error", version)
+			expectEqual(t, got.HighWatermark, 3, "version %d: high watermark", version)
+			expectEqual(t, got.LastStableOffset, 3, "version %d: last stable offset", version)
+			expectEqual(t, got.PreferredReadReplica, -1, "version %d: preferred read replica", version)
 			if vs := values(t, got.Records, 1); !slices.Equal(vs, []string{"b", "c"}) {
 				t.Errorf("version %d: values %v, want b c", version, vs)
 			}
 			at := c.fetchOne(version, fetchFrom("t", 0, 3))
-			if at.ErrorCode != 0 || at.Records == nil || len(at.Records) != 0 {
-				t.Errorf("version %d at the end: %+v, want empty records", version, at)
+			expectEqual(t, at.ErrorCode, wire.None, "version %d at the end: error", version)
+			if at.Records == nil || len(at.Records) != 0 {
+				t.Errorf("version %d at the end: got the records %#v, want them empty but not null", version, at.Records)
 			}
 		}
 	})
@@ -48,9 +50,10 @@ func TestFetchRejectsOffsetOutOfRange(t *testing.T) {
 				req.MaxWaitMs = 10_000
 				begin := time.Now()
 				got := c.fetchOne(version, req)
-				if got.ErrorCode != wire.OffsetOutOfRange || got.HighWatermark != -1 || got.LastStableOffset != -1 || got.LogStartOffset != -1 {
-					t.Errorf("version %d offset %d: %+v, want OFFSET_OUT_OF_RANGE and -1s", version, offset, got)
-				}
+				expectEqual(t, got.ErrorCode, wire.OffsetOutOfRange, "version %d offset %d: error", version, offset)
+				expectEqual(t, got.HighWatermark, -1, "version %d offset %d: high watermark", version, offset)
+				expectEqual(t, got.LastStableOffset, -1, "version %d offset %d: last stable offset", version, offset)
+				expectEqual(t, got.LogStartOffset, -1, "version %d offset %d: log start offset", version, offset)
 				if time.Since(begin) != 0 {
 					t.Errorf("version %d offset %d: the error waited", version, offset)
 				}
@@ -143,9 +146,10 @@ func TestInvalidIsolationLevelIsRejected(t *testing.T) {
 			req.IsolationLevel = 7
 			var resp wire.FetchResponse
 			c.roundTrip(req, version, &resp)
-			if (version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest) ||
-				(version >= 7 && resp.ErrorCode != wire.InvalidRequest) {
-				t.Errorf("version %d: %+v, want INVALID_REQUEST", version, resp)
+			if version < 7 {
+				expectEqual(t, resp.Responses[0].Partitions[0].ErrorCode, wire.InvalidRequest, "version %d: partition error", version)
+			} else {
+				expectEqual(t, resp.ErrorCode, wire.InvalidRequest, "version %d: top-level error", version)
 			}
 			req.IsolationLevel = 1
 			if got := c.fetchOne(version, req); got.ErrorCode != 0 || got.AbortedTransactions == nil {
@@ -430,10 +434,10 @@ func TestConsumerFetchChecksLastFetchedEpoch(t *testing.T) {
 			req.MaxWaitMs, req.MinBytes, req.Topics[0].Partitions[0].LastFetchedEpoch = 10_000, 1, tc.lastEpoch
 			begin := time.Now()
 			got := c.fetchOne(12, req)
-			if got.ErrorCode != tc.code || got.DivergingEpoch.EndOffset != tc.divergesAt ||
-				len(values(t, got.Records, tc.offset)) != tc.recordCount || time.Since(begin) != 0 {
-				t.Errorf("%+v: %+v after %v", tc, got, time.Since(begin))
-			}
+			expectEqual(t, got.ErrorCode, tc.code, "%+v: error", tc)
+			expectEqual(t, got.DivergingEpoch.EndOffset, tc.divergesAt, "%+v: end of the diverging epoch", tc)
+			expectEqual(t, len(values(t, got.Records, tc.offset)), tc.recordCount, "%+v: records", tc)
+			expectEqual(t, time.Since(begin), 0, "%+v: time to respond", tc)
 		}
 	})
 }

@@ -40,9 +40,9 @@ func TestFindCoordinatorDuringTopicCreation(t *testing.T) {
 	for range 2 {
 		var resp wire.FindCoordinatorResponse
 		c.roundTrip(&wire.FindCoordinatorRequest{Key: "g"}, 3, &resp)
-		if resp.ErrorCode != wire.None || resp.NodeId != 1 || !b.api.Groups.Leads(0) {
-			t.Errorf("got %v and node %d, coordinating: %v", resp.ErrorCode.Name(), resp.NodeId, b.api.Groups.Leads(0))
-		}
+		expectEqual(t, resp.ErrorCode, wire.None, "error")
+		expectEqual(t, resp.NodeId, 1, "coordinator")
+		expectEqual(t, b.api.Groups.Leads(0), true, "whether the broker coordinates the group")
 	}
 	if waits != 1 {
 		t.Errorf("waited %d times, want once: before the coordinator was there", waits)

@@ -64,9 +64,11 @@ func TestFlowsAreFilteredByPermissions(t *testing.T) {
 		b.api.Authorizer = &auth.Authorizer{}
 		expect := func(restricted bool) {
 			t.Helper()
-			if got := flowsOf(t, b, "granted", "other"); len(got.Topics) != 1 || got.Topics["granted"] == nil || got.Restricted != restricted {
-				t.Errorf("got %+v, want only the granted topic and restricted=%v", got, restricted)
+			flows := flowsOf(t, b, "granted", "other")
+			if len(flows.Topics) != 1 || flows.Topics["granted"] == nil {
+				t.Errorf("got %+v, want only the granted topic", flows.Topics)
 			}
+			expectEqual(t, flows.Restricted, restricted, "restricted")
 			var resp wire.DocumentResponse
 			b.client().roundTrip(&wire.AdminRequest{Operation: adminapi.FlowTopicsOperation, Arguments: []byte("{}")}, 0, &resp)
 			if body := string(resp.Body); !strings.Contains(body, "granted") || strings.Contains(body, "other") {
@@ -94,8 +96,10 @@ func TestCaughtUpFetchSessionStaysInTheFlows(t *testing.T) {
 			c.roundTrip(req, 12, &resp)
 			req.SessionId, req.Topics = resp.SessionId, nil
 		}
-		if got := flowsOf(t, b, "t").Topics["t"]; len(got) != 1 || got[0].IdleMs != 0 || got[0].LagPartitions != 1 {
-			t.Errorf("got %+v, want one active consumer", got)
+		got := flowsOf(t, b, "t").Topics["t"]
+		if expectEqual(t, len(got), 1, "consumers") {
+			expectEqual(t, got[0].IdleMs, 0, "idle time")
+			expectEqual(t, got[0].LagPartitions, 1, "LagPartitions")
 		}
 	})
 }

@@ -44,9 +44,9 @@ func TestForwardedRequests(t *testing.T) {
 	}
 	var list wire.ListPartitionReassignmentsResponse
 	c.roundTrip(&wire.ListPartitionReassignmentsRequest{}, 0, &list)
-	if len(list.Topics) != 1 || len(list.Topics[0].Partitions) != 1 || len(list.Topics[0].Partitions[0].AddingReplicas) != 1 {
-		t.Fatalf("%+v", list)
-	}
+	requireEqual(t, len(list.Topics), 1, "topics with reassignments")
+	requireEqual(t, len(list.Topics[0].Partitions), 1, "partitions with reassignments")
+	requireEqual(t, len(list.Topics[0].Partitions[0].AddingReplicas), 1, "replicas being added")
 	var gone wire.UnregisterBrokerResponse
 	c.roundTrip(&wire.UnregisterBrokerRequest{BrokerId: 2}, 0, &gone)
 	if gone.ErrorCode != wire.None {
@@ -98,9 +98,9 @@ func TestLoggerChangesAreNotForwarded(t *testing.T) {
 		{ResourceType: metadata.BrokerLoggerResource, ResourceName: "1", Configs: []config{{Name: "root", Value: &level}}},
 		{ResourceType: metadata.BrokerResource, ResourceName: "1", Configs: []config{{Name: "log.cleaner.threads", Value: &threads}}},
 	}}, 1, &resp)
-	if len(resp.Responses) != 2 || resp.Responses[0].ErrorCode != wire.None || resp.Responses[1].ErrorCode != wire.None {
-		t.Fatalf("%+v", resp)
-	}
+	requireEqual(t, len(resp.Responses), 2, "resources")
+	requireEqual(t, resp.Responses[0].ErrorCode, wire.None, "error of the first resource")
+	requireEqual(t, resp.Responses[1].ErrorCode, wire.None, "error of the second resource")
 	if loggers["root"] != "DEBUG" {
 		t.Errorf("loggers %v", loggers)
 	}
@@ -113,9 +113,9 @@ func TestBrokerCreatesItsOwnTopics(t *testing.T) {
 	var resp wire.MetadataResponse
 	name := "wanted"
 	b.client().roundTrip(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 12, &resp)
-	if len(resp.Topics) != 1 || (resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition &&
-		resp.Topics[0].ErrorCode != wire.LeaderNotAvailable) {
-		t.Fatalf("%+v", resp)
+	requireEqual(t, len(resp.Topics), 1, "topics")
+	if got := resp.Topics[0].ErrorCode; got != wire.UnknownTopicOrPartition && got != wire.LeaderNotAvailable {
+		t.Fatalf("got %s, want UNKNOWN_TOPIC_OR_PARTITION or LEADER_NOT_AVAILABLE", got.Name())
 	}
 	again := &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}}
 	var created wire.CreateTopicsResponse

@@ -17,20 +17,22 @@ func TestPrincipalRoundTrip(t *testing.T) {
 		auth.User("alice"), auth.User("CN=a:b,OU=c"), auth.User(""), {Type: "Group", Name: "é", Token: true},
 	} {
 		got, broker, err := parsePrincipal(appendPrincipal(nil, principal, 7))
-		if err != nil || got != principal || broker != 7 {
-			t.Errorf("%s became %s from broker %d, %v", principal, got, broker, err)
-		}
+		requireEqual(t, err, nil, "parsing %s", principal)
+		expectEqual(t, got, principal, "principal")
+		expectEqual(t, broker, 7, "broker of %s", principal)
 	}
 	kafkas := (&wire.DefaultPrincipalData{Type: "User", Name: "bob"}).Append([]byte{0, 0}, 0)
-	if got, broker, err := parsePrincipal(kafkas); err != nil || got != auth.User("bob") || broker != controller.NoBroker {
-		t.Errorf("Kafka's form: %s, %d, %v", got, broker, err)
-	}
+	got, broker, err := parsePrincipal(kafkas)
+	requireEqual(t, err, nil, "parsing Kafka's form")
+	expectEqual(t, got, auth.User("bob"), "principal in Kafka's form")
+	expectEqual(t, broker, controller.NoBroker, "broker in Kafka's form")
 	var back wire.DefaultPrincipalData
 	var r wire.Reader
 	r.Reset(appendPrincipal(nil, auth.User("alice"), 7)[2:])
-	if back.Decode(&r, 0); r.Err() != nil || back.Name != "alice" || r.Remaining() > 0 {
-		t.Errorf("Kafka reads %+v, %v", back, r.Err())
-	}
+	back.Decode(&r, 0)
+	requireEqual(t, r.Err(), nil, "decoding as Kafka does")
+	expectEqual(t, back.Name, "alice", "name that Kafka reads")
+	expectEqual(t, r.Remaining(), 0, "bytes that Kafka leaves unread")
 }
 
 func FuzzParsePrincipal(f *testing.F) {
@@ -42,9 +44,9 @@ func FuzzParsePrincipal(f *testing.F) {
 			return
 		}
 		again, same, err := parsePrincipal(appendPrincipal(nil, principal, broker))
-		if err != nil || same != broker || again != principal {
-			t.Fatalf("%q from %d became %q from %d, %v", principal, broker, again, same, err)
-		}
+		requireEqual(t, err, nil, "parsing %q from broker %d again", principal, broker)
+		requireEqual(t, same, broker, "broker of %q", principal)
+		requireEqual(t, again, principal, "principal")
 	})
 }
 
@@ -90,9 +92,10 @@ func TestRequestsAreForwarded(t *testing.T) {
 				return nil, wire.NotController // an election is in progress
 			}
 			principal, broker, err := parsePrincipal(e.RequestPrincipal)
-			if err != nil || principal != auth.Anonymous || broker != 1 || len(e.ClientHostAddress) != 0 { // a pipe has no address
-				t.Errorf("from %s at %v by broker %d, %v", principal, e.ClientHostAddress, broker, err)
-			}
+			expectEqual(t, err, nil, "parsing the principal")
+			expectEqual(t, principal, auth.Anonymous, "principal")
+			expectEqual(t, broker, 1, "forwarding broker")
+			expectEqual(t, len(e.ClientHostAddress), 0, "length of the client's address") // a pipe has no address
 			var r wire.Reader
 			r.Reset(e.RequestData)
 			var h wire.RequestHeader
@@ -109,9 +112,11 @@ func TestRequestsAreForwarded(t *testing.T) {
 		})
 		var resp wire.CreateTopicsResponse
 		b.client().roundTrip(createRequest(), 7, &resp)
-		if len(resp.Topics) != 1 || resp.Topics[0].Name != "made there" || resp.Topics[0].NumPartitions != 4 || tries != 4 || awaited != 4711 {
-			t.Fatalf("%+v after %d tries, awaited %d", resp, tries, awaited)
-		}
+		requireEqual(t, len(resp.Topics), 1, "topics")
+		requireEqual(t, resp.Topics[0].Name, "made there", "topic name")
+		requireEqual(t, resp.Topics[0].NumPartitions, 4, "partitions")
+		requireEqual(t, tries, 4, "tries")
+		requireEqual(t, awaited, 4711, "awaited offset")
 	})
 }
 
@@ -135,8 +140,10 @@ func TestForwardingErrors(t *testing.T) {
 				var resp wire.CreateTopicsResponse
 				b.client().roundTrip(createRequest(), 7, &resp)
 				took := time.Since(begin)
-				if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != c.want || took < c.after || took > c.after+time.Second {
-					t.Fatalf("%+v after %v, want %s after %v", resp, took, c.want.Name(), c.after)
+				requireEqual(t, len(resp.Topics), 1, "topics")
+				requireEqual(t, resp.Topics[0].ErrorCode, c.want, "error")
+				if took < c.after || took > c.after+time.Second {
+					t.Fatalf("took %v, want %v to %v", took, c.after, c.after+time.Second)
 				}
 			})
 		})

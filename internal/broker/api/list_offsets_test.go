@@ -74,8 +74,11 @@ func TestListOffsets(t *testing.T) {
 					}
 					continue
 				}
-				if got.ErrorCode != 0 || got.Offset != tc.offset || got.Timestamp != tc.found || (version >= 4 && got.LeaderEpoch != tc.epoch) {
-					t.Errorf("version %d timestamp %d: %+v, want %+v", version, tc.timestamp, got, tc)
+				expectEqual(t, got.ErrorCode, wire.None, "version %d timestamp %d: error", version, tc.timestamp)
+				expectEqual(t, got.Offset, tc.offset, "version %d timestamp %d: offset", version, tc.timestamp)
+				expectEqual(t, got.Timestamp, tc.found, "version %d timestamp %d: timestamp found", version, tc.timestamp)
+				if version >= 4 {
+					expectEqual(t, got.LeaderEpoch, tc.epoch, "version %d timestamp %d: leader epoch", version, tc.timestamp)
 				}
 			}
 		}
@@ -183,9 +186,10 @@ func TestEarlierEpochOfAnEmptyLogIsKnown(t *testing.T) {
 			Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: 1, LeaderEpoch: 0}}}}
 		var resp wire.OffsetForLeaderEpochResponse
 		b.client().roundTrip(req, 4, &resp)
-		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.LeaderEpoch != 0 || got.EndOffset != 0 {
-			t.Errorf("got %+v, want epoch 0 to end at offset 0", got)
-		}
+		got := resp.Topics[0].Partitions[0]
+		expectEqual(t, got.ErrorCode, wire.None, "error")
+		expectEqual(t, got.LeaderEpoch, 0, "leader epoch")
+		expectEqual(t, got.EndOffset, 0, "end offset")
 	})
 }
 
@@ -219,9 +223,9 @@ func TestOffsetForLeaderEpoch(t *testing.T) {
 				var resp wire.OffsetForLeaderEpochResponse
 				c.roundTrip(req, version, &resp)
 				got := resp.Topics[0].Partitions[0]
-				if got.ErrorCode != tc.want || got.LeaderEpoch != tc.found || got.EndOffset != tc.end {
-					t.Errorf("version %d, %+v: got %+v", version, tc, got)
-				}
+				expectEqual(t, got.ErrorCode, tc.want, "version %d, %+v: error", version, tc)
+				expectEqual(t, got.LeaderEpoch, tc.found, "version %d, %+v: leader epoch", version, tc)
+				expectEqual(t, got.EndOffset, tc.end, "version %d, %+v: end offset", version, tc)
 			}
 		}
 	})
@@ -245,15 +249,17 @@ func TestInitProducerID(t *testing.T) {
 		last := int64(-1)
 		for version := int16(0); version <= 5; version++ {
 			got := send(version, func(*wire.InitProducerIdRequest) {})
-			if got.ErrorCode != 0 || got.ProducerId <= last || got.ProducerEpoch != 0 {
-				t.Errorf("version %d: %+v after id %d", version, got, last)
+			expectEqual(t, got.ErrorCode, wire.None, "version %d: error", version)
+			if got.ProducerId <= last {
+				t.Errorf("version %d: got the producer ID %d, want one above %d", version, got.ProducerId, last)
 			}
+			expectEqual(t, got.ProducerEpoch, 0, "version %d: producer epoch", version)
 			last = got.ProducerId
 			for id, want := range map[string]wire.ErrorCode{"": wire.InvalidRequest, "tx": wire.InvalidTransactionTimeout} {
 				got := send(version, func(r *wire.InitProducerIdRequest) { r.TransactionalId = &id })
-				if got.ErrorCode != want || got.ProducerId != -1 || got.ProducerEpoch != -1 {
-					t.Errorf("version %d, transactional id %q: %+v", version, id, got)
-				}
+				expectEqual(t, got.ErrorCode, want, "version %d, transactional ID %q: error", version, id)
+				expectEqual(t, got.ProducerId, -1, "version %d, transactional ID %q: producer ID", version, id)
+				expectEqual(t, got.ProducerEpoch, -1, "version %d, transactional ID %q: producer epoch", version, id)
 			}
 			if version >= 3 {
 				got := send(version, func(r *wire.InitProducerIdRequest) { r.ProducerId = 5 })

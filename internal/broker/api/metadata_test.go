@@ -70,9 +70,9 @@ func TestRepeatedMetadata(t *testing.T) {
 		t.Helper()
 		var resp wire.MetadataResponse
 		client.roundTrip(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}}, version, &resp)
-		if len(resp.Topics) != 1 || *resp.Topics[0].Name != name || len(resp.Brokers) != b.now().BrokerCount() {
-			t.Fatalf("asked for %s: %d topics, %d brokers", name, len(resp.Topics), len(resp.Brokers))
-		}
+		requireEqual(t, len(resp.Topics), 1, "asked for %s: topics", name)
+		requireEqual(t, *resp.Topics[0].Name, name, "topic name")
+		requireEqual(t, len(resp.Brokers), b.now().BrokerCount(), "asked for %s: brokers", name)
 		return len(resp.Topics[0].Partitions)
 	}
 	check := func(want int) {

@@ -35,19 +35,20 @@ func FuzzProduceRequest(f *testing.F) {
 		if !took {
 			return
 		}
-		if view.acks != want.Acks || view.timeoutMs != want.TimeoutMs || len(view.topics) != len(want.TopicData) ||
-			(view.transactionalID == nil) != (want.TransactionalId == nil) {
-			t.Fatalf("version %d: view %+v, decoder %+v", version, view, want)
-		}
+		requireEqual(t, view.acks, want.Acks, "version %d: acks", version)
+		requireEqual(t, view.timeoutMs, want.TimeoutMs, "version %d: timeout", version)
+		requireEqual(t, len(view.topics), len(want.TopicData), "version %d: topics", version)
+		requireEqual(t, view.transactionalID == nil, want.TransactionalId == nil, "version %d: whether the transactional ID is null", version)
 		for i, topic := range want.TopicData {
 			got := view.topics[i]
-			if string(got.name) != topic.Name || got.id != topic.TopicId || got.count != len(topic.PartitionData) {
-				t.Fatalf("version %d topic %d: view %+v, decoder %+v", version, i, got, topic)
-			}
+			requireEqual(t, string(got.name), topic.Name, "version %d topic %d: name", version, i)
+			requireEqual(t, got.id, topic.TopicId, "version %d topic %d: ID", version, i)
+			requireEqual(t, got.count, len(topic.PartitionData), "version %d topic %d: partitions", version, i)
 			for j, p := range topic.PartitionData {
 				part := view.partitions[got.first+j]
-				if part.index != p.Index || !bytes.Equal(part.records, p.Records) || (part.records == nil) != (p.Records == nil) {
-					t.Fatalf("version %d topic %d partition %d: view %+v, decoder %+v", version, i, j, part, p)
+				requireEqual(t, part.index, p.Index, "version %d topic %d partition %d: index", version, i, j)
+				if !bytes.Equal(part.records, p.Records) || (part.records == nil) != (p.Records == nil) {
+					t.Fatalf("version %d topic %d partition %d: got the records %#v, want %#v", version, i, j, part.records, p.Records)
 				}
 			}
 		}

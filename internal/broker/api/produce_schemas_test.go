@@ -45,9 +45,9 @@ func TestProduceValidatesSchemasOnlyWhereEnabled(t *testing.T) {
 			t.Errorf("another topic: %s after %d validations", got.ErrorCode.Name(), schemas.calls)
 		}
 		got := c.produce(9, produceTo("t", 0, 1, records("a", "b")))
-		if got.ErrorCode != wire.InvalidRecord || len(got.RecordErrors) != 1 || b.partition("t", 0).HighWatermark() != 0 {
-			t.Errorf("invalid record: %+v, want INVALID_RECORD with one record error and nothing written", got)
-		}
+		expectEqual(t, got.ErrorCode, wire.InvalidRecord, "invalid record: error")
+		expectEqual(t, len(got.RecordErrors), 1, "invalid record: record errors")
+		expectEqual(t, b.partition("t", 0).HighWatermark(), 0, "invalid record: high watermark")
 	})
 }
 
@@ -64,9 +64,15 @@ func TestUnavailableRegistryPreservesOrder(t *testing.T) {
 			o.Append(recordMs, []byte("k"), nil)
 			return c.produce(9, produceTo("t", 0, acksAll, o.Build(nil)))
 		}
-		if got := produce(0); got.ErrorCode != wire.NotEnoughReplicas || got.ErrorMessage == nil ||
-			!strings.Contains(*got.ErrorMessage, "schema registry") || strings.Contains(*got.ErrorMessage, "10.0.0.1") {
-			t.Fatalf("%+v, want NOT_ENOUGH_REPLICAS with a message that has no address", got)
+		rejected := produce(0)
+		requireEqual(t, rejected.ErrorCode, wire.NotEnoughReplicas, "error")
+		switch message := rejected.ErrorMessage; {
+		case message == nil:
+			t.Fatal("the error has no message")
+		case !strings.Contains(*message, "schema registry"):
+			t.Fatalf("the message %q does not mention the schema registry", *message)
+		case strings.Contains(*message, "10.0.0.1"):
+			t.Fatalf("the message %q reveals the address of the registry", *message)
 		}
 		schemas.err = nil
 		if got := produce(1); got.ErrorCode == 0 {

@@ -23,9 +23,9 @@ func TestProduceInEveryVersion(t *testing.T) {
 			for _, acks := range []int16{acksOne, acksAll} {
 				next := b.partition("t", 0).HighWatermark()
 				got := c.produce(version, produceTo("t", 0, acks, records("a", "b")))
-				if got.ErrorCode != 0 || got.BaseOffset != next || got.LogAppendTimeMs != -1 {
-					t.Errorf("version %d acks %d: %+v, want offset %d", version, acks, got, next)
-				}
+				expectEqual(t, got.ErrorCode, wire.None, "version %d acks %d: error", version, acks)
+				expectEqual(t, got.BaseOffset, next, "version %d acks %d: base offset", version, acks)
+				expectEqual(t, got.LogAppendTimeMs, -1, "version %d acks %d: log append time", version, acks)
 				if version >= 5 && got.LogStartOffset != 0 {
 					t.Errorf("version %d: log start offset %d", version, got.LogStartOffset)
 				}
@@ -106,8 +106,9 @@ func TestProduceReturnsLeaderHint(t *testing.T) {
 			if leader.LeaderId != 2 || leader.LeaderEpoch != 5 {
 				t.Errorf("version %d: leader %+v, want broker 2 in epoch 5", version, leader)
 			}
-			if len(resp.NodeEndpoints) != 1 || resp.NodeEndpoints[0].Host != "two" || resp.NodeEndpoints[0].Port != 9094 {
-				t.Errorf("version %d: endpoints %+v", version, resp.NodeEndpoints)
+			if expectEqual(t, len(resp.NodeEndpoints), 1, "version %d: endpoints", version) {
+				expectEqual(t, resp.NodeEndpoints[0].Host, "two", "version %d: host", version)
+				expectEqual(t, resp.NodeEndpoints[0].Port, 9094, "version %d: port", version)
 			}
 		}
 	})
@@ -360,8 +361,9 @@ func TestLogAppendTime(t *testing.T) {
 		}
 		f := c.fetchOne(12, fetchFrom("t", 0, 0))
 		h, err := batch.ParseHeader(f.Records)
-		if err != nil || !h.LogAppendTime() || h.MaxTimestamp != got.LogAppendTimeMs || !batch.CheckCRC(f.Records) {
-			t.Errorf("stored header %+v, err %v, CRC right %v", h, err, batch.CheckCRC(f.Records))
-		}
+		requireEqual(t, err, nil, "parsing the stored header")
+		expectEqual(t, h.LogAppendTime(), true, "whether the stored batch has log append time")
+		expectEqual(t, h.MaxTimestamp, got.LogAppendTimeMs, "stored timestamp")
+		expectEqual(t, batch.CheckCRC(f.Records), true, "whether the stored CRC is valid")
 	})
 }

@@ -50,15 +50,17 @@ func TestQueuesAreFilteredByPermissions(t *testing.T) {
 		var got adminapi.QueueStatuses
 		call(adminapi.QueueStatusOperation, &got)
 		for i, s := range got.Statuses {
-			if (s != nil) != (i == 0) || (s != nil && s.Ready != 1) {
-				t.Errorf("%+v: got %+v", query.Queues[i], s)
+			expectEqual(t, s != nil, i == 0, "%+v: whether it has a status", query.Queues[i])
+			if s != nil {
+				expectEqual(t, s.Ready, 1, "%+v: ready records", query.Queues[i])
 			}
 		}
 		b.apply(allow(3, cluster, auth.ClusterName, auth.Describe))
 		var status adminapi.ReplicaStatus
 		call(adminapi.ReplicaStatusOperation, &status)
-		if q := status.Queues; len(q) != 1 || q[0].Group != "granted" || q[0].Topic != "granted" {
-			t.Errorf("got the problems %+v", q)
+		if expectEqual(t, len(status.Queues), 1, "number of the problems %+v", status.Queues) {
+			expectEqual(t, status.Queues[0].Group, "granted", "group of the problem")
+			expectEqual(t, status.Queues[0].Topic, "granted", "topic of the problem")
 		}
 	})
 }
@@ -80,8 +82,12 @@ func TestGroupWaitsAreFilteredByPermissions(t *testing.T) {
 		if err := json.Unmarshal(resp.Body, &got); err != nil {
 			t.Fatal(resp.ErrorCode, err)
 		}
-		if g := got.Groups; len(g) != 1 || g[0].Name != "granted" || len(g[0].Waits) != 1 || bytes.Contains(resp.Body, []byte("other")) {
-			t.Errorf("got %s", resp.Body)
+		if expectEqual(t, len(got.Groups), 1, "groups in %s", resp.Body) {
+			expectEqual(t, got.Groups[0].Name, "granted", "group")
+			expectEqual(t, len(got.Groups[0].Waits), 1, "waits in %s", resp.Body)
+		}
+		if bytes.Contains(resp.Body, []byte("other")) {
+			t.Errorf(`the response reveals the name "other": %s`, resp.Body)
 		}
 	})
 }
@@ -110,8 +116,10 @@ func TestDescribeOnAGroupRevealsOnlyItsLagLimit(t *testing.T) {
 			b.client().roundTrip(&wire.DescribeConfigsRequest{Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{
 				{ResourceType: c.kind, ResourceName: c.name, ConfigurationKeys: c.keys},
 			}}, 4, &resp)
-			if got := resp.Results[0]; got.ErrorCode != c.want || (c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit)) {
-				t.Errorf("%+v: got %+v", c, got)
+			got := resp.Results[0]
+			expectEqual(t, got.ErrorCode, c.want, "%+v: error", c)
+			if c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit) {
+				t.Errorf("%+v: got the configs %+v, want only %s", c, got.Configs, limit)
 			}
 		}
 	})

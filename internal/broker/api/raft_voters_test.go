@@ -71,18 +71,20 @@ func TestUpdateRaftVoter(t *testing.T) {
 			runtime.Gosched()
 		}
 		var resp wire.UpdateRaftVoterResponse
-		if c.roundTrip(req, 0, &resp); resp.ErrorCode != tc.want || resp.CurrentLeader.LeaderId != 1 || resp.CurrentLeader.LeaderEpoch != epoch {
-			t.Errorf("%s: %s, leader %+v", tc.name, resp.ErrorCode.Name(), resp.CurrentLeader)
-		}
+		c.roundTrip(req, 0, &resp)
+		expectEqual(t, resp.ErrorCode, tc.want, "%s: error", tc.name)
+		expectEqual(t, resp.CurrentLeader.LeaderId, 1, "%s: leader", tc.name)
+		expectEqual(t, resp.CurrentLeader.LeaderEpoch, epoch, "%s: leader epoch", tc.name)
 	}
 	var shown wire.DescribeQuorumResponse
 	c.roundTrip(quorumRequest("__cluster_metadata", 0), 2, &shown)
 	for len(shown.Nodes) != 1 || len(shown.Nodes[0].Listeners) != 1 { // the response did not wait for the commit
 		c.roundTrip(quorumRequest("__cluster_metadata", 0), 2, &shown)
 	}
-	if l := shown.Nodes[0].Listeners[0]; l.Host != "new" || l.Port != 77 || l.Name != listenerName {
-		t.Errorf("it is shown at %+v", l)
-	}
+	l := shown.Nodes[0].Listeners[0]
+	expectEqual(t, l.Host, "new", "host of the voter")
+	expectEqual(t, l.Port, 77, "port of the voter")
+	expectEqual(t, l.Name, listenerName, "listener of the voter")
 }
 
 // TestUpdateRaftVoterOfALearner verifies that a learner does not get VOTER_NOT_FOUND, which would make it leave the

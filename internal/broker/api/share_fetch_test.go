@@ -45,9 +45,9 @@ func TestShareRequestsAuthorizePartitionsOfOtherBrokers(t *testing.T) {
 			c, id := b.client(), topicID(test.topic)
 			check := func(what string, code wire.ErrorCode, leader int32, endpoints int) {
 				t.Helper()
-				if code != test.code || leader != test.leader || (endpoints > 0) != (test.leader >= 0) {
-					t.Errorf("%s of %+v: got %v, leader %d and %d endpoints", what, test, code, leader, endpoints)
-				}
+				expectEqual(t, code, test.code, "%s of %+v: error", what, test)
+				expectEqual(t, leader, test.leader, "%s of %+v: leader", what, test)
+				expectEqual(t, endpoints > 0, test.leader >= 0, "%s of %+v: whether it has endpoints", what, test)
 			}
 
 			fetch := &wire.ShareFetchRequest{GroupId: new("g"), MemberId: new("m"), MaxBytes: 1000, MaxRecords: 1,

@@ -85,9 +85,11 @@ func TestStreamsGroupPermissions(t *testing.T) {
 			var described wire.StreamsGroupDescribeResponse
 			c.roundTrip(&wire.StreamsGroupDescribeRequest{GroupIds: []string{"g"}}, 1, &described)
 			g := &described.Groups[0]
-			if !strings.Contains(got, join) || g.ErrorCode.Name() != describe || (g.Topology != nil) != (describe == "NONE") {
-				t.Errorf("%s: join %q, describe %+v", when, got, g)
+			if !strings.Contains(got, join) {
+				t.Errorf("%s: joining returned %q, want it to contain %q", when, got, join)
 			}
+			expectEqual(t, g.ErrorCode.Name(), describe, "%s: error of the description", when)
+			expectEqual(t, g.Topology != nil, describe == "NONE", "%s: whether the description has a topology", when)
 		}
 		const topic, groupResource = 2, 3
 		expect("without ACLs", "GROUP_AUTHORIZATION_FAILED", "GROUP_AUTHORIZATION_FAILED")

@@ -62,9 +62,10 @@ func TestThrottledProducerIsMuted(t *testing.T) {
 		b.setQuota(quota.Produce, 1000)
 		c, begin := b.client(), time.Now()
 		throttle := c.produceThrottle(15_000)
-		if throttle < 5*time.Second || throttle > 5200*time.Millisecond || time.Since(begin) != 0 {
-			t.Errorf("throttle time %v after %v, want about 5 s immediately", throttle, time.Since(begin))
+		if throttle < 5*time.Second || throttle > 5200*time.Millisecond {
+			t.Errorf("throttle time: got %v, want 5s to 5.2s", throttle)
 		}
+		expectEqual(t, time.Since(begin), 0, "time to respond")
 		if took := b.client().timeToRespond(); took != 0 {
 			t.Errorf("another connection was muted for %v", took)
 		}
@@ -127,19 +128,23 @@ func TestThrottledFetchIsEmptyAndKeepsItsSession(t *testing.T) {
 		session := c.session(12, 0, 1)
 		b.setQuota(quota.Fetch, 1000)
 		c.produceThrottle(30_000) // larger than the burst
-		if full := b.client().session(12, 0); full.SessionId != 0 || len(full.Responses) != 0 || full.ThrottleTimeMs < 20_000 {
-			t.Errorf("full fetch: %+v", full)
+		full := b.client().session(12, 0)
+		expectEqual(t, full.SessionId, 0, "full fetch: session ID")
+		expectEqual(t, len(full.Responses), 0, "full fetch: topics")
+		if full.ThrottleTimeMs < 20_000 {
+			t.Errorf("full fetch: got a throttle time of %d ms, want at least 20000", full.ThrottleTimeMs)
 		}
 		var resp wire.FetchResponse
 		c.roundTrip(nextFetch(session.SessionId, 1), 12, &resp)
-		if resp.SessionId != session.SessionId || resp.ErrorCode != wire.None || len(resp.Responses) != 0 || resp.ThrottleTimeMs/1000 != 20 {
-			t.Fatalf("incremental fetch: %+v", resp)
-		}
+		requireEqual(t, resp.SessionId, session.SessionId, "incremental fetch: session ID")
+		requireEqual(t, resp.ErrorCode, wire.None, "incremental fetch: error")
+		requireEqual(t, len(resp.Responses), 0, "incremental fetch: topics")
+		requireEqual(t, resp.ThrottleTimeMs/1000, 20, "incremental fetch: throttle time in seconds")
 		throttle, begin := time.Duration(resp.ThrottleTimeMs)*time.Millisecond, time.Now()
 		c.roundTrip(nextFetch(session.SessionId, 2), 12, &resp)
-		if got := fmt.Sprint(partitionsIn(&resp)); got != "[0 data]" || resp.ThrottleTimeMs != 0 || time.Since(begin) != throttle {
-			t.Errorf("after %v: %s, throttle time %d", time.Since(begin), got, resp.ThrottleTimeMs)
-		}
+		expectEqual(t, fmt.Sprint(partitionsIn(&resp)), "[0 data]", "next fetch: partitions")
+		expectEqual(t, resp.ThrottleTimeMs, 0, "next fetch: throttle time")
+		expectEqual(t, time.Since(begin), throttle, "next fetch: time to respond")
 	})
 }
 

@@ -59,9 +59,9 @@ func newTieredBroker(t *testing.T, partitions int, value string) *tieredBroker {
 			t.Fatal(err)
 		}
 		b.apply(new(pointer.Record(key)))
-		if p.Roll() != nil || p.Evict(1) != nil || p.Log().LocalStartOffset() != 1 {
-			t.Fatal("failed to evict")
-		}
+		requireEqual(t, p.Roll(), nil, "rolling partition %d", i)
+		requireEqual(t, p.Evict(1), nil, "evicting partition %d", i)
+		requireEqual(t, p.Log().LocalStartOffset(), 1, "local start offset of partition %d", i)
 	}
 	return b
 }
@@ -155,8 +155,11 @@ func TestRemoteOffsetLookupsRunConcurrently(t *testing.T) {
 				t.Errorf("%+v: the request took %v", c, time.Since(begin))
 			}
 			for i, got := range resp.Topics[0].Partitions {
-				if (i > 0 && got.ErrorCode != c.want) || ((i == 0 || c.want == wire.None) && got.Offset != 0) {
-					t.Errorf("%+v: %+v", c, got)
+				if i > 0 {
+					expectEqual(t, got.ErrorCode, c.want, "%+v: error of partition %d", c, i)
+				}
+				if i == 0 || c.want == wire.None {
+					expectEqual(t, got.Offset, 0, "%+v: offset of partition %d", c, i)
 				}
 			}
 		})
@@ -171,8 +174,9 @@ func TestTieredPartitionsDeleteRecordsConcurrently(t *testing.T) {
 		got := b.client().deleteRecords(2, "t",
 			deletion{Offset: 1}, deletion{PartitionIndex: 1, Offset: -1}, deletion{PartitionIndex: 2, Offset: 2})
 		took := time.Since(begin)
-		if got[0].LowWatermark != 1 || got[1].LowWatermark != 1 || got[2].ErrorCode != wire.OffsetOutOfRange || took != time.Second {
-			t.Errorf("after %v: %+v", took, got)
-		}
+		expectEqual(t, got[0].LowWatermark, 1, "low watermark of partition 0")
+		expectEqual(t, got[1].LowWatermark, 1, "low watermark of partition 1")
+		expectEqual(t, got[2].ErrorCode, wire.OffsetOutOfRange, "error of partition 2")
+		expectEqual(t, took, time.Second, "time to respond")
 	})
 }

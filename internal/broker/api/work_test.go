@@ -39,8 +39,12 @@ func TestEveryAPIIsChargedItsWork(t *testing.T) {
 			return nil
 		}
 		c.roundTrip(wire.NewRequest(key), r.max, wire.NewResponse(key))
-		if got := <-charged; got < work*9/10 || (key == wire.APIKeyOffsetCommit && got > 25*work) {
-			t.Errorf("%s is charged %v for %v of work", api.Name, got, work)
+		got := <-charged
+		if got < work*9/10 {
+			t.Errorf("%s is charged %v for %v of work, want at least %v", api.Name, got, work, work*9/10)
+		}
+		if key == wire.APIKeyOffsetCommit && got > 25*work {
+			t.Errorf("%s is charged %v, want at most %v because waiting is free", api.Name, got, 25*work)
 		}
 	}
 }

@@ -84,8 +84,15 @@ func TestCountIsExactUnderConcurrency(t *testing.T) {
 		})
 	}
 	requests.Wait()
-	if hits, remaining := h.Counts(); hits != 500 || remaining != 0 || matched.Load() != 500 {
-		t.Errorf("%d matched, %d hits, %d remaining", matched.Load(), hits, remaining)
+	hits, remaining := h.Counts()
+	if hits != 500 {
+		t.Errorf("got %d hits, want 500", hits)
+	}
+	if remaining != 0 {
+		t.Errorf("%d hits remain, want 0", remaining)
+	}
+	if got := matched.Load(); got != 500 {
+		t.Errorf("%d requests matched, want 500", got)
 	}
 }
 

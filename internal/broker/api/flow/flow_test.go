@@ -58,8 +58,13 @@ func TestWindowAndExpiry(t *testing.T) {
 			t.Fatalf("second %d: got %+v, want 50 records per second", second, got)
 		}
 	}
-	if got := report(tr, admin(), 259); len(got) != 1 || got[0].Records != 0 || got[0].IdleMs != 200_000 {
-		t.Errorf("an idle client: %+v", got)
+	switch got := report(tr, admin(), 259); {
+	case len(got) != 1:
+		t.Errorf("an idle client: got the flows %+v, want one", got)
+	case got[0].Records != 0:
+		t.Errorf("an idle client: got %v records, want 0", got[0].Records)
+	case got[0].IdleMs != 200_000:
+		t.Errorf("an idle client: idle for %d ms, want 200000", got[0].IdleMs)
 	}
 	if got := report(tr, admin(), 400); len(got) != 0 || len(tr.budgets[perClient].byUser)+len(tr.positions.byUser) != 0 {
 		t.Errorf("an expired client is listed or holds memory: %+v", got)
@@ -111,8 +116,16 @@ func TestFloodOfClientIDs(t *testing.T) {
 		t.Errorf("the heap grew by %d bytes", grown)
 	}
 	got := report(tr, admin(), 3)
-	if len(got) > adminapi.MaxFlows || total(got) != flood+2 || !hasClient(got, "earlier") || !hasClient(got, "later") {
-		t.Errorf("%d flows with %d records, want all records and the clients of the other users", len(got), total(got))
+	if len(got) > adminapi.MaxFlows {
+		t.Errorf("got %d flows, want at most %d", len(got), adminapi.MaxFlows)
+	}
+	if total(got) != flood+2 {
+		t.Errorf("got %d records, want %d", total(got), flood+2)
+	}
+	for _, id := range []string{"earlier", "later"} {
+		if !hasClient(got, id) {
+			t.Errorf("the client %q of another user is missing", id)
+		}
 	}
 	if !slices.ContainsFunc(got, func(f adminapi.Flow) bool {
 		return f.Combined == adminapi.FlowOverflow && f.Principal == "User:mallory"
@@ -153,8 +166,15 @@ func TestRestrictedViewerLearnsNothingAboutOthers(t *testing.T) {
 	}
 	v := admin()
 	v.AllUsers, v.Client = false, *client("alice", "console")
-	if got := report(tr, v, 1); len(got) != 4 || total(got) != 5 || strings.Contains(fmt.Sprint(got), "secret") {
-		t.Errorf("got %+v, want three flows of alice and one sum of producers", got)
+	flows := report(tr, v, 1)
+	if len(flows) != 4 {
+		t.Errorf("got %+v, want three flows of alice and one sum of producers", flows)
+	}
+	if total(flows) != 5 {
+		t.Errorf("got %d records, want 5", total(flows))
+	}
+	if strings.Contains(fmt.Sprint(flows), "secret") {
+		t.Errorf("the flows name another user or client: %+v", flows)
 	}
 	for search, want := range map[string]int{"secret": 0, "OWN": 1, "lib 1.2": 1} {
 		if got := tr.Topics(v, adminapi.FlowSearch{Search: search}, at(1)); len(got.Bytes) != want {

@@ -159,8 +159,14 @@ func (f *fixture) checkAccounting() {
 	for _, a := range s.accounts {
 		accounted += a.units
 	}
-	if units != s.units || units != accounted || series != s.series || units > s.limit {
-		f.t.Fatalf("%d units and %d series are stored, but %d, %d and %d are counted; the limit is %d",
-			units, series, s.units, accounted, s.series, s.limit)
+	switch {
+	case units != s.units:
+		f.t.Fatalf("%d units are stored, but the store counts %d", units, s.units)
+	case units != accounted:
+		f.t.Fatalf("%d units are stored, but the accounts add up to %d", units, accounted)
+	case series != s.series:
+		f.t.Fatalf("%d series are stored, but the store counts %d", series, s.series)
+	case units > s.limit:
+		f.t.Fatalf("%d units are stored, but the limit is %d", units, s.limit)
 	}
 }

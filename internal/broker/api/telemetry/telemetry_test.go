@@ -102,8 +102,14 @@ func TestOnlyRequestedMetricsAreStored(t *testing.T) {
 
 	f.configure("all", "metrics", "", "interval.ms", "")
 	c = f.connectAs("alice", c.sub.ClientInstanceId)
-	if code := c.send(0, []byte("not decoded")); code != wire.None || len(c.sub.RequestedMetrics) > 0 || len(f.store.instances) > 0 {
-		t.Errorf("without a subscription: got %s, %+v and %d instances", code.Name(), c.sub, len(f.store.instances))
+	if code := c.send(0, []byte("not decoded")); code != wire.None {
+		t.Errorf("without a subscription: got %s, want NONE", code.Name())
+	}
+	if len(c.sub.RequestedMetrics) > 0 {
+		t.Errorf("without a subscription: the metrics %q are requested, want none", c.sub.RequestedMetrics)
+	}
+	if n := len(f.store.instances); n > 0 {
+		t.Errorf("without a subscription: %d instances are stored, want 0", n)
 	}
 	f.expect("alice", nil)
 }
@@ -160,8 +166,13 @@ func (f *fixture) checkScrape() int {
 			continue
 		}
 		m := sampleLine.FindStringSubmatch(line)
-		if m == nil || seen[m[1]+m[2]] || strings.ToValidUTF8(line, "") != line {
-			f.t.Fatalf("invalid or repeated series: %q", line)
+		switch {
+		case m == nil:
+			f.t.Fatalf("malformed series: %q", line)
+		case seen[m[1]+m[2]]:
+			f.t.Fatalf("repeated series: %q", line)
+		case strings.ToValidUTF8(line, "") != line:
+			f.t.Fatalf("series with invalid UTF-8: %q", line)
 		}
 		seen[m[1]+m[2]] = true
 		names := map[string]bool{}
@@ -311,8 +322,14 @@ func TestFloodDoesNotDisplaceOtherPrincipals(t *testing.T) {
 	flood()
 	f.connect("late").push(manyGauges(20)...)
 	flood()
-	if early, late := len(f.values("early")), len(f.values("late")); early != 10 || late != 20 || f.checkScrape() > 100 {
-		t.Errorf("got %d and %d series of the other principals, and %d in total", early, late, f.store.series)
+	if got := len(f.values("early")); got != 10 {
+		t.Errorf("the early principal has %d series, want 10", got)
+	}
+	if got := len(f.values("late")); got != 20 {
+		t.Errorf("the late principal has %d series, want 20", got)
+	}
+	if got := f.checkScrape(); got > 100 {
+		t.Errorf("a scrape has %d series, want at most 100", got)
 	}
 }
 
@@ -357,11 +374,21 @@ func TestClientsAndTheirSeriesAreDescribed(t *testing.T) {
 		t.Errorf("got %d clients, truncated: %v", len(all.Clients), all.Truncated)
 	}
 	found := f.Clients(adminapi.TelemetryQuery{Search: "ALICE"}).Clients
-	if len(found) != 1 || found[0].ClientID != "app" || found[0].PushedMs != f.nowMs {
-		t.Fatalf("got %+v", found)
+	switch {
+	case len(found) != 1:
+		t.Fatalf("found %+v, want one client", found)
+	case found[0].ClientID != "app":
+		t.Fatalf(`got the client ID %q, want "app"`, found[0].ClientID)
+	case found[0].PushedMs != f.nowMs:
+		t.Fatalf("the client pushed at %d, want %d", found[0].PushedMs, f.nowMs)
 	}
-	if got := f.Series(found[0].TelemetryInstance).Series; len(got) != 2 || got[1].Metric != "b" || got[1].Labels["topic"] != "t" {
-		t.Errorf("got %+v", got)
+	switch got := f.Series(found[0].TelemetryInstance).Series; {
+	case len(got) != 2:
+		t.Errorf("got the series %+v, want two", got)
+	case got[1].Metric != "b":
+		t.Errorf(`the second series has the metric %q, want "b"`, got[1].Metric)
+	case got[1].Labels["topic"] != "t":
+		t.Errorf(`the second series has the labels %v, want the topic "t"`, got[1].Labels)
 	}
 }
 
