@@ -100,8 +100,16 @@ func TestFailedStepsAreRetried(t *testing.T) {
 			run(t, "", func(c *cluster) {
 				c.both()
 				c.on(event, 1, fail)
-				if j := c.take("name"); j.Error != "" || j.Attempt != 2 || j.Backup.Name != "name" || len(c.published()) != 1 {
-					t.Fatalf("job %+v, published %+v", j, c.published())
+				switch j := c.take("name"); {
+				case j.Error != "":
+					t.Fatalf("the job failed: %s", j.Error)
+				case j.Attempt != 2:
+					t.Fatalf("the job took %d attempts, want 2", j.Attempt)
+				case j.Backup.Name != "name":
+					t.Fatalf(`the backup is called %q, want "name"`, j.Backup.Name)
+				}
+				if got := c.published(); len(got) != 1 {
+					t.Fatalf("published %+v, want one backup", got)
 				}
 				c.expect("b", 0, 1, "k=1")
 				c.expectUnpinned("b")
@@ -429,8 +437,15 @@ func TestLongBacklogIsThrottledAndSaved(t *testing.T) {
 		saved, began := 0, time.Now()
 		c.on(controller.RegisterBackup, -1, do(func() { saved++ }))
 		j := c.complete(1)
-		if c.expect("b", 0, 200, records); saved < 3 || len(c.published()) != 1 || len(c.current().Backups()) != 1 {
-			t.Errorf("%d backups were saved and %d remain, want progress that the complete backup replaces", saved, len(c.published()))
+		c.expect("b", 0, 200, records)
+		if saved < 3 {
+			t.Errorf("%d backups were saved, want at least 3 that record the progress", saved)
+		}
+		if n := len(c.published()); n != 1 {
+			t.Errorf("%d backups remain published, want only the complete one", n)
+		}
+		if n := len(c.current().Backups()); n != 1 {
+			t.Errorf("%d backups remain registered, want only the complete one", n)
 		}
 		if size := c.leader("a").Log().Size() + c.leader("b").Log().Size(); j.UploadedBytes != size || time.Since(began) < 100*time.Minute {
 			t.Errorf("uploaded %d of %d bytes in %v", j.UploadedBytes, size, time.Since(began))

@@ -127,8 +127,10 @@ func TestPeriodicCheckIsRateLimited(t *testing.T) {
 			return nil
 		}))
 		c.pass(90 * time.Minute)
-		if total < topics || total > topics+10 || slices.Max(slices.Collect(maps.Values(perSecond))) > checkRequests {
-			t.Errorf("requests per second: %v", perSecond)
+		if total < topics || total > topics+10 {
+			t.Errorf("got %d requests, want %d to %d", total, topics, topics+10)
+		} else if peak := slices.Max(slices.Collect(maps.Values(perSecond))); peak > checkRequests {
+			t.Errorf("got %d requests in one second, want at most %d: %v", peak, checkRequests, perSecond)
 		}
 	})
 }

@@ -112,8 +112,15 @@ func TestNewCoordinatorPublishesRegisteredBackups(t *testing.T) {
 	run(t, "", func(c *cluster) {
 		c.both()
 		c.on(put(1, "backups"), -1, fail)
-		if j := c.take(""); j.Error == "" || j.Backup != nil || len(c.current().Backups()) != 1 {
-			t.Fatalf("job %+v, want one backup that is registered but not reported", j)
+		j := c.take("")
+		if j.Error == "" {
+			t.Fatalf("the job succeeded, want an error: %+v", j)
+		}
+		if j.Backup != nil {
+			t.Fatalf("the job reports the backup %+v, want none", j.Backup)
+		}
+		if n := len(c.current().Backups()); n != 1 {
+			t.Fatalf("%d backups are registered, want 1", n)
 		}
 		c.fence(1)
 		c.pass(time.Second)

@@ -335,8 +335,13 @@ func (c *cluster) take(name string) adminapi.BackupJob {
 func (c *cluster) complete(attempts int) adminapi.BackupJob {
 	c.t.Helper()
 	j := c.take("")
-	if j.Error != "" || j.Backup == nil || !j.Backup.Complete || j.Attempt != attempts {
-		c.t.Fatalf("job %+v with backup %+v, want a complete backup after %d attempts", j, j.Backup, attempts)
+	switch {
+	case j.Error != "":
+		c.t.Fatalf("the job failed after %d attempts: %s", j.Attempt, j.Error)
+	case j.Backup == nil || !j.Backup.Complete:
+		c.t.Fatalf("got the backup %+v, want a complete one", j.Backup)
+	case j.Attempt != attempts:
+		c.t.Fatalf("the job took %d attempts, want %d", j.Attempt, attempts)
 	}
 	return j
 }
@@ -344,8 +349,13 @@ func (c *cluster) complete(attempts int) adminapi.BackupJob {
 // incomplete takes a backup that must fail for the given reason.
 func (c *cluster) incomplete(reason string) {
 	c.t.Helper()
-	if j := c.take("name"); !strings.Contains(j.Error, reason) || (j.Backup != nil && (j.Backup.Complete || j.Backup.Named)) {
-		c.t.Fatalf("job %+v with backup %+v, want the error %q", j, j.Backup, reason)
+	switch j := c.take("name"); {
+	case !strings.Contains(j.Error, reason):
+		c.t.Fatalf("the job has the error %q, want one with %q", j.Error, reason)
+	case j.Backup != nil && j.Backup.Complete:
+		c.t.Fatalf("the backup of the failed job is marked complete: %+v", j.Backup)
+	case j.Backup != nil && j.Backup.Named:
+		c.t.Fatalf("the backup of the failed job is named: %+v", j.Backup)
 	}
 }
 
@@ -380,9 +390,11 @@ func (c *cluster) expect(topic string, start, end int64, records string) {
 		}
 		return r.Err()
 	}))
-	if p.Log.StartOffset != start || p.Log.EndOffset != end || !slices.Equal(got, strings.Fields(records)) {
-		c.t.Fatalf("the backup of %s has offsets %d to %d with %v, want %d to %d with [%s]", topic, p.Log.StartOffset, p.Log.EndOffset, got,
-			start, end, records)
+	if p.Log.StartOffset != start || p.Log.EndOffset != end {
+		c.t.Fatalf("the backup of %s has offsets %d to %d, want %d to %d", topic, p.Log.StartOffset, p.Log.EndOffset, start, end)
+	}
+	if !slices.Equal(got, strings.Fields(records)) {
+		c.t.Fatalf("the backup of %s has the records %v, want [%s]", topic, got, records)
 	}
 	if !p.Log.Empty() && p.Log.LastEpoch < 0 {
 		c.t.Fatalf("the backup of %s has no leader epoch", topic)

@@ -63,8 +63,13 @@ func mustPrepare(t *testing.T, r Request) Result {
 		t.Fatal(err)
 	}
 	stored, err := ReadPlan(r.FS, "/a")
-	if err != nil || stored == nil || *stored.State() != *result.State() {
-		t.Fatalf("stored plan: %v, %v", stored, err)
+	switch {
+	case err != nil:
+		t.Fatalf("reading the stored plan: %v", err)
+	case stored == nil:
+		t.Fatal("no plan was stored")
+	case *stored.State() != *result.State():
+		t.Fatalf("the stored plan has the state %+v, want %+v", *stored.State(), *result.State())
 	}
 	return result
 }
@@ -210,9 +215,14 @@ func TestAllNodesOfADynamicQuorumHaveOnePlan(t *testing.T) {
 		r.Config = nodeConfig(t, append(member(c.id, c.roles, "x")[:4], "controller.quorum.bootstrap.servers="+c.controllers, c.setting)...)
 		plan := mustPrepare(t, r)
 		plans[plan.State().PlanId] = true
-		said := strings.Contains(fmt.Sprint(plan.Summary.Warnings), "defaults of the new brokers are unknown")
-		if got := config.JoinSettings(plan.Summary.Retention); got != "cleanup.policy=delete, retention.bytes=500" || !said || len(plans) > 1 {
-			t.Errorf("%+v: %d plans; kept %q with the warnings %q", c, len(plans), got, plan.Summary.Warnings)
+		if got, want := config.JoinSettings(plan.Summary.Retention), "cleanup.policy=delete, retention.bytes=500"; got != want {
+			t.Errorf("%+v: kept %q, want %q", c, got, want)
+		}
+		if want := "defaults of the new brokers are unknown"; !strings.Contains(fmt.Sprint(plan.Summary.Warnings), want) {
+			t.Errorf("%+v: got the warnings %q, want one with %q", c, plan.Summary.Warnings, want)
+		}
+		if len(plans) > 1 {
+			t.Errorf("%+v: got %d different plans, want 1", c, len(plans))
 		}
 	}
 }

@@ -249,8 +249,11 @@ func (f *fixture) restore(q adminapi.RestoreTopic) adminapi.RestoredTopic {
 func (f *fixture) rejects(q adminapi.RestoreTopic, message string) {
 	f.t.Helper()
 	before := len(f.created)
-	if _, err := f.r.Restore(q, everyGroup); err == nil || !strings.Contains(err.Error(), message) || len(f.created) > before {
+	if _, err := f.r.Restore(q, everyGroup); err == nil || !strings.Contains(err.Error(), message) {
 		f.t.Errorf("%+v: got %v, want an error with %q", q, err, message)
+	}
+	if len(f.created) > before {
+		f.t.Errorf("%+v: %d topics were created, want 0", q, len(f.created)-before)
 	}
 }
 

@@ -49,8 +49,14 @@ func TestRestoredOffsetsAreThoseCommittedAtTheCheckpoint(t *testing.T) {
 	}
 	result := f.restore(adminapi.RestoreTopic{Topic: "t", As: "with", WithOffsets: true})
 	const want = "map[aborted 0:1 committed 0:2 open 0:1 overtaken 0:2 plain 0:2 plain 1:3 prepared 0:2]"
-	if got := fmt.Sprint(f.offsets); got != want || len(result.Groups) != 6 || len(result.Warnings) > 0 {
-		t.Errorf("got  %s\nwant %s\n%+v", got, want, result)
+	if got := fmt.Sprint(f.offsets); got != want {
+		t.Errorf("offsets:\ngot  %s\nwant %s", got, want)
+	}
+	if len(result.Groups) != 6 {
+		t.Errorf("got the groups %v, want 6", result.Groups)
+	}
+	if len(result.Warnings) > 0 {
+		t.Errorf("got the warnings %q, want none", result.Warnings)
 	}
 }
 

@@ -47,8 +47,18 @@ func TestRestoreChecksDiskSpace(t *testing.T) {
 	f.append("t", 1, record(0, nil, []byte("b")))
 	f.room = f.backup("").Bytes()
 	q := adminapi.RestoreTopic{Topic: "t", As: "new"}
-	if plan, err := f.r.Plan(q); err != nil || plan.Blocked != "" || plan.DiskBytes != f.room || len(f.created) > 0 {
-		t.Errorf("got %+v, %v", plan, err)
+	plan, err := f.r.Plan(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if plan.Blocked != "" {
+		t.Errorf("a plan that just fits is blocked: %s", plan.Blocked)
+	}
+	if plan.DiskBytes != f.room {
+		t.Errorf("the plan needs %d bytes, want %d", plan.DiskBytes, f.room)
+	}
+	if len(f.created) > 0 {
+		t.Errorf("planning created %d topics, want 0", len(f.created))
 	}
 	f.room--
 	f.rejects(q, "do not fit")

@@ -35,13 +35,30 @@ func TestRestoreCopiesRecordsAndConfigs(t *testing.T) {
 	f.apply(&wire.PartitionRecord{TopicId: id, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1, LeaderEpoch: 5000})
 
 	result := f.restore(adminapi.RestoreTopic{Topic: "t", As: "newest"})
-	if got := f.content(0); got != "a b c reset" || f.content(1) != "" || result.Partitions != 2 || result.Backup.Name != "second" {
-		t.Errorf("got %q, %+v", got, result)
+	if got, want := f.content(0), "a b c reset"; got != want {
+		t.Errorf("partition 0 has %q, want %q", got, want)
+	}
+	if got := f.content(1); got != "" {
+		t.Errorf("partition 1 has %q, want nothing", got)
+	}
+	if result.Partitions != 2 {
+		t.Errorf("got %d partitions, want 2", result.Partitions)
+	}
+	if result.Backup.Name != "second" {
+		t.Errorf(`restored the backup %q, want "second"`, result.Backup.Name)
 	}
 	r := f.created[0]
-	if !maps.Equal(r.Configs, map[string]string{"retention.ms": "5"}) || len(result.Warnings) != 2 ||
-		r.LeaderEpoch <= 5000 || r.TopicID == id {
-		t.Errorf("created %+v with warnings %q", r, result.Warnings)
+	if want := map[string]string{"retention.ms": "5"}; !maps.Equal(r.Configs, want) {
+		t.Errorf("got the configs %v, want %v", r.Configs, want)
+	}
+	if len(result.Warnings) != 2 {
+		t.Errorf("got the warnings %q, want 2", result.Warnings)
+	}
+	if r.LeaderEpoch <= 5000 {
+		t.Errorf("got the leader epoch %d, want one above 5000", r.LeaderEpoch)
+	}
+	if r.TopicID == id {
+		t.Errorf("the restored topic has the ID %v of the original, want a new one", id)
 	}
 	if f.restore(adminapi.RestoreTopic{Topic: "t", As: "older", At: "first"}); f.content(0) != "a b reset" {
 		t.Errorf("from the first backup: %q", f.content(0))
@@ -165,8 +182,14 @@ func TestInterruptedRestoreIsResumed(t *testing.T) {
 	}
 	f.lose, f.offsets["moved 0"] = false, 2
 	result := f.restore(q)
-	if len(f.created) != 1 || fmt.Sprint(result.Groups, f.offsets) != "[idle] map[idle 0:1 moved 0:2]" || len(result.Warnings) != 2 {
-		t.Errorf("%d topics, offsets %v, result %+v", len(f.created), f.offsets, result)
+	if len(f.created) != 1 {
+		t.Errorf("%d topics were created, want 1", len(f.created))
+	}
+	if got, want := fmt.Sprint(result.Groups, f.offsets), "[idle] map[idle 0:1 moved 0:2]"; got != want {
+		t.Errorf("got the groups and offsets %s, want %s", got, want)
+	}
+	if len(result.Warnings) != 2 {
+		t.Errorf("got the warnings %q, want 2", result.Warnings)
 	}
 
 	// The topic is not mistaken for the result of any other request.
