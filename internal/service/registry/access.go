@@ -27,6 +27,7 @@ type User struct {
 // ServeHTTP authenticates and serves a request from the network.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
 
+// serveHTTP is ServeHTTP for a listener that accepts the given host names. Health checks need no login.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
 	switch path := r.URL.Path; {
 	case path == "/healthz", path == "/" && s.o.PublicRoot && r.Header.Get("Authorization") == "":
@@ -36,6 +37,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 		s.respond(w, r, struct{}{}, s.checkReady(r.Context()))
 		return
 	}
+
 	user, from, err := s.gate.Admit(w, r, hosts)
 	if err != nil {
 		s.respond(w, r, nil, err)
@@ -88,6 +90,7 @@ func (c *call) requireAs(op auth.Operation, scope, name string) error {
 		}
 		return nil
 	}
+
 	c.audit(&q, "Denied")
 	if op != auth.Describe && c.user.ReadOnly {
 		return fail(codeForbidden, "This user is read-only.")

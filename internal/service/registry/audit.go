@@ -33,10 +33,12 @@ func (c *call) auditChange(result any, err error) {
 	if c.o.Audit == nil || (!c.changed && (err == nil || !c.mayChange)) {
 		return
 	}
+
 	fields := []slog.Attr{slog.String("path", logging.Clip(c.r.URL.RequestURI()))}
 	if len(c.params) > 0 {
 		fields = append(fields, slog.String("resourceName", logging.Clip(c.params[0])))
 	}
+
 	outcome := logging.Succeeded
 	if err == nil {
 		fields = append(fields, slog.Any("result", auditedFields(result)))
@@ -44,6 +46,7 @@ func (c *call) auditChange(result any, err error) {
 		status := toAPIError(err).status()
 		outcome, fields = logging.HTTPOutcome(status), append(fields, slog.String("error", http.StatusText(status)))
 	}
+
 	logging.AuditChange(c.o.Audit, c.gate.auditClient(c.user, c.from), c.r.Method, outcome, fields...)
 }
 
@@ -53,6 +56,7 @@ func auditedFields(result any) map[string]string {
 	if !ok {
 		body = store.Marshal(result)
 	}
+
 	fields := map[string]string{}
 	if deleted := gjson.ParseBytes(body); deleted.Type == gjson.Number || deleted.IsArray() {
 		fields["versions"] = logging.Clip(deleted.Raw) // the path may only say "latest"
@@ -87,7 +91,7 @@ func (g *Gate) auditCertificate(r *http.Request, from netip.Addr, user User, err
 	}
 }
 
-// changes reports whether a route can change the registry.
+// changes reports whether a route can change the registry. A compatibility test is a POST that changes nothing.
 func (rt *route) changes() bool {
 	return rt.method != http.MethodGet && rt.freshness == direct && !slices.Contains(rt.path, "compatibility")
 }

@@ -70,6 +70,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, user User, from n
 	s.respondTo(c.client(), w, r, result, err)
 }
 
+// run finds the request's route and returns the result of its handler.
 func (c *call) run() (result any, err error) {
 	defer func() {
 		if p := recover(); p != nil { // a request from the console would otherwise take the node down
@@ -77,6 +78,7 @@ func (c *call) run() (result any, err error) {
 			result, err = nil, statusError(http.StatusInternalServerError)
 		}
 	}()
+
 	rt, err := c.match()
 	if err != nil {
 		return nil, err
@@ -88,15 +90,20 @@ func (c *call) run() (result any, err error) {
 			return nil, err
 		}
 	}
+
+	// A cached route is tried on the state in memory first. Most errors, such as an unknown ID, may only mean that this node is
+	// behind, so the request is then handled again below.
 	if rt.freshness == cached && c.query.Get("format") == "" && c.log.Loaded() {
 		result, err = c.withPermissions(rt, func() (any, error) { return rt.handle(c) })
 		if err == nil || hasCode(err, http.StatusServiceUnavailable) { // the common case needs no timer
 			return result, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(c.ctx, requestTimeout)
 	defer cancel()
 	c.ctx = ctx
+
 	if rt.method == http.MethodPost || rt.method == http.MethodPut {
 		release, err := c.receiveBody()
 		defer release()
@@ -104,6 +111,7 @@ func (c *call) run() (result any, err error) {
 			return nil, err
 		}
 	}
+
 	if c.keptConns.TryAcquire(c.client(), 1) { // the user's other connections may be closed to make room
 		defer c.keptConns.Release(c.client(), 1)
 		defer web.KeepConn(ctx)()
@@ -129,7 +137,9 @@ func (c *call) read(parses bool, f func() error) error {
 	if inner := f; parses {
 		f = func() error { return c.compute(inner) }
 	}
-	// This is not no-cache, which Java's HTTP client adds to the requests of serializers.
+
+	// A client that cannot use stale state sends max-age=0. The test is not for no-cache, which Java's HTTP client adds to the
+	// requests of serializers.
 	if c.log.Loaded() && c.r.Header.Get("Cache-Control") != "max-age=0" {
 		ctx, cancel := context.WithTimeout(c.ctx, staleAfter)
 		stale := c.log.CatchUp(ctx) != nil
@@ -143,6 +153,7 @@ func (c *call) read(parses bool, f func() error) error {
 			}
 		}
 	}
+
 	if err := c.log.CatchUp(c.ctx); err != nil {
 		return err
 	}
@@ -165,6 +176,7 @@ func (c *call) write(decide func() (store.Records, error)) error {
 		changed = len(records) > 0
 		return records, err
 	})
+
 	if err == nil && changed {
 		c.changed = true
 		c.audit(c.allowed, "Allowed")
@@ -182,6 +194,7 @@ func (c *call) receiveBody() (release func(), err error) {
 			return release, fail(http.StatusUnsupportedMediaType, "Unsupported media type: set Content-Type to %s.", mediaV1)
 		}
 	}
+
 	tooLarge := func() error {
 		return fail(http.StatusRequestEntityTooLarge, "The request is too large: the limit is %d bytes.", maxBodyBytes)
 	}
@@ -191,6 +204,8 @@ func (c *call) receiveBody() (release func(), err error) {
 	if c.r.Body == nil {
 		return release, nil
 	}
+
+	// Only a body that fills the small buffer needs a share of the budget. If its length is unknown, that is the largest allowed.
 	if c.body, err = io.ReadAll(io.LimitReader(c.r.Body, smallBodyBytes)); err == nil && len(c.body) == smallBodyBytes {
 		size := c.r.ContentLength
 		if size <= 0 {
@@ -201,9 +216,11 @@ func (c *call) receiveBody() (release func(), err error) {
 		}
 		release = func() { c.bodies.Release(c.client(), size) }
 		var rest []byte
+		// The extra byte reveals a body that exceeds the limit.
 		rest, err = io.ReadAll(io.LimitReader(c.r.Body, maxBodyBytes-smallBodyBytes+1))
 		c.body = append(c.body, rest...)
 	}
+
 	switch {
 	case err != nil:
 		return release, fail(http.StatusBadRequest, "Failed to read the request: %v", err)
@@ -218,6 +235,7 @@ func (c *call) decode(into any) error {
 	if text := strings.TrimSpace(string(c.body[:min(len(c.body), 16)])); text == "null" || len(c.body) == 0 {
 		return fail(http.StatusUnprocessableEntity, "The request body must not be empty.")
 	}
+
 	if web.CountJSONValues(c.body) > maxBodyValues {
 		return fail(http.StatusRequestEntityTooLarge, "The request has more than %d JSON values.", maxBodyValues)
 	}
@@ -258,6 +276,7 @@ func (s *Server) respondTo(who client, w http.ResponseWriter, r *http.Request, r
 		e := toAPIError(err)
 		status, result = e.status(), e
 	}
+
 	var body []byte
 	var elements jsonArray
 	switch result := result.(type) {
@@ -270,6 +289,8 @@ func (s *Server) respondTo(who client, w http.ResponseWriter, r *http.Request, r
 	default:
 		body = store.Marshal(result)
 	}
+
+	// The charge is capped at one client's share, so that any response can be sent. A listing holds one element at a time.
 	size := min(int64(len(body)), responseBudget/2)
 	if elements != nil {
 		size = maxRecordBytes
@@ -281,6 +302,7 @@ func (s *Server) respondTo(who client, w http.ResponseWriter, r *http.Request, r
 		}
 		defer s.responses.Release(who, size)
 	}
+
 	w.Header()["Content-Type"] = []string{mediaType(r.Header.Get("Accept"))}
 	w.WriteHeader(status)
 	if elements != nil {

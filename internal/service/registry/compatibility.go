@@ -24,25 +24,30 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 	if !isPolicy(k.config.Policy) { // another registry has stored it
 		return nil, fail(codeInvalidLevel, "The compatibilityPolicy of subject %s is not supported. Set it to STRICT or LENIENT.", k.subject)
 	}
+
 	settings := fmt.Sprintf("{validateFields: '%t', compatibility: '%s'}", isOn(k.config.ValidateFields), k.config.Level)
 	if reasons, err := k.validateFields(earlier); err != nil {
 		return nil, err
 	} else if len(reasons) > 0 {
 		return append(reasons, settings), nil
 	}
+
 	direction, transitive := strings.CutSuffix(k.config.Level, "_TRANSITIVE")
 	if direction == "NONE" {
 		return nil, nil
 	}
+
 	group := k.config.CompatibilityGroup
 	for _, v := range slices.Backward(earlier) {
 		if group != "" && v.Metadata().Property(group) != k.content.Metadata.Property(group) {
 			continue
 		}
+
 		reasons, err := c.compareOnce(k, v, direction)
 		if err != nil {
 			return nil, err
 		}
+
 		if len(reasons) > 0 {
 			if c.checkReferencesVisible(v) != nil {
 				reasons = []string{"The details are omitted because the old schema references a subject that you may not describe"}
@@ -50,6 +55,7 @@ func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]stri
 			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
 				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)), settings), nil
 		}
+
 		if !transitive {
 			break
 		}
@@ -70,6 +76,7 @@ func (c *call) compareOnce(k *candidate, v *store.Version, direction string) ([]
 	if reasons, ok := c.compared[key]; ok {
 		return reasons, nil
 	}
+
 	reasons, err := c.compare(k, v, direction)
 	if err == nil && c.compared != nil {
 		c.compared[key] = reasons
@@ -82,22 +89,28 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 	if v.Type != k.content.Type {
 		return []string{"Incompatible because of different schema type"}, nil
 	}
+
 	if k.parsed == nil {
+		// Without a parsed form, the candidate is compatible only with the same schema.
 		if d, err := c.digests(c.ctx, v); err != nil || k.matches(d) {
 			return nil, err
 		}
 		return []string{"The new schema cannot be parsed"}, nil
 	}
+
 	old, err := c.parseVersion(c.ctx, v)
 	if hasCode(err, codeInvalidSchema) {
 		return []string{"The old schema cannot be parsed: " + err.Error()}, nil
 	} else if err != nil {
 		return nil, err
 	}
+
 	explain := schema.Explain
 	if k.config.Policy == policyLenient {
 		explain = schema.ExplainLeniently
 	}
+
+	// Forward compatibility means that the old schema reads the new one's data, and backward compatibility the reverse.
 	if direction != "BACKWARD" {
 		reasons = explain(old, k.parsed, "old", "new")
 	}
@@ -127,6 +140,7 @@ func (c *call) testCompatibility() (result any, err error) {
 	if err := c.log.CatchUp(c.ctx); err != nil {
 		return nil, err
 	}
+
 	err = c.compute(func() (err error) {
 		result, err = c.verdict()
 		return err
@@ -134,11 +148,13 @@ func (c *call) testCompatibility() (result any, err error) {
 	return result, err
 }
 
+// verdict returns the response to a compatibility test. It is not an error to ask for the latest version of a subject that has none.
 func (c *call) verdict() (any, error) {
 	subject, err := c.subject(auth.Describe)
 	if err != nil {
 		return nil, err
 	}
+
 	earlier := filterDeleted(c.store.Versions(subject), false)
 	if len(c.params) > 1 {
 		number, err := c.versionNumber()
@@ -151,10 +167,12 @@ func (c *call) verdict() (any, error) {
 			return nil, versionNotFound(number)
 		}
 	}
+
 	req, err := c.schemaRequest()
 	if err != nil {
 		return nil, err
 	}
+
 	var reasons []string
 	k, err := c.prepare(req, subject, true)
 	if err == nil {
@@ -166,6 +184,7 @@ func (c *call) verdict() (any, error) {
 	if hasCode(err, codeInvalidSchema) && c.flag("verbose") {
 		reasons, err = []string{err.Error()}, nil
 	}
+
 	result := map[string]any{"is_compatible": len(reasons) == 0}
 	if c.flag("verbose") {
 		result["messages"] = append([]string{}, reasons...)

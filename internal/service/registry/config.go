@@ -22,6 +22,7 @@ func (c *call) scope(op auth.Operation) (string, error) {
 	if len(c.params) > 0 {
 		scope = store.Qualify(c.context, c.params[0])
 	}
+
 	if op == auth.Describe && isContext(scope) {
 		return scope, nil
 	}
@@ -50,6 +51,7 @@ func (s *Server) effectiveConfig(scope string) store.Config {
 		e.DefaultMetadata, e.OverrideMetadata = cmp.Or(e.DefaultMetadata, p.DefaultMetadata), cmp.Or(e.OverrideMetadata, p.OverrideMetadata)
 		e.DefaultRuleSet, e.OverrideRuleSet = cmp.Or(e.DefaultRuleSet, p.DefaultRuleSet), cmp.Or(e.OverrideRuleSet, p.OverrideRuleSet)
 	}
+
 	e.Level = cmp.Or(e.Level, s.o.Compatibility)
 	e.ValidateFields = cmp.Or(e.ValidateFields, s.o.ValidateFields)
 	e.ValidateNewSchemas = cmp.Or(e.ValidateNewSchemas, s.o.ValidateNewSchemas)
@@ -95,10 +97,13 @@ func (c *call) configChanges(scope string) (store.Fields, error) {
 	if err := cmp.Or(c.decode(&req), c.decode(&given)); err != nil {
 		return nil, err
 	}
+
+	// Requests call the level compatibility, but its stored name is accepted too.
 	if _, ok := given["compatibility"]; ok && (req.Compatibility != "" || req.Level == "") {
 		req.Level, given["compatibilityLevel"] = req.Compatibility, given["compatibility"]
 	}
 	req.Level, req.Policy = strings.ToUpper(req.Level), strings.ToUpper(req.Policy)
+
 	switch {
 	case (req.Level != "" || string(given["compatibilityLevel"]) == `""`) && !isLevel(req.Level):
 		return nil, fail(codeInvalidLevel, "Invalid compatibility level. Valid values are none, backward, forward, full, "+
@@ -110,11 +115,15 @@ func (c *call) configChanges(scope string) (store.Fields, error) {
 	case req.Alias != "" && isContext(scope):
 		return nil, fail(http.StatusUnprocessableEntity, "Only a subject can have an alias.")
 	}
+
 	validate := !isOff(cmp.Or(req.ValidateRules, c.effectiveConfig(scope).ValidateRules))
 	err := cmp.Or(completeRuleSet(req.DefaultRuleSet, validate), completeRuleSet(req.OverrideRuleSet, validate), checkName(req.Alias))
 	if err != nil {
 		return nil, err
 	}
+
+	// Each setting in the request starts as null, which removes it. Those with a value are then overwritten, because Config omits
+	// only its empty fields.
 	changes := store.Fields{}
 	for _, name := range []string{
 		"alias", "aliasForDeks", "normalize", "validateFields", "validateRules", "compatibilityLevel", "compatibilityPolicy",
@@ -127,9 +136,11 @@ func (c *call) configChanges(scope string) (store.Fields, error) {
 	if err := json.Unmarshal(store.Marshal(req.Config), &changes); err != nil {
 		return nil, err
 	}
+
 	if len(changes) == 0 {
 		return nil, fail(codeInvalidLevel, `The request contains no known setting. Send, for example, {"compatibility": "FULL"}.`)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if changes[name] == nil && name != "compatibility" && string(given[name]) != "null" {
 			return nil, fail(http.StatusUnprocessableEntity, "The setting %s is not supported.", limit.Abbreviate(name))
@@ -143,6 +154,7 @@ func (c *call) setConfig() (any, error) {
 	if err = cmp.Or(err, checkName(scope)); err != nil {
 		return nil, err
 	}
+
 	changes, err := c.configChanges(scope)
 	if err != nil {
 		return nil, err
@@ -150,14 +162,16 @@ func (c *call) setConfig() (any, error) {
 	if err := c.checkAlias(scope, changes); err != nil {
 		return nil, err
 	}
+
 	var result store.Config
 	err = c.update(func() (records store.Records, err error) {
 		records, result = c.store.UpdateConfig(scope, changes)
 		records = store.OwnedBy(c.owner(), records)
 		return records, cmp.Or(c.checkWritable(scope), c.checkSize(scope, records))
 	})
+
 	response := configUpdate{result, result.Level}
-	response.Level = ""
+	response.Level = "" // the response has it as Compatibility
 	return response, err
 }
 
@@ -168,6 +182,8 @@ func (c *call) checkAlias(scope string, changes store.Fields) error {
 	if json.Unmarshal(changes["alias"], &alias) != nil || alias == "" {
 		return nil
 	}
+
+	// The audit log must name the scope that is changed, not the alias's target.
 	audited := c.allowed
 	defer func() { c.allowed = audited }()
 	return c.require(auth.AlterConfigs, store.Qualify(store.ContextOf(scope), alias))
@@ -178,6 +194,7 @@ func (c *call) deleteConfig() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var deleted store.Config
 	err = c.update(func() (store.Records, error) {
 		var ok bool
@@ -197,15 +214,19 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 	if !slices.Contains([]string{"", "ALL", "CLIENT", "GATEWAY", "SERVER", "NONE"}, rules.EnableAt) {
 		return fail(codeInvalidRuleSet, "Invalid rule set: enableAt must be ALL, CLIENT, GATEWAY, SERVER or NONE.")
 	}
+
 	for phase, list := range [][]store.Rule{rules.MigrationRules, rules.DomainRules, rules.EncodingRules} {
+		// The last mode of each phase is the one that covers both directions.
 		modes, names := []string{"WRITE", "READ", "WRITEREAD"}, map[string]bool{}
-		if phase == 0 {
+		if phase == 0 { // MigrationRules
 			modes = []string{"UPGRADE", "DOWNGRADE", "UPDOWN"}
 		}
+
 		for i := range list {
 			r := &list[i]
 			r.Kind, r.Mode = cmp.Or(r.Kind, "TRANSFORM"), cmp.Or(r.Mode, "WRITEREAD")
 			r.Tags = slices.Compact(slices.Sorted(slices.Values(r.Tags)))
+
 			problem := ""
 			switch {
 			case !isRuleName(r.Name):
@@ -221,6 +242,7 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 			case r.Mode != modes[2] && strings.Contains(r.OnSuccess+r.OnFailure, ","):
 				problem = "two actions require the mode " + modes[2]
 			}
+
 			names[r.Name] = true
 			if problem != "" && validate {
 				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", limit.Truncate(r.Name, 256), problem)

@@ -47,6 +47,7 @@ type apiError struct {
 
 func (e *apiError) Error() string { return e.Message }
 
+// status returns the HTTP status: the code itself, or the first three digits of a five-digit code.
 func (e *apiError) status() int {
 	if e.Code >= 1000 {
 		return e.Code / 100
@@ -54,6 +55,7 @@ func (e *apiError) status() int {
 	return e.Code
 }
 
+// fail returns an apiError. code is one of the constants above, or an HTTP status.
 func fail(code int, format string, args ...any) error {
 	return &apiError{code, fmt.Sprintf(format, args...)}
 }

@@ -42,6 +42,7 @@ func (g *Gate) Admit(w http.ResponseWriter, r *http.Request, hosts []string) (Us
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
 	from := peer.Addr().Unmap().WithZone("")
 	user, err := g.admit(r, from, hosts)
+
 	if hasCode(err, codeUnauthenticated) {
 		w.Header().Set("WWW-Authenticate", `Basic realm="`+g.realm+`", charset="UTF-8"`)
 		if g.o.AuthenticateToken != nil {
@@ -59,6 +60,7 @@ func (g *Gate) Readable(ctx context.Context, user User, from netip.Addr, topics 
 			return nil, accessError(err)
 		}
 	}
+
 	return slices.DeleteFunc(topics, func(topic string) bool {
 		if user.Source != nil {
 			return !granted.Unrestricted && granted.Topics[topic]&(1<<auth.Read) == 0
@@ -84,6 +86,8 @@ func (g *Gate) admit(r *http.Request, from netip.Addr, hosts []string) (User, er
 	case g.o.Authenticate != nil && scheme != "":
 		return g.userOf(g.logins.Password(r, from))
 	}
+
+	// The request has no password or token that this service accepts, so it has a certificate or is anonymous.
 	user, err := g.identify(r)
 	g.auditCertificate(r, from, user, err)
 	switch {
@@ -131,6 +135,7 @@ func (g *Gate) userOf(login *weblogin.Login[User], err error) (User, error) {
 	return login.User, nil
 }
 
+// reportLogin logs the outcome of a login with a password or a token.
 func (g *Gate) reportLogin(a weblogin.Attempt, user User, err error) {
 	switch {
 	case err == nil:

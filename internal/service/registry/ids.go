@@ -13,15 +13,20 @@ import (
 func (c *call) assignID(req *schemaRequest, k *candidate) (int32, error) {
 	context := store.ContextOf(k.subject)
 	q := adminapi.SchemaReservation{Context: context, Highest: c.store.MaxID(context), Fingerprint: c.store.Fingerprint(context, &k.content)}
+
 	if req.ID > 0 {
+		// The caller has checked, with checkImport, that an ID that is in use stands for the same schema.
 		if len(c.store.ByID(context, req.ID)) > 0 {
 			return req.ID, nil
 		}
+		// Original covers the text as it was sent, which may be formatted differently from the one that is stored.
 		original := k.content
 		original.Text = req.Text
 		q.ID, q.Original = req.ID, c.store.Fingerprint(context, &original)
 		return c.log.Reserve(c.ctx, q)
 	}
+
+	// Equal GUIDs do not prove equal content.
 	for _, id := range c.store.IDs(context, k.content.GUID()) {
 		if others := c.store.ByID(context, id); len(others) > 0 && others[0].Content().Equal(&k.content) {
 			return id, nil
@@ -39,6 +44,7 @@ func (c *call) checkReferrers(added *store.Version) error {
 		if !complete {
 			continue
 		}
+
 		// original matches if the references were already missing when the ID was reserved, so nothing is known of them.
 		q := adminapi.SchemaReservation{Context: store.ContextOf(v.Subject), ID: v.ID, Fingerprint: with, Original: original}
 		_, err := c.log.Reserve(c.ctx, q)

@@ -50,6 +50,7 @@ func (c *call) owner() string {
 	return c.user.Principal.String()
 }
 
+// budgets are the resources that requests share. keptConns counts the connections that are protected from being closed for new ones.
 type budgets struct {
 	bodies, responses, parsers, writers, keptConns *fair.Semaphore[client]
 }
@@ -97,6 +98,7 @@ func (c *call) checkSize(scope string, records store.Records) error {
 			return fail(codeTooLarge, "The schema or configuration is too large: the limit is %d bytes.", maxRecordBytes)
 		}
 	}
+
 	own := c.store.UsageOf(c.owner())
 	added := c.store.Growth(records)
 	switch {

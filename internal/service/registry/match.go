@@ -34,6 +34,7 @@ func (k *candidate) matches(d *store.Digests) bool {
 	if d.Imported != k.digests.Imported && (k.content.Type != schema.JSON || len(k.content.References) > 0) {
 		return false
 	}
+
 	// For Avro, neither the order of properties and aliases nor the inlining of references ever matters.
 	return d.Canonical == k.digests.Canonical || ((k.loose || k.content.Type == schema.Avro) && d.Normalized == k.digests.Normalized)
 }
@@ -59,6 +60,7 @@ func (c *call) admit(k *candidate, source schema.Source, importing bool, invalid
 	} else {
 		return err
 	}
+
 	if (importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)) || c.isStored(k) {
 		return nil
 	}
@@ -85,6 +87,7 @@ func (c *call) isClient(language string) bool {
 	return strings.HasPrefix(c.r.Header.Get("Confluent-Client-Version"), language+"/")
 }
 
+// isSerialized reports whether the text is a Protobuf descriptor in Base64, which has none of the punctuation of a .proto file.
 func isSerialized(content *store.Content) bool {
 	return content.Type == schema.Protobuf && !strings.ContainsAny(content.Text, ";{")
 }

@@ -56,6 +56,7 @@ func (c *call) getMode() (any, error) {
 			return modeBody{mode}, nil
 		}
 		return nil, fail(codeModeNotFound, "Subject '%s' does not have subject-level mode configured", scope)
+		// A topic that cannot be written to makes the registry read-only, whatever mode is stored.
 	case c.log.Status().ReadOnly != "":
 		return modeBody{modeReadOnly}, nil
 	}
@@ -76,14 +77,17 @@ func (c *call) setMode() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var req modeBody
 	var given store.Fields
 	if err := cmp.Or(checkName(scope), c.decode(&req), c.decode(&given)); err != nil {
 		return nil, err
 	}
+
 	if string(given["mode"]) == "null" {
 		return map[string]any{"mode": nil}, c.update(func() (store.Records, error) { return c.store.DeleteMode(scope), nil })
 	}
+
 	mode := strings.ToUpper(req.Mode)
 	if !slices.Contains([]string{modeReadWrite, modeReadOnly, modeOverride, modeImport}, mode) {
 		return nil, fail(codeInvalidMode, "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, IMPORT and null.")
@@ -94,6 +98,7 @@ func (c *call) setMode() (any, error) {
 			return nil, err
 		}
 	}
+
 	return modeBody{mode}, c.update(func() (store.Records, error) {
 		records := store.OwnedBy(c.owner(), c.store.SetMode(scope, mode))
 		if scope != "" && c.store.Mode(scope) == "" { // a full registry must not be stuck in a mode that forbids deletions
@@ -101,9 +106,11 @@ func (c *call) setMode() (any, error) {
 				return nil, err
 			}
 		}
+
 		if mode != modeImport || c.effectiveMode(scope) == modeImport || c.flag("force") {
 			return records, nil
 		}
+
 		// Unlike Confluent's registry, this keeps soft-deleted versions: records may still refer to their IDs.
 		for _, subject := range c.store.Subjects() {
 			if store.InScope(scope, subject) && c.find(subject, latest, false) != nil {
@@ -119,6 +126,7 @@ func (c *call) deleteMode() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	recursive := c.flag("recursive") && isContext(scope)
 	var deleted modeBody
 	err = c.update(func() (records store.Records, err error) {
@@ -129,6 +137,7 @@ func (c *call) deleteMode() (any, error) {
 		if deleted.Mode == "" && !recursive {
 			return nil, subjectNotFound(scope)
 		}
+
 		for _, other := range c.store.ModeScopes() {
 			if other == scope || (recursive && store.InScope(scope, other)) {
 				records = append(records, c.store.DeleteMode(other)...)
@@ -150,6 +159,7 @@ func (c *call) listContexts() (any, error) {
 			}
 		}
 	}
+
 	return page(c, slices.DeleteFunc(c.store.Contexts(), func(context string) bool {
 		return (!all && !visible[context]) || !strings.HasPrefix(context, c.query.Get("contextPrefix"))
 	})), nil
@@ -159,6 +169,7 @@ func (c *call) deleteContext() (any, error) {
 	if err := c.require(auth.AlterConfigs, ""); err != nil {
 		return nil, err
 	}
+
 	context := contextName(c.params[0])
 	return noContent{}, c.update(func() (store.Records, error) {
 		if slices.ContainsFunc(c.store.Subjects(), func(subject string) bool { return store.ContextOf(subject) == context }) {
@@ -203,6 +214,7 @@ func (c *call) takeOver() (any, error) {
 	if err := c.log.TakeOver(c.ctx, c.store.Repairs); err != nil {
 		return nil, err
 	}
+
 	c.changed = true
 	c.audit(c.allowed, "Allowed")
 	return c.status(), nil

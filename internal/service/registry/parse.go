@@ -42,8 +42,10 @@ func (p *parsedCache) put(v *store.Version, e parsedEntry) {
 	if p.entries == nil {
 		p.entries = map[*store.Version]parsedEntry{}
 	}
+
 	p.bytes += e.bytes - p.entries[v].bytes
 	delete(p.entries, v)
+
 	for other, evicted := range p.entries {
 		if p.bytes <= maxCachedBytes {
 			break
@@ -51,6 +53,7 @@ func (p *parsedCache) put(v *store.Version, e parsedEntry) {
 		p.bytes -= evicted.bytes
 		delete(p.entries, other)
 	}
+
 	p.entries[v] = e
 }
 
@@ -64,6 +67,7 @@ type resolver struct {
 	bytes        int
 }
 
+// resolve adds the schemas that the subject parent references to r.dependencies, each after those that it references itself.
 func (r *resolver) resolve(parent string, references []store.Reference) error {
 	for _, ref := range references {
 		if r.seen[ref.Name] {
@@ -73,19 +77,23 @@ func (r *resolver) resolve(parent string, references []store.Reference) error {
 			r.seen = map[string]bool{}
 		}
 		r.seen[ref.Name] = true
+
 		subject := store.Qualify(store.ContextOf(parent), ref.Subject)
 		if r.check != nil {
 			if err := r.check(subject); err != nil {
 				return err
 			}
 		}
+
 		v := r.store.Version(subject, ref.Version)
 		if v == nil {
 			return referenceNotFound(subject, ref.Version)
 		}
+
 		if r.bytes += len(v.Literal); len(r.seen) > maxReferences || r.bytes > maxDependencyBytes {
 			return fail(codeInvalidSchema, "Invalid schema: it references more than %d schemas or %d bytes", maxReferences, maxDependencyBytes)
 		}
+
 		if err := r.resolve(subject, v.References); err != nil {
 			return err
 		}
@@ -98,10 +106,12 @@ func referenceNotFound(subject string, number int32) error {
 	return fail(codeInvalidSchema, "Invalid schema: No schema reference found for subject %q and version %d", subject, number)
 }
 
+// parse parses a schema unless ctx has ended. An invalid schema is an error with codeInvalidSchema.
 func parse(ctx context.Context, source schema.Source) (*schema.Schema, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	parsed, invalid := schema.Parse(source)
 	if invalid != nil {
 		return nil, fail(codeInvalidSchema, "Invalid schema of type %s, details: %s",
@@ -115,14 +125,17 @@ func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Sc
 	if parsed := s.parsed.get(v); parsed != nil {
 		return parsed, nil
 	}
+
 	r := resolver{store: s.store}
 	if err := r.resolve(v.Subject, v.References); err != nil {
 		return nil, err
 	}
+
 	parsed, err := parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies, Lenient: true})
 	if err != nil {
 		return nil, err
 	}
+
 	s.parsed.put(v, parsedEntry{parsed, parsed.Size() + v.Size()}) // the key keeps even a deleted version alive
 	return parsed, nil
 }
@@ -133,12 +146,14 @@ func (s *Server) digests(ctx context.Context, v *store.Version) (*store.Digests,
 	if d := v.Digests.Load(); d != nil {
 		return d, nil
 	}
+
 	parsed, err := s.parseVersion(ctx, v)
 	if hasCode(err, codeInvalidSchema) {
 		return textDigests(v.Content()), nil // not kept, because a missing reference may appear
 	} else if err != nil {
 		return nil, err
 	}
+
 	v.Digests.Store(digestsOf(parsed))
 	return v.Digests.Load(), nil
 }

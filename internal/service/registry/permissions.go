@@ -47,6 +47,7 @@ func (c *call) allows(q auth.Request) bool {
 	case q.Resource == auth.Cluster:
 		return c.granted.Cluster&(1<<q.Operation) != 0
 	}
+
 	operations, known := c.granted.Topics[q.Name]
 	if !known {
 		c.undecided[q.Name] = true
@@ -66,8 +67,11 @@ func (c *call) withPermissions(rt *route, handle func() (any, error)) (any, erro
 	if c.user.Source == nil {
 		return handle()
 	}
+
 	if c.undecided == nil {
 		c.undecided, c.granted.Topics = map[string]bool{}, map[string]int32{}
+		// Most requests need only the subject in their path, so the first query includes it. canSee is called, here and below, for its
+		// effect on c.undecided. Under /schemas, the parameter is an ID or a GUID instead.
 		if len(c.params) > 0 && rt.path[0] != "schemas" {
 			c.canSee(c.resolveAlias(store.Qualify(c.context, c.params[0])))
 		}
@@ -76,11 +80,13 @@ func (c *call) withPermissions(rt *route, handle func() (any, error)) (any, erro
 			return nil, err
 		}
 	}
+
 	for round := 1; ; round++ {
 		result, err := handle()
 		if len(c.undecided) == 0 {
 			return result, err
 		}
+
 		if round == maxPermissionRounds {
 			for _, subject := range c.store.Subjects() {
 				c.canSee(subject)
@@ -98,6 +104,7 @@ func (c *call) fetchPermissions() error {
 	if err != nil {
 		return accessError(err)
 	}
+
 	c.granted.Unrestricted, c.granted.Cluster = found.Unrestricted, found.Cluster
 	for topic := range c.undecided {
 		c.granted.Topics[topic] = found.Topics[topic]
@@ -123,12 +130,14 @@ func (c *call) checkReferencesVisible(v *store.Version) error {
 	if c.isUnrestricted() {
 		return nil
 	}
+
 	hidden := false
 	r := resolver{store: c.store, check: func(subject string) error {
-		hidden = !c.canSee(subject) || hidden
+		hidden = !c.canSee(subject) || hidden // canSee comes first, so that one attempt collects all undecided topics
 		return nil
 	}}
 	_ = r.resolve(v.Subject, v.References) // parsing fails at the same reference, and reports it
+
 	if hidden {
 		return fail(codeForbidden, "%s is denied operation %s on a subject that this schema references.", c.user.Principal, auth.Describe)
 	}

@@ -31,18 +31,21 @@ type schemaRequest struct {
 	parsed *schema.Schema
 }
 
+// schemaRequest decodes and validates the body of the request, and fills in its defaults.
 func (c *call) schemaRequest() (*schemaRequest, error) {
 	req := &schemaRequest{}
 	if err := c.decode(req); err != nil {
 		return nil, err
 	}
+
 	if len(req.TagsToAdd)+len(req.TagsToRemove) > 0 || req.PropagateTags {
 		return nil, fail(codeInvalidSchema, "Editing inline tags is not supported: put the tags in the schema or its metadata.")
 	}
 	if req.Version < latest {
 		return nil, fail(codeInvalidVersion, "The specified version '%d' is not a valid version id.", req.Version)
 	}
-	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil)
+
+	req.Type, req.Metadata = cmp.Or(req.Type, schema.Avro), req.Metadata.Merge(nil) // Merge sorts the sets
 	config := c.effectiveConfig(c.resolveAlias(store.Qualify(c.context, c.params[0])))
 	return req, completeRuleSet(req.RuleSet, !isOff(config.ValidateRules))
 }
@@ -66,12 +69,14 @@ type candidate struct {
 func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candidate, error) {
 	k := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
 	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
+
 	if strings.TrimSpace(req.Text) == "" {
 		if previous == nil || !adding || importing || (req.Metadata == nil && req.RuleSet == nil) {
 			return nil, fail(codeInvalidSchema, "Empty schema")
 		}
 		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
 	}
+
 	normalize := c.flag("normalize") || (k.config.Normalize != nil && *k.config.Normalize)
 	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
 	serialized := isSerialized(&k.content)
@@ -79,8 +84,9 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	if err := c.parseCandidate(req, k, adding, importing); err != nil {
 		return nil, err
 	}
+
 	switch {
-	case k.parsed == nil:
+	case k.parsed == nil: // the text cannot be parsed, so it is stored as it was sent
 	case importing && k.content.Type == schema.Protobuf && !serialized:
 		// The text is kept, and with it the GUID, however the exporting registry formats Protobuf.
 	case normalize && !importing:
@@ -91,6 +97,7 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	if !importing && k.parsed != nil && k.parsed.CountsMapEntries() {
 		k.content.Text += countedNote
 	}
+
 	if !importing {
 		k.inherit(previous)
 	}
@@ -114,6 +121,7 @@ func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importin
 	if err != nil {
 		return err
 	}
+
 	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&k.content)
 	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
 		source.SkipMapEntries != req.source.SkipMapEntries || !slices.Equal(source.Dependencies, req.source.Dependencies) {
@@ -124,6 +132,7 @@ func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importin
 		}
 		req.source = source
 	}
+
 	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
 	return nil
 }
@@ -145,6 +154,7 @@ func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error)
 		}
 		k.content.References[i].Version = v.Number
 	}
+
 	r := resolver{store: c.store, check: func(subject string) error { return c.require(auth.Describe, subject) }}
 	err := r.resolve(k.subject, k.content.References)
 	return schema.Source{Type: k.content.Type, Text: k.content.Text, Dependencies: r.dependencies}, err
@@ -171,6 +181,7 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 		return v.RuleSet().Equal(content.RuleSet) &&
 			v.Metadata().WithProperty(versionProperty, "").Equal(content.Metadata.WithProperty(versionProperty, ""))
 	}
+
 	for _, v := range slices.Backward(versions) {
 		if err := c.ctx.Err(); err != nil {
 			return nil, err
@@ -179,10 +190,12 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 			(pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number)))) {
 			continue
 		}
+
 		d, err := c.digests(c.ctx, v)
 		if err != nil {
 			return nil, err
 		}
+
 		if k.matches(d) && (annotatedAs(v, &k.content) || (literal && annotatedAs(v, &req.Content))) && !c.isShadowed(v, d) {
 			if !annotated || (identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet)) {
 				return v, nil
@@ -230,10 +243,12 @@ func (c *call) findSchema() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	req, err := c.schemaRequest()
 	if err != nil {
 		return nil, err
 	}
+
 	var invalid error
 	for i, other := range c.searchPath(subject) {
 		k, err := c.prepare(req, other, false)
@@ -245,12 +260,14 @@ func (c *call) findSchema() (any, error) {
 		} else if err != nil {
 			return nil, err
 		}
+
 		if v, err := c.existing(req, k, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
 			return nil, err
 		} else if v != nil {
 			return c.render(v, view{subject: true, id: true})
 		}
 	}
+
 	return nil, cmp.Or(invalid, c.notFound(subject, c.flag("deleted"), fail(codeSchemaNotFound, "Schema not found")))
 }
 
@@ -263,10 +280,12 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 	if err := checkName(subject); err != nil {
 		return nil, nil, err
 	}
+
 	k, err := c.prepare(req, subject, true)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	versions := filterDeleted(c.store.Versions(subject), false)
 	if req.Version != 0 {
 		versions = nil
@@ -278,12 +297,14 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 	if req.ID > 0 {
 		versions = slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return v.ID != req.ID })
 	}
+
 	config := &k.config
 	literal := config.DefaultMetadata == nil && config.OverrideMetadata == nil && config.DefaultRuleSet == nil && config.OverrideRuleSet == nil
 	v, err := c.existing(req, k, versions, literal)
 	return k, v, err
 }
 
+// register returns the version that has the requested schema, which it adds if necessary.
 func (c *call) register() (any, error) {
 	// Serializers register their schema at every start, which needs neither the writer nor a writable topic.
 	var v *store.Version
@@ -294,6 +315,7 @@ func (c *call) register() (any, error) {
 		}
 		return err
 	})
+
 	if err == nil && v == nil {
 		err = withSlot(c.ctx, c.writers, c.client(), func() (err error) {
 			v, err = c.registerNew()
@@ -303,6 +325,7 @@ func (c *call) register() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return c.render(v, view{subject: true, id: true})
 }
 
@@ -312,9 +335,11 @@ func (c *call) registerNew() (v *store.Version, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := c.compute(func() error { return c.rehearse(req) }); err != nil {
 		return nil, err
 	}
+
 	var k *candidate
 	var number int32
 	err = c.write(func() (records store.Records, err error) {
@@ -324,6 +349,8 @@ func (c *call) registerNew() (v *store.Version, err error) {
 		records, number, err = c.add(req, k)
 		return records, err
 	})
+
+	// Unless the version existed, the write has added it, and has been applied by now.
 	if err == nil && v == nil {
 		if v = c.store.Version(k.subject, number); v == nil {
 			err = versionNotFound(number) // it has already been deleted again
@@ -339,6 +366,7 @@ func (c *call) rehearse(req *schemaRequest) error {
 	if err == nil && v == nil && !c.flag("force") && c.effectiveMode(k.subject) == modeReadWrite {
 		_, _ = c.incompatibilities(k, filterDeleted(c.store.Versions(k.subject), false)) // the writer reaches the verdict
 	}
+
 	return cmp.Or(err, c.ctx.Err())
 }
 
@@ -347,6 +375,7 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 	if err := c.checkWritable(k.subject); err != nil {
 		return nil, 0, err
 	}
+
 	all, importing := c.store.Versions(k.subject), c.effectiveMode(k.subject) == modeImport
 	number = 1
 	if len(all) > 0 {
@@ -356,6 +385,7 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 	for !importing && len(c.store.Referrers(&store.Version{Subject: k.subject, Number: number})) > 0 {
 		number++
 	}
+
 	id := req.ID
 	switch {
 	case importing && id <= 0:
@@ -380,15 +410,18 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 	if err != nil {
 		return nil, 0, err
 	}
-	if number < 1 {
+	if number < 1 { // it has overflowed
 		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
 	}
+
+	// The size is checked first, so that a rejected schema does not use up an ID.
 	if err := c.checkSize(k.subject, store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))); err != nil {
 		return nil, 0, err
 	}
 	if id, err = c.assignID(req, k); err != nil {
 		return nil, 0, err
 	}
+
 	records = store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))
 	for _, v := range all {
 		// As in Confluent's registry, the new version replaces a soft-deleted one of the same schema.
@@ -396,6 +429,7 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 			records = append(records, c.store.Remove(v)...)
 		}
 	}
+
 	return records, number, nil
 }
 
@@ -409,6 +443,7 @@ func (c *call) checkImport(k *candidate, number, id int32) error {
 	} else if v.ID != id {
 		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, k.subject, v.ID)
 	}
+
 	others := c.store.ByID(context, id)
 	if len(others) == 0 {
 		if c.store.RetiredForOther(context, id, k.content.GUID()) {
@@ -417,10 +452,13 @@ func (c *call) checkImport(k *candidate, number, id int32) error {
 		}
 		return nil
 	}
+
 	d, err := c.digests(c.ctx, others[0])
 	if err != nil {
 		return err
 	}
+
+	// The same schema may be formatted differently, and an ID must have only one text.
 	if d.Canonical == k.digests.Canonical {
 		k.content.Text = others[0].Text()
 	}

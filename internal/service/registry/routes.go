@@ -37,6 +37,7 @@ func routes() (all []route) {
 		all = append(all, route{method, strings.FieldsFunc(path, func(r rune) bool { return r == '/' }), f, handle})
 	}
 	constant := func(v any) func(*call) (any, error) { return func(*call) (any, error) { return v, nil } }
+
 	add("GET /schemas/ids/{}", cached, (*call).getByID)
 	add("GET /schemas/ids/{}/schema", cached, (*call).getTextByID)
 	add("GET /schemas/ids/{}/subjects", current, (*call).listSubjectsOfID)
@@ -79,7 +80,7 @@ func routes() (all []route) {
 
 // match finds the route of a request, and sets the call's path parameters and context.
 func (c *call) match() (*route, error) {
-	segments := make([]string, 0, 8)
+	segments := make([]string, 0, 8) // the capacity also limits the path, and exceeds that of any route
 	for segment := range strings.SplitSeq(c.r.URL.EscapedPath(), "/") {
 		if text, err := url.PathUnescape(segment); err != nil || len(segments) == cap(segments) {
 			return nil, statusError(http.StatusNotFound)
@@ -87,16 +88,19 @@ func (c *call) match() (*route, error) {
 			segments = append(segments, text)
 		}
 	}
+
 	if len(segments) > 2 && segments[0] == "contexts" {
 		c.context, c.prefixed, segments = contextName(segments[1]), true, segments[2:]
 		if strings.Contains(c.context, ":") {
 			return nil, fail(http.StatusBadRequest, "A context name cannot contain a colon.")
 		}
 	}
+
 	method, status := c.r.Method, http.StatusNotFound
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
+
 	for i := range c.routes {
 		rt := &c.routes[i]
 		if !slices.EqualFunc(rt.path, segments, func(pattern, segment string) bool { return pattern == segment || pattern == "{}" }) {
@@ -106,6 +110,7 @@ func (c *call) match() (*route, error) {
 		if rt.method != method {
 			continue
 		}
+
 		for j, pattern := range rt.path {
 			if pattern == "{}" {
 				c.params = append(c.params, segments[j])

@@ -35,8 +35,10 @@ func appendVersion(b []byte, v *store.Version, w view) []byte {
 	if w.id {
 		b = append(strconv.AppendInt(append(b, `"id":`...), int64(v.ID), 10), ',')
 	}
+
 	b = v.GUID.Append(append(b, `"guid":"`...))
 	b = store.AppendString(append(b, `","schemaType":`...), string(v.Type))
+
 	if w.references == nil {
 		w.references = v.References
 	}
@@ -49,9 +51,11 @@ func appendVersion(b []byte, v *store.Version, w view) []byte {
 	if rules := v.RuleSet(); rules != nil {
 		b = append(append(b, `,"ruleSet":`...), store.Marshal(rules)...)
 	}
+
 	b = append(append(b, `,"schema":`...), cmp.Or(w.literal, v.Literal)...)
 	b = strconv.AppendInt(append(b, `,"ts":`...), v.Timestamp, 10)
 	b = strconv.AppendBool(append(b, `,"deleted":`...), v.Deleted)
+
 	return append(append(b, w.extra...), '}')
 }
 
@@ -64,12 +68,14 @@ func (c *call) render(v *store.Version, w view) (any, error) {
 		}
 		w.literal = string(store.Marshal(text))
 	}
+
 	if strings.EqualFold(c.query.Get("referenceFormat"), "qualified") {
 		for _, r := range v.References {
 			r.Subject = store.Qualify(store.ContextOf(v.Subject), r.Subject)
 			w.references = append(w.references, r)
 		}
 	}
+
 	return rawBody(appendVersion(nil, v, w)), nil
 }
 
@@ -82,17 +88,20 @@ func (c *call) formatted(v *store.Version) (string, error) {
 	if resolved := v.Type == schema.Avro && format == "resolved" && len(v.References) > 0; !serialized && !resolved && !plain {
 		return v.Text(), nil
 	}
+
 	if v.Type == schema.Avro { // the other formats do not include the referenced schemas
 		if err := c.checkReferencesVisible(v); err != nil {
 			return "", err
 		}
 	}
+
 	parsed, err := c.parseVersion(c.ctx, v)
 	if hasCode(err, codeInvalidSchema) && c.r.Method == http.MethodPost {
 		return v.Text(), nil // a registration or a lookup must still return the ID
 	} else if err != nil {
 		return "", err
 	}
+
 	if serialized {
 		return c.serialized(v, parsed), nil
 	}
@@ -109,6 +118,7 @@ func (c *call) versionsOfID() ([]*store.Version, error) {
 	if err != nil {
 		return nil, statusError(http.StatusNotFound)
 	}
+
 	subject := c.resolveAlias(store.Qualify(c.context, c.query.Get("subject")))
 	context, name := store.Split(subject)
 	versions := c.store.ByID(context, int32(id))
@@ -125,6 +135,7 @@ func (c *call) versionsOfID() ([]*store.Version, error) {
 			}
 		}
 	}
+
 	return c.visible(versions)
 }
 
@@ -136,6 +147,7 @@ func (c *call) visible(versions []*store.Version) ([]*store.Version, error) {
 	if c.isUnrestricted() {
 		return versions, nil
 	}
+
 	allowed := slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return !c.canSee(v.Subject) })
 	if len(allowed) == 0 {
 		return nil, c.denyID(versions[0])
@@ -148,6 +160,7 @@ func (c *call) getByID() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	w := view{subject: c.query.Has("subject")}
 	if c.flag("fetchMaxId") {
 		w.extra = `,"maxId":` + strconv.Itoa(int(c.store.MaxID(store.ContextOf(versions[0].Subject))))
@@ -202,6 +215,7 @@ func (c *call) versionsOfGUID() (found []*store.Version) {
 	if !ok {
 		return nil
 	}
+
 	for _, context := range c.store.Contexts() {
 		for _, id := range c.store.IDs(context, guid) {
 			found = append(found, c.store.ByID(context, id)...)
@@ -223,6 +237,7 @@ func (c *call) listIDsOfGUID() (any, error) {
 		Context string `json:"context"`
 		ID      int32  `json:"id"`
 	}
+
 	ids := []contextID{}
 	for _, v := range c.versionsOfGUID() {
 		if c.canSee(v.Subject) {
@@ -255,6 +270,7 @@ func (c *call) listSchemas() (any, error) {
 			aliases[target] = slices.DeleteFunc(aliases[target], func(alias string) bool { return !matches(alias) || !c.canSee(alias) })
 		}
 	}
+
 	var found []*store.Version
 	for _, subject := range c.store.Subjects() {
 		if (!matches(subject) && len(aliases[subject]) == 0) || !c.canSee(subject) {
@@ -270,6 +286,7 @@ func (c *call) listSchemas() (any, error) {
 			}
 		}
 	}
+
 	return jsonArray(func(yield func([]byte) bool) {
 		var b []byte
 		for _, v := range page(c, found) {

@@ -114,6 +114,7 @@ func New(o Options) (*Server, error) {
 	o.Topic = cmp.Or(o.Topic, Topic)
 	o.Stored = cmp.Or(o.Stored, defaultBudget())
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+
 	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
 		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
 	}
@@ -123,6 +124,7 @@ func New(o Options) (*Server, error) {
 	if o.ReplicationFactor == nil {
 		o.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
 	}
+
 	s := &Server{
 		o: o, store: store.New(), budgets: newBudgets(o.MaxConns), routes: routes(),
 	}
@@ -132,6 +134,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.log = topiclog.New(topiclog.Options{Topic: o.Topic, Client: o.Client, ReplicationFactor: o.ReplicationFactor, Now: o.Now, Log: o.Log},
 		s.store)
+
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.gate = NewGate(s.ctx, "Schema Registry", o)
 	return s, nil
@@ -147,11 +150,13 @@ func (s *Server) Listen(a web.Address) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	hosts := append([]string{a.Host}, s.o.Hosts...)
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) })
 	if next := serve; s.o.Intercept != nil {
 		serve = func(w http.ResponseWriter, r *http.Request) { s.o.Intercept(w, r, next) }
 	}
+
 	l.Serve(s.ctx, serve)
 	s.listeners = append(s.listeners, l)
 	return l.Address().String(), nil
@@ -168,7 +173,7 @@ func (s *Server) Preload() {
 				return
 			}
 			s.o.Log.Warn("The schema registry has not loaded its schemas yet", "err", err)
-			<-ctx.Done()
+			<-ctx.Done() // a failure can be immediate, and must not be retried at once
 			cancel()
 		}
 	})
@@ -200,6 +205,7 @@ func (s *Server) HasSubjects(ctx context.Context, topic string) (bool, error) {
 	if err := s.log.CatchUp(ctx); err != nil && !s.log.Loaded() {
 		return false, err
 	}
+
 	live := func(v *store.Version) bool { return !v.Deleted }
 	for _, key := range []bool{false, true} {
 		if slices.ContainsFunc(s.store.Versions(s.resolveAlias(schema.TopicSubject(topic, key))), live) {
@@ -218,6 +224,7 @@ func (s *Server) Lookup(ctx context.Context, id schema.ID, subject func(*schema.
 			return found, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.log.CatchUp(ctx); err != nil {
@@ -226,16 +233,19 @@ func (s *Server) Lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	return s.lookup(ctx, id, subject)
 }
 
+// lookup is Lookup on the state in memory.
 func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error) {
 	ids := []int32{id.Number}
 	if id.GUID != (store.GUID{}) {
 		ids = s.store.IDs(store.DefaultContext, id.GUID)
 	}
+
 	for _, number := range ids {
 		versions := s.store.ByID(store.DefaultContext, number)
 		if len(versions) == 0 {
 			continue
 		}
+
 		parsed := s.parsed.get(versions[0])
 		var err error
 		if parsed == nil {
@@ -249,6 +259,7 @@ func (s *Server) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 		} else if err != nil {
 			return nil, err
 		}
+
 		wanted := s.resolveAlias(subject(parsed))
 		for _, v := range versions {
 			if v.Subject == wanted && !v.Deleted {
@@ -277,6 +288,7 @@ type transport struct {
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, sink := io.Pipe()
 	w := &pipedResponse{PipeWriter: sink, header: http.Header{}, status: make(chan int, 1)}
+
 	stop := context.AfterFunc(r.Context(), func() { sink.CloseWithError(r.Context().Err()) })
 	go func() {
 		t.s.serve(w, r, t.user, t.from)
@@ -286,6 +298,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			r.Body.Close()
 		}
 	}()
+
+	// The response is returned as soon as it has a status. The handler then writes the body while the caller reads it.
 	status := <-w.status
 	return &http.Response{
 		StatusCode: status, Status: fmt.Sprint(status, " ", http.StatusText(status)), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,

@@ -64,16 +64,19 @@ func (k *candidate) validateFields(earlier []*store.Version) (reasons []string, 
 	if !isOn(k.config.ValidateFields) {
 		return nil, nil
 	}
+
 	add := func(format, name string) {
 		if len(reasons) < schema.MaxReasons {
 			reasons = append(reasons, fmt.Sprintf(format, limit.Abbreviate(name)))
 		}
 	}
+
 	reserved := reservedFields(k.content.Metadata)
 	var fields []string
 	if k.parsed != nil {
 		fields = k.parsed.FieldNames()
 	}
+
 	for _, name := range fields {
 		if k.content.Type == schema.JSON && strings.HasPrefix(name, "$$") {
 			return nil, fail(codeInvalidSchema, "Invalid schema: validateFields forbids the prefix $$ of property %s", limit.Abbreviate(name))
@@ -82,6 +85,7 @@ func (k *candidate) validateFields(earlier []*store.Version) (reasons []string, 
 			add("The new schema declares the reserved field %s.", name)
 		}
 	}
+
 	if len(earlier) > 0 {
 		for _, name := range slices.Sorted(maps.Keys(reservedFields(earlier[len(earlier)-1].Metadata()))) {
 			if !reserved[name] {

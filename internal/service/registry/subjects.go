@@ -59,6 +59,7 @@ func (c *call) versionNumber() (int32, error) {
 	if strings.EqualFold(text, "latest") {
 		return latest, nil
 	}
+
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || (n < 1 && n != latest) {
 		return 0, fail(codeInvalidVersion, "The specified version '%s' is not a valid version id. Allowed values are between [1, 2^31-1] "+
@@ -85,6 +86,7 @@ func (s *Server) find(subject string, number int32, includeDeleted bool) *store.
 		}
 		return nil
 	}
+
 	for _, v := range slices.Backward(s.store.Versions(subject)) {
 		if !v.Deleted {
 			return v
@@ -106,7 +108,7 @@ func (c *call) notFound(subject string, includeDeleted bool, otherwise error) er
 func (c *call) searchPath(subject string) []string {
 	path := []string{subject}
 	if store.ContextOf(subject) == store.DefaultContext {
-		for _, context := range c.store.Contexts()[1:] {
+		for _, context := range c.store.Contexts()[1:] { // the first is the default context
 			if other := store.Join(context, subject); len(c.store.Versions(other)) > 0 && c.canSee(other) {
 				path = append(path, other)
 			}
@@ -125,6 +127,7 @@ func (c *call) pathVersion(includeDeleted bool) (*store.Version, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, candidate := range c.searchPath(subject) {
 		if v := c.find(candidate, number, includeDeleted); v != nil {
 			return v, nil
@@ -146,10 +149,12 @@ func (c *call) listVersions() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, onlyDeleted, negative := c.flag("deleted"), c.flag("deletedOnly"), c.flag("deletedAsNegative")
 	if err := c.notFound(subject, all || onlyDeleted, nil); err != nil {
 		return nil, err
 	}
+
 	var numbers []int32
 	for _, v := range filterDeleted(c.store.Versions(subject), all || onlyDeleted || negative) {
 		if negative && v.Deleted {
@@ -183,6 +188,7 @@ func (c *call) listReferrers() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ids []int32
 	for _, referrer := range filterDeleted(c.store.Referrers(v), c.flag("deleted")) {
 		if c.canSee(referrer.Subject) {
@@ -199,6 +205,7 @@ func (c *call) findByMetadata() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	keys, values := c.query["key"], c.query["value"]
 	for _, v := range slices.Backward(filterDeleted(c.store.Versions(subject), c.flag("deleted"))) {
 		metadata := v.Metadata()
@@ -239,6 +246,7 @@ func (c *call) deleteVersion() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	permanent := c.flag("permanent")
 	var deleted int32
 	err = c.update(func() (store.Records, error) {
@@ -246,6 +254,7 @@ func (c *call) deleteVersion() (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		v := c.find(subject, number, true)
 		switch {
 		case v == nil:
@@ -257,12 +266,15 @@ func (c *call) deleteVersion() (any, error) {
 			return nil, fail(codeVersionNotSoftDeleted, "Subject '%s' Version %d was not deleted first before being permanently deleted",
 				subject, v.Number)
 		}
+
 		if err := c.checkWritable(subject); err != nil {
 			return nil, err
 		}
+		// A soft-deleted referrer prevents only a permanent deletion, because its ID can still be looked up.
 		if err := c.checkUnreferenced([]*store.Version{v}, func(r *store.Version) bool { return permanent || !r.Deleted }); err != nil {
 			return nil, err
 		}
+
 		deleted = v.Number
 		if permanent {
 			return c.purge(subject, v), nil
@@ -280,6 +292,7 @@ func (c *call) deleteSubject() (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		all := c.store.Versions(subject)
 		live := filterDeleted(all, false)
 		switch {
@@ -290,18 +303,22 @@ func (c *call) deleteSubject() (any, error) {
 		case len(live) > 0 && permanent:
 			return nil, fail(codeSubjectNotSoftDeleted, "Subject '%s' was not deleted first before being permanently deleted", subject)
 		}
+
 		if err := c.checkWritable(subject); err != nil {
 			return nil, err
 		}
 		affected := filterDeleted(all, permanent)
+		// References from within the subject are deleted with it. Other soft-deleted referrers prevent only a permanent deletion.
 		counts := func(r *store.Version) bool { return r.Subject != subject && (permanent || !r.Deleted) }
 		if err := c.checkUnreferenced(affected, counts); err != nil {
 			return nil, err
 		}
-		deleted = deleted[:0]
+
+		deleted = deleted[:0] // this function may be called again
 		for _, v := range affected {
 			deleted = append(deleted, v.Number)
 		}
+
 		if permanent {
 			return c.purge(subject, all...), nil
 		}

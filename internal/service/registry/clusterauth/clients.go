@@ -65,6 +65,7 @@ func (cs *clients) get(login credentials, connect func(credentials) (*kgo.Client
 	if cs.closed {
 		return nil, nil, kgo.ErrClientClosed
 	}
+
 	c := cs.byLogin[login]
 	if c == nil {
 		client, err := connect(login)
@@ -78,13 +79,14 @@ func (cs *clients) get(login credentials, connect func(credentials) (*kgo.Client
 		}
 		cs.byLogin[login] = c
 	}
+
 	c.requests++
 	return c.Client, func() {
 		cs.mu.Lock()
 		defer cs.mu.Unlock()
 		c.requests--
 		if len(cs.byLogin) > maxIdleClients {
-			c.idle.Reset(0)
+			c.idle.Reset(0) // too many clients are open to keep this one
 		} else {
 			c.idle.Reset(idleTime)
 		}
@@ -98,6 +100,7 @@ func (cs *clients) closeIfIdle(login credentials, c *sharedClient) {
 		delete(cs.byLogin, login)
 	}
 	cs.mu.Unlock()
+
 	if idle {
 		c.Close()
 	}
@@ -108,6 +111,7 @@ func (cs *clients) close() {
 	all := cs.byLogin
 	cs.byLogin, cs.closed = nil, true
 	cs.mu.Unlock()
+
 	for _, c := range all {
 		c.idle.Stop()
 		c.Close()

@@ -103,10 +103,12 @@ func (k *Cluster) logIn(ctx context.Context, login credentials) (registry.User, 
 		return registry.User{}, err
 	}
 	defer client.Close()
+
 	answer, err := k.ask(ctx, client, adminapi.PermissionsQuery{})
 	if err != nil {
 		return registry.User{}, login.classify(err)
 	}
+
 	user := registry.User{Principal: auth.User(login.user), Source: source{k: k, login: login}}
 	if answer.Principal != "" {
 		user.Principal, err = auth.ParsePrincipal(answer.Principal)
@@ -156,18 +158,22 @@ func (s source) Permissions(ctx context.Context, from netip.Addr, topics []strin
 	return found, err
 }
 
+// query asks the brokers for the permissions, with as many queries as the topics need.
 func (s source) query(ctx context.Context, from netip.Addr, topics []string) (found registry.Permissions, _ error) {
 	client, release, err := s.k.clients.get(s.login, s.k.connect)
 	if err != nil {
 		return found, err
 	}
 	defer release()
+
 	q := adminapi.PermissionsQuery{User: s.user}
 	if from.IsValid() {
 		q.Host = from.String()
 	}
+
 	topics = slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return len(name) > maxNameBytes })
 	found.Topics = make(map[string]int32, len(topics))
+	// One query is sent even without topics, for the permissions on the cluster.
 	for first := true; first || len(topics) > 0; first = false {
 		q.Topics, topics = nextBatch(topics)
 		answer, err := s.k.ask(ctx, client, q)
@@ -182,6 +188,7 @@ func (s source) query(ctx context.Context, from netip.Addr, topics []string) (fo
 			return found, fmt.Errorf("the broker returned %d results for %d topics", len(answer.Topics), len(q.Topics))
 		}
 		found.Cluster = answer.Cluster
+
 		for i, name := range q.Topics {
 			found.Topics[name] = answer.Topics[i]
 		}

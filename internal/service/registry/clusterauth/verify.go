@@ -20,6 +20,7 @@ func (k *Cluster) VerifyPassword(ctx context.Context, name, password string) (sa
 	for _, mechanism := range k.mechanisms {
 		login := credentials{mechanism, name, password}
 		err := k.withSeed(ctx, login, func(ctx context.Context, broker *kgo.Broker) error {
+			// Any request makes the client log in. An empty list asks for no topics, whereas nil would ask for all.
 			_, err := broker.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 			return err
 		})
@@ -56,6 +57,7 @@ func (k *Cluster) withSeed(ctx context.Context, login credentials, f func(contex
 		return err
 	}
 	defer client.Close()
+
 	seeds, first := client.SeedBrokers(), int(k.seed.Load())
 	for attempt := range len(seeds) {
 		i := (first + attempt) % len(seeds)

@@ -44,6 +44,7 @@ func decodeAll(records []*kgo.Record) []decoded {
 // Apply applies records of the topic. Malformed records are reported to Skipped, and those of unknown types are ignored.
 func (s *Store) Apply(records []*kgo.Record) {
 	all := decodeAll(records)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, r := range records {
@@ -53,22 +54,26 @@ func (s *Store) Apply(records []*kgo.Record) {
 	}
 }
 
+// apply applies one record. The caller holds the write lock.
 func (s *Store) apply(r *kgo.Record, d *decoded) error {
 	if d.keyErr != nil {
 		return d.keyErr
 	}
+
 	k := d.key
 	switch k.kind {
 	case schemaRecord, configRecord, modeRecord, contextRecord:
 		s.trackSpelling(k, d.spelling, r.Value == nil)
-	case deleteSubjectRecord, clearSubjectRecord, noopRecord:
+	case deleteSubjectRecord, clearSubjectRecord, noopRecord: // this package writes no tombstones for these, so their spellings do not matter
 	default:
 		return nil
 	}
+
 	if r.Value == nil {
 		s.applyTombstone(k)
 		return nil
 	}
+
 	if k.kind == schemaRecord {
 		v, err := d.version, d.versionErr
 		c := s.context(ContextOf(k.subject))
@@ -80,11 +85,13 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 		}
 		return err
 	}
+
 	raw := string(r.Value)
 	value, err := parseObject(raw)
 	if err != nil {
 		return err
 	}
+
 	switch k.kind {
 	case configRecord:
 		config := Config{raw: raw}
@@ -108,6 +115,8 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 			c.changedAt = r.Offset
 		}
 	}
+
+	// A version is charged by index instead. A noopRecord with a context is a retired ID, which has does not cover.
 	if s.has(k) || (k.kind == noopRecord && k.subject != "") {
 		s.recharge(k, chargeOf(k, raw))
 	}
@@ -160,6 +169,7 @@ func (s *Store) trackSpelling(k key, spelling string, tombstone bool) {
 			live = []string{string(s.scratch)}
 		}
 	}
+
 	live = slices.DeleteFunc(live, func(other string) bool { return other == spelling })
 	if !tombstone {
 		live = append(live, spelling)
@@ -168,6 +178,7 @@ func (s *Store) trackSpelling(k key, spelling string, tombstone bool) {
 	if len(live) == 0 {
 		delete(s.spellings, k)
 	}
+
 	delete(s.halfDeleted, k)
 	if tombstone && len(live) > 0 {
 		s.halfDeleted[k] = true
@@ -215,6 +226,7 @@ func (s *Store) softDelete(subject string, last int32) {
 	versions := slices.Clone(s.subjects[subject])
 	for i, v := range versions {
 		if v.Number <= last && !v.Deleted {
+			// Versions are immutable, because readers hold them without the lock.
 			deleted := *v
 			deleted.Deleted, versions[i] = true, &deleted
 			s.unindex(v)
@@ -235,10 +247,12 @@ func (s *Store) clear(scope string) {
 	}
 }
 
+// referenceKey returns the key of the version that one of v's references names.
 func (v *Version) referenceKey(r Reference) key {
 	return key{schemaRecord, Qualify(ContextOf(v.Subject), r.Subject), r.Version}
 }
 
+// index adds a version to the lookups by ID, by GUID and by reference, and charges its owner.
 func (s *Store) index(v *Version) {
 	c := s.context(ContextOf(v.Subject))
 	others := c.byID[v.ID]
@@ -246,9 +260,11 @@ func (s *Store) index(v *Version) {
 	if len(others) == 0 {
 		delete(c.retired, v.ID)
 	}
+
 	if ids := c.byGUID[v.GUID]; !slices.Contains(ids, v.ID) {
 		c.byGUID[v.GUID] = append(ids, v.ID)
 	}
+
 	for _, r := range v.References {
 		target := v.referenceKey(r)
 		if s.referrers[target] == nil {
@@ -256,9 +272,11 @@ func (s *Store) index(v *Version) {
 		}
 		s.referrers[target][v.key()] = true
 	}
+
 	s.account(v.charge, 1)
 }
 
+// unindex reverses index. It retires the version's ID if no other version has it.
 func (s *Store) unindex(v *Version) {
 	c := s.context(ContextOf(v.Subject))
 	others := without(c.byID[v.ID], slices.Index(c.byID[v.ID], v))
@@ -267,6 +285,7 @@ func (s *Store) unindex(v *Version) {
 		delete(c.byID, v.ID)
 		c.retired[v.ID] = v.GUID
 	}
+
 	if !slices.ContainsFunc(others, func(other *Version) bool { return other.GUID == v.GUID }) {
 		ids := c.byGUID[v.GUID]
 		c.byGUID[v.GUID] = without(ids, slices.Index(ids, v.ID))
@@ -274,6 +293,7 @@ func (s *Store) unindex(v *Version) {
 			delete(c.byGUID, v.GUID)
 		}
 	}
+
 	for _, r := range v.References {
 		target := v.referenceKey(r)
 		delete(s.referrers[target], v.key())
@@ -281,6 +301,7 @@ func (s *Store) unindex(v *Version) {
 			delete(s.referrers, target)
 		}
 	}
+
 	s.account(v.charge, -1)
 	s.generation.Add(1)
 }

@@ -32,6 +32,7 @@ func (s *Store) erase(k key) (records Records) {
 	return records
 }
 
+// retire returns the record that keeps an ID from being reused after compaction has removed its versions.
 func (s *Store) retire(contextName string, id int32, guid GUID) Records {
 	return s.write(key{noopRecord, contextName, id}, map[string]string{"guid": guid.String()})
 }
@@ -40,11 +41,13 @@ func (s *Store) retire(contextName string, id int32, guid GUID) Records {
 func (s *Store) Register(subject string, number, id int32, content Content) (records Records) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	if k := (key{kind: contextRecord, subject: ContextOf(subject)}); k.subject != DefaultContext && !s.has(k) {
 		records = s.write(k, map[string]string{"tenant": "default", "context": k.subject})
 	}
+
 	if content.Type == schema.Avro {
-		content.Type = ""
+		content.Type = "" // Avro is the default, and is left out
 	}
 	return append(records, s.write(key{schemaRecord, subject, number}, struct {
 		Subject string `json:"subject"`
@@ -87,6 +90,7 @@ func (s *Store) Purge(versions ...*Version) Records {
 	records := s.Remove(versions...)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	type contextID struct {
 		context string
 		id      int32
@@ -106,6 +110,7 @@ func (s *Store) Purge(versions ...*Version) Records {
 func (s *Store) UpdateConfig(scope string, changes Fields) (Records, Config) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	fields := fieldsOf(s.configs[scope].raw)
 	for name, value := range changes {
 		fields[name] = value
@@ -116,6 +121,7 @@ func (s *Store) UpdateConfig(scope string, changes Fields) (Records, Config) {
 	if scope != "" {
 		fields["subject"] = Marshal(scope)
 	}
+
 	records := s.write(key{kind: configRecord, subject: scope}, fields)
 	var result Config
 	_ = json.Unmarshal(records[0].Value, &result) // both the stored and the new fields have been validated
@@ -158,11 +164,13 @@ func (s *Store) delete(k key) Records {
 func (s *Store) Repairs() (records Records) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	for k := range s.halfDeleted {
 		if len(records) < maxRepairs {
 			records = append(records, s.erase(k)...)
 		}
 	}
+
 	for name, c := range s.contexts {
 		if c.maxID > 0 && len(c.byID[c.maxID]) == 0 {
 			records = append(records, s.retire(name, c.maxID, c.retired[c.maxID])...)

@@ -96,10 +96,12 @@ func (c *Content) appendAnnotations(b []byte) []byte {
 			add(key, m[key])
 		}
 	}
+
 	for _, r := range c.References {
 		add(r.Name, r.Subject)
 		b = binary.BigEndian.AppendUint32(b, uint32(r.Version))
 	}
+
 	if m := c.Metadata; m != nil {
 		add("\x01")
 		for _, path := range slices.Sorted(maps.Keys(m.Tags)) {
@@ -109,6 +111,7 @@ func (c *Content) appendAnnotations(b []byte) []byte {
 		addMap(m.Properties)
 		add(sortedSet(m.Sensitive)...)
 	}
+
 	if s := c.RuleSet; s != nil {
 		add("\x01")
 		for _, r := range s.All() {
@@ -146,6 +149,7 @@ func (m *Metadata) WithProperty(name, value string) *Metadata {
 	if m.Property(name) == value {
 		return m
 	}
+
 	out := m.Merge(&Metadata{Properties: map[string]string{name: value}})
 	if value == "" {
 		delete(out.Properties, name)
@@ -158,6 +162,7 @@ func (m *Metadata) Merge(over *Metadata) *Metadata {
 	if m == nil && over == nil {
 		return nil
 	}
+
 	out := &Metadata{Tags: map[string][]string{}, Properties: map[string]string{}}
 	for _, layer := range []*Metadata{m, over} {
 		if layer == nil {
@@ -194,6 +199,7 @@ func (s *RuleSet) Merge(over *RuleSet) *RuleSet {
 	if over == nil {
 		return s
 	}
+
 	merge := func(base, added []Rule) []Rule {
 		replaced := map[string]bool{}
 		for _, r := range added {
@@ -201,6 +207,7 @@ func (s *RuleSet) Merge(over *RuleSet) *RuleSet {
 		}
 		return append(slices.DeleteFunc(slices.Clone(base), func(r Rule) bool { return replaced[r.Name] }), added...)
 	}
+
 	out := &RuleSet{
 		merge(s.MigrationRules, over.MigrationRules), merge(s.DomainRules, over.DomainRules), merge(s.EncodingRules, over.EncodingRules),
 		over.EnableAt,

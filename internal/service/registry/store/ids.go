@@ -30,6 +30,7 @@ func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, c
 		complete = complete && found != nil
 		return found
 	})
+
 	original = fingerprint(contextName, content, func(subject string, number int32) *Version {
 		if found := s.Version(subject, number); found != nil && found.offset < v.offset {
 			return found
@@ -39,6 +40,7 @@ func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, c
 	return with, original, complete
 }
 
+// fingerprint hashes content. find resolves its references; a missing one counts as the ID 0.
 func fingerprint(contextName string, c *Content, find func(subject string, number int32) *Version) wire.UUID {
 	b := fmt.Appendf(nil, "%q %d %s", c.Type, len(c.Text), c.Text)
 	for _, r := range c.References {
@@ -48,6 +50,7 @@ func fingerprint(contextName string, c *Content, find func(subject string, numbe
 		}
 		b = fmt.Appendf(b, " %d", id)
 	}
+
 	// Clients do not preserve the difference between missing and empty annotations.
 	annotations := Content{References: c.References, Metadata: cmp.Or(c.Metadata, &Metadata{}), RuleSet: cmp.Or(c.RuleSet, &RuleSet{})}
 	sum := sha256.Sum256(annotations.appendAnnotations(append(b, ';')))
@@ -87,11 +90,13 @@ func (s *Store) IDsSince(offset int64) iter.Seq[adminapi.SchemaIDs] {
 func (s *Store) addedSince(offset int64) map[string][]*Version {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	added := map[string][]*Version{}
 	for name, c := range s.contexts {
 		if c.changedAt < offset {
 			continue
 		}
+
 		var found []*Version
 		for _, versions := range c.byID {
 			if versions[0].offset >= offset {

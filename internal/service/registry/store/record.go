@@ -85,6 +85,7 @@ func parseObject(text string) (gjson.Result, error) {
 		!gjson.Valid(text) {
 		return gjson.Result{}, errMalformed
 	}
+
 	object := gjson.Parse(text)
 	if !object.IsObject() {
 		return object, errMalformed
@@ -100,6 +101,7 @@ func toInt32(r gjson.Result) int32 {
 	return int32(r.Num)
 }
 
+// decodeKey returns the fields that it could read even if the key is malformed.
 func decodeKey(text string) (k key, err error) {
 	object, err := parseObject(text)
 	object.ForEach(func(name, value gjson.Result) bool {
@@ -113,6 +115,7 @@ func decodeKey(text string) (k key, err error) {
 		}
 		return true
 	})
+
 	if k.kind == schemaRecord && k.number < 1 {
 		err = errMalformed
 	}
@@ -183,6 +186,7 @@ func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
 	if err != nil {
 		return v, err
 	}
+
 	v.charge = chargeOf(k, raw)
 	var annotations Content
 	var text string
@@ -219,6 +223,7 @@ func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
 	if v.ID < 0 || v.Literal == "" {
 		return v, errMalformed
 	}
+
 	if len(storedGUID) == len(v.GUID) {
 		v.GUID = GUID(storedGUID)
 	} else {

@@ -68,6 +68,7 @@ func New() *Store {
 func (s *Store) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	before := s.contexts
 	s.subjects = map[string][]*Version{}
 	s.contexts = map[string]*context{}
@@ -76,12 +77,15 @@ func (s *Store) Reset() {
 	s.referrers = map[key]map[key]bool{}
 	s.spellings = map[key][]string{}
 	s.halfDeleted = map[key]bool{}
+
 	for owner, u := range s.usage {
 		s.Charged(owner, -u.Bytes)
 	}
 	s.bytes = 0
 	s.usage = map[string]Usage{}
 	s.charges = map[key]charge{}
+
+	// IDs must not be reused, even if the topic no longer has their records.
 	for name, old := range before {
 		c := s.context(name)
 		c.maxID, c.retired = old.maxID, old.retired
@@ -89,6 +93,7 @@ func (s *Store) Reset() {
 			c.retired[id] = versions[0].GUID
 		}
 	}
+
 	s.generation.Add(1)
 }
 
@@ -181,6 +186,7 @@ func (s *Store) RetiredForOther(contextName string, id int32, guid GUID) bool {
 func (s *Store) Contexts() []string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	names := []string{DefaultContext}
 	for name, c := range s.contexts {
 		if name != DefaultContext && (c.listed || len(c.byID) > 0) {

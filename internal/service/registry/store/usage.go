@@ -44,6 +44,7 @@ func chargeOf(k key, value string) charge {
 		}
 		return true
 	})
+
 	switch k.kind {
 	case configRecord:
 		bytes += len(value)*5/4 + jsonValueBytes*(strings.Count(value, ",")+2*strings.Count(value, "{"))
@@ -53,6 +54,7 @@ func chargeOf(k key, value string) charge {
 		c.Contexts = 1
 		bytes += recordBytes // its indexes
 	}
+
 	c.Bytes = int64(bytes)
 	return c
 }
@@ -64,6 +66,7 @@ func (s *Store) account(c charge, sign int) {
 	u.Contexts += sign * c.Contexts
 	s.bytes += int64(sign) * c.Bytes
 	s.Charged(c.owner, int64(sign)*c.Bytes)
+
 	s.usage[c.owner] = u
 	if u.Bytes == 0 {
 		delete(s.usage, c.owner)
@@ -91,6 +94,7 @@ func (s *Store) UsageOf(owner string) Usage {
 func (s *Store) Growth(records Records) (own Usage) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	for _, r := range records {
 		k, _ := decodeKey(string(r.Key)) // this package has encoded it
 		c, replaced := chargeOf(k, string(r.Value)), s.charges[k]

@@ -28,10 +28,12 @@ func call[T any](ctx context.Context, l *Log, leader int32, operation string, ar
 	if err != nil {
 		return nil, err
 	}
+
 	var to kmsg.Requestor = client
 	if leader >= 0 {
 		to = client.Broker(int(leader))
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	return adminapi.Call[T](ctx, to, operation, arguments)
@@ -42,12 +44,13 @@ func callController[T any](ctx context.Context, l *Log, operation string, argume
 	leader := l.snapshot().leader
 	err = l.retry(ctx, func() (err error) {
 		result, err = call[T](ctx, l, leader, operation, arguments)
-		leader = -1
+		leader = -1 // a retry may go to any broker
 		if err != nil {
 			return fmt.Errorf("the controller has not reserved the schema ID: %w", err)
 		}
 		return nil
 	})
+
 	if refusal, ok := errors.AsType[*wire.Error](err); ok && errors.Is(refusal, wire.PolicyViolation) {
 		return nil, RefusedError(refusal.Error())
 	}
@@ -73,6 +76,7 @@ func (l *Log) Reserve(ctx context.Context, q adminapi.SchemaReservation) (int32,
 	if reason := v.readOnly(l.o.Topic); reason != "" {
 		return 0, ReadOnlyError(reason)
 	}
+
 	// Without a topic, Update creates it and decides again, so this ID is not written.
 	if !v.cluster.Reserves || !v.exists {
 		if q.ID > 0 {
@@ -83,17 +87,20 @@ func (l *Log) Reserve(ctx context.Context, q adminapi.SchemaReservation) (int32,
 		}
 		return max(q.Highest, v.cluster.Floor) + 1, nil
 	}
+
 	// A write that has lost to another node keeps its ID, so that contention leaves no gaps.
 	r := &l.reserved
 	if q.ID == 0 && r.ID > 0 && r.Context == q.Context && r.Fingerprint == q.Fingerprint && !l.machine.HasID(r.Context, r.ID) {
 		return r.ID, nil
 	}
+
 	q.Topic, q.Log = l.o.Topic, v.settled
 	q.Log.Owned = true // the first write marks the topic
 	reserved, err := callController[adminapi.SchemaReserved](ctx, l, adminapi.SchemaReserveOperation, q)
 	if err != nil {
 		return 0, err
 	}
+
 	q.ID = reserved.ID
 	l.reserved = q
 	return reserved.ID, nil
@@ -120,11 +127,13 @@ func (l *Log) keepCheckpoint() {
 			return
 		case <-l.settled:
 		}
+
 		v := l.snapshot()
 		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
 		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || (v.settled.EndOffset == 0 && v.cluster.EndOffset == 0) {
 			continue
 		}
+
 		err := l.checkpoint(l.ctx, &v, false)
 		if err == nil {
 			done = v.settled
@@ -132,6 +141,7 @@ func (l *Log) keepCheckpoint() {
 			l.o.Log.Warn("The schema registry failed to record its IDs in the cluster metadata", "err", err)
 		}
 		warned = err != nil
+
 		sched.SleepUnless(l.ctx.Done(), checkpointPause)
 	}
 }
@@ -142,10 +152,12 @@ func (l *Log) checkpoint(ctx context.Context, v *view, acceptLoss bool) error {
 	if !v.cluster.Reserves || !v.exists {
 		return nil
 	}
+
 	var from int64
 	if v.cluster.TopicID == v.settled.TopicID {
 		from = v.cluster.EndOffset
 	}
+
 	topic := adminapi.SchemaTopic{Topic: l.o.Topic}
 	for ids := range l.machine.IDsSince(from) {
 		ids.SchemaTopic = topic
@@ -155,6 +167,7 @@ func (l *Log) checkpoint(ctx context.Context, v *view, acceptLoss bool) error {
 			return err
 		}
 	}
+
 	_, err := callController[struct{}](ctx, l, adminapi.SchemaCheckpointOperation,
 		adminapi.SchemaCheckpoint{SchemaTopic: topic, Log: v.settled, AcceptLoss: acceptLoss})
 	return err

@@ -152,6 +152,7 @@ func (l *Log) Close() {
 	client := l.client
 	l.client = nil
 	l.mu.Unlock()
+
 	if client != nil {
 		client.Close()
 	}
@@ -200,13 +201,17 @@ func (l *Log) CatchUp(ctx context.Context) error {
 			return err
 		}
 		defer l.reading.unlock()
+
+		// An attempt that began after this call did has seen every record that the call must see.
 		if l.finished > arrived {
 			return nil
 		}
+
 		attempt := l.started.Add(1)
 		if err := l.readToEnd(ctx); err != nil {
 			return err
 		}
+
 		l.finished = attempt
 		l.loaded.Store(true)
 		l.report()
@@ -225,6 +230,7 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 	waitCtx, cancel := context.WithCancel(ctx) // also ends when the log is closed
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
+
 	var last error
 	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
 	for {
@@ -232,10 +238,14 @@ func (l *Log) retry(ctx context.Context, attempt func() error) error {
 		if err == nil {
 			return nil
 		}
+
+		// Once ctx has ended, the error of an attempt says less than the one before it.
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
+		// The failure may be due to a new leader or a new topic.
 		l.change(func(v *view) { v.located = false })
+
 		if isPermanent(err) {
 			return fmt.Errorf("failed to access topic %s: %w", l.o.Topic, err)
 		}
@@ -283,10 +293,10 @@ func (l *Log) Status() Status {
 
 // readOnly returns the reason why the topic must not be written to, or "".
 func (v *view) readOnly(topic string) string {
-	const takeOver = "run `brolga schema take-over`"
+	const takeOver = "run `brolga schema take-over`" // completes the advice in the messages
 	switch unfit := v.unfit(topic); {
 	case v.exists && v.cluster.Mirrored:
-		return unfit
+		return unfit // a mirror takes precedence over all other reasons
 	case v.orphaned, !v.exists && v.position > 0:
 		return "topic " + topic + " has been deleted, and its schemas exist only in this process's memory. Save them with `brolga schema " +
 			"export` before restarting. Then restore the topic from a backup or " + takeOver + " to start a new one, and import them"
@@ -329,6 +339,7 @@ func (l *Log) report() {
 	before, reason := l.reported, l.view.readOnly(l.o.Topic)
 	l.reported = reason
 	l.mu.Unlock()
+
 	switch {
 	case reason == before:
 	case reason == "":

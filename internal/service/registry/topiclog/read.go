@@ -31,21 +31,25 @@ func (l *Log) readToEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if !l.snapshot().located {
 		if err := l.locate(ctx, client); err != nil {
 			return err
 		}
 	}
+
 	v := l.snapshot()
 	if !v.exists {
 		return nil
 	}
 	l.startWatcher()
+
 	// Unlike Fetch, ListOffsets fails while a new leader's high watermark is behind that of its predecessor (KIP-207).
 	end, err := l.listOffset(ctx, client, &v.location, latestOffset)
 	if err != nil {
 		return err
 	}
+
 	if v.orphaned && end > 0 {
 		l.reset("was recreated")
 		return errReloading
@@ -60,11 +64,13 @@ func (l *Log) readToEnd(ctx context.Context) error {
 		}
 		return errReloading
 	}
+
 	for ; v.position < end; v = l.snapshot() {
 		if err := l.readNext(ctx, client, &v); err != nil {
 			return err
 		}
 	}
+
 	if v.claimedAt > 0 { // a take-over may have accepted a loss that this node has not noticed yet
 		return errReloading
 	}
@@ -77,6 +83,7 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 	fetched := l.fetch(ctx, client, v, remoteWait, fetchBytes)
 	switch {
 	case errors.Is(fetched.Err, rangeread.ErrDeleted):
+		// The log now starts later. The deleted records may have included another program's, so ownership is no longer known.
 		l.change(func(v *view) { v.position, v.epoch, v.owned = fetched.Next, -1, false })
 		return nil
 	case errors.Is(fetched.Err, kerr.OffsetOutOfRange):
@@ -89,6 +96,7 @@ func (l *Log) readNext(ctx context.Context, client *kgo.Client, v *view) error {
 	case fetched.Next == v.position:
 		return errNoProgress
 	}
+
 	l.machine.Apply(fetched.Records)
 	l.change(func(v *view) {
 		for _, r := range fetched.Records {
@@ -123,6 +131,7 @@ func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *location, t
 	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, timestamp
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.o.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
+
 	resp, err := request[*kmsg.ListOffsetsResponse](ctx, client.Broker(int(v.leader)), req)
 	if err != nil {
 		return 0, err
@@ -130,6 +139,7 @@ func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *location, t
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return 0, errMalformed
 	}
+
 	p := resp.Topics[0].Partitions[0]
 	return p.Offset, kerr.ErrorForCode(p.ErrorCode)
 }
@@ -150,8 +160,10 @@ const maxDecodedBytes = 16 << 20
 
 // decodeSome decodes the batches of a response until they exceed maxDecodedBytes.
 func decodeSome(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (all kgo.FetchPartition, next int64) {
+	// A batch starts with its base offset and the length of what follows. The last batch of a response may be cut off.
 	const lengthAt, lengthEnd = 8, 12
 	one, decompressor, decoded := *p, kgo.DefaultDecompressor(), 0
+
 	for rest := p.RecordBatches; len(rest) >= lengthEnd && decoded < maxDecodedBytes && all.Err == nil; {
 		size := min(lengthEnd+int(binary.BigEndian.Uint32(rest[lengthAt:])), len(rest))
 		one.RecordBatches, rest = rest[:size], rest[size:]
@@ -182,6 +194,7 @@ func (l *Log) startWatcher() {
 	if l.watching || l.ctx.Err() != nil {
 		return
 	}
+
 	// The watcher has its own client, because its waiting request would block other fetches on the same connection.
 	if client, err := l.newClient(); err == nil {
 		l.watching = true
@@ -212,6 +225,8 @@ func (l *Log) awaitRecords(client *kgo.Client) bool {
 		sched.SleepUnless(l.ctx.Done(), watchWait)
 		return false
 	}
+
+	// The records are discarded, so the smallest response will do. Catching up reads them again.
 	fetched := l.fetch(l.ctx, client, &v, watchWait, 1)
 	switch diverged := errors.Is(fetched.Err, rangeread.ErrDiverged); {
 	case fetched.Err != nil && !diverged:

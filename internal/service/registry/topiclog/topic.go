@@ -70,32 +70,40 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 	if len(resp.Topics) != 1 {
 		return errMalformed
 	}
+
 	before, topic := l.snapshot(), resp.Topics[0]
 	found := location{brokers: len(resp.Brokers), id: before.id, leader: -1, leaderEpoch: before.leaderEpoch}
 	if resp.ClusterID != nil {
 		found.clusterID = *resp.ClusterID
 	}
+
 	if topic.ErrorCode == kerr.UnknownTopicOrPartition.Code {
-		cluster, err := sched.Hedge(func() (adminapi.SchemaStatus, error) { return l.clusterStatus(ctx, -1) })
+		cluster, err := sched.Hedge(func() (adminapi.SchemaStatus, error) { return l.clusterStatus(ctx, -1) }) // -1 asks any broker
 		if err != nil {
 			return err
 		}
+		// located stays false, so that each read looks for the topic again.
 		l.change(func(v *view) { v.location, v.located, v.cluster = found, false, cluster })
 		return nil
 	}
 	if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
 		return err
 	}
+
 	found.exists, found.id, found.partitions = true, topic.TopicID, len(topic.Partitions)
 	for _, p := range topic.Partitions {
 		if p.Partition == 0 {
 			found.leader, found.leaderEpoch = p.Leader, p.LeaderEpoch
 		}
 	}
+
+	// Brokers that do not report topic IDs reveal a new topic only if the old one was seen to be absent.
 	recreated := found.id != before.id || (!before.exists && found.id == [16]byte{})
+	// The leader epoch of a topic never decreases, so a lower one comes from a broker with outdated metadata.
 	if found.leader < 0 || (!recreated && found.leaderEpoch < before.leaderEpoch) {
 		return kerr.LeaderNotAvailable
 	}
+
 	configured, err := l.describe(ctx, client.Broker(int(found.leader)))
 	if err != nil {
 		return err
@@ -108,6 +116,8 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 	if err != nil {
 		return err
 	}
+
+	// The state is kept until the new topic has records; see view.orphaned.
 	if recreated && before.position > 0 {
 		l.change(func(v *view) {
 			v.position = 0
@@ -117,6 +127,7 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 			v.orphaned = true
 		})
 	}
+
 	trimmed := !recreated && before.position > 0 && (before.trimmed || start > before.start)
 	l.change(func(v *view) {
 		v.location, v.located = found, true
@@ -130,11 +141,13 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 	return nil
 }
 
+// describe reads the settings from the topic's configuration.
 func (l *Log) describe(ctx context.Context, leader *kgo.Broker) (s settings, err error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: l.o.Topic, ConfigNames: []string{"cleanup.policy", signatureKey},
 	}}
+
 	resp, err := request[*kmsg.DescribeConfigsResponse](ctx, leader, req)
 	if err != nil {
 		return s, err
@@ -142,6 +155,7 @@ func (l *Log) describe(ctx context.Context, leader *kgo.Broker) (s settings, err
 	if len(resp.Resources) != 1 {
 		return s, errMalformed
 	}
+
 	for _, c := range resp.Resources[0].Configs {
 		switch {
 		case c.Value == nil:
@@ -161,6 +175,7 @@ func (l *Log) create(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		replicas := max(1, l.o.ReplicationFactor(l.snapshot().brokers))
 		topic := kmsg.CreateTopicsRequestTopic{Topic: l.o.Topic, NumPartitions: 1, ReplicationFactor: int16(replicas)}
 		set := func(name, value string) {
@@ -172,6 +187,7 @@ func (l *Log) create(ctx context.Context) error {
 		if replicas >= 3 {
 			set("min.insync.replicas", "2")
 		}
+
 		req := kmsg.NewPtrCreateTopicsRequest()
 		req.Topics, req.TimeoutMillis = []kmsg.CreateTopicsRequestTopic{topic}, int32(attemptTimeout.Milliseconds())
 		resp, err := request[*kmsg.CreateTopicsResponse](ctx, client, req)
@@ -181,12 +197,14 @@ func (l *Log) create(ctx context.Context) error {
 		if len(resp.Topics) != 1 {
 			return errMalformed
 		}
+
 		switch err := withMessage(resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage); {
 		case err == nil:
 			l.o.Log.Info("Created the schema registry's topic", "topic", l.o.Topic, "replicationFactor", replicas)
 		case !errors.Is(err, kerr.TopicAlreadyExists):
 			return err
 		}
+
 		if err := l.Refresh(ctx); err != nil || l.snapshot().exists {
 			return err
 		}

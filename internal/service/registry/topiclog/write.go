@@ -48,19 +48,23 @@ type pendingWrite struct {
 func (l *Log) observeLocked(r *kgo.Record) {
 	v := &l.view
 	v.epoch = r.LeaderEpoch
-	if r.ProducerID < firstProducerID {
+
+	if r.ProducerID < firstProducerID { // the record is another program's
 		v.owned = false
 		return
 	}
 	if len(r.Headers) == 0 || r.Headers[0].Key != writeHeader {
-		return
+		return // only the first record of a write has the header
 	}
+
 	ours := string(r.Headers[0].Value) == l.pending.token
+	// A write's producer ID and epoch encode the offset for which it was meant.
 	if r.Offset != (r.ProducerID-firstProducerID)*epochsPerProducer+int64(r.ProducerEpoch) {
 		v.owned = false // another program's record came first, and the writer had not seen it
 		l.pending.late = l.pending.late || ours
 		return
 	}
+
 	if string(r.Key) == ownerKey {
 		v.owned, v.wasOwned = true, true
 		v.claimedAt = r.Offset
@@ -83,6 +87,7 @@ func (l *Log) Update(ctx context.Context, decide func() ([]Record, error)) error
 		if reason := v.readOnly(l.o.Topic); reason != "" {
 			return nil, ReadOnlyError(reason)
 		}
+
 		if !v.owned {
 			records = append([]Record{{[]byte(ownerKey), []byte(ownerValue)}}, records...)
 		}
@@ -98,9 +103,12 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 		if reason := v.unfit(l.o.Topic); reason != "" {
 			return nil, ReadOnlyError(reason)
 		}
+
+		// needed stays set if this function is called again, as it is after a missing topic has been created.
 		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || (v.exists && v.owned && !v.trimmed) {
 			return nil, nil
 		}
+
 		if v.exists && v.orphaned { // the repairs must be based on the new topic
 			if err := l.reading.lock(ctx); err != nil {
 				return nil, err
@@ -113,6 +121,7 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 	if err != nil {
 		return err
 	}
+
 	if err := l.CatchUp(ctx); err != nil {
 		return err
 	}
@@ -122,15 +131,18 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 	return l.Refresh(ctx)
 }
 
+// update calls decide and appends its records, until they have landed or there are none.
 func (l *Log) update(ctx context.Context, decide func(*view) ([]Record, error)) error {
 	if err := l.writing.lock(ctx); err != nil {
 		return err
 	}
 	defer l.writing.unlock()
+
 	l.reserved.ID = 0
 	if err := l.Refresh(ctx); err != nil {
 		return err
 	}
+
 	for {
 		// The position is taken first: if the state advances while decide runs, the write is fenced.
 		v := l.snapshot()
@@ -139,6 +151,7 @@ func (l *Log) update(ctx context.Context, decide func(*view) ([]Record, error)) 
 		if err != nil || len(records) == 0 {
 			return err
 		}
+
 		landed := false
 		if v.exists {
 			landed, err = l.append(ctx, &v, records)
@@ -158,8 +171,11 @@ func (l *Log) append(ctx context.Context, at *view, records []Record) (landed bo
 	l.mu.Lock()
 	l.pending = pendingWrite{token: token}
 	l.mu.Unlock()
+
 	batch := encodeBatch(at.position, token, l.o.Now().UnixMilli(), records)
+	// The outcome is known once the position has been taken by any record, or the topic is gone.
 	decided := func(v view) bool { return v.position != at.position || v.id != at.id || !v.exists }
+
 	err = l.retry(ctx, func() error {
 		var sendErr error
 		if v := l.snapshot(); !decided(v) {
@@ -168,6 +184,7 @@ func (l *Log) append(ctx context.Context, at *view, records []Record) (landed bo
 				return sendErr
 			}
 		}
+
 		if err := l.CatchUp(ctx); err != nil || decided(l.snapshot()) {
 			return err
 		}
@@ -176,6 +193,8 @@ func (l *Log) append(ctx context.Context, at *view, records []Record) (landed bo
 		}
 		return sendErr
 	})
+
+	// What was read back decides the outcome, even if the requests have failed.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -189,16 +208,19 @@ func (l *Log) append(ctx context.Context, at *view, records []Record) (landed bo
 
 var errFenced = errors.New("another node's write has not been committed yet")
 
+// produce sends a batch once, with acks=all.
 func (l *Log) produce(ctx context.Context, v *view, batch []byte) error {
 	client, err := l.connect()
 	if err != nil {
 		return err
 	}
+
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.TimeoutMillis = -1, int32(attemptTimeout.Milliseconds())
 	req.Topics = []kmsg.ProduceRequestTopic{
 		{Topic: l.o.Topic, TopicID: v.id, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}},
 	}
+
 	resp, err := request[*kmsg.ProduceResponse](ctx, client.Broker(int(v.leader)), req)
 	if err != nil {
 		return err
@@ -206,6 +228,7 @@ func (l *Log) produce(ctx context.Context, v *view, batch []byte) error {
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return errMalformed
 	}
+
 	switch p := resp.Topics[0].Partitions[0]; p.ErrorCode {
 	case kerr.InvalidProducerEpoch.Code, kerr.ProducerFenced.Code, kerr.OutOfOrderSequenceNumber.Code, kerr.DuplicateSequenceNumber.Code:
 		return errFenced
@@ -221,6 +244,7 @@ func encodeBatch(offset int64, token string, nowMs int64, records []Record) []by
 		FirstTimestamp: nowMs, MaxTimestamp: nowMs,
 		ProducerID: firstProducerID + offset/epochsPerProducer, ProducerEpoch: int16(offset % epochsPerProducer),
 	}
+
 	for i, r := range records {
 		record := kmsg.Record{OffsetDelta: int32(i), Key: r.Key, Value: r.Value}
 		if i == 0 {
@@ -229,6 +253,7 @@ func encodeBatch(offset int64, token string, nowMs int64, records []Record) []by
 		body := record.AppendTo(nil)[1:] // without the length, which is 0 and takes one byte
 		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
 	}
+
 	if len(b.Records) > compressAbove {
 		var compressed bytes.Buffer
 		w := gzip.NewWriter(&compressed)
@@ -236,6 +261,8 @@ func encodeBatch(offset int64, token string, nowMs int64, records []Record) []by
 		_ = w.Close()
 		b.Records, b.Attributes = compressed.Bytes(), int16(kgo.CodecGzip)
 	}
+
+	// The length and the checksum each cover all that follows their own four bytes.
 	const lengthAt, crcAt = 8, 17
 	out := b.AppendTo(nil)
 	binary.BigEndian.PutUint32(out[lengthAt:], uint32(len(out)-lengthAt-4))

@@ -45,6 +45,7 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 	if len(o.URLs) == 0 {
 		return nil, nil
 	}
+
 	o.Timeout = lookupTimeout / time.Duration(len(o.URLs)) // leaves time to try each URL
 	for _, text := range o.URLs {
 		if u, ok := web.ParseURL(text); !ok || u.User != nil {
@@ -52,6 +53,7 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 				"with any credentials in confluent.basic.auth.user.info")
 		}
 	}
+
 	if userInfo := cfg.String("confluent.basic.auth.user.info"); userInfo != "" {
 		user, password, ok := strings.Cut(userInfo, ":")
 		if !ok {
@@ -59,6 +61,7 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 		}
 		o.Login = url.UserPassword(user, password)
 	}
+
 	o.TLS, err = auth.LoadTLS(func(key string) (string, bool) {
 		if _, known := config.Broker("confluent." + key); !known {
 			return "", false
@@ -68,6 +71,7 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 	if err != nil {
 		return nil, fmt.Errorf("Invalid confluent.ssl.* settings: %w", err)
 	}
+
 	return schemaclient.New(o)
 }
 
@@ -86,6 +90,7 @@ func (r *remote) Lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	return s, err
 }
 
+// lookup returns nil, with or without a "not found" error, for a schema that is not registered under its subject.
 func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.Schema) string) (*schema.Schema, error) {
 	number := int(id.Number)
 	if id.IsGUID() {
@@ -96,6 +101,7 @@ func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 		}
 		number = ids[i].ID
 	}
+
 	// This request comes first because the client would cache the absence of a schema that is about to be registered.
 	subjects, err := r.client.SubjectsByID(ctx, number)
 	if err != nil {
@@ -105,6 +111,7 @@ func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	if err != nil {
 		return nil, err
 	}
+
 	wanted := subject(s)
 	if wanted != "" && !slices.Contains(subjects, wanted) {
 		wanted, err = r.aliasOf(ctx, wanted)

@@ -88,6 +88,7 @@ func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []b
 	if err != nil {
 		return err
 	}
+
 	c := check{v: v, topic: topic, rules: rules, turn: turn}
 	v.mu.RLock()
 	c.registry = v.registry
@@ -95,12 +96,17 @@ func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []b
 	if c.registry != nil {
 		c.generation = c.registry.Generation()
 	}
+
+	// c.invalid decides the result if it has entries, so err is examined only afterwards.
 	if err = c.run(&h, b); errors.Is(err, errTooManyIDs) {
 		err = c.run(&h, b) // the IDs that were looked up are now cached
 	}
+
 	if len(c.invalid) == 0 {
 		return err
 	}
+
+	// A record is reported once, even if both its key and its value are invalid.
 	slices.SortStableFunc(c.invalid, func(a, b batch.RecordError) int { return int(a.Index - b.Index) })
 	c.invalid = slices.CompactFunc(c.invalid, func(a, b batch.RecordError) bool { return a.Index == b.Index })
 	return &batch.Error{Kind: batch.InvalidRecord, Message: c.invalid[0].Message, Records: c.invalid}
@@ -136,26 +142,31 @@ type part struct {
 	hasAccepted bool
 }
 
+// run makes one pass over the batch. It asks the registry only if no record is already known to be invalid.
 func (c *check) run(h *batch.Header, b []byte) error {
 	c.unknown = nil
 	if err := c.walk(h, b); err != nil {
 		c.invalid = nil
 		return err
 	}
+
 	if len(c.invalid) > 0 || len(c.unknown) == 0 {
 		return nil
 	}
 	return c.lookUp()
 }
 
+// walk visits the keys and values that the topic's rules cover.
 func (c *check) walk(h *batch.Header, b []byte) error {
 	c.turn.Lock()
 	defer c.turn.Unlock()
+
 	var w batch.Walker
 	if err := w.Open(h, b); err != nil {
 		return err
 	}
 	defer w.Close()
+
 	keys := part{key: true, header: schema.KeyHeader, strategy: c.rules.KeyStrategy}
 	values := part{header: schema.ValueHeader, strategy: c.rules.ValueStrategy}
 	var r batch.RecordSummary
@@ -183,11 +194,13 @@ func (c *check) visit(p *part, index int32, data, header []byte) {
 	case p.hasAccepted && id == p.accepted:
 		return
 	}
+
 	u := usage{id: id, topic: c.topic, key: p.key, strategy: p.strategy}
 	if c.cached(u) {
 		p.accepted, p.hasAccepted = id, true
 		return
 	}
+
 	// The schema's type is unknown here, so for other types these bytes are just the start of the data.
 	if _, payload, err := schema.MessageIndex(rest); err == nil && p.strategy != config.TopicNameStrategy {
 		u.message = string(rest[:len(rest)-len(payload)])
@@ -195,6 +208,7 @@ func (c *check) visit(p *part, index int32, data, header []byte) {
 			return
 		}
 	}
+
 	i := slices.IndexFunc(c.unknown, func(o unknownUsage) bool { return o.usage == u })
 	if i < 0 {
 		if len(c.unknown) > maxLookups {
@@ -235,8 +249,10 @@ func (c *check) lookUp() error {
 	if c.registry == nil {
 		return c.v.fail(errNoRegistry)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
+
 	for _, u := range c.unknown {
 		reason, err := c.resolve(ctx, u.usage)
 		if errors.Is(err, errOneSchema) {
@@ -265,10 +281,13 @@ func (c *check) resolve(ctx context.Context, u usage) (reason string, err error)
 	if c.cached(whole) {
 		return "", nil
 	}
+
 	strategy, err := schema.ParseStrategy(u.strategy)
 	if err != nil {
 		return "", err
 	}
+
+	// The message index selects the record name of a Protobuf schema. Without a valid one, such a schema has no subject.
 	message, _, indexErr := schema.MessageIndex([]byte(u.message))
 	subject := ""
 	s, err := c.registry.Lookup(ctx, u.id, func(s *schema.Schema) string {
@@ -278,6 +297,7 @@ func (c *check) resolve(ctx context.Context, u usage) (reason string, err error)
 		}
 		return subject
 	})
+
 	switch prefix := fmt.Sprintf("Schema %s of the record's %s", u.id, partName(u.key)); {
 	case err != nil:
 		return "", err
@@ -286,8 +306,9 @@ func (c *check) resolve(ctx context.Context, u usage) (reason string, err error)
 	case s == nil || subject == "": // the producer may not be allowed to read the schema, so its record name is not revealed
 		return prefix + " is not registered under the subject that the strategy of topic " + u.topic + " derives from its record name.", nil
 	case s.Type() != schema.Protobuf:
-		u = whole
+		u = whole // only a Protobuf subject depends on the message index
 	}
+
 	c.v.accept(u, c.generation)
 	return "", nil
 }
@@ -299,6 +320,7 @@ func (v *Validator) accept(u usage, generation uint64) {
 	if v.valid == nil || v.generation != generation || len(v.valid) >= maxCached {
 		v.valid, v.generation = map[usage]struct{}{}, generation
 	}
+
 	v.valid[u] = struct{}{}
 	if v.failure != nil {
 		v.failure = nil
@@ -306,12 +328,14 @@ func (v *Validator) accept(u usage, generation uint64) {
 	}
 }
 
+// recentFailure returns the error of a lookup that has failed too recently to repeat it for these usages, or nil.
 func (v *Validator) recentFailure(usages []unknownUsage) error {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.failure != nil && v.now().Sub(v.failedAt) < retryInterval {
 		return v.failure
 	}
+
 	for _, u := range usages {
 		if err := v.failedIDs[u.id]; err != nil && v.now().Before(v.failedIDsUntil) {
 			return err
@@ -336,10 +360,12 @@ func (v *Validator) fail(err error) error {
 func (v *Validator) failID(id schema.ID, err error) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if !v.now().Before(v.failedIDsUntil) {
 		v.failedIDs, v.failedIDsUntil = map[schema.ID]error{}, v.now().Add(retryInterval)
 		v.log.Warn("A schema cannot be validated; producers that use it get a retriable error", "err", err)
 	}
+
 	err = fmt.Errorf("%w %s; see the broker's log", errOneSchema, id) // the cause may quote a schema that the producer cannot read
 	if len(v.failedIDs) < maxLookups {
 		v.failedIDs[id] = err
