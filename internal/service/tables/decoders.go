@@ -74,6 +74,7 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	if data.Bytes == nil || !framed || (!id.IsGUID() && id.Number <= 0) {
 		return nil, nil, nil
 	}
+
 	// Serializers rarely put a GUID before the data, but many binary formats start with the same byte. Each would cost a lookup.
 	// So would each key that is a binary number.
 	if ds.forKeys || (id.IsGUID() && data.Header == nil) {
@@ -81,6 +82,7 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 			return nil, nil, err
 		}
 	}
+
 	ds.makeRoom()
 	l := ds.lookups[id]
 	if l == nil {
@@ -92,10 +94,12 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	if l.err != nil {
 		return nil, nil, fmt.Errorf("schema %s: %w", id, l.err)
 	}
+
 	message, payload, err := l.schema.Type().Payload(data.Bytes, data.Header)
 	if err != nil {
 		return nil, nil, fmt.Errorf("schema %s: %w", id, err)
 	}
+
 	d := ds.decoderOf(l, id, message)
 	if d.err != nil {
 		return nil, nil, fmt.Errorf("schema %s: %w", id, d.err)
@@ -109,6 +113,7 @@ func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, erro
 	if !jsonrows.StartsObject(text) {
 		return nil, nil, nil
 	}
+
 	ds.makeRoom()
 	if d := ds.envelopes[string(text)]; d != nil {
 		return d, payload, nil
@@ -129,6 +134,7 @@ func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, erro
 	return d, payload, nil
 }
 
+// makeRoom creates the caches, or empties them if they are too large. A single entry is kept, whatever its size.
 func (ds *decoders) makeRoom() {
 	if ds.lookups == nil || (ds.bytes > ds.maxBytes && len(ds.lookups)+len(ds.envelopes) > 1) {
 		ds.lookups, ds.envelopes, ds.bytes = map[schema.ID]*lookup{}, map[string]*decoder{}, 0
@@ -142,6 +148,7 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 	if ds.subject != nil {
 		return *ds.subject, nil
 	}
+
 	defer ds.addWait(time.Now())
 	client, err := ds.registry()
 	if client != nil && err == nil {
@@ -149,23 +156,28 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 			return client.Version(ctx, client.own, schemaclient.Latest)
 		})
 	}
+
 	if err != nil && !schemaclient.IsNotFound(err) {
 		return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
 	}
+
 	ds.subject = new(client != nil && (err == nil || (ds.forKeys && client.shared)))
 	return *ds.subject, nil
 }
 
+// decoderOf returns the decoder for a message of a schema, which it creates if necessary. A failure is cached in its err.
 func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
 	for _, d := range l.decoders {
 		if slices.Equal(d.message, message) {
 			return d
 		}
 	}
+
 	if l.bytes > ds.maxBytes {
 		ds.bytes -= l.bytes
 		l.decoders, l.bytes = nil, 0
 	}
+
 	d := &decoder{label: "schema " + id.String(), message: message}
 	d.Decoder, d.err = l.schema.Rows(message)
 	l.decoders = append(l.decoders, d)
@@ -181,6 +193,7 @@ func (d *decoder) size() int {
 	return bindingBytes + column.Count(d.Fields)*fieldBytes
 }
 
+// load fetches and parses a schema.
 func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, error) {
 	defer ds.addWait(time.Now())
 	client, err := ds.registry()
@@ -190,10 +203,12 @@ func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, err
 	if client == nil {
 		return nil, errors.New("no schema registry is configured")
 	}
+
 	source, err := ds.fetchSchema(ctx, client, id)
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := schema.Parse(source)
 	if err == nil {
 		ds.bytes += s.Size()
@@ -204,16 +219,19 @@ func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, err
 // fetchSchema returns a registryError unless the failure is due to the ID, which any producer can choose.
 func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema.ID) (source schema.Source, _ error) {
 	d, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) { return client.definition(ctx, id) })
+	// A rejection is due to the ID only if the same kind of lookup works for the topic's own schema.
 	if current := schemaclient.RequireCurrent(ctx); isRejection(err) && client.canLookUp(current) {
 		if d, err = client.definition(current, id); isRejection(err) { // asked again, because an outage may just have ended
 			return source, errors.New("the registry does not let the writer read it") // its own words may name a subject
 		}
 	}
+
 	if err == nil { // references may be in any subject, because registering one requires access to it
 		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
 			return client.Resolve(ctx, d, !client.secured)
 		})
 	}
+
 	if err != nil && !isAbsent(err) && !errors.Is(err, schema.ErrLimit) && !errors.Is(err, schemaclient.ErrAlias) {
 		err = registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
 	}
@@ -226,6 +244,7 @@ func askTwice[T any](ctx context.Context, settled time.Time, ask func(context.Co
 	if err == nil {
 		return result, nil
 	}
+
 	if err := sched.Sleep(ctx, time.Until(settled)); err != nil {
 		return result, err
 	}

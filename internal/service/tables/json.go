@@ -27,6 +27,7 @@ func (r *rows) addJSON(e entry) error {
 		r.progress.JSONColumns = r.progress.JSONColumns || isText(e.Value)
 		object, err = jsonrows.Scan(e.Value)
 	}
+
 	if errors.Is(err, jsonrows.ErrNotObject) {
 		if err = r.addRaw(e, nil); err == nil && isText(e.Value) { // binary data can start with a brace too
 			r.progress.RawJSONRows++
@@ -57,7 +58,7 @@ func (r *rows) addJSON(e entry) error {
 func (r *rows) startInference(room int) {
 	var fields []column.Field
 	for i, c := range r.schema.Fields {
-		if i < len(r.raw) && r.raw[i].Present {
+		if i < len(r.raw) && r.raw[i].Present { // one of Kafka's columns
 			continue
 		}
 		name, isJSON := c.Origin()
@@ -67,19 +68,21 @@ func (r *rows) startInference(room int) {
 		}
 		fields = append(fields, column.Field{Name: name, Type: typ})
 	}
+
 	r.inferred = &inferredColumns{Inference: jsonrows.NewInference(fields, room)}
 }
 
 // inferAhead adds the fields of the following records. Each would otherwise end a round, and add a schema that never expires.
 func (r *rows) inferAhead() {
 	for _, record := range r.following {
-		object, _ := jsonrows.Scan(record.Value)
+		object, _ := jsonrows.Scan(record.Value) // a value that is not a JSON object has no fields to add
 		if schema, _ := object.Envelope(); !jsonrows.StartsObject(schema) && schemaclient.DataOf(record, false).Header == nil {
 			r.inferred.Row(object)
 		}
 	}
 }
 
+// addInferred appends the row of a JSON object without a schema, and adds columns for its new fields.
 func (r *rows) addInferred(e entry, object jsonrows.Object) (err error) {
 	in := r.inferred
 	before := len(in.Fields)
@@ -88,16 +91,19 @@ func (r *rows) addInferred(e entry, object jsonrows.Object) (err error) {
 		r.inferAhead()
 		row = in.Row(object)
 	}
+
 	defer clear(row.Values) // they keep the whole fetch in memory
 	added := len(in.Fields) - before
 	schema := r.schema
 	if in.binding == nil || added > 0 {
 		schema, in.binding, err = r.bind(in.Fields)
 	}
+
 	if err != nil && added > 0 { // the table has reached another limit, but the existing columns can still be filled
 		r.startInference(0)
 		return r.addInferred(e, object)
 	}
+
 	overflow := row.Partial
 	row.Partial = true // the bytes are kept, so that a wrong guess loses nothing
 	if err == nil {
@@ -107,6 +113,7 @@ func (r *rows) addInferred(e entry, object jsonrows.Object) (err error) {
 		r.inferred = nil // it may have fields that the table has not got
 		return err
 	}
+
 	r.progress.InferredColumns += added
 	if overflow {
 		r.progress.OverflowRows++

@@ -43,15 +43,19 @@ func (r *rows) keyOf(ctx context.Context, record *kgo.Record) (key, error) {
 	if 2*int64(len(record.Key)) > r.limits.row { // before its text is built
 		return key{}, column.ErrMemory
 	}
+
 	d, payload, err := r.keys.find(ctx, record)
 	if _, failed := errors.AsType[registryError](err); failed {
 		return key{}, err
 	}
+
+	// Any other error only means that the key has no usable schema.
 	var object jsonrows.Object
 	if d == nil {
 		object, _ = jsonrows.Scan(record.Key)
 		d, payload, _ = r.keys.findEnvelope(object)
 	}
+
 	if d != nil {
 		if k := d.decodeKey(payload); k.text != nil {
 			return k, nil
@@ -67,6 +71,7 @@ func (d *decoder) decodeKey(payload []byte) key {
 	if err != nil || row.Partial || row.Unfit != nil {
 		return key{}
 	}
+
 	if d.keyForm == "" {
 		if slices.Contains([]string{"int", "long", "float", "double"}, row.Type) { // Avro's numbers, which can be widened
 			row.Type = ""
@@ -81,12 +86,14 @@ func plainKey(data []byte, object jsonrows.Object) key {
 	if !isText(data) {
 		return key{hex.AppendEncode([]byte(bytesPrefix), data), "bytes"}
 	}
+
 	k := key{data, "text"}
 	for _, ambiguous := range []string{"{", textPrefix, bytesPrefix} {
 		if bytes.HasPrefix(data, []byte(ambiguous)) {
 			k.text = append([]byte(textPrefix), data...)
 		}
 	}
+
 	if len(object) > 0 {
 		var names []string // not sorted, because the text is not either
 		for _, m := range object {

@@ -20,8 +20,10 @@ func (p *progress) checkLoss(ctx context.Context, s *source) {
 	if !p.LossUnknown {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	offsets, err := kadm.NewClient(s.client).FetchOffsets(ctx, adminapi.TableGroup)
 	p.LossUnknown = err != nil && !errors.Is(err, kerr.GroupIDNotFound)
 	for _, o := range offsets[s.name] {

@@ -37,7 +37,7 @@ const labelFormat = "s%d-t%d-d%d-m%d.parquet"
 // labelOf returns false for the file of another engine.
 func labelOf(t *iceberg.Table, e iceberg.Entry) (l fileLabel, ok bool) {
 	n, _ := fmt.Sscanf(t.Label(e.File.Path), labelFormat, &l.schemaID, &l.newestMs, &l.cost.Decoded, &l.cost.Memory)
-	return l, n >= 2
+	return l, n >= 2 // the names of earlier versions end after the timestamp
 }
 
 func storeFile(ctx context.Context, c *iceberg.Change, w *datafile.Writer, l fileLabel) (iceberg.Entry, error) {
@@ -60,11 +60,13 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 	if err != nil {
 		return nil, err
 	}
+
 	manifests := slices.DeleteFunc(change.Rewritable(), func(m iceberg.Manifest) bool { return m.Files() >= fullManifest })
 	manifests = manifests[:min(len(manifests), maxMergedManifests)]
 	if len(manifests) < mergeCount {
 		return t, nil
 	}
+
 	var live, removed []iceberg.Entry
 	for i, manifest := range manifests {
 		if len(live) >= 2*fullManifest { // bounds the memory
@@ -77,9 +79,10 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 		}
 		live = append(live, entries...)
 	}
+
 	deadline := time.Now().Add(maxBusyTime)
 	for _, group := range m.groupSmallFiles(t, live) {
-		if change.HasDeleteFiles() || time.Now().After(deadline) {
+		if change.HasDeleteFiles() || time.Now().After(deadline) { // merging would bring back rows that another engine has deleted
 			break
 		}
 		merged, replaced, err := m.mergeFiles(ctx, t, change, group)
@@ -92,9 +95,11 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 		live = append(live, merged)
 		removed = append(removed, replaced...)
 	}
+
 	if len(removed) == 0 && len(manifests) < 2*mergeCount && len(live) < 2*fullManifest {
 		return t, nil // wait for a commit that also merges files
 	}
+
 	if err := change.Rewrite(ctx, manifests, live, removed); err != nil {
 		return nil, err
 	}
@@ -113,9 +118,10 @@ func (m maintenance) groupSmallFiles(t *iceberg.Table, entries []iceberg.Entry) 
 		groups = append(groups, open[c])
 		open[c], decoded[c] = nil, 0
 	}
+
 	byAge := func(a, b iceberg.Entry) int { return cmp.Compare(*a.SequenceNumber, *b.SequenceNumber) }
 	for _, e := range slices.SortedStableFunc(slices.Values(entries), byAge) {
-		label, _ := labelOf(t, e)
+		label, _ := labelOf(t, e) // another engine's file has no cost, and so the magnitude 0
 		c := class{schemaID: label.schemaID, magnitude: m.magnitude(e.File.Bytes, label.cost)}
 		if _, known := t.SchemaByID(label.schemaID); !known || c.magnitude == 0 {
 			continue
@@ -123,6 +129,7 @@ func (m maintenance) groupSmallFiles(t *iceberg.Table, entries []iceberg.Entry) 
 		if m.retention > 0 {
 			c.period = label.newestMs / max(m.retention.Milliseconds()/retentionPeriods, 1)
 		}
+
 		if decoded[c]+label.cost.Decoded > maxMergeDecoded {
 			finish(c)
 		}
@@ -152,11 +159,14 @@ func (m maintenance) magnitude(size int64, cost datafile.Cost) (n int) {
 func (m maintenance) mergeFiles(
 	ctx context.Context, t *iceberg.Table, change *iceberg.Change, group []iceberg.Entry,
 ) (merged iceberg.Entry, replaced []iceberg.Entry, err error) {
+
+	// groupSmallFiles has checked the labels and the schema.
 	label, _ := labelOf(t, group[0])
 	schema, _ := t.SchemaByID(label.schemaID)
 	w := datafile.NewWriter(schema, m.limits.row)
 	began := time.Now()
 	var rows int64
+
 	for _, e := range group {
 		if len(replaced) >= 2 && (w.Full() || time.Since(began) > maxReadTime) {
 			break
@@ -173,6 +183,7 @@ func (m maintenance) mergeFiles(
 		rows += e.File.Rows
 		replaced = append(replaced, e)
 	}
+
 	merged, err = storeFile(ctx, change, w, label)
 	if err == nil && merged.File.Rows != rows {
 		err = fmt.Errorf("failed to merge files: they have %d rows, but their manifests say %d", merged.File.Rows, rows)
@@ -185,16 +196,19 @@ func (m maintenance) applyRetention(ctx context.Context, t *iceberg.Table) (*ice
 	if m.retention <= 0 {
 		return t, nil
 	}
+
 	change, err := t.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	changed := false
 	for _, manifest := range change.Rewritable() {
 		entries, err := t.Entries(ctx, manifest)
 		if err != nil {
 			return nil, err
 		}
+
 		var live, removed []iceberg.Entry
 		for _, e := range entries {
 			if label, own := labelOf(t, e); own && time.Since(time.UnixMilli(label.newestMs)) > m.retention {
@@ -206,6 +220,7 @@ func (m maintenance) applyRetention(ctx context.Context, t *iceberg.Table) (*ice
 		if len(removed) == 0 {
 			continue
 		}
+
 		changed = true
 		if err := change.Rewrite(ctx, []iceberg.Manifest{manifest}, live, removed); err != nil {
 			return nil, err
@@ -214,6 +229,7 @@ func (m maintenance) applyRetention(ctx context.Context, t *iceberg.Table) (*ice
 	if !changed {
 		return t, nil
 	}
+
 	p, err := progressOf(t)
 	if err != nil {
 		return nil, err

@@ -61,6 +61,7 @@ func progressOf(t *iceberg.Table) (*progress, error) {
 	if !ok {
 		return nil, iceberg.ErrForeign
 	}
+
 	p := &progress{}
 	if err := json.Unmarshal([]byte(text), p); err != nil {
 		return nil, fmt.Errorf("invalid table property %s: %w", progressProperty, err)
@@ -68,6 +69,7 @@ func progressOf(t *iceberg.Table) (*progress, error) {
 	if len(p.Positions) == 0 {
 		return nil, fmt.Errorf("invalid table property %s: it has no partitions", progressProperty)
 	}
+
 	if p.LastRecords == nil {
 		p.LastRecords = map[int32]fingerprint{}
 	}

@@ -68,10 +68,12 @@ func (s *source) read(ctx context.Context, partition int32, at position, end int
 			"data and the table needs brolga table reset %s --to current", leaderEpoch, at.Epoch, s.name)
 		return c
 	}
+
 	c = s.fetch(ctx, partition, at, end)
 	if !errors.Is(c.Err, rangeread.ErrDiverged) && !errors.Is(c.Err, kerr.OffsetOutOfRange) {
 		return c
 	}
+
 	if c.Err = s.confirmDivergence(ctx, partition, at); c.Err != nil {
 		return c
 	}
@@ -85,6 +87,7 @@ func (s *source) confirmDivergence(ctx context.Context, partition int32, at posi
 	if epoch == unknownEpoch {
 		epoch = s.partitions[partition].LeaderEpoch // which ends with the log
 	}
+
 	end, err := s.endOfEpoch(ctx, partition, epoch)
 	if err != nil {
 		return err
@@ -93,6 +96,8 @@ func (s *source) confirmDivergence(ctx context.Context, partition int32, at posi
 		// A log shrinks within an epoch only if its disk was reverted, and it may have grown since.
 		return divergence{Offset: end.Offset, Exact: end.Epoch == at.Epoch && at.Epoch < s.partitions[partition].LeaderEpoch}
 	}
+
+	// The epoch's end does not contradict the position, so the batch before the position decides.
 	previous := s.fetch(ctx, partition, position{at.Offset - 1, unknownEpoch}, 0)
 	switch {
 	case errors.Is(previous.Err, rangeread.ErrDeleted):
@@ -120,6 +125,7 @@ func (s *source) verify(ctx context.Context, partition int32, p *progress) error
 	if !known {
 		return nil
 	}
+
 	c := s.fetch(ctx, partition, position{last.Offset, unknownEpoch}, last.Offset+1)
 	if len(c.Records) > 0 && c.unreadable == nil && fingerprintOf(c.Records[0]) != last {
 		return divergence{Offset: last.Offset}
@@ -130,15 +136,18 @@ func (s *source) verify(ctx context.Context, partition int32, p *progress) error
 	return c.Err
 }
 
+// fetch reads from a position once, and below end if that is above the position. Unlike read, it does not examine errors.
 func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (c chunk) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
+
 	reader := rangeread.Reader{
 		Topic: s, Name: s.name, ID: s.id, Committed: true, MaxBytes: fetchBytes, MaxWait: 100 * time.Millisecond, Patience: requestTimeout,
 		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
 			return c.decode(s.reads, o, p)
 		},
 	}
+
 	epochs := rangeread.Epochs{Leader: s.partitions[partition].LeaderEpoch, LastRecord: at.Epoch}
 	from := rangeread.Position{Partition: partition, Offset: at.Offset, Epochs: &epochs}
 	if end > at.Offset {
@@ -147,10 +156,12 @@ func (s *source) fetch(ctx context.Context, partition int32, at position, end in
 	if end == at.Offset+1 {
 		reader.MaxBytes = 1 // a broker always returns one whole batch
 	}
+
 	c.Result = reader.Read(ctx, []rangeread.Position{from})[partition]
 	return c
 }
 
+// decode decodes the records of a response, and notes the headers of its batches in c. It returns the offset at which to continue.
 func (c *chunk) decode(
 	reads *budget.Reads, o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition,
 ) (kgo.FetchPartition, int64) {
@@ -160,6 +171,7 @@ func (c *chunk) decode(
 	if failed && !tooLarge {
 		next = o.Offset
 	}
+
 	c.batches = nil
 	for h, raw, rest, err := batch.Next(p.RecordBatches); err == nil; h, raw, rest, err = batch.Next(rest) {
 		c.batches = append(c.batches, h)
@@ -170,6 +182,7 @@ func (c *chunk) decode(
 			return c.replaceUnreadable(p, h, raw, max(next, h.BaseOffset), part.Err)
 		}
 	}
+
 	if part.Err != nil && len(part.Records) == 0 {
 		next = o.Offset
 	}
@@ -186,6 +199,7 @@ func (c *chunk) replaceUnreadable(
 			return kgo.FetchPartition{}, h.NextOffset()
 		}
 	}
+
 	placeholder := &kgo.Record{Partition: p.Partition, Offset: offset, Timestamp: time.UnixMilli(noTimestamp)}
 	next = offset + 1
 	switch {

@@ -51,6 +51,7 @@ func (w *Warehouse) PlanReset(
 	if err != nil {
 		return nil, err
 	}
+
 	s, err := openSource(ctx, client, topic)
 	if err != nil {
 		return nil, err
@@ -63,17 +64,20 @@ func (w *Warehouse) PlanReset(
 	if err != nil {
 		return nil, err
 	}
+
 	for partition, offset := range offsets {
 		if end, ok := ends[partition]; !ok || offset < starts[partition] || offset > end {
 			return nil, fmt.Errorf("invalid offset: topic %s has no offset %d in partition %d", topic, offset, partition)
 		}
 	}
+
 	r := &Reset{SameTopic: p.ClusterID == s.clusterID && p.TopicID == s.topicID(), warehouse: w, table: t, progress: p}
 	p.extend(len(s.partitions))
 	if !r.SameTopic {
 		p.Positions = p.Positions[:len(s.partitions)]
 		maps.DeleteFunc(p.LastRecords, func(partition int32, _ fingerprint) bool { return int(partition) >= len(s.partitions) })
 	}
+
 	for partition := range int32(len(s.partitions)) {
 		at := position{Epoch: unknownEpoch}
 		offset, explicit := offsets[partition]
@@ -91,6 +95,7 @@ func (w *Warehouse) PlanReset(
 		default:
 			return nil, fmt.Errorf("invalid target %q: use earliest, latest or current", to)
 		}
+
 		r.Partitions = append(r.Partitions, PartitionReset{
 			Partition: partition, From: p.Positions[partition].Offset, To: at.Offset, Start: starts[partition], End: ends[partition],
 		})
@@ -99,6 +104,7 @@ func (w *Warehouse) PlanReset(
 		}
 		p.Positions[partition] = at
 	}
+
 	p.ClusterID, p.TopicID = s.clusterID, s.topicID()
 	p.Diverged, p.Gaps, p.Lost = nil, nil, false
 	p.WasReset = true
@@ -108,6 +114,7 @@ func (w *Warehouse) PlanReset(
 // resume returns a partition's position for ResetCurrent.
 func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int64) (position, error) {
 	at := r.progress.Positions[partition]
+
 	var err error
 	switch stored, diverged := r.progress.Diverged[partition]; {
 	case !r.SameTopic:
@@ -122,8 +129,9 @@ func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int6
 	if err == nil && r.progress.LastRecords[partition].Offset < end {
 		err = s.verify(ctx, partition, r.progress)
 	}
+
 	switch d, diverged := errors.AsType[divergence](err); {
-	case d.Exact:
+	case d.Exact: // d is zero unless the log has diverged
 		return position{d.Offset, unknownEpoch}, nil
 	case diverged:
 		return at, fmt.Errorf("the log of partition %d %v. Find the first record that differs from its row in the table, for example "+
@@ -145,6 +153,7 @@ func (r *Reset) Warnings() (all []string) {
 			skipped += max(p.To-p.Start, 0)
 		}
 	}
+
 	if !r.SameTopic {
 		all = append(all, "The table keeps the rows of the previous topic or cluster, whose offsets may appear again.")
 	}
@@ -166,10 +175,12 @@ func (r *Reset) Apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	change.Properties = r.progress.properties()
 	t, err := change.Commit(ctx, iceberg.Append)
 	if err != nil {
 		return err
 	}
+
 	return r.warehouse.catalog.Tidy(ctx, t)
 }

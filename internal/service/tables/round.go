@@ -54,6 +54,7 @@ type round struct {
 	unfinished bool
 }
 
+// run loads or creates the topic's table, reads records and commits their rows. It can return an error after a successful commit.
 func (r *round) run(ctx context.Context, topic string) (err error) {
 	if r.source, err = openSource(ctx, r.w.client, topic); err != nil {
 		return err
@@ -61,6 +62,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if err := r.w.o.Warehouse.Probe(ctx); err != nil { // first, because some stores create a bucket on the first write
 		return err
 	}
+
 	r.table, err = r.w.o.Warehouse.Load(ctx, topic)
 	if errors.Is(err, iceberg.ErrNoTable) {
 		r.table, err = r.create(ctx, errors.Is(err, iceberg.ErrDropped))
@@ -68,6 +70,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if r.progress, err = progressOf(r.table); err != nil {
 		return err
 	}
@@ -75,14 +78,18 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 		return err
 	}
 	r.verified = true
+
 	r.progress.track()
 	r.progress.checkLoss(ctx, r.source)
 	r.progress.extend(len(r.source.partitions))
 	r.ends, r.obstacle = r.source.offsets(ctx, logEnd)
+
 	if int64(len(r.table.JSON)) > r.w.limits.metadata {
 		return errMetadataMemory
 	}
+
 	r.source.reads.RecordBytes = r.w.limits.row
+	// Keys and values each have a cache of schemas, and share the memory for them.
 	schemas := func(forKeys bool) *decoders {
 		registry := sync.OnceValues(func() (*subjects, error) { return r.w.subjectsOf(ctx, topic, forKeys) })
 		return &decoders{registry: registry, forKeys: forKeys, maxBytes: int(r.w.limits.schemas / 2), settled: time.Now().Add(r.w.o.RegistryLag)}
@@ -90,13 +97,16 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	if r.rows, err = newRows(r.table, r.progress, r.w.limits, schemas(true), schemas(false), r.rawJSON); err != nil {
 		return err
 	}
+
 	err = r.readPartitions(ctx)
 	full := errors.Is(err, errRoundFull)
+	// The rows before a failure of the registry are still committed.
 	if _, failed := errors.AsType[registryError](err); failed {
 		r.obstacle = err
 	} else if err != nil && !full {
 		return err
 	}
+
 	if err := r.commit(ctx); err != nil {
 		return err
 	}
@@ -104,7 +114,8 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	return cmp.Or(r.progress.checkSource(r.source), r.pause, r.obstacle)
 }
 
-// create adds a table that starts with the records that the topic has now.
+// create adds a table that starts with the records that the topic has now. dropped says that its predecessor was deleted on
+// purpose, and so was not lost.
 func (r *round) create(ctx context.Context, dropped bool) (*iceberg.Table, error) {
 	starts, err := r.source.offsets(ctx, logStart)
 	if err != nil {
@@ -139,20 +150,24 @@ func (r *round) readPartitions(ctx context.Context) error {
 			queue = append(queue, int32(i))
 		}
 	}
+
 	deadline := time.Now().Add(maxReadTime)
 	verified := map[int32]bool{}
 	for len(queue) > 0 {
 		if time.Now().After(deadline) {
 			return errRoundFull
 		}
+
 		if r.rows.file != nil { // even one small value keeps all of the previous fetch in memory
 			if err := r.rows.file.Flush(); err != nil {
 				return err
 			}
 		}
+
 		partition := queue[0]
 		queue = queue[1:]
 		c := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
+		// A reverted disk can reuse a leader epoch, so each partition's last copied record is compared once in a round.
 		if c.Err == nil && !c.PastEnd && !verified[partition] {
 			c.Err, verified[partition] = r.source.verify(ctx, partition, r.progress), true
 		}
@@ -162,6 +177,7 @@ func (r *round) readPartitions(ctx context.Context) error {
 			r.setAside(partition, c.Err)
 			continue
 		}
+
 		switch err := r.addChunk(ctx, partition, &c); {
 		case errors.Is(err, column.ErrMemory): // the other partitions continue
 		case err != nil:
@@ -189,6 +205,7 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 	next := r.progress.Positions[partition].Offset
 	began := time.Now()
 	var last *kgo.Record
+
 	defer func() { r.rows.following = nil }()
 	for i, record := range c.Records {
 		r.rows.following = c.Records[i+1:]
@@ -262,6 +279,7 @@ func (r *round) store(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	if r.rows.file == nil {
 		return nil
 	}
@@ -269,6 +287,7 @@ func (r *round) store(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	r.stored = append(r.stored, entry)
 	r.storedBytes += entry.File.Bytes
 	r.rows.file, r.rows.newestMs = nil, 0
@@ -280,9 +299,11 @@ func (r *round) commit(ctx context.Context) error {
 	if r.progress.properties()[progressProperty] == r.table.Properties[progressProperty] {
 		return nil
 	}
+
 	if err := r.store(ctx); err != nil {
 		return err
 	}
+
 	change := r.change
 	if len(r.stored) > 0 {
 		change.Schema = r.rows.schema
@@ -291,6 +312,7 @@ func (r *round) commit(ctx context.Context) error {
 		}
 		r.progress.AppendedMs = time.Now().UnixMilli()
 	}
+
 	change.Properties = r.progress.properties()
 	committed, err := change.Commit(ctx, iceberg.Append)
 	if err == nil {

@@ -43,7 +43,7 @@ func kafkaFields() []column.Field {
 // kafkaColumns maps the names of kafkaFields to those of their columns, for those that a schema has.
 func kafkaColumns(s iceberg.Schema) map[string]string {
 	fields, names := kafkaFields(), map[string]string{}
-	_, binding, _ := s.Union(fields, evolved)
+	_, binding, _ := s.Union(fields, evolved) // after an error, there is no binding, and so no column
 	for i, source := range binding {
 		if source.Present && i < len(s.Fields) {
 			names[fields[source.Index].Name] = s.Fields[i].Name
@@ -129,10 +129,12 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 
 // addDecoded appends the row of a value that has a schema.
 func (r *rows) addDecoded(e entry, d *decoder, payload []byte) error {
+	// The key and the headers are in memory at the same time as the decoded value.
 	d.MaxMemory = r.limits.decoding - int64(len(e.Key)+len(e.key.text))
 	for _, h := range e.Headers {
 		d.MaxMemory -= int64(headerBytes + len(h.Key) + len(h.Value))
 	}
+
 	row, err := d.Decode(payload)
 	schema, binding := r.schema, d.binding
 	if err == nil && binding == nil { // only now, so that bytes that merely resemble a schema ID add no columns
@@ -144,9 +146,11 @@ func (r *rows) addDecoded(e entry, d *decoder, payload []byte) error {
 	if err != nil {
 		return r.addRaw(e, fmt.Errorf("%s: %w", d.label, err))
 	}
+
 	if row.Unfit != nil {
 		row.Unfit = fmt.Errorf("%s: %w", d.label, row.Unfit)
 	}
+
 	err = r.write(e, row, schema, binding)
 	if errors.Is(err, datafile.ErrRowTooLarge) {
 		return r.addRaw(e, err)
@@ -177,10 +181,12 @@ func (r *rows) bind(fields []column.Field) (iceberg.Schema, iceberg.Binding, err
 	return schema, binding, err
 }
 
+// write appends a row with Kafka's columns and the decoded fields, and notes it in the progress.
 func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, binding iceberg.Binding) error {
 	timestamp, timestampErr := timestampOf(record.Record)
 	headers, headersErr := headersOf(record.Record)
 	reason := errors.Join(row.Unfit, timestampErr, headersErr)
+
 	var value, message, typeName column.Value
 	if row.Partial || reason != nil || record.tombstone {
 		value = bytesValue(record.Value)
@@ -192,6 +198,7 @@ func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, bindin
 		typeName = textValue(limit.Truncate(row.Type, maxTypeName))
 	}
 
+	// The order is that of kafkaFields.
 	r.buffer = append(r.buffer[:0], convert.Int(int64(record.Partition)), convert.Int(record.Offset), timestamp, bytesValue(record.Key),
 		headers, value, message, bytesValue(record.key.text), typeName, convert.Bool(record.tombstone))
 	r.buffer = append(r.buffer, row.Values...)
@@ -205,6 +212,7 @@ func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, bindin
 		r.progress.ErrorRows++
 		r.progress.LastError = fmt.Sprintf("partition %d, offset %d: %.300s", record.Partition, record.Offset, message.Bytes)
 	}
+
 	ms := r.startMs
 	if timestamp.Valid {
 		ms = min(ms, record.Timestamp.UnixMilli())
@@ -222,6 +230,7 @@ func (r *rows) appendBuffer(schema iceberg.Schema, binding iceberg.Binding) erro
 	if err := file.Append(r.buffer, binding); err != nil {
 		return err
 	}
+
 	if schema.ID == evolved {
 		if r.fixed {
 			return errRoundFull
@@ -229,6 +238,7 @@ func (r *rows) appendBuffer(schema iceberg.Schema, binding iceberg.Binding) erro
 		r.schema = schema
 		r.schema.ID = r.table.NextSchemaID()
 	}
+
 	r.file, r.fixed = file, true
 	return nil
 }
@@ -241,9 +251,10 @@ func timestampOf(record *kgo.Record) (column.Value, error) {
 	case ms < minTimestampMs || ms > maxTimestampMs:
 		return column.Value{}, fmt.Errorf("the record's timestamp, %d ms, is outside the years 1 to 9999", ms)
 	}
-	return convert.Int(ms * 1000), nil
+	return convert.Int(ms * 1000), nil // the column has microseconds
 }
 
+// headersOf returns the list even together with an error, which becomes the row's kafka_error.
 func headersOf(record *kgo.Record) (list column.Value, err error) {
 	list.Valid = true
 	for _, h := range record.Headers {

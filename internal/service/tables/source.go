@@ -37,13 +37,16 @@ type source struct {
 	partitions []kmsg.MetadataResponseTopicPartition // by number
 }
 
+// openSource reads the current metadata of a topic.
 func openSource(ctx context.Context, client *kgo.Client, topic string) (*source, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	resp, err := sched.Hedge(func() (*kmsg.MetadataResponse, error) {
 		req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
 		return req.RequestWith(ctx, client)
 	})
+
 	switch {
 	case err != nil:
 	case len(resp.Topics) != 1 || !isPathElement(topic):
@@ -58,6 +61,7 @@ func openSource(ctx context.Context, client *kgo.Client, topic string) (*source,
 	if err != nil {
 		return nil, fmt.Errorf("failed to describe topic %s: %w", topic, err)
 	}
+
 	t := resp.Topics[0]
 	slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 	reads := budget.NewReads(budget.DefaultReadMemory)
@@ -78,6 +82,7 @@ func (s *source) Refresh(context.Context) error { return kerr.NotLeaderForPartit
 func (s *source) offsets(ctx context.Context, timestamp int64) (map[int32]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	topic := kmsg.ListOffsetsRequestTopic{Topic: s.name}
 	for _, p := range s.partitions {
 		if p.Leader >= 0 {
@@ -85,10 +90,12 @@ func (s *source) offsets(ctx context.Context, timestamp int64) (map[int32]int64,
 			topic.Partitions = append(topic.Partitions, wanted)
 		}
 	}
+
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.IsolationLevel = 1
+	req.IsolationLevel = 1 // read_committed
 	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(ctx, s.client) // has the responses of the leaders that did not fail
+
 	offsets, causes := map[int32]int64{}, map[int32]error{}
 	if resp != nil {
 		for _, t := range resp.Topics {
@@ -100,6 +107,7 @@ func (s *source) offsets(ctx context.Context, timestamp int64) (map[int32]int64,
 			}
 		}
 	}
+
 	for partition := range int32(len(s.partitions)) {
 		if _, ok := offsets[partition]; !ok {
 			return offsets, partitionError(partition, cmp.Or[error](causes[partition], err, kerr.LeaderNotAvailable))
@@ -116,11 +124,13 @@ func partitionError(partition int32, err error) error {
 func (s *source) endOfEpoch(ctx context.Context, partition, epoch int32) (position, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
-	req.ReplicaID = -1
+	req.ReplicaID = -1 // a consumer, not a follower
 	req.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: s.name, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{
 		{Partition: partition, CurrentLeaderEpoch: s.partitions[partition].LeaderEpoch, LeaderEpoch: epoch},
 	}}}
+
 	resp, err := req.RequestWith(ctx, s.Broker(s.Leader(partition)))
 	if err != nil {
 		return position{}, err
@@ -137,8 +147,10 @@ func (s *source) publish(ctx context.Context, p *progress) error {
 	if p.LossUnknown { // a commit would overwrite the evidence
 		return errors.New("failed to read the group; check that it is available, and that the writer has the Read permission on it")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	var offsets kadm.Offsets
 	for partition, at := range p.Positions {
 		offsets.Add(kadm.Offset{Topic: s.name, Partition: int32(partition), At: at.Offset, LeaderEpoch: at.Epoch, Metadata: s.mark()})

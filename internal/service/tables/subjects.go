@@ -44,6 +44,7 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient
 	if s.allowed == nil {
 		return s.Definition(ctx, id, s.own)
 	}
+
 	if !id.IsGUID() {
 		d, err = s.allowedDefinition(ctx, id, s.own)
 		if schemaclient.IsNotFound(err) { // the record may use another subject name strategy
@@ -51,6 +52,7 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient
 		}
 		return d, err
 	}
+
 	ids, err := s.SchemaIDsByGUID(ctx, id.String())
 	if err == nil && len(ids) == 0 { // the list omits what the writer may not read, but this request fails with the reason
 		_, err = s.Definition(ctx, id, s.own)
@@ -58,6 +60,7 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient
 	if err != nil {
 		return d, err
 	}
+
 	for _, in := range ids {
 		d, err = s.allowedDefinition(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
 		if !isAbsent(err) {
@@ -74,6 +77,7 @@ func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope st
 	if err := s.Do(sr.WithParams(ctx, sr.Subject(scope), sr.ShowDeleted), http.MethodGet, path+"/versions", nil, &uses); err != nil {
 		return d, err
 	}
+
 	for _, use := range uses {
 		if config.MatchesTopic(s.allowed, use.Subject) {
 			// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.

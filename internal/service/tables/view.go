@@ -38,6 +38,7 @@ func (p *progress) track() {
 func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p *progress) {
 	t := viewSource{kafka: kafkaColumns(schema), oldRows: !p.Tracked, errorRows: p.ErrorRows > 0}
 	kafka := slices.Collect(maps.Values(t.kafka))
+
 	for _, f := range schema.Fields {
 		c := adminapi.TableColumn{Name: f.Name, Type: f.Type.String(), Kafka: slices.Contains(kafka, f.Name)}
 		contents.Columns = append(contents.Columns, c)
@@ -105,6 +106,7 @@ type viewSource struct {
 	errorRows bool
 }
 
+// pathBytes returns the length of the full names of all columns, whose parent's name has the length prefix.
 func pathBytes(columns []iceberg.Field, prefix int) (total int) {
 	for _, c := range columns {
 		length := prefix + len(c.Name) + 1
@@ -124,13 +126,16 @@ func (n nameSet) claim(name string) string {
 	return name
 }
 
+// query returns the SQL that selects the latest row of each key, unless that row deletes the key.
 func (t viewSource) query(j *joiner) string {
+	// kafka returns the SQL for one of Kafka's columns, which an old table may lack.
 	kafka := func(name string) string {
 		if t.kafka[name] == "" {
 			return "NULL"
 		}
 		return j.identifier(t.kafka[name])
 	}
+
 	taken := nameSet{}
 	empty := []string{kafka("kafka_value") + " IS NULL", kafka("kafka_error") + " IS NULL"}
 	for _, c := range t.fields {
@@ -139,6 +144,7 @@ func (t viewSource) query(j *joiner) string {
 			empty = append(empty, j.identifier(c.Name)+" IS NULL")
 		}
 	}
+
 	records, key, live := "records", kafka("kafka_key_text"), kafka("kafka_tombstone")+" IS NOT TRUE"
 	if t.oldRows || key == "NULL" { // an old row borrows the text of a row with the same key bytes, and is a tombstone if it has no data
 		text := taken.claim("known_key")
@@ -146,6 +152,8 @@ func (t viewSource) query(j *joiner) string {
 		key = fmt.Sprintf("%s, CASE WHEN %[1]s IS NULL THEN %s END", text, kafka("kafka_key"))
 		live = fmt.Sprintf("NOT coalesce(%s, %s)", kafka("kafka_tombstone"), strings.Join(empty, " AND "))
 	}
+
+	// Debezium marks a deletion in a field, and has a finer timestamp with which to order the changes of a key in different partitions.
 	op, after := t.debezium()
 	tie := kafka("kafka_partition")
 	for _, c := range t.fields {
@@ -158,6 +166,7 @@ func (t viewSource) query(j *joiner) string {
 			tie = j.identifier(c.Name)
 		}
 	}
+
 	return strings.NewReplacer(
 		"{records}", records, "{key}", key, "{key_bytes}", kafka("kafka_key"), "{live}", live, "{columns}", t.selectList(j, after),
 		"{partition}", kafka("kafka_partition"), "{offset}", kafka("kafka_offset"), "{time}", kafka("kafka_timestamp"),
@@ -180,10 +189,12 @@ func (t viewSource) selectList(j *joiner, after *iceberg.Field) string {
 			kafka = nil
 		}
 	}
+
 	others, _ := j.members(scope{sql: "r."}, fields)
 	for _, name := range kafka {
 		others = append(others, output{name, "r." + j.identifier(name)})
 	}
+
 	var list []string
 	taken := nameSet{}
 	for _, c := range slices.Concat(unwrapped, others) {
@@ -192,6 +203,7 @@ func (t viewSource) selectList(j *joiner, after *iceberg.Field) string {
 	return strings.Join(list, ",\n  ")
 }
 
+// inEnvelope reports whether a field is part of Debezium's change event.
 func inEnvelope(field string) bool {
 	return slices.Contains([]string{"before", "after", "source", "transaction", "op", "ts_ms", "ts_us", "ts_ns"}, field)
 }
@@ -213,6 +225,7 @@ func (t viewSource) debezium() (op, after *iceberg.Field) {
 			after = &c
 		}
 	}
+
 	complete := (has["before"] || has["after"]) && object["source"] && has["ts_ms"]
 	trimmed := (object["before"] || object["after"]) && onlyEnvelope
 	if op != nil && (complete || trimmed) {
@@ -279,6 +292,7 @@ func (j *joiner) noteTakenName(s scope, first iceberg.Field, columns []iceberg.F
 		fmt.Sprintf("The field %q is in the column %s, because its name is %s.", field, s.path+first.Name, reason))
 }
 
+// groupByField groups the columns that hold the same field, in the order of their first appearance.
 func groupByField(columns []iceberg.Field) (groups [][]iceberg.Field) {
 	index := map[string]int{}
 	for _, c := range columns {
@@ -297,6 +311,7 @@ func (j *joiner) join(s scope, parts []iceberg.Field) string {
 	if len(parts) == 1 {
 		return ""
 	}
+
 	var split adminapi.TableSplit
 	var types []iceberg.Type
 	for _, c := range parts {
@@ -306,6 +321,7 @@ func (j *joiner) join(s scope, parts []iceberg.Field) string {
 		}
 		types = append(types, c.Type)
 	}
+
 	if common := j.commonType(types); common != "" {
 		var casts []string
 		for _, c := range parts {
@@ -325,6 +341,7 @@ func (j *joiner) rebuild(t iceberg.Type, path, sql string, depth int) string {
 		if !changed {
 			return sql
 		}
+
 		var list []string
 		for _, m := range members {
 			list = append(list, fmt.Sprintf(j.member, j.identifier(m.name), m.sql))
@@ -394,6 +411,7 @@ func (d dialect) commonType(types []iceberg.Type) string {
 		}
 		return d.commonType(parts)
 	}
+
 	switch {
 	case only(column.String):
 		return "STRING"

@@ -48,6 +48,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 		err = w.contain(func() error { return r.run(ctx, topic.Name) })
 	}
 	r.rows, r.change = nil, nil // maintenance needs the memory
+
 	outcome := w.outcomeOf(ctx, r, topic, err)
 	var tidyErr error
 	switch outcome {
@@ -56,11 +57,14 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	case tableBlocked, tableUsable: // before the status announces rows that engines without a catalog cannot see yet
 		tidyErr = w.o.Warehouse.catalog.Tidy(ctx, r.table)
 	}
+
 	status := w.report(j, r, began, cmp.Or(err, tidyErr))
 	w.schedule(j, status.State, began, r.unfinished)
+
 	if outcome != tableUsable || tidyErr != nil {
 		return
 	}
+
 	due := j.dueUpkeep(r.table, topic, began)
 	switch due {
 	case noUpkeep:
@@ -68,6 +72,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	case fullCleanup:
 		j.cleanupDue, j.retention = began.Add(cleanupInterval), topic.Retention
 	}
+
 	w.publish(ctx, j, r, due)
 	if w.o.Maintenance {
 		w.maintain(ctx, j, r.table, due)
@@ -87,6 +92,7 @@ func (w *Writer) outcomeOf(ctx context.Context, r *round, topic Topic, err error
 	return tableUsable
 }
 
+// dueUpkeep returns the work that is due. A change of the retention takes effect at once.
 func (j *job) dueUpkeep(t *iceberg.Table, topic Topic, now time.Time) upkeep {
 	switch {
 	case !now.Before(j.cleanupDue), topic.Retention != j.retention:
@@ -113,6 +119,7 @@ func (w *Writer) contain(f func() error) (err error) {
 func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.TableProgress {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	status, before := &j.status, j.status
 	status.Lag, status.Problem = -1, ""
 	if r.table != nil {
@@ -120,6 +127,7 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 			status.TableContents, status.Lag = contentsOf(r.table, p), r.lag(p)
 		}
 	}
+
 	_, paused := errors.AsType[pausedError](err)
 	switch _, blocked := errors.AsType[blockedError](err); {
 	case blocked:
@@ -136,6 +144,7 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 		status.State, status.CurrentAsOfMs = adminapi.TableCurrent, began.UnixMilli()
 		j.fresh = began
 	}
+
 	if (status.Problem != "" && status.State != before.State) || (paused && status.Problem != before.Problem) {
 		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
 	} else if status.Problem == "" && before.Problem != "" {
@@ -147,9 +156,11 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 	if status.Lost && !before.Lost {
 		w.o.Log.Warn("A table was lost: "+adminapi.TableLoss, "topic", status.Topic)
 	}
+
 	return status.TableProgress
 }
 
+// schedule sets the time of a job's next visit.
 func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, unfinished bool) {
 	switch {
 	case state == adminapi.TableCurrent:
@@ -169,6 +180,7 @@ func (w *Writer) publish(ctx context.Context, j *job, r *round, due upkeep) {
 	if err == nil {
 		err = r.source.publish(ctx, p)
 	}
+
 	if err == nil {
 		j.published = r.table.Properties[progressProperty]
 	} else if due == fullCleanup && ctx.Err() == nil {
@@ -183,14 +195,16 @@ var errInterrupted = errors.New("maintenance was interrupted")
 func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, due upkeep) {
 	t, err := w.runMaintenance(ctx, j, t, due)
 	if errors.Is(err, errInterrupted) {
-		j.cleanupDue = time.Time{}
+		j.cleanupDue = time.Time{} // the zero time makes the next visit clean up
 		return
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if p, err := progressOf(t); err == nil {
 		j.status.TableContents = contentsOf(t, p)
 	}
+
 	switch j.maintenanceOutcome(due, err) {
 	case cleanedUp:
 		j.status.MaintenanceProblem, j.maintenanceFailed = "", false
@@ -231,6 +245,7 @@ func (w *Writer) runMaintenance(ctx context.Context, j *job, t *iceberg.Table, d
 	if due == fullCleanup {
 		steps = append(steps, m.applyRetention, m.collect)
 	}
+
 	var failure error
 	for _, step := range steps {
 		var next *iceberg.Table
@@ -241,6 +256,7 @@ func (w *Writer) runMaintenance(ctx context.Context, j *job, t *iceberg.Table, d
 		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
 			return nil, errInterrupted
 		}
+
 		if next != nil && next != t {
 			t = next
 			err = cmp.Or(err, w.o.Warehouse.catalog.Tidy(ctx, t))

@@ -25,6 +25,7 @@ func Open(store objstore.Backend, namespace string, external iceberg.RESTOptions
 	if !isPathElement(namespace) {
 		return nil, fmt.Errorf("invalid namespace %q: use letters, digits and underscores", namespace)
 	}
+
 	if external.URL == "" {
 		return &Warehouse{catalog: iceberg.NewBuiltIn(store, namespace)}, nil
 	}
@@ -67,6 +68,7 @@ func (w *Warehouse) Describe(ctx context.Context, topic string) (adminapi.TableC
 	if err != nil {
 		return adminapi.TableContents{}, err
 	}
+
 	contents := contentsOf(t, p)
 	contents.Retention = p.Expired
 	contents.Omissions = p.omissions()
@@ -75,7 +77,7 @@ func (w *Warehouse) Describe(ctx context.Context, topic string) (adminapi.TableC
 }
 
 func contentsOf(t *iceberg.Table, p *progress) adminapi.TableContents {
-	s, _ := t.Current()
+	s, _ := t.Current() // a new table has no snapshot, and its counts are 0
 	return adminapi.TableContents{
 		UUID: t.UUID, ClusterID: p.ClusterID, Location: t.Location, Snapshots: len(t.Snapshots), Lost: p.Lost,
 		Rows: s.Count("total-records"), Files: s.Count("total-data-files"), Bytes: s.Count("total-files-size"),
@@ -88,6 +90,7 @@ func (w *Warehouse) Delete(ctx context.Context, topic string) (err error) {
 	if !isPathElement(topic) {
 		return iceberg.ErrNoTable
 	}
+
 	const attempts = 5 // a writer may still be finishing its last round
 	for range attempts {
 		if err = w.catalog.Drop(ctx, topic, progressProperty); !errors.Is(err, iceberg.ErrConflict) {

@@ -89,12 +89,14 @@ func (j *job) precedes(other *job, now time.Time) bool {
 	if j.due.After(now) || other.due.After(now) {
 		return j.due.Before(other.due)
 	}
+
 	turn := func(j *job) time.Time { return j.due.Add(min(yieldFactor*j.took, maxYield)) }
 	return turn(j).Before(turn(other))
 }
 
 // NewWriter returns a Writer that does nothing until Run is called.
 func NewWriter(o WriterOptions) *Writer {
+	// With a negative argument, SetMemoryLimit only reads the limit.
 	return &Writer{o: o, limits: limitsFor(debug.SetMemoryLimit(-1)), wake: make(chan struct{}, 1)}
 }
 
@@ -105,7 +107,7 @@ func (w *Writer) Wake() { sched.Notify(w.wake) }
 func (w *Writer) Run(ctx context.Context) {
 	defer w.disconnect()
 	for ctx.Err() == nil {
-		var due <-chan time.Time
+		var due <-chan time.Time // while it is nil, only Wake or ctx ends the wait
 		if j, topic := w.next(); j == nil {
 			w.disconnect()
 		} else if wait := time.Until(j.due); wait > 0 {
@@ -116,6 +118,7 @@ func (w *Writer) Run(ctx context.Context) {
 			j.took = time.Since(began)
 			continue
 		}
+
 		select {
 		case <-due:
 		case <-w.wake:
@@ -147,6 +150,7 @@ func (w *Writer) next() (first *job, topic Topic) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.updateJobsLocked()
+
 	now := time.Now()
 	for _, j := range w.jobs {
 		if first == nil || j.precedes(first, now) {
@@ -156,6 +160,7 @@ func (w *Writer) next() (first *job, topic Topic) {
 	return first, topic
 }
 
+// updateJobsLocked gives each enabled table a job, and drops the jobs of the others.
 func (w *Writer) updateJobsLocked() {
 	jobs := map[string]*job{}
 	for _, topic := range w.o.Topics() {
@@ -167,6 +172,7 @@ func (w *Writer) updateJobsLocked() {
 		j.topic = topic
 		jobs[topic.Name] = j
 	}
+
 	w.jobs = jobs
 }
 
@@ -175,6 +181,7 @@ func (w *Writer) Status() []adminapi.Table {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.updateJobsLocked()
+
 	var all []adminapi.Table
 	for _, j := range w.jobs {
 		status := j.status
@@ -183,6 +190,7 @@ func (w *Writer) Status() []adminapi.Table {
 		status.Behind = stale > w.o.Interval+behindAfter
 		all = append(all, status)
 	}
+
 	slices.SortFunc(all, func(a, b adminapi.Table) int { return strings.Compare(a.Topic, b.Topic) })
 	return all
 }

@@ -32,6 +32,7 @@ func newNode(f iceberg.Field, first int) (n node, ok bool) {
 			n.end = child.end
 		}
 	}
+
 	switch kind := f.Type.Kind; {
 	case kind == column.Struct && len(n.children) > 0:
 		n.parquet = newGroup(n.children)
@@ -46,6 +47,7 @@ func newNode(f iceberg.Field, first int) (n node, ok bool) {
 	if n.parquet == nil {
 		return n, false
 	}
+
 	n.parquet = parquet.FieldID(parquet.Optional(n.parquet), f.ID)
 	return n, true
 }
@@ -133,13 +135,15 @@ func convert(t *iceberg.Type, v *column.Value) parquet.Value {
 	return parquet.ByteArrayValue(v.Bytes)
 }
 
+// convertDecimal converts a big-endian two's complement number to the physical type for a precision.
 func convertDecimal(precision int, unscaled []byte) parquet.Value {
-	sign := int8(unscaled[0]) >> 7
+	sign := int8(unscaled[0]) >> 7 // 0 or -1, with which the number is extended
 	if precision > int64Digits {
 		size := decimalBytes(precision)
 		extended := append(slices.Repeat([]byte{byte(sign)}, size), unscaled...)
 		return parquet.FixedLenByteArrayValue(extended[len(extended)-size:])
 	}
+
 	n := int64(sign)
 	for _, b := range unscaled {
 		n = n<<8 | int64(b)

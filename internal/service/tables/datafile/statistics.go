@@ -75,12 +75,14 @@ func hasBounds(k column.Kind) bool {
 func combine(n *node, rowGroups []format.RowGroup) (total format.Statistics) {
 	t := n.parquet.Type()
 	less := func(a, b []byte) bool { return t.Compare(t.Kind().Value(a), t.Kind().Value(b)) < 0 }
+
 	for _, rowGroup := range rowGroups {
 		s := rowGroup.Columns[n.first].MetaData.Statistics
 		total.NullCount += s.NullCount
 		if len(s.MinValue) == 0 {
 			continue
 		}
+
 		if total.MinValue == nil || less(s.MinValue, total.MinValue) {
 			total.MinValue = s.MinValue
 		}

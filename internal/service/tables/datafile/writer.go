@@ -86,6 +86,7 @@ func NewWriter(schema iceberg.Schema, limit int64) *Writer {
 		parquet.PageBufferSize(w.pageSize), parquet.DataPageStatistics(false),
 		parquet.ColumnPageBuffers(parquet.NewChunkBufferPool(chunkBytes)),
 	}
+
 	for _, path := range layout.Columns() {
 		w.footerSize += int64(chunkFooterBytes + len(strings.Join(path, ".")))
 		// The library does not truncate the bounds of strings, and engines disagree on whether those of floats include NaN.
@@ -94,6 +95,7 @@ func NewWriter(schema iceberg.Schema, limit int64) *Writer {
 			options = append(options, parquet.SkipPageBounds(path...))
 		}
 	}
+
 	w.file = parquet.NewGenericWriter[any](&w.out, options...)
 	return w
 }
@@ -113,9 +115,11 @@ func (w *Writer) Append(row []column.Value, binding iceberg.Binding) (err error)
 	for i, values := range w.batch {
 		w.rowStart[i] = len(values)
 	}
+
 	w.rowValues = 0
 	before := w.batchSize
 	w.addStruct(&w.root, row, binding, levels{})
+
 	switch {
 	case w.rowValues > maxRowValues:
 		err = ErrRowTooLarge
@@ -126,6 +130,8 @@ func (w *Writer) Append(row []column.Value, binding iceberg.Binding) (err error)
 	default:
 		return w.Flush()
 	}
+
+	// The row is rejected, so its values are taken out of the batch again.
 	for i, start := range w.rowStart {
 		w.batch[i] = append([]parquet.Value(nil), w.batch[i][:start]...) // frees the row
 	}
@@ -136,6 +142,7 @@ func (w *Writer) Append(row []column.Value, binding iceberg.Binding) (err error)
 // levels are Parquet's repetition and definition levels at a point of a row, and the number of lists and maps around it.
 type levels struct{ repetition, definition, depth int }
 
+// addStruct adds the fields of a row or a struct. A column that the binding lacks is null.
 func (w *Writer) addStruct(n *node, values []column.Value, binding iceberg.Binding, at levels) {
 	for i := range n.children {
 		child := &n.children[i]
@@ -171,12 +178,13 @@ func (w *Writer) addItems(n *node, items []column.Value, binding iceberg.Binding
 	at.definition++
 	at.depth++
 	last := len(n.children) - 1
+	// The items of a map alternate between keys and values. The loop ends early for a row that Append will reject.
 	for ; len(items) > 0 && w.rowValues <= maxRowValues; items = items[len(n.children):] {
 		if n.Type.Kind == column.Map {
 			w.addPrimitive(&n.children[0], &items[0], at)
 		}
 		w.addOptional(&n.children[last], &items[last], binding[last].Fields, at)
-		at.repetition = at.depth
+		at.repetition = at.depth // the later items continue this list
 	}
 }
 
@@ -184,6 +192,7 @@ func (w *Writer) addPrimitive(n *node, v *column.Value, at levels) {
 	w.add(convert(&n.Type, v).Level(at.repetition, at.definition, n.first))
 }
 
+// addNulls adds a null to each column at or below a node.
 func (w *Writer) addNulls(n *node, at levels) {
 	for i := n.first; i < n.end; i++ {
 		w.add(parquet.NullValue().Level(at.repetition, at.definition, i))
@@ -207,15 +216,19 @@ func (w *Writer) Flush() error {
 		}
 		clear(values)
 		w.batch[i] = values[:0]
+		// A buffer that a long row has enlarged is not kept.
 		if cap(values)*valueOverhead > 4*w.pageSize {
 			w.batch[i] = nil
 		}
 	}
+
 	w.size = w.file.Size()
 	w.batchSize = 0
+
 	if w.rowGroupSize < rowGroupBytes {
 		return nil
 	}
+
 	w.rowGroupSize = 0
 	w.retained += w.footerSize
 	return w.file.Flush()
@@ -239,10 +252,12 @@ func (w *Writer) writeColumn(index int, values []parquet.Value) error {
 	paged := min(data+len(values)*pageValueBytes, w.pageSize) // a write ends at most one page
 	w.retained += int64((longest-w.longest[index])*listItemBytes + paged*pageIndexBytes/w.pageSize)
 	w.longest[index] = longest
+
 	size := int64(data + len(values)*valueOverhead)
 	w.rowGroupSize += size
 	w.cost.Decoded += size
 	w.cost.Memory = max(w.cost.Memory, size, w.retained)
+
 	_, err := w.file.ColumnWriters()[index].WriteRowValues(values)
 	return err
 }
@@ -254,6 +269,7 @@ func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 			err = fmt.Errorf("invalid Parquet file: %v", cause)
 		}
 	}()
+
 	in, err := parquet.OpenFile(bytes.NewReader(data), int64(len(data)), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
 	if err != nil {
 		return err
@@ -261,6 +277,7 @@ func (w *Writer) Copy(ctx context.Context, data []byte) (err error) {
 	if err := w.checkColumns(in); err != nil {
 		return err
 	}
+
 	for _, rowGroup := range in.RowGroups() {
 		for i, chunk := range rowGroup.ColumnChunks() {
 			if err := w.copyPages(ctx, i, chunk.Pages()); err != nil {
@@ -280,6 +297,7 @@ func (w *Writer) checkColumns(in *parquet.File) error {
 	if err := parquet.NewWriter(&empty, w.file.Schema(), parquet.PageBufferSize(1)).Close(); err != nil {
 		return err
 	}
+
 	want, err := parquet.OpenFile(bytes.NewReader(empty.Bytes()), int64(empty.Len()))
 	if err == nil && !parquet.EqualNodes(in.Schema(), want.Schema()) {
 		err = errors.New("the file has other columns than its schema")
@@ -297,11 +315,13 @@ func (w *Writer) copyPages(ctx context.Context, index int, in parquet.Pages) err
 		} else if err != nil {
 			return err
 		}
+
 		count := int(page.NumValues())
 		values = slices.Grow(values[:0], count)[:count]
 		if n, err := page.Values().ReadValues(values); n < count {
 			return errors.Join(io.ErrUnexpectedEOF, err)
 		}
+
 		if err := w.writeColumn(index, values); err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ import (
 const tombstone = `{"dropped":true}`
 
 // ErrDropped is the certain form of ErrNoTable: there is a tombstone, so the table has not just vanished.
-var ErrDropped = fmt.Errorf("%w", ErrNoTable)
+var ErrDropped = fmt.Errorf("%w", ErrNoTable) // wrapping makes a distinct error with the same text
 
 // builtIn is a catalog that lives in the store. A table's current metadata is metadata/vN.metadata.json with the highest N.
 type builtIn struct {
@@ -90,6 +90,7 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 	if len(versions) == 0 {
 		return nil, ErrNoTable
 	}
+
 	text, err := b.store.Read(ctx, b.file(name, highest(versions)), MaxMetadataBytes)
 	if err != nil {
 		return nil, err
@@ -97,10 +98,12 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 	if string(text) == tombstone {
 		return nil, ErrDropped
 	}
+
 	t := b.table(name, versions, text)
 	if t.Metadata, err = parseMetadata(text); err != nil {
 		return nil, fmt.Errorf("failed to load the metadata file %s: %w", t.MetadataLocation, err)
 	}
+
 	// A copy of a table refers to the files of the original, which its garbage collection would delete.
 	if want := b.store.URL() + "/" + b.dir(name); t.Location != want {
 		return nil, fmt.Errorf("the table in %s was created in %s. A table cannot be moved or copied: use the original location, "+
@@ -123,6 +126,7 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := b.read(ctx, name, versions); err == nil {
 		return nil, ErrConflict
 	} else if !errors.Is(err, ErrNoTable) {
@@ -132,6 +136,7 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 		return nil, fmt.Errorf("%s/%s has files, but no table's metadata; restore it, or remove that directory, "+
 			"but the rows of expired records will not return", b.store.URL(), b.dir(name))
 	}
+
 	const noPartitionFields = 999 // their IDs start at 1000
 	return b.write(ctx, name, highest(versions)+1, Metadata{
 		FormatVersion: formatVersion, UUID: uuid.NewString(), Location: b.store.URL() + "/" + b.dir(name),
@@ -146,6 +151,7 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 	t, err := b.write(ctx, c.base.name, highest(c.base.versions)+1, c.apply())
 	if errors.Is(err, ErrConflict) {
+		// A conflict with a tombstone or with a successor means that the table was dropped. Commit then removes the files that it wrote.
 		current, err := b.Load(ctx, c.base.name)
 		if errors.Is(err, ErrDropped) || (err == nil && current.UUID != c.base.UUID) {
 			return nil, ErrDropped
@@ -182,6 +188,7 @@ func (c *Change) apply() Metadata {
 	}
 	m.SnapshotLog = append(m.SnapshotLog, logEntry{TimestampMs: s.TimestampMs, SnapshotID: s.ID})
 	m.MetadataLog = append(slices.Clone(m.MetadataLog), logEntry{TimestampMs: c.base.LastUpdatedMs, MetadataFile: c.base.MetadataLocation})
+	// An entry leaves the log once its successor is older than Grace. Tidy then deletes its file.
 	for len(m.MetadataLog) > 1 && s.TimestampMs-m.MetadataLog[1].TimestampMs > Grace.Milliseconds() {
 		m.MetadataLog = m.MetadataLog[1:]
 	}
@@ -196,10 +203,12 @@ func (b *builtIn) write(ctx context.Context, name string, version int, m Metadat
 	if len(text) > MaxMetadataBytes {
 		return nil, fmt.Errorf("the table's metadata would exceed %d MiB; set tables.maintenance=true to expire snapshots", MaxMetadataBytes>>20)
 	}
+
 	versions, err := b.claim(ctx, name, version, text)
 	if err != nil {
 		return nil, err
 	}
+
 	t := b.table(name, versions, text)
 	t.Metadata = m
 	return t, nil
@@ -210,11 +219,13 @@ func (b *builtIn) claim(ctx context.Context, name string, version int, text []by
 	if err := b.Probe(ctx); err != nil {
 		return nil, err
 	}
+
 	if err := b.store.Create(ctx, b.file(name, version), text); errors.Is(err, objstore.ErrExists) {
 		return nil, ErrConflict
 	} else if err != nil {
 		return nil, err
 	}
+
 	if versions, err = b.versions(ctx, name); err == nil && highest(versions) != version {
 		err = ErrConflict
 	}
@@ -230,6 +241,7 @@ func (b *builtIn) Tidy(ctx context.Context, t *Table) error {
 			return err
 		}
 	}
+
 	var old []string
 	for _, version := range t.versions {
 		if version < current-len(t.MetadataLog) {
@@ -250,13 +262,16 @@ func (b *builtIn) Drop(ctx context.Context, name, property string) error {
 	if err != nil {
 		return err
 	}
+
 	own := slices.ContainsFunc(files, func(name string) bool { return strings.HasPrefix(path.Base(name), "brolga-") })
 	switch t, err := b.read(ctx, name, versions); {
+	// There is nothing to drop if the table has left no trace, or only its tombstone.
 	case len(versions) == 0 && !own, errors.Is(err, ErrDropped) && len(files) == 1:
 		return ErrNoTable
 	case err == nil && t.Properties[property] == "":
 		return ErrForeign
 	}
+
 	if _, err := b.claim(ctx, name, highest(versions)+1, []byte(tombstone)); err != nil {
 		return err
 	}

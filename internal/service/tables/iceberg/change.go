@@ -41,6 +41,7 @@ func (t *Table) Begin(ctx context.Context) (*Change, error) {
 	if err := t.CheckWritable(); err != nil {
 		return nil, err
 	}
+
 	c := &Change{Schema: t.Schema(), base: t, counts: map[string]int64{}}
 	c.snapshot = Snapshot{ID: 1 + rand.Int64N(math.MaxInt64), SequenceNumber: t.LastSequenceNumber + 1}
 	if parent, ok := t.Current(); ok {
@@ -49,6 +50,7 @@ func (t *Table) Begin(ctx context.Context) (*Change, error) {
 			return nil, err
 		}
 		c.snapshot.ParentID = parent.ID
+		// A manifest with only removed files concerns just the snapshot that removed them.
 		c.manifests = slices.DeleteFunc(manifests, func(m Manifest) bool { return m.Files() == 0 && m.DeletedFiles > 0 })
 	}
 	return c, nil
@@ -81,6 +83,7 @@ func (c *Change) Rewrite(ctx context.Context, old []Manifest, live, removed []En
 		entries = append(entries, e)
 	}
 	m := c.countEntries(entries)
+
 	schema, err := json.Marshal(c.Schema)
 	if err != nil {
 		return err
@@ -93,10 +96,12 @@ func (c *Change) Rewrite(ctx context.Context, old []Manifest, live, removed []En
 	if err != nil {
 		return err
 	}
+
 	m.Length = int64(len(data))
 	if m.Path, err = c.base.writeFile(ctx, "metadata", "manifest.avro", data); err != nil {
 		return err
 	}
+
 	c.manifests = slices.DeleteFunc(c.manifests, func(m Manifest) bool { return slices.Contains(old, m) })
 	c.manifests = append(c.manifests, m)
 	return nil
@@ -108,6 +113,7 @@ func (c *Change) countEntries(entries []Entry) Manifest {
 		SpecID: c.base.unpartitionedSpec(), SnapshotID: c.snapshot.ID, Partitions: &[]partitionSummary{},
 		SequenceNumber: c.snapshot.SequenceNumber, MinSequenceNumber: c.snapshot.SequenceNumber,
 	}
+
 	for _, e := range entries {
 		switch e.Status {
 		case statusExisting:
@@ -124,6 +130,7 @@ func (c *Change) countEntries(entries []Entry) Manifest {
 			c.counts["removed-files-size"] += e.File.Bytes
 		}
 	}
+
 	c.counts["added-data-files"] += int64(m.AddedFiles)
 	c.counts["added-records"] += m.AddedRows
 	c.counts["deleted-data-files"] += int64(m.DeletedFiles)
@@ -131,13 +138,16 @@ func (c *Change) countEntries(entries []Entry) Manifest {
 	return m
 }
 
+// summarize returns the snapshot's summary.
 func (c *Change) summarize(operation Operation) map[string]string {
 	parent, _ := c.base.Current()
+	// This package adds no delete files, so their totals are the parent's. They are omitted if there are such files but no totals.
 	for _, key := range []string{"total-delete-files", "total-position-deletes", "total-equality-deletes"} {
 		if _, known := parent.Summary[key]; known || !c.HasDeleteFiles() {
 			c.counts[key] = parent.Count(key)
 		}
 	}
+
 	c.counts["total-files-size"] = max(parent.Count("total-files-size")+c.counts["added-files-size"]-c.counts["removed-files-size"], 0)
 	c.counts["total-data-files"], c.counts["total-records"] = 0, 0
 	for _, m := range c.manifests {
@@ -146,6 +156,7 @@ func (c *Change) summarize(operation Operation) map[string]string {
 			c.counts["total-records"] += m.AddedRows + m.ExistingRows
 		}
 	}
+
 	summary := map[string]string{"operation": string(operation)}
 	for key, n := range c.counts {
 		summary[key] = strconv.FormatInt(n, 10)
@@ -167,9 +178,11 @@ func (c *Change) Commit(ctx context.Context, operation Operation) (*Table, error
 	if s.ManifestList, err = c.base.writeFile(ctx, "metadata", "snapshot.avro", data); err != nil {
 		return nil, err
 	}
+
 	s.SchemaID = c.Schema.ID
 	s.Summary = c.summarize(operation)
 	s.TimestampMs = max(time.Now().UnixMilli(), c.base.LastUpdatedMs) // readers reject a history that is not in order
+
 	t, err := c.base.catalog.commit(ctx, c)
 	if errors.Is(err, ErrDropped) {
 		err = errors.Join(ErrConflict, c.base.deleteOwnFiles(ctx))

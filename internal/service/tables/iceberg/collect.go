@@ -19,20 +19,24 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 	if t.Properties["gc.enabled"] == "false" { // Iceberg's mark for a table that shares its files with another
 		return t, nil
 	}
+
 	files, err := t.ownFiles(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	g := garbage{files: maps.Clone(files), listed: files, visited: map[string]bool{}}
 	expired := t.expired(time.Now())
 	if err := g.spare(ctx, t, expired); err != nil {
 		return nil, err
 	}
-	missing := g.missing
+	missing := g.missing // taken now, because the second pass sees files that were written after the listing
+
 	// The commit adds a snapshot and its manifest list. Removing no more than that would keep an idle table committing forever.
 	if len(expired) <= 1 && len(g.files) <= len(expired) {
 		return t, missing
 	}
+
 	c, err := t.Begin(ctx)
 	if err != nil {
 		return nil, err
@@ -41,6 +45,7 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 	if t, err = c.Commit(ctx, Append); err != nil {
 		return nil, err
 	}
+
 	// An external catalog may have kept a snapshot, or accepted one on another branch.
 	if err := g.spare(ctx, t, nil); err != nil {
 		return nil, err
@@ -55,6 +60,7 @@ func (t *Table) ownFiles(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	names, err := listFiles(ctx, t.store, dir)
 	files := map[string]string{}
 	for _, name := range names {
@@ -87,10 +93,12 @@ func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 		if slices.Contains(expired, s.ID) || !g.visit(s.ManifestList) {
 			continue
 		}
+
 		manifests, err := t.Manifests(ctx, s)
 		if err != nil {
 			return err
 		}
+
 		for _, m := range manifests {
 			if !g.visit(m.Path) {
 				continue
@@ -99,6 +107,7 @@ func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 			if err != nil {
 				return err
 			}
+
 			for _, e := range entries {
 				name := path.Base(e.File.Path)
 				delete(g.files, name)

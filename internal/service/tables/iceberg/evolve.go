@@ -39,12 +39,14 @@ type Source struct {
 func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error) {
 	e := evolution{lastID: s.lastColumnID}
 	columns, binding := e.mergeStruct(s.Fields, fields, true)
+
 	allowed := column.MaxColumns
 	for _, f := range fields {
 		if f.Doc != "" { // even a full table must be able to get it
 			allowed++
 		}
 	}
+
 	switch {
 	case e.err != nil:
 		return s, nil, e.err
@@ -52,6 +54,7 @@ func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error
 		return s, binding, nil
 	case countColumns(columns) > allowed:
 		return s, nil, fmt.Errorf("the table would have more than %d columns", column.MaxColumns)
+
 	}
 	evolved := Schema{Type: "struct", ID: nextID, IdentifierFieldIDs: s.IdentifierFieldIDs, Fields: columns, lastColumnID: e.lastID}
 	return evolved, binding, nil
@@ -72,6 +75,7 @@ func (m *Metadata) CheckNewSchema(s Schema) error {
 	if len(added) > maxSchemaBytes {
 		return fmt.Errorf("the definition of the table's columns would exceed %d MiB", maxSchemaBytes>>20)
 	}
+
 	history, _ := json.Marshal(m.Schemas)
 	if len(history)+len(added) > maxHistoryBytes {
 		return fmt.Errorf("all versions of the table's columns together would exceed %d MiB", maxHistoryBytes>>20)
@@ -79,12 +83,14 @@ func (m *Metadata) CheckNewSchema(s Schema) error {
 	return nil
 }
 
+// evolution is the state of one Union.
 type evolution struct {
 	lastID  int
 	widened bool
 	err     error
 }
 
+// mergeStruct returns a copy of columns that can hold the fields, and their binding.
 func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel bool) ([]Field, Binding) {
 	columns = slices.Clone(columns)
 	binding := make(Binding, len(columns))
@@ -93,6 +99,7 @@ func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel
 			e.err = fmt.Errorf("the name of the field %.40q is longer than %d bytes", f.Name, column.MaxNameBytes)
 			break
 		}
+
 		i := findColumn(columns, binding, f)
 		if i < 0 {
 			i = len(columns)
@@ -103,6 +110,7 @@ func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel
 			columns = append(columns, added)
 			binding = append(binding, Source{})
 		}
+
 		binding[i] = Source{Present: true, Index: index}
 		columns[i].Type, binding[i].Fields = e.merge(columns[i].Type, f.Type)
 	}
@@ -136,6 +144,7 @@ func (c Field) Origin() (name string, isJSON bool) {
 	return name, isJSON
 }
 
+// origin returns the comment that identifies the column of a field.
 func origin(f column.Field) string {
 	if f.Doc != "" {
 		return f.Doc
@@ -199,6 +208,7 @@ func isReserved(name string) bool {
 // newField returns a column for a type. Its structs are empty until merge fills them.
 func (e *evolution) newField(name string, t column.Type) Field {
 	e.lastID++
+
 	f := Field{ID: e.lastID, Name: name, Type: Type{Kind: t.Kind, Precision: t.Precision, Scale: t.Scale}}
 	switch t.Kind {
 	case column.JSON:
@@ -257,6 +267,7 @@ func (e *evolution) merge(have Type, want column.Type) (_ Type, binding Binding)
 	return have, binding
 }
 
+// countColumns counts the leaves of the fields. An empty struct counts as one.
 func countColumns(fields []Field) (n int) {
 	for _, f := range fields {
 		n += max(countColumns(f.Type.Fields), 1)

@@ -106,6 +106,7 @@ func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// An Avro file that is truncated after a block is still valid. A commit based on it would permanently drop files.
 	var files int64
 	for _, m := range manifests {
@@ -113,6 +114,7 @@ func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
 			files += int64(m.Files())
 		}
 	}
+
 	if want := s.Count("total-data-files"); files < want {
 		return nil, fmt.Errorf("invalid manifest list %s: it has %d of %d data files", s.ManifestList, files, want)
 	}
@@ -125,17 +127,21 @@ func (t *Table) Entries(ctx context.Context, m Manifest) ([]Entry, error) {
 	if err := objstore.CheckMemory("a table's manifest", int64(m.Files())*entryBytes); err != nil {
 		return nil, err
 	}
+
 	entries, err := readAvro[Entry](ctx, t, m.Path)
 	if err != nil {
 		return nil, err
 	}
+
 	entries = slices.DeleteFunc(entries, func(e Entry) bool { return e.Status == statusDeleted })
 	if len(entries) != m.Files() {
 		return nil, fmt.Errorf("invalid manifest %s: it has %d files instead of %d", m.Path, len(entries), m.Files())
 	}
+
 	for i := range entries {
 		e := &entries[i]
 		e.Status = statusExisting
+		// An entry without these values inherits those of its manifest, which a later manifest does not share.
 		e.SnapshotID = cmp.Or(e.SnapshotID, &m.SnapshotID)
 		e.SequenceNumber = cmp.Or(e.SequenceNumber, &m.SequenceNumber)
 		e.FileSequenceNumber = cmp.Or(e.FileSequenceNumber, &m.SequenceNumber)
@@ -162,6 +168,7 @@ func decodeAvro[T any](data []byte) (items []T, err error) {
 		return nil, err
 	}
 	defer r.Close()
+
 	for len(items) <= maxEntries {
 		var item T
 		if err := r.Decode(&item); errors.Is(err, io.EOF) {
@@ -181,11 +188,13 @@ func encodeAvro[T any](schema *avro.Schema, header map[string][]byte, items []T)
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range items {
 		if err := w.Encode(&items[i]); err != nil {
 			return nil, err
 		}
 	}
+
 	err = w.Close()
 	return out.Bytes(), err
 }

@@ -90,9 +90,11 @@ func parseMetadata(text []byte) (Metadata, error) {
 	if err := objstore.CheckMemory("a table's metadata", int64(len(text))*expansion); err != nil {
 		return m, err
 	}
+
 	if err := json.Unmarshal(text, &m); err != nil {
 		return m, err
 	}
+
 	if _, ok := m.SchemaByID(m.CurrentSchemaID); !ok || m.UUID == "" {
 		return m, errors.New("it lacks the table's UUID or current schema")
 	}
@@ -135,6 +137,7 @@ func (t *Table) expired(now time.Time) (ids []int64) {
 	for _, s := range t.Snapshots {
 		parents[s.ID] = s.ParentID
 	}
+
 	needed := map[int64]bool{t.CurrentSnapshotID: true}
 	for name, r := range t.Refs {
 		needed[r.SnapshotID] = true
@@ -147,10 +150,12 @@ func (t *Table) expired(now time.Time) (ids []int64) {
 			needed[ancestor] = true
 		}
 	}
+
 	supersededMs := map[int64]int64{}
 	for i := 1; i < len(t.SnapshotLog); i++ {
 		supersededMs[t.SnapshotLog[i-1].SnapshotID] = t.SnapshotLog[i].TimestampMs
 	}
+
 	for _, s := range t.Snapshots {
 		ms, logged := supersededMs[s.ID]
 		if !logged {

@@ -42,9 +42,11 @@ func (r *rest) Names(ctx context.Context) (names []string, err error) {
 			Identifiers []struct{ Name string }
 			Next        string `json:"next-page-token"`
 		}
+		// A namespace that does not exist yet is reported as ErrNoTable, and has no tables.
 		if err := r.call(ctx, http.MethodGet, r.tablesPath()+query, nil, &page); err != nil && !errors.Is(err, ErrNoTable) {
 			return nil, err
 		}
+
 		for _, table := range page.Identifiers {
 			names = append(names, table.Name)
 		}
@@ -65,6 +67,7 @@ func (r *rest) callForTable(ctx context.Context, name, method, path string, requ
 	if err := r.call(ctx, method, path, request, &response); err != nil {
 		return nil, err
 	}
+
 	m, err := parseMetadata(response.Metadata)
 	if err != nil {
 		return nil, fmt.Errorf("failed to load the metadata from the catalog: %w", err)
@@ -84,17 +87,19 @@ func (r *rest) Load(ctx context.Context, name string) (*Table, error) {
 
 func (r *rest) Create(ctx context.Context, name string, schema Schema, properties map[string]string) (*Table, error) {
 	err := r.call(ctx, http.MethodGet, "/namespaces/"+url.PathEscape(r.namespace), nil, nil)
-	if errors.Is(err, ErrNoTable) {
+	if errors.Is(err, ErrNoTable) { // here, it means that the namespace does not exist
 		err = r.call(ctx, http.MethodPost, "/namespaces", object{"namespace": []string{r.namespace}, "properties": object{}}, nil)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	// The catalog writes the metadata files, and by default keeps all of them.
 	all := object{"format-version": "2", "write.metadata.delete-after-commit.enabled": "true", "write.metadata.previous-versions-max": "200"}
 	for key, value := range properties {
 		all[key] = value
 	}
+
 	// A table that was renamed keeps its directory, so its successor needs another.
 	location := r.store.URL() + "/" + r.namespace + "/" + name + "/" + randomName()
 	request := object{"name": name, "location": location, "schema": schema, "properties": all}
@@ -110,7 +115,7 @@ func (r *rest) tombstoneFile(name string) string { return r.namespace + "/" + na
 
 func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 	base := c.base
-	var parent *int64
+	var parent *int64 // null asserts that the branch does not exist yet
 	if base.CurrentSnapshotID != noSnapshot {
 		parent = &base.CurrentSnapshotID
 	}
@@ -120,6 +125,7 @@ func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 		{"type": "assert-current-schema-id", "current-schema-id": base.CurrentSchemaID},
 		{"type": "assert-last-assigned-field-id", "last-assigned-field-id": base.LastColumnID},
 	}
+
 	var updates []object
 	if c.Schema.ID != base.CurrentSchemaID {
 		const lastAdded = -1
@@ -136,6 +142,7 @@ func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 	for _, id := range c.expired { // older catalogs accept only one in each update
 		updates = append(updates, object{"action": "remove-snapshots", "snapshot-ids": []int64{id}})
 	}
+
 	return r.callForTable(ctx, base.name, http.MethodPost, r.tablePath(base.name), object{"requirements": requirements, "updates": updates})
 }
 
@@ -151,6 +158,7 @@ func (r *rest) Drop(ctx context.Context, name, property string) error {
 	if t.Properties[property] == "" {
 		return ErrForeign
 	}
+
 	dir, err := t.objectName(t.Location)
 	if err != nil {
 		return err
@@ -159,12 +167,15 @@ func (r *rest) Drop(ctx context.Context, name, property string) error {
 	if _, err := listFiles(ctx, r.store, dir); err != nil {
 		return err
 	}
+
 	if err := r.store.Put(ctx, r.tombstoneFile(name), []byte(tombstone)); err != nil {
 		return err
 	}
 	if err := r.call(ctx, http.MethodDelete, r.tablePath(name), nil, nil); err != nil {
 		return err
 	}
+
+	// The files are listed again, because a writer may have added some until the table was dropped.
 	files, err := listFiles(ctx, r.store, dir)
 	if err == nil {
 		err = deleteFiles(ctx, r.store, files)

@@ -54,6 +54,7 @@ func newRESTClient(o RESTOptions) (*restClient, error) {
 			return nil, errors.New("invalid URL of the catalog or its token endpoint: expected http[s]://host[:port][/path], without credentials")
 		}
 	}
+
 	// A redirect can turn a commit into a GET, whose success would be taken for that of the commit.
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return &restClient{o: o, http: &http.Client{Timeout: restTimeout, CheckRedirect: stay}}, nil
@@ -87,15 +88,18 @@ func (c *restClient) call(ctx context.Context, method, path string, request, res
 	return c.send(ctx, method, *c.root.Load()+path, request, response)
 }
 
+// configure asks the catalog for the prefix of its paths.
 func (c *restClient) configure(ctx context.Context) error {
 	address := c.o.URL + "/v1/config"
 	if c.o.Warehouse != "" {
 		address += "?warehouse=" + url.QueryEscape(c.o.Warehouse)
 	}
+
 	var config struct{ Defaults, Overrides struct{ Prefix string } }
 	if err := c.send(ctx, http.MethodGet, address, nil, &config); err != nil {
 		return err
 	}
+
 	c.root.Store(new(strings.TrimRight(c.o.URL+"/v1/"+cmp.Or(config.Overrides.Prefix, config.Defaults.Prefix), "/")))
 	return nil
 }
@@ -108,11 +112,13 @@ func (c *restClient) send(ctx context.Context, method, address string, request, 
 			return err
 		}
 	}
+
 	status, text, err := c.exchange(ctx, method, address, body)
 	if (status == http.StatusUnauthorized || status == statusTokenExpired) && c.o.ClientID != "" {
 		c.token.Store(nil)
 		status, text, err = c.exchange(ctx, method, address, body)
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -128,11 +134,13 @@ func (c *restClient) send(ctx context.Context, method, address string, request, 
 	return json.Unmarshal(text, response)
 }
 
+// exchange sends one request. The text has one byte more than MaxMetadataBytes if the response is too large.
 func (c *restClient) exchange(ctx context.Context, method, address string, body []byte) (status int, text []byte, err error) {
 	token, err := c.bearerToken(ctx)
 	if err != nil {
 		return 0, nil, err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
 	if err != nil {
 		return 0, nil, err
@@ -141,6 +149,7 @@ func (c *restClient) exchange(ctx context.Context, method, address string, body 
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
+
 	resp, err := c.http.Do(req)
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		return 0, nil, fmt.Errorf("%w; %s", err, objstore.AuthorityAdvice)
@@ -149,10 +158,12 @@ func (c *restClient) exchange(ctx context.Context, method, address string, body 
 		return 0, nil, err
 	}
 	defer resp.Body.Close()
+
 	text, err = io.ReadAll(io.LimitReader(resp.Body, MaxMetadataBytes+1))
 	return resp.StatusCode, text, err
 }
 
+// bearerToken returns the fixed token, which may be "", or one for the client's credentials, which it keeps until it expires.
 func (c *restClient) bearerToken(ctx context.Context) (string, error) {
 	if c.o.ClientID == "" {
 		return c.o.Token, nil
@@ -160,6 +171,7 @@ func (c *restClient) bearerToken(ctx context.Context) (string, error) {
 	if token := c.token.Load(); token.Valid() {
 		return token.AccessToken, nil
 	}
+
 	login := clientcredentials.Config{
 		ClientID: c.o.ClientID, ClientSecret: c.o.ClientSecret, TokenURL: c.o.TokenURL, Scopes: []string{cmp.Or(c.o.Scope, "catalog")},
 		AuthStyle: oauth2.AuthStyleInParams, // as Iceberg's own clients do
@@ -171,6 +183,7 @@ func (c *restClient) bearerToken(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("failed to obtain a token from %s: %w", c.o.TokenURL, err)
 	}
+
 	c.token.Store(token)
 	return token.AccessToken, nil
 }

@@ -80,10 +80,12 @@ func (t *Type) UnmarshalJSON(text []byte) error {
 		}
 		return t.parsePrimitive(name)
 	}
+
 	var n nestedType
 	if err := json.Unmarshal(text, &n); err != nil {
 		return err
 	}
+
 	t.Kind = n.Kind
 	switch {
 	case n.Kind == column.Struct:
@@ -109,6 +111,7 @@ func (t *Type) parsePrimitive(name string) error {
 		_, err := fmt.Sscanf(name, "decimal(%d,%d)", &t.Precision, &t.Scale)
 		valid = err == nil && t.Scale >= 0 && t.Precision >= max(t.Scale, 1) && t.Precision <= column.MaxPrecision
 	}
+
 	if !valid {
 		return fmt.Errorf("invalid type %.100q", name)
 	}
@@ -123,6 +126,7 @@ func (t Type) String() string {
 	if !t.IsNested() {
 		return string(t.Kind)
 	}
+
 	parts := make([]string, len(t.Fields))
 	for i, f := range t.Fields {
 		parts[i] = f.Type.String()

@@ -78,6 +78,7 @@ func (t *Table) CheckWritable() error {
 	return err
 }
 
+// unpartitionedSpec returns the ID of a partition spec without fields, or -1.
 func (t *Table) unpartitionedSpec() int32 {
 	for _, spec := range t.Specs {
 		if len(spec.Fields) == 0 {
@@ -87,6 +88,8 @@ func (t *Table) unpartitionedSpec() int32 {
 	return -1
 }
 
+// parseFileName splits the name of one of the table's files. ok is false for any other file.
+//
 // The files that this package writes are named brolga-<table UUID>-<random>-<CRC-32>-<label>. The UUID keeps maintenance away from
 // the files of other engines and tables. The checksum keeps it from acting on a damaged manifest, because Avro has none.
 func (t *Table) parseFileName(location string) (checksum, label string, ok bool) {
@@ -128,10 +131,12 @@ func (t *Table) ReadFile(ctx context.Context, location string, limit int64) ([]b
 	if err != nil {
 		return nil, err
 	}
+
 	data, err := t.store.Read(ctx, name, limit)
 	if err != nil {
 		return nil, err
 	}
+
 	if checksum, _, ok := t.parseFileName(location); ok && checksum != checksumOf(data) {
 		return nil, fmt.Errorf("the file %s is damaged: its checksum does not match", location)
 	}

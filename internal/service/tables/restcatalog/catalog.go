@@ -49,6 +49,7 @@ func Listen(ctx context.Context, a web.Address, warehouse Warehouse, namespace s
 	if err != nil {
 		return nil, err
 	}
+
 	o.Hosts = append([]string{a.Host}, o.Hosts...)
 	server.Serve(ctx, newHandler(ctx, warehouse, namespace, o))
 	return server, nil
@@ -56,6 +57,7 @@ func Listen(ctx context.Context, a web.Address, warehouse Warehouse, namespace s
 
 func newHandler(ctx context.Context, warehouse Warehouse, namespace string, o registry.Options) http.Handler {
 	k := &catalog{o, warehouse, namespace, registry.NewGate(ctx, "Table Catalog", o), fair.NewSemaphore[string](maxLoads, maxLoads/2)}
+
 	mux := http.NewServeMux()
 	var endpoints []string
 	for _, route := range []struct {
@@ -72,6 +74,7 @@ func newHandler(ctx context.Context, warehouse Warehouse, namespace string, o re
 		mux.Handle(route.pattern, k.handler(route.handle))
 		endpoints = append(endpoints, strings.Replace(route.pattern, "/v1/", "/v1/{prefix}/", 1))
 	}
+
 	mux.Handle("GET /v1/config", k.handler(func(c *call) error {
 		return c.respond(object{"defaults": object{}, "overrides": object{}, "endpoints": endpoints})
 	}))
@@ -116,14 +119,17 @@ type call struct {
 	from netip.Addr
 }
 
+// handler adapts a route's function. An error other than an apiError is logged, and its text is kept from the client.
 func (k *catalog) handler(handle func(*call) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 		defer cancel()
+
 		err := (&call{catalog: k, ctx: ctx, w: w, r: r}).run(handle)
 		if err == nil {
 			return
 		}
+
 		response, expected := errors.AsType[*apiError](err)
 		if !expected {
 			k.o.Log.Warn("The table catalog failed to read the store", "err", err)
@@ -133,24 +139,28 @@ func (k *catalog) handler(handle func(*call) error) http.HandlerFunc {
 	}
 }
 
+// run admits the client and checks the namespace before it calls handle.
 func (c *call) run(handle func(*call) error) (err error) {
 	// Every engine can send a fixed bearer token, but not all support Basic authentication. A real token has no colon (RFC 6750).
 	scheme, token, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
 	if name, password, ok := strings.Cut(token, ":"); ok && strings.EqualFold(scheme, "Bearer") {
 		c.r.SetBasicAuth(name, password)
 	}
+
 	if c.user, c.from, err = c.gate.Admit(c.w, c.r, c.o.Hosts); err == nil {
 		_, err = c.gate.Readable(c.ctx, c.user, c.from, nil) // a standalone catalog learns only here that it is locked
 	}
 	if err != nil {
 		return accessError(err)
 	}
+
 	c.resolveDottedName()
 	for _, name := range []string{c.r.PathValue("namespace"), c.r.URL.Query().Get("parent")} {
 		if name != "" && name != c.namespace {
 			return &apiError{http.StatusNotFound, "NoSuchNamespaceException", "The only namespace is " + c.namespace + "."}
 		}
 	}
+
 	return handle(c)
 }
 
@@ -194,6 +204,7 @@ func (c *call) listTables() error {
 		if names, err = c.gate.Readable(c.ctx, c.user, c.from, names); err != nil {
 			return accessError(err)
 		}
+
 		identifiers := []object{}
 		for _, name := range names {
 			// Names includes deleted tables. One that is damaged stays in the list, and does not hide the others.
@@ -207,17 +218,21 @@ func (c *call) listTables() error {
 
 func (c *call) loadTable() error {
 	topic := c.r.PathValue("table")
+	// A table that the user may not read looks like one that does not exist.
 	missing := &apiError{http.StatusNotFound, "NoSuchTableException",
 		fmt.Sprintf("Table %.250q does not exist, or you lack the Read permission on its topic.", topic)}
+
 	readable, err := c.gate.Readable(c.ctx, c.user, c.from, []string{topic})
 	if err != nil {
 		return accessError(err)
 	}
+
 	if len(readable) == 0 {
 		c.gate.Audit(c.r, &auth.Request{Principal: c.user.Principal, Host: c.from, Operation: auth.Read, Resource: auth.Topic, Name: topic},
 			"Denied")
 		return missing
 	}
+
 	return c.withSlot(func() error {
 		table, err := c.warehouse.Load(c.ctx, topic)
 		if errors.Is(err, iceberg.ErrNoTable) {
@@ -235,6 +250,7 @@ func (c *call) withSlot(f func() error) error {
 	if c.user.Principal.Is(auth.Anonymous) {
 		owner = c.from.String()
 	}
+
 	if err := c.loads.Acquire(c.ctx, owner, 1); err != nil {
 		return err
 	}
