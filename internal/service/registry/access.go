@@ -62,15 +62,15 @@ func (s *Server) checkReady(ctx context.Context) error {
 // request returns the ACL request for an operation on a scope. A context is the cluster, and a subject is the topic
 // with its name, without the suffix -key or -value.
 func (c *call) request(op auth.Operation, scope string) auth.Request {
-	q := auth.Request{Principal: c.user.Principal, Host: c.from, Operation: op, Resource: auth.Cluster, Name: auth.ClusterName}
+	req := auth.Request{Principal: c.user.Principal, Host: c.from, Operation: op, Resource: auth.Cluster, Name: auth.ClusterName}
 	if _, name := store.Split(scope); name != "" {
 		topic, found := strings.CutSuffix(scope, "-value")
 		if !found {
 			topic = strings.TrimSuffix(scope, "-key")
 		}
-		q.Resource, q.Name = auth.Topic, topic
+		req.Resource, req.Name = auth.Topic, topic
 	}
-	return q
+	return req
 }
 
 // canSee reports whether the user may read a subject. It logs nothing, because listings call it for every subject.
@@ -83,19 +83,19 @@ func (c *call) require(op auth.Operation, scope string) error { return c.require
 
 // requireAs is like require for a scope that the client has called by another name. The error reveals only that name.
 func (c *call) requireAs(op auth.Operation, scope, name string) error {
-	q := c.request(op, scope)
-	if (op == auth.Describe || !c.user.ReadOnly) && c.allows(q) {
+	req := c.request(op, scope)
+	if (op == auth.Describe || !c.user.ReadOnly) && c.allows(req) {
 		if op != auth.Describe {
-			c.allowed = &q
+			c.allowed = &req
 		}
 		return nil
 	}
 
-	c.audit(&q, "Denied")
+	c.audit(&req, "Denied")
 	if op != auth.Describe && c.user.ReadOnly {
 		return fail(codeForbidden, "This user is read-only.")
 	}
-	return fail(codeForbidden, "%s is denied operation %s on %s %s.", q.Principal, op, q.Resource, c.request(op, name).Name)
+	return fail(codeForbidden, "%s is denied operation %s on %s %s.", req.Principal, op, req.Resource, c.request(op, name).Name)
 }
 
 // audit logs a denied request or a change.

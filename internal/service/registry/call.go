@@ -131,11 +131,11 @@ func (c *call) dispatch(rt *route) (result any, err error) {
 	return result, err
 }
 
-// read calls f after catching up with the topic. If that takes longer than staleAfter, f is tried on the state in memory,
-// and only its success is accepted. parses says whether f may parse schemas.
-func (c *call) read(parses bool, f func() error) error {
-	if inner := f; parses {
-		f = func() error { return c.compute(inner) }
+// read calls handle after catching up with the topic. If that takes longer than staleAfter, handle is tried on the state in
+// memory, and only its success is accepted. parses says whether handle may parse schemas.
+func (c *call) read(parses bool, handle func() error) error {
+	if inner := handle; parses {
+		handle = func() error { return c.compute(inner) }
 	}
 
 	// A client that cannot use stale state sends max-age=0. The test is not for no-cache, which Java's HTTP client adds to the
@@ -145,10 +145,10 @@ func (c *call) read(parses bool, f func() error) error {
 		stale := c.log.CatchUp(ctx) != nil
 		cancel()
 		if !stale {
-			return f()
+			return handle()
 		}
 		if c.log.Loaded() {
-			if err := f(); err == nil || len(c.undecided) > 0 {
+			if err := handle(); err == nil || len(c.undecided) > 0 {
 				return err
 			}
 		}
@@ -157,7 +157,7 @@ func (c *call) read(parses bool, f func() error) error {
 	if err := c.log.CatchUp(c.ctx); err != nil {
 		return err
 	}
-	return f()
+	return handle()
 }
 
 // update makes the change that decide returns, and logs it. decide may be called several times.
@@ -273,8 +273,8 @@ func (s *Server) respond(w http.ResponseWriter, r *http.Request, result any, err
 func (s *Server) respondTo(who client, w http.ResponseWriter, r *http.Request, result any, err error) {
 	status := http.StatusOK
 	if err != nil {
-		e := toAPIError(err)
-		status, result = e.status(), e
+		apiErr := toAPIError(err)
+		status, result = apiErr.status(), apiErr
 	}
 
 	var body []byte

@@ -20,40 +20,40 @@ func isLevel(level string) bool { return slices.Contains(strings.Split(levelName
 
 // incompatibilities returns the reasons why a candidate violates its compatibility level, given the earlier versions in
 // ascending order. It stops at the highest version that conflicts.
-func (c *call) incompatibilities(k *candidate, earlier []*store.Version) ([]string, error) {
-	if !isPolicy(k.config.Policy) { // another registry has stored it
-		return nil, fail(codeInvalidLevel, "The compatibilityPolicy of subject %s is not supported. Set it to STRICT or LENIENT.", k.subject)
+func (c *call) incompatibilities(cand *candidate, earlier []*store.Version) ([]string, error) {
+	if !isPolicy(cand.config.Policy) { // another registry has stored it
+		return nil, fail(codeInvalidLevel, "The compatibilityPolicy of subject %s is not supported. Set it to STRICT or LENIENT.", cand.subject)
 	}
 
-	settings := fmt.Sprintf("{validateFields: '%t', compatibility: '%s'}", isOn(k.config.ValidateFields), k.config.Level)
-	if reasons, err := k.validateFields(earlier); err != nil {
+	settings := fmt.Sprintf("{validateFields: '%t', compatibility: '%s'}", isOn(cand.config.ValidateFields), cand.config.Level)
+	if reasons, err := cand.validateFields(earlier); err != nil {
 		return nil, err
 	} else if len(reasons) > 0 {
 		return append(reasons, settings), nil
 	}
 
-	direction, transitive := strings.CutSuffix(k.config.Level, "_TRANSITIVE")
+	direction, transitive := strings.CutSuffix(cand.config.Level, "_TRANSITIVE")
 	if direction == "NONE" {
 		return nil, nil
 	}
 
-	group := k.config.CompatibilityGroup
-	for _, v := range slices.Backward(earlier) {
-		if group != "" && v.Metadata().Property(group) != k.content.Metadata.Property(group) {
+	group := cand.config.CompatibilityGroup
+	for _, version := range slices.Backward(earlier) {
+		if group != "" && version.Metadata().Property(group) != cand.content.Metadata.Property(group) {
 			continue
 		}
 
-		reasons, err := c.compareOnce(k, v, direction)
+		reasons, err := c.compareOnce(cand, version, direction)
 		if err != nil {
 			return nil, err
 		}
 
 		if len(reasons) > 0 {
-			if c.checkReferencesVisible(v) != nil {
+			if c.checkReferencesVisible(version) != nil {
 				reasons = []string{"The details are omitted because the old schema references a subject that you may not describe"}
 			}
-			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number),
-				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(v.Text(), maxMessageBytes)), settings), nil
+			return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", version.Number),
+				fmt.Sprintf("{oldSchema: '%s'}", limit.Truncate(version.Text(), maxMessageBytes)), settings), nil
 		}
 
 		if !transitive {
@@ -71,13 +71,13 @@ type comparison struct {
 }
 
 // compareOnce is compare, but reuses the request's earlier result.
-func (c *call) compareOnce(k *candidate, v *store.Version, direction string) ([]string, error) {
-	key := comparison{*k.digests, v, direction, k.config.Policy}
+func (c *call) compareOnce(cand *candidate, version *store.Version, direction string) ([]string, error) {
+	key := comparison{*cand.digests, version, direction, cand.config.Policy}
 	if reasons, ok := c.compared[key]; ok {
 		return reasons, nil
 	}
 
-	reasons, err := c.compare(k, v, direction)
+	reasons, err := c.compare(cand, version, direction)
 	if err == nil && c.compared != nil {
 		c.compared[key] = reasons
 	}
@@ -85,20 +85,20 @@ func (c *call) compareOnce(k *candidate, v *store.Version, direction string) ([]
 }
 
 // compare checks a candidate against one version. direction is BACKWARD, FORWARD or FULL.
-func (c *call) compare(k *candidate, v *store.Version, direction string) (reasons []string, err error) {
-	if v.Type != k.content.Type {
+func (c *call) compare(cand *candidate, version *store.Version, direction string) (reasons []string, err error) {
+	if version.Type != cand.content.Type {
 		return []string{"Incompatible because of different schema type"}, nil
 	}
 
-	if k.parsed == nil {
+	if cand.parsed == nil {
 		// Without a parsed form, the candidate is compatible only with the same schema.
-		if d, err := c.digests(c.ctx, v); err != nil || k.matches(d) {
+		if d, err := c.digests(c.ctx, version); err != nil || cand.matches(d) {
 			return nil, err
 		}
 		return []string{"The new schema cannot be parsed"}, nil
 	}
 
-	old, err := c.parseVersion(c.ctx, v)
+	old, err := c.parseVersion(c.ctx, version)
 	if hasCode(err, codeInvalidSchema) {
 		return []string{"The old schema cannot be parsed: " + err.Error()}, nil
 	} else if err != nil {
@@ -106,30 +106,30 @@ func (c *call) compare(k *candidate, v *store.Version, direction string) (reason
 	}
 
 	explain := schema.Explain
-	if k.config.Policy == policyLenient {
+	if cand.config.Policy == policyLenient {
 		explain = schema.ExplainLeniently
 	}
 
 	// Forward compatibility means that the old schema reads the new one's data, and backward compatibility the reverse.
 	if direction != "BACKWARD" {
-		reasons = explain(old, k.parsed, "old", "new")
+		reasons = explain(old, cand.parsed, "old", "new")
 	}
 	if direction != "FORWARD" {
-		reasons = append(reasons, explain(k.parsed, old, "new", "old")...)
+		reasons = append(reasons, explain(cand.parsed, old, "new", "old")...)
 	}
 	return reasons, c.ctx.Err()
 }
 
 // checkCompatible returns an error if the candidate cannot be registered after the earlier versions. The parameter force
 // skips the check, for users who could also change the level.
-func (c *call) checkCompatible(k *candidate, earlier []*store.Version) error {
+func (c *call) checkCompatible(cand *candidate, earlier []*store.Version) error {
 	if c.flag("force") {
-		return c.require(auth.AlterConfigs, k.subject)
+		return c.require(auth.AlterConfigs, cand.subject)
 	}
-	reasons, err := c.incompatibilities(k, earlier)
+	reasons, err := c.incompatibilities(cand, earlier)
 	if len(reasons) > 0 {
 		return fail(codeIncompatible, "Schema being registered is incompatible with an earlier schema for subject %q, details: [%s]",
-			k.subject, strings.Join(reasons, ", "))
+			cand.subject, strings.Join(reasons, ", "))
 	}
 	return err
 }
@@ -174,12 +174,12 @@ func (c *call) verdict() (any, error) {
 	}
 
 	var reasons []string
-	k, err := c.prepare(req, subject, true)
+	cand, err := c.prepare(req, subject, true)
 	if err == nil {
-		err = k.dangling
+		err = cand.dangling
 	}
 	if err == nil {
-		reasons, err = c.incompatibilities(k, earlier)
+		reasons, err = c.incompatibilities(cand, earlier)
 	}
 	if hasCode(err, codeInvalidSchema) && c.flag("verbose") {
 		reasons, err = []string{err.Error()}, nil

@@ -41,21 +41,25 @@ func lineage(scope string) []string {
 
 // effectiveConfig returns the configuration that applies to a scope. Its level is always set.
 func (s *Server) effectiveConfig(scope string) store.Config {
-	e, _ := s.store.Config(scope)
+	config, _ := s.store.Config(scope)
 	for _, parent := range lineage(scope)[1:] {
-		p, _ := s.store.Config(parent)
-		e.Level, e.Policy = cmp.Or(e.Level, p.Level), cmp.Or(e.Policy, p.Policy)
-		e.Normalize, e.CompatibilityGroup = cmp.Or(e.Normalize, p.Normalize), cmp.Or(e.CompatibilityGroup, p.CompatibilityGroup)
-		e.ValidateFields, e.ValidateRules = cmp.Or(e.ValidateFields, p.ValidateFields), cmp.Or(e.ValidateRules, p.ValidateRules)
-		e.ValidateNewSchemas = cmp.Or(e.ValidateNewSchemas, p.ValidateNewSchemas)
-		e.DefaultMetadata, e.OverrideMetadata = cmp.Or(e.DefaultMetadata, p.DefaultMetadata), cmp.Or(e.OverrideMetadata, p.OverrideMetadata)
-		e.DefaultRuleSet, e.OverrideRuleSet = cmp.Or(e.DefaultRuleSet, p.DefaultRuleSet), cmp.Or(e.OverrideRuleSet, p.OverrideRuleSet)
+		inherited, _ := s.store.Config(parent)
+		config.Level, config.Policy = cmp.Or(config.Level, inherited.Level), cmp.Or(config.Policy, inherited.Policy)
+		config.Normalize, config.CompatibilityGroup = cmp.Or(config.Normalize, inherited.Normalize),
+			cmp.Or(config.CompatibilityGroup, inherited.CompatibilityGroup)
+		config.ValidateFields, config.ValidateRules = cmp.Or(config.ValidateFields, inherited.ValidateFields),
+			cmp.Or(config.ValidateRules, inherited.ValidateRules)
+		config.ValidateNewSchemas = cmp.Or(config.ValidateNewSchemas, inherited.ValidateNewSchemas)
+		config.DefaultMetadata, config.OverrideMetadata = cmp.Or(config.DefaultMetadata, inherited.DefaultMetadata),
+			cmp.Or(config.OverrideMetadata, inherited.OverrideMetadata)
+		config.DefaultRuleSet, config.OverrideRuleSet = cmp.Or(config.DefaultRuleSet, inherited.DefaultRuleSet),
+			cmp.Or(config.OverrideRuleSet, inherited.OverrideRuleSet)
 	}
 
-	e.Level = cmp.Or(e.Level, s.o.Compatibility)
-	e.ValidateFields = cmp.Or(e.ValidateFields, s.o.ValidateFields)
-	e.ValidateNewSchemas = cmp.Or(e.ValidateNewSchemas, s.o.ValidateNewSchemas)
-	return e
+	config.Level = cmp.Or(config.Level, s.o.Compatibility)
+	config.ValidateFields = cmp.Or(config.ValidateFields, s.o.ValidateFields)
+	config.ValidateNewSchemas = cmp.Or(config.ValidateNewSchemas, s.o.ValidateNewSchemas)
+	return config
 }
 
 // ownConfig returns what is set for a scope, with the level that applies. The default and global contexts always have one.
@@ -223,29 +227,29 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 		}
 
 		for i := range list {
-			r := &list[i]
-			r.Kind, r.Mode = cmp.Or(r.Kind, "TRANSFORM"), cmp.Or(r.Mode, "WRITEREAD")
-			r.Tags = slices.Compact(slices.Sorted(slices.Values(r.Tags)))
+			rule := &list[i]
+			rule.Kind, rule.Mode = cmp.Or(rule.Kind, "TRANSFORM"), cmp.Or(rule.Mode, "WRITEREAD")
+			rule.Tags = slices.Compact(slices.Sorted(slices.Values(rule.Tags)))
 
 			problem := ""
 			switch {
-			case !isRuleName(r.Name):
+			case !isRuleName(rule.Name):
 				problem = "its name must start with a letter or _, and have at most 256 letters, digits, _ or -"
-			case names[r.Name]:
+			case names[rule.Name]:
 				problem = "its name is used twice"
-			case r.Type == "":
+			case rule.Type == "":
 				problem = "it has no type"
-			case r.Kind != "TRANSFORM" && r.Kind != "CONDITION":
+			case rule.Kind != "TRANSFORM" && rule.Kind != "CONDITION":
 				problem = "its kind must be TRANSFORM or CONDITION"
-			case !slices.Contains(modes, r.Mode):
+			case !slices.Contains(modes, rule.Mode):
 				problem = "its mode must be one of " + strings.Join(modes, ", ")
-			case r.Mode != modes[2] && strings.Contains(r.OnSuccess+r.OnFailure, ","):
+			case rule.Mode != modes[2] && strings.Contains(rule.OnSuccess+rule.OnFailure, ","):
 				problem = "two actions require the mode " + modes[2]
 			}
 
-			names[r.Name] = true
+			names[rule.Name] = true
 			if problem != "" && validate {
-				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", limit.Truncate(r.Name, 256), problem)
+				return fail(codeInvalidRuleSet, "Invalid rule '%s': %s.", limit.Truncate(rule.Name, 256), problem)
 			}
 		}
 	}

@@ -26,12 +26,12 @@ type Gate struct {
 
 // NewGate returns the gate of a service, such as "Schema Registry". It uses the options from Locked to Authorize, Now, Log and Audit.
 // Now and Log are required. Logins fail once ctx has ended.
-func NewGate(ctx context.Context, realm string, o Options) *Gate {
-	g := &Gate{o: o, realm: realm, name: strings.ToLower(realm), origins: http.NewCrossOriginProtection()}
+func NewGate(ctx context.Context, realm string, opts Options) *Gate {
+	g := &Gate{o: opts, realm: realm, name: strings.ToLower(realm), origins: http.NewCrossOriginProtection()}
 	g.logins = weblogin.New(ctx, weblogin.Options[User]{
-		Password: o.Authenticate, Report: g.reportLogin, Now: o.Now,
+		Password: opts.Authenticate, Report: g.reportLogin, Now: opts.Now,
 		Token: func(ctx context.Context, token string, _ netip.Addr) (User, error) {
-			return o.AuthenticateToken(ctx, token)
+			return opts.AuthenticateToken(ctx, token)
 		},
 	})
 	return g
@@ -136,27 +136,27 @@ func (g *Gate) userOf(login *weblogin.Login[User], err error) (User, error) {
 }
 
 // reportLogin logs the outcome of a login with a password or a token.
-func (g *Gate) reportLogin(a weblogin.Attempt, user User, err error) {
+func (g *Gate) reportLogin(attempt weblogin.Attempt, user User, err error) {
 	switch {
 	case err == nil:
-		logging.AuditLogin(g.o.Audit, g.auditClient(user, a.From), a.Scheme)
+		logging.AuditLogin(g.o.Audit, g.auditClient(user, attempt.From), attempt.Scheme)
 	case errors.Is(err, weblogin.ErrLockedOut):
-		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, a.From), a.Scheme, a.Name)
+		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, attempt.From), attempt.Scheme, attempt.Name)
 	case errors.Is(err, ErrCredentials):
-		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, a.From), a.Scheme, a.Name)
-		g.o.Log.Info("Failed authentication at the "+g.name, "scheme", a.Scheme, "user", limit.Truncate(a.Name, 100),
-			"host", a.From.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
+		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, attempt.From), attempt.Scheme, attempt.Name)
+		g.o.Log.Info("Failed authentication at the "+g.name, "scheme", attempt.Scheme, "user", limit.Truncate(attempt.Name, 100),
+			"host", attempt.From.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
 	default:
 		g.o.Log.Warn("The "+g.name+" failed to verify credentials", "err", err)
 	}
 }
 
 // Audit logs a decision about a request.
-func (g *Gate) Audit(r *http.Request, q *auth.Request, verdict string) {
+func (g *Gate) Audit(r *http.Request, req *auth.Request, verdict string) {
 	fields := []slog.Attr{
-		slog.String("principal", q.Principal.String()), slog.String("verdict", verdict), slog.String("operation", q.Operation.String()),
-		slog.String("host", q.Host.String()), slog.String("listener", g.listener()), slog.String("resourceType", q.Resource.String()),
-		slog.String("resourceName", limit.Truncate(q.Name, 512)),
+		slog.String("principal", req.Principal.String()), slog.String("verdict", verdict), slog.String("operation", req.Operation.String()),
+		slog.String("host", req.Host.String()), slog.String("listener", g.listener()), slog.String("resourceType", req.Resource.String()),
+		slog.String("resourceName", limit.Truncate(req.Name, 512)),
 		slog.String("request", r.Method+" "+limit.Truncate(r.URL.RequestURI(), 512)),
 	}
 	if g.o.Audit != nil {

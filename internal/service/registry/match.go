@@ -40,35 +40,35 @@ func (k *candidate) matches(d *store.Digests) bool {
 }
 
 // isStored reports whether the candidate's subject already has its schema.
-func (c *call) isStored(k *candidate) bool {
-	return slices.ContainsFunc(c.store.Versions(k.subject), func(v *store.Version) bool {
+func (c *call) isStored(cand *candidate) bool {
+	return slices.ContainsFunc(c.store.Versions(cand.subject), func(v *store.Version) bool {
 		d, err := c.digests(c.ctx, v)
-		return err == nil && v.Type == k.content.Type && k.matches(d)
+		return err == nil && v.Type == cand.content.Type && cand.matches(d)
 	})
 }
 
 // admit is called for a candidate that is not valid as a new schema. Other registries accept more, so it returns nil if
 // the schema is being imported or is already stored, as its producers go on registering it after a takeover. It also
-// admits a new version that only keeps a mistake of the latest one. k.parsed stays nil if the schema cannot be parsed.
-func (c *call) admit(k *candidate, source schema.Source, importing bool, invalid error) error {
+// admits a new version that only keeps a mistake of the latest one. cand.parsed stays nil if the schema cannot be parsed.
+func (c *call) admit(cand *candidate, source schema.Source, importing bool, invalid error) error {
 	source.Lenient = true
 	var err error
-	if k.parsed, err = parse(c.ctx, source); err == nil {
-		k.digests = digestsOf(k.parsed)
+	if cand.parsed, err = parse(c.ctx, source); err == nil {
+		cand.digests = digestsOf(cand.parsed)
 	} else if hasCode(err, codeInvalidSchema) {
-		k.digests = textDigests(&k.content)
+		cand.digests = textDigests(&cand.content)
 	} else {
 		return err
 	}
 
-	if (importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)) || c.isStored(k) {
+	if (importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)) || c.isStored(cand) {
 		return nil
 	}
-	if k.parsed != nil && isOff(k.config.ValidateNewSchemas) {
+	if cand.parsed != nil && isOff(cand.config.ValidateNewSchemas) {
 		return nil
 	}
-	if previous := c.find(k.subject, latest, false); previous != nil && k.parsed != nil {
-		if old, err := c.parseVersion(c.ctx, previous); err == nil && k.parsed.InheritsMistakes(old) {
+	if previous := c.find(cand.subject, latest, false); previous != nil && cand.parsed != nil {
+		if old, err := c.parseVersion(c.ctx, previous); err == nil && cand.parsed.InheritsMistakes(old) {
 			return nil
 		}
 	}

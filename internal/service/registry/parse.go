@@ -36,15 +36,15 @@ func (p *parsedCache) get(v *store.Version) *schema.Schema {
 }
 
 // put adds an entry, and evicts random others to make room.
-func (p *parsedCache) put(v *store.Version, e parsedEntry) {
+func (p *parsedCache) put(version *store.Version, entry parsedEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.entries == nil {
 		p.entries = map[*store.Version]parsedEntry{}
 	}
 
-	p.bytes += e.bytes - p.entries[v].bytes
-	delete(p.entries, v)
+	p.bytes += entry.bytes - p.entries[version].bytes
+	delete(p.entries, version)
 
 	for other, evicted := range p.entries {
 		if p.bytes <= maxCachedBytes {
@@ -54,7 +54,7 @@ func (p *parsedCache) put(v *store.Version, e parsedEntry) {
 		delete(p.entries, other)
 	}
 
-	p.entries[v] = e
+	p.entries[version] = entry
 }
 
 // resolver collects the transitive closure of a schema's references.
@@ -121,39 +121,39 @@ func parse(ctx context.Context, source schema.Source) (*schema.Schema, error) {
 }
 
 // parseVersion returns the parsed form of a stored version.
-func (s *Server) parseVersion(ctx context.Context, v *store.Version) (*schema.Schema, error) {
-	if parsed := s.parsed.get(v); parsed != nil {
+func (s *Server) parseVersion(ctx context.Context, version *store.Version) (*schema.Schema, error) {
+	if parsed := s.parsed.get(version); parsed != nil {
 		return parsed, nil
 	}
 
 	r := resolver{store: s.store}
-	if err := r.resolve(v.Subject, v.References); err != nil {
+	if err := r.resolve(version.Subject, version.References); err != nil {
 		return nil, err
 	}
 
-	parsed, err := parse(ctx, schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies, Lenient: true})
+	parsed, err := parse(ctx, schema.Source{Type: version.Type, Text: version.Text(), Dependencies: r.dependencies, Lenient: true})
 	if err != nil {
 		return nil, err
 	}
 
-	s.parsed.put(v, parsedEntry{parsed, parsed.Size() + v.Size()}) // the key keeps even a deleted version alive
+	s.parsed.put(version, parsedEntry{parsed, parsed.Size() + version.Size()}) // the key keeps even a deleted version alive
 	return parsed, nil
 }
 
 // digests returns the hashes by which a stored version is compared with other schemas. The stored text cannot be used,
 // because another registry may have formatted it differently.
-func (s *Server) digests(ctx context.Context, v *store.Version) (*store.Digests, error) {
-	if d := v.Digests.Load(); d != nil {
+func (s *Server) digests(ctx context.Context, version *store.Version) (*store.Digests, error) {
+	if d := version.Digests.Load(); d != nil {
 		return d, nil
 	}
 
-	parsed, err := s.parseVersion(ctx, v)
+	parsed, err := s.parseVersion(ctx, version)
 	if hasCode(err, codeInvalidSchema) {
-		return textDigests(v.Content()), nil // not kept, because a missing reference may appear
+		return textDigests(version.Content()), nil // not kept, because a missing reference may appear
 	} else if err != nil {
 		return nil, err
 	}
 
-	v.Digests.Store(digestsOf(parsed))
-	return v.Digests.Load(), nil
+	version.Digests.Store(digestsOf(parsed))
+	return version.Digests.Load(), nil
 }

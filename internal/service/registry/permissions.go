@@ -38,21 +38,21 @@ func (r Rejection) Error() string { return string(r) }
 const maxPermissionRounds = 4
 
 // allows decides a request. If the cluster has yet to be asked, it denies the request and adds its topic to c.undecided.
-func (c *call) allows(q auth.Request) bool {
+func (c *call) allows(req auth.Request) bool {
 	switch {
 	case c.user.Source == nil:
-		return c.o.Authorize == nil || c.o.Authorize(q)
+		return c.o.Authorize == nil || c.o.Authorize(req)
 	case c.granted.Unrestricted:
 		return true
-	case q.Resource == auth.Cluster:
-		return c.granted.Cluster&(1<<q.Operation) != 0
+	case req.Resource == auth.Cluster:
+		return c.granted.Cluster&(1<<req.Operation) != 0
 	}
 
-	operations, known := c.granted.Topics[q.Name]
+	operations, known := c.granted.Topics[req.Name]
 	if !known {
-		c.undecided[q.Name] = true
+		c.undecided[req.Name] = true
 	}
-	return operations&(1<<q.Operation) != 0
+	return operations&(1<<req.Operation) != 0
 }
 
 // isUnrestricted reports whether no ACLs apply to the user.

@@ -67,54 +67,54 @@ type candidate struct {
 // prepare resolves a request's references, parses it, and applies what it inherits. If adding is true, the references
 // must not be soft-deleted, and an empty text stands for the latest version.
 func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candidate, error) {
-	k := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
+	cand := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
 	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
 
 	if strings.TrimSpace(req.Text) == "" {
 		if previous == nil || !adding || importing || (req.Metadata == nil && req.RuleSet == nil) {
 			return nil, fail(codeInvalidSchema, "Empty schema")
 		}
-		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
+		cand.content.Type, cand.content.Text, cand.content.References = previous.Type, previous.Text(), previous.References
 	}
 
-	normalize := c.flag("normalize") || (k.config.Normalize != nil && *k.config.Normalize)
+	normalize := c.flag("normalize") || (cand.config.Normalize != nil && *cand.config.Normalize)
 	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
-	serialized := isSerialized(&k.content)
-	k.loose = !importing && (normalize || serialized)
-	if err := c.parseCandidate(req, k, adding, importing); err != nil {
+	serialized := isSerialized(&cand.content)
+	cand.loose = !importing && (normalize || serialized)
+	if err := c.parseCandidate(req, cand, adding, importing); err != nil {
 		return nil, err
 	}
 
 	switch {
-	case k.parsed == nil: // the text cannot be parsed, so it is stored as it was sent
-	case importing && k.content.Type == schema.Protobuf && !serialized:
+	case cand.parsed == nil: // the text cannot be parsed, so it is stored as it was sent
+	case importing && cand.content.Type == schema.Protobuf && !serialized:
 		// The text is kept, and with it the GUID, however the exporting registry formats Protobuf.
 	case normalize && !importing:
-		k.content.Text = k.parsed.Normalized()
+		cand.content.Text = cand.parsed.Normalized()
 	default:
-		k.content.Text = k.parsed.Canonical()
+		cand.content.Text = cand.parsed.Canonical()
 	}
-	if !importing && k.parsed != nil && k.parsed.CountsMapEntries() {
-		k.content.Text += countedNote
+	if !importing && cand.parsed != nil && cand.parsed.CountsMapEntries() {
+		cand.content.Text += countedNote
 	}
 
 	if !importing {
-		k.inherit(previous)
+		cand.inherit(previous)
 	}
-	return k, nil
+	return cand, nil
 }
 
 // parseCandidate sets the parsed form and the digests of a candidate.
-func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importing bool) error {
-	source, err := c.resolveSource(k, adding && !importing && !isOff(k.config.ValidateNewSchemas))
+func (c *call) parseCandidate(req *schemaRequest, cand *candidate, adding, importing bool) error {
+	source, err := c.resolveSource(cand, adding && !importing && !isOff(cand.config.ValidateNewSchemas))
 	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
-		k.dangling = cmp.Or(k.dangling, err)
-		if adding && c.parseCandidate(req, k, false, importing) == nil && c.isStored(k) { // it is only soft-deleted
+		cand.dangling = cmp.Or(cand.dangling, err)
+		if adding && c.parseCandidate(req, cand, false, importing) == nil && c.isStored(cand) { // it is only soft-deleted
 			return nil
 		}
-		k.parsed = nil
-		k.digests = textDigests(&k.content)
-		if c.isStored(k) {
+		cand.parsed = nil
+		cand.digests = textDigests(&cand.content)
+		if c.isStored(cand) {
 			return nil
 		}
 	}
@@ -122,29 +122,29 @@ func (c *call) parseCandidate(req *schemaRequest, k *candidate, adding, importin
 		return err
 	}
 
-	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&k.content)
+	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&cand.content)
 	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
 		source.SkipMapEntries != req.source.SkipMapEntries || !slices.Equal(source.Dependencies, req.source.Dependencies) {
 		if req.parsed, err = parse(c.ctx, source); hasCode(err, codeInvalidSchema) {
-			return c.admit(k, source, importing, err)
+			return c.admit(cand, source, importing, err)
 		} else if err != nil {
 			return err
 		}
 		req.source = source
 	}
 
-	k.parsed, k.digests = req.parsed, digestsOf(req.parsed)
+	cand.parsed, cand.digests = req.parsed, digestsOf(req.parsed)
 	return nil
 }
 
 // resolveSource pins the candidate's references to the latest version where they ask for that, and collects their texts.
-func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error) {
-	k.content.References = slices.Clone(k.content.References)
-	for i, ref := range k.content.References {
+func (c *call) resolveSource(cand *candidate, onlyLive bool) (schema.Source, error) {
+	cand.content.References = slices.Clone(cand.content.References)
+	for i, ref := range cand.content.References {
 		if ref.Name == "" || ref.Subject == "" {
 			return schema.Source{}, fail(codeInvalidSchema, "Invalid schema: a reference needs a name, a subject and a version")
 		}
-		subject := store.Qualify(store.ContextOf(k.subject), ref.Subject)
+		subject := store.Qualify(store.ContextOf(cand.subject), ref.Subject)
 		if err := c.require(auth.Describe, subject); err != nil {
 			return schema.Source{}, err
 		}
@@ -152,12 +152,12 @@ func (c *call) resolveSource(k *candidate, onlyLive bool) (schema.Source, error)
 		if v == nil {
 			return schema.Source{}, referenceNotFound(subject, ref.Version)
 		}
-		k.content.References[i].Version = v.Number
+		cand.content.References[i].Version = v.Number
 	}
 
 	r := resolver{store: c.store, check: func(subject string) error { return c.require(auth.Describe, subject) }}
-	err := r.resolve(k.subject, k.content.References)
-	return schema.Source{Type: k.content.Type, Text: k.content.Text, Dependencies: r.dependencies}, err
+	err := r.resolve(cand.subject, cand.content.References)
+	return schema.Source{Type: cand.content.Type, Text: cand.content.Text, Dependencies: r.dependencies}, err
 }
 
 // inherit takes missing metadata and rules from the previous version, and applies the configured defaults and overrides.
@@ -173,7 +173,7 @@ func (k *candidate) inherit(previous *store.Version) {
 // existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
 // with just the request's own metadata and rules. A version with exactly those is preferred, and then one that differs from them
 // only in versionProperty.
-func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
+func (c *call) existing(req *schemaRequest, cand *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
 	annotated := slices.ContainsFunc(versions, (*store.Version).Annotated)
 	var renumbered, highest *store.Version
 	pinned := req.Metadata.Property(versionProperty)
@@ -186,17 +186,18 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 		if err := c.ctx.Err(); err != nil {
 			return nil, err
 		}
-		if v.Type != k.content.Type || (len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose)) ||
+		if v.Type != cand.content.Type ||
+			(len(cand.content.References) > 0 && !sameReferences(v.References, cand.content.References, cand.loose)) ||
 			(pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number)))) {
 			continue
 		}
 
-		d, err := c.digests(c.ctx, v)
+		digests, err := c.digests(c.ctx, v)
 		if err != nil {
 			return nil, err
 		}
 
-		if k.matches(d) && (annotatedAs(v, &k.content) || (literal && annotatedAs(v, &req.Content))) && !c.isShadowed(v, d) {
+		if cand.matches(digests) && (annotatedAs(v, &cand.content) || (literal && annotatedAs(v, &req.Content))) && !c.isShadowed(v, digests) {
 			if !annotated || (identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet)) {
 				return v, nil
 			}
@@ -251,7 +252,7 @@ func (c *call) findSchema() (any, error) {
 
 	var invalid error
 	for i, other := range c.searchPath(subject) {
-		k, err := c.prepare(req, other, false)
+		cand, err := c.prepare(req, other, false)
 		if hasCode(err, codeInvalidSchema) { // its references may exist in another context
 			if i == 0 {
 				invalid = err
@@ -261,7 +262,7 @@ func (c *call) findSchema() (any, error) {
 			return nil, err
 		}
 
-		if v, err := c.existing(req, k, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
+		if v, err := c.existing(req, cand, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
 			return nil, err
 		} else if v != nil {
 			return c.render(v, view{subject: true, id: true})
@@ -281,7 +282,7 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 		return nil, nil, err
 	}
 
-	k, err := c.prepare(req, subject, true)
+	cand, err := c.prepare(req, subject, true)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -298,27 +299,27 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 		versions = slices.DeleteFunc(slices.Clone(versions), func(v *store.Version) bool { return v.ID != req.ID })
 	}
 
-	config := &k.config
+	config := &cand.config
 	literal := config.DefaultMetadata == nil && config.OverrideMetadata == nil && config.DefaultRuleSet == nil && config.OverrideRuleSet == nil
-	v, err := c.existing(req, k, versions, literal)
-	return k, v, err
+	v, err := c.existing(req, cand, versions, literal)
+	return cand, v, err
 }
 
 // register returns the version that has the requested schema, which it adds if necessary.
 func (c *call) register() (any, error) {
 	// Serializers register their schema at every start, which needs neither the writer nor a writable topic.
-	var v *store.Version
+	var version *store.Version
 	err := c.read(true, func() error {
 		req, err := c.schemaRequest()
 		if err == nil {
-			_, v, err = c.registered(req)
+			_, version, err = c.registered(req)
 		}
 		return err
 	})
 
-	if err == nil && v == nil {
+	if err == nil && version == nil {
 		err = withSlot(c.ctx, c.writers, c.client(), func() (err error) {
-			v, err = c.registerNew()
+			version, err = c.registerNew()
 			return err
 		})
 	}
@@ -326,11 +327,11 @@ func (c *call) register() (any, error) {
 		return nil, err
 	}
 
-	return c.render(v, view{subject: true, id: true})
+	return c.render(version, view{subject: true, id: true})
 }
 
 // registerNew adds the requested version, unless another request has done so. The caller holds the user's writer slot.
-func (c *call) registerNew() (v *store.Version, err error) {
+func (c *call) registerNew() (version *store.Version, err error) {
 	req, err := c.schemaRequest() // again, so that requests hold only their body while they wait for the slot
 	if err != nil {
 		return nil, err
@@ -340,89 +341,89 @@ func (c *call) registerNew() (v *store.Version, err error) {
 		return nil, err
 	}
 
-	var k *candidate
+	var cand *candidate
 	var number int32
 	err = c.write(func() (records store.Records, err error) {
-		if k, v, err = c.registered(req); err != nil || v != nil {
+		if cand, version, err = c.registered(req); err != nil || version != nil {
 			return nil, err
 		}
-		records, number, err = c.add(req, k)
+		records, number, err = c.add(req, cand)
 		return records, err
 	})
 
 	// Unless the version existed, the write has added it, and has been applied by now.
-	if err == nil && v == nil {
-		if v = c.store.Version(k.subject, number); v == nil {
+	if err == nil && version == nil {
+		if version = c.store.Version(cand.subject, number); version == nil {
 			err = versionNotFound(number) // it has already been deleted again
 		}
 	}
-	return v, err
+	return version, err
 }
 
 // rehearse parses and compares a new schema ahead of time, so that other users do not wait for that behind the topic's only writer.
 func (c *call) rehearse(req *schemaRequest) error {
 	c.compared = map[comparison][]string{}
-	k, v, err := c.registered(req)
-	if err == nil && v == nil && !c.flag("force") && c.effectiveMode(k.subject) == modeReadWrite {
-		_, _ = c.incompatibilities(k, filterDeleted(c.store.Versions(k.subject), false)) // the writer reaches the verdict
+	cand, version, err := c.registered(req)
+	if err == nil && version == nil && !c.flag("force") && c.effectiveMode(cand.subject) == modeReadWrite {
+		_, _ = c.incompatibilities(cand, filterDeleted(c.store.Versions(cand.subject), false)) // the writer reaches the verdict
 	}
 
 	return cmp.Or(err, c.ctx.Err())
 }
 
 // add returns the records that add a candidate to its subject, and its version number.
-func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, number int32, err error) {
-	if err := c.checkWritable(k.subject); err != nil {
+func (c *call) add(req *schemaRequest, cand *candidate) (records store.Records, number int32, err error) {
+	if err := c.checkWritable(cand.subject); err != nil {
 		return nil, 0, err
 	}
 
-	all, importing := c.store.Versions(k.subject), c.effectiveMode(k.subject) == modeImport
+	all, importing := c.store.Versions(cand.subject), c.effectiveMode(cand.subject) == modeImport
 	number = 1
 	if len(all) > 0 {
 		number = all[len(all)-1].Number + 1
 	}
 	// If a version was lost, giving its number to another schema would change the meaning of those that reference it.
-	for !importing && len(c.store.Referrers(&store.Version{Subject: k.subject, Number: number})) > 0 {
+	for !importing && len(c.store.Referrers(&store.Version{Subject: cand.subject, Number: number})) > 0 {
 		number++
 	}
 
 	id := req.ID
 	switch {
 	case importing && id <= 0:
-		return nil, 0, notInMode(k.subject, "not in read-write")
+		return nil, 0, notInMode(cand.subject, "not in read-write")
 	case !importing && id > 0:
-		return nil, 0, notInMode(k.subject, "not in import")
+		return nil, 0, notInMode(cand.subject, "not in import")
 	case importing:
 		if req.Version > 0 {
 			number = req.Version
 		}
-		err = c.checkImport(k, number, id)
+		err = c.checkImport(cand, number, id)
 	case req.Version > 0 && req.Version != number:
 		return nil, 0, fail(codeInvalidSchema, "Version is not one more than previous version")
-	case k.dangling != nil:
-		return nil, 0, k.dangling
+	case cand.dangling != nil:
+		return nil, 0, cand.dangling
 	default:
-		if req.Version != 0 || k.content.Metadata.Property(versionProperty) != "" {
-			k.content.Metadata = k.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))
+		if req.Version != 0 || cand.content.Metadata.Property(versionProperty) != "" {
+			cand.content.Metadata = cand.content.Metadata.WithProperty(versionProperty, strconv.Itoa(int(number)))
 		}
-		err = c.checkCompatible(k, filterDeleted(all, false))
+		err = c.checkCompatible(cand, filterDeleted(all, false))
 	}
 	if err != nil {
 		return nil, 0, err
 	}
 	if number < 1 { // it has overflowed
-		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", k.subject)
+		return nil, 0, fail(codeNotPermitted, "Subject %s has used up its version numbers.", cand.subject)
 	}
 
 	// The size is checked first, so that a rejected schema does not use up an ID.
-	if err := c.checkSize(k.subject, store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))); err != nil {
+	if err := c.checkSize(cand.subject, store.OwnedBy(c.owner(), c.store.Register(cand.subject, number, id, cand.content))); err != nil {
 		return nil, 0, err
 	}
-	if id, err = c.assignID(req, k); err != nil {
+	if id, err = c.assignID(req, cand); err != nil {
 		return nil, 0, err
 	}
 
-	records = store.OwnedBy(c.owner(), c.store.Register(k.subject, number, id, k.content))
+	records = store.OwnedBy(c.owner(), c.store.Register(cand.subject, number, id, cand.content))
 	for _, v := range all {
 		// As in Confluent's registry, the new version replaces a soft-deleted one of the same schema.
 		if !importing && v.Deleted && v.ID == id && len(c.store.Referrers(v)) == 0 {
@@ -434,35 +435,35 @@ func (c *call) add(req *schemaRequest, k *candidate) (records store.Records, num
 }
 
 // checkImport returns an error if importing the candidate would change the meaning of an ID or a version.
-func (c *call) checkImport(k *candidate, number, id int32) error {
-	context := store.ContextOf(k.subject)
-	if v := c.store.Version(k.subject, number); v == nil {
-		if err := c.checkReferrers(&store.Version{Subject: k.subject, Number: number, ID: id}); err != nil {
+func (c *call) checkImport(cand *candidate, number, id int32) error {
+	context := store.ContextOf(cand.subject)
+	if v := c.store.Version(cand.subject, number); v == nil {
+		if err := c.checkReferrers(&store.Version{Subject: cand.subject, Number: number, ID: id}); err != nil {
 			return err
 		}
 	} else if v.ID != id {
-		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, k.subject, v.ID)
+		return fail(codeNotPermitted, "Version %d of subject %s already exists with id %d.", number, cand.subject, v.ID)
 	}
 
 	others := c.store.ByID(context, id)
 	if len(others) == 0 {
-		if c.store.RetiredForOther(context, id, k.content.GUID()) {
+		if c.store.RetiredForOther(context, id, cand.content.GUID()) {
 			return fail(codeNotPermitted, "Id %d in context %s belonged to another schema, which was permanently deleted. Records may still "+
 				"refer to it, so it cannot be reused; import into another context.", id, context)
 		}
 		return nil
 	}
 
-	d, err := c.digests(c.ctx, others[0])
+	digests, err := c.digests(c.ctx, others[0])
 	if err != nil {
 		return err
 	}
 
 	// The same schema may be formatted differently, and an ID must have only one text.
-	if d.Canonical == k.digests.Canonical {
-		k.content.Text = others[0].Text()
+	if digests.Canonical == cand.digests.Canonical {
+		cand.content.Text = others[0].Text()
 	}
-	if !others[0].Content().Equal(&k.content) {
+	if !others[0].Content().Equal(&cand.content) {
 		return fail(codeNotPermitted, "Overwrite new schema with id %d in context %s is not permitted.", id, context)
 	}
 	return nil

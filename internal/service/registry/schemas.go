@@ -26,84 +26,84 @@ type view struct {
 }
 
 // appendVersion appends the JSON of a version. It is written by hand so that the stored text is not escaped again.
-func appendVersion(b []byte, v *store.Version, w view) []byte {
-	b = append(slices.Grow(b, len(v.Literal)+len(v.Subject)+200), '{')
-	if w.subject {
-		b = store.AppendString(append(b, `"subject":`...), v.Subject)
-		b = append(strconv.AppendInt(append(b, `,"version":`...), int64(v.Number), 10), ',')
+func appendVersion(b []byte, version *store.Version, fields view) []byte {
+	b = append(slices.Grow(b, len(version.Literal)+len(version.Subject)+200), '{')
+	if fields.subject {
+		b = store.AppendString(append(b, `"subject":`...), version.Subject)
+		b = append(strconv.AppendInt(append(b, `,"version":`...), int64(version.Number), 10), ',')
 	}
-	if w.id {
-		b = append(strconv.AppendInt(append(b, `"id":`...), int64(v.ID), 10), ',')
+	if fields.id {
+		b = append(strconv.AppendInt(append(b, `"id":`...), int64(version.ID), 10), ',')
 	}
 
-	b = v.GUID.Append(append(b, `"guid":"`...))
-	b = store.AppendString(append(b, `","schemaType":`...), string(v.Type))
+	b = version.GUID.Append(append(b, `"guid":"`...))
+	b = store.AppendString(append(b, `","schemaType":`...), string(version.Type))
 
-	if w.references == nil {
-		w.references = v.References
+	if fields.references == nil {
+		fields.references = version.References
 	}
-	if len(w.references) > 0 {
-		b = append(append(b, `,"references":`...), store.Marshal(w.references)...)
+	if len(fields.references) > 0 {
+		b = append(append(b, `,"references":`...), store.Marshal(fields.references)...)
 	}
-	if metadata := v.Metadata(); metadata != nil {
+	if metadata := version.Metadata(); metadata != nil {
 		b = append(append(b, `,"metadata":`...), store.Marshal(metadata)...)
 	}
-	if rules := v.RuleSet(); rules != nil {
+	if rules := version.RuleSet(); rules != nil {
 		b = append(append(b, `,"ruleSet":`...), store.Marshal(rules)...)
 	}
 
-	b = append(append(b, `,"schema":`...), cmp.Or(w.literal, v.Literal)...)
-	b = strconv.AppendInt(append(b, `,"ts":`...), v.Timestamp, 10)
-	b = strconv.AppendBool(append(b, `,"deleted":`...), v.Deleted)
+	b = append(append(b, `,"schema":`...), cmp.Or(fields.literal, version.Literal)...)
+	b = strconv.AppendInt(append(b, `,"ts":`...), version.Timestamp, 10)
+	b = strconv.AppendBool(append(b, `,"deleted":`...), version.Deleted)
 
-	return append(append(b, w.extra...), '}')
+	return append(append(b, fields.extra...), '}')
 }
 
 // render returns a version as the parameters format and referenceFormat ask.
-func (c *call) render(v *store.Version, w view) (any, error) {
+func (c *call) render(version *store.Version, fields view) (any, error) {
 	if c.query.Get("format") != "" {
-		text, err := c.formatted(v)
+		text, err := c.formatted(version)
 		if err != nil {
 			return nil, err
 		}
-		w.literal = string(store.Marshal(text))
+		fields.literal = string(store.Marshal(text))
 	}
 
 	if strings.EqualFold(c.query.Get("referenceFormat"), "qualified") {
-		for _, r := range v.References {
-			r.Subject = store.Qualify(store.ContextOf(v.Subject), r.Subject)
-			w.references = append(w.references, r)
+		for _, r := range version.References {
+			r.Subject = store.Qualify(store.ContextOf(version.Subject), r.Subject)
+			fields.references = append(fields.references, r)
 		}
 	}
 
-	return rawBody(appendVersion(nil, v, w)), nil
+	return rawBody(appendVersion(nil, version, fields)), nil
 }
 
 // formatted returns the text of a version in the requested format. As in Confluent's registry, a format that does not
 // apply to the schema's type is ignored.
-func (c *call) formatted(v *store.Version) (string, error) {
+func (c *call) formatted(version *store.Version) (string, error) {
 	format := c.query.Get("format")
-	serialized := v.Type == schema.Protobuf && format == "serialized"
-	plain := v.Type == schema.Protobuf && format == "ignore_extensions"
-	if resolved := v.Type == schema.Avro && format == "resolved" && len(v.References) > 0; !serialized && !resolved && !plain {
-		return v.Text(), nil
+	serialized := version.Type == schema.Protobuf && format == "serialized"
+	plain := version.Type == schema.Protobuf && format == "ignore_extensions"
+	if resolved := version.Type == schema.Avro && format == "resolved" && len(version.References) > 0; !serialized && !resolved && !plain {
+		return version.Text(), nil
 	}
 
-	if v.Type == schema.Avro { // the other formats do not include the referenced schemas
-		if err := c.checkReferencesVisible(v); err != nil {
+	if version.Type == schema.Avro { // the other formats do not include the referenced schemas
+		if err := c.checkReferencesVisible(version); err != nil {
 			return "", err
 		}
 	}
 
-	parsed, err := c.parseVersion(c.ctx, v)
+	parsed, err := c.parseVersion(c.ctx, version)
 	if hasCode(err, codeInvalidSchema) && c.r.Method == http.MethodPost {
-		return v.Text(), nil // a registration or a lookup must still return the ID
+		return version.Text(), nil // a registration or a lookup must still return the ID
 	} else if err != nil {
 		return "", err
 	}
 
 	if serialized {
-		return c.serialized(v, parsed), nil
+		return c.serialized(version, parsed), nil
 	}
 	if plain {
 		return parsed.WithoutExtensions()
@@ -161,11 +161,11 @@ func (c *call) getByID() (any, error) {
 		return nil, err
 	}
 
-	w := view{subject: c.query.Has("subject")}
+	fields := view{subject: c.query.Has("subject")}
 	if c.flag("fetchMaxId") {
-		w.extra = `,"maxId":` + strconv.Itoa(int(c.store.MaxID(store.ContextOf(versions[0].Subject))))
+		fields.extra = `,"maxId":` + strconv.Itoa(int(c.store.MaxID(store.ContextOf(versions[0].Subject))))
 	}
-	return c.render(versions[0], w)
+	return c.render(versions[0], fields)
 }
 
 func (c *call) getTextByID() (any, error) {
@@ -290,11 +290,11 @@ func (c *call) listSchemas() (any, error) {
 	return jsonArray(func(yield func([]byte) bool) {
 		var b []byte
 		for _, v := range page(c, found) {
-			w := view{subject: true, id: true}
+			fields := view{subject: true, id: true}
 			if names := aliases[v.Subject]; len(names) > 0 {
-				w.extra = `,"aliases":` + string(store.Marshal(names))
+				fields.extra = `,"aliases":` + string(store.Marshal(names))
 			}
-			if b = appendVersion(b[:0], v, w); !yield(b) {
+			if b = appendVersion(b[:0], v, fields); !yield(b) {
 				return
 			}
 		}

@@ -110,40 +110,41 @@ type Server struct {
 }
 
 // New returns a registry that neither listens nor has connected to the cluster yet.
-func New(o Options) (*Server, error) {
-	o.Topic = cmp.Or(o.Topic, Topic)
-	o.Stored = cmp.Or(o.Stored, defaultBudget())
-	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+func New(opts Options) (*Server, error) {
+	opts.Topic = cmp.Or(opts.Topic, Topic)
+	opts.Stored = cmp.Or(opts.Stored, defaultBudget())
+	opts.Log = cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
 
-	if o.Compatibility = strings.ToUpper(cmp.Or(o.Compatibility, "BACKWARD")); !isLevel(o.Compatibility) {
-		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", o.Compatibility, levelNames)
+	if opts.Compatibility = strings.ToUpper(cmp.Or(opts.Compatibility, "BACKWARD")); !isLevel(opts.Compatibility) {
+		return nil, fmt.Errorf("invalid compatibility level %s: expected one of %s", opts.Compatibility, levelNames)
 	}
-	if o.Now == nil {
-		o.Now = time.Now
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
-	if o.ReplicationFactor == nil {
-		o.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
+	if opts.ReplicationFactor == nil {
+		opts.ReplicationFactor = func(liveBrokers int) int { return min(3, liveBrokers) }
 	}
 
 	s := &Server{
-		o: o, store: store.New(), budgets: newBudgets(o.MaxConns), routes: routes(),
+		o: opts, store: store.New(), budgets: newBudgets(opts.MaxConns), routes: routes(),
 	}
-	s.store.Charged = func(owner string, bytes int64) { o.Stored.Add(stateOwner(owner), bytes) }
+	s.store.Charged = func(owner string, bytes int64) { opts.Stored.Add(stateOwner(owner), bytes) }
 	s.store.Skipped = func(offset int64, err error) {
-		o.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", o.Topic, "offset", offset, "err", err)
+		opts.Log.Warn("The schema registry skipped a record that it cannot decode", "topic", opts.Topic, "offset", offset, "err", err)
 	}
-	s.log = topiclog.New(topiclog.Options{Topic: o.Topic, Client: o.Client, ReplicationFactor: o.ReplicationFactor, Now: o.Now, Log: o.Log},
-		s.store)
+	s.log = topiclog.New(topiclog.Options{
+		Topic: opts.Topic, Client: opts.Client, ReplicationFactor: opts.ReplicationFactor, Now: opts.Now, Log: opts.Log,
+	}, s.store)
 
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.gate = NewGate(s.ctx, "Schema Registry", o)
+	s.gate = NewGate(s.ctx, "Schema Registry", opts)
 	return s, nil
 }
 
 // Listen serves requests at an address until Close, and returns the URL to display. If the port cannot be opened, the
 // error wraps web.ErrListen. It must not be called concurrently with itself or Close.
-func (s *Server) Listen(a web.Address) (string, error) {
-	l, err := web.Listen(a, web.Options{
+func (s *Server) Listen(address web.Address) (string, error) {
+	listener, err := web.Listen(address, web.Options{
 		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: ConnContext, Log: s.o.Log,
 		ReadTimeout: 2 * requestTimeout, WriteTimeout: 3 * requestTimeout, IdleTimeout: 5 * time.Minute,
 	})
@@ -151,15 +152,15 @@ func (s *Server) Listen(a web.Address) (string, error) {
 		return "", err
 	}
 
-	hosts := append([]string{a.Host}, s.o.Hosts...)
+	hosts := append([]string{address.Host}, s.o.Hosts...)
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) })
 	if next := serve; s.o.Intercept != nil {
 		serve = func(w http.ResponseWriter, r *http.Request) { s.o.Intercept(w, r, next) }
 	}
 
-	l.Serve(s.ctx, serve)
-	s.listeners = append(s.listeners, l)
-	return l.Address().String(), nil
+	listener.Serve(s.ctx, serve)
+	s.listeners = append(s.listeners, listener)
+	return listener.Address().String(), nil
 }
 
 // Preload reads the topic in the background, instead of at the first request.

@@ -255,31 +255,31 @@ func (c *call) deleteVersion() (any, error) {
 			return nil, err
 		}
 
-		v := c.find(subject, number, true)
+		version := c.find(subject, number, true)
 		switch {
-		case v == nil:
+		case version == nil:
 			return nil, c.notFound(subject, true, versionNotFound(number))
-		case v.Deleted && !permanent:
+		case version.Deleted && !permanent:
 			return nil, fail(codeVersionSoftDeleted, "Subject '%s' Version %d was soft deleted.Set permanent=true to delete permanently",
-				subject, v.Number)
-		case !v.Deleted && permanent:
+				subject, version.Number)
+		case !version.Deleted && permanent:
 			return nil, fail(codeVersionNotSoftDeleted, "Subject '%s' Version %d was not deleted first before being permanently deleted",
-				subject, v.Number)
+				subject, version.Number)
 		}
 
 		if err := c.checkWritable(subject); err != nil {
 			return nil, err
 		}
 		// A soft-deleted referrer prevents only a permanent deletion, because its ID can still be looked up.
-		if err := c.checkUnreferenced([]*store.Version{v}, func(r *store.Version) bool { return permanent || !r.Deleted }); err != nil {
+		if err := c.checkUnreferenced([]*store.Version{version}, func(r *store.Version) bool { return permanent || !r.Deleted }); err != nil {
 			return nil, err
 		}
 
-		deleted = v.Number
+		deleted = version.Number
 		if permanent {
-			return c.purge(subject, v), nil
+			return c.purge(subject, version), nil
 		}
-		return c.store.SoftDelete(v), nil
+		return c.store.SoftDelete(version), nil
 	})
 	return deleted, err
 }

@@ -25,14 +25,14 @@ var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For us
 	"DESCRIBE on the cluster. If the brokers run an earlier release, upgrade them. For Apache Kafka, set enforce.acls=false")
 
 // ask sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.
-func (k *Cluster) ask(ctx context.Context, client *kgo.Client, q adminapi.PermissionsQuery) (answer *adminapi.Permissions, err error) {
+func (k *Cluster) ask(ctx context.Context, client *kgo.Client, query adminapi.PermissionsQuery) (resp *adminapi.Permissions, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	seeds, first := client.SeedBrokers(), int(k.seed.Load())
 	for attempt := range len(seeds) + 1 { // the first attempt may only discover that its connection was closed
 		i := (first + attempt) % len(seeds)
-		answer, err = askBroker(ctx, seeds[i], q)
-		if errors.Is(err, errCannotEnforce) || (err == nil && answer.Authorizer) {
+		resp, err = askBroker(ctx, seeds[i], query)
+		if errors.Is(err, errCannotEnforce) || (err == nil && resp.Authorizer) {
 			k.openAt.Store(nil)
 		} else if err == nil {
 			k.openAt.Store(new(k.o.Now()))
@@ -45,18 +45,18 @@ func (k *Cluster) ask(ctx context.Context, client *kgo.Client, q adminapi.Permis
 			break
 		}
 	}
-	return answer, err
+	return resp, err
 }
 
-func askBroker(ctx context.Context, broker *kgo.Broker, q adminapi.PermissionsQuery) (*adminapi.Permissions, error) {
+func askBroker(ctx context.Context, broker *kgo.Broker, query adminapi.PermissionsQuery) (*adminapi.Permissions, error) {
 	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
-	answer, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, q)
+	resp, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, query)
 	if errors.Is(err, wire.ClusterAuthorizationFailed) {
 		return nil, fmt.Errorf("%w: %w", errCannotEnforce, err)
 	}
 	if !adminapi.IsUnsupported(err) {
-		return answer, err
+		return resp, err
 	}
 	if has, err := connpool.HasAuthorizer(ctx, broker); has || err != nil {
 		return nil, cmp.Or(err, errCannotEnforce)

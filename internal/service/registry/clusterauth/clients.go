@@ -66,29 +66,29 @@ func (cs *clients) get(login credentials, connect func(credentials) (*kgo.Client
 		return nil, nil, kgo.ErrClientClosed
 	}
 
-	c := cs.byLogin[login]
-	if c == nil {
+	shared := cs.byLogin[login]
+	if shared == nil {
 		client, err := connect(login)
 		if err != nil {
 			return nil, nil, err
 		}
-		c = &sharedClient{Client: client}
-		c.idle = time.AfterFunc(idleTime, func() { cs.closeIfIdle(login, c) })
+		shared = &sharedClient{Client: client}
+		shared.idle = time.AfterFunc(idleTime, func() { cs.closeIfIdle(login, shared) })
 		if cs.byLogin == nil {
 			cs.byLogin = map[credentials]*sharedClient{}
 		}
-		cs.byLogin[login] = c
+		cs.byLogin[login] = shared
 	}
 
-	c.requests++
-	return c.Client, func() {
+	shared.requests++
+	return shared.Client, func() {
 		cs.mu.Lock()
 		defer cs.mu.Unlock()
-		c.requests--
+		shared.requests--
 		if len(cs.byLogin) > maxIdleClients {
-			c.idle.Reset(0) // too many clients are open to keep this one
+			shared.idle.Reset(0) // too many clients are open to keep this one
 		} else {
-			c.idle.Reset(idleTime)
+			shared.idle.Reset(idleTime)
 		}
 	}, nil
 }

@@ -104,14 +104,14 @@ func (k *Cluster) logIn(ctx context.Context, login credentials) (registry.User, 
 	}
 	defer client.Close()
 
-	answer, err := k.ask(ctx, client, adminapi.PermissionsQuery{})
+	resp, err := k.ask(ctx, client, adminapi.PermissionsQuery{})
 	if err != nil {
 		return registry.User{}, login.classify(err)
 	}
 
 	user := registry.User{Principal: auth.User(login.user), Source: source{k: k, login: login}}
-	if answer.Principal != "" {
-		user.Principal, err = auth.ParsePrincipal(answer.Principal)
+	if resp.Principal != "" {
+		user.Principal, err = auth.ParsePrincipal(resp.Principal)
 	}
 	return user, err
 }
@@ -166,31 +166,31 @@ func (s source) query(ctx context.Context, from netip.Addr, topics []string) (fo
 	}
 	defer release()
 
-	q := adminapi.PermissionsQuery{User: s.user}
+	query := adminapi.PermissionsQuery{User: s.user}
 	if from.IsValid() {
-		q.Host = from.String()
+		query.Host = from.String()
 	}
 
 	topics = slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return len(name) > maxNameBytes })
 	found.Topics = make(map[string]int32, len(topics))
 	// One query is sent even without topics, for the permissions on the cluster.
 	for first := true; first || len(topics) > 0; first = false {
-		q.Topics, topics = nextBatch(topics)
-		answer, err := s.k.ask(ctx, client, q)
+		query.Topics, topics = nextBatch(topics)
+		resp, err := s.k.ask(ctx, client, query)
 		switch {
 		case err != nil:
 			return found, s.login.classify(err)
-		case !answer.Authorizer:
+		case !resp.Authorizer:
 			return registry.Permissions{Unrestricted: true}, nil
-		case answer.DenyByDefault && s.onlyUnsecured:
+		case resp.DenyByDefault && s.onlyUnsecured:
 			return found, ErrAnonymous
-		case len(answer.Topics) != len(q.Topics):
-			return found, fmt.Errorf("the broker returned %d results for %d topics", len(answer.Topics), len(q.Topics))
+		case len(resp.Topics) != len(query.Topics):
+			return found, fmt.Errorf("the broker returned %d results for %d topics", len(resp.Topics), len(query.Topics))
 		}
-		found.Cluster = answer.Cluster
+		found.Cluster = resp.Cluster
 
-		for i, name := range q.Topics {
-			found.Topics[name] = answer.Topics[i]
+		for i, name := range query.Topics {
+			found.Topics[name] = resp.Topics[i]
 		}
 	}
 	return found, nil

@@ -34,9 +34,9 @@ func (k *Cluster) VerifyPassword(ctx context.Context, name, password string) (sa
 // VerifyToken is like VerifyPassword for a bearer token. principal is "" if the brokers do not report it.
 func (k *Cluster) VerifyToken(ctx context.Context, token string) (principal string, _ error) {
 	err := k.withSeed(ctx, credentials{mechanism: auth.OAuthBearer, secret: token}, func(ctx context.Context, broker *kgo.Broker) error {
-		answer, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, adminapi.PermissionsQuery{})
+		resp, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, adminapi.PermissionsQuery{})
 		if err == nil {
-			principal = answer.Principal
+			principal = resp.Principal
 		} else if adminapi.IsUnsupported(err) {
 			_, err = broker.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 		}

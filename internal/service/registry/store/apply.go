@@ -55,7 +55,7 @@ func (s *Store) Apply(records []*kgo.Record) {
 }
 
 // apply applies one record. The caller holds the write lock.
-func (s *Store) apply(r *kgo.Record, d *decoded) error {
+func (s *Store) apply(record *kgo.Record, d *decoded) error {
 	if d.keyErr != nil {
 		return d.keyErr
 	}
@@ -63,30 +63,30 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 	k := d.key
 	switch k.kind {
 	case schemaRecord, configRecord, modeRecord, contextRecord:
-		s.trackSpelling(k, d.spelling, r.Value == nil)
+		s.trackSpelling(k, d.spelling, record.Value == nil)
 	case deleteSubjectRecord, clearSubjectRecord, noopRecord: // this package writes no tombstones for these, so their spellings do not matter
 	default:
 		return nil
 	}
 
-	if r.Value == nil {
+	if record.Value == nil {
 		s.applyTombstone(k)
 		return nil
 	}
 
 	if k.kind == schemaRecord {
-		v, err := d.version, d.versionErr
+		version, err := d.version, d.versionErr
 		c := s.context(ContextOf(k.subject))
-		c.maxID = max(c.maxID, v.ID) // even if the rest is unreadable
-		c.changedAt, v.offset = r.Offset, r.Offset
+		c.maxID = max(c.maxID, version.ID) // even if the rest is unreadable
+		c.changedAt, version.offset = record.Offset, record.Offset
 		if err == nil {
-			v.Timestamp = r.Timestamp.UnixMilli()
-			s.put(v)
+			version.Timestamp = record.Timestamp.UnixMilli()
+			s.put(version)
 		}
 		return err
 	}
 
-	raw := string(r.Value)
+	raw := string(record.Value)
 	value, err := parseObject(raw)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 	switch k.kind {
 	case configRecord:
 		config := Config{raw: raw}
-		if err := json.Unmarshal(r.Value, &config); err != nil {
+		if err := json.Unmarshal(record.Value, &config); err != nil {
 			return err
 		}
 		s.configs[k.subject] = config
@@ -112,7 +112,7 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 			c := s.context(k.subject)
 			c.retired[k.number], _ = ParseGUID(value.Get("guid").Str)
 			c.maxID = max(c.maxID, k.number)
-			c.changedAt = r.Offset
+			c.changedAt = record.Offset
 		}
 	}
 
@@ -197,20 +197,20 @@ func without[T any](items []T, i int) []T {
 }
 
 // put adds or replaces a version.
-func (s *Store) put(v *Version) {
-	versions := s.subjects[v.Subject]
-	switch i, found := search(versions, v.Number); {
+func (s *Store) put(version *Version) {
+	versions := s.subjects[version.Subject]
+	switch i, found := search(versions, version.Number); {
 	case found:
 		s.unindex(versions[i])
 		versions = slices.Clone(versions)
-		versions[i] = v
+		versions[i] = version
 	case i == len(versions):
-		versions = append(versions, v)
+		versions = append(versions, version)
 	default:
-		versions = slices.Concat(versions[:i], []*Version{v}, versions[i:])
+		versions = slices.Concat(versions[:i], []*Version{version}, versions[i:])
 	}
-	s.subjects[v.Subject] = versions
-	s.index(v)
+	s.subjects[version.Subject] = versions
+	s.index(version)
 }
 
 func (s *Store) remove(v *Version) {
@@ -253,55 +253,55 @@ func (v *Version) referenceKey(r Reference) key {
 }
 
 // index adds a version to the lookups by ID, by GUID and by reference, and charges its owner.
-func (s *Store) index(v *Version) {
-	c := s.context(ContextOf(v.Subject))
-	others := c.byID[v.ID]
-	c.byID[v.ID] = append(others, v)
+func (s *Store) index(version *Version) {
+	c := s.context(ContextOf(version.Subject))
+	others := c.byID[version.ID]
+	c.byID[version.ID] = append(others, version)
 	if len(others) == 0 {
-		delete(c.retired, v.ID)
+		delete(c.retired, version.ID)
 	}
 
-	if ids := c.byGUID[v.GUID]; !slices.Contains(ids, v.ID) {
-		c.byGUID[v.GUID] = append(ids, v.ID)
+	if ids := c.byGUID[version.GUID]; !slices.Contains(ids, version.ID) {
+		c.byGUID[version.GUID] = append(ids, version.ID)
 	}
 
-	for _, r := range v.References {
-		target := v.referenceKey(r)
+	for _, r := range version.References {
+		target := version.referenceKey(r)
 		if s.referrers[target] == nil {
 			s.referrers[target] = map[key]bool{}
 		}
-		s.referrers[target][v.key()] = true
+		s.referrers[target][version.key()] = true
 	}
 
-	s.account(v.charge, 1)
+	s.account(version.charge, 1)
 }
 
 // unindex reverses index. It retires the version's ID if no other version has it.
-func (s *Store) unindex(v *Version) {
-	c := s.context(ContextOf(v.Subject))
-	others := without(c.byID[v.ID], slices.Index(c.byID[v.ID], v))
-	c.byID[v.ID] = others
+func (s *Store) unindex(version *Version) {
+	c := s.context(ContextOf(version.Subject))
+	others := without(c.byID[version.ID], slices.Index(c.byID[version.ID], version))
+	c.byID[version.ID] = others
 	if len(others) == 0 {
-		delete(c.byID, v.ID)
-		c.retired[v.ID] = v.GUID
+		delete(c.byID, version.ID)
+		c.retired[version.ID] = version.GUID
 	}
 
-	if !slices.ContainsFunc(others, func(other *Version) bool { return other.GUID == v.GUID }) {
-		ids := c.byGUID[v.GUID]
-		c.byGUID[v.GUID] = without(ids, slices.Index(ids, v.ID))
+	if !slices.ContainsFunc(others, func(other *Version) bool { return other.GUID == version.GUID }) {
+		ids := c.byGUID[version.GUID]
+		c.byGUID[version.GUID] = without(ids, slices.Index(ids, version.ID))
 		if len(ids) == 1 {
-			delete(c.byGUID, v.GUID)
+			delete(c.byGUID, version.GUID)
 		}
 	}
 
-	for _, r := range v.References {
-		target := v.referenceKey(r)
-		delete(s.referrers[target], v.key())
+	for _, r := range version.References {
+		target := version.referenceKey(r)
+		delete(s.referrers[target], version.key())
 		if len(s.referrers[target]) == 0 {
 			delete(s.referrers, target)
 		}
 	}
 
-	s.account(v.charge, -1)
+	s.account(version.charge, -1)
 	s.generation.Add(1)
 }

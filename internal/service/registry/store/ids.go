@@ -19,8 +19,8 @@ func (s *Store) Fingerprint(contextName string, c *Content) wire.UUID {
 
 // FingerprintsWith returns the fingerprint that a version would have if a missing reference of it were added, and the one
 // that it has without the references that were stored after it. complete is false if another reference is missing too.
-func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, complete bool) {
-	contextName, content := ContextOf(v.Subject), v.Content()
+func (s *Store) FingerprintsWith(referrer, added *Version) (with, original wire.UUID, complete bool) {
+	contextName, content := ContextOf(referrer.Subject), referrer.Content()
 	complete = true
 	with = fingerprint(contextName, content, func(subject string, number int32) *Version {
 		if subject == added.Subject && number == added.Number {
@@ -32,7 +32,7 @@ func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, c
 	})
 
 	original = fingerprint(contextName, content, func(subject string, number int32) *Version {
-		if found := s.Version(subject, number); found != nil && found.offset < v.offset {
+		if found := s.Version(subject, number); found != nil && found.offset < referrer.offset {
 			return found
 		}
 		return nil
@@ -41,9 +41,9 @@ func (s *Store) FingerprintsWith(v, added *Version) (with, original wire.UUID, c
 }
 
 // fingerprint hashes content. find resolves its references; a missing one counts as the ID 0.
-func fingerprint(contextName string, c *Content, find func(subject string, number int32) *Version) wire.UUID {
-	b := fmt.Appendf(nil, "%q %d %s", c.Type, len(c.Text), c.Text)
-	for _, r := range c.References {
+func fingerprint(contextName string, content *Content, find func(subject string, number int32) *Version) wire.UUID {
+	b := fmt.Appendf(nil, "%q %d %s", content.Type, len(content.Text), content.Text)
+	for _, r := range content.References {
 		var id int32
 		if v := find(Qualify(contextName, r.Subject), r.Version); v != nil {
 			id = v.ID
@@ -52,7 +52,9 @@ func fingerprint(contextName string, c *Content, find func(subject string, numbe
 	}
 
 	// Clients do not preserve the difference between missing and empty annotations.
-	annotations := Content{References: c.References, Metadata: cmp.Or(c.Metadata, &Metadata{}), RuleSet: cmp.Or(c.RuleSet, &RuleSet{})}
+	annotations := Content{
+		References: content.References, Metadata: cmp.Or(content.Metadata, &Metadata{}), RuleSet: cmp.Or(content.RuleSet, &RuleSet{}),
+	}
 	sum := sha256.Sum256(annotations.appendAnnotations(append(b, ';')))
 	return wire.UUID(sum[:16])
 }

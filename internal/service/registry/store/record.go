@@ -181,57 +181,57 @@ func (v *Version) key() key { return key{schemaRecord, v.Subject, v.Number} }
 // decodeVersion decodes the value of a schemaRecord. scratch is a reusable buffer. If the value is malformed, the
 // version is returned anyway, with its ID if that could be read and -1 otherwise.
 func decodeVersion(k key, raw string, scratch *[]byte) (*Version, error) {
-	v := &Version{Subject: k.subject, Number: k.number, ID: -1, Type: schema.Avro, Digests: new(atomic.Pointer[Digests]), raw: raw}
+	version := &Version{Subject: k.subject, Number: k.number, ID: -1, Type: schema.Avro, Digests: new(atomic.Pointer[Digests]), raw: raw}
 	object, err := parseObject(raw)
 	if err != nil {
-		return v, err
+		return version, err
 	}
 
-	v.charge = chargeOf(k, raw)
+	version.charge = chargeOf(k, raw)
 	var annotations Content
 	var text string
 	var storedGUID []byte
 	object.ForEach(func(name, value gjson.Result) bool {
 		switch name.Str {
 		case "id":
-			v.ID = toInt32(value)
+			version.ID = toInt32(value)
 		case "schema":
 			if value.Type == gjson.String {
-				text, v.Literal = value.Str, value.Raw
+				text, version.Literal = value.Str, value.Raw
 			}
 		case "schemaType":
 			if value.Str != "" {
-				v.Type = schema.Type(value.Str)
+				version.Type = schema.Type(value.Str)
 			}
 		case "deleted":
-			v.Deleted = value.Bool()
+			version.Deleted = value.Bool()
 		case "md5":
 			storedGUID, _ = base64.StdEncoding.DecodeString(value.Str) // derived below if it is invalid
 		case "references":
 			if value.Raw != "[]" {
-				err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &v.References))
+				err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &version.References))
 			}
 		case "metadata":
 			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &annotations.Metadata))
-			v.metadata = value.Raw
+			version.metadata = value.Raw
 		case "ruleSet":
 			err = errors.Join(err, json.Unmarshal([]byte(value.Raw), &annotations.RuleSet))
-			v.ruleSet = value.Raw
+			version.ruleSet = value.Raw
 		}
 		return true
 	})
-	if v.ID < 0 || v.Literal == "" {
-		return v, errMalformed
+	if version.ID < 0 || version.Literal == "" {
+		return version, errMalformed
 	}
 
-	if len(storedGUID) == len(v.GUID) {
-		v.GUID = GUID(storedGUID)
+	if len(storedGUID) == len(version.GUID) {
+		version.GUID = GUID(storedGUID)
 	} else {
-		annotations.References = v.References
+		annotations.References = version.References
 		*scratch = annotations.appendAnnotations(append((*scratch)[:0], text...))
-		v.GUID = md5.Sum(*scratch)
+		version.GUID = md5.Sum(*scratch)
 	}
-	return v, err
+	return version, err
 }
 
 // Config is the configuration of a subject or a context. Zero fields are inherited.

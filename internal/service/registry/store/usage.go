@@ -34,11 +34,11 @@ type charge struct {
 func chargeOf(k key, value string) charge {
 	// The allocator rounds a size up by at most a quarter.
 	bytes := recordBytes + 3*len(k.subject) + len(value)*5/4
-	var c charge
+	var result charge
 	gjson.Parse(value).ForEach(func(name, member gjson.Result) bool {
 		switch name.Str {
 		case ownerField:
-			c.owner = strings.Clone(member.Str)
+			result.owner = strings.Clone(member.Str)
 		case "references":
 			bytes += 3*len(member.Raw) + int(member.Get("#").Int())*(referenceBytes+len(k.subject))
 		}
@@ -51,12 +51,12 @@ func chargeOf(k key, value string) charge {
 	case noopRecord:
 		bytes = retiredBytes + 2*len(k.subject)
 	case contextRecord:
-		c.Contexts = 1
+		result.Contexts = 1
 		bytes += recordBytes // its indexes
 	}
 
-	c.Bytes = int64(bytes)
-	return c
+	result.Bytes = int64(bytes)
+	return result
 }
 
 // account adds a charge, or removes it if sign is -1. The caller holds the write lock.

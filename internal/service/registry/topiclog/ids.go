@@ -51,8 +51,8 @@ func callController[T any](ctx context.Context, l *Log, operation string, argume
 		return nil
 	})
 
-	if refusal, ok := errors.AsType[*wire.Error](err); ok && errors.Is(refusal, wire.PolicyViolation) {
-		return nil, RefusedError(refusal.Error())
+	if rejection, ok := errors.AsType[*wire.Error](err); ok && errors.Is(rejection, wire.PolicyViolation) {
+		return nil, RefusedError(rejection.Error())
 	}
 	return result, err
 }
@@ -69,40 +69,41 @@ func (l *Log) clusterStatus(ctx context.Context, leader int32) (adminapi.SchemaS
 	return *status, nil
 }
 
-// Reserve returns the ID for a schema, and reserves it in the cluster metadata if the cluster supports that. It fills in q.Topic
-// and q.Log. It may only be called by the function that was passed to Update, which must return its error.
-func (l *Log) Reserve(ctx context.Context, q adminapi.SchemaReservation) (int32, error) {
-	v := &l.deciding
-	if reason := v.readOnly(l.o.Topic); reason != "" {
+// Reserve returns the ID for a schema, and reserves it in the cluster metadata if the cluster supports that. It fills in req.Topic
+// and req.Log. It may only be called by the function that was passed to Update, which must return its error.
+func (l *Log) Reserve(ctx context.Context, req adminapi.SchemaReservation) (int32, error) {
+	state := &l.deciding
+	if reason := state.readOnly(l.o.Topic); reason != "" {
 		return 0, ReadOnlyError(reason)
 	}
 
 	// Without a topic, Update creates it and decides again, so this ID is not written.
-	if !v.cluster.Reserves || !v.exists {
-		if q.ID > 0 {
-			return q.ID, nil
+	if !state.cluster.Reserves || !state.exists {
+		if req.ID > 0 {
+			return req.ID, nil
 		}
-		if q.Highest == math.MaxInt32 {
-			return 0, RefusedError("Context " + q.Context + " has used up its schema IDs.")
+		if req.Highest == math.MaxInt32 {
+			return 0, RefusedError("Context " + req.Context + " has used up its schema IDs.")
 		}
-		return max(q.Highest, v.cluster.Floor) + 1, nil
+		return max(req.Highest, state.cluster.Floor) + 1, nil
 	}
 
 	// A write that has lost to another node keeps its ID, so that contention leaves no gaps.
-	r := &l.reserved
-	if q.ID == 0 && r.ID > 0 && r.Context == q.Context && r.Fingerprint == q.Fingerprint && !l.machine.HasID(r.Context, r.ID) {
-		return r.ID, nil
+	previous := &l.reserved
+	if req.ID == 0 && previous.ID > 0 && previous.Context == req.Context && previous.Fingerprint == req.Fingerprint &&
+		!l.machine.HasID(previous.Context, previous.ID) {
+		return previous.ID, nil
 	}
 
-	q.Topic, q.Log = l.o.Topic, v.settled
-	q.Log.Owned = true // the first write marks the topic
-	reserved, err := callController[adminapi.SchemaReserved](ctx, l, adminapi.SchemaReserveOperation, q)
+	req.Topic, req.Log = l.o.Topic, state.settled
+	req.Log.Owned = true // the first write marks the topic
+	reserved, err := callController[adminapi.SchemaReserved](ctx, l, adminapi.SchemaReserveOperation, req)
 	if err != nil {
 		return 0, err
 	}
 
-	q.ID = reserved.ID
-	l.reserved = q
+	req.ID = reserved.ID
+	l.reserved = req
 	return reserved.ID, nil
 }
 
@@ -128,15 +129,16 @@ func (l *Log) keepCheckpoint() {
 		case <-l.settled:
 		}
 
-		v := l.snapshot()
+		state := l.snapshot()
 		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
-		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || (v.settled.EndOffset == 0 && v.cluster.EndOffset == 0) {
+		if !state.cluster.Reserves || state.cluster.Mirrored || state.settled == done ||
+			(state.settled.EndOffset == 0 && state.cluster.EndOffset == 0) {
 			continue
 		}
 
-		err := l.checkpoint(l.ctx, &v, false)
+		err := l.checkpoint(l.ctx, &state, false)
 		if err == nil {
-			done = v.settled
+			done = state.settled
 		} else if !warned && l.ctx.Err() == nil {
 			l.o.Log.Warn("The schema registry failed to record its IDs in the cluster metadata", "err", err)
 		}
@@ -148,27 +150,27 @@ func (l *Log) keepCheckpoint() {
 
 // checkpoint reserves the IDs that were written since the last checkpoint, because another registry or an earlier release does
 // not. It then reports the extent of the log, by which the controller detects a later loss.
-func (l *Log) checkpoint(ctx context.Context, v *view, acceptLoss bool) error {
-	if !v.cluster.Reserves || !v.exists {
+func (l *Log) checkpoint(ctx context.Context, state *view, acceptLoss bool) error {
+	if !state.cluster.Reserves || !state.exists {
 		return nil
 	}
 
 	var from int64
-	if v.cluster.TopicID == v.settled.TopicID {
-		from = v.cluster.EndOffset
+	if state.cluster.TopicID == state.settled.TopicID {
+		from = state.cluster.EndOffset
 	}
 
 	topic := adminapi.SchemaTopic{Topic: l.o.Topic}
 	for ids := range l.machine.IDsSince(from) {
 		ids.SchemaTopic = topic
 		_, err := callController[struct{}](ctx, l, adminapi.SchemaRecordOperation, ids)
-		// A context that is refused cannot get new IDs either, so it needs no protection.
-		if _, refused := errors.AsType[RefusedError](err); err != nil && !refused {
+		// A context that is rejected cannot get new IDs either, so it needs no protection.
+		if _, rejected := errors.AsType[RefusedError](err); err != nil && !rejected {
 			return err
 		}
 	}
 
 	_, err := callController[struct{}](ctx, l, adminapi.SchemaCheckpointOperation,
-		adminapi.SchemaCheckpoint{SchemaTopic: topic, Log: v.settled, AcceptLoss: acceptLoss})
+		adminapi.SchemaCheckpoint{SchemaTopic: topic, Log: state.settled, AcceptLoss: acceptLoss})
 	return err
 }

@@ -38,40 +38,40 @@ func (l *Log) readToEnd(ctx context.Context) error {
 		}
 	}
 
-	v := l.snapshot()
-	if !v.exists {
+	state := l.snapshot()
+	if !state.exists {
 		return nil
 	}
 	l.startWatcher()
 
 	// Unlike Fetch, ListOffsets fails while a new leader's high watermark is behind that of its predecessor (KIP-207).
-	end, err := l.listOffset(ctx, client, &v.location, latestOffset)
+	end, err := l.listOffset(ctx, client, &state.location, latestOffset)
 	if err != nil {
 		return err
 	}
 
-	if v.orphaned && end > 0 {
+	if state.orphaned && end > 0 {
 		l.reset("was recreated")
 		return errReloading
 	}
-	if end < v.position {
+	if end < state.position {
 		// ListOffsets identifies the topic by name, so this may be the end of its successor.
 		if err := l.locate(ctx, client); err != nil {
 			return err
 		}
-		if now := l.snapshot(); now.exists && now.position == v.position {
+		if now := l.snapshot(); now.exists && now.position == state.position {
 			l.reset("was truncated")
 		}
 		return errReloading
 	}
 
-	for ; v.position < end; v = l.snapshot() {
-		if err := l.readNext(ctx, client, &v); err != nil {
+	for ; state.position < end; state = l.snapshot() {
+		if err := l.readNext(ctx, client, &state); err != nil {
 			return err
 		}
 	}
 
-	if v.claimedAt > 0 { // a take-over may have accepted a loss that this node has not noticed yet
+	if state.claimedAt > 0 { // a take-over may have accepted a loss that this node has not noticed yet
 		return errReloading
 	}
 	l.settle()
@@ -126,13 +126,13 @@ func (l *Log) reset(why string) {
 	l.machine.Reset()
 }
 
-func (l *Log) listOffset(ctx context.Context, client *kgo.Client, v *location, timestamp int64) (int64, error) {
+func (l *Log) listOffset(ctx context.Context, client *kgo.Client, at *location, timestamp int64) (int64, error) {
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
-	partition.CurrentLeaderEpoch, partition.Timestamp = v.leaderEpoch, timestamp
+	partition.CurrentLeaderEpoch, partition.Timestamp = at.leaderEpoch, timestamp
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.o.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
 
-	resp, err := request[*kmsg.ListOffsetsResponse](ctx, client.Broker(int(v.leader)), req)
+	resp, err := request[*kmsg.ListOffsetsResponse](ctx, client.Broker(int(at.leader)), req)
 	if err != nil {
 		return 0, err
 	}
@@ -159,23 +159,23 @@ func (l *Log) fetch(ctx context.Context, client *kgo.Client, v *view, wait time.
 const maxDecodedBytes = 16 << 20
 
 // decodeSome decodes the batches of a response until they exceed maxDecodedBytes.
-func decodeSome(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (all kgo.FetchPartition, next int64) {
+func decodeSome(opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition) (all kgo.FetchPartition, next int64) {
 	// A batch starts with its base offset and the length of what follows. The last batch of a response may be cut off.
 	const lengthAt, lengthEnd = 8, 12
-	one, decompressor, decoded := *p, kgo.DefaultDecompressor(), 0
+	one, decompressor, decoded := *resp, kgo.DefaultDecompressor(), 0
 
-	for rest := p.RecordBatches; len(rest) >= lengthEnd && decoded < maxDecodedBytes && all.Err == nil; {
+	for rest := resp.RecordBatches; len(rest) >= lengthEnd && decoded < maxDecodedBytes && all.Err == nil; {
 		size := min(lengthEnd+int(binary.BigEndian.Uint32(rest[lengthAt:])), len(rest))
 		one.RecordBatches, rest = rest[:size], rest[size:]
 		var part kgo.FetchPartition
-		part, o.Offset = kgo.ProcessFetchPartition(o, &one, decompressor, nil)
+		part, opts.Offset = kgo.ProcessFetchPartition(opts, &one, decompressor, nil)
 		for _, r := range part.Records {
 			decoded += len(r.Key) + len(r.Value)
 		}
 		part.Records = append(all.Records, part.Records...)
 		all = part
 	}
-	return all, o.Offset
+	return all, opts.Offset
 }
 
 // fixedLeader is a rangeread.Topic whose leader has already been located.
@@ -220,14 +220,14 @@ func (l *Log) watch(client *kgo.Client) {
 
 // awaitRecords reports whether records have arrived within watchWait. It pauses after an error.
 func (l *Log) awaitRecords(client *kgo.Client) bool {
-	v := l.snapshot()
-	if !v.exists {
+	state := l.snapshot()
+	if !state.exists {
 		sched.SleepUnless(l.ctx.Done(), watchWait)
 		return false
 	}
 
 	// The records are discarded, so the smallest response will do. Catching up reads them again.
-	fetched := l.fetch(l.ctx, client, &v, watchWait, 1)
+	fetched := l.fetch(l.ctx, client, &state, watchWait, 1)
 	switch diverged := errors.Is(fetched.Err, rangeread.ErrDiverged); {
 	case fetched.Err != nil && !diverged:
 		sched.SleepUnless(l.ctx.Done(), maxBackoff)
@@ -235,9 +235,9 @@ func (l *Log) awaitRecords(client *kgo.Client) bool {
 	case diverged && l.reading.lock(l.ctx) == nil:
 		// Catching up would not notice this if the topic has grown back to the same length.
 		defer l.reading.unlock()
-		if now := l.snapshot(); now.position == v.position && now.epoch == v.epoch {
+		if now := l.snapshot(); now.position == state.position && now.epoch == state.epoch {
 			l.reset("was truncated")
 		}
 	}
-	return fetched.Next > v.position
+	return fetched.Next > state.position
 }

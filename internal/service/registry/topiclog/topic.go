@@ -142,7 +142,7 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 }
 
 // describe reads the settings from the topic's configuration.
-func (l *Log) describe(ctx context.Context, leader *kgo.Broker) (s settings, err error) {
+func (l *Log) describe(ctx context.Context, leader *kgo.Broker) (found settings, err error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: l.o.Topic, ConfigNames: []string{"cleanup.policy", signatureKey},
@@ -150,22 +150,22 @@ func (l *Log) describe(ctx context.Context, leader *kgo.Broker) (s settings, err
 
 	resp, err := request[*kmsg.DescribeConfigsResponse](ctx, leader, req)
 	if err != nil {
-		return s, err
+		return found, err
 	}
 	if len(resp.Resources) != 1 {
-		return s, errMalformed
+		return found, errMalformed
 	}
 
 	for _, c := range resp.Resources[0].Configs {
 		switch {
 		case c.Value == nil:
 		case c.Name == "cleanup.policy":
-			s.cleanupPolicy = *c.Value
+			found.cleanupPolicy = *c.Value
 		case c.Name == signatureKey:
-			s.createdHere = *c.Value == signatureValue
+			found.createdHere = *c.Value == signatureValue
 		}
 	}
-	return s, withMessage(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage)
+	return found, withMessage(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage)
 }
 
 // create creates the topic unless it exists, and waits until it can be read.

@@ -45,29 +45,29 @@ type pendingWrite struct {
 }
 
 // observeLocked tracks ownership and the pending write.
-func (l *Log) observeLocked(r *kgo.Record) {
-	v := &l.view
-	v.epoch = r.LeaderEpoch
+func (l *Log) observeLocked(record *kgo.Record) {
+	state := &l.view
+	state.epoch = record.LeaderEpoch
 
-	if r.ProducerID < firstProducerID { // the record is another program's
-		v.owned = false
+	if record.ProducerID < firstProducerID { // the record is another program's
+		state.owned = false
 		return
 	}
-	if len(r.Headers) == 0 || r.Headers[0].Key != writeHeader {
+	if len(record.Headers) == 0 || record.Headers[0].Key != writeHeader {
 		return // only the first record of a write has the header
 	}
 
-	ours := string(r.Headers[0].Value) == l.pending.token
+	ours := string(record.Headers[0].Value) == l.pending.token
 	// A write's producer ID and epoch encode the offset for which it was meant.
-	if r.Offset != (r.ProducerID-firstProducerID)*epochsPerProducer+int64(r.ProducerEpoch) {
-		v.owned = false // another program's record came first, and the writer had not seen it
+	if record.Offset != (record.ProducerID-firstProducerID)*epochsPerProducer+int64(record.ProducerEpoch) {
+		state.owned = false // another program's record came first, and the writer had not seen it
 		l.pending.late = l.pending.late || ours
 		return
 	}
 
-	if string(r.Key) == ownerKey {
-		v.owned, v.wasOwned = true, true
-		v.claimedAt = r.Offset
+	if string(record.Key) == ownerKey {
+		state.owned, state.wasOwned = true, true
+		state.claimedAt = record.Offset
 	}
 	l.pending.landed = l.pending.landed || ours
 }
@@ -99,17 +99,17 @@ func (l *Log) Update(ctx context.Context, decide func() ([]Record, error)) error
 // topic already accepts writes. It also accepts any loss of schemas. It returns a ReadOnlyError if the topic's configuration is unsafe.
 func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 	needed := false
-	err := l.update(ctx, func(v *view) ([]Record, error) {
-		if reason := v.unfit(l.o.Topic); reason != "" {
+	err := l.update(ctx, func(state *view) ([]Record, error) {
+		if reason := state.unfit(l.o.Topic); reason != "" {
 			return nil, ReadOnlyError(reason)
 		}
 
 		// needed stays set if this function is called again, as it is after a missing topic has been created.
-		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || (v.exists && v.owned && !v.trimmed) {
+		if needed = needed || state.readOnly(l.o.Topic) != ""; !needed || (state.exists && state.owned && !state.trimmed) {
 			return nil, nil
 		}
 
-		if v.exists && v.orphaned { // the repairs must be based on the new topic
+		if state.exists && state.orphaned { // the repairs must be based on the new topic
 			if err := l.reading.lock(ctx); err != nil {
 				return nil, err
 			}
@@ -145,16 +145,16 @@ func (l *Log) update(ctx context.Context, decide func(*view) ([]Record, error)) 
 
 	for {
 		// The position is taken first: if the state advances while decide runs, the write is fenced.
-		v := l.snapshot()
-		l.deciding = v
-		records, err := decide(&v)
+		state := l.snapshot()
+		l.deciding = state
+		records, err := decide(&state)
 		if err != nil || len(records) == 0 {
 			return err
 		}
 
 		landed := false
-		if v.exists {
-			landed, err = l.append(ctx, &v, records)
+		if state.exists {
+			landed, err = l.append(ctx, &state, records)
 		} else {
 			err = l.create(ctx)
 		}
@@ -209,7 +209,7 @@ func (l *Log) append(ctx context.Context, at *view, records []Record) (landed bo
 var errFenced = errors.New("another node's write has not been committed yet")
 
 // produce sends a batch once, with acks=all.
-func (l *Log) produce(ctx context.Context, v *view, batch []byte) error {
+func (l *Log) produce(ctx context.Context, state *view, batch []byte) error {
 	client, err := l.connect()
 	if err != nil {
 		return err
@@ -218,10 +218,10 @@ func (l *Log) produce(ctx context.Context, v *view, batch []byte) error {
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.TimeoutMillis = -1, int32(attemptTimeout.Milliseconds())
 	req.Topics = []kmsg.ProduceRequestTopic{
-		{Topic: l.o.Topic, TopicID: v.id, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}},
+		{Topic: l.o.Topic, TopicID: state.id, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}},
 	}
 
-	resp, err := request[*kmsg.ProduceResponse](ctx, client.Broker(int(v.leader)), req)
+	resp, err := request[*kmsg.ProduceResponse](ctx, client.Broker(int(state.leader)), req)
 	if err != nil {
 		return err
 	}
@@ -239,7 +239,7 @@ func (l *Log) produce(ctx context.Context, v *view, batch []byte) error {
 
 // encodeBatch returns the record batch for a write at offset.
 func encodeBatch(offset int64, token string, nowMs int64, records []Record) []byte {
-	b := kmsg.RecordBatch{
+	batch := kmsg.RecordBatch{
 		PartitionLeaderEpoch: -1, Magic: 2, LastOffsetDelta: int32(len(records) - 1), NumRecords: int32(len(records)),
 		FirstTimestamp: nowMs, MaxTimestamp: nowMs,
 		ProducerID: firstProducerID + offset/epochsPerProducer, ProducerEpoch: int16(offset % epochsPerProducer),
@@ -251,20 +251,20 @@ func encodeBatch(offset int64, token string, nowMs int64, records []Record) []by
 			record.Headers = []kmsg.Header{{Key: writeHeader, Value: []byte(token)}}
 		}
 		body := record.AppendTo(nil)[1:] // without the length, which is 0 and takes one byte
-		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
+		batch.Records = append(binary.AppendVarint(batch.Records, int64(len(body))), body...)
 	}
 
-	if len(b.Records) > compressAbove {
+	if len(batch.Records) > compressAbove {
 		var compressed bytes.Buffer
 		w := gzip.NewWriter(&compressed)
-		_, _ = w.Write(b.Records) // writing to memory cannot fail
+		_, _ = w.Write(batch.Records) // writing to memory cannot fail
 		_ = w.Close()
-		b.Records, b.Attributes = compressed.Bytes(), int16(kgo.CodecGzip)
+		batch.Records, batch.Attributes = compressed.Bytes(), int16(kgo.CodecGzip)
 	}
 
 	// The length and the checksum each cover all that follows their own four bytes.
 	const lengthAt, crcAt = 8, 17
-	out := b.AppendTo(nil)
+	out := batch.AppendTo(nil)
 	binary.BigEndian.PutUint32(out[lengthAt:], uint32(len(out)-lengthAt-4))
 	binary.BigEndian.PutUint32(out[crcAt:], crc32.Checksum(out[crcAt+4:], crc32.MakeTable(crc32.Castagnoli)))
 	return out

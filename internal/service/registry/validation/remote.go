@@ -41,13 +41,13 @@ func NewRemote(cfg *config.Static, read func(path string) ([]byte, error), now f
 
 // RemoteClient is like NewRemote, but returns a plain client.
 func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), now func() time.Time) (_ *schemaclient.Client, err error) {
-	o := schemaclient.Options{URLs: cfg.List("confluent.schema.registry.url"), Now: now}
-	if len(o.URLs) == 0 {
+	opts := schemaclient.Options{URLs: cfg.List("confluent.schema.registry.url"), Now: now}
+	if len(opts.URLs) == 0 {
 		return nil, nil
 	}
 
-	o.Timeout = lookupTimeout / time.Duration(len(o.URLs)) // leaves time to try each URL
-	for _, text := range o.URLs {
+	opts.Timeout = lookupTimeout / time.Duration(len(opts.URLs)) // leaves time to try each URL
+	for _, text := range opts.URLs {
 		if u, ok := web.ParseURL(text); !ok || u.User != nil {
 			return nil, errors.New("Invalid value for configuration confluent.schema.registry.url: expected http[s]://host:port, " +
 				"with any credentials in confluent.basic.auth.user.info")
@@ -59,10 +59,10 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 		if !ok {
 			return nil, errors.New("Invalid value for configuration confluent.basic.auth.user.info: expected user:password")
 		}
-		o.Login = url.UserPassword(user, password)
+		opts.Login = url.UserPassword(user, password)
 	}
 
-	o.TLS, err = auth.LoadTLS(func(key string) (string, bool) {
+	opts.TLS, err = auth.LoadTLS(func(key string) (string, bool) {
 		if _, known := config.Broker("confluent." + key); !known {
 			return "", false
 		}
@@ -72,7 +72,7 @@ func RemoteClient(cfg *config.Static, read func(path string) ([]byte, error), no
 		return nil, fmt.Errorf("Invalid confluent.ssl.* settings: %w", err)
 	}
 
-	return schemaclient.New(o)
+	return schemaclient.New(opts)
 }
 
 // Generation implements Registry.
@@ -107,19 +107,19 @@ func (r *remote) lookup(ctx context.Context, id schema.ID, subject func(*schema.
 	if err != nil {
 		return nil, err
 	}
-	s, err := r.client.Schema(ctx, schema.ID{Number: int32(number)}, "")
+	parsed, err := r.client.Schema(ctx, schema.ID{Number: int32(number)}, "")
 	if err != nil {
 		return nil, err
 	}
 
-	wanted := subject(s)
+	wanted := subject(parsed)
 	if wanted != "" && !slices.Contains(subjects, wanted) {
 		wanted, err = r.aliasOf(ctx, wanted)
 	}
 	if err != nil || !slices.Contains(subjects, wanted) {
 		return nil, err
 	}
-	return s, nil
+	return parsed, nil
 }
 
 // aliasOf returns the subject that a subject is an alias for, or "" if there is none that the broker may read.

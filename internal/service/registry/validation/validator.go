@@ -84,7 +84,7 @@ var (
 // client should retry. It waits for the registry, with a timeout, only for an ID that it has not accepted before.
 // It holds turn only while it reads the records. That bounds memory, because each record of a compressed batch is buffered whole.
 func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []byte, turn sync.Locker) error {
-	h, err := batch.ParseHeader(b)
+	header, err := batch.ParseHeader(b)
 	if err != nil {
 		return err
 	}
@@ -98,8 +98,8 @@ func (v *Validator) Validate(topic string, rules *config.SchemaValidation, b []b
 	}
 
 	// c.invalid decides the result if it has entries, so err is examined only afterwards.
-	if err = c.run(&h, b); errors.Is(err, errTooManyIDs) {
-		err = c.run(&h, b) // the IDs that were looked up are now cached
+	if err = c.run(&header, b); errors.Is(err, errTooManyIDs) {
+		err = c.run(&header, b) // the IDs that were looked up are now cached
 	}
 
 	if len(c.invalid) == 0 {
@@ -157,64 +157,64 @@ func (c *check) run(h *batch.Header, b []byte) error {
 }
 
 // walk visits the keys and values that the topic's rules cover.
-func (c *check) walk(h *batch.Header, b []byte) error {
+func (c *check) walk(header *batch.Header, b []byte) error {
 	c.turn.Lock()
 	defer c.turn.Unlock()
 
-	var w batch.Walker
-	if err := w.Open(h, b); err != nil {
+	var walker batch.Walker
+	if err := walker.Open(header, b); err != nil {
 		return err
 	}
-	defer w.Close()
+	defer walker.Close()
 
 	keys := part{key: true, header: schema.KeyHeader, strategy: c.rules.KeyStrategy}
 	values := part{header: schema.ValueHeader, strategy: c.rules.ValueStrategy}
-	var r batch.RecordSummary
-	for w.Next(&r) {
-		if c.rules.Keys && r.Key != nil {
-			c.visit(&keys, r.OffsetDelta, r.Key, r.LastHeader(keys.header))
+	var record batch.RecordSummary
+	for walker.Next(&record) {
+		if c.rules.Keys && record.Key != nil {
+			c.visit(&keys, record.OffsetDelta, record.Key, record.LastHeader(keys.header))
 		}
-		if c.rules.Values && r.HasValue {
-			c.visit(&values, r.OffsetDelta, r.Value, r.LastHeader(values.header))
+		if c.rules.Values && record.HasValue {
+			c.visit(&values, record.OffsetDelta, record.Value, record.LastHeader(values.header))
 		}
 	}
-	return w.Err()
+	return walker.Err()
 }
 
 // visit checks one key or value against the cache, and otherwise adds it to c.invalid or c.unknown.
-func (c *check) visit(p *part, index int32, data, header []byte) {
+func (c *check) visit(state *part, index int32, data, header []byte) {
 	id, rest, ok := schema.Unframe(data, header)
 	switch {
 	case !ok:
 		if len(c.invalid) < maxRecordErrors {
 			c.reject(index, fmt.Sprintf("Topic %s requires a registered schema, but the record's %s has no schema ID. "+
-				"Use a schema registry serializer.", c.topic, partName(p.key)))
+				"Use a schema registry serializer.", c.topic, partName(state.key)))
 		}
 		return
-	case p.hasAccepted && id == p.accepted:
+	case state.hasAccepted && id == state.accepted:
 		return
 	}
 
-	u := usage{id: id, topic: c.topic, key: p.key, strategy: p.strategy}
-	if c.cached(u) {
-		p.accepted, p.hasAccepted = id, true
+	use := usage{id: id, topic: c.topic, key: state.key, strategy: state.strategy}
+	if c.cached(use) {
+		state.accepted, state.hasAccepted = id, true
 		return
 	}
 
 	// The schema's type is unknown here, so for other types these bytes are just the start of the data.
-	if _, payload, err := schema.MessageIndex(rest); err == nil && p.strategy != config.TopicNameStrategy {
-		u.message = string(rest[:len(rest)-len(payload)])
-		if c.cached(u) {
+	if _, payload, err := schema.MessageIndex(rest); err == nil && state.strategy != config.TopicNameStrategy {
+		use.message = string(rest[:len(rest)-len(payload)])
+		if c.cached(use) {
 			return
 		}
 	}
 
-	i := slices.IndexFunc(c.unknown, func(o unknownUsage) bool { return o.usage == u })
+	i := slices.IndexFunc(c.unknown, func(o unknownUsage) bool { return o.usage == use })
 	if i < 0 {
 		if len(c.unknown) > maxLookups {
 			return
 		}
-		i, c.unknown = len(c.unknown), append(c.unknown, unknownUsage{usage: u})
+		i, c.unknown = len(c.unknown), append(c.unknown, unknownUsage{usage: use})
 	}
 	if o := &c.unknown[i]; len(o.records) < maxRecordErrors {
 		o.records = append(o.records, index)
@@ -253,16 +253,16 @@ func (c *check) lookUp() error {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 
-	for _, u := range c.unknown {
-		reason, err := c.resolve(ctx, u.usage)
+	for _, unknown := range c.unknown {
+		reason, err := c.resolve(ctx, unknown.usage)
 		if errors.Is(err, errOneSchema) {
-			return c.v.failID(u.id, err)
+			return c.v.failID(unknown.id, err)
 		}
 		if err != nil {
 			return c.v.fail(err)
 		}
 		if reason != "" {
-			for _, index := range u.records {
+			for _, index := range unknown.records {
 				c.reject(index, reason)
 			}
 			return nil
@@ -274,42 +274,42 @@ func (c *check) lookUp() error {
 	return nil
 }
 
-// resolve caches u if it is valid, and otherwise returns the reason why it is not.
-func (c *check) resolve(ctx context.Context, u usage) (reason string, err error) {
-	whole := u
+// resolve caches a usage if it is valid, and otherwise returns the reason why it is not.
+func (c *check) resolve(ctx context.Context, use usage) (reason string, err error) {
+	whole := use
 	whole.message = ""
 	if c.cached(whole) {
 		return "", nil
 	}
 
-	strategy, err := schema.ParseStrategy(u.strategy)
+	strategy, err := schema.ParseStrategy(use.strategy)
 	if err != nil {
 		return "", err
 	}
 
 	// The message index selects the record name of a Protobuf schema. Without a valid one, such a schema has no subject.
-	message, _, indexErr := schema.MessageIndex([]byte(u.message))
+	message, _, indexErr := schema.MessageIndex([]byte(use.message))
 	subject := ""
-	s, err := c.registry.Lookup(ctx, u.id, func(s *schema.Schema) string {
+	s, err := c.registry.Lookup(ctx, use.id, func(s *schema.Schema) string {
 		subject = ""
 		if s.Type() != schema.Protobuf || strategy == schema.TopicName || indexErr == nil {
-			subject = strategy.Subject(u.topic, u.key, s, message)
+			subject = strategy.Subject(use.topic, use.key, s, message)
 		}
 		return subject
 	})
 
-	switch prefix := fmt.Sprintf("Schema %s of the record's %s", u.id, partName(u.key)); {
+	switch prefix := fmt.Sprintf("Schema %s of the record's %s", use.id, partName(use.key)); {
 	case err != nil:
 		return "", err
 	case s == nil && strategy == schema.TopicName:
-		return prefix + " is not registered under subject " + u.topic + "-" + partName(u.key) + ".", nil
+		return prefix + " is not registered under subject " + use.topic + "-" + partName(use.key) + ".", nil
 	case s == nil || subject == "": // the producer may not be allowed to read the schema, so its record name is not revealed
-		return prefix + " is not registered under the subject that the strategy of topic " + u.topic + " derives from its record name.", nil
+		return prefix + " is not registered under the subject that the strategy of topic " + use.topic + " derives from its record name.", nil
 	case s.Type() != schema.Protobuf:
-		u = whole // only a Protobuf subject depends on the message index
+		use = whole // only a Protobuf subject depends on the message index
 	}
 
-	c.v.accept(u, c.generation)
+	c.v.accept(use, c.generation)
 	return "", nil
 }
 
