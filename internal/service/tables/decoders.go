@@ -84,27 +84,27 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	}
 
 	ds.makeRoom()
-	l := ds.lookups[id]
-	if l == nil {
-		l = new(lookup)
-		l.schema, l.err = ds.load(ctx, id)
-		ds.lookups[id] = l
+	cached := ds.lookups[id]
+	if cached == nil {
+		cached = new(lookup)
+		cached.schema, cached.err = ds.load(ctx, id)
+		ds.lookups[id] = cached
 		ds.bytes += lookupBytes
 	}
-	if l.err != nil {
-		return nil, nil, fmt.Errorf("schema %s: %w", id, l.err)
+	if cached.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, cached.err)
 	}
 
-	message, payload, err := l.schema.Type().Payload(data.Bytes, data.Header)
+	message, payload, err := cached.schema.Type().Payload(data.Bytes, data.Header)
 	if err != nil {
 		return nil, nil, fmt.Errorf("schema %s: %w", id, err)
 	}
 
-	d := ds.decoderOf(l, id, message)
-	if d.err != nil {
-		return nil, nil, fmt.Errorf("schema %s: %w", id, d.err)
+	dec := ds.decoderOf(cached, id, message)
+	if dec.err != nil {
+		return nil, nil, fmt.Errorf("schema %s: %w", id, dec.err)
 	}
-	return d, payload, nil
+	return dec, payload, nil
 }
 
 // findEnvelope is like find for a JSON object. The decoder is nil unless the object is Kafka Connect's envelope.
@@ -166,22 +166,22 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 }
 
 // decoderOf returns the decoder for a message of a schema, which it creates if necessary. A failure is cached in its err.
-func (ds *decoders) decoderOf(l *lookup, id schema.ID, message []int) *decoder {
-	for _, d := range l.decoders {
+func (ds *decoders) decoderOf(cached *lookup, id schema.ID, message []int) *decoder {
+	for _, d := range cached.decoders {
 		if slices.Equal(d.message, message) {
 			return d
 		}
 	}
 
-	if l.bytes > ds.maxBytes {
-		ds.bytes -= l.bytes
-		l.decoders, l.bytes = nil, 0
+	if cached.bytes > ds.maxBytes {
+		ds.bytes -= cached.bytes
+		cached.decoders, cached.bytes = nil, 0
 	}
 
 	d := &decoder{label: "schema " + id.String(), message: message}
-	d.Decoder, d.err = l.schema.Rows(message)
-	l.decoders = append(l.decoders, d)
-	l.bytes += d.size()
+	d.Decoder, d.err = cached.schema.Rows(message)
+	cached.decoders = append(cached.decoders, d)
+	cached.bytes += d.size()
 	ds.bytes += d.size()
 	return d
 }
@@ -218,17 +218,19 @@ func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, err
 
 // fetchSchema returns a registryError unless the failure is due to the ID, which any producer can choose.
 func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema.ID) (source schema.Source, _ error) {
-	d, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) { return client.definition(ctx, id) })
+	definition, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
+		return client.definition(ctx, id)
+	})
 	// A rejection is due to the ID only if the same kind of lookup works for the topic's own schema.
 	if current := schemaclient.RequireCurrent(ctx); isRejection(err) && client.canLookUp(current) {
-		if d, err = client.definition(current, id); isRejection(err) { // asked again, because an outage may just have ended
+		if definition, err = client.definition(current, id); isRejection(err) { // asked again, because an outage may just have ended
 			return source, errors.New("the registry does not let the writer read it") // its own words may name a subject
 		}
 	}
 
 	if err == nil { // references may be in any subject, because registering one requires access to it
 		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
-			return client.Resolve(ctx, d, !client.secured)
+			return client.Resolve(ctx, definition, !client.secured)
 		})
 	}
 
@@ -239,8 +241,8 @@ func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema
 }
 
 // askTwice repeats a failed request, no earlier than settled, because the server may not have caught up with the producer's.
-func askTwice[T any](ctx context.Context, settled time.Time, ask func(context.Context) (T, error)) (T, error) {
-	result, err := ask(ctx)
+func askTwice[T any](ctx context.Context, settled time.Time, send func(context.Context) (T, error)) (T, error) {
+	result, err := send(ctx)
 	if err == nil {
 		return result, nil
 	}
@@ -248,5 +250,5 @@ func askTwice[T any](ctx context.Context, settled time.Time, ask func(context.Co
 	if err := sched.Sleep(ctx, time.Until(settled)); err != nil {
 		return result, err
 	}
-	return ask(schemaclient.RequireCurrent(ctx))
+	return send(schemaclient.RequireCurrent(ctx))
 }

@@ -21,37 +21,37 @@ type inferredColumns struct {
 }
 
 // addJSON appends the row of a value without a schema ID that starts like a JSON object.
-func (r *rows) addJSON(e entry) error {
+func (r *rows) addJSON(record entry) error {
 	object, err := jsonrows.Object(nil), jsonrows.ErrNotObject
 	if !r.rawJSON {
-		r.progress.JSONColumns = r.progress.JSONColumns || isText(e.Value)
-		object, err = jsonrows.Scan(e.Value)
+		r.progress.JSONColumns = r.progress.JSONColumns || isText(record.Value)
+		object, err = jsonrows.Scan(record.Value)
 	}
 
 	if errors.Is(err, jsonrows.ErrNotObject) {
-		if err = r.addRaw(e, nil); err == nil && isText(e.Value) { // binary data can start with a brace too
+		if err = r.addRaw(record, nil); err == nil && isText(record.Value) { // binary data can start with a brace too
 			r.progress.RawJSONRows++
 		}
 		return err
 	} else if err != nil {
-		return r.addRaw(e, err)
+		return r.addRaw(record, err)
 	}
 
-	d, payload, err := r.values.findEnvelope(object)
+	dec, payload, err := r.values.findEnvelope(object)
 	if schema, content := object.Envelope(); jsonrows.IsNull(content) {
 		// Connect also accepts a schema that exceeds our limits, and null for data without a schema.
-		e.tombstone = d != nil || err != nil || jsonrows.IsNull(schema)
+		record.tombstone = dec != nil || err != nil || jsonrows.IsNull(schema)
 	}
 
 	switch {
 	case err != nil:
-		return r.addRaw(e, err)
-	case d != nil:
-		return r.addDecoded(e, d, payload)
+		return r.addRaw(record, err)
+	case dec != nil:
+		return r.addDecoded(record, dec, payload)
 	case r.inferred == nil:
 		r.startInference(maxInferredColumns - r.progress.InferredColumns)
 	}
-	return r.addInferred(e, object)
+	return r.addInferred(record, object)
 }
 
 // startInference starts with the columns of the round's schema, and room for some more.
@@ -83,31 +83,31 @@ func (r *rows) inferAhead() {
 }
 
 // addInferred appends the row of a JSON object without a schema, and adds columns for its new fields.
-func (r *rows) addInferred(e entry, object jsonrows.Object) (err error) {
-	in := r.inferred
-	before := len(in.Fields)
-	row := in.Row(object)
-	if len(in.Fields) > before && !r.fixed {
+func (r *rows) addInferred(record entry, object jsonrows.Object) (err error) {
+	inferred := r.inferred
+	before := len(inferred.Fields)
+	row := inferred.Row(object)
+	if len(inferred.Fields) > before && !r.fixed {
 		r.inferAhead()
-		row = in.Row(object)
+		row = inferred.Row(object)
 	}
 
 	defer clear(row.Values) // they keep the whole fetch in memory
-	added := len(in.Fields) - before
+	added := len(inferred.Fields) - before
 	schema := r.schema
-	if in.binding == nil || added > 0 {
-		schema, in.binding, err = r.bind(in.Fields)
+	if inferred.binding == nil || added > 0 {
+		schema, inferred.binding, err = r.bind(inferred.Fields)
 	}
 
 	if err != nil && added > 0 { // the table has reached another limit, but the existing columns can still be filled
 		r.startInference(0)
-		return r.addInferred(e, object)
+		return r.addInferred(record, object)
 	}
 
 	overflow := row.Partial
 	row.Partial = true // the bytes are kept, so that a wrong guess loses nothing
 	if err == nil {
-		err = r.write(e, row, schema, in.binding)
+		err = r.write(record, row, schema, inferred.binding)
 	}
 	if err != nil {
 		r.inferred = nil // it may have fields that the table has not got

@@ -44,20 +44,20 @@ func (r *rows) keyOf(ctx context.Context, record *kgo.Record) (key, error) {
 		return key{}, column.ErrMemory
 	}
 
-	d, payload, err := r.keys.find(ctx, record)
+	dec, payload, err := r.keys.find(ctx, record)
 	if _, failed := errors.AsType[registryError](err); failed {
 		return key{}, err
 	}
 
 	// Any other error only means that the key has no usable schema.
 	var object jsonrows.Object
-	if d == nil {
+	if dec == nil {
 		object, _ = jsonrows.Scan(record.Key)
-		d, payload, _ = r.keys.findEnvelope(object)
+		dec, payload, _ = r.keys.findEnvelope(object)
 	}
 
-	if d != nil {
-		if k := d.decodeKey(payload); k.text != nil {
+	if dec != nil {
+		if k := dec.decodeKey(payload); k.text != nil {
 			return k, nil
 		}
 	}
@@ -87,10 +87,10 @@ func plainKey(data []byte, object jsonrows.Object) key {
 		return key{hex.AppendEncode([]byte(bytesPrefix), data), "bytes"}
 	}
 
-	k := key{data, "text"}
+	result := key{data, "text"}
 	for _, ambiguous := range []string{"{", textPrefix, bytesPrefix} {
 		if bytes.HasPrefix(data, []byte(ambiguous)) {
-			k.text = append([]byte(textPrefix), data...)
+			result.text = append([]byte(textPrefix), data...)
 		}
 	}
 
@@ -103,9 +103,9 @@ func plainKey(data []byte, object jsonrows.Object) key {
 			}
 			names = append(names, name)
 		}
-		k.form = shortenForm("JSON text with " + strings.Join(names, ", "))
+		result.form = shortenForm("JSON text with " + strings.Join(names, ", "))
 	}
-	return k
+	return result
 }
 
 func isText(data []byte) bool {

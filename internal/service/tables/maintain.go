@@ -55,8 +55,8 @@ type maintenance struct {
 }
 
 // merge combines the table's small manifests once there are ten, and the small files in them.
-func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Table, error) {
-	change, err := t.Begin(ctx)
+func (m maintenance) merge(ctx context.Context, table *iceberg.Table) (*iceberg.Table, error) {
+	change, err := table.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 	manifests := slices.DeleteFunc(change.Rewritable(), func(m iceberg.Manifest) bool { return m.Files() >= fullManifest })
 	manifests = manifests[:min(len(manifests), maxMergedManifests)]
 	if len(manifests) < mergeCount {
-		return t, nil
+		return table, nil
 	}
 
 	var live, removed []iceberg.Entry
@@ -73,7 +73,7 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 			manifests = manifests[:i]
 			break
 		}
-		entries, err := t.Entries(ctx, manifest)
+		entries, err := table.Entries(ctx, manifest)
 		if err != nil {
 			return nil, err
 		}
@@ -81,11 +81,11 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 	}
 
 	deadline := time.Now().Add(maxBusyTime)
-	for _, group := range m.groupSmallFiles(t, live) {
+	for _, group := range m.groupSmallFiles(table, live) {
 		if change.HasDeleteFiles() || time.Now().After(deadline) { // merging would bring back rows that another engine has deleted
 			break
 		}
-		merged, replaced, err := m.mergeFiles(ctx, t, change, group)
+		merged, replaced, err := m.mergeFiles(ctx, table, change, group)
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 	}
 
 	if len(removed) == 0 && len(manifests) < 2*mergeCount && len(live) < 2*fullManifest {
-		return t, nil // wait for a commit that also merges files
+		return table, nil // wait for a commit that also merges files
 	}
 
 	if err := change.Rewrite(ctx, manifests, live, removed); err != nil {
@@ -108,7 +108,7 @@ func (m maintenance) merge(ctx context.Context, t *iceberg.Table) (*iceberg.Tabl
 
 // groupSmallFiles returns groups of ten files with the same schema, whose sizes have the same order of magnitude. A row is thus
 // rewritten only a few times. A group has fewer files if ten would exceed maxMergeDecoded.
-func (m maintenance) groupSmallFiles(t *iceberg.Table, entries []iceberg.Entry) (groups [][]iceberg.Entry) {
+func (m maintenance) groupSmallFiles(table *iceberg.Table, entries []iceberg.Entry) (groups [][]iceberg.Entry) {
 	type class struct {
 		schemaID, magnitude int
 		period              int64
@@ -120,10 +120,10 @@ func (m maintenance) groupSmallFiles(t *iceberg.Table, entries []iceberg.Entry) 
 	}
 
 	byAge := func(a, b iceberg.Entry) int { return cmp.Compare(*a.SequenceNumber, *b.SequenceNumber) }
-	for _, e := range slices.SortedStableFunc(slices.Values(entries), byAge) {
-		label, _ := labelOf(t, e) // another engine's file has no cost, and so the magnitude 0
-		c := class{schemaID: label.schemaID, magnitude: m.magnitude(e.File.Bytes, label.cost)}
-		if _, known := t.SchemaByID(label.schemaID); !known || c.magnitude == 0 {
+	for _, file := range slices.SortedStableFunc(slices.Values(entries), byAge) {
+		label, _ := labelOf(table, file) // another engine's file has no cost, and so the magnitude 0
+		c := class{schemaID: label.schemaID, magnitude: m.magnitude(file.File.Bytes, label.cost)}
+		if _, known := table.SchemaByID(label.schemaID); !known || c.magnitude == 0 {
 			continue
 		}
 		if m.retention > 0 {
@@ -133,7 +133,7 @@ func (m maintenance) groupSmallFiles(t *iceberg.Table, entries []iceberg.Entry) 
 		if decoded[c]+label.cost.Decoded > maxMergeDecoded {
 			finish(c)
 		}
-		open[c] = append(open[c], e)
+		open[c] = append(open[c], file)
 		decoded[c] += label.cost.Decoded
 		if len(open[c]) == mergeCount {
 			finish(c)
@@ -157,34 +157,34 @@ func (m maintenance) magnitude(size int64, cost datafile.Cost) (n int) {
 // mergeFiles returns a new file and those that it replaces. If the time or the memory runs out, they are only the first of the
 // group, but at least two, so that no work is abandoned.
 func (m maintenance) mergeFiles(
-	ctx context.Context, t *iceberg.Table, change *iceberg.Change, group []iceberg.Entry,
+	ctx context.Context, table *iceberg.Table, change *iceberg.Change, group []iceberg.Entry,
 ) (merged iceberg.Entry, replaced []iceberg.Entry, err error) {
 
 	// groupSmallFiles has checked the labels and the schema.
-	label, _ := labelOf(t, group[0])
-	schema, _ := t.SchemaByID(label.schemaID)
-	w := datafile.NewWriter(schema, m.limits.row)
+	label, _ := labelOf(table, group[0])
+	schema, _ := table.SchemaByID(label.schemaID)
+	writer := datafile.NewWriter(schema, m.limits.row)
 	began := time.Now()
 	var rows int64
 
-	for _, e := range group {
-		if len(replaced) >= 2 && (w.Full() || time.Since(began) > maxReadTime) {
+	for _, file := range group {
+		if len(replaced) >= 2 && (writer.Full() || time.Since(began) > maxReadTime) {
 			break
 		}
-		data, err := t.ReadFile(ctx, e.File.Path, e.File.Bytes)
+		data, err := table.ReadFile(ctx, file.File.Path, file.File.Bytes)
 		if err != nil {
 			return merged, nil, err
 		}
-		if err := w.Copy(ctx, data); err != nil {
-			return merged, nil, fmt.Errorf("failed to merge %s: %w", e.File.Path, err)
+		if err := writer.Copy(ctx, data); err != nil {
+			return merged, nil, fmt.Errorf("failed to merge %s: %w", file.File.Path, err)
 		}
-		part, _ := labelOf(t, e)
+		part, _ := labelOf(table, file)
 		label.newestMs = max(label.newestMs, part.newestMs)
-		rows += e.File.Rows
-		replaced = append(replaced, e)
+		rows += file.File.Rows
+		replaced = append(replaced, file)
 	}
 
-	merged, err = storeFile(ctx, change, w, label)
+	merged, err = storeFile(ctx, change, writer, label)
 	if err == nil && merged.File.Rows != rows {
 		err = fmt.Errorf("failed to merge files: they have %d rows, but their manifests say %d", merged.File.Rows, rows)
 	}
@@ -192,26 +192,26 @@ func (m maintenance) mergeFiles(
 }
 
 // applyRetention drops the files whose rows are all older than the retention.
-func (m maintenance) applyRetention(ctx context.Context, t *iceberg.Table) (*iceberg.Table, error) {
+func (m maintenance) applyRetention(ctx context.Context, table *iceberg.Table) (*iceberg.Table, error) {
 	if m.retention <= 0 {
-		return t, nil
+		return table, nil
 	}
 
-	change, err := t.Begin(ctx)
+	change, err := table.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	changed := false
 	for _, manifest := range change.Rewritable() {
-		entries, err := t.Entries(ctx, manifest)
+		entries, err := table.Entries(ctx, manifest)
 		if err != nil {
 			return nil, err
 		}
 
 		var live, removed []iceberg.Entry
 		for _, e := range entries {
-			if label, own := labelOf(t, e); own && time.Since(time.UnixMilli(label.newestMs)) > m.retention {
+			if label, own := labelOf(table, e); own && time.Since(time.UnixMilli(label.newestMs)) > m.retention {
 				removed = append(removed, e)
 			} else {
 				live = append(live, e)
@@ -227,10 +227,10 @@ func (m maintenance) applyRetention(ctx context.Context, t *iceberg.Table) (*ice
 		}
 	}
 	if !changed {
-		return t, nil
+		return table, nil
 	}
 
-	p, err := progressOf(t)
+	p, err := progressOf(table)
 	if err != nil {
 		return nil, err
 	}

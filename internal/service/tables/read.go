@@ -61,21 +61,21 @@ func (d divergence) Error() string {
 
 // read returns the next committed records of a partition, below end if that is above the position. The chunk's error may be
 // rangeread.ErrDeleted or a divergence.
-func (s *source) read(ctx context.Context, partition int32, at position, end int64) (c chunk) {
+func (s *source) read(ctx context.Context, partition int32, at position, end int64) (fetched chunk) {
 	leaderEpoch := s.partitions[partition].LeaderEpoch
 	if leaderEpoch < at.Epoch { // not a divergence to store, because this writer may just have outdated metadata
-		c.Err = fmt.Errorf("its leader epoch is %d, but the table has records of epoch %d; if that persists, the cluster has lost "+
+		fetched.Err = fmt.Errorf("its leader epoch is %d, but the table has records of epoch %d; if that persists, the cluster has lost "+
 			"data and the table needs brolga table reset %s --to current", leaderEpoch, at.Epoch, s.name)
-		return c
+		return fetched
 	}
 
-	c = s.fetch(ctx, partition, at, end)
-	if !errors.Is(c.Err, rangeread.ErrDiverged) && !errors.Is(c.Err, kerr.OffsetOutOfRange) {
-		return c
+	fetched = s.fetch(ctx, partition, at, end)
+	if !errors.Is(fetched.Err, rangeread.ErrDiverged) && !errors.Is(fetched.Err, kerr.OffsetOutOfRange) {
+		return fetched
 	}
 
-	if c.Err = s.confirmDivergence(ctx, partition, at); c.Err != nil {
-		return c
+	if fetched.Err = s.confirmDivergence(ctx, partition, at); fetched.Err != nil {
+		return fetched
 	}
 	return s.fetch(ctx, partition, position{at.Offset, unknownEpoch}, end)
 }
@@ -137,14 +137,14 @@ func (s *source) verify(ctx context.Context, partition int32, p *progress) error
 }
 
 // fetch reads from a position once, and below end if that is above the position. Unlike read, it does not examine errors.
-func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (c chunk) {
+func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (fetched chunk) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
 	reader := rangeread.Reader{
 		Topic: s, Name: s.name, ID: s.id, Committed: true, MaxBytes: fetchBytes, MaxWait: 100 * time.Millisecond, Patience: requestTimeout,
 		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
-			return c.decode(s.reads, o, p)
+			return fetched.decode(s.reads, o, p)
 		},
 	}
 
@@ -157,50 +157,50 @@ func (s *source) fetch(ctx context.Context, partition int32, at position, end in
 		reader.MaxBytes = 1 // a broker always returns one whole batch
 	}
 
-	c.Result = reader.Read(ctx, []rangeread.Position{from})[partition]
-	return c
+	fetched.Result = reader.Read(ctx, []rangeread.Position{from})[partition]
+	return fetched
 }
 
 // decode decodes the records of a response, and notes the headers of its batches in c. It returns the offset at which to continue.
 func (c *chunk) decode(
-	reads *budget.Reads, o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition,
+	reads *budget.Reads, opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition,
 ) (kgo.FetchPartition, int64) {
-	part, next := reads.DecodeRecords(o, p, decodeBytes)
+	part, next := reads.DecodeRecords(opts, resp, decodeBytes)
 	tooLarge := errors.Is(part.Err, budget.ErrRecordTooLarge) || errors.Is(part.Err, budget.ErrRecordMemory)
 	failed := tooLarge || errors.Is(part.Err, kerr.CorruptMessage)
 	if failed && !tooLarge {
-		next = o.Offset
+		next = opts.Offset
 	}
 
 	c.batches = nil
-	for h, raw, rest, err := batch.Next(p.RecordBatches); err == nil; h, raw, rest, err = batch.Next(rest) {
-		c.batches = append(c.batches, h)
-		if failed && h.NextOffset() > next {
+	for header, raw, rest, err := batch.Next(resp.RecordBatches); err == nil; header, raw, rest, err = batch.Next(rest) {
+		c.batches = append(c.batches, header)
+		if failed && header.NextOffset() > next {
 			if !batch.CheckCRC(raw) {
 				break // the broker's copy is damaged, and may be repaired
 			}
-			return c.replaceUnreadable(p, h, raw, max(next, h.BaseOffset), part.Err)
+			return c.replaceUnreadable(resp, header, raw, max(next, header.BaseOffset), part.Err)
 		}
 	}
 
 	if part.Err != nil && len(part.Records) == 0 {
-		next = o.Offset
+		next = opts.Offset
 	}
 	return part, next
 }
 
 // replaceUnreadable returns a placeholder for the first record of a response if it is too large, or else for the rest of its batch.
 func (c *chunk) replaceUnreadable(
-	p *kmsg.FetchResponseTopicPartition, h batch.Header, raw []byte, offset int64, cause error,
+	resp *kmsg.FetchResponseTopicPartition, header batch.Header, raw []byte, offset int64, cause error,
 ) (_ kgo.FetchPartition, next int64) {
 	// No marker precedes the batch in the response, so a transaction of its producer that began before it has not ended.
-	for _, aborted := range p.AbortedTransactions {
-		if h.IsTransactional() && aborted.ProducerID == h.ProducerID && aborted.FirstOffset <= offset {
-			return kgo.FetchPartition{}, h.NextOffset()
+	for _, aborted := range resp.AbortedTransactions {
+		if header.IsTransactional() && aborted.ProducerID == header.ProducerID && aborted.FirstOffset <= offset {
+			return kgo.FetchPartition{}, header.NextOffset()
 		}
 	}
 
-	placeholder := &kgo.Record{Partition: p.Partition, Offset: offset, Timestamp: time.UnixMilli(noTimestamp)}
+	placeholder := &kgo.Record{Partition: resp.Partition, Offset: offset, Timestamp: time.UnixMilli(noTimestamp)}
 	next = offset + 1
 	switch {
 	case errors.Is(cause, budget.ErrRecordMemory):
@@ -208,9 +208,9 @@ func (c *chunk) replaceUnreadable(
 	case errors.Is(cause, budget.ErrRecordTooLarge):
 		c.unreadable = errors.New("the record is too large to copy: the limits are about 60 MiB and 100,000 headers")
 	default:
-		next, placeholder.Value = h.NextOffset(), raw
+		next, placeholder.Value = header.NextOffset(), raw
 		c.unreadable = fmt.Errorf("this row stands for offsets %d to %d, and has their batch, which is malformed or expands to more "+
-			"than %d MiB", offset, h.LastOffset(), maxBatchBytes>>20)
+			"than %d MiB", offset, header.LastOffset(), maxBatchBytes>>20)
 	}
 	return kgo.FetchPartition{Records: []*kgo.Record{placeholder}}, next
 }

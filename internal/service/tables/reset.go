@@ -47,20 +47,20 @@ type PartitionReset struct {
 func (w *Warehouse) PlanReset(
 	ctx context.Context, client *kgo.Client, topic string, to ResetTarget, offsets map[int32]int64,
 ) (*Reset, error) {
-	t, p, err := w.loadWithProgress(ctx, topic)
+	table, state, err := w.loadWithProgress(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
 
-	s, err := openSource(ctx, client, topic)
+	src, err := openSource(ctx, client, topic)
 	if err != nil {
 		return nil, err
 	}
-	starts, err := s.offsets(ctx, logStart)
+	starts, err := src.offsets(ctx, logStart)
 	if err != nil {
 		return nil, err
 	}
-	ends, err := s.offsets(ctx, logEnd)
+	ends, err := src.offsets(ctx, logEnd)
 	if err != nil {
 		return nil, err
 	}
@@ -71,14 +71,14 @@ func (w *Warehouse) PlanReset(
 		}
 	}
 
-	r := &Reset{SameTopic: p.ClusterID == s.clusterID && p.TopicID == s.topicID(), warehouse: w, table: t, progress: p}
-	p.extend(len(s.partitions))
-	if !r.SameTopic {
-		p.Positions = p.Positions[:len(s.partitions)]
-		maps.DeleteFunc(p.LastRecords, func(partition int32, _ fingerprint) bool { return int(partition) >= len(s.partitions) })
+	plan := &Reset{SameTopic: state.ClusterID == src.clusterID && state.TopicID == src.topicID(), warehouse: w, table: table, progress: state}
+	state.extend(len(src.partitions))
+	if !plan.SameTopic {
+		state.Positions = state.Positions[:len(src.partitions)]
+		maps.DeleteFunc(state.LastRecords, func(partition int32, _ fingerprint) bool { return int(partition) >= len(src.partitions) })
 	}
 
-	for partition := range int32(len(s.partitions)) {
+	for partition := range int32(len(src.partitions)) {
 		at := position{Epoch: unknownEpoch}
 		offset, explicit := offsets[partition]
 		switch {
@@ -89,45 +89,45 @@ func (w *Warehouse) PlanReset(
 		case to == ResetLatest:
 			at.Offset = ends[partition]
 		case to == ResetCurrent:
-			if at, err = r.resume(ctx, s, partition, ends[partition]); err != nil {
+			if at, err = plan.resume(ctx, src, partition, ends[partition]); err != nil {
 				return nil, err
 			}
 		default:
 			return nil, fmt.Errorf("invalid target %q: use earliest, latest or current", to)
 		}
 
-		r.Partitions = append(r.Partitions, PartitionReset{
-			Partition: partition, From: p.Positions[partition].Offset, To: at.Offset, Start: starts[partition], End: ends[partition],
+		plan.Partitions = append(plan.Partitions, PartitionReset{
+			Partition: partition, From: state.Positions[partition].Offset, To: at.Offset, Start: starts[partition], End: ends[partition],
 		})
-		if explicit || to != ResetCurrent || at.Offset != p.Positions[partition].Offset {
-			delete(p.LastRecords, partition)
+		if explicit || to != ResetCurrent || at.Offset != state.Positions[partition].Offset {
+			delete(state.LastRecords, partition)
 		}
-		p.Positions[partition] = at
+		state.Positions[partition] = at
 	}
 
-	p.ClusterID, p.TopicID = s.clusterID, s.topicID()
-	p.Diverged, p.Gaps, p.Lost = nil, nil, false
-	p.WasReset = true
-	return r, nil
+	state.ClusterID, state.TopicID = src.clusterID, src.topicID()
+	state.Diverged, state.Gaps, state.Lost = nil, nil, false
+	state.WasReset = true
+	return plan, nil
 }
 
 // resume returns a partition's position for ResetCurrent.
-func (r *Reset) resume(ctx context.Context, s *source, partition int32, end int64) (position, error) {
+func (r *Reset) resume(ctx context.Context, src *source, partition int32, end int64) (position, error) {
 	at := r.progress.Positions[partition]
 
 	var err error
 	switch stored, diverged := r.progress.Diverged[partition]; {
 	case !r.SameTopic:
 		at = position{min(at.Offset, end), unknownEpoch}
-	case s.partitions[partition].LeaderEpoch < at.Epoch:
+	case src.partitions[partition].LeaderEpoch < at.Epoch:
 		err = divergence{Offset: min(at.Offset, end)}
 	case diverged:
 		err = stored
 	default:
-		err = s.read(ctx, partition, at, end).Err
+		err = src.read(ctx, partition, at, end).Err
 	}
 	if err == nil && r.progress.LastRecords[partition].Offset < end {
-		err = s.verify(ctx, partition, r.progress)
+		err = src.verify(ctx, partition, r.progress)
 	}
 
 	switch d, diverged := errors.AsType[divergence](err); {

@@ -121,12 +121,12 @@ func (r *round) create(ctx context.Context, dropped bool) (*iceberg.Table, error
 	if err != nil {
 		return nil, err
 	}
-	p := progress{ClusterID: r.source.clusterID, TopicID: r.source.topicID(), LossUnknown: !dropped}
-	p.checkLoss(ctx, r.source)
+	initial := progress{ClusterID: r.source.clusterID, TopicID: r.source.topicID(), LossUnknown: !dropped}
+	initial.checkLoss(ctx, r.source)
 	for partition := range int32(len(r.source.partitions)) {
-		p.Positions = append(p.Positions, position{starts[partition], unknownEpoch})
+		initial.Positions = append(initial.Positions, position{starts[partition], unknownEpoch})
 	}
-	p.track()
+	initial.track()
 	schema, _, err := iceberg.Schema{}.Union(kafkaFields(), 0)
 	if err != nil {
 		return nil, err
@@ -134,11 +134,11 @@ func (r *round) create(ctx context.Context, dropped bool) (*iceberg.Table, error
 	if !r.w.isEnabled(r.source.name) { // `brolga table delete` stops a table first
 		return nil, errDisabled
 	}
-	t, err := r.w.o.Warehouse.catalog.Create(ctx, r.source.name, schema, p.properties())
+	table, err := r.w.o.Warehouse.catalog.Create(ctx, r.source.name, schema, initial.properties())
 	if err == nil {
-		r.w.o.Log.Info("Created a table", "topic", r.source.name, "location", t.Location)
+		r.w.o.Log.Info("Created a table", "topic", r.source.name, "location", table.Location)
 	}
-	return t, err
+	return table, err
 }
 
 // readPartitions lets the partitions take turns, one fetch at a time, until they have reached their ends or the round is full.
@@ -166,23 +166,23 @@ func (r *round) readPartitions(ctx context.Context) error {
 
 		partition := queue[0]
 		queue = queue[1:]
-		c := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
+		fetched := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
 		// A reverted disk can reuse a leader epoch, so each partition's last copied record is compared once in a round.
-		if c.Err == nil && !c.PastEnd && !verified[partition] {
-			c.Err, verified[partition] = r.source.verify(ctx, partition, r.progress), true
+		if fetched.Err == nil && !fetched.PastEnd && !verified[partition] {
+			fetched.Err, verified[partition] = r.source.verify(ctx, partition, r.progress), true
 		}
-		if errors.Is(c.Err, rangeread.ErrDeleted) {
-			r.progress.skipTo(partition, c.Next)
-		} else if c.Err != nil {
-			r.setAside(partition, c.Err)
+		if errors.Is(fetched.Err, rangeread.ErrDeleted) {
+			r.progress.skipTo(partition, fetched.Next)
+		} else if fetched.Err != nil {
+			r.setAside(partition, fetched.Err)
 			continue
 		}
 
-		switch err := r.addChunk(ctx, partition, &c); {
+		switch err := r.addChunk(ctx, partition, &fetched); {
 		case errors.Is(err, column.ErrMemory): // the other partitions continue
 		case err != nil:
 			return err
-		case c.Next < r.ends[partition]:
+		case fetched.Next < r.ends[partition]:
 			queue = append(queue, partition)
 		}
 	}
@@ -201,18 +201,18 @@ func (r *round) setAside(partition int32, err error) {
 }
 
 // addChunk adds rows, and advances the position past exactly the records that have one.
-func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err error) {
+func (r *round) addChunk(ctx context.Context, partition int32, fetched *chunk) (err error) {
 	next := r.progress.Positions[partition].Offset
 	began := time.Now()
 	var last *kgo.Record
 
 	defer func() { r.rows.following = nil }()
-	for i, record := range c.Records {
-		r.rows.following = c.Records[i+1:]
+	for i, record := range fetched.Records {
+		r.rows.following = fetched.Records[i+1:]
 		if time.Since(began) > maxReadTime { // each record may need a request to the registry
 			err = errRoundFull
 		} else if err = r.makeRoom(ctx); err == nil {
-			err = r.addRecord(ctx, record, c.unreadable)
+			err = r.addRecord(ctx, record, fetched.unreadable)
 		}
 		if errors.Is(err, column.ErrMemory) {
 			if pause := pausedAt(r.source.name, partition, record.Offset); r.pause == nil || pause.Error() < r.pause.Error() {
@@ -225,14 +225,14 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 		last, next = record, record.Offset+1
 	}
 
-	if last != nil && c.unreadable == nil {
+	if last != nil && fetched.unreadable == nil {
 		r.progress.LastRecords[partition] = fingerprintOf(last)
 	}
 	if err == nil {
-		next = c.Next
+		next = fetched.Next
 	}
 	if next > r.progress.Positions[partition].Offset {
-		r.progress.Positions[partition] = c.positionAt(next)
+		r.progress.Positions[partition] = fetched.positionAt(next)
 	}
 	return err
 }

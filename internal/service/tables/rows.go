@@ -91,9 +91,9 @@ type entry struct {
 	tombstone bool // the value is null, or is JSON that Kafka Connect reads as null
 }
 
-func newRows(t *iceberg.Table, p *progress, l limits, keys, values *decoders, rawJSON bool) (_ *rows, err error) {
-	r := &rows{table: t, progress: p, limits: l, rawJSON: rawJSON, keys: keys, values: values, startMs: time.Now().UnixMilli()}
-	r.schema, r.raw, err = t.Schema().Union(kafkaFields(), t.NextSchemaID())
+func newRows(table *iceberg.Table, p *progress, l limits, keys, values *decoders, rawJSON bool) (_ *rows, err error) {
+	r := &rows{table: table, progress: p, limits: l, rawJSON: rawJSON, keys: keys, values: values, startMs: time.Now().UnixMilli()}
+	r.schema, r.raw, err = table.Schema().Union(kafkaFields(), table.NextSchemaID())
 	return r, err
 }
 
@@ -113,12 +113,12 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 	}
 
 	e := entry{Record: record, key: key, tombstone: record.Value == nil}
-	d, payload, err := r.values.find(ctx, record)
+	dec, payload, err := r.values.find(ctx, record)
 	switch _, failed := errors.AsType[registryError](err); {
 	case failed:
 		return err
-	case d != nil:
-		return r.addDecoded(e, d, payload)
+	case dec != nil:
+		return r.addDecoded(e, dec, payload)
 	case err == nil && jsonrows.StartsObject(record.Value):
 		return r.addJSON(e)
 	case err == nil && !r.rawJSON && jsonrows.IsNull(record.Value):
@@ -128,35 +128,35 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 }
 
 // addDecoded appends the row of a value that has a schema.
-func (r *rows) addDecoded(e entry, d *decoder, payload []byte) error {
+func (r *rows) addDecoded(record entry, dec *decoder, payload []byte) error {
 	// The key and the headers are in memory at the same time as the decoded value.
-	d.MaxMemory = r.limits.decoding - int64(len(e.Key)+len(e.key.text))
-	for _, h := range e.Headers {
-		d.MaxMemory -= int64(headerBytes + len(h.Key) + len(h.Value))
+	dec.MaxMemory = r.limits.decoding - int64(len(record.Key)+len(record.key.text))
+	for _, h := range record.Headers {
+		dec.MaxMemory -= int64(headerBytes + len(h.Key) + len(h.Value))
 	}
 
-	row, err := d.Decode(payload)
-	schema, binding := r.schema, d.binding
+	row, err := dec.Decode(payload)
+	schema, binding := r.schema, dec.binding
 	if err == nil && binding == nil { // only now, so that bytes that merely resemble a schema ID add no columns
-		if d.unbound == nil {
-			schema, binding, d.unbound = r.bind(d.Fields)
+		if dec.unbound == nil {
+			schema, binding, dec.unbound = r.bind(dec.Fields)
 		}
-		err = d.unbound
+		err = dec.unbound
 	}
 	if err != nil {
-		return r.addRaw(e, fmt.Errorf("%s: %w", d.label, err))
+		return r.addRaw(record, fmt.Errorf("%s: %w", dec.label, err))
 	}
 
 	if row.Unfit != nil {
-		row.Unfit = fmt.Errorf("%s: %w", d.label, row.Unfit)
+		row.Unfit = fmt.Errorf("%s: %w", dec.label, row.Unfit)
 	}
 
-	err = r.write(e, row, schema, binding)
+	err = r.write(record, row, schema, binding)
 	if errors.Is(err, datafile.ErrRowTooLarge) {
-		return r.addRaw(e, err)
+		return r.addRaw(record, err)
 	}
 	if err == nil {
-		d.binding = binding
+		dec.binding = binding
 	}
 	return err
 }

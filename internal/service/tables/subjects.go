@@ -40,17 +40,17 @@ func (w *Writer) subjectsOf(ctx context.Context, topic string, forKeys bool) (*s
 }
 
 // definition returns the schema with an ID or a GUID, or errForeignSchema.
-func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient.Definition, err error) {
+func (s *subjects) definition(ctx context.Context, id schema.ID) (found schemaclient.Definition, err error) {
 	if s.allowed == nil {
 		return s.Definition(ctx, id, s.own)
 	}
 
 	if !id.IsGUID() {
-		d, err = s.allowedDefinition(ctx, id, s.own)
+		found, err = s.allowedDefinition(ctx, id, s.own)
 		if schemaclient.IsNotFound(err) { // the record may use another subject name strategy
 			return s.allowedDefinition(ctx, id, "")
 		}
-		return d, err
+		return found, err
 	}
 
 	ids, err := s.SchemaIDsByGUID(ctx, id.String())
@@ -58,36 +58,36 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (d schemaclient
 		_, err = s.Definition(ctx, id, s.own)
 	}
 	if err != nil {
-		return d, err
+		return found, err
 	}
 
 	for _, in := range ids {
-		d, err = s.allowedDefinition(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
+		found, err = s.allowedDefinition(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
 		if !isAbsent(err) {
-			return d, err
+			return found, err
 		}
 	}
-	return d, errForeignSchema
+	return found, errForeignSchema
 }
 
 // allowedDefinition looks for a numeric ID in the context that scope selects, which is a subject or a context.
-func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope string) (d schemaclient.Definition, err error) {
+func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope string) (found schemaclient.Definition, err error) {
 	path := "/schemas/ids/" + id.String()
 	var uses []struct{ Subject string }
 	if err := s.Do(sr.WithParams(ctx, sr.Subject(scope), sr.ShowDeleted), http.MethodGet, path+"/versions", nil, &uses); err != nil {
-		return d, err
+		return found, err
 	}
 
 	for _, use := range uses {
 		if config.MatchesTopic(s.allowed, use.Subject) {
 			// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.
 			prefix, _ := schemaclient.SplitContext(use.Subject)
-			err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &d)
-			d.ID, d.Subject = id.Number, use.Subject
-			return d, err
+			err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &found)
+			found.ID, found.Subject = id.Number, use.Subject
+			return found, err
 		}
 	}
-	return d, errForeignSchema
+	return found, errForeignSchema
 }
 
 // canLookUp reports whether the registry responds about the topic's latest schema or, if it has none, about the unused ID 0.

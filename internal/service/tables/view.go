@@ -35,19 +35,19 @@ func (p *progress) track() {
 }
 
 // describeColumns adds the parts of a description that need the permission to read the topic.
-func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p *progress) {
-	t := viewSource{kafka: kafkaColumns(schema), oldRows: !p.Tracked, errorRows: p.ErrorRows > 0}
-	kafka := slices.Collect(maps.Values(t.kafka))
+func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, state *progress) {
+	view := viewSource{kafka: kafkaColumns(schema), oldRows: !state.Tracked, errorRows: state.ErrorRows > 0}
+	kafka := slices.Collect(maps.Values(view.kafka))
 
 	for _, f := range schema.Fields {
 		c := adminapi.TableColumn{Name: f.Name, Type: f.Type.String(), Kafka: slices.Contains(kafka, f.Name)}
 		contents.Columns = append(contents.Columns, c)
 		if !c.Kafka {
-			t.fields = append(t.fields, f)
+			view.fields = append(view.fields, f)
 		}
 	}
 
-	if pathBytes(t.fields, 0) > maxPathBytes {
+	if pathBytes(view.fields, 0) > maxPathBytes {
 		contents.View = &adminapi.TableView{Warnings: []string{"The names of the nested columns are too long to join them in a view."}}
 		contents.Omissions = append(contents.Omissions, contents.View.Warnings...)
 		contents.GeneralOmissions = contents.Omissions
@@ -55,11 +55,11 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	}
 
 	all, forSpark := joiner{dialect: duckDB()}, joiner{dialect: spark()}
-	all.members(scope{}, t.fields)
+	all.members(scope{}, view.fields)
 	contents.Splits = all.splits
 	contents.GeneralOmissions = contents.Omissions
 	contents.Omissions = slices.Concat(contents.Omissions, all.takenNames)
-	contents.View = &adminapi.TableView{DuckDB: t.query(&joiner{dialect: duckDB()}), Spark: t.query(&forSpark)}
+	contents.View = &adminapi.TableView{DuckDB: view.query(&joiner{dialect: duckDB()}), Spark: view.query(&forSpark)}
 
 	warn := func(applies bool, text string) {
 		if applies {
@@ -67,18 +67,19 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 		}
 	}
 	warn(forSpark.omitted, "Columns are left out if their names have control characters or, in Spark, a semicolon or a variable.")
-	warn(p.MissedOffsets > 0, "The table has a gap, so keys may be missing or outdated, and deleted keys may remain.")
-	warn(p.WasReset, "The table was reset, so it may lack changes, and an older row may have a higher offset than a newer one.")
-	warn(p.BeganLate, "The table began after records had expired, so keys that have not changed since are missing.")
-	warn(p.Lost, "The table replaces one that was lost, so keys may be missing.")
-	warn(len(p.KeyForms) > 1, "The keys have more than one form or set of field names ("+strings.Join(p.KeyForms, " / ")+
+	warn(state.MissedOffsets > 0, "The table has a gap, so keys may be missing or outdated, and deleted keys may remain.")
+	warn(state.WasReset, "The table was reset, so it may lack changes, and an older row may have a higher offset than a newer one.")
+	warn(state.BeganLate, "The table began after records had expired, so keys that have not changed since are missing.")
+	warn(state.Lost, "The table replaces one that was lost, so keys may be missing.")
+	warn(len(state.KeyForms) > 1, "The keys have more than one form or set of field names ("+strings.Join(state.KeyForms, " / ")+
 		"), so a key may appear once in each, and keys of different types may be confused.")
-	warn(p.RawJSONRows > 0, "Some JSON has no columns. In those rows, only tombstones delete keys, and Debezium's op='d' and "+
+	warn(state.RawJSONRows > 0, "Some JSON has no columns. In those rows, only tombstones delete keys, and Debezium's op='d' and "+
 		"flattened deletes do not.")
-	warn(p.JSONColumns && !p.JSONTombstones, "An earlier build has copied JSON, and did not treat the value null or a null payload as a "+
-		"tombstone. The view may still show keys that were deleted in that way, as by Debezium's ExtractNewRecordState.")
-	warn(t.errorRows, "The table has error rows, so values may be null, and changes may be missed. See the column kafka_error.")
-	warn(!p.Tracked, "Rows of an earlier build may lack kafka_key_text and kafka_tombstone. Their keys are compared as bytes, their "+
+	warn(state.JSONColumns && !state.JSONTombstones,
+		"An earlier build has copied JSON, and did not treat the value null or a null payload as a "+
+			"tombstone. The view may still show keys that were deleted in that way, as by Debezium's ExtractNewRecordState.")
+	warn(view.errorRows, "The table has error rows, so values may be null, and changes may be missed. See the column kafka_error.")
+	warn(!state.Tracked, "Rows of an earlier build may lack kafka_key_text and kafka_tombstone. Their keys are compared as bytes, their "+
 		"JSON has no columns and deletes no keys, and those without any data count as tombstones.")
 }
 
@@ -252,22 +253,22 @@ type joiner struct {
 }
 
 // members returns the columns of a struct, and whether they need any join. A joined column has the name of its first part.
-func (j *joiner) members(s scope, columns []iceberg.Field) (all []output, changed bool) {
+func (j *joiner) members(parent scope, columns []iceberg.Field) (all []output, changed bool) {
 	for _, parts := range groupByField(columns) {
 		if slices.ContainsFunc(parts, func(c iceberg.Field) bool { return !j.canQuote(c.Name) }) {
 			j.omitted = true
 			continue
 		}
 
-		j.noteTakenName(s, parts[0], columns)
-		if sql := j.join(s, parts); sql != "" {
+		j.noteTakenName(parent, parts[0], columns)
+		if sql := j.join(parent, parts); sql != "" {
 			all = append(all, output{parts[0].Name, sql})
 			changed = true
 			continue
 		}
 		for _, c := range parts {
-			plain := s.sql + j.identifier(c.Name)
-			sql := j.rebuild(c.Type, s.path+c.Name, plain, s.depth)
+			plain := parent.sql + j.identifier(c.Name)
+			sql := j.rebuild(c.Type, parent.path+c.Name, plain, parent.depth)
 			all = append(all, output{c.Name, sql})
 			changed = changed || sql != plain
 		}
@@ -307,7 +308,7 @@ func groupByField(columns []iceberg.Field) (groups [][]iceberg.Field) {
 }
 
 // join returns the expression for the columns of one field, or "" if it has only one or they must stay apart.
-func (j *joiner) join(s scope, parts []iceberg.Field) string {
+func (j *joiner) join(parent scope, parts []iceberg.Field) string {
 	if len(parts) == 1 {
 		return ""
 	}
@@ -315,7 +316,7 @@ func (j *joiner) join(s scope, parts []iceberg.Field) string {
 	var split adminapi.TableSplit
 	var types []iceberg.Type
 	for _, c := range parts {
-		split.Columns = append(split.Columns, s.path+c.Name)
+		split.Columns = append(split.Columns, parent.path+c.Name)
 		if _, isJSON := c.Origin(); isJSON { // not to be mixed with plain strings
 			c.Type.Kind = column.JSON
 		}
@@ -325,7 +326,7 @@ func (j *joiner) join(s scope, parts []iceberg.Field) string {
 	if common := j.commonType(types); common != "" {
 		var casts []string
 		for _, c := range parts {
-			casts = append(casts, fmt.Sprintf("CAST(%s%s AS %s)", s.sql, j.identifier(c.Name), common))
+			casts = append(casts, fmt.Sprintf("CAST(%s%s AS %s)", parent.sql, j.identifier(c.Name), common))
 		}
 		split.Expression = "coalesce(" + strings.Join(casts, ", ") + ")"
 	}
@@ -334,10 +335,10 @@ func (j *joiner) join(s scope, parts []iceberg.Field) string {
 }
 
 // rebuild returns the expression for a value with the split columns inside it joined, which is sql itself if there are none.
-func (j *joiner) rebuild(t iceberg.Type, path, sql string, depth int) string {
-	switch t.Kind {
+func (j *joiner) rebuild(typ iceberg.Type, path, sql string, depth int) string {
+	switch typ.Kind {
 	case column.Struct:
-		members, changed := j.members(scope{path + ".", sql + ".", depth}, t.Fields)
+		members, changed := j.members(scope{path + ".", sql + ".", depth}, typ.Fields)
 		if !changed {
 			return sql
 		}
@@ -349,11 +350,11 @@ func (j *joiner) rebuild(t iceberg.Type, path, sql string, depth int) string {
 		return "CASE WHEN " + sql + " IS NOT NULL THEN " + fmt.Sprintf(j.newStruct, strings.Join(list, ", ")) + " END"
 	case column.List, column.Map:
 		element := fmt.Sprintf(j.element, depth+1)
-		joined := j.rebuild(t.Fields[len(t.Fields)-1].Type, path+"[]", element, depth+1)
+		joined := j.rebuild(typ.Fields[len(typ.Fields)-1].Type, path+"[]", element, depth+1)
 		if joined == element {
 			return sql
 		}
-		if t.Kind == column.List {
+		if typ.Kind == column.List {
 			return fmt.Sprintf(j.transform, sql, element, joined)
 		}
 		return fmt.Sprintf(j.newMap, sql, fmt.Sprintf(j.transform, "map_values("+sql+")", element, joined))

@@ -192,8 +192,8 @@ func (w *Writer) publish(ctx context.Context, j *job, r *round, due upkeep) {
 var errInterrupted = errors.New("maintenance was interrupted")
 
 // maintain runs the maintenance that is due, and records its outcome in the table's status.
-func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, due upkeep) {
-	t, err := w.runMaintenance(ctx, j, t, due)
+func (w *Writer) maintain(ctx context.Context, j *job, table *iceberg.Table, due upkeep) {
+	table, err := w.runMaintenance(ctx, j, table, due)
 	if errors.Is(err, errInterrupted) {
 		j.cleanupDue = time.Time{} // the zero time makes the next visit clean up
 		return
@@ -201,8 +201,8 @@ func (w *Writer) maintain(ctx context.Context, j *job, t *iceberg.Table, due upk
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p, err := progressOf(t); err == nil {
-		j.status.TableContents = contentsOf(t, p)
+	if p, err := progressOf(table); err == nil {
+		j.status.TableContents = contentsOf(table, p)
 	}
 
 	switch j.maintenanceOutcome(due, err) {
@@ -239,7 +239,7 @@ func (j *job) maintenanceOutcome(due upkeep, err error) maintenanceOutcome {
 
 // runMaintenance returns the latest version of the table and the first error. It runs each step even if another has failed, so that a
 // file that cannot be merged does not let snapshots pile up.
-func (w *Writer) runMaintenance(ctx context.Context, j *job, t *iceberg.Table, due upkeep) (*iceberg.Table, error) {
+func (w *Writer) runMaintenance(ctx context.Context, j *job, table *iceberg.Table, due upkeep) (*iceberg.Table, error) {
 	m := maintenance{retention: j.retention, limits: w.limits}
 	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
 	if due == fullCleanup {
@@ -250,18 +250,18 @@ func (w *Writer) runMaintenance(ctx context.Context, j *job, t *iceberg.Table, d
 	for _, step := range steps {
 		var next *iceberg.Table
 		err := w.contain(func() (err error) {
-			next, err = step(ctx, t)
+			next, err = step(ctx, table)
 			return err
 		})
 		if errors.Is(err, iceberg.ErrConflict) || ctx.Err() != nil {
 			return nil, errInterrupted
 		}
 
-		if next != nil && next != t {
-			t = next
-			err = cmp.Or(err, w.o.Warehouse.catalog.Tidy(ctx, t))
+		if next != nil && next != table {
+			table = next
+			err = cmp.Or(err, w.o.Warehouse.catalog.Tidy(ctx, table))
 		}
 		failure = cmp.Or(failure, err)
 	}
-	return t, failure
+	return table, failure
 }

@@ -23,9 +23,9 @@ type node struct {
 
 // newNode lays out a field from the column first on. ok is false for a type that only another engine can have added. No record has
 // a value for it, and a column that a file lacks is read as null.
-func newNode(f iceberg.Field, first int) (n node, ok bool) {
-	n = node{Field: f, first: first, end: first}
-	for i, part := range f.Type.Fields {
+func newNode(field iceberg.Field, first int) (n node, ok bool) {
+	n = node{Field: field, first: first, end: first}
+	for i, part := range field.Type.Fields {
 		if child, ok := newNode(part, n.end); ok {
 			child.position = i
 			n.children = append(n.children, child)
@@ -33,7 +33,7 @@ func newNode(f iceberg.Field, first int) (n node, ok bool) {
 		}
 	}
 
-	switch kind := f.Type.Kind; {
+	switch kind := field.Type.Kind; {
 	case kind == column.Struct && len(n.children) > 0:
 		n.parquet = newGroup(n.children)
 	case kind == column.List && len(n.children) == 1:
@@ -41,14 +41,14 @@ func newNode(f iceberg.Field, first int) (n node, ok bool) {
 	case kind == column.Map && len(n.children) == 2:
 		n.parquet = parquet.Map(n.children[0].parquet, n.children[1].parquet)
 	default:
-		n.parquet = primitive(f.Type)
+		n.parquet = primitive(field.Type)
 		n.end++
 	}
 	if n.parquet == nil {
 		return n, false
 	}
 
-	n.parquet = parquet.FieldID(parquet.Optional(n.parquet), f.ID)
+	n.parquet = parquet.FieldID(parquet.Optional(n.parquet), field.ID)
 	return n, true
 }
 

@@ -41,22 +41,22 @@ func (w *Writer) describe() iceberg.DataFile {
 	footer := w.file.File().Metadata()
 	var values, nulls []iceberg.Stat[int64]
 	var lower, upper []iceberg.Stat[[]byte]
-	for i, n := range w.root.children {
-		isTime := n.Type.Kind == column.Timestamp || n.Type.Kind == column.TimestampTZ
+	for i, child := range w.root.children {
+		isTime := child.Type.Kind == column.Timestamp || child.Type.Kind == column.TimestampTZ
 		described := i < maxDescribed || (isTime && len(values) < 2*maxDescribed)
-		if n.children != nil || !described {
+		if child.children != nil || !described {
 			continue
 		}
 
-		total := combine(&n, footer.RowGroups)
-		if n.Type.Kind == column.Double { // the footer has no bounds for it
-			total.MinValue, total.MaxValue = w.doubles[n.first].bounds()
+		total := combine(&child, footer.RowGroups)
+		if child.Type.Kind == column.Double { // the footer has no bounds for it
+			total.MinValue, total.MaxValue = w.doubles[child.first].bounds()
 		}
-		values = append(values, iceberg.Stat[int64]{FieldID: n.ID, Value: footer.NumRows})
-		nulls = append(nulls, iceberg.Stat[int64]{FieldID: n.ID, Value: total.NullCount})
-		if total.MinValue != nil && hasBounds(n.Type.Kind) {
-			lower = append(lower, iceberg.Stat[[]byte]{FieldID: n.ID, Value: total.MinValue})
-			upper = append(upper, iceberg.Stat[[]byte]{FieldID: n.ID, Value: total.MaxValue})
+		values = append(values, iceberg.Stat[int64]{FieldID: child.ID, Value: footer.NumRows})
+		nulls = append(nulls, iceberg.Stat[int64]{FieldID: child.ID, Value: total.NullCount})
+		if total.MinValue != nil && hasBounds(child.Type.Kind) {
+			lower = append(lower, iceberg.Stat[[]byte]{FieldID: child.ID, Value: total.MinValue})
+			upper = append(upper, iceberg.Stat[[]byte]{FieldID: child.ID, Value: total.MaxValue})
 		}
 	}
 
@@ -73,21 +73,21 @@ func hasBounds(k column.Kind) bool {
 
 // combine returns the statistics of a column across row groups.
 func combine(n *node, rowGroups []format.RowGroup) (total format.Statistics) {
-	t := n.parquet.Type()
-	less := func(a, b []byte) bool { return t.Compare(t.Kind().Value(a), t.Kind().Value(b)) < 0 }
+	typ := n.parquet.Type()
+	less := func(a, b []byte) bool { return typ.Compare(typ.Kind().Value(a), typ.Kind().Value(b)) < 0 }
 
 	for _, rowGroup := range rowGroups {
-		s := rowGroup.Columns[n.first].MetaData.Statistics
-		total.NullCount += s.NullCount
-		if len(s.MinValue) == 0 {
+		stats := rowGroup.Columns[n.first].MetaData.Statistics
+		total.NullCount += stats.NullCount
+		if len(stats.MinValue) == 0 {
 			continue
 		}
 
-		if total.MinValue == nil || less(s.MinValue, total.MinValue) {
-			total.MinValue = s.MinValue
+		if total.MinValue == nil || less(stats.MinValue, total.MinValue) {
+			total.MinValue = stats.MinValue
 		}
-		if total.MaxValue == nil || less(total.MaxValue, s.MaxValue) {
-			total.MaxValue = s.MaxValue
+		if total.MaxValue == nil || less(total.MaxValue, stats.MaxValue) {
+			total.MaxValue = stats.MaxValue
 		}
 	}
 	return total

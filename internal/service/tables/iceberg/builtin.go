@@ -99,17 +99,17 @@ func (b *builtIn) read(ctx context.Context, name string, versions []int) (*Table
 		return nil, ErrDropped
 	}
 
-	t := b.table(name, versions, text)
-	if t.Metadata, err = parseMetadata(text); err != nil {
-		return nil, fmt.Errorf("failed to load the metadata file %s: %w", t.MetadataLocation, err)
+	table := b.table(name, versions, text)
+	if table.Metadata, err = parseMetadata(text); err != nil {
+		return nil, fmt.Errorf("failed to load the metadata file %s: %w", table.MetadataLocation, err)
 	}
 
 	// A copy of a table refers to the files of the original, which its garbage collection would delete.
-	if want := b.store.URL() + "/" + b.dir(name); t.Location != want {
+	if want := b.store.URL() + "/" + b.dir(name); table.Location != want {
 		return nil, fmt.Errorf("the table in %s was created in %s. A table cannot be moved or copied: use the original location, "+
-			"or run brolga table delete and create it again, but the rows of expired records will not return", want, t.Location)
+			"or run brolga table delete and create it again, but the rows of expired records will not return", want, table.Location)
 	}
-	return t, nil
+	return table, nil
 }
 
 func (b *builtIn) table(name string, versions []int, text []byte) *Table {
@@ -162,41 +162,42 @@ func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 
 // apply returns the metadata that results from a change.
 func (c *Change) apply() Metadata {
-	m, s := c.base.Metadata, c.snapshot
-	m.Properties = map[string]string{}
-	maps.Copy(m.Properties, c.base.Properties)
-	maps.Copy(m.Properties, c.Properties)
-	if c.Schema.ID != m.CurrentSchemaID {
-		m.Schemas = append(slices.Clone(m.Schemas), c.Schema)
-		m.CurrentSchemaID, m.LastColumnID = c.Schema.ID, c.Schema.lastColumnID
+	next, s := c.base.Metadata, c.snapshot
+	next.Properties = map[string]string{}
+	maps.Copy(next.Properties, c.base.Properties)
+	maps.Copy(next.Properties, c.Properties)
+	if c.Schema.ID != next.CurrentSchemaID {
+		next.Schemas = append(slices.Clone(next.Schemas), c.Schema)
+		next.CurrentSchemaID, next.LastColumnID = c.Schema.ID, c.Schema.lastColumnID
 	}
 
-	m.Refs = map[string]ref{}
-	maps.Copy(m.Refs, c.base.Refs)
-	m.Refs[mainBranch] = ref{SnapshotID: s.ID, Type: "branch"}
-	m.CurrentSnapshotID, m.LastSequenceNumber, m.LastUpdatedMs = s.ID, s.SequenceNumber, s.TimestampMs
-	m.Snapshots = append(slices.Clone(m.Snapshots), s)
-	m.Snapshots = slices.DeleteFunc(m.Snapshots, func(s Snapshot) bool { return slices.Contains(c.expired, s.ID) })
+	next.Refs = map[string]ref{}
+	maps.Copy(next.Refs, c.base.Refs)
+	next.Refs[mainBranch] = ref{SnapshotID: s.ID, Type: "branch"}
+	next.CurrentSnapshotID, next.LastSequenceNumber, next.LastUpdatedMs = s.ID, s.SequenceNumber, s.TimestampMs
+	next.Snapshots = append(slices.Clone(next.Snapshots), s)
+	next.Snapshots = slices.DeleteFunc(next.Snapshots, func(s Snapshot) bool { return slices.Contains(c.expired, s.ID) })
 
 	// A history with a hole would answer a query about that time with an earlier snapshot.
-	m.SnapshotLog = nil
+	next.SnapshotLog = nil
 	for _, e := range c.base.SnapshotLog {
-		m.SnapshotLog = append(m.SnapshotLog, e)
+		next.SnapshotLog = append(next.SnapshotLog, e)
 		if slices.Contains(c.expired, e.SnapshotID) {
-			m.SnapshotLog = nil
+			next.SnapshotLog = nil
 		}
 	}
-	m.SnapshotLog = append(m.SnapshotLog, logEntry{TimestampMs: s.TimestampMs, SnapshotID: s.ID})
-	m.MetadataLog = append(slices.Clone(m.MetadataLog), logEntry{TimestampMs: c.base.LastUpdatedMs, MetadataFile: c.base.MetadataLocation})
+	next.SnapshotLog = append(next.SnapshotLog, logEntry{TimestampMs: s.TimestampMs, SnapshotID: s.ID})
+	next.MetadataLog = append(slices.Clone(next.MetadataLog),
+		logEntry{TimestampMs: c.base.LastUpdatedMs, MetadataFile: c.base.MetadataLocation})
 	// An entry leaves the log once its successor is older than Grace. Tidy then deletes its file.
-	for len(m.MetadataLog) > 1 && s.TimestampMs-m.MetadataLog[1].TimestampMs > Grace.Milliseconds() {
-		m.MetadataLog = m.MetadataLog[1:]
+	for len(next.MetadataLog) > 1 && s.TimestampMs-next.MetadataLog[1].TimestampMs > Grace.Milliseconds() {
+		next.MetadataLog = next.MetadataLog[1:]
 	}
-	return m
+	return next
 }
 
-func (b *builtIn) write(ctx context.Context, name string, version int, m Metadata) (*Table, error) {
-	text, err := json.Marshal(m)
+func (b *builtIn) write(ctx context.Context, name string, version int, metadata Metadata) (*Table, error) {
+	text, err := json.Marshal(metadata)
 	if err != nil {
 		return nil, err
 	}
@@ -209,9 +210,9 @@ func (b *builtIn) write(ctx context.Context, name string, version int, m Metadat
 		return nil, err
 	}
 
-	t := b.table(name, versions, text)
-	t.Metadata = m
-	return t, nil
+	table := b.table(name, versions, text)
+	table.Metadata = metadata
+	return table, nil
 }
 
 // claim creates a version and confirms that it is the highest, because a paused writer can reuse the number of a deleted file.
@@ -233,9 +234,9 @@ func (b *builtIn) claim(ctx context.Context, name string, version int, text []by
 }
 
 // Tidy updates version-hint.text, which only engines without a catalog read, and deletes the metadata files that have left the log.
-func (b *builtIn) Tidy(ctx context.Context, t *Table) error {
-	current := highest(t.versions)
-	hint := b.dir(t.name) + "/metadata/version-hint.text"
+func (b *builtIn) Tidy(ctx context.Context, table *Table) error {
+	current := highest(table.versions)
+	hint := b.dir(table.name) + "/metadata/version-hint.text"
 	if text, err := b.store.Read(ctx, hint, 100); err != nil || string(text) != strconv.Itoa(current) {
 		if err := b.store.Put(ctx, hint, []byte(strconv.Itoa(current))); err != nil {
 			return err
@@ -243,9 +244,9 @@ func (b *builtIn) Tidy(ctx context.Context, t *Table) error {
 	}
 
 	var old []string
-	for _, version := range t.versions {
-		if version < current-len(t.MetadataLog) {
-			old = append(old, b.file(t.name, version))
+	for _, version := range table.versions {
+		if version < current-len(table.MetadataLog) {
+			old = append(old, b.file(table.name, version))
 		}
 	}
 	return deleteFiles(ctx, b.store, old)

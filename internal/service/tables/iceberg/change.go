@@ -109,33 +109,33 @@ func (c *Change) Rewrite(ctx context.Context, old []Manifest, live, removed []En
 
 // countEntries adds a new manifest's entries to the summary, and returns its description.
 func (c *Change) countEntries(entries []Entry) Manifest {
-	m := Manifest{
+	manifest := Manifest{
 		SpecID: c.base.unpartitionedSpec(), SnapshotID: c.snapshot.ID, Partitions: &[]partitionSummary{},
 		SequenceNumber: c.snapshot.SequenceNumber, MinSequenceNumber: c.snapshot.SequenceNumber,
 	}
 
-	for _, e := range entries {
-		switch e.Status {
+	for _, entry := range entries {
+		switch entry.Status {
 		case statusExisting:
-			m.ExistingFiles++
-			m.ExistingRows += e.File.Rows
-			m.MinSequenceNumber = min(m.MinSequenceNumber, *e.SequenceNumber)
+			manifest.ExistingFiles++
+			manifest.ExistingRows += entry.File.Rows
+			manifest.MinSequenceNumber = min(manifest.MinSequenceNumber, *entry.SequenceNumber)
 		case statusAdded:
-			m.AddedFiles++
-			m.AddedRows += e.File.Rows
-			c.counts["added-files-size"] += e.File.Bytes
+			manifest.AddedFiles++
+			manifest.AddedRows += entry.File.Rows
+			c.counts["added-files-size"] += entry.File.Bytes
 		case statusDeleted:
-			m.DeletedFiles++
-			m.DeletedRows += e.File.Rows
-			c.counts["removed-files-size"] += e.File.Bytes
+			manifest.DeletedFiles++
+			manifest.DeletedRows += entry.File.Rows
+			c.counts["removed-files-size"] += entry.File.Bytes
 		}
 	}
 
-	c.counts["added-data-files"] += int64(m.AddedFiles)
-	c.counts["added-records"] += m.AddedRows
-	c.counts["deleted-data-files"] += int64(m.DeletedFiles)
-	c.counts["deleted-records"] += m.DeletedRows
-	return m
+	c.counts["added-data-files"] += int64(manifest.AddedFiles)
+	c.counts["added-records"] += manifest.AddedRows
+	c.counts["deleted-data-files"] += int64(manifest.DeletedFiles)
+	c.counts["deleted-records"] += manifest.DeletedRows
+	return manifest
 }
 
 // summarize returns the snapshot's summary.
@@ -167,25 +167,25 @@ func (c *Change) summarize(operation Operation) map[string]string {
 // Commit makes the change current, and returns the table's new version. After an error the outcome is unknown: load the table
 // again, and never reuse the change's files, because garbage collection may delete them at any time.
 func (c *Change) Commit(ctx context.Context, operation Operation) (*Table, error) {
-	s := &c.snapshot
+	snapshot := &c.snapshot
 	data, err := encodeAvro(listSchema(), map[string][]byte{
-		"format-version": fmt.Append(nil, formatVersion), "snapshot-id": fmt.Append(nil, s.ID),
-		"sequence-number": fmt.Append(nil, s.SequenceNumber),
+		"format-version": fmt.Append(nil, formatVersion), "snapshot-id": fmt.Append(nil, snapshot.ID),
+		"sequence-number": fmt.Append(nil, snapshot.SequenceNumber),
 	}, c.manifests)
 	if err != nil {
 		return nil, err
 	}
-	if s.ManifestList, err = c.base.writeFile(ctx, "metadata", "snapshot.avro", data); err != nil {
+	if snapshot.ManifestList, err = c.base.writeFile(ctx, "metadata", "snapshot.avro", data); err != nil {
 		return nil, err
 	}
 
-	s.SchemaID = c.Schema.ID
-	s.Summary = c.summarize(operation)
-	s.TimestampMs = max(time.Now().UnixMilli(), c.base.LastUpdatedMs) // readers reject a history that is not in order
+	snapshot.SchemaID = c.Schema.ID
+	snapshot.Summary = c.summarize(operation)
+	snapshot.TimestampMs = max(time.Now().UnixMilli(), c.base.LastUpdatedMs) // readers reject a history that is not in order
 
-	t, err := c.base.catalog.commit(ctx, c)
+	table, err := c.base.catalog.commit(ctx, c)
 	if errors.Is(err, ErrDropped) {
 		err = errors.Join(ErrConflict, c.base.deleteOwnFiles(ctx))
 	}
-	return t, err
+	return table, err
 }

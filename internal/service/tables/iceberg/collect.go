@@ -25,15 +25,15 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 		return nil, err
 	}
 
-	g := garbage{files: maps.Clone(files), listed: files, visited: map[string]bool{}}
+	unused := garbage{files: maps.Clone(files), listed: files, visited: map[string]bool{}}
 	expired := t.expired(time.Now())
-	if err := g.spare(ctx, t, expired); err != nil {
+	if err := unused.spare(ctx, t, expired); err != nil {
 		return nil, err
 	}
-	missing := g.missing // taken now, because the second pass sees files that were written after the listing
+	missing := unused.missing // taken now, because the second pass sees files that were written after the listing
 
 	// The commit adds a snapshot and its manifest list. Removing no more than that would keep an idle table committing forever.
-	if len(expired) <= 1 && len(g.files) <= len(expired) {
+	if len(expired) <= 1 && len(unused.files) <= len(expired) {
 		return t, missing
 	}
 
@@ -47,10 +47,10 @@ func (t *Table) Collect(ctx context.Context) (*Table, error) {
 	}
 
 	// An external catalog may have kept a snapshot, or accepted one on another branch.
-	if err := g.spare(ctx, t, nil); err != nil {
+	if err := unused.spare(ctx, t, nil); err != nil {
 		return nil, err
 	}
-	return t, cmp.Or(missing, deleteFiles(ctx, t.store, slices.Collect(maps.Values(g.files))))
+	return t, cmp.Or(missing, deleteFiles(ctx, t.store, slices.Collect(maps.Values(unused.files))))
 }
 
 // ownFiles maps the base name of each file that this package wrote for the table to its name in the store. Base names are unique,
@@ -88,22 +88,22 @@ type garbage struct {
 }
 
 // spare removes the files of all but the expired snapshots from the garbage.
-func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
-	for _, s := range t.Snapshots {
-		if slices.Contains(expired, s.ID) || !g.visit(s.ManifestList) {
+func (g *garbage) spare(ctx context.Context, table *Table, expired []int64) error {
+	for _, snapshot := range table.Snapshots {
+		if slices.Contains(expired, snapshot.ID) || !g.visit(snapshot.ManifestList) {
 			continue
 		}
 
-		manifests, err := t.Manifests(ctx, s)
+		manifests, err := table.Manifests(ctx, snapshot)
 		if err != nil {
 			return err
 		}
 
-		for _, m := range manifests {
-			if !g.visit(m.Path) {
+		for _, manifest := range manifests {
+			if !g.visit(manifest.Path) {
 				continue
 			}
-			entries, err := t.Entries(ctx, m)
+			entries, err := table.Entries(ctx, manifest)
 			if err != nil {
 				return err
 			}
@@ -111,7 +111,7 @@ func (g *garbage) spare(ctx context.Context, t *Table, expired []int64) error {
 			for _, e := range entries {
 				name := path.Base(e.File.Path)
 				delete(g.files, name)
-				if t.Owns(name) && g.listed[name] == "" {
+				if table.Owns(name) && g.listed[name] == "" {
 					g.missing = fmt.Errorf("the data file %s is missing, so queries fail; restore it, or delete the table and create it again, "+
 						"but the rows of expired records will not return", e.File.Path)
 				}

@@ -94,25 +94,25 @@ type evolution struct {
 func (e *evolution) mergeStruct(columns []Field, fields []column.Field, topLevel bool) ([]Field, Binding) {
 	columns = slices.Clone(columns)
 	binding := make(Binding, len(columns))
-	for index, f := range fields {
-		if len(f.Name) > column.MaxNameBytes {
-			e.err = fmt.Errorf("the name of the field %.40q is longer than %d bytes", f.Name, column.MaxNameBytes)
+	for index, field := range fields {
+		if len(field.Name) > column.MaxNameBytes {
+			e.err = fmt.Errorf("the name of the field %.40q is longer than %d bytes", field.Name, column.MaxNameBytes)
 			break
 		}
 
-		i := findColumn(columns, binding, f)
+		i := findColumn(columns, binding, field)
 		if i < 0 {
 			i = len(columns)
-			added := e.newField(freeName(columns, f, topLevel), f.Type)
-			if added.Name != f.Name || holdsJSON(f.Type) || f.Doc != "" {
-				added.Doc = origin(f)
+			added := e.newField(freeName(columns, field, topLevel), field.Type)
+			if added.Name != field.Name || holdsJSON(field.Type) || field.Doc != "" {
+				added.Doc = origin(field)
 			}
 			columns = append(columns, added)
 			binding = append(binding, Source{})
 		}
 
 		binding[i] = Source{Present: true, Index: index}
-		columns[i].Type, binding[i].Fields = e.merge(columns[i].Type, f.Type)
+		columns[i].Type, binding[i].Fields = e.merge(columns[i].Type, field.Type)
 	}
 	return columns, binding
 }

@@ -101,8 +101,8 @@ type Stat[V any] struct {
 }
 
 // Manifests reads a snapshot's manifest list.
-func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
-	manifests, err := readAvro[Manifest](ctx, t, s.ManifestList)
+func (t *Table) Manifests(ctx context.Context, snapshot Snapshot) ([]Manifest, error) {
+	manifests, err := readAvro[Manifest](ctx, t, snapshot.ManifestList)
 	if err != nil {
 		return nil, err
 	}
@@ -115,36 +115,36 @@ func (t *Table) Manifests(ctx context.Context, s Snapshot) ([]Manifest, error) {
 		}
 	}
 
-	if want := s.Count("total-data-files"); files < want {
-		return nil, fmt.Errorf("invalid manifest list %s: it has %d of %d data files", s.ManifestList, files, want)
+	if want := snapshot.Count("total-data-files"); files < want {
+		return nil, fmt.Errorf("invalid manifest list %s: it has %d of %d data files", snapshot.ManifestList, files, want)
 	}
 	return manifests, nil
 }
 
 // Entries reads the live entries of a manifest, in the form in which a later manifest carries them over.
-func (t *Table) Entries(ctx context.Context, m Manifest) ([]Entry, error) {
+func (t *Table) Entries(ctx context.Context, manifest Manifest) ([]Entry, error) {
 	const entryBytes = 4 << 10 // with the statistics of 32 columns
-	if err := objstore.CheckMemory("a table's manifest", int64(m.Files())*entryBytes); err != nil {
+	if err := objstore.CheckMemory("a table's manifest", int64(manifest.Files())*entryBytes); err != nil {
 		return nil, err
 	}
 
-	entries, err := readAvro[Entry](ctx, t, m.Path)
+	entries, err := readAvro[Entry](ctx, t, manifest.Path)
 	if err != nil {
 		return nil, err
 	}
 
 	entries = slices.DeleteFunc(entries, func(e Entry) bool { return e.Status == statusDeleted })
-	if len(entries) != m.Files() {
-		return nil, fmt.Errorf("invalid manifest %s: it has %d files instead of %d", m.Path, len(entries), m.Files())
+	if len(entries) != manifest.Files() {
+		return nil, fmt.Errorf("invalid manifest %s: it has %d files instead of %d", manifest.Path, len(entries), manifest.Files())
 	}
 
 	for i := range entries {
 		e := &entries[i]
 		e.Status = statusExisting
 		// An entry without these values inherits those of its manifest, which a later manifest does not share.
-		e.SnapshotID = cmp.Or(e.SnapshotID, &m.SnapshotID)
-		e.SequenceNumber = cmp.Or(e.SequenceNumber, &m.SequenceNumber)
-		e.FileSequenceNumber = cmp.Or(e.FileSequenceNumber, &m.SequenceNumber)
+		e.SnapshotID = cmp.Or(e.SnapshotID, &manifest.SnapshotID)
+		e.SequenceNumber = cmp.Or(e.SequenceNumber, &manifest.SequenceNumber)
+		e.FileSequenceNumber = cmp.Or(e.FileSequenceNumber, &manifest.SequenceNumber)
 	}
 	return entries, nil
 }

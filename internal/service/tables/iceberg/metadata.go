@@ -85,23 +85,23 @@ func (s Snapshot) Count(key string) int64 {
 }
 
 func parseMetadata(text []byte) (Metadata, error) {
-	m := Metadata{CurrentSnapshotID: noSnapshot}
+	metadata := Metadata{CurrentSnapshotID: noSnapshot}
 	const expansion = 6 // the text, its decoded form, and the next version of both
 	if err := objstore.CheckMemory("a table's metadata", int64(len(text))*expansion); err != nil {
-		return m, err
+		return metadata, err
 	}
 
-	if err := json.Unmarshal(text, &m); err != nil {
-		return m, err
+	if err := json.Unmarshal(text, &metadata); err != nil {
+		return metadata, err
 	}
 
-	if _, ok := m.SchemaByID(m.CurrentSchemaID); !ok || m.UUID == "" {
-		return m, errors.New("it lacks the table's UUID or current schema")
+	if _, ok := metadata.SchemaByID(metadata.CurrentSchemaID); !ok || metadata.UUID == "" {
+		return metadata, errors.New("it lacks the table's UUID or current schema")
 	}
-	if _, ok := m.Current(); !ok && m.CurrentSnapshotID != noSnapshot {
-		return m, fmt.Errorf("it lacks the current snapshot %d", m.CurrentSnapshotID)
+	if _, ok := metadata.Current(); !ok && metadata.CurrentSnapshotID != noSnapshot {
+		return metadata, fmt.Errorf("it lacks the current snapshot %d", metadata.CurrentSnapshotID)
 	}
-	return m, nil
+	return metadata, nil
 }
 
 // SchemaByID returns one of the table's schemas.

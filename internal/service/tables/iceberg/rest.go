@@ -113,8 +113,8 @@ func (r *rest) Create(ctx context.Context, name string, schema Schema, propertie
 // tombstoneFile exists from Drop to Create, because the catalog keeps no trace of a dropped table.
 func (r *rest) tombstoneFile(name string) string { return r.namespace + "/" + name + "/dropped.json" }
 
-func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
-	base := c.base
+func (r *rest) commit(ctx context.Context, change *Change) (*Table, error) {
+	base := change.base
 	var parent *int64 // null asserts that the branch does not exist yet
 	if base.CurrentSnapshotID != noSnapshot {
 		parent = &base.CurrentSnapshotID
@@ -127,19 +127,19 @@ func (r *rest) commit(ctx context.Context, c *Change) (*Table, error) {
 	}
 
 	var updates []object
-	if c.Schema.ID != base.CurrentSchemaID {
+	if change.Schema.ID != base.CurrentSchemaID {
 		const lastAdded = -1
 		updates = append(updates,
-			object{"action": "add-schema", "schema": c.Schema, "last-column-id": c.Schema.lastColumnID},
+			object{"action": "add-schema", "schema": change.Schema, "last-column-id": change.Schema.lastColumnID},
 			object{"action": "set-current-schema", "schema-id": lastAdded})
 	}
 	updates = append(updates,
-		object{"action": "add-snapshot", "snapshot": c.snapshot},
-		object{"action": "set-snapshot-ref", "ref-name": mainBranch, "type": "branch", "snapshot-id": c.snapshot.ID})
-	if len(c.Properties) > 0 {
-		updates = append(updates, object{"action": "set-properties", "updates": c.Properties})
+		object{"action": "add-snapshot", "snapshot": change.snapshot},
+		object{"action": "set-snapshot-ref", "ref-name": mainBranch, "type": "branch", "snapshot-id": change.snapshot.ID})
+	if len(change.Properties) > 0 {
+		updates = append(updates, object{"action": "set-properties", "updates": change.Properties})
 	}
-	for _, id := range c.expired { // older catalogs accept only one in each update
+	for _, id := range change.expired { // older catalogs accept only one in each update
 		updates = append(updates, object{"action": "remove-snapshots", "snapshot-ids": []int64{id}})
 	}
 
@@ -151,15 +151,15 @@ func (r *rest) Probe(context.Context) error { return nil }
 func (r *rest) Tidy(context.Context, *Table) error { return nil }
 
 func (r *rest) Drop(ctx context.Context, name, property string) error {
-	t, err := r.Load(ctx, name)
+	table, err := r.Load(ctx, name)
 	if err != nil {
 		return err
 	}
-	if t.Properties[property] == "" {
+	if table.Properties[property] == "" {
 		return ErrForeign
 	}
 
-	dir, err := t.objectName(t.Location)
+	dir, err := table.objectName(table.Location)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (r *rest) Drop(ctx context.Context, name, property string) error {
 		err = deleteFiles(ctx, r.store, files)
 	}
 	if err != nil {
-		return fmt.Errorf("the table was dropped, but you must delete its remaining files in %s: %w", t.Location, err)
+		return fmt.Errorf("the table was dropped, but you must delete its remaining files in %s: %w", table.Location, err)
 	}
 	return nil
 }

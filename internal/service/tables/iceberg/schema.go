@@ -81,21 +81,21 @@ func (t *Type) UnmarshalJSON(text []byte) error {
 		return t.parsePrimitive(name)
 	}
 
-	var n nestedType
-	if err := json.Unmarshal(text, &n); err != nil {
+	var nested nestedType
+	if err := json.Unmarshal(text, &nested); err != nil {
 		return err
 	}
 
-	t.Kind = n.Kind
+	t.Kind = nested.Kind
 	switch {
-	case n.Kind == column.Struct:
-		t.Fields = n.Fields
-	case n.Kind == column.List && n.Element != nil && n.ElementRequired != nil:
-		t.Fields = []Field{{ID: n.ElementID, Name: "element", Type: *n.Element, Required: *n.ElementRequired}}
-	case n.Kind == column.Map && n.Key != nil && n.Value != nil && n.ValueRequired != nil:
+	case nested.Kind == column.Struct:
+		t.Fields = nested.Fields
+	case nested.Kind == column.List && nested.Element != nil && nested.ElementRequired != nil:
+		t.Fields = []Field{{ID: nested.ElementID, Name: "element", Type: *nested.Element, Required: *nested.ElementRequired}}
+	case nested.Kind == column.Map && nested.Key != nil && nested.Value != nil && nested.ValueRequired != nil:
 		t.Fields = []Field{
-			{ID: n.KeyID, Name: "key", Type: *n.Key, Required: true},
-			{ID: n.ValueID, Name: "value", Type: *n.Value, Required: *n.ValueRequired},
+			{ID: nested.KeyID, Name: "key", Type: *nested.Key, Required: true},
+			{ID: nested.ValueID, Name: "value", Type: *nested.Value, Required: *nested.ValueRequired},
 		}
 	default:
 		return errors.New("invalid nested type")

@@ -41,17 +41,17 @@ type catalog struct {
 
 // Listen serves the tables of a namespace until the result is closed. Requests fail once ctx has ended. It uses Hosts, TLS, MaxConns
 // and the options of registry.NewGate. If the port cannot be opened, the error wraps web.ErrListen.
-func Listen(ctx context.Context, a web.Address, warehouse Warehouse, namespace string, o registry.Options) (*web.Server, error) {
-	server, err := web.Listen(a, web.Options{
-		TLS: o.TLS, MaxConns: o.MaxConns, ConnContext: registry.ConnContext, Log: o.Log,
+func Listen(ctx context.Context, address web.Address, warehouse Warehouse, namespace string, opts registry.Options) (*web.Server, error) {
+	server, err := web.Listen(address, web.Options{
+		TLS: opts.TLS, MaxConns: opts.MaxConns, ConnContext: registry.ConnContext, Log: opts.Log,
 		ReadTimeout: 2 * requestTimeout, WriteTimeout: 2 * requestTimeout,
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	o.Hosts = append([]string{a.Host}, o.Hosts...)
-	server.Serve(ctx, newHandler(ctx, warehouse, namespace, o))
+	opts.Hosts = append([]string{address.Host}, opts.Hosts...)
+	server.Serve(ctx, newHandler(ctx, warehouse, namespace, opts))
 	return server, nil
 }
 
