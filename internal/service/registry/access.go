@@ -84,15 +84,17 @@ func (c *call) require(op auth.Operation, scope string) error { return c.require
 // requireAs is like require for a scope that the client has called by another name. The error reveals only that name.
 func (c *call) requireAs(op auth.Operation, scope, name string) error {
 	req := c.request(op, scope)
-	if (op == auth.Describe || !c.user.ReadOnly) && c.allows(req) {
-		if op != auth.Describe {
+	isChange := op != auth.Describe
+	deniedAsReadOnly := isChange && c.user.ReadOnly
+	if !deniedAsReadOnly && c.allows(req) {
+		if isChange {
 			c.allowed = &req
 		}
 		return nil
 	}
 
 	c.audit(&req, "Denied")
-	if op != auth.Describe && c.user.ReadOnly {
+	if deniedAsReadOnly {
 		return fail(codeForbidden, "This user is read-only.")
 	}
 	return fail(codeForbidden, "%s is denied operation %s on %s %s.", req.Principal, op, req.Resource, c.request(op, name).Name)

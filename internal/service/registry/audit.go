@@ -30,7 +30,8 @@ func (g *Gate) auditClient(user User, from netip.Addr) logging.Client {
 // auditChange records a request that has changed something or failed to. Serializers register existing schemas all the time,
 // which is not a change.
 func (c *call) auditChange(result any, err error) {
-	if c.o.Audit == nil || (!c.changed && (err == nil || !c.mayChange)) {
+	failedToChange := c.mayChange && err != nil
+	if c.o.Audit == nil || (!c.changed && !failedToChange) {
 		return
 	}
 
@@ -44,7 +45,8 @@ func (c *call) auditChange(result any, err error) {
 		fields = append(fields, slog.Any("result", auditedFields(result)))
 	} else {
 		status := toAPIError(err).status()
-		outcome, fields = logging.HTTPOutcome(status), append(fields, slog.String("error", http.StatusText(status)))
+		outcome = logging.HTTPOutcome(status)
+		fields = append(fields, slog.String("error", http.StatusText(status)))
 	}
 
 	logging.AuditChange(c.o.Audit, c.gate.auditClient(c.user, c.from), c.r.Method, outcome, fields...)

@@ -142,14 +142,15 @@ func (c *call) testCompatibility() (result any, err error) {
 	}
 
 	err = c.compute(func() (err error) {
-		result, err = c.verdict()
+		result, err = c.compatibilityResult()
 		return err
 	})
 	return result, err
 }
 
-// verdict returns the response to a compatibility test. It is not an error to ask for the latest version of a subject that has none.
-func (c *call) verdict() (any, error) {
+// compatibilityResult returns the response to a compatibility test. It is not an error to ask for the latest version of a
+// subject that has none.
+func (c *call) compatibilityResult() (any, error) {
 	subject, err := c.subject(auth.Describe)
 	if err != nil {
 		return nil, err

@@ -44,16 +44,17 @@ func (s *Server) effectiveConfig(scope string) store.Config {
 	config, _ := s.store.Config(scope)
 	for _, parent := range lineage(scope)[1:] {
 		inherited, _ := s.store.Config(parent)
-		config.Level, config.Policy = cmp.Or(config.Level, inherited.Level), cmp.Or(config.Policy, inherited.Policy)
-		config.Normalize, config.CompatibilityGroup = cmp.Or(config.Normalize, inherited.Normalize),
-			cmp.Or(config.CompatibilityGroup, inherited.CompatibilityGroup)
-		config.ValidateFields, config.ValidateRules = cmp.Or(config.ValidateFields, inherited.ValidateFields),
-			cmp.Or(config.ValidateRules, inherited.ValidateRules)
+		config.Level = cmp.Or(config.Level, inherited.Level)
+		config.Policy = cmp.Or(config.Policy, inherited.Policy)
+		config.Normalize = cmp.Or(config.Normalize, inherited.Normalize)
+		config.CompatibilityGroup = cmp.Or(config.CompatibilityGroup, inherited.CompatibilityGroup)
+		config.ValidateFields = cmp.Or(config.ValidateFields, inherited.ValidateFields)
+		config.ValidateRules = cmp.Or(config.ValidateRules, inherited.ValidateRules)
 		config.ValidateNewSchemas = cmp.Or(config.ValidateNewSchemas, inherited.ValidateNewSchemas)
-		config.DefaultMetadata, config.OverrideMetadata = cmp.Or(config.DefaultMetadata, inherited.DefaultMetadata),
-			cmp.Or(config.OverrideMetadata, inherited.OverrideMetadata)
-		config.DefaultRuleSet, config.OverrideRuleSet = cmp.Or(config.DefaultRuleSet, inherited.DefaultRuleSet),
-			cmp.Or(config.OverrideRuleSet, inherited.OverrideRuleSet)
+		config.DefaultMetadata = cmp.Or(config.DefaultMetadata, inherited.DefaultMetadata)
+		config.OverrideMetadata = cmp.Or(config.OverrideMetadata, inherited.OverrideMetadata)
+		config.DefaultRuleSet = cmp.Or(config.DefaultRuleSet, inherited.DefaultRuleSet)
+		config.OverrideRuleSet = cmp.Or(config.OverrideRuleSet, inherited.OverrideRuleSet)
 	}
 
 	config.Level = cmp.Or(config.Level, s.o.Compatibility)
@@ -108,8 +109,9 @@ func (c *call) configChanges(scope string) (store.Fields, error) {
 	}
 	req.Level, req.Policy = strings.ToUpper(req.Level), strings.ToUpper(req.Policy)
 
+	setsLevel := req.Level != "" || string(given["compatibilityLevel"]) == `""` // unlike null, "" is an invalid level
 	switch {
-	case (req.Level != "" || string(given["compatibilityLevel"]) == `""`) && !isLevel(req.Level):
+	case setsLevel && !isLevel(req.Level):
 		return nil, fail(codeInvalidLevel, "Invalid compatibility level. Valid values are none, backward, forward, full, "+
 			"backward_transitive, forward_transitive, and full_transitive")
 	case !isPolicy(req.Policy):
@@ -174,7 +176,7 @@ func (c *call) setConfig() (any, error) {
 		return records, cmp.Or(c.checkWritable(scope), c.checkSize(scope, records))
 	})
 
-	response := configUpdate{result, result.Level}
+	response := configUpdate{Config: result, Compatibility: result.Level}
 	response.Level = "" // the response has it as Compatibility
 	return response, err
 }
@@ -221,11 +223,12 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 
 	for phase, list := range [][]store.Rule{rules.MigrationRules, rules.DomainRules, rules.EncodingRules} {
 		// The last mode of each phase is the one that covers both directions.
-		modes, names := []string{"WRITE", "READ", "WRITEREAD"}, map[string]bool{}
+		modes := []string{"WRITE", "READ", "WRITEREAD"}
 		if phase == 0 { // MigrationRules
 			modes = []string{"UPGRADE", "DOWNGRADE", "UPDOWN"}
 		}
 
+		names := map[string]bool{}
 		for i := range list {
 			rule := &list[i]
 			rule.Kind, rule.Mode = cmp.Or(rule.Kind, "TRANSFORM"), cmp.Or(rule.Mode, "WRITEREAD")
@@ -258,7 +261,9 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 
 func isRuleName(name string) bool {
 	for i, r := range name {
-		if !unicode.IsLetter(r) && r != '_' && (i == 0 || (!unicode.IsDigit(r) && r != '-')) {
+		validAnywhere := unicode.IsLetter(r) || r == '_'
+		validAfterFirst := i > 0 && (unicode.IsDigit(r) || r == '-')
+		if !validAnywhere && !validAfterFirst {
 			return false
 		}
 	}

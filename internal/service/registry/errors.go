@@ -86,7 +86,7 @@ func toAPIError(err error) *apiError {
 	if e, ok := errors.AsType[topiclog.ReadOnlyError](err); ok {
 		return &apiError{codeNotPermitted, e.Error()}
 	}
-	if e, ok := errors.AsType[topiclog.RefusedError](err); ok {
+	if e, ok := errors.AsType[topiclog.RejectedError](err); ok {
 		return &apiError{codeNotPermitted, e.Error()}
 	}
 	switch {

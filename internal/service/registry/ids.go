@@ -52,7 +52,7 @@ func (c *call) checkReferrers(added *store.Version) error {
 			Context: store.ContextOf(referrer.Subject), ID: referrer.ID, Fingerprint: with, Original: original,
 		}
 		_, err := c.log.Reserve(c.ctx, reservation)
-		if _, rejected := errors.AsType[topiclog.RefusedError](err); rejected {
+		if _, rejected := errors.AsType[topiclog.RejectedError](err); rejected {
 			return fail(codeNotPermitted, "The schema with ID %d references version %d of subject %s, and this import could change its "+
 				"meaning. Import its lost references with their original IDs, or delete it permanently first.",
 				referrer.ID, added.Number, added.Subject)

@@ -31,12 +31,14 @@ func textDigests(content *store.Content) *store.Digests {
 // matches reports whether the candidate is the schema that has the digests d.
 func (k *candidate) matches(d *store.Digests) bool {
 	// As in Confluent's registry, a JSON Schema is found without its references, which do not affect decoding.
-	if d.Imported != k.digests.Imported && (k.content.Type != schema.JSON || len(k.content.References) > 0) {
+	ignoresReferences := k.content.Type == schema.JSON && len(k.content.References) == 0
+	if d.Imported != k.digests.Imported && !ignoresReferences {
 		return false
 	}
 
 	// For Avro, neither the order of properties and aliases nor the inlining of references ever matters.
-	return d.Canonical == k.digests.Canonical || ((k.loose || k.content.Type == schema.Avro) && d.Normalized == k.digests.Normalized)
+	compareNormalized := k.loose || k.content.Type == schema.Avro
+	return d.Canonical == k.digests.Canonical || (compareNormalized && d.Normalized == k.digests.Normalized)
 }
 
 // isStored reports whether the candidate's subject already has its schema.
@@ -47,10 +49,10 @@ func (c *call) isStored(cand *candidate) bool {
 	})
 }
 
-// admit is called for a candidate that is not valid as a new schema. Other registries accept more, so it returns nil if
+// acceptInvalid is called for a candidate that is not valid as a new schema. Other registries accept more, so it returns nil if
 // the schema is being imported or is already stored, as its producers go on registering it after a takeover. It also
-// admits a new version that only keeps a mistake of the latest one. cand.parsed stays nil if the schema cannot be parsed.
-func (c *call) admit(cand *candidate, source schema.Source, importing bool, invalid error) error {
+// accepts a new version that only keeps a mistake of the latest one. cand.parsed stays nil if the schema cannot be parsed.
+func (c *call) acceptInvalid(cand *candidate, source schema.Source, importing bool, invalid error) error {
 	source.Lenient = true
 	var err error
 	if cand.parsed, err = parse(c.ctx, source); err == nil {
@@ -61,7 +63,8 @@ func (c *call) admit(cand *candidate, source schema.Source, importing bool, inva
 		return err
 	}
 
-	if (importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)) || c.isStored(cand) {
+	knownType := slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)
+	if (importing && knownType) || c.isStored(cand) {
 		return nil
 	}
 	if cand.parsed != nil && isOff(cand.config.ValidateNewSchemas) {

@@ -151,7 +151,8 @@ func (c *call) deleteMode() (any, error) {
 // listContexts lists the default context and those in which the user may read a subject, or all for a user who may
 // describe the cluster.
 func (c *call) listContexts() (any, error) {
-	all, visible := c.canSee(""), map[string]bool{store.DefaultContext: true}
+	all := c.canSee("") // the empty scope is authorized as the cluster
+	visible := map[string]bool{store.DefaultContext: true}
 	if !all {
 		for _, subject := range c.store.Subjects() {
 			if context := store.ContextOf(subject); !visible[context] {

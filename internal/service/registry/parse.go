@@ -90,7 +90,8 @@ func (r *resolver) resolve(parent string, references []store.Reference) error {
 			return referenceNotFound(subject, ref.Version)
 		}
 
-		if r.bytes += len(v.Literal); len(r.seen) > maxReferences || r.bytes > maxDependencyBytes {
+		r.bytes += len(v.Literal)
+		if len(r.seen) > maxReferences || r.bytes > maxDependencyBytes {
 			return fail(codeInvalidSchema, "Invalid schema: it references more than %d schemas or %d bytes", maxReferences, maxDependencyBytes)
 		}
 

@@ -68,16 +68,18 @@ type candidate struct {
 // must not be soft-deleted, and an empty text stands for the latest version.
 func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candidate, error) {
 	cand := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
-	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
+	importing := c.effectiveMode(subject) == modeImport
+	previous := c.find(subject, latest, false)
 
 	if strings.TrimSpace(req.Text) == "" {
-		if previous == nil || !adding || importing || (req.Metadata == nil && req.RuleSet == nil) {
+		annotatesLatest := adding && !importing && previous != nil && (req.Metadata != nil || req.RuleSet != nil)
+		if !annotatesLatest {
 			return nil, fail(codeInvalidSchema, "Empty schema")
 		}
 		cand.content.Type, cand.content.Text, cand.content.References = previous.Type, previous.Text(), previous.References
 	}
 
-	normalize := c.flag("normalize") || (cand.config.Normalize != nil && *cand.config.Normalize)
+	normalize := c.flag("normalize") || isOn(cand.config.Normalize)
 	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
 	serialized := isSerialized(&cand.content)
 	cand.loose = !importing && (normalize || serialized)
@@ -106,7 +108,8 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 
 // parseCandidate sets the parsed form and the digests of a candidate.
 func (c *call) parseCandidate(req *schemaRequest, cand *candidate, adding, importing bool) error {
-	source, err := c.resolveSource(cand, adding && !importing && !isOff(cand.config.ValidateNewSchemas))
+	onlyLive := adding && !importing && !isOff(cand.config.ValidateNewSchemas)
+	source, err := c.resolveSource(cand, onlyLive)
 	if hasCode(err, codeInvalidSchema) { // a stored schema may have lost a reference
 		cand.dangling = cmp.Or(cand.dangling, err)
 		if adding && c.parseCandidate(req, cand, false, importing) == nil && c.isStored(cand) { // it is only soft-deleted
@@ -123,10 +126,11 @@ func (c *call) parseCandidate(req *schemaRequest, cand *candidate, adding, impor
 	}
 
 	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&cand.content)
-	if req.parsed == nil || source.Type != req.source.Type || source.Text != req.source.Text ||
-		source.SkipMapEntries != req.source.SkipMapEntries || !slices.Equal(source.Dependencies, req.source.Dependencies) {
+	alreadyParsed := req.parsed != nil && source.Type == req.source.Type && source.Text == req.source.Text &&
+		source.SkipMapEntries == req.source.SkipMapEntries && slices.Equal(source.Dependencies, req.source.Dependencies)
+	if !alreadyParsed {
 		if req.parsed, err = parse(c.ctx, source); hasCode(err, codeInvalidSchema) {
-			return c.admit(cand, source, importing, err)
+			return c.acceptInvalid(cand, source, importing, err)
 		} else if err != nil {
 			return err
 		}
@@ -170,10 +174,10 @@ func (k *candidate) inherit(previous *store.Version) {
 	k.content.RuleSet = k.config.DefaultRuleSet.Merge(rules).Merge(k.config.OverrideRuleSet)
 }
 
-// existing returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
+// findExisting returns the highest of versions that is the requested schema, or nil. If literal is true, a version also matches
 // with just the request's own metadata and rules. A version with exactly those is preferred, and then one that differs from them
 // only in versionProperty.
-func (c *call) existing(req *schemaRequest, cand *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
+func (c *call) findExisting(req *schemaRequest, cand *candidate, versions []*store.Version, literal bool) (*store.Version, error) {
 	annotated := slices.ContainsFunc(versions, (*store.Version).Annotated)
 	var renumbered, highest *store.Version
 	pinned := req.Metadata.Property(versionProperty)
@@ -186,9 +190,14 @@ func (c *call) existing(req *schemaRequest, cand *candidate, versions []*store.V
 		if err := c.ctx.Err(); err != nil {
 			return nil, err
 		}
-		if v.Type != cand.content.Type ||
-			(len(cand.content.References) > 0 && !sameReferences(v.References, cand.content.References, cand.loose)) ||
-			(pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number)))) {
+
+		if v.Type != cand.content.Type {
+			continue
+		}
+		if len(cand.content.References) > 0 && !sameReferences(v.References, cand.content.References, cand.loose) {
+			continue
+		}
+		if pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number))) {
 			continue
 		}
 
@@ -197,15 +206,21 @@ func (c *call) existing(req *schemaRequest, cand *candidate, versions []*store.V
 			return nil, err
 		}
 
-		if cand.matches(digests) && (annotatedAs(v, &cand.content) || (literal && annotatedAs(v, &req.Content))) && !c.isShadowed(v, digests) {
-			if !annotated || (identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet)) {
-				return v, nil
-			}
-			if v.Metadata().Property(versionProperty) != pinned && annotatedAs(v, &req.Content) && identical(v.RuleSet(), req.RuleSet) {
-				renumbered = cmp.Or(renumbered, v)
-			}
-			highest = cmp.Or(highest, v)
+		if !cand.matches(digests) {
+			continue
 		}
+		sameAnnotations := annotatedAs(v, &cand.content) || (literal && annotatedAs(v, &req.Content))
+		if !sameAnnotations || c.isShadowed(v, digests) {
+			continue
+		}
+
+		if !annotated || (identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet)) {
+			return v, nil
+		}
+		if v.Metadata().Property(versionProperty) != pinned && annotatedAs(v, &req.Content) && identical(v.RuleSet(), req.RuleSet) {
+			renumbered = cmp.Or(renumbered, v)
+		}
+		highest = cmp.Or(highest, v)
 	}
 	return cmp.Or(renumbered, highest), nil
 }
@@ -262,18 +277,18 @@ func (c *call) findSchema() (any, error) {
 			return nil, err
 		}
 
-		if v, err := c.existing(req, cand, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
+		if v, err := c.findExisting(req, cand, filterDeleted(c.store.Versions(other), c.flag("deleted")), true); err != nil {
 			return nil, err
 		} else if v != nil {
-			return c.render(v, view{subject: true, id: true})
+			return c.render(v, versionFields{subject: true, id: true})
 		}
 	}
 
 	return nil, cmp.Or(invalid, c.notFound(subject, c.flag("deleted"), fail(codeSchemaNotFound, "Schema not found")))
 }
 
-// registered prepares a registration, and returns the version that makes it unnecessary, if there is one.
-func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error) {
+// prepareRegistration prepares a registration, and returns the version that makes it unnecessary, if there is one.
+func (c *call) prepareRegistration(req *schemaRequest) (*candidate, *store.Version, error) {
 	subject, err := c.subject(auth.Write)
 	if err != nil {
 		return nil, nil, err
@@ -301,7 +316,7 @@ func (c *call) registered(req *schemaRequest) (*candidate, *store.Version, error
 
 	config := &cand.config
 	literal := config.DefaultMetadata == nil && config.OverrideMetadata == nil && config.DefaultRuleSet == nil && config.OverrideRuleSet == nil
-	v, err := c.existing(req, cand, versions, literal)
+	v, err := c.findExisting(req, cand, versions, literal)
 	return cand, v, err
 }
 
@@ -312,7 +327,7 @@ func (c *call) register() (any, error) {
 	err := c.read(true, func() error {
 		req, err := c.schemaRequest()
 		if err == nil {
-			_, version, err = c.registered(req)
+			_, version, err = c.prepareRegistration(req)
 		}
 		return err
 	})
@@ -327,7 +342,7 @@ func (c *call) register() (any, error) {
 		return nil, err
 	}
 
-	return c.render(version, view{subject: true, id: true})
+	return c.render(version, versionFields{subject: true, id: true})
 }
 
 // registerNew adds the requested version, unless another request has done so. The caller holds the user's writer slot.
@@ -337,14 +352,14 @@ func (c *call) registerNew() (version *store.Version, err error) {
 		return nil, err
 	}
 
-	if err := c.compute(func() error { return c.rehearse(req) }); err != nil {
+	if err := c.compute(func() error { return c.precompute(req) }); err != nil {
 		return nil, err
 	}
 
 	var cand *candidate
 	var number int32
 	err = c.write(func() (records store.Records, err error) {
-		if cand, version, err = c.registered(req); err != nil || version != nil {
+		if cand, version, err = c.prepareRegistration(req); err != nil || version != nil {
 			return nil, err
 		}
 		records, number, err = c.add(req, cand)
@@ -360,10 +375,10 @@ func (c *call) registerNew() (version *store.Version, err error) {
 	return version, err
 }
 
-// rehearse parses and compares a new schema ahead of time, so that other users do not wait for that behind the topic's only writer.
-func (c *call) rehearse(req *schemaRequest) error {
+// precompute parses and compares a new schema ahead of time, so that other users do not wait for that behind the topic's only writer.
+func (c *call) precompute(req *schemaRequest) error {
 	c.compared = map[comparison][]string{}
-	cand, version, err := c.registered(req)
+	cand, version, err := c.prepareRegistration(req)
 	if err == nil && version == nil && !c.flag("force") && c.effectiveMode(cand.subject) == modeReadWrite {
 		_, _ = c.incompatibilities(cand, filterDeleted(c.store.Versions(cand.subject), false)) // the writer reaches the verdict
 	}
@@ -377,7 +392,8 @@ func (c *call) add(req *schemaRequest, cand *candidate) (records store.Records, 
 		return nil, 0, err
 	}
 
-	all, importing := c.store.Versions(cand.subject), c.effectiveMode(cand.subject) == modeImport
+	all := c.store.Versions(cand.subject)
+	importing := c.effectiveMode(cand.subject) == modeImport
 	number = 1
 	if len(all) > 0 {
 		number = all[len(all)-1].Number + 1

@@ -34,7 +34,8 @@ type route struct {
 func routes() (all []route) {
 	add := func(pattern string, f freshness, handle func(*call) (any, error)) {
 		method, path, _ := strings.Cut(pattern, " ")
-		all = append(all, route{method, strings.FieldsFunc(path, func(r rune) bool { return r == '/' }), f, handle})
+		segments := strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
+		all = append(all, route{method: method, path: segments, freshness: f, handle: handle})
 	}
 	constant := func(v any) func(*call) (any, error) { return func(*call) (any, error) { return v, nil } }
 
@@ -90,17 +91,19 @@ func (c *call) match() (*route, error) {
 	}
 
 	if len(segments) > 2 && segments[0] == "contexts" {
-		c.context, c.prefixed, segments = contextName(segments[1]), true, segments[2:]
+		c.context, c.prefixed = contextName(segments[1]), true
+		segments = segments[2:]
 		if strings.Contains(c.context, ":") {
 			return nil, fail(http.StatusBadRequest, "A context name cannot contain a colon.")
 		}
 	}
 
-	method, status := c.r.Method, http.StatusNotFound
+	method := c.r.Method
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
 
+	status := http.StatusNotFound
 	for i := range c.routes {
 		rt := &c.routes[i]
 		if !slices.EqualFunc(rt.path, segments, func(pattern, segment string) bool { return pattern == segment || pattern == "{}" }) {

@@ -15,8 +15,8 @@ import (
 
 // The routes under /schemas.
 
-// view selects the fields of a version in a response.
-type view struct {
+// versionFields selects the fields of a version in a response.
+type versionFields struct {
 	subject, id bool
 	// literal replaces the stored text, and references the stored references.
 	literal    string
@@ -26,7 +26,7 @@ type view struct {
 }
 
 // appendVersion appends the JSON of a version. It is written by hand so that the stored text is not escaped again.
-func appendVersion(b []byte, version *store.Version, fields view) []byte {
+func appendVersion(b []byte, version *store.Version, fields versionFields) []byte {
 	b = append(slices.Grow(b, len(version.Literal)+len(version.Subject)+200), '{')
 	if fields.subject {
 		b = store.AppendString(append(b, `"subject":`...), version.Subject)
@@ -60,7 +60,7 @@ func appendVersion(b []byte, version *store.Version, fields view) []byte {
 }
 
 // render returns a version as the parameters format and referenceFormat ask.
-func (c *call) render(version *store.Version, fields view) (any, error) {
+func (c *call) render(version *store.Version, fields versionFields) (any, error) {
 	if c.query.Get("format") != "" {
 		text, err := c.formatted(version)
 		if err != nil {
@@ -85,7 +85,8 @@ func (c *call) formatted(version *store.Version) (string, error) {
 	format := c.query.Get("format")
 	serialized := version.Type == schema.Protobuf && format == "serialized"
 	plain := version.Type == schema.Protobuf && format == "ignore_extensions"
-	if resolved := version.Type == schema.Avro && format == "resolved" && len(version.References) > 0; !serialized && !resolved && !plain {
+	resolved := version.Type == schema.Avro && format == "resolved" && len(version.References) > 0
+	if !serialized && !resolved && !plain {
 		return version.Text(), nil
 	}
 
@@ -161,7 +162,7 @@ func (c *call) getByID() (any, error) {
 		return nil, err
 	}
 
-	fields := view{subject: c.query.Has("subject")}
+	fields := versionFields{subject: c.query.Has("subject")}
 	if c.flag("fetchMaxId") {
 		fields.extra = `,"maxId":` + strconv.Itoa(int(c.store.MaxID(store.ContextOf(versions[0].Subject))))
 	}
@@ -229,7 +230,7 @@ func (c *call) getByGUID() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.render(versions[0], view{})
+	return c.render(versions[0], versionFields{})
 }
 
 func (c *call) listIDsOfGUID() (any, error) {
@@ -262,7 +263,8 @@ func (c *call) subjectPrefix(fallback string) func(subject string) bool {
 }
 
 func (c *call) listSchemas() (any, error) {
-	matches, ruleType := c.subjectPrefix(store.DefaultContext), c.query.Get("ruleType")
+	matches := c.subjectPrefix(store.DefaultContext)
+	ruleType := c.query.Get("ruleType")
 	aliases := map[string][]string{}
 	if c.flag("aliases") {
 		aliases = c.store.Aliases()
@@ -290,7 +292,7 @@ func (c *call) listSchemas() (any, error) {
 	return jsonArray(func(yield func([]byte) bool) {
 		var b []byte
 		for _, v := range page(c, found) {
-			fields := view{subject: true, id: true}
+			fields := versionFields{subject: true, id: true}
 			if names := aliases[v.Subject]; len(names) > 0 {
 				fields.extra = `,"aliases":` + string(store.Marshal(names))
 			}

@@ -45,9 +45,12 @@ func invalidSubject(subject string) error {
 // checkName returns an error if nothing may be stored under a subject or context.
 func checkName(scope string) error {
 	context, name := store.Split(scope)
-	if _, inner := store.Split(name); inner != name || len(scope) > maxSubjectBytes || !utf8.ValidString(scope) ||
-		strings.ContainsFunc(scope, unicode.IsControl) || name == "__GLOBAL" || name == "__EMPTY" || name == "*" ||
-		context == store.AnyContext || (context == store.GlobalContext && name != "") {
+	_, inner := store.Split(name)
+	nestedContext := inner != name
+	malformed := len(scope) > maxSubjectBytes || !utf8.ValidString(scope) || strings.ContainsFunc(scope, unicode.IsControl)
+	reservedName := name == "__GLOBAL" || name == "__EMPTY" || name == "*"
+	reservedContext := context == store.AnyContext || (context == store.GlobalContext && name != "")
+	if nestedContext || malformed || reservedName || reservedContext {
 		return invalidSubject(scope)
 	}
 	return nil
@@ -137,10 +140,12 @@ func (c *call) pathVersion(includeDeleted bool) (*store.Version, error) {
 }
 
 func (c *call) listSubjects() (any, error) {
-	matches, all, onlyDeleted := c.subjectPrefix(store.AnyContext), c.flag("deleted"), c.flag("deletedOnly")
+	matches := c.subjectPrefix(store.AnyContext)
+	all, onlyDeleted := c.flag("deleted"), c.flag("deletedOnly")
 	return page(c, slices.DeleteFunc(c.store.Subjects(), func(subject string) bool {
 		deleted := c.find(subject, latest, false) == nil
-		return !matches(subject) || (onlyDeleted && !deleted) || (!onlyDeleted && !all && deleted) || !c.canSee(subject)
+		wanted := deleted == onlyDeleted || (deleted && all)
+		return !matches(subject) || !wanted || !c.canSee(subject)
 	})), nil
 }
 
@@ -171,7 +176,7 @@ func (c *call) getVersion() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.render(v, view{subject: true, id: true})
+	return c.render(v, versionFields{subject: true, id: true})
 }
 
 func (c *call) getVersionText() (any, error) {
@@ -215,7 +220,7 @@ func (c *call) findByMetadata() (any, error) {
 			matches = ok && value == values[i]
 		}
 		if matches {
-			return c.render(v, view{subject: true, id: true})
+			return c.render(v, versionFields{subject: true, id: true})
 		}
 	}
 	return nil, c.notFound(subject, c.flag("deleted"), fail(codeSchemaNotFound, "Schema not found"))

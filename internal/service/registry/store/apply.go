@@ -228,7 +228,8 @@ func (s *Store) softDelete(subject string, last int32) {
 		if v.Number <= last && !v.Deleted {
 			// Versions are immutable, because readers hold them without the lock.
 			deleted := *v
-			deleted.Deleted, versions[i] = true, &deleted
+			deleted.Deleted = true
+			versions[i] = &deleted
 			s.unindex(v)
 			s.index(&deleted)
 			s.subjects[subject] = versions

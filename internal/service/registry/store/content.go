@@ -209,8 +209,10 @@ func (s *RuleSet) Merge(over *RuleSet) *RuleSet {
 	}
 
 	out := &RuleSet{
-		merge(s.MigrationRules, over.MigrationRules), merge(s.DomainRules, over.DomainRules), merge(s.EncodingRules, over.EncodingRules),
-		over.EnableAt,
+		MigrationRules: merge(s.MigrationRules, over.MigrationRules),
+		DomainRules:    merge(s.DomainRules, over.DomainRules),
+		EncodingRules:  merge(s.EncodingRules, over.EncodingRules),
+		EnableAt:       over.EnableAt,
 	}
 	if out.EnableAt == "" {
 		out.EnableAt = s.EnableAt

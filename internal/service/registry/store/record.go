@@ -81,8 +81,9 @@ func (k key) append(b []byte) []byte {
 
 // parseObject validates a JSON object. Loading uses gjson, because encoding/json is several times slower.
 func parseObject(text string) (gjson.Result, error) {
-	if (len(text) > maxDepth && strings.Count(text, "[")+strings.Count(text, "{") > maxDepth && !json.Valid([]byte(text))) ||
-		!gjson.Valid(text) {
+	// Unlike gjson, encoding/json limits the depth, so it checks the few texts that could be too deep first.
+	mayBeDeep := len(text) > maxDepth && strings.Count(text, "[")+strings.Count(text, "{") > maxDepth
+	if (mayBeDeep && !json.Valid([]byte(text))) || !gjson.Valid(text) {
 		return gjson.Result{}, errMalformed
 	}
 

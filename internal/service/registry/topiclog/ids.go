@@ -17,10 +17,10 @@ import (
 // checkpointPause is the least time between two checkpoints in the background, each of which writes to the metadata log.
 const checkpointPause = time.Second
 
-// RefusedError is the reason why an ID cannot be reserved.
-type RefusedError string
+// RejectedError is the reason why an ID cannot be reserved.
+type RejectedError string
 
-func (e RefusedError) Error() string { return string(e) }
+func (e RejectedError) Error() string { return string(e) }
 
 // call makes one attempt to run an Admin operation. It prefers the partition's leader, which is known to respond.
 func call[T any](ctx context.Context, l *Log, leader int32, operation string, arguments any) (*T, error) {
@@ -52,7 +52,7 @@ func callController[T any](ctx context.Context, l *Log, operation string, argume
 	})
 
 	if rejection, ok := errors.AsType[*wire.Error](err); ok && errors.Is(rejection, wire.PolicyViolation) {
-		return nil, RefusedError(rejection.Error())
+		return nil, RejectedError(rejection.Error())
 	}
 	return result, err
 }
@@ -83,15 +83,15 @@ func (l *Log) Reserve(ctx context.Context, req adminapi.SchemaReservation) (int3
 			return req.ID, nil
 		}
 		if req.Highest == math.MaxInt32 {
-			return 0, RefusedError("Context " + req.Context + " has used up its schema IDs.")
+			return 0, RejectedError("Context " + req.Context + " has used up its schema IDs.")
 		}
 		return max(req.Highest, state.cluster.Floor) + 1, nil
 	}
 
 	// A write that has lost to another node keeps its ID, so that contention leaves no gaps.
 	previous := &l.reserved
-	if req.ID == 0 && previous.ID > 0 && previous.Context == req.Context && previous.Fingerprint == req.Fingerprint &&
-		!l.machine.HasID(previous.Context, previous.ID) {
+	sameSchema := previous.ID > 0 && previous.Context == req.Context && previous.Fingerprint == req.Fingerprint
+	if req.ID == 0 && sameSchema && !l.machine.HasID(previous.Context, previous.ID) {
 		return previous.ID, nil
 	}
 
@@ -130,9 +130,9 @@ func (l *Log) keepCheckpoint() {
 		}
 
 		state := l.snapshot()
+		neverWritten := state.settled.EndOffset == 0 && state.cluster.EndOffset == 0
 		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
-		if !state.cluster.Reserves || state.cluster.Mirrored || state.settled == done ||
-			(state.settled.EndOffset == 0 && state.cluster.EndOffset == 0) {
+		if !state.cluster.Reserves || state.cluster.Mirrored || state.settled == done || neverWritten {
 			continue
 		}
 
@@ -165,7 +165,7 @@ func (l *Log) checkpoint(ctx context.Context, state *view, acceptLoss bool) erro
 		ids.SchemaTopic = topic
 		_, err := callController[struct{}](ctx, l, adminapi.SchemaRecordOperation, ids)
 		// A context that is rejected cannot get new IDs either, so it needs no protection.
-		if _, rejected := errors.AsType[RefusedError](err); err != nil && !rejected {
+		if _, rejected := errors.AsType[RejectedError](err); err != nil && !rejected {
 			return err
 		}
 	}

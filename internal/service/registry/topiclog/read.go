@@ -151,7 +151,8 @@ func (l *Log) fetch(ctx context.Context, client *kgo.Client, v *view, wait time.
 	defer cancel()
 	r := rangeread.Reader{Topic: fixedLeader{client, v.leader}, Name: l.o.Topic, ID: v.id, MaxBytes: maxBytes, MaxWait: wait}
 	r.Decode = decodeSome
-	return r.Poll(ctx, []rangeread.Position{{Offset: v.position, Epochs: &rangeread.Epochs{Leader: v.leaderEpoch, LastRecord: v.epoch}}})[0]
+	from := rangeread.Position{Offset: v.position, Epochs: &rangeread.Epochs{Leader: v.leaderEpoch, LastRecord: v.epoch}}
+	return r.Poll(ctx, []rangeread.Position{from})[0]
 }
 
 // maxDecodedBytes limits the records that are decoded at once. A response can decompress to a thousand times its size, and may be
@@ -162,7 +163,9 @@ const maxDecodedBytes = 16 << 20
 func decodeSome(opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition) (all kgo.FetchPartition, next int64) {
 	// A batch starts with its base offset and the length of what follows. The last batch of a response may be cut off.
 	const lengthAt, lengthEnd = 8, 12
-	one, decompressor, decoded := *resp, kgo.DefaultDecompressor(), 0
+	one := *resp // the response with a single batch
+	decompressor := kgo.DefaultDecompressor()
+	decoded := 0
 
 	for rest := resp.RecordBatches; len(rest) >= lengthEnd && decoded < maxDecodedBytes && all.Err == nil; {
 		size := min(lengthEnd+int(binary.BigEndian.Uint32(rest[lengthAt:])), len(rest))

@@ -59,7 +59,8 @@ func (l *Log) observeLocked(record *kgo.Record) {
 
 	ours := string(record.Headers[0].Value) == l.pending.token
 	// A write's producer ID and epoch encode the offset for which it was meant.
-	if record.Offset != (record.ProducerID-firstProducerID)*epochsPerProducer+int64(record.ProducerEpoch) {
+	intendedOffset := (record.ProducerID-firstProducerID)*epochsPerProducer + int64(record.ProducerEpoch)
+	if record.Offset != intendedOffset {
 		state.owned = false // another program's record came first, and the writer had not seen it
 		l.pending.late = l.pending.late || ours
 		return
@@ -105,7 +106,9 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 		}
 
 		// needed stays set if this function is called again, as it is after a missing topic has been created.
-		if needed = needed || state.readOnly(l.o.Topic) != ""; !needed || (state.exists && state.owned && !state.trimmed) {
+		needed = needed || state.readOnly(l.o.Topic) != ""
+		alreadyOurs := state.exists && state.owned && !state.trimmed
+		if !needed || alreadyOurs {
 			return nil, nil
 		}
 

@@ -214,7 +214,8 @@ func (c *check) visit(state *part, index int32, data, header []byte) {
 		if len(c.unknown) > maxLookups {
 			return
 		}
-		i, c.unknown = len(c.unknown), append(c.unknown, unknownUsage{usage: use})
+		i = len(c.unknown)
+		c.unknown = append(c.unknown, unknownUsage{usage: use})
 	}
 	if o := &c.unknown[i]; len(o.records) < maxRecordErrors {
 		o.records = append(o.records, index)
@@ -298,7 +299,8 @@ func (c *check) resolve(ctx context.Context, use usage) (reason string, err erro
 		return subject
 	})
 
-	switch prefix := fmt.Sprintf("Schema %s of the record's %s", use.id, partName(use.key)); {
+	prefix := fmt.Sprintf("Schema %s of the record's %s", use.id, partName(use.key))
+	switch {
 	case err != nil:
 		return "", err
 	case s == nil && strategy == schema.TopicName:
