@@ -136,7 +136,8 @@ func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, erro
 
 // makeRoom creates the caches, or empties them if they are too large. A single entry is kept, whatever its size.
 func (ds *decoders) makeRoom() {
-	if ds.lookups == nil || (ds.bytes > ds.maxBytes && len(ds.lookups)+len(ds.envelopes) > 1) {
+	tooLarge := ds.bytes > ds.maxBytes && len(ds.lookups)+len(ds.envelopes) > 1
+	if ds.lookups == nil || tooLarge {
 		ds.lookups, ds.envelopes, ds.bytes = map[schema.ID]*lookup{}, map[string]*decoder{}, 0
 	}
 }
@@ -152,7 +153,7 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 	defer ds.addWait(time.Now())
 	client, err := ds.registry()
 	if client != nil && err == nil {
-		_, err = askTwice(sr.WithParams(ctx, sr.ShowDeleted), ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
+		_, err = requestTwice(sr.WithParams(ctx, sr.ShowDeleted), ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
 			return client.Version(ctx, client.own, schemaclient.Latest)
 		})
 	}
@@ -218,7 +219,7 @@ func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, err
 
 // fetchSchema returns a registryError unless the failure is due to the ID, which any producer can choose.
 func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema.ID) (source schema.Source, _ error) {
-	definition, err := askTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
+	definition, err := requestTwice(ctx, ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
 		return client.definition(ctx, id)
 	})
 	// A rejection is due to the ID only if the same kind of lookup works for the topic's own schema.
@@ -229,7 +230,7 @@ func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema
 	}
 
 	if err == nil { // references may be in any subject, because registering one requires access to it
-		source, err = askTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
+		source, err = requestTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
 			return client.Resolve(ctx, definition, !client.secured)
 		})
 	}
@@ -240,8 +241,8 @@ func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema
 	return source, err
 }
 
-// askTwice repeats a failed request, no earlier than settled, because the server may not have caught up with the producer's.
-func askTwice[T any](ctx context.Context, settled time.Time, send func(context.Context) (T, error)) (T, error) {
+// requestTwice repeats a failed request, no earlier than settled, because the server may not have caught up with the producer's.
+func requestTwice[T any](ctx context.Context, settled time.Time, send func(context.Context) (T, error)) (T, error) {
 	result, err := send(ctx)
 	if err == nil {
 		return result, nil

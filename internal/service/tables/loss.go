@@ -29,6 +29,8 @@ func (p *progress) checkLoss(ctx context.Context, s *source) {
 	for _, o := range offsets[s.name] {
 		p.LossUnknown = p.LossUnknown || o.Err != nil
 		earlierVersion := o.Metadata == "" && o.LeaderEpoch >= 0 // the tools for resetting offsets set no epoch
-		p.Lost = p.Lost || (o.At > 0 && (o.Metadata == s.mark() || earlierVersion))
+		if o.At > 0 && (o.Metadata == s.mark() || earlierVersion) {
+			p.Lost = true
+		}
 	}
 }

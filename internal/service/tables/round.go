@@ -92,7 +92,12 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	// Keys and values each have a cache of schemas, and share the memory for them.
 	schemas := func(forKeys bool) *decoders {
 		registry := sync.OnceValues(func() (*subjects, error) { return r.w.subjectsOf(ctx, topic, forKeys) })
-		return &decoders{registry: registry, forKeys: forKeys, maxBytes: int(r.w.limits.schemas / 2), settled: time.Now().Add(r.w.o.RegistryLag)}
+		return &decoders{
+			registry: registry,
+			forKeys:  forKeys,
+			maxBytes: int(r.w.limits.schemas / 2),
+			settled:  time.Now().Add(r.w.o.RegistryLag),
+		}
 	}
 	if r.rows, err = newRows(r.table, r.progress, r.w.limits, schemas(true), schemas(false), r.rawJSON); err != nil {
 		return err
@@ -169,7 +174,8 @@ func (r *round) readPartitions(ctx context.Context) error {
 		fetched := r.source.read(ctx, partition, r.progress.Positions[partition], r.ends[partition])
 		// A reverted disk can reuse a leader epoch, so each partition's last copied record is compared once in a round.
 		if fetched.Err == nil && !fetched.PastEnd && !verified[partition] {
-			fetched.Err, verified[partition] = r.source.verify(ctx, partition, r.progress), true
+			fetched.Err = r.source.verify(ctx, partition, r.progress)
+			verified[partition] = true
 		}
 		if errors.Is(fetched.Err, rangeread.ErrDeleted) {
 			r.progress.skipTo(partition, fetched.Next)

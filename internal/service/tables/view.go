@@ -76,8 +76,8 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, st
 	warn(state.RawJSONRows > 0, "Some JSON has no columns. In those rows, only tombstones delete keys, and Debezium's op='d' and "+
 		"flattened deletes do not.")
 	warn(state.JSONColumns && !state.JSONTombstones,
-		"An earlier build has copied JSON, and did not treat the value null or a null payload as a "+
-			"tombstone. The view may still show keys that were deleted in that way, as by Debezium's ExtractNewRecordState.")
+		"An earlier build has copied JSON, and did not treat the value null or a null payload as a tombstone. "+
+			"The view may still show keys that were deleted in that way, as by Debezium's ExtractNewRecordState.")
 	warn(view.errorRows, "The table has error rows, so values may be null, and changes may be missed. See the column kafka_error.")
 	warn(!state.Tracked, "Rows of an earlier build may lack kafka_key_text and kafka_tombstone. Their keys are compared as bytes, their "+
 		"JSON has no columns and deletes no keys, and those without any data count as tombstones.")
@@ -146,7 +146,9 @@ func (t viewSource) query(j *joiner) string {
 		}
 	}
 
-	records, key, live := "records", kafka("kafka_key_text"), kafka("kafka_tombstone")+" IS NOT TRUE"
+	records := "records"
+	key := kafka("kafka_key_text")
+	live := kafka("kafka_tombstone") + " IS NOT TRUE"
 	if t.oldRows || key == "NULL" { // an old row borrows the text of a row with the same key bytes, and is a tombstone if it has no data
 		text := taken.claim("known_key")
 		records = fmt.Sprintf("(SELECT *, coalesce(%s, max(%[1]s) OVER (PARTITION BY %s)) AS %s FROM records)", key, kafka("kafka_key"), text)
@@ -158,12 +160,14 @@ func (t viewSource) query(j *joiner) string {
 	op, after := t.debezium()
 	tie := kafka("kafka_partition")
 	for _, c := range t.fields {
-		switch field, _ := c.Origin(); {
+		field, _ := c.Origin()
+		isMicroseconds := (op != nil && c.Name == "ts_us") || c.Name == "__ts_us"
+		switch {
 		case op != nil && c.ID == op.ID, field == "__op": // Debezium's ExtractNewRecordState adds the underscores
 			live += " AND CAST(" + j.identifier(c.Name) + " AS STRING) IS DISTINCT FROM 'd'"
 		case field == "__deleted":
 			live += " AND CAST(" + j.identifier(c.Name) + " AS STRING) IS DISTINCT FROM 'true'"
-		case ((op != nil && c.Name == "ts_us") || c.Name == "__ts_us") && !c.Type.IsNested(): // a key can move within a millisecond
+		case isMicroseconds && !c.Type.IsNested(): // a key can move within a millisecond
 			tie = j.identifier(c.Name)
 		}
 	}

@@ -29,13 +29,13 @@ const (
 	tableUsable                       // tidy it, report and maintain it
 )
 
-// upkeep is the work that is due after a round.
-type upkeep int
+// dueWork is the work that is due after a round.
+type dueWork int
 
 const (
-	noUpkeep    upkeep = iota
-	afterCommit        // publish the offsets and merge files
-	fullCleanup        // also apply the retention and collect garbage
+	nothingDue  dueWork = iota
+	afterCommit         // publish the offsets and merge files
+	fullCleanup         // also apply the retention and collect garbage
 )
 
 // visit runs a round and the maintenance that is due, and schedules the next visit.
@@ -45,7 +45,7 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 	r := &round{w: w, rawJSON: topic.RawJSON, paused: j.paused, busyTime: min(maxBusyTime/4+j.took, maxBusyTime)}
 	err := w.connect()
 	if err == nil {
-		err = w.contain(func() error { return r.run(ctx, topic.Name) })
+		err = w.catchPanic(func() error { return r.run(ctx, topic.Name) })
 	}
 	r.rows, r.change = nil, nil // maintenance needs the memory
 
@@ -65,9 +65,9 @@ func (w *Writer) visit(ctx context.Context, j *job, topic Topic) {
 		return
 	}
 
-	due := j.dueUpkeep(r.table, topic, began)
+	due := j.workDue(r.table, topic, began)
 	switch due {
-	case noUpkeep:
+	case nothingDue:
 		return
 	case fullCleanup:
 		j.cleanupDue, j.retention = began.Add(cleanupInterval), topic.Retention
@@ -92,20 +92,20 @@ func (w *Writer) outcomeOf(ctx context.Context, r *round, topic Topic, err error
 	return tableUsable
 }
 
-// dueUpkeep returns the work that is due. A change of the retention takes effect at once.
-func (j *job) dueUpkeep(t *iceberg.Table, topic Topic, now time.Time) upkeep {
+// workDue returns the work that is due. A change of the retention takes effect at once.
+func (j *job) workDue(t *iceberg.Table, topic Topic, now time.Time) dueWork {
 	switch {
 	case !now.Before(j.cleanupDue), topic.Retention != j.retention:
 		return fullCleanup
 	case t.Properties[progressProperty] != j.published:
 		return afterCommit
 	}
-	return noUpkeep
+	return nothingDue
 }
 
-// contain turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
+// catchPanic turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
 // table's writer. Continuing is safe, because a visit shares no state with the next.
-func (w *Writer) contain(f func() error) (err error) {
+func (w *Writer) catchPanic(f func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			w.o.Log.Error("BUG: the table writer panicked", "cause", cause, "stack", string(debug.Stack()))
@@ -129,7 +129,8 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 	}
 
 	_, paused := errors.AsType[pausedError](err)
-	switch _, blocked := errors.AsType[blockedError](err); {
+	_, blocked := errors.AsType[blockedError](err)
+	switch {
 	case blocked:
 		status.State, status.Problem, status.Lag = adminapi.TableBlocked, err.Error(), -1
 	case paused:
@@ -145,7 +146,9 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 		j.fresh = began
 	}
 
-	if (status.Problem != "" && status.State != before.State) || (paused && status.Problem != before.Problem) {
+	newFailure := status.Problem != "" && status.State != before.State
+	newPause := paused && status.Problem != before.Problem
+	if newFailure || newPause {
 		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
 	} else if status.Problem == "" && before.Problem != "" {
 		w.o.Log.Info("Records are being copied to the table again", "topic", status.Topic)
@@ -175,7 +178,7 @@ func (w *Writer) schedule(j *job, state adminapi.TableState, began time.Time, un
 }
 
 // publish copies the committed offsets to the group. The table does not depend on that, so a failure is only logged, now and then.
-func (w *Writer) publish(ctx context.Context, j *job, r *round, due upkeep) {
+func (w *Writer) publish(ctx context.Context, j *job, r *round, due dueWork) {
 	p, err := progressOf(r.table)
 	if err == nil {
 		err = r.source.publish(ctx, p)
@@ -192,7 +195,7 @@ func (w *Writer) publish(ctx context.Context, j *job, r *round, due upkeep) {
 var errInterrupted = errors.New("maintenance was interrupted")
 
 // maintain runs the maintenance that is due, and records its outcome in the table's status.
-func (w *Writer) maintain(ctx context.Context, j *job, table *iceberg.Table, due upkeep) {
+func (w *Writer) maintain(ctx context.Context, j *job, table *iceberg.Table, due dueWork) {
 	table, err := w.runMaintenance(ctx, j, table, due)
 	if errors.Is(err, errInterrupted) {
 		j.cleanupDue = time.Time{} // the zero time makes the next visit clean up
@@ -225,7 +228,7 @@ const (
 	failedAgain                           // a problem for the operator
 )
 
-func (j *job) maintenanceOutcome(due upkeep, err error) maintenanceOutcome {
+func (j *job) maintenanceOutcome(due dueWork, err error) maintenanceOutcome {
 	switch {
 	case err != nil && j.maintenanceFailed:
 		return failedAgain
@@ -239,7 +242,7 @@ func (j *job) maintenanceOutcome(due upkeep, err error) maintenanceOutcome {
 
 // runMaintenance returns the latest version of the table and the first error. It runs each step even if another has failed, so that a
 // file that cannot be merged does not let snapshots pile up.
-func (w *Writer) runMaintenance(ctx context.Context, j *job, table *iceberg.Table, due upkeep) (*iceberg.Table, error) {
+func (w *Writer) runMaintenance(ctx context.Context, j *job, table *iceberg.Table, due dueWork) (*iceberg.Table, error) {
 	m := maintenance{retention: j.retention, limits: w.limits}
 	steps := []func(context.Context, *iceberg.Table) (*iceberg.Table, error){m.merge}
 	if due == fullCleanup {
@@ -249,7 +252,7 @@ func (w *Writer) runMaintenance(ctx context.Context, j *job, table *iceberg.Tabl
 	var failure error
 	for _, step := range steps {
 		var next *iceberg.Table
-		err := w.contain(func() (err error) {
+		err := w.catchPanic(func() (err error) {
 			next, err = step(ctx, table)
 			return err
 		})

@@ -236,7 +236,8 @@ func (w *Writer) Flush() error {
 
 // writeColumn passes one column's values for some whole rows to the library, and accounts for them.
 func (w *Writer) writeColumn(index int, values []parquet.Value) error {
-	data, rowStart, longest := 0, 0, w.longest[index]
+	var data, rowStart int
+	longest := w.longest[index]
 	for i, v := range values {
 		if v.Kind() == parquet.ByteArray {
 			data += len(v.ByteArray())

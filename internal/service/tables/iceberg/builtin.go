@@ -162,7 +162,8 @@ func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 
 // apply returns the metadata that results from a change.
 func (c *Change) apply() Metadata {
-	next, s := c.base.Metadata, c.snapshot
+	next := c.base.Metadata
+	snapshot := c.snapshot
 	next.Properties = map[string]string{}
 	maps.Copy(next.Properties, c.base.Properties)
 	maps.Copy(next.Properties, c.Properties)
@@ -173,9 +174,11 @@ func (c *Change) apply() Metadata {
 
 	next.Refs = map[string]ref{}
 	maps.Copy(next.Refs, c.base.Refs)
-	next.Refs[mainBranch] = ref{SnapshotID: s.ID, Type: "branch"}
-	next.CurrentSnapshotID, next.LastSequenceNumber, next.LastUpdatedMs = s.ID, s.SequenceNumber, s.TimestampMs
-	next.Snapshots = append(slices.Clone(next.Snapshots), s)
+	next.Refs[mainBranch] = ref{SnapshotID: snapshot.ID, Type: "branch"}
+	next.CurrentSnapshotID = snapshot.ID
+	next.LastSequenceNumber = snapshot.SequenceNumber
+	next.LastUpdatedMs = snapshot.TimestampMs
+	next.Snapshots = append(slices.Clone(next.Snapshots), snapshot)
 	next.Snapshots = slices.DeleteFunc(next.Snapshots, func(s Snapshot) bool { return slices.Contains(c.expired, s.ID) })
 
 	// A history with a hole would answer a query about that time with an earlier snapshot.
@@ -186,11 +189,12 @@ func (c *Change) apply() Metadata {
 			next.SnapshotLog = nil
 		}
 	}
-	next.SnapshotLog = append(next.SnapshotLog, logEntry{TimestampMs: s.TimestampMs, SnapshotID: s.ID})
+	next.SnapshotLog = append(next.SnapshotLog, logEntry{TimestampMs: snapshot.TimestampMs, SnapshotID: snapshot.ID})
+
 	next.MetadataLog = append(slices.Clone(next.MetadataLog),
 		logEntry{TimestampMs: c.base.LastUpdatedMs, MetadataFile: c.base.MetadataLocation})
 	// An entry leaves the log once its successor is older than Grace. Tidy then deletes its file.
-	for len(next.MetadataLog) > 1 && s.TimestampMs-next.MetadataLog[1].TimestampMs > Grace.Milliseconds() {
+	for len(next.MetadataLog) > 1 && snapshot.TimestampMs-next.MetadataLog[1].TimestampMs > Grace.Milliseconds() {
 		next.MetadataLog = next.MetadataLog[1:]
 	}
 	return next

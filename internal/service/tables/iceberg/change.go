@@ -59,12 +59,12 @@ func (t *Table) Begin(ctx context.Context) (*Change, error) {
 // Rewritable returns the manifests that Rewrite can replace: those of unpartitioned data files.
 func (c *Change) Rewritable() []Manifest {
 	spec := c.base.unpartitionedSpec()
-	return slices.DeleteFunc(slices.Clone(c.manifests), func(m Manifest) bool { return m.Content != 0 || m.SpecID != spec })
+	return slices.DeleteFunc(slices.Clone(c.manifests), func(m Manifest) bool { return m.Content != dataContent || m.SpecID != spec })
 }
 
 // HasDeleteFiles reports whether another engine has marked rows as deleted. Moving such rows would bring them back.
 func (c *Change) HasDeleteFiles() bool {
-	return slices.ContainsFunc(c.manifests, func(m Manifest) bool { return m.Content != 0 })
+	return slices.ContainsFunc(c.manifests, func(m Manifest) bool { return m.Content != dataContent })
 }
 
 // WriteData stores a data file whose name ends with a label, and returns its entry for Rewrite.
@@ -151,7 +151,7 @@ func (c *Change) summarize(operation Operation) map[string]string {
 	c.counts["total-files-size"] = max(parent.Count("total-files-size")+c.counts["added-files-size"]-c.counts["removed-files-size"], 0)
 	c.counts["total-data-files"], c.counts["total-records"] = 0, 0
 	for _, m := range c.manifests {
-		if m.Content == 0 {
+		if m.Content == dataContent {
 			c.counts["total-data-files"] += int64(m.Files())
 			c.counts["total-records"] += m.AddedRows + m.ExistingRows
 		}

@@ -60,6 +60,9 @@ type partitionSummary struct {
 	Upper        *[]byte `avro:"upper_bound"`
 }
 
+// dataContent is the Content of a manifest of data files.
+const dataContent = 0
+
 // The values of Entry.Status.
 const (
 	statusExisting = iota
@@ -110,7 +113,7 @@ func (t *Table) Manifests(ctx context.Context, snapshot Snapshot) ([]Manifest, e
 	// An Avro file that is truncated after a block is still valid. A commit based on it would permanently drop files.
 	var files int64
 	for _, m := range manifests {
-		if m.Content == 0 {
+		if m.Content == dataContent {
 			files += int64(m.Files())
 		}
 	}

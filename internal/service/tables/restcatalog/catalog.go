@@ -56,7 +56,13 @@ func Listen(ctx context.Context, address web.Address, warehouse Warehouse, names
 }
 
 func newHandler(ctx context.Context, warehouse Warehouse, namespace string, o registry.Options) http.Handler {
-	k := &catalog{o, warehouse, namespace, registry.NewGate(ctx, "Table Catalog", o), fair.NewSemaphore[string](maxLoads, maxLoads/2)}
+	k := &catalog{
+		o:         o,
+		warehouse: warehouse,
+		namespace: namespace,
+		gate:      registry.NewGate(ctx, "Table Catalog", o),
+		loads:     fair.NewSemaphore[string](maxLoads, maxLoads/2),
+	}
 
 	mux := http.NewServeMux()
 	var endpoints []string
