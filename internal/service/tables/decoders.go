@@ -32,7 +32,7 @@ type registryError struct{ error }
 // decoders finds the schemas of one round's values, or of its keys. It bypasses the client's cache, which may remember an ID as
 // unknown from before the record was written.
 type decoders struct {
-	registry func() (*subjects, error)
+	registry func() (subjects, error)
 	forKeys  bool
 	lookups  map[schema.ID]*lookup
 	// envelopes is indexed by the text of a Kafka Connect schema.
@@ -152,7 +152,8 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 
 	defer ds.addWait(time.Now())
 	client, err := ds.registry()
-	if client != nil && err == nil {
+	hasRegistry := client.access != noSubjects
+	if hasRegistry && err == nil {
 		_, err = requestTwice(sr.WithParams(ctx, sr.ShowDeleted), ds.settled, func(ctx context.Context) (schemaclient.Definition, error) {
 			return client.Version(ctx, client.own, schemaclient.Latest)
 		})
@@ -162,7 +163,7 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 		return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
 	}
 
-	ds.subject = new(client != nil && (err == nil || (ds.forKeys && client.shared)))
+	ds.subject = new(hasRegistry && (err == nil || (ds.forKeys && client.shared)))
 	return *ds.subject, nil
 }
 
@@ -201,11 +202,11 @@ func (ds *decoders) load(ctx context.Context, id schema.ID) (*schema.Schema, err
 	if err != nil {
 		return nil, registryError{err}
 	}
-	if client == nil {
-		return nil, errors.New("no schema registry is configured")
+	if client.access == noSubjects {
+		return nil, errNoRegistry
 	}
 
-	source, err := ds.fetchSchema(ctx, client, id)
+	source, err := ds.fetchSchema(ctx, &client, id)
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +232,7 @@ func (ds *decoders) fetchSchema(ctx context.Context, client *subjects, id schema
 
 	if err == nil { // references may be in any subject, because registering one requires access to it
 		source, err = requestTwice(ctx, ds.settled, func(ctx context.Context) (schema.Source, error) {
-			return client.Resolve(ctx, definition, !client.secured)
+			return client.Resolve(ctx, definition, client.allowAliases)
 		})
 	}
 

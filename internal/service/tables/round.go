@@ -91,7 +91,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	r.source.reads.RecordBytes = r.w.limits.row
 	// Keys and values each have a cache of schemas, and share the memory for them.
 	schemas := func(forKeys bool) *decoders {
-		registry := sync.OnceValues(func() (*subjects, error) { return r.w.subjectsOf(ctx, topic, forKeys) })
+		registry := sync.OnceValues(func() (subjects, error) { return r.w.subjectsOf(ctx, topic, forKeys) })
 		return &decoders{
 			registry: registry,
 			forKeys:  forKeys,

@@ -15,40 +15,75 @@ import (
 // errForeignSchema becomes part of a row, so it must not name the schema's subjects.
 var errForeignSchema = errors.New("it is registered neither under the topic's subjects nor under one in tables.shared.subjects")
 
+var errNoRegistry = errors.New("no schema registry is configured")
+
+// subjectAccess says from which subjects a table may take schemas.
+type subjectAccess int
+
+const (
+	// noSubjects allows no schema, and no request: there is no client. It is the state of a writer without a registry.
+	noSubjects subjectAccess = iota
+	// listedSubjects allows the schemas that are registered under a subject that matches subjects.listed.
+	listedSubjects
+	// allSubjects allows any schema that the writer can read. It applies to the values on a cluster that is not secured.
+	allSubjects
+)
+
 // subjects is the part of a registry that one table may use. A producer can name any ID, and the writer's own permissions cover the
-// schemas of all its tables.
+// schemas of all its tables. The zero value allows nothing.
 type subjects struct {
 	*schemaclient.Client
-	own     string   // the topic's subject for values, or for keys
-	allowed []string // patterns for config.MatchesTopic; nil allows all
-	secured bool
-	shared  bool // tables.shared.subjects is set
+	access subjectAccess
+	own    string   // the topic's subject for values, or for keys
+	listed []string // patterns for config.MatchesTopic, if access is listedSubjects
+	shared bool     // tables.shared.subjects is set
+	// allowAliases lets a reference lead through an alias. That is unsafe on a secured cluster, because the owner of a referenced
+	// subject can turn it into an alias after the registry has authorized the reference.
+	allowAliases bool
 }
 
-// subjectsOf returns nil if there is no registry. Keys are restricted on any cluster, because a binary number can look like any ID.
-func (w *Writer) subjectsOf(ctx context.Context, topic string, forKeys bool) (*subjects, error) {
+// subjectsOf returns what a table may use for its values or its keys. That is noSubjects if there is no registry, and after an error.
+func (w *Writer) subjectsOf(ctx context.Context, topic string, forKeys bool) (subjects, error) {
 	client, err := w.o.Registry()
-	if client == nil || err != nil {
-		return nil, err
+	if err != nil {
+		return subjects{}, err
 	}
-	s := &subjects{Client: client, own: schema.TopicSubject(topic, forKeys), shared: len(w.o.SharedSubjects) > 0}
-	s.secured, err = w.o.Secured(ctx, w.client)
-	if s.secured || forKeys {
-		s.allowed = append([]string{s.own, schema.TopicSubject(topic, true)}, w.o.SharedSubjects...)
+	if client == nil {
+		return subjects{access: noSubjects}, nil
 	}
-	return s, err
+	secured, err := w.o.Secured(ctx, w.client)
+	if err != nil {
+		return subjects{}, err
+	}
+
+	s := subjects{Client: client, own: schema.TopicSubject(topic, forKeys), shared: len(w.o.SharedSubjects) > 0, allowAliases: !secured}
+	// Keys are restricted on any cluster, because a binary number can look like any ID.
+	if secured || forKeys {
+		s.access = listedSubjects
+		s.listed = append([]string{s.own, schema.TopicSubject(topic, true)}, w.o.SharedSubjects...)
+	} else {
+		s.access = allSubjects
+	}
+	return s, nil
 }
 
-// definition returns the schema with an ID or a GUID, or errForeignSchema.
-func (s *subjects) definition(ctx context.Context, id schema.ID) (found schemaclient.Definition, err error) {
-	if s.allowed == nil {
+// definition returns the schema with an ID or a GUID if s.access allows it. Otherwise, the error is errForeignSchema or errNoRegistry.
+func (s *subjects) definition(ctx context.Context, id schema.ID) (schemaclient.Definition, error) {
+	switch s.access {
+	case allSubjects:
 		return s.Definition(ctx, id, s.own)
+	case listedSubjects:
+		return s.listedDefinition(ctx, id)
 	}
+	return schemaclient.Definition{}, errNoRegistry
+}
 
+// listedDefinition is definition for listedSubjects.
+func (s *subjects) listedDefinition(ctx context.Context, id schema.ID) (found schemaclient.Definition, err error) {
 	if !id.IsGUID() {
-		found, err = s.allowedDefinition(ctx, id, s.own)
+		found, err = s.listedDefinitionIn(ctx, id, s.own)
 		if schemaclient.IsNotFound(err) { // the record may use another subject name strategy
-			return s.allowedDefinition(ctx, id, "")
+			return s.listedDefinitionIn(ctx, id, "")
 		}
 		return found, err
 	}
@@ -62,7 +97,7 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (found schemacl
 	}
 
 	for _, in := range ids {
-		found, err = s.allowedDefinition(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
+		found, err = s.listedDefinitionIn(ctx, schema.ID{Number: int32(in.ID)}, ":"+in.Context+":")
 		if !isAbsent(err) {
 			return found, err
 		}
@@ -70,8 +105,8 @@ func (s *subjects) definition(ctx context.Context, id schema.ID) (found schemacl
 	return found, errForeignSchema
 }
 
-// allowedDefinition looks for a numeric ID in the context that scope selects, which is a subject or a context.
-func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope string) (found schemaclient.Definition, err error) {
+// listedDefinitionIn is listedDefinition for a numeric ID in the context that scope selects, which is a subject or a context.
+func (s *subjects) listedDefinitionIn(ctx context.Context, id schema.ID, scope string) (found schemaclient.Definition, err error) {
 	path := "/schemas/ids/" + id.String()
 	var uses []struct{ Subject string }
 	if err := s.Do(sr.WithParams(ctx, sr.Subject(scope), sr.ShowDeleted), http.MethodGet, path+"/versions", nil, &uses); err != nil {
@@ -79,7 +114,7 @@ func (s *subjects) allowedDefinition(ctx context.Context, id schema.ID, scope st
 	}
 
 	for _, use := range uses {
-		if config.MatchesTopic(s.allowed, use.Subject) {
+		if config.MatchesTopic(s.listed, use.Subject) {
 			// Each context has its own IDs. Asking by subject could select another than the one that was checked, through an alias.
 			prefix, _ := schemaclient.SplitContext(use.Subject)
 			err = s.Do(sr.WithParams(ctx, sr.Subject(prefix)), http.MethodGet, path, nil, &found)
