@@ -19,12 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
-const (
-	// openLifetime is how long a cluster without an authorizer is not asked again.
-	openLifetime = time.Second
-	// maxNameBytes is the length of the longest name that fits in a query however it is escaped. Longer ones are denied.
-	maxNameBytes = 8 << 10
-)
+// maxNameBytes is the length of the longest name that fits in a query however it is escaped. Longer ones are denied.
+const maxNameBytes = 8 << 10
 
 // ErrAnonymous is the reason why a registry without a login denies all requests.
 const ErrAnonymous registry.Rejection = "This service is locked because its cluster is secured. Connect it to a SASL listener, " +
@@ -48,12 +44,13 @@ type Cluster struct {
 	mechanisms []string
 	clients    clients
 	warnings   *ratelimit.Limiter
-	// seed is the index of the seed broker that answered last.
+	// seed is the index of the seed broker that responded last.
 	seed atomic.Int64
-	// answered is set once any query has succeeded.
-	answered atomic.Bool
-	// openAt is the time of the last query if the cluster's last answer was that it has no authorizer, and otherwise nil.
-	openAt atomic.Pointer[time.Time]
+	// responded is set once any query has succeeded.
+	responded atomic.Bool
+	// noAuthorizerAt is the time of the last query if the cluster's last report was that it has no authorizer. It is nil if there
+	// is an authorizer, and before the first report. See uncheckedPolicy.
+	noAuthorizerAt atomic.Pointer[time.Time]
 }
 
 // New returns a Cluster that connects on first use.
@@ -73,7 +70,7 @@ func (k *Cluster) Close() { k.clients.close() }
 
 // Ready returns an error until the cluster has shown that it can authorize users.
 func (k *Cluster) Ready(ctx context.Context) error {
-	if k.answered.Load() {
+	if k.responded.Load() {
 		return nil
 	}
 	_, err := source{k: k}.Permissions(ctx, netip.Addr{}, nil)
@@ -104,7 +101,7 @@ func (k *Cluster) logIn(ctx context.Context, login credentials) (registry.User, 
 	}
 	defer client.Close()
 
-	resp, err := k.ask(ctx, client, adminapi.PermissionsQuery{})
+	resp, err := k.queryBrokers(ctx, client, adminapi.PermissionsQuery{})
 	if err != nil {
 		return registry.User{}, login.classify(err)
 	}
@@ -136,23 +133,30 @@ type source struct {
 // Permissions implements registry.PermissionSource.
 func (s source) Permissions(ctx context.Context, from netip.Addr, topics []string) (registry.Permissions, error) {
 	k, now := s.k, s.k.o.Now()
-	// Without an authorizer, there is nothing to enforce, so schemas stay readable while the brokers are down.
-	open := k.openAt.Load()
-	if open != nil {
-		if now.Sub(*open) < openLifetime {
-			return registry.Permissions{Unrestricted: true}, nil
-		}
+	noAuthorizerAt := k.noAuthorizerAt.Load()
+	policy := uncheckedPolicyAt(noAuthorizerAt, now)
+	switch policy {
+	case allowWithoutQuery:
+		return registry.Permissions{Unrestricted: true}, nil
+	case allowIfQueryFails:
+		// An outage must delay the request only briefly. Since a failure allows it, its client must not be able to cause one by canceling.
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), openLifetime/2)
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noAuthorizerTTL/2)
 		defer cancel()
 	}
+
 	found, err := s.query(ctx, from, topics)
-	switch {
-	case err == nil:
-	case open != nil && k.openAt.Load() != nil && !errors.Is(err, registry.ErrCredentials):
-		k.openAt.CompareAndSwap(open, new(k.o.Now())) // not earlier, or concurrent requests would miss a new authorizer
+	if err == nil {
+		return found, nil
+	}
+
+	if k.allowsAfterFailure(policy, err) {
+		// The next requests need not wait for the same failure. The time is not renewed before the query, or concurrent requests would
+		// miss a new authorizer.
+		k.noAuthorizerAt.CompareAndSwap(noAuthorizerAt, new(k.o.Now()))
 		return registry.Permissions{Unrestricted: true}, nil
-	case k.warnings.Allow():
+	}
+	if k.warnings.Allow() {
 		k.o.Log.Warn("This service rejects requests because it cannot determine their permissions", "err", err)
 	}
 	return found, err
@@ -176,7 +180,7 @@ func (s source) query(ctx context.Context, from netip.Addr, topics []string) (fo
 	// One query is sent even without topics, for the permissions on the cluster.
 	for first := true; first || len(topics) > 0; first = false {
 		query.Topics, topics = nextBatch(topics)
-		resp, err := s.k.ask(ctx, client, query)
+		resp, err := s.k.queryBrokers(ctx, client, query)
 		switch {
 		case err != nil:
 			return found, s.login.classify(err)

@@ -22,11 +22,11 @@ func TestConcurrentRequestsNoticeANewAuthorizer(t *testing.T) {
 	})
 	defer k.Close()
 	old := now.Add(-time.Hour)
-	k.openAt.Store(&old)
+	k.noAuthorizerAt.Store(&old)
 	var trusted atomic.Bool
 	broker.ControlKey(int16(kmsg.DescribeACLs), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		broker.KeepControl()
-		if at := k.openAt.Load(); at != nil && now.Sub(*at) < openLifetime {
+		if at := k.noAuthorizerAt.Load(); at != nil && now.Sub(*at) < noAuthorizerTTL {
 			trusted.Store(true)
 		}
 		return req.ResponseKind(), nil, true

@@ -20,26 +20,25 @@ const (
 	queryTimeout  = 10 * time.Second
 )
 
-// errCannotEnforce is a broker's answer that it has an authorizer, but does not report permissions.
+// errCannotEnforce is a broker's response that it has an authorizer, but does not report permissions.
 var errCannotEnforce = errors.New("the cluster's ACLs cannot be enforced. For users without a SASL login, grant this service " +
 	"DESCRIBE on the cluster. If the brokers run an earlier release, upgrade them. For Apache Kafka, set enforce.acls=false")
 
-// ask sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.
-func (k *Cluster) ask(ctx context.Context, client *kgo.Client, query adminapi.PermissionsQuery) (resp *adminapi.Permissions, err error) {
+// queryBrokers sends a query to the seed brokers in turn, so that it succeeds during a rolling restart or upgrade.
+func (k *Cluster) queryBrokers(
+	ctx context.Context, client *kgo.Client, query adminapi.PermissionsQuery,
+) (resp *adminapi.Permissions, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+
 	seeds, first := client.SeedBrokers(), int(k.seed.Load())
 	for attempt := range len(seeds) + 1 { // the first attempt may only discover that its connection was closed
 		i := (first + attempt) % len(seeds)
-		resp, err = askBroker(ctx, seeds[i], query)
-		if errors.Is(err, errCannotEnforce) || (err == nil && resp.Authorizer) {
-			k.openAt.Store(nil)
-		} else if err == nil {
-			k.openAt.Store(new(k.o.Now()))
-		}
+		resp, err = queryBroker(ctx, seeds[i], query)
+		k.recordAuthorizer(resp, err)
 		if err == nil {
 			k.seed.Store(int64(i))
-			k.answered.Store(true)
+			k.responded.Store(true)
 		}
 		if err == nil || isRejectedLogin(err) || ctx.Err() != nil {
 			break
@@ -48,9 +47,11 @@ func (k *Cluster) ask(ctx context.Context, client *kgo.Client, query adminapi.Pe
 	return resp, err
 }
 
-func askBroker(ctx context.Context, broker *kgo.Broker, query adminapi.PermissionsQuery) (*adminapi.Permissions, error) {
+// queryBroker sends a query to one broker. It returns errCannotEnforce if the broker has an authorizer, but reports no permissions.
+func queryBroker(ctx context.Context, broker *kgo.Broker, query adminapi.PermissionsQuery) (*adminapi.Permissions, error) {
 	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
+
 	resp, err := adminapi.Call[adminapi.Permissions](ctx, broker, adminapi.PermissionsOperation, query)
 	if errors.Is(err, wire.ClusterAuthorizationFailed) {
 		return nil, fmt.Errorf("%w: %w", errCannotEnforce, err)
@@ -58,8 +59,10 @@ func askBroker(ctx context.Context, broker *kgo.Broker, query adminapi.Permissio
 	if !adminapi.IsUnsupported(err) {
 		return resp, err
 	}
+
+	// Apache Kafka and earlier releases lack the operation, but can still reveal whether they have an authorizer.
 	if has, err := connpool.HasAuthorizer(ctx, broker); has || err != nil {
 		return nil, cmp.Or(err, errCannotEnforce)
 	}
-	return &adminapi.Permissions{}, nil
+	return &adminapi.Permissions{Authorizer: false}, nil
 }
