@@ -20,12 +20,15 @@ const (
 	idleTime       = 30 * time.Second
 )
 
-// credentials are a user's SASL login. The zero value stands for the registry's own.
-type credentials struct{ mechanism, user, secret string }
+// credentials are a user's SASL login or, if own is set, stand for the registry's own security settings.
+type credentials struct {
+	own                     bool
+	mechanism, user, secret string
+}
 
 // classify returns registry.ErrCredentials if a broker has rejected a user's login.
 func (c credentials) classify(err error) error {
-	if c.mechanism != "" && isRejectedLogin(err) {
+	if !c.own && isRejectedLogin(err) {
 		return registry.ErrCredentials
 	}
 	return err
@@ -38,7 +41,7 @@ func (c credentials) sasl() sasl.Mechanism {
 
 func (k *Cluster) connect(login credentials) (*kgo.Client, error) {
 	security := k.o.Own
-	if login.mechanism != "" {
+	if !login.own {
 		security = append(slices.Clone(k.o.Users), kgo.SASL(login.sasl()))
 	}
 	own := []kgo.Opt{kgo.ClientID("brolga-schema-registry"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(brokerTimeout)}

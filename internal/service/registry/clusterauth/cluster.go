@@ -73,14 +73,14 @@ func (k *Cluster) Ready(ctx context.Context) error {
 	if k.responded.Load() {
 		return nil
 	}
-	_, err := source{k: k}.Permissions(ctx, netip.Addr{}, nil)
+	_, err := source{k: k, login: credentials{own: true}}.Permissions(ctx, netip.Addr{}, nil)
 	return err
 }
 
 // Authenticate implements registry.Options.Authenticate.
 func (k *Cluster) Authenticate(ctx context.Context, name, password string, _ netip.Addr) (user registry.User, err error) {
 	for _, mechanism := range k.mechanisms {
-		user, err = k.logIn(ctx, credentials{mechanism, name, password})
+		user, err = k.logIn(ctx, credentials{mechanism: mechanism, user: name, secret: password})
 		if !errors.Is(err, registry.ErrCredentials) {
 			break
 		}
@@ -114,12 +114,14 @@ func (k *Cluster) logIn(ctx context.Context, login credentials) (registry.User, 
 }
 
 // Named returns the permissions of a user whom the registry has identified itself.
-func (k *Cluster) Named(user string) registry.PermissionSource { return source{k: k, user: user} }
+func (k *Cluster) Named(user string) registry.PermissionSource {
+	return source{k: k, login: credentials{own: true}, user: user}
+}
 
 // Unsecured returns the permissions of User:ANONYMOUS, unless the cluster denies access by default. On such a cluster,
 // that user is often a super user, meant for a listener that only the brokers can reach.
 func (k *Cluster) Unsecured() registry.PermissionSource {
-	return source{k: k, user: auth.Anonymous.Name, onlyUnsecured: true}
+	return source{k: k, login: credentials{own: true}, user: auth.Anonymous.Name, onlyUnsecured: true}
 }
 
 // source is a user with a login, or a user's name for a query with the registry's own credentials.

@@ -18,7 +18,7 @@ import (
 // is for a service that makes all its requests as the user, and so does not need the brokers to report permissions.
 func (k *Cluster) VerifyPassword(ctx context.Context, name, password string) (sasl.Mechanism, error) {
 	for _, mechanism := range k.mechanisms {
-		login := credentials{mechanism, name, password}
+		login := credentials{mechanism: mechanism, user: name, secret: password}
 		err := k.withSeed(ctx, login, func(ctx context.Context, broker *kgo.Broker) error {
 			// Any request makes the client log in. An empty list asks for no topics, whereas nil would ask for all.
 			_, err := broker.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
