@@ -82,7 +82,8 @@ func (m maintenance) merge(ctx context.Context, table *iceberg.Table) (*iceberg.
 
 	deadline := time.Now().Add(maxBusyTime)
 	for _, group := range m.groupSmallFiles(table, live) {
-		if change.HasDeleteFiles() || time.Now().After(deadline) { // merging would bring back rows that another engine has deleted
+		// With delete files, merging would bring back rows that another engine has deleted.
+		if change.HasDeleteFiles() || time.Now().After(deadline) {
 			break
 		}
 		merged, replaced, err := m.mergeFiles(ctx, table, change, group)

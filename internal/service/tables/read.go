@@ -136,7 +136,7 @@ func (s *source) verify(ctx context.Context, partition int32, p *progress) error
 	return c.Err
 }
 
-// fetch reads from a position once, and below end if that is above the position. Unlike read, it does not examine errors.
+// fetch reads a chunk from a position, and below end if that is above the position. Unlike read, it does not confirm a divergence.
 func (s *source) fetch(ctx context.Context, partition int32, at position, end int64) (fetched chunk) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

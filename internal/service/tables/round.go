@@ -89,7 +89,7 @@ func (r *round) run(ctx context.Context, topic string) (err error) {
 	}
 
 	r.source.reads.RecordBytes = r.w.limits.row
-	// Keys and values each have a cache of schemas, and share the memory for them.
+	// Keys and values each have a cache of schemas, with half of the memory.
 	schemas := func(forKeys bool) *decoders {
 		registry := sync.OnceValues(func() (subjects, error) { return r.w.subjectsOf(ctx, topic, forKeys) })
 		return &decoders{

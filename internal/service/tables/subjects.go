@@ -21,7 +21,7 @@ var errNoRegistry = errors.New("no schema registry is configured")
 type subjectAccess int
 
 const (
-	// noSubjects allows no schema, and no request: there is no client. It is the state of a writer without a registry.
+	// noSubjects allows no schema, and no request: there is no client, because the writer has no registry or subjectsOf failed.
 	noSubjects subjectAccess = iota
 	// listedSubjects allows the schemas that are registered under a subject that matches subjects.listed.
 	listedSubjects

@@ -116,7 +116,7 @@ func (s *Store) apply(record *kgo.Record, d *decoded) error {
 		}
 	}
 
-	// A version is charged by index instead. A noopRecord with a context is a retired ID, which has does not cover.
+	// Versions are charged in s.index instead. A noopRecord with a context is a retired ID, which s.has does not cover.
 	if s.has(k) || (k.kind == noopRecord && k.subject != "") {
 		s.recharge(k, chargeOf(k, raw))
 	}

@@ -293,7 +293,7 @@ func (l *Log) Status() Status {
 
 // readOnly returns the reason why the topic must not be written to, or "".
 func (v *view) readOnly(topic string) string {
-	const takeOver = "run `brolga schema take-over`" // completes the advice in the messages
+	const takeOver = "run `brolga schema take-over`"
 	switch unfit := v.unfit(topic); {
 	case v.exists && v.cluster.Mirrored:
 		return unfit // a mirror takes precedence over all other reasons

@@ -138,7 +138,6 @@ func (c *Change) countEntries(entries []Entry) Manifest {
 	return manifest
 }
 
-// summarize returns the snapshot's summary.
 func (c *Change) summarize(operation Operation) map[string]string {
 	parent, _ := c.base.Current()
 	// This package adds no delete files, so their totals are the parent's. They are omitted if there are such files but no totals.

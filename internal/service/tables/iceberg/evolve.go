@@ -260,8 +260,8 @@ func (e *evolution) merge(have Type, want column.Type) (_ Type, binding Binding)
 			binding[i] = Source{Present: true, Index: i}
 			have.Fields[i].Type, binding[i].Fields = e.merge(have.Fields[i].Type, part.Type)
 		}
-		// A decimal gains digits, an int becomes a long, or a float becomes a double.
 	case have.Precision < want.Precision, have.Kind != want.Kind && want.Kind == widest(have.Kind):
+		// A decimal gains digits, an int becomes a long, or a float becomes a double.
 		have.Kind, have.Precision = want.Kind, want.Precision
 		e.widened = true
 	}
