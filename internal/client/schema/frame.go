@@ -59,12 +59,13 @@ func Unframe(data, header []byte) (id ID, rest []byte, ok bool) {
 	if header != nil {
 		data = header
 	}
+
 	switch {
 	case len(data) >= 5 && data[0] == magicNumber:
 		return ID{Number: int32(binary.BigEndian.Uint32(data[1:]))}, data[5:], true
 	case len(data) >= 17 && data[0] == magicGUID:
 		id.GUID = [16]byte(data[1:])
-		return id, data[17:], id.IsGUID()
+		return id, data[17:], id.IsGUID() // an ID cannot represent the zero GUID
 	}
 	return ID{}, nil, false
 }
@@ -75,10 +76,12 @@ func MessageIndex(b []byte) (message []int, rest []byte, err error) {
 	if n <= 0 || count < 0 || count > maxMessageIndex {
 		return nil, nil, errMessageIndex
 	}
+
 	b = b[n:]
 	if count == 0 {
 		return []int{0}, b, nil
 	}
+
 	for range count {
 		i, n := binary.Varint(b)
 		if n <= 0 || i < 0 || i != int64(int32(i)) {
@@ -96,11 +99,14 @@ func (t Type) Payload(data, header []byte) (message []int, payload []byte, err e
 	if !ok {
 		return nil, nil, errors.New("the data has no schema ID")
 	}
+
 	if t == Protobuf {
 		if message, payload, err = MessageIndex(payload); err != nil {
 			return nil, nil, err
 		}
 	}
+
+	// With a header, the data has no prefix: both the ID and the message index have come from the header.
 	if header != nil {
 		payload = data
 	}
@@ -114,12 +120,14 @@ func (t Type) AppendID(b []byte, id ID, message []int) []byte {
 	} else {
 		b = binary.BigEndian.AppendUint32(append(b, magicNumber), uint32(id.Number))
 	}
+
 	switch {
 	case t != Protobuf:
 		return b
 	case len(message) == 0 || (len(message) == 1 && message[0] == 0):
 		return append(b, 0)
 	}
+
 	b = binary.AppendVarint(b, int64(len(message)))
 	for _, i := range message {
 		b = binary.AppendVarint(b, int64(i))

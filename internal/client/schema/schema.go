@@ -100,12 +100,14 @@ func Parse(source Source) (*Schema, error) {
 	if s.typ != Avro && s.typ != Protobuf && s.typ != JSON {
 		return nil, fmt.Errorf("invalid schema type %q: use AVRO, PROTOBUF or JSON", limit.Abbreviate(string(s.typ)))
 	}
+
 	if err := s.parse(source); err != nil {
 		return nil, fmt.Errorf("invalid %s schema: %w", s.typ.language(), err)
 	}
 	return s, nil
 }
 
+// language returns the name of the type for error messages.
 func (t Type) language() string {
 	switch t {
 	case Avro:
@@ -118,6 +120,7 @@ func (t Type) language() string {
 
 func (s *Schema) parse(source Source) (err error) {
 	defer finish(&err)
+
 	total := len(source.Text)
 	var texts []string
 	named := map[string]string{}
@@ -125,6 +128,7 @@ func (s *Schema) parse(source Source) (err error) {
 		total += len(d.Name) + len(d.Text)
 		texts, named[d.Name] = append(texts, d.Text), d.Text
 	}
+
 	switch {
 	case len(source.Text) > MaxSchemaSize:
 		return limit.Errorf("it is larger than %d bytes", MaxSchemaSize)
@@ -133,6 +137,7 @@ func (s *Schema) parse(source Source) (err error) {
 	case len(texts) > MaxDependencies:
 		return limit.Errorf("it references more than %d schemas", MaxDependencies)
 	}
+
 	switch s.typ {
 	case Avro:
 		s.format, err = avro.Parse(source.Text, texts, source.Lenient)
@@ -144,10 +149,12 @@ func (s *Schema) parse(source Source) (err error) {
 	if err != nil {
 		return err
 	}
+
 	// The registry stores the canonical text, so that must be within the limit too.
 	if s.canonical = s.format.Canonical(); len(s.canonical) > MaxSchemaSize {
 		return limit.Errorf("its canonical form is larger than %d bytes", MaxSchemaSize)
 	}
+
 	const overhead, perDependency = 1 << 10, 100
 	s.size = overhead + perDependency*len(texts) + 2*(total+len(s.canonical)) + s.format.Size()
 	return nil
@@ -273,6 +280,7 @@ func (s *Schema) Rows(message []int) (_ *column.Decoder, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	decode := decoder.Decode
 	name := s.RecordName(message)
 	decoder.Decode = func(payload []byte) (row column.Row, err error) {
@@ -299,6 +307,7 @@ func (s *Schema) DecodeEditable(payload []byte, message []int) (_ []byte, err er
 	if !isAvro {
 		return s.Decode(payload, message)
 	}
+
 	defer finish(&err)
 	if err := checkSize(payload); err != nil {
 		return nil, err
@@ -312,6 +321,7 @@ func (s *Schema) EncodePlain(json []byte, message []int) (_ []byte, err error) {
 	if !isAvro {
 		return s.Encode(json, message)
 	}
+
 	defer finish(&err)
 	if err := checkSize(json); err != nil {
 		return nil, err
@@ -323,7 +333,7 @@ func (s *Schema) EncodePlain(json []byte, message []int) (_ []byte, err error) {
 // value within the limits, the result is an empty object.
 func (s *Schema) Example(message []int) (json []byte) {
 	json = []byte("{}")
-	defer finish(new(error))
+	defer finish(new(error)) // after a panic, the result is the empty object
 	if example := s.format.Example(message); example != nil {
 		json = example
 	}
@@ -340,12 +350,15 @@ func (s *Schema) CanRead(writer *Schema, payload []byte, message []int) (err err
 	if err := checkSize(payload); err != nil {
 		return err
 	}
+
 	switch reader := s.format.(type) {
 	case *avro.Schema:
 		return reader.CanRead(writer.format.(*avro.Schema), payload)
 	case *protobuf.Schema:
 		return reader.CanRead(writer.format.(*protobuf.Schema), payload, message)
 	}
+
+	// A JSON record does not depend on the writer's schema. Encode validates it against the reader's.
 	_, err = s.format.Encode(payload, nil)
 	return err
 }
@@ -362,10 +375,12 @@ func Explain(reader, writer *Schema, readerName, writerName string) []string {
 	if reader.typ != writer.typ {
 		return []string{"Incompatible because of different schema type"}
 	}
+
 	reasons, err := compare(reader, writer, readerName, writerName)
 	if (err != nil || len(reasons) > 0) && identical(reader, writer) {
 		return nil
 	}
+
 	if err != nil {
 		kind := "INVALID_SCHEMA"
 		if errors.Is(err, ErrLimit) {
@@ -399,6 +414,7 @@ func (s *Schema) InheritsMistakes(old *Schema) bool {
 	return ok && old.typ == Avro && current.InheritsMistakes(old.format.(*avro.Schema))
 }
 
+// compare runs the compatibility check of the language, which both schemas must have in common.
 func compare(reader, writer *Schema, readerName, writerName string) (_ []string, err error) {
 	defer finish(&err)
 	switch r := reader.format.(type) {

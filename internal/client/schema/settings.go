@@ -16,6 +16,7 @@ func ExplainLeniently(reader, writer *Schema, readerName, writerName string) []s
 	if len(strict) == 0 || reader.typ != JSON || writer.typ != JSON {
 		return strict
 	}
+
 	reasons, err := compareLeniently(reader.format.(*jsonschema.Schema), writer.format.(*jsonschema.Schema), readerName, writerName)
 	if err != nil {
 		return strict

@@ -43,6 +43,7 @@ func (st Strategy) Subject(topic string, key bool, s *Schema, message []int) str
 	if st == TopicName {
 		return TopicSubject(topic, key)
 	}
+
 	name := s.RecordName(message)
 	if name == "" || st == RecordName {
 		return name

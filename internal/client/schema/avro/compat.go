@@ -20,7 +20,7 @@ func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([
 	return reasons, c.budget.Err()
 }
 
-// problem is one incompatibility. Its path is a JSON pointer relative to the compared types.
+// problem is one incompatibility. Its path is a JSON pointer relative to the compared types. kind is Confluent's error type.
 type problem struct{ kind, path, detail string }
 
 func (p problem) describe(reader, writer string) string {
@@ -40,7 +40,7 @@ func (p problem) describe(reader, writer string) string {
 	case "READER_FIELD_MISSING_DEFAULT_VALUE":
 		text = fmt.Sprintf("The field '%s' at path %s in the %s schema has no default value and is missing in the %s schema",
 			p.detail, path, reader, writer)
-	default:
+	default: // AMBIGUOUS_FIELD_ALIAS
 		text = fmt.Sprintf("The field '%s' at path %s in the %s schema matches more than one field in the %s schema",
 			p.detail, path, reader, writer)
 	}
@@ -93,16 +93,22 @@ func writerFields(f *field, writer *node, budget *limit.Budget) []*field {
 	return found
 }
 
+// hasEnumDefault reports whether an enum has a default that is one of its symbols.
 func (n *node) hasEnumDefault() bool { return n.index[n.source.Get("default").Str()] > 0 }
 
+// check is like compare, but charges the budget and compares each pair of named types only once. Its result is meaningless once the budget
+// has run out.
 func (c *checker) check(reader, writer *node) []problem {
 	if !c.budget.Enter() {
 		return nil
 	}
 	defer c.budget.Leave()
+
+	// Only a named type can be shared or recursive.
 	if reader.name == "" || reader.kind != writer.kind {
 		return c.compare(reader, writer)
 	}
+
 	pair := [2]*node{reader, writer}
 	problems, known := c.results[pair]
 	if !known && c.budget.Spend(10) {
@@ -126,7 +132,7 @@ func (c *checker) add(problems []problem, path string, found ...problem) []probl
 func (c *checker) unionReads(reader, writer *node) bool {
 	return slices.ContainsFunc(reader.branches, func(branch *node) bool {
 		if !c.budget.Spend(1) {
-			return true
+			return true // end the search; Incompatibilities returns the budget's error
 		}
 		if branch.kind != writer.kind {
 			return promotable(branch.kind, writer.kind)
@@ -135,6 +141,7 @@ func (c *checker) unionReads(reader, writer *node) bool {
 	})
 }
 
+// compare returns the reasons why reader cannot read all values of writer.
 func (c *checker) compare(reader, writer *node) (problems []problem) {
 	switch {
 	case writer.kind == "union":
@@ -157,12 +164,15 @@ func (c *checker) compare(reader, writer *node) (problems []problem) {
 	case reader.element != nil:
 		return c.add(nil, "/"+elementKey(reader.kind), c.check(reader.element, writer.element)...)
 	}
+
+	// Both have the same kind. The checks below find nothing in a type that lacks the attribute in question.
 	if !namesMatch(reader, writer, &c.budget) {
 		problems = append(problems, problem{"NAME_MISMATCH", "/name", "expected: " + writer.name})
 	}
 	if reader.size != writer.size {
 		problems = append(problems, problem{"FIXED_SIZE_MISMATCH", "/size", fmt.Sprintf("expected: %d, found: %d", writer.size, reader.size)})
 	}
+
 	if reader.kind == "enum" && !reader.hasEnumDefault() && c.budget.Spend(len(writer.symbols)) {
 		missing := slices.DeleteFunc(slices.Clone(writer.symbols), func(symbol string) bool { return reader.index[symbol] > 0 })
 		if len(missing) > 0 {
@@ -172,6 +182,7 @@ func (c *checker) compare(reader, writer *node) (problems []problem) {
 			problems = append(problems, problem{"MISSING_ENUM_SYMBOLS", "/symbols", "[" + limit.Truncate(list, 1000) + "]"})
 		}
 	}
+
 	for i, f := range reader.fields {
 		path := "/fields/" + strconv.Itoa(i)
 		switch matches := writerFields(f, writer, &c.budget); {

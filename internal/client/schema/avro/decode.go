@@ -105,6 +105,7 @@ func (in *input) each(n *node, read func(key []byte) error) error {
 		if err != nil || count == 0 {
 			return err
 		}
+
 		if count < -limit.Steps || count > limit.Steps {
 			return limit.Errorf("the %s has more than %d items", n.kind, limit.Steps)
 		}
@@ -114,6 +115,7 @@ func (in *input) each(n *node, read func(key []byte) error) error {
 				return err
 			}
 		}
+
 		for ; count > 0; count, index = count-1, index+1 {
 			if n.kind == "array" {
 				if err := read(nil); err != nil {
@@ -161,9 +163,10 @@ func (in *input) end() error {
 	return nil
 }
 
+// decoder converts Avro's binary encoding to JSON.
 type decoder struct {
 	input
-	plain    bool
+	plain    bool // see Schema.Decode
 	decimals bool // even if plain is not set, decimals are numbers
 	exact    bool // even if plain is set, a union of several types names its branch
 	replaced bool // out has U+FFFD in place of invalid UTF-8; set only if exact is
@@ -173,6 +176,7 @@ type decoder struct {
 	reserved int           // the length of out that row knows of
 }
 
+// value reads a value of type n and appends it to d.out.
 func (d *decoder) value(n *node) error {
 	if !d.budget.Enter() {
 		return d.budget.Err()
@@ -238,17 +242,20 @@ func (d *decoder) union(n *node) error {
 	return err
 }
 
+// leaf is value for a type that contains no others.
 func (d *decoder) leaf(n *node) error {
 	number, b, err := d.scalar(n)
 	if err != nil {
 		return err
 	}
+
 	if _, _, decimal := n.decimal(); d.plain || (d.decimals && decimal) {
 		if text, ok := formatLogical(n, number, b); ok {
 			d.out = append(d.out, text...)
 			return nil
 		}
 	}
+
 	switch n.kind {
 	case "null":
 		d.out = append(d.out, "null"...)

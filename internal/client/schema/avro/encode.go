@@ -28,6 +28,7 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	e := encoder{out: []byte{}, plain: plain}
 	if err := e.value(s.root, v); err != nil {
 		return nil, err
@@ -39,6 +40,7 @@ func (s *Schema) encode(json []byte, plain bool) ([]byte, error) {
 	return e.out, nil
 }
 
+// encoder converts JSON to Avro's binary encoding.
 type encoder struct {
 	out    []byte
 	budget limit.Budget
@@ -75,7 +77,7 @@ func accepts(n *node, v *jsontree.Value) bool {
 	case "map", "record":
 		return v.Kind == jsontree.Object
 	}
-	return true
+	return true // a union leaves the decision to its branches
 }
 
 func (e *encoder) value(n *node, v *jsontree.Value) error {
@@ -83,12 +85,14 @@ func (e *encoder) value(n *node, v *jsontree.Value) error {
 		return e.budget.Err()
 	}
 	defer e.budget.Leave()
+
 	if len(e.out) > limit.RecordSize {
 		return limit.Errorf("the record is larger than %d bytes", limit.RecordSize)
 	}
 	if !accepts(n, v) {
 		return mismatch(n, v)
 	}
+
 	switch n.kind {
 	case "union":
 		return e.union(n, v)
@@ -130,19 +134,23 @@ func (e *encoder) value(n *node, v *jsontree.Value) error {
 	return nil
 }
 
+// integer encodes an int or a long, which is given as a number, or as a string if it is a date or a time.
 func (e *encoder) integer(n *node, v *jsontree.Value) error {
 	number, err := strconv.ParseInt(v.Text, 10, 64)
 	ok := err == nil
 	if !ok && !e.strict && v.Kind == jsontree.Number && e.budget.Spend(10) {
+		// The number may still be an integer, such as 3.0 or 1e3.
 		exact, _ := new(big.Rat).SetString(v.Text) // jsontree has limited the digits and the exponent
 		number, ok = exact.Num().Int64(), exact.IsInt() && exact.Num().IsInt64()
 	}
+
 	if v.Kind == jsontree.String {
 		layout, unit := n.temporal()
 		if number, ok = parseTemporal(v.Text, layout, unit); !ok {
 			return fmt.Errorf("expected a number or a %s such as %s, found %s", n.logicalType(), exampleTime().Format(layout), v.Describe())
 		}
 	}
+
 	if !ok || (n.kind == "int" && number != int64(int32(number))) {
 		return mismatch(n, v)
 	}
@@ -150,12 +158,14 @@ func (e *encoder) integer(n *node, v *jsontree.Value) error {
 	return nil
 }
 
+// binary encodes a bytes or fixed value, which is given as a UUID, a decimal number, or a string with one character per byte.
 func (e *encoder) binary(n *node, v *jsontree.Value) error {
 	_, _, decimal := n.decimal()
 	hasNumber := utf8.RuneCountInString(v.Text) <= maxDecimalSize // see formatLogical
 	if decimal && e.plain && v.Kind == jsontree.String && hasNumber {
 		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", v.Describe())
 	}
+
 	var b []byte
 	if uuid, ok := parseUUID(v.Text); ok && n.binaryUUID() {
 		b = uuid
@@ -173,6 +183,7 @@ func (e *encoder) binary(n *node, v *jsontree.Value) error {
 			b = append(b, byte(r))
 		}
 	}
+
 	if n.kind == "bytes" {
 		e.long(len(b))
 	} else if len(b) != n.size {
@@ -182,6 +193,7 @@ func (e *encoder) binary(n *node, v *jsontree.Value) error {
 	return nil
 }
 
+// collection encodes an array or a map as one block of items, and the empty block that ends it.
 func (e *encoder) collection(n *node, v *jsontree.Value) error {
 	if len(v.Items) > 0 {
 		e.long(len(v.Items))
@@ -206,11 +218,13 @@ func (e *encoder) record(n *node, v *jsontree.Value) error {
 	if !e.budget.Spend(len(v.Keys)) {
 		return e.budget.Err()
 	}
+
 	for _, key := range v.Keys {
 		if n.index[key] == 0 {
 			return limit.InField(key, fmt.Errorf("the record %s has no such field", n.name))
 		}
 	}
+
 	for _, f := range n.fields {
 		item := v.Get(f.name)
 		if item == nil {
@@ -248,8 +262,10 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 	if !e.budget.Spend(len(n.branches) / 2) {
 		return e.budget.Err()
 	}
+
 	var first error
 	start := len(e.out)
+	// try appends v as branch i, or leaves e.out as it was. An exceeded limit takes precedence over the errors of earlier branches.
 	try := func(i int, v *jsontree.Value) bool {
 		e.long(i)
 		err := e.value(n.branches[i], v)
@@ -262,12 +278,14 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 		}
 		return err == nil
 	}
+
 	for i, branch := range n.branches {
 		_, short := splitName(branch.label())
 		if len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short) && try(i, v.Items[0]) {
 			return nil
 		}
 	}
+
 	// Floating-point branches come last because they round.
 	for _, kinds := range [][]string{nil, {"double"}, {"float"}} {
 		for i, branch := range n.branches {
@@ -277,6 +295,7 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 			}
 		}
 	}
+
 	if err := cmp.Or(e.budget.Err(), first); err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ func (g *generator) value(n *node) bool {
 		return false
 	}
 	defer g.budget.Leave()
+
 	start, brief := len(g.out), g.budget.Spent() > exampleSteps
 	switch n.kind {
 	case "union":
@@ -53,13 +54,13 @@ func (g *generator) value(n *node) bool {
 	case "array":
 		g.out = append(g.out, '[')
 		if !brief {
-			g.value(n.element)
+			g.value(n.element) // the array stays empty if there is no value
 		}
 		g.out = append(g.out, ']')
 	case "map":
 		g.out = append(g.out, `{"key":`...)
 		if brief || !g.value(n.element) {
-			g.out = g.out[:start+1]
+			g.out = g.out[:start+1] // keep only the opening brace
 		}
 		g.out = append(g.out, '}')
 	case "enum":
@@ -73,7 +74,7 @@ func (g *generator) value(n *node) bool {
 	return true
 }
 
-// union prefers a branch other than null, because it shows the structure of the data.
+// union prefers a branch other than null, because it shows the structure of the data. If brief is set, it prefers null.
 func (g *generator) union(n *node, brief bool) bool {
 	g.budget.Spend(len(n.branches) / 8)
 	for _, null := range []bool{brief, !brief} {

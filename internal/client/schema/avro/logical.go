@@ -24,6 +24,8 @@ func (n *node) decimal() (precision, scale int, ok bool) {
 	if n.logicalType() != "decimal" || (n.kind != "bytes" && n.kind != "fixed") || n.size > maxDecimalSize {
 		return 0, 0, false
 	}
+
+	// Describe returns the literal of a number, and nothing that Atoi accepts for other values. An invalid precision is rejected below.
 	precision, _ = strconv.Atoi(n.source.Get("precision").Describe())
 	if given := n.source.Get("scale"); given != nil {
 		var err error
@@ -31,6 +33,8 @@ func (n *node) decimal() (precision, scale int, ok bool) {
 			return 0, 0, false
 		}
 	}
+
+	// A fixed must be able to hold all the digits, and one of its bits is the sign.
 	if precision > math.MaxInt32 || (n.kind == "fixed" && float64(precision) > math.Log10(2)*float64(8*n.size-1)) {
 		return 0, 0, false
 	}
@@ -50,6 +54,7 @@ func (n *node) temporal() (layout string, unit time.Duration) {
 	if n.kind == "int" && logical == "date" {
 		return time.DateOnly, 24 * time.Hour
 	}
+
 	i := strings.LastIndexByte(logical, '-') + 1
 	switch logical[i:] {
 	case "millis":
@@ -61,6 +66,7 @@ func (n *node) temporal() (layout string, unit time.Duration) {
 	default:
 		return "", 0
 	}
+
 	switch {
 	case n.kind == "int" && logical == "time-millis", n.kind == "long" && logical == "time-micros":
 		return timeLayout, unit
@@ -84,10 +90,13 @@ func formatLogical(n *node, number int64, b []byte) (string, bool) {
 	if n.binaryUUID() {
 		return `"` + formatUUID(b) + `"`, true
 	}
+
 	layout, unit := n.temporal()
 	if layout == "" || (layout == timeLayout && (number < 0 || number >= int64(24*time.Hour/unit))) {
 		return "", false
 	}
+
+	// A unit is either a whole number of seconds, as a day is, or a fraction of a second.
 	t := time.Unix(number*int64(unit/time.Second), 0)
 	if perSecond := int64(time.Second / unit); perSecond > 0 {
 		t = time.Unix(number/perSecond, number%perSecond*int64(unit))
@@ -102,12 +111,15 @@ func parseTemporal(text, layout string, unit time.Duration) (int64, bool) {
 	if err != nil {
 		return 0, false
 	}
+
 	if layout == timeLayout {
-		t = t.AddDate(1970, 0, 0)
+		t = t.AddDate(1970, 0, 0) // a time without a date is parsed in the year 0
 	}
 	if unit > time.Second {
 		return t.Unix() / int64(unit/time.Second), true
 	}
+
+	// A time that is far from 1970 overflows in nanoseconds.
 	number := big.NewInt(t.Unix())
 	number.Mul(number, big.NewInt(int64(time.Second/unit))).Add(number, big.NewInt(int64(t.Nanosecond())/int64(unit)))
 	return number.Int64(), number.IsInt64()

@@ -95,17 +95,21 @@ func Parse(text string, dependencies []string, lenient bool) (*Schema, error) {
 			n.imported = true
 		}
 	}
+
 	var err error
 	if s.root, err = p.document(text); err != nil {
 		return nil, err
 	}
 	s.own = p.added
 	s.size = bytesPerValue*p.values + bytesPerStep*p.budget.Spent()
+
 	if !lenient {
+		// The first mistake is enough.
 		for _, err := range s.mistakes {
 			return nil, err
 		}
 	}
+
 	// The library sees one self-contained schema, without the attributes for which it is stricter than Java and the
 	// specification: an invalid logical type must be ignored, and any string is an alias.
 	out := printer{resolved: true, detail: structureOnly}
@@ -131,17 +135,20 @@ type parser struct {
 	values int // at least the JSON values in all documents
 }
 
+// document parses a schema or one of its dependencies, and returns its root.
 func (p *parser) document(text string) (*node, error) {
 	tree, err := jsontree.Parse(jsontree.StripComments(text))
 	if err != nil {
 		return nil, err
 	}
+
 	p.added = nil
 	p.values += 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
 	root, err := p.parse(tree, "")
 	if err != nil {
 		return nil, err
 	}
+
 	for _, n := range p.added {
 		if n.kind == "" {
 			return nil, fmt.Errorf("undefined type %q: define it, or add a reference to the schema that does", limit.Abbreviate(n.name))
@@ -165,6 +172,8 @@ func (p *parser) lookup(name string) (*node, error) {
 	return p.named[name], nil
 }
 
+// reference returns the node for a use of a name. An unqualified name is in the enclosing namespace, unless only the null namespace has it
+// so far.
 func (p *parser) reference(name, namespace string) (*node, error) {
 	if full := fullName(name, namespace); p.named[full] != nil || p.named[name] == nil {
 		name = full
@@ -172,6 +181,7 @@ func (p *parser) reference(name, namespace string) (*node, error) {
 	return p.lookup(name)
 }
 
+// parse returns the node for a type that appears in the given namespace.
 func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
 	switch {
 	case v.Is(jsontree.String) && primitive(v.Text):
@@ -191,6 +201,7 @@ func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
 	case !v.Is(jsontree.Object):
 		return nil, fmt.Errorf("expected a type name, an object or a union, found %s", v.Describe())
 	}
+
 	switch kind := v.Get("type").Str(); {
 	case kind == "":
 		return nil, fmt.Errorf(`expected a type name in "type", found %s`, v.Get("type").Describe())
@@ -209,6 +220,7 @@ func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
 	}
 }
 
+// elementKey returns the attribute that has the element type of an array or a map.
 func elementKey(kind string) string {
 	if kind == "array" {
 		return "items"
@@ -216,6 +228,7 @@ func elementKey(kind string) string {
 	return "values"
 }
 
+// define returns the node for the definition of a record, enum or fixed.
 func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error) {
 	if v.Get("namespace").Is(jsontree.String) {
 		namespace = v.Get("namespace").Text
@@ -225,6 +238,7 @@ func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error
 	if short == "" || name[0] == '.' {
 		return nil, fmt.Errorf(`the %s has no valid "name"`, kind)
 	}
+
 	n, err := p.lookup(name)
 	if err != nil {
 		return nil, err
@@ -232,6 +246,7 @@ func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error
 	if n.kind == "" {
 		return p.fill(n, v, kind, namespace)
 	}
+
 	// Referenced and generated schemas often repeat a shared type. Java accepts that if the definitions are equal.
 	again, err := p.fill(&node{name: name}, v, kind, namespace)
 	if err != nil {
@@ -248,6 +263,7 @@ func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *no
 	defer func() { n.complete = true }()
 	name := n.name
 	n.kind, n.source, n.index = kind, v, map[string]int{}
+
 	if n.aliases, err = stringList(v, "aliases"); err != nil {
 		return nil, err
 	}
@@ -258,8 +274,10 @@ func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *no
 		n.aliases[i] = fullName(alias, namespace)
 	}
 	n.aliases = unique(n.aliases)
+
 	switch kind {
 	case "fixed":
+		// Describe returns the literal of a number, and nothing that ParseUint accepts for other values.
 		size, err := strconv.ParseUint(v.Get("size").Describe(), 10, 31)
 		if err != nil {
 			return nil, fmt.Errorf(`the fixed type %q has no valid "size"`, name)
@@ -276,10 +294,12 @@ func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *no
 		}
 		return n, err
 	}
+
 	n.kind, n.isError = "record", kind == "error"
 	return n, p.fields(n, namespace)
 }
 
+// fields parses the fields of the record n.
 func (p *parser) fields(n *node, namespace string) error {
 	if !n.source.Get("fields").Is(jsontree.Array) {
 		return fmt.Errorf(`the record %q has no "fields" array`, n.name)
@@ -292,6 +312,7 @@ func (p *parser) fields(n *node, namespace string) error {
 		if len(f.name) > maxNameLength {
 			return limit.Errorf("the name %q is longer than %d bytes", limit.Abbreviate(f.name), maxNameLength)
 		}
+
 		var err error
 		if f.typ, err = p.parse(v.Get("type"), namespace); err != nil {
 			return limit.InField(f.name, err)
@@ -300,18 +321,21 @@ func (p *parser) fields(n *node, namespace string) error {
 			return limit.InField(f.name, err)
 		}
 		f.aliases = unique(f.aliases)
+
 		// Java converts a quoted default of a floating-point field to a number.
 		if kind := f.typ.kind; (kind == "float" || kind == "double") && f.fallback.Is(jsontree.String) {
 			if number, err := jsontree.Parse(f.fallback.Text); err == nil && number.Is(jsontree.Number) {
 				f.fallback = &jsontree.Value{Kind: jsontree.Number, Text: javaDouble(number.Text)}
 			}
 		}
+
 		n.fields = append(n.fields, f)
 		n.index[f.name] = len(n.fields)
 	}
 	return nil
 }
 
+// stringList returns the strings in an optional member of v.
 func stringList(v *jsontree.Value, key string) ([]string, error) {
 	list := v.Get(key)
 	if list != nil && (!list.Is(jsontree.Array) || slices.ContainsFunc(list.Items, func(v *jsontree.Value) bool {
@@ -319,6 +343,7 @@ func stringList(v *jsontree.Value, key string) ([]string, error) {
 	})) {
 		return nil, fmt.Errorf("%q must be an array of strings", key)
 	}
+
 	var out []string
 	for _, item := range list.Elements() {
 		out = append(out, item.Text)
@@ -326,6 +351,7 @@ func stringList(v *jsontree.Value, key string) ([]string, error) {
 	return out, nil
 }
 
+// unique removes repeated strings in place, keeping the first of each.
 func unique(list []string) []string {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(s string) bool {

@@ -45,12 +45,13 @@ const (
 	structureOnly // also without defaults, aliases and properties
 )
 
+// printer writes a schema as JSON.
 type printer struct {
-	sorted, resolved bool
-	shallow          bool
+	sorted, resolved bool // see Normalized and Resolved
+	shallow          bool // named types appear only by their full names
 	detail           detail
 	named            map[string]*node
-	defined          map[*node]bool
+	defined          map[*node]bool // the named types whose definitions have begun
 	out              []byte
 }
 
@@ -94,6 +95,7 @@ func javaNumber(text string) string {
 	return javaDouble(text)
 }
 
+// javaDouble formats a number as a Java double. One that is too large for a double stays as it is.
 func javaDouble(text string) string {
 	if f, _ := strconv.ParseFloat(text, 64); !math.IsInf(f, 0) {
 		return jsontree.JavaFloat(f, 64)
@@ -112,6 +114,7 @@ func relativeName(full, from string) string {
 	return full
 }
 
+// node prints a type that appears in the given namespace. A named type is defined at its first use.
 func (p *printer) node(n *node, namespace string) {
 	switch {
 	case n.kind == "union":
@@ -128,7 +131,7 @@ func (p *printer) node(n *node, namespace string) {
 		p.node(n.element, namespace)
 		p.properties(n.source)
 		p.raw("}")
-	case n.name == "":
+	case n.name == "": // a primitive, which is just a string unless it has properties
 		start := len(p.out)
 		p.raw("{")
 		p.member("type", n.kind)
@@ -151,9 +154,11 @@ func (p *printer) node(n *node, namespace string) {
 	}
 }
 
+// definition prints a named type in full. enclosing is the namespace in which it appears.
 func (p *printer) definition(n *node, enclosing string) {
 	p.defined[n] = true
 	namespace, name := splitName(n.name)
+
 	p.raw("{")
 	if n.isError {
 		p.member("type", "error")
@@ -167,6 +172,7 @@ func (p *printer) definition(n *node, enclosing string) {
 	if doc := n.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything && (doc.Text != "" || !p.sorted) {
 		p.value("doc", doc)
 	}
+
 	switch n.kind {
 	case "record":
 		p.key("fields")
@@ -187,6 +193,7 @@ func (p *printer) definition(n *node, enclosing string) {
 		p.raw(strconv.Itoa(n.size))
 		p.properties(n.source)
 	}
+
 	p.aliases(n.aliases, func(alias string) string { return relativeName(alias, namespace) })
 	p.raw("}")
 }
@@ -199,6 +206,7 @@ func (p *printer) field(f *field, namespace string) {
 	if doc := f.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything {
 		p.value("doc", doc)
 	}
+
 	switch {
 	case f.fallback == nil || p.detail == structureOnly:
 	case p.sorted && f.fallback.Is(jsontree.Number) && (f.typ.kind == "float" || f.typ.kind == "double"):
@@ -207,6 +215,7 @@ func (p *printer) field(f *field, namespace string) {
 	default:
 		p.value("default", f.fallback)
 	}
+
 	if order := strings.ToLower(f.source.Get("order").Str()); order != "" && order != "ascending" {
 		p.member("order", order)
 	}
@@ -221,6 +230,7 @@ func (p *printer) aliases(aliases []string, rename func(string) string) {
 	if len(aliases) == 0 || p.detail == structureOnly {
 		return
 	}
+
 	aliases = slices.Clone(aliases)
 	if p.sorted {
 		slices.Sort(aliases)
@@ -243,13 +253,16 @@ func (p *printer) properties(v *jsontree.Value, reserved ...string) int {
 	})
 }
 
+// members prints the members of v that are not reserved, and returns their number.
 func (p *printer) members(v *jsontree.Value, reserved func(string) bool) int {
 	if p.detail == structureOnly {
 		return 0
 	}
+
 	keys := slices.DeleteFunc(slices.Clone(v.Names()), reserved)
 	if p.sorted {
 		// The logical type and its parameters come first.
+		// The list is in reverse order, because the keys that it lacks have the index -1 and must come last.
 		var first []string
 		switch logical := v.Get("logicalType").Str(); logical {
 		case "":
@@ -262,6 +275,7 @@ func (p *printer) members(v *jsontree.Value, reserved func(string) bool) int {
 			return cmp.Or(slices.Index(first, b)-slices.Index(first, a), strings.Compare(a, b))
 		})
 	}
+
 	for _, key := range keys {
 		p.value(key, v.Get(key))
 	}

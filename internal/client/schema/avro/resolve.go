@@ -17,6 +17,7 @@ func (s *Schema) CanRead(writer *Schema, payload []byte) error {
 	return r.read(s.root, writer.root)
 }
 
+// resolver reads a record with its writer's schema, and checks each value against the reader's.
 type resolver struct {
 	input
 	layouts map[[2]*node]bool // the results of sameLayout; a pair that is being compared counts as equal
@@ -28,10 +29,12 @@ func (r *resolver) sameLayout(reader, writer *node) bool {
 	if same, known := r.layouts[pair]; known {
 		return same
 	}
+
 	if !r.budget.Spend(4+len(reader.symbols)/8) || !r.budget.Enter() {
 		return false
 	}
 	defer r.budget.Leave()
+
 	r.layouts[pair] = true
 	same := r.sameType(reader, writer) && r.sameChildren(reader, writer)
 	r.layouts[pair] = same
@@ -65,22 +68,25 @@ func (r *resolver) read(reader, writer *node) error {
 		return r.budget.Err()
 	}
 	defer r.budget.Leave()
+
 	if writer.kind == "union" {
 		branch, err := r.branch(writer)
 		if err != nil {
 			return err
 		}
 		if reader != nil && (branch.kind == "enum" || branch.kind == "fixed") && r.sameLayout(reader, writer) {
-			reader = branch
+			reader = branch // the reader has the same type at this position
 		}
 		return r.read(reader, branch)
 	}
+
 	if reader != nil {
 		var err error
 		if reader, err = r.match(reader, writer); err != nil {
 			return err
 		}
 	}
+
 	switch writer.kind {
 	case "record":
 		return r.record(reader, writer)
@@ -90,6 +96,7 @@ func (r *resolver) read(reader, writer *node) error {
 		}
 		return r.each(writer, func([]byte) error { return r.read(reader, writer.element) })
 	}
+
 	number, b, err := r.scalar(writer)
 	switch {
 	case err != nil || reader == nil:
@@ -110,6 +117,7 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 	if reader.kind != "union" {
 		candidates = []*node{reader}
 	}
+
 	var best *node
 	for _, c := range candidates {
 		if c.kind == writer.kind && c.name == writer.name {
@@ -124,6 +132,7 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 			best = c
 		}
 	}
+
 	switch {
 	case !r.budget.Spend(len(candidates) / 8):
 		return nil, r.budget.Err()
@@ -140,8 +149,9 @@ func (r *resolver) sameFullName(reader, writer *node) bool {
 	return reader.name == writer.name || (r.budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name))
 }
 
+// record consumes a record whose fields it matches with the reader's. A nil reader skips it.
 func (r *resolver) record(reader, writer *node) error {
-	targets := map[*field]*node{}
+	targets := map[*field]*node{} // the reader's type for each of the writer's fields that it has
 	if reader != nil {
 		for _, f := range reader.fields {
 			switch matches := writerFields(f, writer, &r.budget); {
@@ -162,6 +172,7 @@ func (r *resolver) record(reader, writer *node) error {
 			}
 		}
 	}
+
 	for _, f := range writer.fields {
 		if err := r.read(targets[f], f.typ); err != nil {
 			return limit.InField(f.name, err)

@@ -15,6 +15,7 @@ import (
 
 type rowColumn = rows.Column[*rowInput]
 
+// rowInput is the record that the columns read from, in the order of the schema.
 type rowInput struct {
 	decoder
 	key []byte // of the map entry that is being read
@@ -27,20 +28,23 @@ func (s *Schema) Rows([]int) (*column.Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	read := root.Read
 	root.Read = func(in *rowInput) (column.Value, error) {
 		if s.root.kind == "union" {
-			ahead := in.input
+			ahead := in.input // a copy, because the column reads the branch again
 			if branch, err := ahead.branch(s.root); err == nil {
 				b.Type = branch.label()
 			}
 		}
+
 		v, err := read(in)
 		if err != nil {
 			return v, err
 		}
 		return v, in.end()
 	}
+
 	return rows.Decoder(b, root, func(payload []byte) (*rowInput, error) {
 		return &rowInput{decoder: decoder{input: newInput(s.root, payload), plain: true, exact: true, row: b}}, nil
 	})
@@ -57,6 +61,7 @@ func (n *node) onlyBranch() *node {
 	return nil
 }
 
+// columnOf returns the column for a type. A union, record, array or map that cannot have columns of its own becomes JSON.
 func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 	switch {
 	case n.onlyBranch() != nil:
@@ -88,11 +93,13 @@ func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 	return logicalColumn(n, scalarColumn(n)), nil
 }
 
+// optionalColumn returns the column of a union's only branch besides null.
 func optionalColumn(b *rows.Builder, union *node, path rows.Path) (rowColumn, error) {
 	only := union.onlyBranch()
 	c, err := columnOf(b, only, path)
 	read := c.Read
 	c.Read = func(in *rowInput) (column.Value, error) {
+		// The result is null for the other branch, and an error if there is no valid one.
 		if branch, err := in.branch(union); branch != only {
 			return column.Value{}, err
 		}
@@ -122,6 +129,7 @@ func mapColumn(b *rows.Builder, n *node, value rowColumn) rowColumn {
 	return rows.Map(key, value, func(in *rowInput) (column.Value, error) {
 		start := b.Start()
 		seen := map[string]bool{}
+		// A repeated key makes the map null, but its entries must still be read to reach the next value.
 		var repeated error
 		err := in.each(n, func(name []byte) error {
 			if seen[string(name)] {

@@ -30,12 +30,14 @@ func (s *Schema) mistakes(yield func(string, error) bool) {
 				return
 			}
 		}
+
 		for _, name := range slices.DeleteFunc(names, validName) {
 			if !yield(name, fmt.Errorf("invalid name %q in the %s %s: use letters, digits and underscores, and do not start with a digit",
 				limit.Abbreviate(name), n.kind, n.name)) {
 				return
 			}
 		}
+
 		if symbol := n.source.Get("default"); n.kind == "enum" && symbol.Is(jsontree.String) && !n.hasEnumDefault() &&
 			!yield(n.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), n.name)) {
 			return
@@ -74,16 +76,17 @@ func checkDefault(n *node, v *jsontree.Value, reading bool, budget *limit.Budget
 		return budget.Err()
 	}
 	defer budget.Leave()
+
 	valid := accepts(n, v)
 	switch {
-	case !valid:
+	case !valid: // the JSON type is wrong
 	case n.kind == "union":
 		valid = slices.ContainsFunc(n.branches, func(branch *node) bool { return checkDefault(branch, v, reading, budget) == nil })
 	case n.kind == "int" || n.kind == "long":
 		number, err := strconv.ParseInt(v.Text, 10, 64)
 		valid = v.Is(jsontree.Number) && err == nil && (n.kind == "long" || number == int64(int32(number)))
 	case n.kind == "bytes" || n.kind == "fixed":
-		valid = v.Is(jsontree.String)
+		valid = v.Is(jsontree.String) // accepts also allows a decimal as a number
 	case n.kind == "enum":
 		valid = !reading || n.index[v.Text] > 0
 	case n.element != nil:
@@ -92,13 +95,14 @@ func checkDefault(n *node, v *jsontree.Value, reading bool, budget *limit.Budget
 				return err
 			}
 		}
-	default:
+	default: // a record, or a primitive that has no fields to check
 		for _, f := range n.fields {
 			if err := checkDefault(f.typ, cmp.Or(v.Get(f.name), f.fallback), reading, budget); err != nil {
 				return limit.InField(f.name, err)
 			}
 		}
 	}
+
 	if !valid && budget.Spend(4) {
 		return mismatch(n, v)
 	}

@@ -30,6 +30,7 @@ func Canonical(fields []column.Field, values []column.Value) []byte {
 	return jsontree.Style{Sorted: true, Number: exactNumber}.Append(nil, tree)
 }
 
+// canonicalizer converts values to JSON trees. room is the number of bytes left; once it is negative, there is no result.
 type canonicalizer struct{ room int }
 
 func (c *canonicalizer) tree(t column.Type, v column.Value) *jsontree.Value {
@@ -37,6 +38,7 @@ func (c *canonicalizer) tree(t column.Type, v column.Value) *jsontree.Value {
 	if c.room < 0 || !v.Valid {
 		return &jsontree.Value{Kind: jsontree.Null, Text: "null"}
 	}
+
 	tree := &jsontree.Value{Kind: jsontree.Object}
 	switch t.Kind {
 	case column.Struct:
@@ -57,7 +59,7 @@ func (c *canonicalizer) tree(t column.Type, v column.Value) *jsontree.Value {
 		if parsed, err := jsontree.ParseExact(string(v.Bytes)); err == nil && checkValid(parsed) == nil {
 			return parsed
 		}
-		c.room = -1
+		c.room = -1 // there is no exact form, so the whole row has none
 	default:
 		tree.Kind, tree.Text = canonicalScalar(t, v)
 	}
@@ -92,7 +94,7 @@ func canonicalScalar(t column.Type, v column.Value) (jsontree.Kind, string) {
 
 func canonicalFloat(v column.Value) (jsontree.Kind, string) {
 	switch {
-	case v.Bytes != nil:
+	case v.Bytes != nil: // the exact number; see column.Value
 		return jsontree.Number, string(v.Bytes)
 	case math.IsNaN(v.Float) || math.IsInf(v.Float, 0):
 		return jsontree.String, strings.Trim(jsontree.JavaFloat(v.Float, 64), `"`)

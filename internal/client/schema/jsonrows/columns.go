@@ -130,6 +130,7 @@ func expect(kind jsontree.Kind, description string, c Column) Column {
 	return c
 }
 
+// checkValid returns an Unfit error if v is or contains a jsontree.Invalid value.
 func checkValid(v *jsontree.Value) error {
 	if v.Kind == jsontree.Invalid {
 		return rows.Unfit(errors.New(v.Text))
@@ -159,6 +160,7 @@ func readInteger(v *jsontree.Value) (column.Value, error) {
 	return rows.Int(n), nil
 }
 
+// readDouble also keeps the text of a number that a double may round. See column.Value.
 func readDouble(v *jsontree.Value) (column.Value, error) {
 	const exactDigits = 15
 	value, err := parseFloat(v.Text, 64)
@@ -210,6 +212,7 @@ func Connect(schema []byte) (*column.Decoder, error) {
 	if err != nil {
 		return nil, ErrNotConnect
 	}
+
 	row := new(rows.Builder)
 	root, err := connectColumn(row, tree, 0)
 	if errors.Is(err, limit.ErrExceeded) {
@@ -235,6 +238,7 @@ func connectColumn(row *rows.Builder, schema *jsontree.Value, depth int) (Column
 	if c, ok := connectPrimitives[typ]; ok {
 		return c.Connect(name), nil
 	}
+
 	switch {
 	case depth >= column.MaxDepth:
 		return Any, nil
@@ -257,6 +261,7 @@ func connectStruct(row *rows.Builder, fields []*jsontree.Value, depth int) (Colu
 	if len(fields) == 0 {
 		return Any, nil
 	}
+
 	var names []string
 	for _, f := range fields {
 		if !f.Get("field").Is(jsontree.String) {

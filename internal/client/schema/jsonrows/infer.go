@@ -50,6 +50,7 @@ func Scan(data []byte) (Object, error) {
 	if len(data) > limit.RecordSize {
 		return nil, rows.ErrRecordSize
 	}
+
 	data = trimStart(data)
 	// The decoder reads a bytes.Buffer without copying it.
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(slices.Clip(data)), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
@@ -58,8 +59,9 @@ func Scan(data []byte) (Object, error) {
 		end := int(decoder.InputOffset())
 		return data[end-len(value) : end], err
 	}
+
 	object := make(Object, 0, min(len(data)/12+1, 32)) // a guess that saves most reallocations
-	_, err := decoder.ReadToken()
+	_, err := decoder.ReadToken()                      // the opening brace
 	for err == nil && decoder.PeekKind() != '}' {
 		if len(object) == maxMembers {
 			return nil, limit.Errorf("the object has more than %d members", maxMembers)
@@ -70,6 +72,7 @@ func Scan(data []byte) (Object, error) {
 		}
 		object = append(object, m)
 	}
+
 	if err != nil || string(bytes.Trim(data[decoder.InputOffset():], " \t\r\n")) != "}" {
 		return nil, ErrNotObject
 	}
@@ -167,8 +170,11 @@ func (in *Inference) Row(object Object) (row column.Row) {
 	return row
 }
 
+// set stores the JSON text of a member in the field for its name and kind, which it adds if necessary. If the error is
+// errSurrogateReplaced, the value has been stored nevertheless.
 func (in *Inference) set(name, text []byte) error {
 	fields := in.names[string(name)]
+	// The row was cleared, so a value is from an earlier member with the same name.
 	for _, i := range fields {
 		if in.values[i].Valid {
 			in.values[i] = column.Value{}
@@ -222,11 +228,13 @@ func inferNumber(text string, preferDecimal bool) (column.Kind, column.Value, er
 	if err != nil || (math.Abs(double.Float) < maxExactInteger && !preferDecimal) {
 		return column.Double, double, err
 	}
+
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && (preferDecimal || n > maxExactInteger || n < -maxExactInteger) {
 		return column.Decimal, rows.Bytes(binary.BigEndian.AppendUint64(nil, uint64(n))), nil
 	} else if err == nil {
 		return column.Double, double, nil
 	}
+
 	if err := jsontree.CheckNumber(text); err != nil {
 		return "", column.Value{}, err
 	}

@@ -56,6 +56,6 @@ func escapedUnit(text []byte) rune {
 	if !found {
 		return 0
 	}
-	unit, _ := strconv.ParseUint(string(digits[:4]), 16, 16)
+	unit, _ := strconv.ParseUint(string(digits[:4]), 16, 16) // well-formed JSON has four hex digits here
 	return rune(unit)
 }

@@ -27,6 +27,7 @@ func LenientIncompatibilities(reader, writer *Schema, readerName, writerName str
 func incompatibilities(reader, writer *Schema, readerName, writerName string, lenient bool) ([]string, error) {
 	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}, lenient: lenient}
 	c.outlines, c.equal = map[*lib.Schema]outline{}, map[[2]*lib.Schema]bool{}
+
 	for i, s := range []*Schema{reader, writer} {
 		p, err := s.acquire(&c.budget)
 		if err != nil {
@@ -35,9 +36,11 @@ func incompatibilities(reader, writer *Schema, readerName, writerName string, le
 		defer s.programs.Put(p)
 		c.programs[i] = p
 	}
+
 	if c.same(c.programs[0].root, c.programs[1].root) {
 		return nil, nil
 	}
+
 	// A comparison in progress is assumed to succeed, which ends recursion. If such an assumption turns out to be wrong,
 	// the successes that relied on it are void, and the check starts again with the failures that it has found.
 	var problems []problem
@@ -45,6 +48,7 @@ func incompatibilities(reader, writer *Schema, readerName, writerName string, le
 		c.retry, c.assumed = false, map[comparison]bool{}
 		problems = c.check(c.shapeOf(c.programs[0].root), c.shapeOf(c.programs[1].root), anyType)
 	}
+
 	var reasons []string
 	for _, p := range problems {
 		reasons = append(reasons, p.describe(readerName, writerName))
@@ -58,13 +62,14 @@ type comparison struct {
 	types          typeSet
 }
 
+// checker compares the subschemas of a reader and a writer.
 type checker struct {
-	lenient  bool
-	programs [2]*program
+	lenient  bool        // see tolerates
+	programs [2]*program // the reader's and the writer's
 	shapes   map[*lib.Schema]*shape
 	failed   map[comparison][]problem
 	assumed  map[comparison]bool // comparisons that have succeeded or are in progress; true once the result was reused
-	retry    bool
+	retry    bool                // a comparison has failed after it was assumed to succeed
 	budget   limit.Budget
 
 	outlines    map[*lib.Schema]outline
@@ -94,10 +99,13 @@ func (c *checker) accepts(reader, writer *lib.Schema) bool {
 	return len(c.subschemas(reader, writer)) == 0
 }
 
+// check returns the reasons why the reader may reject those values of the writer that have one of the types. It adds the caching of
+// results and the budget to compare. Its result is meaningless once the budget has run out.
 func (c *checker) check(r, w *shape, types typeSet) []problem {
 	if types &= w.types; types == 0 || r.form == everything || !c.budget.Spend(2) {
 		return nil
 	}
+
 	key := comparison{r, w, types}
 	if problems, ok := c.failed[key]; ok {
 		return problems
@@ -106,10 +114,12 @@ func (c *checker) check(r, w *shape, types typeSet) []problem {
 		c.assumed[key] = true
 		return nil
 	}
+
 	if !c.budget.Spend(3) || c.unchanged(r, w) || !c.budget.Enter() {
 		return nil
 	}
 	defer c.budget.Leave()
+
 	c.assumed[key] = false
 	problems := c.compare(r, w, types)
 	if len(problems) > 0 {
@@ -120,6 +130,7 @@ func (c *checker) check(r, w *shape, types typeSet) []problem {
 	return problems
 }
 
+// compare takes the two shapes apart according to their forms, until it can compare their keywords.
 func (c *checker) compare(r, w *shape, types typeSet) []problem {
 	switch {
 	case w.form == enumeration:
@@ -152,6 +163,7 @@ func (c *checker) compare(r, w *shape, types typeSet) []problem {
 		}
 		return closest
 	}
+
 	switch r.form {
 	case anyOf, oneOf:
 		return c.union(r, w, types)
@@ -162,18 +174,20 @@ func (c *checker) compare(r, w *shape, types typeSet) []problem {
 	case conditional:
 		return c.conditional(r, w, types)
 	}
+
+	// The writer is a negation, a conditional or unconstrained. Assuming that it allows everything can only add problems.
 	if w.form != simple {
 		w = c.shapeOf(nil)
 	}
 	return c.simple(r, w, types)
 }
 
-// valid applies a subschema of either program to a value.
+// valid applies a subschema of either program to a value. known is false if the result depends on a pattern that cannot be evaluated.
 func (c *checker) valid(s *lib.Schema, v any) (valid, known bool) {
 	first, second := c.programs[0], c.programs[1]
 	first.unsupported, second.unsupported = nil, nil
 	_, depth := measureValue(v)
-	second.weight = 2 + depth/8
+	second.weight = 2 + depth/8 // first.validate sets only its own
 	valid = first.validate(s, v) == nil
 	return valid, first.unsupported == nil && second.unsupported == nil
 }
@@ -187,6 +201,8 @@ func (c *checker) values(r, w *shape, types typeSet) []problem {
 		if read, known := c.valid(r.schema, value); read && known {
 			continue
 		}
+
+		// The reader may reject this value. The rest only chooses the error type.
 		if r.form != enumeration {
 			if problems := c.check(r, w.parts[0], types); len(problems) > 0 {
 				return problems
@@ -209,6 +225,7 @@ func (c *checker) values(r, w *shape, types typeSet) []problem {
 
 // enumerated checks a reader that has a finite set of values against a writer that does not list its own.
 func (c *checker) enumerated(r *shape, types typeSet) []problem {
+	// Only null and the booleans have so few values that the reader can be tried on all of them.
 	if types&^(nullType|booleanType) != 0 {
 		return fail("TYPE_CHANGED")
 	}
@@ -226,6 +243,7 @@ func (c *checker) alternatives(r, w *shape, types typeSet) []problem {
 		return fail("COMBINED_TYPE_CHANGED")
 	}
 	var problems []problem
+
 	for i, part := range w.parts {
 		found := c.check(r, part, types)
 		switch {
@@ -268,6 +286,7 @@ func (c *checker) conjunction(r, w *shape, types typeSet) (problems []problem) {
 	case len(r.parts) > len(w.parts):
 		return fail("PRODUCT_TYPE_EXTENDED")
 	}
+
 	problems = fail("COMBINED_TYPE_SUBSCHEMAS_CHANGED")
 	for i, part := range r.parts {
 		if len(c.check(part, w, types)) > 0 {
@@ -277,6 +296,7 @@ func (c *checker) conjunction(r, w *shape, types typeSet) (problems []problem) {
 	return problems
 }
 
+// negated checks a reader with "not". It must exclude none of the types, or no more than the writer's own "not" does.
 func (c *checker) negated(r, w *shape, types typeSet) []problem {
 	excluded := c.shapeOf(r.schema.Not)
 	if excluded.types&types == 0 || (w.form == negation && len(c.check(c.shapeOf(w.schema.Not), excluded, types)) == 0) {
@@ -285,6 +305,7 @@ func (c *checker) negated(r, w *shape, types typeSet) []problem {
 	return []problem{{"NOT_TYPE_EXTENDED", "/not"}}
 }
 
+// conditional checks a reader with "if". Unless the writer has an equivalent condition, both branches must accept all its values.
 func (c *checker) conditional(r, w *shape, types typeSet) []problem {
 	then, otherwise := w, w
 	if w.form == conditional && c.accepts(r.schema.If, w.schema.If) && c.accepts(w.schema.If, r.schema.If) {

@@ -51,9 +51,9 @@ func translate(source string) string {
 		case inClass:
 			inClass = text != "]"
 		case strings.HasPrefix(source, "[]"):
-			text, n = `[^\d\D]`, 2
+			text, n = `[^\d\D]`, 2 // an empty class matches nothing
 		case strings.HasPrefix(source, "[^]"):
-			text, n = `[\d\D]`, 3
+			text, n = `[\d\D]`, 3 // its negation matches any character
 		case text == "[":
 			inClass = true
 		case text == "." && !dotAll:
@@ -77,7 +77,7 @@ func translateEscape(s string, inClass bool) (string, int) {
 	case c == 'S':
 		return "[^" + spaces + "]", 2
 	case c >= '1' && c <= '9': // Go would read \12 as an octal number
-		return `\k`, 2
+		return `\k`, 2 // which Go rejects
 	case c == 'Q':
 		quoted, _, _ := strings.Cut(s, `\E`)
 		return regexp.QuoteMeta(quoted[2:]), min(len(quoted)+2, len(s))
@@ -114,9 +114,11 @@ func (re *pattern) backtrack(s string) bool {
 	if !p.budget.Spend(len(s) / 2) { // the engine copies the text to four bytes for each character
 		return false
 	}
+
 	if re.backtracker == nil {
 		re.backtracker, _ = compileBacktracking(re.source, backtrackingSlots/p.backtrackers) // compilePattern has checked it
 	}
+
 	re.backtracker.MatchTimeout = time.Duration(limit.Steps-p.budget.Spent()) * stepTime
 	matched, err := re.backtracker.MatchString(s)
 	if errors.Is(err, regexp2.ErrBacktrackingStackLimit) {

@@ -28,6 +28,7 @@ func (s *Schema) Example([]int) []byte {
 		return nil
 	}
 	defer s.programs.Put(p)
+
 	g := generator{program: p, active: map[*lib.Schema]bool{}}
 	v, ok := g.value([]*lib.Schema{p.root}, 0)
 	if !ok {
@@ -64,6 +65,7 @@ func (g *generator) append(out []byte, v any) []byte {
 	return append(out, text...)
 }
 
+// ordered sorts property names in place by their first appearance in the schema.
 func (g *generator) ordered(names []string) []string {
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(g.order[a], g.order[b]) })
 	return names
@@ -75,11 +77,13 @@ func (g *generator) value(all []*lib.Schema, variant int) (any, bool) {
 		return nil, false
 	}
 	defer g.budget.Leave()
+
 	g.values++
 	for _, s := range all {
 		g.active[s] = true
 		defer delete(g.active, s)
 	}
+
 	// Try each alternative of anyOf and oneOf. Null is the last resort because it shows nothing of the structure.
 	for choice, choices := 0, 1; choice < choices && g.budget.Err() == nil; choice++ {
 		var flat []*lib.Schema
@@ -91,6 +95,8 @@ func (g *generator) value(all []*lib.Schema, variant int) (any, bool) {
 	return nil, g.valid(all, nil)
 }
 
+// valid reports whether v satisfies all the schemas. A schema whose result depends on a pattern that cannot be evaluated counts as
+// satisfied.
 func (g *generator) valid(all []*lib.Schema, v any) bool {
 	if size, _ := measureValue(v); !g.budget.Spend(size) {
 		return false
@@ -119,6 +125,8 @@ func (g *generator) flatten(all []*lib.Schema, choice int) (flat []*lib.Schema, 
 	return flat, choices
 }
 
+// candidate returns the first of several guesses that satisfies all the schemas. The guesses come from flat, which is their flattened
+// form: first its examples, defaults and enum values, then scalars, and then objects and arrays.
 func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) {
 	types, hinted := typeSet(anyType), typeSet(0)
 	var listed []any
@@ -135,15 +143,19 @@ func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) 
 			hinted |= arrayType
 		}
 	}
+
 	g.budget.Spend(len(listed))
 	for _, v := range listed[min(variant, len(listed)):] {
 		if v != nil && g.valid(all, v) {
 			return v, true
 		}
 	}
+
+	// Without a declared type, the keywords for objects or arrays show what the author meant.
 	if types == anyType && hinted != 0 {
 		types = hinted
 	}
+
 	var candidates []any
 	if types&stringType != 0 {
 		candidates = g.strings(flat, variant)
@@ -159,6 +171,8 @@ func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) 
 			return v, true
 		}
 	}
+
+	// If a value with its optional parts is invalid, one without them may still be valid.
 	for _, brief := range []bool{g.values > exampleValues, true} {
 		if types&objectType != 0 {
 			if v := g.object(flat, variant, brief); v != nil && g.valid(all, v) {
@@ -174,6 +188,8 @@ func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) 
 	return nil, false
 }
 
+// object builds an object for the schemas, or returns nil if a required property has no value. If brief is set, it omits optional
+// properties.
 func (g *generator) object(flat []*lib.Schema, variant int, brief bool) map[string]any {
 	names, least := map[string]bool{}, 0 // true if required
 	for _, s := range flat {
@@ -191,11 +207,13 @@ func (g *generator) object(flat []*lib.Schema, variant int, brief bool) map[stri
 	for i := 1; len(names) < least; i++ {
 		names["key"+strconv.Itoa(i)] = true
 	}
+
 	object := map[string]any{}
 	for _, name := range g.ordered(sortedKeys(names)) {
 		if !g.budget.Spend(len(flat) + len(name)/8) {
 			return nil
 		}
+
 		var all []*lib.Schema
 		for _, s := range flat {
 			before := len(all)
@@ -209,6 +227,7 @@ func (g *generator) object(flat []*lib.Schema, variant int, brief bool) map[stri
 				all = append(all, schemas(asSchema(s.AdditionalProperties))...)
 			}
 		}
+
 		if v, ok := g.value(all, variant); ok {
 			object[name] = v
 		} else if names[name] {
@@ -218,6 +237,7 @@ func (g *generator) object(flat []*lib.Schema, variant int, brief bool) map[stri
 	return object
 }
 
+// array builds an array for the schemas. It ends at the first item that has no value, and so may be too short to be valid.
 func (g *generator) array(flat []*lib.Schema, brief bool) []any {
 	least, length, unique := 0, 1, false
 	for _, s := range flat {
@@ -229,9 +249,11 @@ func (g *generator) array(flat []*lib.Schema, brief bool) []any {
 			}
 		}
 	}
+
 	if brief {
 		length = 0
 	}
+
 	array := []any{}
 	for i := 0; i < max(length, least) && g.budget.Spend(len(flat)); i++ {
 		var all []*lib.Schema
@@ -281,6 +303,7 @@ func formatExample(format string) string {
 	return ""
 }
 
+// strings returns strings to try: examples of the formats, samples of the patterns, and a plain text of a permitted length.
 func (g *generator) strings(flat []*lib.Schema, variant int) (candidates []any) {
 	least, most := 0, maxExampleLength
 	for _, s := range flat {
@@ -291,6 +314,7 @@ func (g *generator) strings(flat []*lib.Schema, variant int) (candidates []any) 
 			most = max(min(most, *s.MaxLength), 0)
 		}
 	}
+
 	for _, s := range flat {
 		if s.Format != nil && formatExample(s.Format.Name) != "" && variant == 0 {
 			candidates = append(candidates, formatExample(s.Format.Name))
@@ -305,13 +329,14 @@ func (g *generator) strings(flat []*lib.Schema, variant int) (candidates []any) 
 			}
 		}
 	}
+
 	text := "string"
 	if variant > 0 {
 		text += strconv.Itoa(variant)
 	}
 	text = strings.Repeat("a", max(least-len(text), 0)) + text
 	g.budget.Spend(len(text) / 8)
-	if len(text) > most && variant == 0 {
+	if len(text) > most && variant == 0 { // a variant keeps the end instead, where its number is
 		return append(candidates, text[:most])
 	}
 	return append(candidates, text[max(len(text)-most, 0):])
@@ -328,12 +353,15 @@ func exampleNumbers(flat []*lib.Schema, variant int) (candidates []any) {
 			}
 		}
 	}
+
 	add := func(n *big.Rat) {
 		digits, _ := n.FloatPrec()
 		if text := n.FloatString(digits); jsontree.CheckNumber(text) == nil {
 			candidates = append(candidates, json.Number(text))
 		}
 	}
+
+	// Try the multiples of the step around each anchor.
 	for _, anchor := range anchors {
 		steps := new(big.Rat).Quo(anchor, step)
 		whole := new(big.Rat).SetInt(new(big.Int).Quo(steps.Num(), steps.Denom()))
@@ -342,6 +370,8 @@ func exampleNumbers(flat []*lib.Schema, variant int) (candidates []any) {
 			add(n.Mul(n, step))
 		}
 	}
+
+	// A narrow range may contain none of those, so also try the middle between consecutive bounds. anchors[0] is zero, not a bound.
 	for i := 2; i < len(anchors); i++ {
 		middle := new(big.Rat).Add(anchors[i-1], anchors[i])
 		add(middle.Mul(middle, big.NewRat(1, 2)))

@@ -22,6 +22,7 @@ func (c *checker) simple(reader, writer *shape, types typeSet) (problems []probl
 	} else if missing != 0 {
 		return fail("TYPE_CHANGED")
 	}
+
 	r, w := reader.schema, writer.schema
 	if types&stringType != 0 {
 		problems = append(problems, counts("Length", r.MinLength, w.MinLength, r.MaxLength, w.MaxLength)...)
@@ -63,11 +64,12 @@ func counts(noun string, readerMin, writerMin, readerMax, writerMax *int) (probl
 	return problems
 }
 
+// numbers compares the bounds and the multipleOf of a reader and a writer.
 func numbers(r, w *lib.Schema) (problems []problem) {
 	// sign is 1 for an upper bound. The writer's other bound on the same side can also imply the reader's.
 	bound := func(keyword, name string, sign int, read, written, other *big.Rat, otherMayEqual bool) {
 		switch {
-		case read == nil, written != nil && read.Cmp(written)*sign >= 0:
+		case read == nil, written != nil && read.Cmp(written)*sign >= 0: // the reader has no bound, or one that is no tighter
 		case other != nil && (read.Cmp(other)*sign > 0 || (otherMayEqual && read.Cmp(other) == 0)):
 		case written == nil:
 			problems = append(problems, problem{name + "_ADDED", "/" + keyword})
@@ -77,15 +79,17 @@ func numbers(r, w *lib.Schema) (problems []problem) {
 			problems = append(problems, problem{name + "_INCREASED", "/" + keyword})
 		}
 	}
+
 	bound("maximum", "MAXIMUM", 1, r.Maximum, w.Maximum, w.ExclusiveMaximum, true)
 	bound("minimum", "MINIMUM", -1, r.Minimum, w.Minimum, w.ExclusiveMinimum, true)
 	bound("exclusiveMaximum", "EXCLUSIVE_MAXIMUM", 1, r.ExclusiveMaximum, w.ExclusiveMaximum, w.Maximum, false)
 	bound("exclusiveMinimum", "EXCLUSIVE_MINIMUM", -1, r.ExclusiveMinimum, w.ExclusiveMinimum, w.Minimum, false)
+
 	switch {
 	case r.MultipleOf == nil:
 	case w.MultipleOf == nil:
 		problems = append(problems, problem{"MULTIPLE_OF_ADDED", "/multipleOf"})
-	case new(big.Rat).Quo(w.MultipleOf, r.MultipleOf).IsInt():
+	case new(big.Rat).Quo(w.MultipleOf, r.MultipleOf).IsInt(): // a multiple of the writer's number is also one of the reader's
 	case new(big.Rat).Quo(r.MultipleOf, w.MultipleOf).IsInt():
 		problems = append(problems, problem{"MULTIPLE_OF_EXPANDED", "/multipleOf"})
 	default:
@@ -124,6 +128,7 @@ func (c *checker) remainder(name string, reader, writer *lib.Schema) []problem {
 	}
 }
 
+// array compares the keywords for arrays: the leading items by position, then the other items, the counts and "contains".
 func (c *checker) array(reader, writer *shape) (problems []problem) {
 	r, w := reader.schema, writer.schema
 	for i := 0; i < max(len(reader.prefix), len(writer.prefix)) && c.budget.Spend(1); i++ {
@@ -138,8 +143,9 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 		}
 		problems = c.add(problems, "/items/"+strconv.Itoa(i), found...)
 	}
+
 	switch {
-	case reader.rest == nil:
+	case reader.rest == nil: // the reader accepts any other item
 	case reader.rest == r.UnevaluatedItems:
 		problems = c.add(problems, "/unevaluatedItems", c.remainder("UNEVALUATED_ITEMS", reader.rest, writer.rest)...)
 	case len(reader.prefix) > 0 || c.shapeOf(reader.rest).types == 0:
@@ -149,23 +155,26 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 	default:
 		problems = c.add(problems, "/items", c.subschemas(reader.rest, writer.rest)...)
 	}
+
 	problems = append(problems, counts("Items", r.MinItems, w.MinItems, r.MaxItems, w.MaxItems)...)
 	if r.UniqueItems && !w.UniqueItems {
 		problems = append(problems, problem{"UNIQUE_ITEMS_ADDED", "/uniqueItems"})
 	}
+
 	if r.Contains == nil {
 		return problems
 	}
 	if w.Contains == nil {
 		return append(problems, problem{"SCHEMA_ADDED", "/contains"})
 	}
+
 	problems = c.add(problems, "/contains", c.subschemas(r.Contains, w.Contains)...)
 	if r.MaxContains != nil { // more items could match a wider schema
 		problems = c.add(problems, "/contains", c.subschemas(w.Contains, r.Contains)...)
 	}
 	readerMin := r.MinContains
 	if readerMin == nil && w.MinContains != nil {
-		readerMin = new(1)
+		readerMin = new(1) // the default of minContains
 	}
 	return append(problems, counts("Contains", readerMin, w.MinContains, r.MaxContains, w.MaxContains)...)
 }
@@ -177,6 +186,7 @@ func (c *checker) applicable(s *shape, name string, reading bool) []*lib.Schema 
 	if schema, ok := s.properties[name]; ok {
 		found = append(found, schema)
 	}
+
 	var uncertain []*lib.Schema
 	for _, source := range sortedKeys(s.patterns) {
 		if p := s.patterns[source]; p.Regexp.(*pattern).unsupported != nil {
@@ -186,6 +196,7 @@ func (c *checker) applicable(s *shape, name string, reading bool) []*lib.Schema 
 			found = append(found, p.schema)
 		}
 	}
+
 	switch {
 	case len(found) == 0 && !reading && len(uncertain) > 0:
 		return []*lib.Schema{nil}
@@ -198,6 +209,7 @@ func (c *checker) applicable(s *shape, name string, reading bool) []*lib.Schema 
 	return found
 }
 
+// hasDefault reports whether s, or a schema that it leads to through $ref, has a default.
 func hasDefault(s *lib.Schema) bool { return s != nil && (s.Default != nil || hasDefault(s.Ref)) }
 
 func set(names []string) map[string]bool {
@@ -208,11 +220,14 @@ func set(names []string) map[string]bool {
 	return found
 }
 
+// object compares the keywords for objects: each property that either side declares or the reader requires, and then the rules for the
+// other properties and for the object as a whole.
 func (c *checker) object(reader, writer *shape) (problems []problem) {
 	r, w := reader.schema, writer.schema
 	if !c.budget.Spend(2*(len(reader.properties)+len(writer.properties)) + len(r.Required) + len(w.Required) + len(writer.patterns)) {
 		return nil
 	}
+
 	required, wasRequired := set(r.Required), set(w.Required)
 	names := maps.Clone(reader.properties)
 	maps.Copy(names, writer.properties)
@@ -221,10 +236,12 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 			names[name] = nil
 		}
 	}
+
 	for _, name := range sortedKeys(names) {
 		if c.budget.Err() != nil {
 			return nil
 		}
+
 		_, read := reader.properties[name]
 		_, written := writer.properties[name]
 		found, model := c.property(reader, writer, name)
@@ -252,16 +269,19 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 				problems = c.add(problems, "/required/"+token(name), fail("REQUIRED_ATTRIBUTE_ADDED")...)
 			}
 		}
+
 		if len(found) > 0 {
 			problems = c.add(problems, "/properties/"+token(name), found...)
 		}
 	}
+
 	problems = c.add(problems, "", c.undeclared(reader, writer)...)
 	problems = c.add(problems, "/dependencies", c.dependencies(r, w)...)
 	problems = c.add(problems, "/propertyNames", c.check(c.shapeOf(r.PropertyNames), c.shapeOf(w.PropertyNames), stringType)...)
 	return append(problems, counts("Properties", r.MinProperties, w.MinProperties, r.MaxProperties, w.MaxProperties)...)
 }
 
+// token returns a property name or a pattern as a token of a problem's path.
 func token(name string) string { return escape(limit.Abbreviate(name)) }
 
 // property checks that each of the reader's schemas for a name is implied by one of the writer's. It also returns the
@@ -273,6 +293,7 @@ func (c *checker) property(reader, writer *shape, name string) (problems []probl
 			problems = c.add(problems, "", c.subschemas(r, writers[0])...)
 		}
 	}
+
 	if _, declared := reader.properties[name]; declared {
 		return problems, writers[0]
 	}
@@ -290,6 +311,7 @@ func (c *checker) undeclared(reader, writer *shape) (problems []problem) {
 			continue
 		}
 		problems = c.add(problems, path, c.moved("PROPERTY", true, writer.additional, c.subschemas(r, writer.additional))...)
+		// A name that matches the reader's new pattern may also have matched one of the writer's.
 		for i := 0; i < len(sources) && c.budget.Spend(1); i++ {
 			w := writer.patterns[sources[i]]
 			if !disjoint(reader.patterns[source].Regexp, w.Regexp) {
@@ -297,12 +319,14 @@ func (c *checker) undeclared(reader, writer *shape) (problems []problem) {
 			}
 		}
 	}
+
 	for _, source := range sources {
 		if _, ok := reader.patterns[source]; !ok {
 			found := c.moved("PROPERTY", false, reader.additional, c.subschemas(reader.additional, writer.patterns[source].schema))
 			problems = c.add(problems, "/patternProperties/"+token(source), found...)
 		}
 	}
+
 	if reader.additional != nil && reader.additional == reader.schema.UnevaluatedProperties {
 		return c.add(problems, "/unevaluatedProperties", c.remainder("UNEVALUATED_PROPERTIES", reader.additional, writer.additional)...)
 	}
@@ -316,6 +340,7 @@ func disjoint(a, b lib.Regexp) bool {
 	return !slices.Equal(x[:n], y[:n])
 }
 
+// dependencies compares what the presence of a property demands: first other properties, and then schemas.
 func (c *checker) dependencies(r, w *lib.Schema) (problems []problem) {
 	read, written := requiredDependencies(r), requiredDependencies(w)
 	c.budget.Spend(len(read) + len(written) + len(r.Dependencies) + len(r.DependentSchemas) + len(w.Dependencies))
@@ -333,6 +358,7 @@ func (c *checker) dependencies(r, w *lib.Schema) (problems []problem) {
 		}
 		problems = c.add(problems, "/"+token(name), fail(kind)...)
 	}
+
 	for _, name := range slices.Concat(sortedKeys(r.Dependencies), sortedKeys(r.DependentSchemas)) {
 		before := schemas(w.Dependencies[name], w.DependentSchemas[name])
 		for _, now := range schemas(r.Dependencies[name], r.DependentSchemas[name]) {
@@ -353,6 +379,7 @@ func (p problem) describe(reader, writer string) string {
 	is := func(suffixes ...string) bool {
 		return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(p.kind, suffix) })
 	}
+
 	var format string // the arguments are the path, the reader and the writer
 	switch {
 	case is("ADDED_TO_OPEN_CONTENT_MODEL"):
@@ -380,6 +407,7 @@ func (p problem) describe(reader, writer string) string {
 	default:
 		format = "A type at path '%s' is different between the %s schema and the %s schema"
 	}
+
 	path := "#/" + limit.Truncate(strings.TrimPrefix(p.path, "/"), 1000)
 	return fmt.Sprintf(`{errorType:"%s", description:"%s"}`, p.kind, fmt.Sprintf(format, path, reader, writer))
 }

@@ -42,6 +42,7 @@ func Parse(text string, dependencies map[string]string, lenient bool) (*Schema, 
 	if !tree.Is(jsontree.Object) && !tree.Is(jsontree.Bool) {
 		return nil, fmt.Errorf("expected an object or a boolean, found %s", tree.Describe())
 	}
+
 	s := &Schema{canonical: string(jsontree.Style{}.Append(nil, tree)), title: strings.Clone(tree.Get("title").Str())}
 	s.dependencies = dependencies
 	if !lenient {
@@ -92,6 +93,7 @@ func (s *Schema) acquire(budget *limit.Budget) (*program, error) {
 	return p, nil
 }
 
+// compile compiles the schema as it is, and tries again with repairs if it is invalid.
 func (s *Schema) compile() (*program, error) {
 	p, err := s.compileDocuments(nil)
 	if err != nil && !errors.Is(err, limit.ErrExceeded) {
@@ -109,11 +111,13 @@ func (s *Schema) compileDocuments(referenced map[string]bool) (*program, error) 
 	c.AssertFormat() // only to keep the names of formats; see instrument
 	c.UseLoader(l)   // replaces the default, which reads files
 	c.UseRegexpEngine(p.compilePattern)
+
 	var err error
 	p.root, err = c.Compile(rootURL)
 	if err = cmp.Or(l.exceeded, p.compileErr, err); err != nil {
 		return nil, explainCompile(err)
 	}
+
 	// The targets of dynamic references are not all reachable through the library's exported fields.
 	roots := []*lib.Schema{p.root}
 	for _, location := range l.dynamic {
@@ -124,6 +128,7 @@ func (s *Schema) compileDocuments(referenced map[string]bool) (*program, error) 
 	return p, p.instrument(roots)
 }
 
+// explainCompile reduces an error of the library's compiler to its cause, without the artificial base URL.
 func explainCompile(err error) error {
 	if errors.Is(err, limit.ErrExceeded) {
 		return err
@@ -170,15 +175,18 @@ func (l *loader) Load(location string) (any, error) {
 				limit.Abbreviate(display(location)))
 		}
 	}
+
 	tree, err := jsontree.Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("in a referenced schema: %w", err)
 	}
+
 	l.bytes += len(text)
 	l.measure(tree, []string{location + "#"}, len(location))
 	if l.exceeded != nil {
 		return nil, l.exceeded
 	}
+
 	document := native(tree)
 	// Like Confluent, treat a document with an unknown meta-schema as draft 7.
 	if object, ok := document.(map[string]any); ok && tree.Get("$schema").Is(jsontree.String) && !knownDraft(tree.Get("$schema").Text) {
@@ -202,6 +210,7 @@ func (l *loader) find(location string) (text string, found bool) {
 	if unescaped, err := url.PathUnescape(location); err == nil {
 		location = unescaped
 	}
+
 	names, longest := slices.Sorted(maps.Keys(l.dependencies)), 0
 	for _, name := range names {
 		suffix, _, _ := strings.Cut(name, "#")
@@ -218,6 +227,7 @@ func (l *loader) find(location string) (text string, found bool) {
 	if longest > 0 {
 		return text, true
 	}
+
 	if l.ids == nil {
 		l.ids = map[string]string{}
 		for _, name := range names {
@@ -240,16 +250,19 @@ func (l *loader) measure(v *jsontree.Value, path []string, length int) {
 	} else {
 		l.bytes += len(path) // an invalid value is reported with its path
 	}
+
 	for _, keyword := range []string{"$ref", "$dynamicRef", "$recursiveRef", "$id", "id", "$anchor", "$dynamicAnchor"} {
 		if value := v.Get(keyword); value.Is(jsontree.String) {
 			l.references[path[0]+value.Text] = true
 			l.bytes += len(path[0]) + l.idLength
 			if keyword == "$id" || keyword == "id" {
+				// This ID encloses the values below v, so its length counts until they have been measured.
 				defer func(previous int) { l.idLength = previous }(l.idLength)
 				l.idLength += len(value.Text)
 			}
 		}
 	}
+
 	if v.Get("$dynamicAnchor").Is(jsontree.String) || v.Get("$recursiveAnchor").Is(jsontree.Bool) {
 		location := path[0]
 		for _, token := range path[1:] {
@@ -257,11 +270,13 @@ func (l *loader) measure(v *jsontree.Value, path []string, length int) {
 		}
 		l.dynamic = append(l.dynamic, location)
 	}
+
 	for _, name := range v.Get("properties").Names() {
 		if l.order[name] == 0 {
 			l.order[name] = len(l.order) + 1
 		}
 	}
+
 	switch {
 	case l.subschemas > limit.Subschemas:
 		l.exceeded = limit.Errorf("it has more than %d objects and booleans", limit.Subschemas)
@@ -270,6 +285,7 @@ func (l *loader) measure(v *jsontree.Value, path []string, length int) {
 	case l.bytes > maxLocationBytes || len(l.references)*l.subschemas > maxReferenceCost:
 		l.exceeded = limit.Errorf("it has too many references or deeply nested subschemas for its size")
 	}
+
 	for i := 0; i < len(v.Items) && l.exceeded == nil; i++ {
 		token := fmt.Sprint(i)
 		if v.Kind == jsontree.Object {

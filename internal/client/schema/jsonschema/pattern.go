@@ -36,6 +36,7 @@ func (p *program) compilePattern(source string) (lib.Regexp, error) {
 	if known := p.patterns[source]; known != nil {
 		return known, nil
 	}
+
 	re := &pattern{program: p, source: source}
 	err := re.parse()
 	if errors.Is(err, costmodel.ErrTooLarge) {
@@ -54,6 +55,7 @@ func (re *pattern) parse() (err error) {
 	if len(re.source) > int(p.patternBudget) { // translating would expand it further
 		return costmodel.ErrTooLarge
 	}
+
 	re.parsed, err = p.patternBudget.Parse(translate(re.source))
 	if err == nil {
 		re.tree = re.parsed.Tree
@@ -62,12 +64,15 @@ func (re *pattern) parse() (err error) {
 	if errors.Is(err, costmodel.ErrTooLarge) {
 		return err
 	}
+
+	// Go's syntax cannot express the pattern, so it needs backtracking.
 	if err := p.patternBudget.ChargeBacktracking(re.source); errors.Is(err, costmodel.ErrTooComplex) {
 		re.unsupported = err
 		return nil
 	} else if err != nil {
 		return err
 	}
+
 	p.backtrackers++
 	if _, err = compileBacktracking(re.source, backtrackingSlots); err != nil && !looksLikeJava(re.source) {
 		return err
@@ -87,12 +92,14 @@ func (re *pattern) MatchString(s string) bool {
 	if re.parsed != nil {
 		steps += re.parsed.Steps(len(s)) / 128
 	}
+
 	if !p.budget.Spend(steps) {
 		return false
 	}
 	if re.tree == nil && re.unsupported == nil {
 		return re.backtrack(s)
 	}
+
 	if re.compiled == nil && re.tree != nil {
 		re.compiled, re.unsupported = re.parsed.Compile()
 	}
@@ -132,13 +139,14 @@ func sample(out []rune, re *syntax.Regexp, repeat int) []rune {
 			times = min(times, re.Max)
 		}
 	}
+
 	for i := 0; i < times && len(out) < maxExampleLength; i++ {
 		before := len(out)
 		for _, sub := range re.Sub {
 			out = sample(out, sub, repeat)
 		}
 		if len(out) == before {
-			break
+			break // further repetitions would add nothing either
 		}
 	}
 	return out

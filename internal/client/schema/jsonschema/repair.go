@@ -48,13 +48,15 @@ func segments(reference string) []string {
 	return strings.FieldsFunc(reference, func(r rune) bool { return r == '/' || r == '#' })
 }
 
+// repair rewrites a document in place. See repairer.
 func repair(document map[string]any, referenced map[string]bool) {
 	draft, _ := document["$schema"].(string)
 	r := repairer{strings.Contains(draft, "draft-04"), strings.Contains(draft, "draft/20"), referenced, map[string]bool{}}
 	r.schema(document, "")
 	if draft != "" {
-		document["$schema"] = draft
+		document["$schema"] = draft // annotations may have removed it from beside a $ref
 	}
+
 	// Confluent's registry finds definitions under either name.
 	if definitions, ok := document["definitions"]; ok && document["$defs"] == nil && referenced["$defs"] {
 		document["$defs"] = definitions
@@ -122,14 +124,17 @@ func (r *repairer) identify(object map[string]any, scope string) string {
 	if !ok {
 		return scope
 	}
+
 	resource, fragment, _ := strings.Cut(id, "#")
 	if resource != "" {
 		scope = resource
 	}
+
 	key := scope + "#" + fragment
 	if r.ids[key] || strings.HasPrefix(fragment, "/") {
 		delete(object, keyword)
 	} else if r.modern && fragment != "" {
+		// Since draft 2019-09, a fragment is declared with $anchor instead.
 		object[keyword] = resource
 		if r.referenced[fragment] {
 			object["$anchor"] = fragment
@@ -139,6 +144,7 @@ func (r *repairer) identify(object map[string]any, scope string) string {
 	return scope
 }
 
+// subschemas repairs the subschemas of an object, and removes unused definitions and empty lists of dependencies.
 func (r *repairer) subschemas(object map[string]any, scope string) {
 	for _, keyword := range sortedKeys(object) {
 		members, _ := object[keyword].(map[string]any)
@@ -159,6 +165,7 @@ func (r *repairer) subschemas(object map[string]any, scope string) {
 		case "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "items", "prefixItems", "contains", "propertyNames":
 			object[keyword] = r.schema(object[keyword], scope)
 		case "additionalProperties", "additionalItems", "unevaluatedProperties", "unevaluatedItems":
+			// A boolean is valid here even in draft 4.
 			if members != nil {
 				r.schema(members, scope)
 			}
@@ -173,15 +180,16 @@ func (r *repairer) constraints(object map[string]any) {
 			object[keyword] = distinct(list)
 		}
 	}
+
 	for _, keyword := range []string{"required", "allOf", "prefixItems", "items", "enum", "type", "anyOf", "oneOf"} {
 		if list, ok := object[keyword].([]any); !ok || len(list) > 0 {
 			continue
 		}
 		delete(object, keyword)
 		switch keyword {
-		case "enum", "type", "anyOf", "oneOf":
+		case "enum", "type", "anyOf", "oneOf": // no value can match
 			object["not"] = map[string]any{}
-		case "items":
+		case "items": // an empty tuple leaves every item to additionalItems
 			if rest, ok := object["additionalItems"]; ok {
 				delete(object, "additionalItems")
 				if _, isBool := rest.(bool); isBool {
@@ -191,6 +199,7 @@ func (r *repairer) constraints(object map[string]any) {
 			}
 		}
 	}
+
 	for _, keyword := range []string{"minLength", "minItems", "minProperties"} {
 		if number, _ := object[keyword].(json.Number); strings.HasPrefix(string(number), "-") {
 			delete(object, keyword)
@@ -198,6 +207,7 @@ func (r *repairer) constraints(object map[string]any) {
 	}
 }
 
+// distinct removes the elements whose JSON text is repeated, in place.
 func distinct(list []any) []any {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(list, func(v any) bool {

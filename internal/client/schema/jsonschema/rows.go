@@ -26,6 +26,7 @@ func (s *Schema) Rows([]int) (*column.Decoder, error) {
 		return nil, fmt.Errorf("invalid JSON schema: %w", err)
 	}
 	defer s.programs.Put(compiled)
+
 	p := planner{checker: checker{shapes: map[*lib.Schema]*shape{}}, loader: loader{Schema: s}, row: new(rows.Builder)}
 	p.documents = map[string]*jsontree.Value{}
 	root, err := p.column(schemas(compiled.root), nil)
@@ -55,6 +56,7 @@ func (p *planner) definition(s *lib.Schema) *jsontree.Value {
 		v, _ = jsontree.Parse(text) // fails only for a meta-schema, which is built into the library
 		p.documents[location] = v
 	}
+
 	for _, token := range strings.Split(pointer, "/")[1:] {
 		token, _ = url.PathUnescape(token)
 		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(v.Elements()) {
@@ -79,15 +81,18 @@ type declaration struct {
 	connect       *jsontree.Value // the definition that has Kafka Connect's keywords
 }
 
+// collect adds to d what s says, including the subschemas that every value of s other than null must match.
 func (p *planner) collect(d *declaration, s *lib.Schema) {
 	if !p.budget.Spend(1) || d.seen[s] || !p.budget.Spend(len(s.Location)/16+len(s.Properties)+len(s.AnyOf)+len(s.OneOf)) {
 		return
 	}
+
 	d.seen[s] = true
 	d.types &= p.shapeOf(s).types
 	if s.DynamicRef != nil || s.RecursiveRef != nil { // the target depends on the way to it
 		d.types = 0
 	}
+
 	parts := schemas(s.Ref, s.AllOf)
 	for _, union := range [][]*lib.Schema{s.AnyOf, s.OneOf} {
 		branches := slices.DeleteFunc(slices.Clone(union), func(branch *lib.Schema) bool { return p.shapeOf(branch).types == nullType })
@@ -103,15 +108,18 @@ func (p *planner) collect(d *declaration, s *lib.Schema) {
 
 // add records the keywords of s itself.
 func (d *declaration) add(s *lib.Schema, definition *jsontree.Value) {
+	// The definition has the order of the properties. The compiled schema adds any that it lacks.
 	for _, name := range slices.Concat(definition.Get("properties").Names(), sortedKeys(s.Properties)) {
 		if _, listed := d.properties[name]; !listed && s.Properties[name] != nil {
 			d.names = append(d.names, name)
 			d.properties[name] = nil
 		}
 	}
+
 	for name, property := range s.Properties {
 		d.properties[name] = append(d.properties[name], property)
 	}
+
 	prefix, rest := items(s)
 	d.items = append(d.items, schemas(rest)...)
 	d.values = append(d.values, schemas(s.AdditionalProperties)...)
@@ -135,9 +143,10 @@ func (p *planner) column(all []*lib.Schema, path rows.Path) (rowColumn, error) {
 	if err := p.budget.Err(); err != nil {
 		return rowColumn{}, err
 	}
+
 	inner := append(path, string(d.identity))
 	switch {
-	case !path.Admits(string(d.identity)):
+	case !path.Admits(string(d.identity)): // recursive or too deep
 	case len(d.names) > 0 && (d.types == objectType || d.types == anyType&^nullType):
 		c, err := jsonrows.Struct(p.row, d.names, func(i int) (rowColumn, error) { return p.column(d.properties[d.names[i]], inner) })
 		return c.Connect(d.title), err
@@ -145,6 +154,7 @@ func (p *planner) column(all []*lib.Schema, path rows.Path) (rowColumn, error) {
 		element, err := p.column(d.items, inner)
 		return jsonrows.List(p.row, element), err
 	case d.types == objectType && !d.irregular && len(d.values) > 0:
+		// A map of JSON values becomes one JSON column instead.
 		if value, err := p.column(d.values, inner); err != nil || value.Type.Kind != column.JSON {
 			return jsonrows.Map(p.row, value), err
 		}
@@ -152,6 +162,7 @@ func (p *planner) column(all []*lib.Schema, path rows.Path) (rowColumn, error) {
 	return d.primitive().Connect(d.title), nil
 }
 
+// primitive returns the column for a value that gets no nested columns. It is JSON if no other type fits.
 func (d *declaration) primitive() rowColumn {
 	decimal, hasScale := rows.ConnectParameters(d.connect.Get("connect.parameters"))
 	switch {

@@ -20,6 +20,7 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 	if known {
 		return o
 	}
+
 	patterns, source := map[string]*lib.Schema{}, ""
 	for re, schema := range s.PatternProperties {
 		patterns[re.String()] = schema
@@ -33,6 +34,7 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 			dependencies[name] = schema
 		}
 	}
+
 	prefix, rest := items(s)
 	text, _ := json.Marshal([]any{
 		declaredTypes(s), s.Const != nil, s.Const, s.Enum, source, s.MinLength, s.MaxLength,
@@ -40,6 +42,8 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 		s.MinItems, s.MaxItems, s.UniqueItems, s.MinContains, s.MaxContains, s.Contains != nil && s.DraftVersion >= 2020,
 		s.MinProperties, s.MaxProperties, s.Required, requiredDependencies(s),
 	})
+
+	// The text also records which keyword each child belongs to, so that equal texts have corresponding children.
 	for _, keyword := range []any{
 		references(s), s.AllOf, s.AnyOf, s.OneOf, s.Not, s.If, s.Then, s.Else, prefix, rest, s.Contains, s.UnevaluatedItems,
 		s.AdditionalProperties, s.UnevaluatedProperties, s.PropertyNames,
@@ -57,6 +61,7 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 			o.children = append(o.children, named[name])
 		}
 	}
+
 	o.constraints = unique.Make(string(text))
 	c.outlines[s] = o
 	return o
@@ -80,6 +85,8 @@ func (c *checker) same(a, b *lib.Schema) bool {
 	if c.outlineOf(a).constraints != c.outlineOf(b).constraints {
 		return false
 	}
+
+	// The search is breadth-first. A difference also makes each pair on the way to it unequal, which parents leads back through.
 	parents := map[pair]pair{{a, b}: {}}
 	for queue := []pair{{a, b}}; len(queue) > 0; queue = queue[1:] {
 		p := queue[0]
@@ -87,6 +94,7 @@ func (c *checker) same(a, b *lib.Schema) bool {
 		if equal {
 			continue
 		}
+
 		x, y := c.outlineOf(p[0]), c.outlineOf(p[1])
 		if known || x.constraints != y.constraints || !c.equalBudget.Spend(4*(1+len(x.children))) {
 			for ; p != (pair{}); p = parents[p] {
@@ -102,6 +110,7 @@ func (c *checker) same(a, b *lib.Schema) bool {
 			}
 		}
 	}
+
 	for p := range parents {
 		c.equal[p] = true
 	}

@@ -22,6 +22,7 @@ const (
 	anyType = 1<<iota - 1
 )
 
+// typeNames returns the value of the keyword "type" as a list, or nil.
 func typeNames(s *lib.Schema) []string {
 	if s.Types == nil {
 		return nil
@@ -29,6 +30,7 @@ func typeNames(s *lib.Schema) []string {
 	return s.Types.ToStrings()
 }
 
+// declaredTypes returns the types that the keyword "type" allows. The schema false allows none.
 func declaredTypes(s *lib.Schema) (types typeSet) {
 	if s.Bool != nil && !*s.Bool {
 		return 0
@@ -76,6 +78,7 @@ func typeOf(v any) typeSet {
 	return nullType
 }
 
+// form says how a shape constrains its values.
 type form string
 
 const (
@@ -118,6 +121,7 @@ func (c *checker) shapeOf(s *lib.Schema) *shape {
 	return c.shapes[s]
 }
 
+// combine returns the allOf, anyOf or oneOf of parts. A single part is returned as it is.
 func combine(f form, schema *lib.Schema, parts ...*shape) *shape {
 	if len(parts) == 1 {
 		return parts[0]
@@ -136,10 +140,12 @@ func combine(f form, schema *lib.Schema, parts ...*shape) *shape {
 	return result
 }
 
+// split builds the shape of s, with one part for each form that it uses. shapeOf caches the result.
 func (c *checker) split(s *lib.Schema) *shape {
 	if s == nil {
 		return &shape{form: everything, schema: &lib.Schema{}, types: anyType}
 	}
+
 	if values := enumValues(s); values != nil {
 		others := *s
 		others.Const, others.Enum = nil, nil
@@ -149,6 +155,7 @@ func (c *checker) split(s *lib.Schema) *shape {
 		}
 		return result
 	}
+
 	var parts []*shape
 	if base := c.simpleShape(s); base != nil {
 		parts = append(parts, base)
@@ -156,6 +163,7 @@ func (c *checker) split(s *lib.Schema) *shape {
 	for _, target := range references(s) {
 		parts = append(parts, c.shapeOf(target))
 	}
+
 	// Each part is validated by a schema that has only its keywords, and the hook that charges the budget.
 	group := func(f form, only lib.Schema, members []*lib.Schema) {
 		only.Format = s.Format
@@ -172,6 +180,7 @@ func (c *checker) split(s *lib.Schema) *shape {
 	group(allOf, lib.Schema{AllOf: s.AllOf}, s.AllOf)
 	group(anyOf, lib.Schema{AnyOf: s.AnyOf}, s.AnyOf)
 	group(oneOf, lib.Schema{OneOf: s.OneOf}, s.OneOf)
+
 	if s.Not != nil {
 		parts = append(parts, &shape{form: negation, types: anyType, schema: &lib.Schema{Not: s.Not, Format: s.Format}})
 	}
@@ -179,6 +188,7 @@ func (c *checker) split(s *lib.Schema) *shape {
 		parts = append(parts, &shape{form: conditional, types: anyType,
 			schema: &lib.Schema{If: s.If, Then: s.Then, Else: s.Else, Format: s.Format}})
 	}
+
 	if len(parts) == 0 {
 		return c.shapeOf(nil)
 	}
@@ -205,22 +215,26 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 	only.Then = nil
 	only.Else = nil
 	only.AllOf, only.AnyOf, only.OneOf = nil, nil, nil
+
 	result := &shape{form: simple, schema: &only, types: declaredTypes(s), properties: map[string]*lib.Schema{}}
 	result.patterns = map[string]patternSchema{}
 	maps.Copy(result.properties, s.Properties)
 	for re, schema := range s.PatternProperties {
 		result.patterns[re.String()] = patternSchema{re, schema}
 	}
+
 	result.additional = asSchema(s.AdditionalProperties)
 	if s.AdditionalProperties == nil && s.UnevaluatedProperties != nil {
 		result.additional = s.UnevaluatedProperties
 		c.evaluated(result, s, map[*lib.Schema]bool{})
 	}
+
 	prefix, rest := items(s)
 	result.prefix, result.rest = prefix, asSchema(rest)
 	if rest == nil {
 		result.rest = s.UnevaluatedItems
 	}
+
 	constrained := result.types != anyType || s.UniqueItems || s.Pattern != nil ||
 		len(schemas(result.additional, result.rest, prefix, s.Contains, s.PropertyNames)) > 0 ||
 		len(result.properties)+len(result.patterns)+len(s.Required)+len(s.Dependencies)+len(s.DependentRequired)+len(s.DependentSchemas) > 0
@@ -242,9 +256,10 @@ func (c *checker) evaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]b
 		if !c.budget.Spend(1) || seen[next] || next == s.Not || !c.budget.Spend(len(next.Properties)+len(next.PatternProperties)) {
 			continue
 		}
+
 		seen[next] = true
 		if next.AdditionalProperties != nil || next.UnevaluatedProperties != nil {
-			result.additional = nil
+			result.additional = nil // next covers the other properties itself
 		}
 		for name := range next.Properties {
 			if _, declared := result.properties[name]; !declared {

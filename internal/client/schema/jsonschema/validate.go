@@ -34,11 +34,13 @@ func (s *Schema) Encode(text []byte, _ []int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := s.acquire(new(limit.Budget))
 	if err != nil {
 		return nil, fmt.Errorf("invalid JSON schema: %w", err)
 	}
 	defer s.programs.Put(p)
+
 	err = p.validate(p.root, native(tree))
 	if err = cmp.Or(p.budget.Err(), p.unsupported, err); err != nil {
 		return nil, explain(err)
@@ -122,6 +124,7 @@ func enumValues(s *lib.Schema) []any {
 	return nil
 }
 
+// schemas collects the subschemas in values, which are schemas or lists of them. It skips nil and any other type, such as a boolean.
 func schemas(values ...any) (found []*lib.Schema) {
 	for _, value := range values {
 		switch value := value.(type) {
@@ -136,6 +139,7 @@ func schemas(values ...any) (found []*lib.Schema) {
 	return found
 }
 
+// references returns the targets of $ref, $recursiveRef and $dynamicRef.
 func references(s *lib.Schema) []*lib.Schema {
 	if s.DynamicRef != nil {
 		return schemas(s.Ref, s.RecursiveRef, s.DynamicRef.Ref)
@@ -187,7 +191,7 @@ const maxChain = 100
 // budget is spent. Real formats are annotations, as in draft 2019-09 and later.
 func (p *program) instrument(queue []*lib.Schema) error {
 	const visiting = -1
-	chains := map[*lib.Schema]int{}
+	chains := map[*lib.Schema]int{} // the length of the longest chain that starts at each subschema
 	var visit func(s *lib.Schema, depth int) error
 	visit = func(s *lib.Schema, depth int) error {
 		if chains[s] == visiting {
@@ -199,6 +203,7 @@ func (p *program) instrument(queue []*lib.Schema) error {
 		if chains[s] > 0 {
 			return nil
 		}
+
 		chains[s] = visiting
 		longest := 0
 		for _, next := range inPlace(s) {
@@ -207,16 +212,20 @@ func (p *program) instrument(queue []*lib.Schema) error {
 			}
 			longest = max(longest, chains[next])
 		}
+
 		chains[s] = longest + 1
+		// The subschemas for members and items apply to other values, and so start chains of their own.
 		prefix, _ := items(s)
 		queue = append(queue, slices.Concat(slices.Collect(maps.Values(s.Properties)), prefix, forMembers(s), forItems(s))...)
 		return nil
 	}
+
 	for i := 0; i < len(queue); i++ {
 		if err := visit(queue[i], 0); err != nil {
 			return err
 		}
 	}
+
 	costs := make(map[*lib.Schema]int, len(chains))
 	for s := range chains {
 		costs[s] = entryCost(s)
@@ -227,6 +236,7 @@ func (p *program) instrument(queue []*lib.Schema) error {
 	return nil
 }
 
+// hook replaces the format of s with one that charges the budget for applying s to a value. costs has the entryCost of each subschema.
 func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
 	sum := func(list []*lib.Schema) (total int) {
 		for _, item := range list {
@@ -234,6 +244,7 @@ func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
 		}
 		return total
 	}
+
 	prefix, _ := items(s)
 	perMember, perItem, subschemas := sum(forMembers(s)), sum(forItems(s)), len(inPlace(s))
 	fixed, names := sum(inPlace(s)), len(s.Required)
@@ -243,10 +254,12 @@ func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
 	if s.DynamicRef != nil || s.RecursiveRef != nil { // the target is searched among all enclosing schemas
 		fixed += 100
 	}
+
 	format := &lib.Format{}
 	if s.Format != nil {
 		format.Name = s.Format.Name
 	}
+
 	format.Validate = func(v any) error {
 		if p.budget.Err() != nil {
 			return p.budget.Err()
@@ -294,13 +307,16 @@ func explain(err error) error {
 	if !ok {
 		return err
 	}
+
 	failure = specific(failure)
 	if mismatch, ok := failure.ErrorKind.(*kind.Pattern); ok {
 		mismatch.Got = limit.Abbreviate(mismatch.Got)
 	}
 	text := (&lib.ValidationError{ErrorKind: failure.ErrorKind}).Error()
 	err = errors.New(limit.Truncate(strings.TrimPrefix(text, "at '': "), 500))
+
 	for _, token := range slices.Backward(failure.InstanceLocation) {
+		// The location does not say whether a token is an index, so a name that looks like one is shown as one.
 		if index, convErr := strconv.Atoi(token); convErr == nil && strconv.Itoa(index) == token {
 			err = limit.InItem(index, err)
 		} else {
@@ -316,6 +332,7 @@ func specific(failure *lib.ValidationError) *lib.ValidationError {
 	if _, names := failure.ErrorKind.(*kind.PropertyNames); names || len(failure.Causes) == 0 {
 		return failure
 	}
+
 	wrongType := func(e *lib.ValidationError) int {
 		if _, ok := e.ErrorKind.(*kind.Type); ok {
 			return 1

@@ -33,10 +33,10 @@ const (
 // Value is a JSON value. Methods accept a nil *Value, which stands for an absent member.
 type Value struct {
 	Kind  Kind
-	Text  string   // the contents of a string, or the literal of another scalar
-	Keys  []string // the member names of an object
-	Items []*Value // the elements of an array, or the values that correspond to Keys
-	index map[string]int
+	Text  string         // the contents of a string, or the literal of another scalar
+	Keys  []string       // the member names of an object
+	Items []*Value       // the elements of an array, or the values that correspond to Keys
+	index map[string]int // 1 + the position of each key; nil for a small object
 }
 
 // Parse parses one JSON value within the limits on depth, number of values and size of numbers. If an object repeats
@@ -51,6 +51,7 @@ func parse(text string, exact bool) (*Value, error) {
 	if !exact && !utf8.ValidString(text) {
 		return nil, errors.New("invalid JSON: the text is not UTF-8")
 	}
+
 	// Count the nesting first, because encoding/json reports its own depth limit as a syntax error.
 	if err := checkDepth(text); err != nil {
 		return nil, err
@@ -62,6 +63,7 @@ func parse(text string, exact bool) (*Value, error) {
 		}
 		return nil, fmt.Errorf("invalid JSON: %w", err)
 	}
+
 	p := parser{text: text, exact: exact}
 	return p.value()
 }
@@ -121,6 +123,7 @@ func StripComments(text string) string {
 			comment, _, _ := strings.Cut(text[i:], "\n")
 			length = len(comment)
 		case text[i:i+2] == "/*":
+			// The length includes both delimiters. If the comment is not closed, the text is left for the parser to reject.
 			if length = strings.Index(text[i+2:], "*/") + 4; length < 4 {
 				return text
 			}
@@ -156,6 +159,7 @@ func (p *parser) peek() byte {
 	return p.text[p.pos]
 }
 
+// string reads the string at the current position. It fails only if p is exact.
 func (p *parser) string() (string, error) {
 	end := closingQuote(p.text, p.pos)
 	quoted := p.text[p.pos : end+1]
@@ -186,6 +190,7 @@ func (p *parser) value() (*Value, error) {
 	case '[', '{':
 		return p.container(first == '{')
 	}
+
 	text := p.text[p.pos:]
 	if end := strings.IndexAny(text, ",]} \t\r\n"); end >= 0 {
 		text = text[:end]
@@ -200,6 +205,7 @@ func (p *parser) value() (*Value, error) {
 	return p.scalar(Number, text, CheckNumber(text))
 }
 
+// scalar returns a value of the given kind. If p is exact, it returns an Invalid value in place of err.
 func (p *parser) scalar(kind Kind, text string, err error) (*Value, error) {
 	if err != nil && p.exact {
 		return &Value{Kind: Invalid, Text: err.Error()}, nil
@@ -237,6 +243,7 @@ func (p *parser) member(object *Value) error {
 	if err != nil { // only if exact is set
 		object.Kind, object.Text = Invalid, "the object has a name that is not valid UTF-8"
 	}
+
 	item, err := p.value()
 	if p.exact && object.Get(key) != nil {
 		item = &Value{Kind: Invalid, Text: ErrRepeatedName.Error()}
@@ -292,6 +299,7 @@ func (v *Value) Get(key string) *Value {
 	return nil
 }
 
+// find returns the position of a member, or -1.
 func (v *Value) find(key string) int {
 	if v == nil || v.index == nil {
 		return slices.Index(v.Names(), key)
@@ -305,7 +313,10 @@ func (v *Value) Set(key string, item *Value) {
 		v.Items[i] = item
 		return
 	}
+
 	v.Keys, v.Items = append(v.Keys, key), append(v.Items, item)
+
+	// A small object is searched linearly. A larger one gets an index, which first has to catch up with the existing keys.
 	if v.index == nil && len(v.Keys) > 16 {
 		v.index = map[string]int{}
 	}

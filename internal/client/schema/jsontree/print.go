@@ -79,6 +79,7 @@ func JavaFloat(f float64, bits int) string {
 	case math.IsInf(f, -1):
 		return `"-Infinity"`
 	}
+
 	format := byte('f')
 	if abs := math.Abs(f); abs != 0 && (abs < 1e-3 || abs >= 1e7) {
 		format = 'e'

@@ -41,6 +41,7 @@ func InField(name string, err error) error { return prefix("."+Abbreviate(name),
 // InItem is like InField for an array index.
 func InItem(index int, err error) error { return prefix("["+strconv.Itoa(index)+"]", err) }
 
+// prefix adds a step to the start of the path of err. If err already has a path, it is modified in place.
 func prefix(step string, err error) error {
 	if e, ok := errors.AsType[*fieldError](err); ok {
 		e.path = append(e.path, step)

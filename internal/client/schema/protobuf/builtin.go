@@ -21,6 +21,7 @@ import (
 
 const metaImport = "confluent/meta.proto"
 
+// metaOption reports whether a full name is that of one of the options in metaImport.
 func metaOption(name string) bool {
 	return slices.Contains([]string{
 		"confluent.file_meta", "confluent.message_meta", "confluent.field_meta", "confluent.enum_meta", "confluent.enum_value_meta",
@@ -69,6 +70,7 @@ func builtIn(name string) string {
 	case "confluent/type/variant.proto", "confluent/types/variant.proto":
 		return confluentType + message("Variant", "bytes metadata", "bytes value")
 	}
+
 	if file, ok := strings.CutPrefix(name, "google/type/"); ok && googleType(file) != "" {
 		return `syntax = "proto3"; package google.type; ` + googleType(file)
 	}
@@ -83,6 +85,7 @@ func builtInPath(typeName string) string {
 			return file.Path()
 		}
 	}
+
 	// The other files are named after their type.
 	path := strings.NewReplacer(".", "/", "TimeZone", "datetime", "Period", "_period", "Text", "_text", "Number", "_number",
 		"Address", "_address").Replace(typeName)
@@ -92,6 +95,7 @@ func builtInPath(typeName string) string {
 	return ""
 }
 
+// googleType returns the declarations of a file in google/type, or "".
 func googleType(file string) string {
 	switch file {
 	case "calendar_period.proto":
@@ -159,6 +163,7 @@ func enum(name, values string) string {
 	return "enum " + name + " {" + names[0] + " = 0;" + numbered(names[1:]...) + "}"
 }
 
+// meta declares one of Confluent's options, such as field_meta, under the field number 1088.
 func meta(options, element string) string {
 	return fmt.Sprintf("extend google.protobuf.%sOptions { Meta %s_meta = 1088; }", options, element)
 }

@@ -32,16 +32,21 @@ func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) (
 	if err != nil {
 		return nil, err
 	}
+
 	d := decoder{scanner: scanner{budget: new(limit.Budget), types: s.types, check: check}}
 	message, err := d.unmarshal(descriptor, payload)
 	if err != nil {
 		return nil, cleanError(err)
 	}
+
 	text, err := d.marshal(message, plain)
 	if err != nil || len(d.unknown) == 0 {
 		return text, err
 	}
+
 	unknown, _ := json.Marshal(d.unknown) // strings can always be encoded
+	// A payload without any declared field is probably of another type. The list also needs an object with members to be inserted
+	// in, and some well-known types have another notation.
 	if len(message.GetUnknown()) == len(payload) || !bytes.HasPrefix(text, []byte(`{"`)) {
 		return nil, fmt.Errorf("the type does not declare the fields %s", unknown)
 	}
@@ -54,6 +59,7 @@ func (d *decoder) marshal(message proto.Message, plain bool) ([]byte, error) {
 	if err != nil {
 		return nil, cleanError(err)
 	}
+
 	var out bytes.Buffer // protojson adds random white space
 	if err := json.Compact(&out, text); err != nil {
 		return nil, err
@@ -78,6 +84,7 @@ func (r anyResolver) FindMessageByURL(url string) (protoreflect.MessageType, err
 	return (*wrapperspb.BytesValue)(nil).ProtoReflect().Type(), nil
 }
 
+// decoder converts one record within the limits.
 type decoder struct {
 	scanner
 	names int // an estimate of the bytes that field and enum names add to the JSON
@@ -89,15 +96,18 @@ func (d *decoder) parse(descriptor protoreflect.MessageDescriptor, data []byte) 
 	if err := d.message(nil, descriptor, data); err != nil {
 		return nil, err
 	}
+
 	if d.row != nil {
 		if err := d.row.Reserve(d.memory); err != nil {
 			return nil, err
 		}
 	}
+
 	message := dynamicpb.NewMessage(descriptor)
 	return message, proto.UnmarshalOptions{Resolver: d.types}.Unmarshal(data, message)
 }
 
+// unmarshal builds a message and prepares it for marshal.
 func (d *decoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []byte) (*dynamicpb.Message, error) {
 	message, err := d.parse(descriptor, data)
 	if err != nil {
@@ -110,6 +120,7 @@ func (d *decoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []by
 func (d *decoder) prepare(m protoreflect.Message) (err error) {
 	d.depth++
 	defer func() { d.depth-- }()
+
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		if field := fields.Get(i); !field.HasPresence() || m.Has(field) {
@@ -125,9 +136,11 @@ func (d *decoder) prepare(m protoreflect.Message) (err error) {
 	if d.names > limit.RecordSize {
 		return errTooLarge()
 	}
+
 	if m.Descriptor().FullName() == "google.protobuf.Any" {
 		return d.prepareAny(m)
 	}
+
 	m.Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case field.IsMap():
@@ -167,6 +180,7 @@ func (d *decoder) prepareValue(field protoreflect.FieldDescriptor, v protoreflec
 	return nil
 }
 
+// prepareAny prepares the message inside an Any, whose field 1 is the type URL and whose field 2 is the value.
 func (d *decoder) prepareAny(m protoreflect.Message) error {
 	fields := m.Descriptor().Fields()
 	url, field := m.Get(fields.ByNumber(1)).String(), fields.ByNumber(2)
@@ -174,12 +188,16 @@ func (d *decoder) prepareAny(m protoreflect.Message) error {
 	if len(data) == 0 && url == "" {
 		return nil
 	}
+
 	d.budget.Spend(len(data) / 32)
 	typ, err := d.types.FindMessageByURL(url)
 	if err != nil {
+		// anyResolver will present this value as a BytesValue, so it must be encoded as one.
 		m.Set(field, protoreflect.ValueOfBytes(protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), data)))
 		return nil
 	}
+
+	// Preparing modifies any nested Any of an unknown type, so the value is encoded again.
 	inner, err := d.unmarshal(typ.Descriptor(), data)
 	if err == nil {
 		data, err = proto.Marshal(inner)
@@ -194,6 +212,7 @@ func (s *Schema) Encode(text []byte, index []int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	tree, err := jsontree.Parse(string(text))
 	if err != nil {
 		return nil, err
@@ -201,6 +220,7 @@ func (s *Schema) Encode(text []byte, index []int) ([]byte, error) {
 	if anyDepth(tree)*len(text) > 2*limit.RecordSize { // protojson reads the contents again for each enclosing Any
 		return nil, limit.Errorf("too many nested Any values for a record of this size")
 	}
+
 	message := dynamicpb.NewMessage(descriptor)
 	if err := (protojson.UnmarshalOptions{Resolver: s.types, RecursionLimit: maxNesting}).Unmarshal(text, message); err != nil {
 		if strings.Contains(err.Error(), "recursion depth") {
@@ -208,11 +228,13 @@ func (s *Schema) Encode(text []byte, index []int) ([]byte, error) {
 		}
 		return nil, cleanError(err)
 	}
+
 	if s.relaxed {
 		if err := protorange.Range(message, checkZeros); err != nil {
 			return nil, err
 		}
 	}
+
 	payload, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte{}, message)
 	return payload, cleanError(err)
 }
@@ -224,6 +246,7 @@ func checkZeros(path protopath.Values) error {
 	if !ok {
 		return nil
 	}
+
 	for _, field := range all(m.Descriptor().Fields()) {
 		if field.Enum() != nil && !field.IsList() && !m.Has(field) && m.Get(field).Enum() != field.Default().Enum() {
 			return limit.InField(string(field.Name()), errors.New("zero cannot be written, because it is not the enum's first value"))
@@ -232,6 +255,7 @@ func checkZeros(path protopath.Values) error {
 	return nil
 }
 
+// anyDepth returns how deeply the objects that stand for an Any are nested in v.
 func anyDepth(v *jsontree.Value) (depth int) {
 	for _, item := range v.Items {
 		depth = max(depth, anyDepth(item))

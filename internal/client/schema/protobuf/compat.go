@@ -21,11 +21,12 @@ func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([
 	return c.reasons, c.budget.Err()
 }
 
+// checker collects the reasons why one schema cannot replace another.
 type checker struct {
 	reader, writer string
 	results        map[[2]protoreflect.MessageDescriptor]bool // a pair that is being compared counts as compatible
 	reasons        []string
-	problems       int
+	problems       int // also counts those beyond the limit on reasons
 	budget         limit.Budget
 }
 
@@ -34,6 +35,7 @@ func (c *checker) report(kind, path string) {
 	if len(c.reasons) == limit.Reasons {
 		return
 	}
+
 	var format string // the arguments are the path, the reader and the writer
 	switch kind {
 	case "PACKAGE_CHANGED":
@@ -86,6 +88,7 @@ func oneofPath(oneof protoreflect.OneofDescriptor) string {
 func (c *checker) definitions(readers, writers protoreflect.MessageDescriptors) {
 	for _, writer := range all(writers) {
 		switch reader := readers.ByName(writer.Name()); {
+		// The entry of a map is compared with its field, and a placeholder only holds a position.
 		case writer.IsMapEntry() || strings.HasSuffix(string(writer.Name()), placeholderSuffix):
 		case reader == nil:
 			c.report("MESSAGE_REMOVED", pathOf(writer))
@@ -101,13 +104,16 @@ func (c *checker) message(reader, writer protoreflect.MessageDescriptor) bool {
 	if compatible, known := c.results[pair]; known {
 		return compatible
 	}
+
 	if !c.budget.Spend(reader.Fields().Len()+writer.Fields().Len()) || !c.budget.Enter() {
-		return true
+		return true // Incompatibilities returns the budget's error
 	}
 	defer c.budget.Leave()
+
 	c.results[pair] = true
 	before := c.problems
 	c.oneofs(reader, writer)
+
 	for _, written := range all(writer.Fields()) {
 		if read := reader.Fields().ByNumber(written.Number()); read != nil {
 			if kind := c.field(read, written); kind != "" {
@@ -117,23 +123,27 @@ func (c *checker) message(reader, writer protoreflect.MessageDescriptor) bool {
 			c.report("REQUIRED_FIELD_REMOVED", fieldPath(written))
 		}
 	}
+
 	for _, number := range all(reader.RequiredNumbers()) {
 		if writer.Fields().ByNumber(number) == nil {
 			c.report("REQUIRED_FIELD_ADDED", fieldPath(reader.Fields().ByNumber(number)))
 		}
 	}
 	c.definitions(reader.Messages(), writer.Messages())
+
 	c.results[pair] = c.problems == before
 	return c.results[pair]
 }
 
+// oneofs reports the fields that have entered or left a oneof in a way that loses values.
 func (c *checker) oneofs(reader, writer protoreflect.MessageDescriptor) {
 	// Fields that a writer could set together must not become alternatives.
 	for _, oneof := range all(reader.Oneofs()) {
+		// An origin is a oneof of the writer, or one of its fields that is in none.
 		origins, independent := map[protoreflect.Descriptor]bool{}, 0
 		for _, field := range all(oneof.Fields()) {
 			switch written := writer.Fields().ByNumber(field.Number()); {
-			case written == nil:
+			case written == nil: // a new field
 			case realOneof(written) != nil:
 				origins[realOneof(written)] = true
 			default:
@@ -147,6 +157,7 @@ func (c *checker) oneofs(reader, writer protoreflect.MessageDescriptor) {
 			c.report("FIELD_MOVED_TO_EXISTING_ONEOF", oneofPath(oneof))
 		}
 	}
+
 	// A oneof can be removed as a whole, but a reader cannot distinguish a removed member from an unset oneof.
 	for _, oneof := range all(writer.Oneofs()) {
 		removed := slices.DeleteFunc(all(oneof.Fields()), func(field protoreflect.FieldDescriptor) bool {
@@ -176,6 +187,7 @@ func (c *checker) field(read, written protoreflect.FieldDescriptor) string {
 		return "FIELD_NAMED_TYPE_CHANGED"
 	case family(read.Kind()) != family(written.Kind()):
 		return "FIELD_SCALAR_KIND_CHANGED"
+	// A list of numbers can be packed into one value, which a singular field cannot read.
 	case numeric(read) && read.Cardinality() != written.Cardinality() && ((labeled(read) && labeled(written)) || written.IsPacked()):
 		return "FIELD_NUMERIC_LABEL_CHANGED"
 	case read.Cardinality() == protoreflect.Required && written.Cardinality() != protoreflect.Required:

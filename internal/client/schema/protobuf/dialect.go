@@ -71,29 +71,32 @@ func standardize(text string) string {
 	var out strings.Builder
 	var previous string
 	var closing []string // what ends each open square bracket
-	reserving := false
+	reserving := false   // within a reserved statement, after its first name or number
 	for token, significant := range tokens(text) {
 		if !significant {
 			out.WriteString(token)
 			continue
 		}
+
 		quoted := token[0] == '"' || token[0] == '\''
 		reserving = token != ";" && (reserving || (previous == "reserved" && (quoted || numberPattern().MatchString(token))))
+
 		replacement := token
 		switch {
 		case quoted: // Wire drops the backslash of an unknown escape, and allows line breaks
 			replacement = strings.ReplaceAll(escapePattern().ReplaceAllString(token, "$1$2"), "\n", `\n`)
 		case token == "," && reserving: // it also mixes names and numbers
 			replacement = "; reserved "
-		case token == "[" && previous == "=":
+		case token == "[" && previous == "=": // protoc has lists only inside a message value
 			replacement, closing = "{"+listMarker+":[", append(closing, "]}")
 		case token == "[":
 			closing = append(closing, "]")
 		case token == "]" && len(closing) > 0:
 			replacement, closing = closing[len(closing)-1], closing[:len(closing)-1]
-		case token[0] != '-' && !numberPattern().MatchString(token):
+		case token[0] != '-' && !numberPattern().MatchString(token): // leave numbers and signs as they are
 			replacement = digitPattern().ReplaceAllString(strings.ReplaceAll(token, "-", hyphenMarker), digitMarker+"$0")
 		}
+
 		out.WriteString(replacement)
 		previous = token
 	}
@@ -114,6 +117,8 @@ func restore(m protoreflect.Message) {
 			m.Set(field, protoreflect.ValueOfString(strings.ReplaceAll(strings.ReplaceAll(v.String(), hyphenMarker, "-"), digitMarker, "")))
 		}
 	}
+
+	// Unwrap a list. The descriptor has no field for one, so it is kept as an identifier, which rawOption returns verbatim.
 	if o, ok := m.Interface().(*descriptorpb.UninterpretedOption); ok {
 		if o.AggregateValue != nil {
 			o.AggregateValue = new(withoutSeparators(o.GetAggregateValue()))
@@ -128,7 +133,7 @@ func restore(m protoreflect.Message) {
 // Confluent's registry, it adds the optional colon before a message.
 func withoutSeparators(value string) string {
 	var kept []string
-	inList := []bool{false}
+	inList := []bool{false} // for each open bracket, whether it is a list's
 	for token, significant := range tokens(value) {
 		if token == "{" && !inList[len(inList)-1] && len(kept) > 0 && kept[len(kept)-1] != ":" {
 			kept = append(kept, ":")
@@ -141,6 +146,7 @@ func withoutSeparators(value string) string {
 		case ",", ";":
 			significant = inList[len(inList)-1]
 		}
+
 		if last := len(kept) - 1; significant && last >= 0 && kept[last] == "-" { // Wire needs the sign next to its number
 			kept[last] += token
 		} else if significant {
@@ -165,28 +171,35 @@ func (l *loader) parseDialect(name, text string, lenient bool) (parser.Result, e
 	if strings.Contains(text, marker) {
 		return nil, fmt.Errorf("the word %s is reserved", marker)
 	}
+
 	text = standardize(text)
 	if err := checkText(text, &l.budget); err != nil {
 		return nil, err
 	}
+
 	tree, err := parser.Parse(name, strings.NewReader(text), reporter.NewHandler(nil))
 	if err != nil {
 		return nil, err
 	}
+
 	entries, usesMeta := adapt(tree)
 	parsed, err := parser.ResultFromAST(tree, false, reporter.NewHandler(reporter.NewReporter(ignoreHarmless, nil)))
+	// ErrInvalidSource only says that there were complaints, all of which ignoreHarmless has dropped.
 	if err != nil && !errors.Is(err, reporter.ErrInvalidSource) {
 		return nil, err
 	}
+
 	file := parsed.FileDescriptorProto()
 	restore(file.ProtoReflect())
 	if usesMeta {
 		importMeta(file)
 	}
 	arrange(parsed, file.MessageType, entries)
+
 	if _, err := l.imports(file); err != nil {
 		return nil, err
 	}
+
 	var invalid error
 	eachScope(file, func(_ protoreflect.FullName, scope *descriptorpb.DescriptorProto) {
 		separateEntries(parsed, scope)
@@ -194,6 +207,7 @@ func (l *loader) parseDialect(name, text string, lenient bool) (parser.Result, e
 			node, ok := parsed.Node(field).(*ast.FieldNode)
 			switch {
 			case !ok || lenient || invalid != nil:
+			// The parser leaves Syntax unset for proto2.
 			case file.Syntax != nil && node.Label.Required:
 				invalid = reporter.Errorf(tree.NodeInfo(node), "field %s: only proto2 allows the label required", field.GetName())
 			case file.Syntax == nil && !node.Label.IsPresent() && field.OneofIndex == nil:

@@ -58,36 +58,42 @@ func specialExample(name protoreflect.FullName) string {
 	return ""
 }
 
+// message appends a value for m. If it returns false, the caller must discard what it has appended.
 func (g *generator) message(m protoreflect.MessageDescriptor) bool {
 	if text := specialExample(m.FullName()); text != "" {
 		g.out = append(g.out, text...)
 		return true
 	}
+
 	if g.active[m] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+m.Fields().Len()) {
 		return false
 	}
+
 	g.active[m] = true
 	defer delete(g.active, m)
+
 	chosen := map[protoreflect.OneofDescriptor]bool{}
 	brief := g.budget.Spent()-m.Fields().Len() > exampleSteps || len(g.active) > exampleDepth
 	g.out = append(g.out, '{')
 	for _, field := range all(m.Fields()) {
 		required, oneof, start := field.Cardinality() == protoreflect.Required, realOneof(field), len(g.out)
 		switch {
-		case !required && (brief || chosen[oneof]):
+		case !required && (brief || chosen[oneof]): // left out
 		case g.field(field):
 			chosen[oneof] = oneof != nil
 		case required:
 			return false
-		default:
+		default: // an optional field without a value
 			brief = brief || len(g.out) > limit.ExampleSize
 			g.out = g.out[:start]
 		}
 	}
+
 	g.out = append(g.out, '}')
 	return true
 }
 
+// field appends a member for field, with one element if it is a list or a map. Like message, it does not undo a failure.
 func (g *generator) field(field protoreflect.FieldDescriptor) bool {
 	g.out = jsontree.AppendKey(g.out, string(field.Name()))
 	closing := ""
@@ -104,6 +110,7 @@ func (g *generator) field(field protoreflect.FieldDescriptor) bool {
 	case field.IsList():
 		g.out, closing = append(g.out, '['), "]"
 	}
+
 	switch field.Kind() {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
 		if !g.message(field.Message()) {
@@ -120,6 +127,7 @@ func (g *generator) field(field protoreflect.FieldDescriptor) bool {
 	default:
 		g.out = append(g.out, '0')
 	}
+
 	g.out = append(g.out, closing...)
 	return len(g.out) <= limit.ExampleSize
 }

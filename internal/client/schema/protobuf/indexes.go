@@ -52,6 +52,8 @@ func holdPositions(file *descriptorpb.FileDescriptorProto, entries bool) {
 				groups[string(protoreflect.FullName(field.GetTypeName()).Name())] = true
 			}
 		}
+
+		// Only what has an ordinary message somewhere behind it affects an index.
 		followed := false
 		for i := len(scope.NestedType) - 1; i >= 0; i-- {
 			switch m := scope.NestedType[i]; {
@@ -74,6 +76,8 @@ func addressable(m protoreflect.MessageDescriptor) bool {
 	if m.Syntax() != protoreflect.Proto2 {
 		return true
 	}
+
+	// The field of a group is in the same scope as its message, and has the same name in lower case.
 	name := protoreflect.Name(strings.ToLower(string(m.Name())))
 	field := m.ParentFile().Extensions().ByName(name)
 	if parent, ok := m.Parent().(protoreflect.MessageDescriptor); ok {
@@ -108,6 +112,7 @@ func (s *Schema) Imported() string {
 	if s.file.Imports().Len() == 0 {
 		return ""
 	}
+
 	var lines []string
 	var queue []protoreflect.MessageDescriptor
 	s.EachMessage(func(name string, index []int) {
@@ -115,6 +120,7 @@ func (s *Schema) Imported() string {
 		queue = append(queue, m)
 		lines = append(lines, fmt.Sprint(name, index)) // they may be re-exported
 	})
+
 	seen, open := map[protoreflect.Descriptor]bool{}, false
 	for ; len(queue) > 0; queue = queue[1:] {
 		m := queue[0]
@@ -137,7 +143,10 @@ func (s *Schema) Imported() string {
 			}
 		}
 	}
+
 	slices.Sort(lines)
+
+	// The field signatures above do not cover the contents of an Any or an extension.
 	for _, name := range slices.Sorted(maps.Keys(s.sources)) {
 		if open && wellKnown(name) == nil { // a record can contain any imported type or extension
 			lines = append(lines, name, s.sources[name])
@@ -146,6 +155,7 @@ func (s *Schema) Imported() string {
 	return strings.Join(lines, "\x00")
 }
 
+// signature describes the properties of a field that affect decoding.
 func signature(field protoreflect.FieldDescriptor) string {
 	var oneof protoreflect.Name
 	if o := realOneof(field); o != nil {

@@ -16,12 +16,14 @@ const maxNesting = 100
 func checkText(text string, budget *limit.Budget) error {
 	tokens := 0
 	depth, dots, longest := 0, 0, 0
+	// skipTo returns the position of the last byte of the next end, or len(text).
 	skipTo := func(i int, end string) int {
 		if n := strings.Index(text[i:], end); n >= 0 {
 			return i + n + len(end) - 1
 		}
 		return len(text)
 	}
+
 	for i := 0; i < len(text); i++ {
 		c := text[i]
 		switch {
@@ -43,7 +45,7 @@ func checkText(text string, budget *limit.Budget) error {
 			depth = max(depth-1, 0)
 		case c == '=' || c == ';' || c == ',' || c == ':':
 			dots = 0
-		case c == '.':
+		case c == '.': // each part of a dotted name counts as a level
 			dots++
 		default:
 			start := i
@@ -52,6 +54,7 @@ func checkText(text string, budget *limit.Budget) error {
 			}
 			longest = max(longest, i-start)
 		}
+
 		if c == '=' || c == '{' { // the parser builds the full name of each element several times
 			budget.Spend(depth * longest / 16)
 		}
@@ -60,6 +63,7 @@ func checkText(text string, budget *limit.Budget) error {
 			return limit.Errorf("nested more than %d levels deep", maxNesting)
 		}
 	}
+
 	budget.Spend(5 * tokens)
 	return budget.Err()
 }
@@ -76,10 +80,11 @@ func chargeNames(budget *limit.Budget, file *descriptorpb.FileDescriptorProto, p
 	c.scope(&descriptorpb.DescriptorProto{NestedType: file.MessageType, EnumType: file.EnumType, Extension: file.Extension},
 		len(file.GetPackage()), scopes)
 	c.elements(0, 1+len(file.GetOptions().GetUninterpretedOption()), len(file.GetPackage()), scopes)
+
 	for _, service := range file.Service {
 		references := len(service.GetOptions().GetUninterpretedOption())
 		for _, method := range service.Method {
-			references += 2 + len(method.GetOptions().GetUninterpretedOption())
+			references += 2 + len(method.GetOptions().GetUninterpretedOption()) // the input and output types, and the options
 		}
 		c.elements(1+len(service.Method), references, len(file.GetPackage())+len(service.GetName()), scopes)
 	}
@@ -90,10 +95,13 @@ type nameCharger struct {
 	paths  int
 }
 
+// elements charges for declaring elements and for resolving references in a scope whose full name has prefix bytes. A reference may be
+// looked up in the given number of scopes.
 func (c nameCharger) elements(elements, references, prefix, scopes int) {
 	c.budget.Spend(elements*prefix/16 + references*scopes*(c.paths+prefix/16)/8)
 }
 
+// scope charges for a message and everything that is nested in it.
 func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) {
 	prefix += len(m.GetName())
 	elements := len(m.Field) + len(m.Extension) + len(m.OneofDecl) + len(m.NestedType) + len(m.EnumType)
@@ -106,6 +114,7 @@ func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) 
 			}
 		}
 	}
+
 	for _, enum := range m.EnumType {
 		elements += len(enum.Value)
 		references += len(enum.GetOptions().GetUninterpretedOption())
@@ -113,6 +122,7 @@ func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) 
 			references += len(value.GetOptions().GetUninterpretedOption())
 		}
 	}
+
 	c.elements(elements, references, prefix, scopes)
 	for _, nested := range m.NestedType {
 		if c.budget.Err() == nil {

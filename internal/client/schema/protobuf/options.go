@@ -25,6 +25,7 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 	if p.err != nil || !source.ProtoReflect().IsValid() {
 		return nil
 	}
+
 	// Custom options are unknown fields until they are decoded with the schema's extensions.
 	decoded := source.ProtoReflect().New()
 	data, err := proto.MarshalOptions{AllowPartial: true}.Marshal(source)
@@ -38,6 +39,7 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 		p.err = fmt.Errorf("invalid options in %s: %w", limit.Abbreviate(string(scope)), cleanError(err))
 		return nil
 	}
+
 	var options []option
 	for _, field := range populated(decoded) {
 		key, name := string(field.Name()), string(field.Name())
@@ -51,6 +53,8 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 			options = append(options, option{key, p.charge(name + " = " + value)})
 		}
 	}
+
+	// Only custom options are in parentheses.
 	options = slices.DeleteFunc(options, func(o option) bool {
 		return p.plain && strings.HasPrefix(o.text, "(") && !strings.HasPrefix(strings.TrimLeft(o.text, "(."), "confluent.")
 	})
@@ -73,6 +77,8 @@ func (p *printer) sortOptions(options []option) []option {
 	return options
 }
 
+// optionName returns the name of a custom option, with a leading dot if the scope would give it another meaning. Confluent's options need
+// none, because adapt makes their names absolute.
 func (p *printer) optionName(extension protoreflect.FieldDescriptor, scope protoreflect.FullName) string {
 	name := string(extension.FullName())
 	if first, _, _ := strings.Cut(name, "."); !metaOption(name) && p.shadowed(first, scope, "", true) {
@@ -81,6 +87,7 @@ func (p *printer) optionName(extension protoreflect.FieldDescriptor, scope proto
 	return name
 }
 
+// fieldOptions also includes default and json_name, which are written like options but stored in the field's descriptor.
 func (p *printer) fieldOptions(field protoreflect.FieldDescriptor) []option {
 	options := p.options(field.Options(), field.FullName().Parent())
 	if field.HasDefault() {
@@ -96,6 +103,7 @@ func (p *printer) fieldOptions(field protoreflect.FieldDescriptor) []option {
 	return p.sortOptions(options)
 }
 
+// defaultJSONName returns the JSON name of a field without the option json_name, such as orderId for order_id.
 func defaultJSONName(name protoreflect.Name) string {
 	words := strings.Split(string(name), "_")
 	for i, word := range words {
@@ -128,7 +136,7 @@ func (p *printer) values(field protoreflect.FieldDescriptor, v protoreflect.Valu
 			}))
 			return true
 		})
-		slices.Sort(texts)
+		slices.Sort(texts) // the order of Range is undefined
 	case field.IsList():
 		for _, item := range all(v.List()) {
 			texts = append(texts, p.value(field, item))
@@ -139,10 +147,12 @@ func (p *printer) values(field protoreflect.FieldDescriptor, v protoreflect.Valu
 	return texts
 }
 
+// value formats a scalar, or a message in Protobuf's text format.
 func (p *printer) value(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	if field.Message() == nil {
 		return p.charge(scalar(field, v))
 	}
+
 	var members []string
 	for _, member := range populated(v.Message()) {
 		texts := p.values(member, v.Message().Get(member))
@@ -151,6 +161,7 @@ func (p *printer) value(field protoreflect.FieldDescriptor, v protoreflect.Value
 		}
 		members = append(members, p.charge(member.TextName()+": "+texts[0]))
 	}
+
 	if p.normalize {
 		slices.Sort(members)
 	}
@@ -165,6 +176,7 @@ func enclose(left, right string, items []string) string {
 	return left + strings.ReplaceAll("\n"+strings.Join(items, ",\n"), "\n", "\n  ") + "\n" + right
 }
 
+// bracketList puts items in square brackets, on separate lines if there are several.
 func bracketList(items []string) string {
 	if len(items) == 1 {
 		return "[" + items[0] + "]"
@@ -204,6 +216,7 @@ func float(f float64, bits int) string {
 	return strconv.FormatFloat(f, 'g', -1, bits)
 }
 
+// quote returns s as a string literal. Invalid UTF-8, and control characters without a short escape, become octal escapes.
 func quote(s string) string {
 	const special, escapes = "\a\b\f\n\r\t\v\\'\"", `abfnrtv\'"`
 	out := []byte{'"'}
@@ -273,6 +286,7 @@ func rawOption(o *descriptorpb.UninterpretedOption) (name, value string) {
 			parts = append(parts, part.GetNamePart())
 		}
 	}
+
 	value = o.GetIdentifierValue()
 	switch {
 	case o.PositiveIntValue != nil:

@@ -56,6 +56,8 @@ func Parse(text string, dependencies map[string]string, o Options) (*Schema, err
 	if err != nil {
 		return nil, err
 	}
+
+	// The result is compiled from the canonical text, so that it does not depend on the form in which the schema was sent.
 	if canonical != text {
 		relaxed := s.relaxed
 		s, err = compile(canonical, dependencies, o)
@@ -66,6 +68,7 @@ func Parse(text string, dependencies map[string]string, o Options) (*Schema, err
 			return nil, err
 		}
 	}
+
 	if strings.TrimSpace(canonical) == `syntax = "proto2";` { // the default syntax, and no declarations
 		return nil, errEmpty
 	}
@@ -81,15 +84,18 @@ func (s *Schema) Size() int {
 
 var errEmpty = errors.New("the schema is empty")
 
+// compile compiles text and its imports. It does not set the canonical text of the result.
 func compile(text string, dependencies map[string]string, o Options) (*Schema, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, errEmpty
 	}
+
 	l := loader{sources: dependencies, loaded: map[string]*imported{rootName: nil}, files: new(protoregistry.Files), symbols: symbols{}}
 	file, err := l.compile(rootName, text, o)
 	if err != nil {
 		return nil, cleanError(err)
 	}
+
 	l.symbols.add(file.Messages(), file.Enums())
 	return &Schema{
 		file: file, files: l.files, types: dynamicpb.NewTypes(l.files), symbols: l.symbols, sources: dependencies, relaxed: l.relaxed,
@@ -122,6 +128,7 @@ type loader struct {
 	missing string  // an import that is neither built in nor referenced
 }
 
+// imported is an import that has been compiled.
 type imported struct {
 	linker.File     // nil if protocompile cannot use the file
 	paths       int // the number of import paths to the files that this one makes visible, including itself
@@ -135,15 +142,18 @@ func (l *loader) load(name string) (*imported, error) {
 		}
 		return file, nil
 	}
+
 	if !l.budget.Enter() {
 		return nil, l.budget.Err()
 	}
 	defer l.budget.Leave()
+
 	l.loaded[name] = nil
 	file, err := l.find(name)
 	if err != nil {
 		return nil, err
 	}
+
 	result := &imported{paths: 1}
 	var imports linker.Files
 	for i := range file.Imports().Len() {
@@ -156,24 +166,31 @@ func (l *loader) load(name string) (*imported, error) {
 			result.paths += dependency.paths
 		}
 	}
+
+	// A file that has needed the relaxed rules may be unusable for protocompile. That is not an error here: parse rejects the files that
+	// import it, and they get the relaxed rules too.
 	if !slices.Contains(imports, nil) {
 		if linked, err := linker.NewFile(file, imports); err == nil {
 			result.File = linked
 		}
 	}
+
 	l.symbols.add(file.Messages(), file.Enums())
 	l.loaded[name] = result
 	return result, nil
 }
 
+// find compiles and registers an import. One that is neither built in nor referenced becomes an empty file.
 func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
 	if file := wellKnown(name); file != nil {
 		return file, l.files.RegisterFile(file)
 	}
+
 	text, ok := l.sources[name]
 	if !ok {
 		if text = builtIn(name); text == "" {
 			l.missing = name // it often defines only options
+			// An empty file costs almost no steps, so this bounds the number of them.
 			l.budget.Spend(limit.Steps / limit.Dependencies / 2)
 		}
 	}
@@ -207,6 +224,7 @@ func (l *loader) compileStandard(name, text string, o Options) (protoreflect.Fil
 	if err != nil {
 		return nil, err
 	}
+
 	prepare(descriptor, name, o)
 	file, err := protodesc.NewFile(descriptor, l.files)
 	if err != nil {
@@ -221,6 +239,7 @@ func (l *loader) deserialize(text string) (*descriptorpb.FileDescriptorProto, er
 	if err != nil {
 		return nil, nil
 	}
+
 	file := new(descriptorpb.FileDescriptorProto)
 	scan := scanner{budget: &l.budget}
 	if err = scan.message(nil, file.ProtoReflect().Descriptor(), data); err == nil {
@@ -229,6 +248,7 @@ func (l *loader) deserialize(text string) (*descriptorpb.FileDescriptorProto, er
 	if err != nil {
 		return nil, fmt.Errorf("it is neither .proto text nor a serialized FileDescriptorProto: %w", err)
 	}
+
 	_, err = l.imports(file)
 	return file, err
 }
@@ -249,10 +269,12 @@ func (l *loader) imports(file *descriptorpb.FileDescriptorProto) (linker.Files, 
 	return files, l.budget.Err()
 }
 
+// parse parses and links .proto text by protoc's rules.
 func (l *loader) parse(name, text string) (*descriptorpb.FileDescriptorProto, error) {
 	if err := checkText(text, &l.budget); err != nil {
 		return nil, err
 	}
+
 	handler := reporter.NewHandler(nil)
 	tree, err := parser.Parse(name, strings.NewReader(text), handler)
 	if err != nil {
@@ -263,6 +285,7 @@ func (l *loader) parse(name, text string) (*descriptorpb.FileDescriptorProto, er
 	if err != nil {
 		return nil, err
 	}
+
 	file := parsed.FileDescriptorProto()
 	if usesMeta {
 		importMeta(file)
@@ -274,6 +297,7 @@ func (l *loader) parse(name, text string) (*descriptorpb.FileDescriptorProto, er
 	if slices.Contains(imports, nil) {
 		return nil, errors.New("an import is not valid by protoc's rules")
 	}
+
 	table := new(linker.Symbols)
 	linked, err := linker.Link(parsed, imports, table, handler)
 	if err != nil {
@@ -298,6 +322,7 @@ func importMeta(file *descriptorpb.FileDescriptorProto) {
 // their names absolute, since Confluent recognizes them even in a package such as io.confluent.
 func adapt(tree *ast.FileNode) (entries map[ast.Node]bool, usesMeta bool) {
 	entries = map[ast.Node]bool{}
+	// The visitors return no errors.
 	_ = ast.Walk(tree, &ast.SimpleVisitor{
 		DoVisitMessageNode: func(message *ast.MessageNode) error {
 			message.Decls = slices.DeleteFunc(message.Decls, func(element ast.MessageElement) bool {
@@ -331,6 +356,7 @@ func arrange(parsed parser.Result, messages []*descriptorpb.DescriptorProto, ent
 			implied = append(implied, message)
 			continue
 		}
+
 		written = append(written, message)
 		if entries[node] {
 			message.Options = &descriptorpb.MessageOptions{MapEntry: proto.Bool(true)}
@@ -382,10 +408,12 @@ func (s *Schema) EachMessage(visit func(name string, index []int)) {
 	walk(s.messages(), nil)
 }
 
+// message returns the message with an index path. An empty path means the first message.
 func (s *Schema) message(index []int) (message protoreflect.MessageDescriptor, err error) {
 	if len(index) == 0 {
 		index = []int{0}
 	}
+
 	messages := s.messages()
 	for _, i := range index {
 		if i < 0 || i >= messages.Len() || !addressable(messages.Get(i)) {
@@ -412,6 +440,7 @@ type list[T any] interface {
 	Get(int) T
 }
 
+// all copies a list to a new slice.
 func all[T any](l list[T]) []T {
 	items := make([]T, l.Len())
 	for i := range items {

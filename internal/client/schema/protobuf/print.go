@@ -41,6 +41,7 @@ func (p *printer) declared(extensions protoreflect.ExtensionDescriptors) []proto
 	return all(extensions)
 }
 
+// printWith prints s with the settings of p.
 func (s *Schema) printWith(p *printer) (string, error) {
 	p.Schema, p.packages = s, map[protoreflect.FullName]bool{}
 	s.files.RangeFiles(func(file protoreflect.FileDescriptor) bool {
@@ -49,6 +50,7 @@ func (s *Schema) printWith(p *printer) (string, error) {
 		}
 		return true
 	})
+
 	p.header()
 	file := s.file
 	p.statements(p.options(file.Options(), file.Package()))
@@ -88,6 +90,7 @@ func (p *printer) section(n int) {
 	}
 }
 
+// block writes a declaration with a body in braces. The body's first section ends the line of the header.
 func (p *printer) block(header string, body func()) {
 	if p.err != nil {
 		return
@@ -99,6 +102,7 @@ func (p *printer) block(header string, body func()) {
 	p.write("}\n")
 }
 
+// header writes the syntax or edition, the package and the imports.
 func (p *printer) header() {
 	switch syntax := p.file.Syntax(); {
 	case syntax == protoreflect.Editions:
@@ -110,6 +114,7 @@ func (p *printer) header() {
 	if p.file.Package() != "" {
 		p.write("package ", string(p.file.Package()), ";\n")
 	}
+
 	var private, public []string
 	for _, file := range all(p.file.Imports()) {
 		if file.IsPublic {
@@ -122,6 +127,7 @@ func (p *printer) header() {
 		slices.Sort(private)
 		slices.Sort(public)
 	}
+
 	p.section(len(private) + len(public))
 	p.write(append(private, public...)...)
 }
@@ -162,6 +168,7 @@ func (p *printer) explicitEntries(messages protoreflect.MessageDescriptors, grou
 	return 0
 }
 
+// groupsOf returns the messages that are declared by those of the fields that are groups.
 func groupsOf(fields []protoreflect.FieldDescriptor) map[protoreflect.Descriptor]bool {
 	groups := map[protoreflect.Descriptor]bool{}
 	for _, field := range fields {
@@ -181,6 +188,7 @@ func (p *printer) definitions(messages protoreflect.MessageDescriptors, enums pr
 	written := slices.DeleteFunc(all(messages), func(m protoreflect.MessageDescriptor) bool {
 		return groups[m] || (m.IsMapEntry() && m.Index() >= explicit)
 	})
+
 	p.section(len(written) + enums.Len())
 	for _, message := range written {
 		p.block("message "+string(message.Name()), func() { p.message(message) })
@@ -190,6 +198,7 @@ func (p *printer) definitions(messages protoreflect.MessageDescriptors, enums pr
 	}
 }
 
+// sorted sorts fields in place by number if p normalizes, and returns them.
 func (p *printer) sorted(fields []protoreflect.FieldDescriptor) []protoreflect.FieldDescriptor {
 	if p.normalize {
 		slices.SortStableFunc(fields, func(a, b protoreflect.FieldDescriptor) int { return cmp.Compare(a.Number(), b.Number()) })
@@ -197,6 +206,7 @@ func (p *printer) sorted(fields []protoreflect.FieldDescriptor) []protoreflect.F
 	return fields
 }
 
+// realOneof returns the oneof of a field, or nil. It ignores the synthetic oneof that represents "optional" in proto3.
 func realOneof(field protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	if oneof := field.ContainingOneof(); oneof != nil && !oneof.IsSynthetic() {
 		return oneof
@@ -204,10 +214,11 @@ func realOneof(field protoreflect.FieldDescriptor) protoreflect.OneofDescriptor 
 	return nil
 }
 
+// message writes the body of a message or a group.
 func (p *printer) message(m protoreflect.MessageDescriptor) {
 	var reserved [][2]int
 	for _, r := range all(m.ReservedRanges()) {
-		reserved = append(reserved, [2]int{int(r[0]), int(r[1]) - 1})
+		reserved = append(reserved, [2]int{int(r[0]), int(r[1]) - 1}) // a message's ranges exclude their end, unlike an enum's
 	}
 	p.reserved(reserved, int(protowire.MaxValidNumber), m.ReservedNames())
 	p.statements(p.options(m.Options(), m.FullName()))
@@ -224,6 +235,7 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 			seen[oneof], oneofs = true, append(oneofs, oneof)
 		}
 	}
+
 	p.fields(plain, explicit)
 	p.section(len(oneofs))
 	for _, oneof := range oneofs {
@@ -233,6 +245,7 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 		})
 	}
 
+	// The positions are sorted instead of the ranges, because a range's options are looked up by position.
 	order := make([]int, m.ExtensionRanges().Len())
 	if p.plain {
 		order = nil
@@ -249,10 +262,12 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 		p.write("extensions ", numberRange(int(r[0]), int(r[1])-1, int(protowire.MaxValidNumber)),
 			brackets(p.options(m.ExtensionRangeOptions(i), m.FullName())), ";\n")
 	}
+
 	p.extensions(m.Extensions())
 	p.definitions(m.Messages(), m.Enums(), members)
 }
 
+// numberRange formats an inclusive range. largest is the number that is written as "max".
 func numberRange(first, last, largest int) string {
 	switch last {
 	case first:
@@ -283,12 +298,15 @@ func (p *printer) reserved(ranges [][2]int, largest int, reservedNames protorefl
 	}
 }
 
+// fields writes a section of fields. A map whose entry is among the first explicitEntries messages of its scope is written as a repeated
+// field of that type.
 func (p *printer) fields(fields []protoreflect.FieldDescriptor, explicitEntries int) {
 	p.section(len(fields))
 	for _, field := range p.sorted(fields) {
 		if p.err != nil {
 			return
 		}
+
 		label, typ := "", p.fieldType(field, field)
 		switch {
 		case field.IsMap() && field.Message().Index() >= explicitEntries:
@@ -298,6 +316,7 @@ func (p *printer) fields(fields []protoreflect.FieldDescriptor, explicitEntries 
 			field.Syntax() == protoreflect.Proto3 && field.HasOptionalKeyword():
 			label = field.Cardinality().String() + " "
 		}
+
 		suffix := fmt.Sprintf(" = %d%s", field.Number(), brackets(p.fieldOptions(field)))
 		if isGroup(field) {
 			p.block(label+"group "+string(field.Message().Name())+suffix, func() { p.message(field.Message()) })
@@ -324,11 +343,13 @@ func (p *printer) typeName(target protoreflect.Descriptor, scope protoreflect.Fu
 	full := string(target.FullName())
 	name, base := full, protoreflect.FullName("")
 	if target.ParentFile().Package() == p.file.Package() {
+		// base becomes the innermost scope that also encloses the target.
 		for base = scope; base != "" && !strings.HasPrefix(full, string(base)+"."); {
 			base = base.Parent()
 		}
 		name = strings.TrimPrefix(full, string(base)+".")
 	}
+
 	first, _, _ := strings.Cut(name, ".")
 	const keywords = " double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes " +
 		"map group optional required repeated message enum oneof option reserved extend extensions stream "
@@ -365,24 +386,28 @@ func (p *printer) extensions(extensions protoreflect.ExtensionDescriptors) {
 		}
 		fields[extended] = append(fields[extended], field)
 	}
+
 	p.section(len(order))
 	for _, extended := range order {
 		p.block("extend "+p.typeName(extended, fields[extended][0].FullName().Parent()), func() { p.fields(fields[extended], 0) })
 	}
 }
 
+// enum writes the body of an enum.
 func (p *printer) enum(e protoreflect.EnumDescriptor) {
 	var reserved [][2]int
 	for _, r := range all(e.ReservedRanges()) {
 		reserved = append(reserved, [2]int{int(r[0]), int(r[1])})
 	}
 	p.reserved(reserved, math.MaxInt32, e.ReservedNames())
+	// The options and values start no section, so the header's line must be ended here unless a reservation has done that.
 	if len(reserved)+e.ReservedNames().Len() == 0 {
 		p.section(1)
 	}
 	for _, o := range p.options(e.Options(), e.FullName().Parent()) {
 		p.write("option ", o.text, ";\n")
 	}
+
 	values := all(e.Values())
 	if p.normalize {
 		// The first value is the default, so it stays first, although Confluent moves it. Aliases keep their order too,
@@ -396,6 +421,7 @@ func (p *printer) enum(e protoreflect.EnumDescriptor) {
 		}
 		slices.SortStableFunc(values, func(a, b protoreflect.EnumValueDescriptor) int { return cmp.Compare(rank(a), rank(b)) })
 	}
+
 	for _, value := range values {
 		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(p.options(value.Options(), e.FullName().Parent()))))
 	}

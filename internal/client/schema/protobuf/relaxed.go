@@ -45,13 +45,16 @@ func (l *loader) compileRelaxed(name, text string, o Options) (protoreflect.File
 		}
 		r.file = r.parsed.FileDescriptorProto()
 	}
+
 	prepare(r.file, name, o)
 	r.types = dynamicpb.NewTypes(l.files)
 	r.header()
+	// Each pass covers the whole file before the next begins: link needs all declared types, and checkEntries all their uses.
 	for _, pass := range []func(protoreflect.FullName, *descriptorpb.DescriptorProto){r.declare, r.link, r.checkEntries} {
 		eachScope(r.file, pass)
 	}
 	r.services()
+
 	if err := cmp.Or(l.budget.Err(), r.err); err != nil {
 		return nil, err
 	}
@@ -79,12 +82,15 @@ func (r *relaxedLinker) header() {
 	if file.GetSyntax() == "" {
 		file.Syntax = nil
 	}
+
+	// Public imports are given by position, which changes when a repeated one is removed.
 	public := map[string]bool{}
 	for _, i := range file.PublicDependency {
 		if i >= 0 && int(i) < len(file.Dependency) {
 			public[file.Dependency[i]] = true
 		}
 	}
+
 	names, seen := file.Dependency, map[string]bool{}
 	file.Dependency, file.PublicDependency, file.WeakDependency = nil, nil, nil
 	for _, name := range names {
@@ -97,6 +103,7 @@ func (r *relaxedLinker) header() {
 		}
 		file.Dependency = append(file.Dependency, name)
 	}
+
 	r.interpret(protoreflect.FullName(file.GetPackage()), file.Options)
 }
 
@@ -117,12 +124,14 @@ func checkNames[E element](r *relaxedLinker, taken map[string]bool, elements []E
 	}
 }
 
+// declare checks the names in one scope, and records its messages and enums in r.local.
 func (r *relaxedLinker) declare(scope protoreflect.FullName, m *descriptorpb.DescriptorProto) {
 	types := map[string]bool{}
 	checkNames(r, types, m.NestedType)
 	checkNames(r, types, m.EnumType)
 	checkNames(r, map[string]bool{}, slices.Concat(m.Field, m.Extension))
 	checkNames(r, map[string]bool{}, m.OneofDecl)
+
 	for _, nested := range m.NestedType {
 		r.local[scope.Append(protoreflect.Name(nested.GetName()))] = nested
 	}
@@ -158,6 +167,7 @@ func (r *relaxedLinker) resolve(at element, scope protoreflect.FullName, name *s
 	if r.err != nil || !r.budget.Spend(len(r.local)/64) { // the builder searches a list of the file's types
 		return false
 	}
+
 	defined := func(full protoreflect.FullName) bool { return r.local[full] != nil || r.symbols[full] != nil }
 	full := search(scope, *name, defined)
 	if full == "" {
@@ -167,6 +177,7 @@ func (r *relaxedLinker) resolve(at element, scope protoreflect.FullName, name *s
 			full = search(scope, *name, defined)
 		}
 	}
+
 	if full == "" {
 		kind, hint := "field", ""
 		if _, ok := at.(*descriptorpb.MethodDescriptorProto); ok {
@@ -177,6 +188,7 @@ func (r *relaxedLinker) resolve(at element, scope protoreflect.FullName, name *s
 		}
 		r.fail(at, "%s %s: unknown type %s%s", kind, scope.Append(protoreflect.Name(at.GetName())), *name, hint)
 	}
+
 	*name = "." + string(full)
 	r.uses[full]++
 	if local := r.local[full]; local != nil {
@@ -190,12 +202,14 @@ func (r *relaxedLinker) resolve(at element, scope protoreflect.FullName, name *s
 	return !ok
 }
 
+// resolveMessage is like resolve for a type that must be a message.
 func (r *relaxedLinker) resolveMessage(at element, scope protoreflect.FullName, name *string) {
 	if r.resolve(at, scope, name) {
 		r.fail(at, "%s is not a message", *name)
 	}
 }
 
+// link resolves the types and interprets the options in one scope, and checks that its field numbers are distinct.
 func (r *relaxedLinker) link(scope protoreflect.FullName, m *descriptorpb.DescriptorProto) {
 	numbers, jsonNames := map[int32]string{}, map[string]int{}
 	for _, field := range m.Field {
@@ -206,15 +220,18 @@ func (r *relaxedLinker) link(scope protoreflect.FullName, m *descriptorpb.Descri
 		numbers[field.GetNumber()] = field.GetName()
 		jsonNames[field.GetJsonName()]++
 	}
+
 	for _, field := range m.Field {
 		if jsonNames[field.GetJsonName()] > 1 { // the values of such fields could not be told apart in JSON
 			field.JsonName = field.Name
 		}
 	}
+
 	for _, field := range m.Extension {
 		r.field(scope, field)
 		r.resolveMessage(field, scope, field.Extendee)
 	}
+
 	r.interpret(scope, m.Options)
 	for _, oneof := range m.OneofDecl {
 		r.interpret(scope, oneof.Options)
@@ -227,11 +244,13 @@ func (r *relaxedLinker) link(scope protoreflect.FullName, m *descriptorpb.Descri
 	}
 }
 
+// field checks a field, and completes its label, type, JSON name, default value and options.
 func (r *relaxedLinker) field(scope protoreflect.FullName, field *descriptorpb.FieldDescriptorProto) {
 	if !protowire.Number(field.GetNumber()).IsValid() {
 		r.fail(field, "field %s has the invalid tag %d", field.GetName(), field.GetNumber())
 	}
-	field.Label = field.GetLabel().Enum()
+
+	field.Label = field.GetLabel().Enum() // an absent label becomes optional
 	switch kind := protoreflect.Kind(field.GetType()); {
 	case !kind.IsValid() || !protoreflect.Cardinality(field.GetLabel()).IsValid():
 		r.fail(field, "field %s has an invalid type or label", field.GetName())
@@ -242,19 +261,22 @@ func (r *relaxedLinker) field(scope protoreflect.FullName, field *descriptorpb.F
 			strings.ToLower(string(group.Name())) != field.GetName() {
 			r.fail(field, "field %s is an invalid group", field.GetName())
 		}
-	case field.Type != nil && kind != protoreflect.MessageKind && kind != protoreflect.EnumKind:
+	case field.Type != nil && kind != protoreflect.MessageKind && kind != protoreflect.EnumKind: // a scalar
 		field.TypeName = nil
-	case r.resolve(field, scope, field.TypeName):
+	case r.resolve(field, scope, field.TypeName): // an enum
 		field.Type = descriptorpb.FieldDescriptorProto_TYPE_ENUM.Enum()
 	default:
 		field.Type = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum()
 	}
+
 	if field.JsonName == nil {
 		field.JsonName = new(defaultJSONName(protoreflect.Name(field.GetName())))
 	}
+
 	if field.Options == nil {
 		return
 	}
+	// json_name and default are written like options, but belong in the field's descriptor.
 	field.Options.UninterpretedOption = slices.DeleteFunc(field.Options.UninterpretedOption, func(o *descriptorpb.UninterpretedOption) bool {
 		name, value := rawOption(o)
 		switch {
@@ -264,7 +286,7 @@ func (r *relaxedLinker) field(scope protoreflect.FullName, field *descriptorpb.F
 			return false
 		case !strings.HasPrefix(value, `"`):
 			field.DefaultValue = &value
-		case field.GetType() == descriptorpb.FieldDescriptorProto_TYPE_BYTES:
+		case field.GetType() == descriptorpb.FieldDescriptorProto_TYPE_BYTES: // the descriptor keeps the escapes of a bytes default
 			field.DefaultValue = new(strings.TrimSuffix(value[1:], `"`))
 		default:
 			field.DefaultValue = new(string(o.StringValue))
@@ -281,6 +303,7 @@ func (r *relaxedLinker) checkEntries(scope protoreflect.FullName, m *descriptorp
 	for _, field := range m.Field {
 		repeated[field.GetTypeName()] = field.GetLabel() == descriptorpb.FieldDescriptorProto_LABEL_REPEATED
 	}
+
 	for _, entry := range m.NestedType {
 		name := scope.Append(protoreflect.Name(entry.GetName()))
 		if isEntry(entry) && (r.uses[name] != 1 || !repeated["."+string(name)] || !isPair(entry)) {
@@ -327,11 +350,13 @@ func (r *relaxedLinker) interpret(scope protoreflect.FullName, options proto.Mes
 	if !m.IsValid() || r.parsed == nil {
 		return
 	}
+
 	pending := m.Descriptor().Fields().ByName("uninterpreted_option")
 	items := all(m.Get(pending).List())
 	m.Clear(pending)
 	for _, item := range items {
 		o := item.Message().Interface().(*descriptorpb.UninterpretedOption)
+		// The assignment a.(b).c = v is parsed as a{[b]{c:v}} in Protobuf's text format.
 		var path []string
 		for _, part := range o.Name {
 			name := part.GetNamePart()
@@ -340,11 +365,13 @@ func (r *relaxedLinker) interpret(scope protoreflect.FullName, options proto.Mes
 			}
 			path = append(path, name)
 		}
+
 		_, value := rawOption(o)
 		values := []string{value}
-		if text := string(o.StringValue); text == "true" || text == "false" {
+		if text := string(o.StringValue); text == "true" || text == "false" { // a boolean may be in quotes
 			values = append(values, text)
 		}
+
 		parsed := m.New().Interface()
 		if slices.ContainsFunc(values, func(value string) bool {
 			text := strings.Join(path, "{") + ":" + value + strings.Repeat("}", len(path)-1)
@@ -370,6 +397,7 @@ func (r *relaxedLinker) build() (file protoreflect.FileDescriptor, err error) {
 			err = fmt.Errorf("invalid declaration: %v", cause)
 		}
 	}()
+
 	data, err := proto.MarshalOptions{AllowPartial: true}.Marshal(r.file)
 	if err != nil {
 		return nil, err

@@ -31,6 +31,7 @@ func (s *Schema) Rows(index []int) (*column.Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &rowReader{row: new(rows.Builder), decoder: decoder{scanner: scanner{budget: new(limit.Budget), types: s.types}}}
 	root, err := r.message(descriptor, nil)
 	if err != nil {
@@ -43,6 +44,7 @@ func (s *Schema) Rows(index []int) (*column.Decoder, error) {
 	})
 }
 
+// message returns a struct column for m, or a JSON column if its fields cannot have columns.
 func (r *rowReader) message(m protoreflect.MessageDescriptor, path rows.Path) (rowColumn, error) {
 	fields := all(m.Fields())
 	shapeless := m.FullName().Parent() == "google.protobuf" &&
@@ -53,6 +55,7 @@ func (r *rowReader) message(m protoreflect.MessageDescriptor, path rows.Path) (r
 	if len(fields) == 0 || shapeless || tooDeep || !path.Admits(m.FullName()) {
 		return rows.Primitive(column.JSON, r.readJSON), nil
 	}
+
 	var names []string
 	for _, f := range fields {
 		names = append(names, string(f.Name()))
@@ -62,6 +65,7 @@ func (r *rowReader) message(m protoreflect.MessageDescriptor, path rows.Path) (r
 		func(message protoreflect.Value, _ int) protoreflect.Value { return message })
 }
 
+// readJSON converts a message to JSON text, after reserving memory for the names in it.
 func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
 	before := r.decoder.names
 	if err := r.decoder.prepare(v.Message()); err != nil {
@@ -90,6 +94,8 @@ func (r *rowReader) field(f protoreflect.FieldDescriptor, path rows.Path) (c row
 	default:
 		c, err = r.single(f, path)
 	}
+
+	// An absent field with a declared default has that value, unless it is in a oneof.
 	nullable := f.HasPresence() && (!f.HasDefault() || realOneof(f) != nil)
 	read := c.Read
 	c.Read = func(v protoreflect.Value) (column.Value, error) {
@@ -121,6 +127,7 @@ func (r *rowReader) mapOf(key, value rowColumn) rowColumn {
 		}
 		// The library's order is random, and some query engines compare maps in order.
 		slices.SortFunc(keys, func(a, b protoreflect.MapKey) int { return strings.Compare(a.String(), b.String()) })
+
 		start := r.row.Start()
 		for _, k := range keys {
 			err := key.Add(r.row, k.Value())
@@ -140,10 +147,12 @@ func (r *rowReader) single(f protoreflect.FieldDescriptor, path rows.Path) (rowC
 	if f.Message() == nil {
 		return scalarColumn(f), nil
 	}
+
 	c, err := r.message(f.Message(), path)
 	if err != nil {
 		return c, err
 	}
+
 	switch name := f.Message().FullName(); {
 	case f.Message().ParentFile().Path() == "google/protobuf/wrappers.proto" && c.Type.Kind == column.Struct,
 		name == "google.type.Decimal" && c.Has("value string"):
@@ -177,6 +186,7 @@ func (r *rowReader) declaredDecimal(f protoreflect.FieldDescriptor) (rows.Decima
 	if err != nil {
 		return rows.Decimal{}, cleanError(err)
 	}
+
 	parameters := map[string]string{}
 	for option, meta := range options.Range {
 		if option.FullName() != "confluent.field_meta" || option.Message() == nil || option.IsList() {
@@ -188,7 +198,7 @@ func (r *rowReader) declaredDecimal(f protoreflect.FieldDescriptor) (rows.Decima
 			}
 		}
 	}
-	decimal, _ := rows.ParseDecimal(parameters["precision"], parameters["scale"])
+	decimal, _ := rows.ParseDecimal(parameters["precision"], parameters["scale"]) // without valid parameters, the column is a string
 	return decimal, nil
 }
 
@@ -208,6 +218,7 @@ func dateValue(v column.Value) (column.Value, error) {
 	return rows.ParseDate(rows.Bytes(text))
 }
 
+// nanosOfDay converts the hours, minutes, seconds and nanoseconds of a google.type.TimeOfDay.
 func nanosOfDay(v column.Value) (column.Value, error) {
 	var total int64
 	for i, base := range []int64{25, 60, 60, 1e9} { // 24:00:00 is allowed
@@ -234,6 +245,7 @@ func scalarColumn(f protoreflect.FieldDescriptor) rowColumn {
 	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
 		return rows.Primitive(column.Long, unsigned)
 	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		// A long cannot hold the upper half of the range. The leading zero byte keeps the decimal positive.
 		return rows.Primitive(column.Long, unsigned).Convert(rows.Decimal{Precision: 20}.Type(), func(v column.Value) (column.Value, error) {
 			return rows.Bytes(binary.BigEndian.AppendUint64([]byte{0}, uint64(v.Int))), nil
 		})

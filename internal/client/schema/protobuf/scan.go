@@ -65,6 +65,7 @@ func wireType(kind protoreflect.Kind) protowire.Type {
 	return protowire.VarintType
 }
 
+// numeric reports whether a field is encoded as a number, as booleans and enums are too. Only such fields can be packed.
 func numeric(field protoreflect.FieldDescriptor) bool {
 	return wireType(field.Kind()) != protowire.BytesType && field.Kind() != protoreflect.GroupKind
 }
@@ -74,6 +75,7 @@ func accepts(field protoreflect.FieldDescriptor, typ protowire.Type) bool {
 	return typ == wireType(field.Kind()) || (typ == protowire.BytesType && field.IsList() && numeric(field))
 }
 
+// field returns the field or extension of m with a number. It returns nil if there is none, or if m is nil.
 func (s *scanner) field(m protoreflect.MessageDescriptor, number protowire.Number) protoreflect.FieldDescriptor {
 	if m == nil {
 		return nil
@@ -93,6 +95,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		return limit.Errorf("nested more than %d levels deep", maxNesting)
 	}
 	defer func() { s.depth-- }()
+
 	s.memory += messageBytes
 	present := map[protowire.Number]bool{}
 	chosen := map[protoreflect.OneofDescriptor]protoreflect.FieldDescriptor{}
@@ -101,12 +104,13 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		if n < 0 {
 			return fmt.Errorf("invalid field tag: %w", cleanError(protowire.ParseError(n)))
 		}
+
 		written := s.field(writer, number)
 		if written != nil && !accepts(written, typ) {
 			if s.check {
 				return limit.InField(string(written.Name()), fmt.Errorf("a value of wire type %d is not of type %s", typ, describe(written)))
 			}
-			written = nil
+			written = nil // Unmarshal treats it as an unknown field
 		}
 		if written == nil && s.check && len(s.unknown) < 20 {
 			s.unknown = append(s.unknown, fmt.Sprintf("%s.%d", limit.Abbreviate(string(writer.FullName())), number))
@@ -114,6 +118,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		if s.row != nil && (written == nil || written.IsExtension()) {
 			s.row.Partial = true
 		}
+
 		var read protoreflect.FieldDescriptor
 		if reader != nil {
 			read = reader.Fields().ByNumber(number)
@@ -131,6 +136,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 			}
 			present[number] = true
 		}
+
 		switch {
 		case err == nil:
 			data = data[n+size:]
@@ -142,6 +148,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 			return limit.InField(fmt.Sprint(number), err)
 		}
 	}
+
 	if reader == nil {
 		return nil
 	}
@@ -159,6 +166,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	if size < 0 {
 		return 0, cleanError(protowire.ParseError(size))
 	}
+
 	if written != nil && written.ContainingOneof() != nil {
 		s.budget.Spend(written.ContainingOneof().Fields().Len() / 32) // Unmarshal clears every other member
 	}
@@ -173,6 +181,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	data = data[:size]
 	switch typ {
 	case protowire.BytesType:
+		// ConsumeFieldValue has checked the value, so neither of these calls can fail.
 		data, _ = protowire.ConsumeBytes(data)
 	case protowire.StartGroupType:
 		s.budget.Spend(size / 64) // each enclosing group has read these bytes to find its end
@@ -198,6 +207,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	if reader != nil || writer != nil {
 		return size, s.message(reader, writer, data)
 	}
+
 	if written == nil || !numeric(written) {
 		return size, nil
 	}
@@ -218,6 +228,8 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 		if (s.row != nil || s.check) && overflows(written.Kind(), data) {
 			return fmt.Errorf("the value is out of range for %s", describe(written))
 		}
+
+		// Even a reader of the same kind can lose a value if it is an enum.
 		if read != nil && (read.Kind() != written.Kind() || read.Enum() != nil) {
 			raw, _ := protowire.ConsumeVarint(data)
 			switch typ {
@@ -234,6 +246,7 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 				return fmt.Errorf("the enum %s has no value %d", enum.FullName(), int32(raw))
 			}
 		}
+
 		if data = data[n:]; len(data) > 0 { // the field has paid for one
 			s.memory += valueBytes
 		}
@@ -296,6 +309,7 @@ func family(kind protoreflect.Kind) protoreflect.Kind {
 	return kind
 }
 
+// describe names the type of a field.
 func describe(field protoreflect.FieldDescriptor) string {
 	name := field.Kind().String()
 	switch {

@@ -80,6 +80,8 @@ func (d Decimal) Unscaled(number string, size int) ([]byte, bool) {
 	if !value.IsInt() || len(new(big.Int).Abs(unscaled).String()) > d.Precision {
 		return nil, false
 	}
+
+	// A negative number is the complement of the bytes of -unscaled-1. The extra bit is for the sign.
 	magnitude := unscaled
 	if unscaled.Sign() < 0 {
 		magnitude = new(big.Int).Not(unscaled)

@@ -55,6 +55,7 @@ func (c Column[S]) Connect(name string) Column[S] {
 	case c.Type.Kind != column.Int && c.Type.Kind != column.Long:
 		return c
 	}
+
 	switch name {
 	case connect + "Date", debezium + "Date":
 		return c.Date()
@@ -106,6 +107,7 @@ func (c Column[S]) Time(unit time.Duration) Column[S] {
 		if most := int64(math.MaxInt64 / unit); v.Int > most || v.Int < -most {
 			return v, fmt.Errorf("%d is out of range for a time", v.Int)
 		}
+
 		var text []byte
 		if v.Int < 0 {
 			text = append(text, '-')

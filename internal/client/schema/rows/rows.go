@@ -83,6 +83,7 @@ func Struct[S any](b *Builder, names []string, field func(i int) (Column[S], err
 		fields = append(fields, c)
 		result.Type.Fields = append(result.Type.Fields, column.Field{Name: name, Type: c.Type})
 	}
+
 	result.Read = func(source S) (column.Value, error) {
 		start := b.Start()
 		for i := range fields {
@@ -90,6 +91,7 @@ func Struct[S any](b *Builder, names []string, field func(i int) (Column[S], err
 			if err := fields[i].Add(b, member(source, i)); err != nil {
 				return column.Value{}, limit.InField(names[i], err)
 			}
+			// The values that did not fit within this field get its name in their paths.
 			for j := earlier; j < len(b.unfit); j++ {
 				b.unfit[j] = limit.InField(names[i], b.unfit[j])
 			}
@@ -151,6 +153,7 @@ func (c *Column[S]) Add(b *Builder, source S) error {
 	} else if err != nil {
 		return err
 	}
+
 	if len(v.Items) == 0 {
 		b.values += c.width // a columnar file stores a null or empty value in every column under it
 	} else {
@@ -160,6 +163,7 @@ func (c *Column[S]) Add(b *Builder, source S) error {
 	if b.values > limit.Values || b.bytes > limit.RecordSize {
 		return limit.Errorf("the row has more than %d values or %d bytes", limit.Values, limit.RecordSize)
 	}
+
 	b.pending = append(b.pending, v)
 	return b.Reserve(valueBytes + len(v.Bytes))
 }
@@ -172,6 +176,7 @@ func (b *Builder) Finish(start int) column.Value {
 		b.pending = slices.Clone(b.pending[:start])
 		return column.Value{Valid: true, Items: items}
 	}
+
 	if n > len(b.free) {
 		b.free = make([]column.Value, n)
 	}
@@ -200,18 +205,21 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		}
 		root = wrapper
 	}
+
 	d := &column.Decoder{Fields: root.Type.Fields, MaxMemory: math.MaxInt64}
 	expands := slices.ContainsFunc(d.Fields, hasJSON)
 	d.Decode = func(payload []byte) (column.Row, error) {
 		if len(payload) > limit.RecordSize {
 			return column.Row{}, ErrRecordSize
 		}
+
 		// A row that is no larger than the previous one needs only this allocation.
 		*b = Builder{pending: b.pending, free: make([]column.Value, min(b.values, maxSpare)), memory: d.MaxMemory}
 		defer b.release()
 		if expands && b.Reserve(len(payload)*JSONExpansion) != nil {
 			return column.Row{}, column.ErrMemory
 		}
+
 		var row column.Value
 		source, err := open(payload)
 		if err == nil {
@@ -223,6 +231,8 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		if err != nil {
 			return column.Row{}, err
 		}
+
+		// The root is null, and therefore so is each column.
 		if !row.Valid {
 			row.Items = make([]column.Value, len(root.Type.Fields))
 		}

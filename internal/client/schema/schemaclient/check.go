@@ -60,8 +60,8 @@ type Checker struct {
 	Report Report
 }
 
-// Add checks one record and updates the report. It returns an error, and does not count the record, only if the
-// registry is unavailable or rejects the request, so that the result is unknown.
+// Add checks one record and updates the report. It returns an error, and does not count the record, only if the result is
+// unknown: the registry is unavailable or rejects the request, or the record's own schema cannot be parsed.
 func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 	data := DataOf(r, c.Key)
 	if data.Bytes == nil {
@@ -69,6 +69,7 @@ func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 		c.Report.Null++
 		return nil
 	}
+
 	f, err := c.Client.Unframe(ctx, data)
 	id := f.ID.String()
 	switch {
@@ -76,7 +77,7 @@ func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 		id = ""
 	case IsNotFound(err):
 		err = errors.New("the schema that the record was written with is not registered")
-	case err != nil && f.Schema == nil:
+	case err != nil && f.Schema == nil: // the schema could not be fetched or parsed
 		return err
 	case err != nil: // invalid message index
 	case f.Schema.Type() != c.Reader.Type():
@@ -84,6 +85,7 @@ func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 	default:
 		err = c.Reader.CanRead(f.Schema, f.Payload, f.Message)
 	}
+
 	c.Report.Checked++
 	if err != nil {
 		c.Report.Unreadable++
@@ -101,6 +103,7 @@ func (r *Report) problem(reason, id string) *Problem {
 	if i := slices.IndexFunc(r.Problems, func(p *Problem) bool { return p.Reason == reason && p.SchemaID == id }); i >= 0 {
 		return r.Problems[i]
 	}
+
 	switch {
 	case len(r.Problems) > maxProblems:
 		return r.Problems[maxProblems]
@@ -112,6 +115,7 @@ func (r *Report) problem(reason, id string) *Problem {
 	return p
 }
 
+// exampleText returns the text for Example.Data.
 func exampleText(raw []byte, f Framed) string {
 	if f.Schema != nil {
 		if text, err := f.Schema.DecodePlain(f.Payload, f.Message); err == nil {
@@ -136,8 +140,10 @@ func ConsumerGroups(ctx context.Context, admin *kadm.Client, topic string) ([]st
 	if err != nil {
 		return nil, fmt.Errorf("failed to list groups: %w", err)
 	}
+
 	found := map[string]bool{}
 	var undecided []string
+	// Committed offsets settle most groups. Only the others have to be described.
 	for names := range slices.Chunk(all.Groups(), groupsPerRequest) {
 		for name, r := range admin.FetchManyOffsets(ctx, names...) {
 			switch {
@@ -151,6 +157,7 @@ func ConsumerGroups(ctx context.Context, admin *kadm.Client, topic string) ([]st
 			}
 		}
 	}
+
 	for names := range slices.Chunk(undecided, groupsPerRequest) {
 		if err := findByMembers(ctx, admin, topic, names, found); err != nil {
 			return nil, fmt.Errorf("failed to describe groups: %w", err)
@@ -165,6 +172,7 @@ func findByMembers(ctx context.Context, admin *kadm.Client, topic string, names 
 	consumer, consumerErr := admin.DescribeConsumerGroups(ctx, names...)
 	share, shareErr := admin.DescribeShareGroups(ctx, names...)
 	errs := []error{classicErr, consumerErr, shareErr}
+
 	for _, name := range names {
 		classicGroup, consumerGroup, shareGroup := classic[name], consumer[name], share[name]
 		errs = append(errs, classicGroup.Err, consumerGroup.Err, shareGroup.Err)
@@ -174,6 +182,7 @@ func findByMembers(ctx context.Context, admin *kadm.Client, topic string, names 
 			found[name] = true
 		}
 	}
+
 	denied := false
 	for _, err := range errs {
 		switch {
@@ -185,9 +194,11 @@ func findByMembers(ctx context.Context, admin *kadm.Client, topic string, names 
 			return err
 		}
 	}
+
 	if !denied || len(names) == 1 {
 		return nil
 	}
+
 	// A group is denied if the client may not describe one of its topics, and kadm then drops the other groups too.
 	for half := range slices.Chunk(names, (len(names)+1)/2) {
 		if err := findByMembers(ctx, admin, topic, half, found); err != nil {

@@ -56,13 +56,13 @@ type Client struct {
 	*sr.Client
 	now func() time.Time
 
-	parsing    *sync.Mutex
-	cacheBytes int
+	parsing    *sync.Mutex // held while a schema is parsed; see Options.Parsing
+	cacheBytes int         // the limit on bytes
 	loading    singleflight.Group
 
 	mu    sync.Mutex
 	cache map[cacheKey]cacheEntry
-	bytes int
+	bytes int // of the entries that were added since the cache was last cleared
 }
 
 type cacheKey struct {
@@ -109,6 +109,7 @@ func (c *Client) Definition(ctx context.Context, id schema.ID, subject string) (
 		err = c.Do(ctx, http.MethodGet, "/schemas/guids/"+id.String(), nil, &d)
 		return d, err
 	}
+
 	path := "/schemas/ids/" + id.String()
 	err = c.Do(sr.WithParams(ctx, sr.Subject(subject)), http.MethodGet, path, nil, &d)
 	if subject != "" && IsNotFound(err) { // the record may use another subject name strategy
@@ -128,6 +129,7 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	if ok && c.now().Before(e.expires) {
 		return e.schema, e.err
 	}
+
 	// A parsed schema can be large, so concurrent callers share one.
 	loaded, err, _ := c.loading.Do(id.String()+" "+subject, func() (any, error) { return c.load(ctx, key) })
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil { // another caller has given up
@@ -136,6 +138,7 @@ func (c *Client) Schema(ctx context.Context, id schema.ID, subject string) (*sch
 	return loaded.(*schema.Schema), err
 }
 
+// load fetches and parses a schema. It caches the result of parsing, or the registry's rejection. A full cache is emptied.
 func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error) {
 	d, err := c.Definition(ctx, key.id, key.subject)
 	var source schema.Source
@@ -145,15 +148,18 @@ func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error)
 	if response, ok := errors.AsType[*sr.ResponseError](err); err != nil && (!ok || response.StatusCode >= 500 || IsOutage(err)) {
 		return nil, err
 	}
+
 	e := cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
 	if err == nil {
 		e.schema, e.err = c.parseSource(source)
 		e.expires = c.now().Add(foundTTL)
 	}
+
 	size := minEntryBytes
 	if e.schema != nil {
 		size += e.schema.Size()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.bytes += size; c.bytes > c.cacheBytes {
@@ -193,6 +199,7 @@ func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (
 	source := schema.Source{Type: cmp.Or(d.Type, schema.Avro), Text: d.Schema, Lenient: d.ID != 0}
 	ctx = sr.WithParams(ctx, sr.ShowDeleted)
 	seen, size := map[string]bool{}, 0
+
 	var visit func(parent Definition) error
 	visit = func(parent Definition) error {
 		for _, ref := range parent.References {
@@ -203,22 +210,27 @@ func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (
 			if len(seen) > maxDependencies || size > maxDependencyBytes {
 				return fmt.Errorf("%w: the schema's references exceed %d schemas or %d MiB", schema.ErrLimit, maxDependencies, maxDependencyBytes>>20)
 			}
+
 			subject := Qualify(ref.Subject, parent.Subject)
 			child, err := c.Version(ctx, subject, ref.Version)
 			if err != nil {
 				return fmt.Errorf("failed to fetch reference %s (subject %s, version %d): %w", ref.Name, subject, ref.Version, err)
 			}
+			// The prefix ":.:" names the default context, which an unqualified subject is in too.
 			if !allowAliases && strings.TrimPrefix(cmp.Or(child.Subject, subject), ":.:") != strings.TrimPrefix(subject, ":.:") {
 				return ErrAlias
 			}
+
 			size += len(child.Schema)
 			if err := visit(child); err != nil {
 				return err
 			}
+			// A dependency follows its own dependencies, as schema.Source requires.
 			source.Dependencies = append(source.Dependencies, schema.Dependency{Name: ref.Name, Text: child.Schema})
 		}
 		return nil
 	}
+
 	err := visit(d)
 	return source, err
 }
@@ -250,9 +262,10 @@ func (c *Client) Register(ctx context.Context, subject string, d Definition) (De
 	if err := c.Do(ctx, http.MethodPost, SubjectPath(subject)+"/versions", d, &registered); err != nil || registered.Version > 0 {
 		return registered, err
 	}
+
 	found, err := c.Lookup(ctx, subject, d) // older registries return only the ID
 	if err != nil {
-		return registered, nil
+		return registered, nil // the schema is registered, although its version is unknown
 	}
 	return found, nil
 }

@@ -51,6 +51,7 @@ func New(o Options) (*Client, error) {
 		urls = append(urls, u.String()) // package sr recognizes only schemes in lower case
 		hosts = append(hosts, u.Hostname())
 	}
+
 	if o.Transport == nil && o.TLS != nil {
 		t := tlsTransport{o.TLS, map[string]*http.Transport{}}
 		for _, host := range hosts {
@@ -58,6 +59,8 @@ func New(o Options) (*Client, error) {
 		}
 		o.Transport = t
 	}
+
+	// A negative argument only reads the memory limit.
 	transport := Limit(o.Transport, min(256<<20, debug.SetMemoryLimit(-1)/16)) // the tools list all schemas
 	opts := []sr.ClientOpt{
 		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
@@ -67,6 +70,7 @@ func New(o Options) (*Client, error) {
 		password, _ := o.Login.Password()
 		opts = append(opts, sr.BasicAuth(o.Login.Username(), password))
 	}
+
 	rest, err := sr.NewClient(opts...)
 	if err != nil {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
