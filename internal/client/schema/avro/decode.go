@@ -74,24 +74,24 @@ func (in *input) branch(union *node) (*node, error) {
 }
 
 // scalar reads a value that contains no others: an int, long or enum as a number, and any other type as bytes.
-func (in *input) scalar(n *node) (number int64, b []byte, err error) {
-	switch n.kind {
+func (in *input) scalar(typ *node) (number int64, b []byte, err error) {
+	switch typ.kind {
 	case "boolean":
 		if b, err = in.take(1); err == nil && b[0] > 1 {
 			err = fmt.Errorf("invalid boolean %d", b[0])
 		}
 	case "int", "long", "enum":
 		number, err = in.long()
-		if err == nil && ((n.kind == "int" && number != int64(int32(number))) ||
-			(n.kind == "enum" && (number < 0 || number >= int64(len(n.symbols))))) {
-			err = fmt.Errorf("%d is out of range for %s", number, n.label())
+		if err == nil && ((typ.kind == "int" && number != int64(int32(number))) ||
+			(typ.kind == "enum" && (number < 0 || number >= int64(len(typ.symbols))))) {
+			err = fmt.Errorf("%d is out of range for %s", number, typ.label())
 		}
 	case "float":
 		b, err = in.take(4)
 	case "double":
 		b, err = in.take(8)
 	case "fixed":
-		b, err = in.take(int64(n.size))
+		b, err = in.take(int64(typ.size))
 	case "bytes", "string":
 		b, err = in.bytes()
 	}
@@ -99,7 +99,7 @@ func (in *input) scalar(n *node) (number int64, b []byte, err error) {
 }
 
 // each calls read for every item of an array or map. read must charge the budget, because an item can occupy no bytes.
-func (in *input) each(n *node, read func(key []byte) error) error {
+func (in *input) each(typ *node, read func(key []byte) error) error {
 	for index := 0; ; {
 		count, err := in.long()
 		if err != nil || count == 0 {
@@ -107,7 +107,7 @@ func (in *input) each(n *node, read func(key []byte) error) error {
 		}
 
 		if count < -limit.Steps || count > limit.Steps {
-			return limit.Errorf("the %s has more than %d items", n.kind, limit.Steps)
+			return limit.Errorf("the %s has more than %d items", typ.kind, limit.Steps)
 		}
 		if count < 0 { // the size of the block in bytes follows
 			count = -count
@@ -117,7 +117,7 @@ func (in *input) each(n *node, read func(key []byte) error) error {
 		}
 
 		for ; count > 0; count, index = count-1, index+1 {
-			if n.kind == "array" {
+			if typ.kind == "array" {
 				if err := read(nil); err != nil {
 					return limit.InItem(index, err)
 				}
@@ -176,20 +176,20 @@ type decoder struct {
 	reserved int           // the length of out that row knows of
 }
 
-// value reads a value of type n and appends it to d.out.
-func (d *decoder) value(n *node) error {
+// value reads a value of the given type and appends it to d.out.
+func (d *decoder) value(typ *node) error {
 	if !d.budget.Enter() {
 		return d.budget.Err()
 	}
 	defer d.budget.Leave()
 
 	var err error
-	switch n.kind {
+	switch typ.kind {
 	case "union":
-		err = d.union(n)
+		err = d.union(typ)
 	case "record":
 		d.out = append(d.out, '{')
-		for _, f := range n.fields {
+		for _, f := range typ.fields {
 			d.out = jsontree.AppendKey(d.out, f.name)
 			if err := d.value(f.typ); err != nil {
 				return limit.InField(f.name, err)
@@ -198,23 +198,23 @@ func (d *decoder) value(n *node) error {
 		d.out = append(d.out, '}')
 	case "array":
 		d.out = append(d.out, '[')
-		err = d.each(n, func([]byte) error {
+		err = d.each(typ, func([]byte) error {
 			d.out = jsontree.Comma(d.out)
-			return d.value(n.element)
+			return d.value(typ.element)
 		})
 		d.out = append(d.out, ']')
 	case "map":
 		d.out = append(d.out, '{')
-		err = d.each(n, func(key []byte) error {
+		err = d.each(typ, func(key []byte) error {
 			if d.exact && !utf8.Valid(key) {
 				d.replaced = true
 			}
 			d.out = jsontree.AppendKey(d.out, string(key))
-			return d.value(n.element)
+			return d.value(typ.element)
 		})
 		d.out = append(d.out, '}')
 	default:
-		err = d.leaf(n)
+		err = d.leaf(typ)
 	}
 
 	if err == nil && len(d.out) > limit.RecordSize {
@@ -243,20 +243,20 @@ func (d *decoder) union(n *node) error {
 }
 
 // leaf is value for a type that contains no others.
-func (d *decoder) leaf(n *node) error {
-	number, b, err := d.scalar(n)
+func (d *decoder) leaf(typ *node) error {
+	number, b, err := d.scalar(typ)
 	if err != nil {
 		return err
 	}
 
-	if _, _, decimal := n.decimal(); d.plain || (d.decimals && decimal) {
-		if text, ok := formatLogical(n, number, b); ok {
+	if _, _, decimal := typ.decimal(); d.plain || (d.decimals && decimal) {
+		if text, ok := formatLogical(typ, number, b); ok {
 			d.out = append(d.out, text...)
 			return nil
 		}
 	}
 
-	switch n.kind {
+	switch typ.kind {
 	case "null":
 		d.out = append(d.out, "null"...)
 	case "boolean":
@@ -264,7 +264,7 @@ func (d *decoder) leaf(n *node) error {
 	case "int", "long":
 		d.out = strconv.AppendInt(d.out, number, 10)
 	case "enum":
-		d.out = jsontree.AppendString(d.out, n.symbols[number])
+		d.out = jsontree.AppendString(d.out, typ.symbols[number])
 	case "float":
 		d.out = append(d.out, jsontree.JavaFloat(float64(math.Float32frombits(binary.LittleEndian.Uint32(b))), 32)...)
 	case "double":

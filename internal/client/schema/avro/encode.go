@@ -80,8 +80,8 @@ func accepts(n *node, v *jsontree.Value) bool {
 	return true // a union leaves the decision to its branches
 }
 
-func (e *encoder) value(n *node, v *jsontree.Value) error {
-	if !e.budget.Spend(len(v.Text)/64) || !e.budget.Enter() {
+func (e *encoder) value(typ *node, value *jsontree.Value) error {
+	if !e.budget.Spend(len(value.Text)/64) || !e.budget.Enter() {
 		return e.budget.Err()
 	}
 	defer e.budget.Leave()
@@ -89,123 +89,123 @@ func (e *encoder) value(n *node, v *jsontree.Value) error {
 	if len(e.out) > limit.RecordSize {
 		return limit.Errorf("the record is larger than %d bytes", limit.RecordSize)
 	}
-	if !accepts(n, v) {
-		return mismatch(n, v)
+	if !accepts(typ, value) {
+		return mismatch(typ, value)
 	}
 
-	switch n.kind {
+	switch typ.kind {
 	case "union":
-		return e.union(n, v)
+		return e.union(typ, value)
 	case "record":
-		return e.record(n, v)
+		return e.record(typ, value)
 	case "array", "map":
-		return e.collection(n, v)
+		return e.collection(typ, value)
 	case "boolean":
 		e.out = append(e.out, 0)
-		if v.Text == "true" {
+		if value.Text == "true" {
 			e.out[len(e.out)-1] = 1
 		}
 	case "int", "long":
-		return e.integer(n, v)
+		return e.integer(typ, value)
 	case "float":
-		f, err := strconv.ParseFloat(v.Text, 32)
+		f, err := strconv.ParseFloat(value.Text, 32)
 		if err != nil {
-			return mismatch(n, v)
+			return mismatch(typ, value)
 		}
 		e.out = binary.LittleEndian.AppendUint32(e.out, math.Float32bits(float32(f)))
 	case "double":
-		f, err := strconv.ParseFloat(v.Text, 64)
+		f, err := strconv.ParseFloat(value.Text, 64)
 		if err != nil {
-			return mismatch(n, v)
+			return mismatch(typ, value)
 		}
 		e.out = binary.LittleEndian.AppendUint64(e.out, math.Float64bits(f))
 	case "string":
-		e.bytes(v.Text)
+		e.bytes(value.Text)
 	case "enum":
-		if n.index[v.Text] == 0 {
-			symbols := strings.Join(n.symbols[:min(len(n.symbols), 20)], ", ")
+		if typ.index[value.Text] == 0 {
+			symbols := strings.Join(typ.symbols[:min(len(typ.symbols), 20)], ", ")
 			e.budget.Spend(len(symbols) / 64)
-			return fmt.Errorf("%s is not a symbol of the enum %s (%s)", v.Describe(), n.name, limit.Abbreviate(symbols))
+			return fmt.Errorf("%s is not a symbol of the enum %s (%s)", value.Describe(), typ.name, limit.Abbreviate(symbols))
 		}
-		e.long(n.index[v.Text] - 1)
+		e.long(typ.index[value.Text] - 1)
 	case "bytes", "fixed":
-		return e.binary(n, v)
+		return e.binary(typ, value)
 	}
 	return nil
 }
 
 // integer encodes an int or a long, which is given as a number, or as a string if it is a date or a time.
-func (e *encoder) integer(n *node, v *jsontree.Value) error {
-	number, err := strconv.ParseInt(v.Text, 10, 64)
+func (e *encoder) integer(typ *node, value *jsontree.Value) error {
+	number, err := strconv.ParseInt(value.Text, 10, 64)
 	ok := err == nil
-	if !ok && !e.strict && v.Kind == jsontree.Number && e.budget.Spend(10) {
+	if !ok && !e.strict && value.Kind == jsontree.Number && e.budget.Spend(10) {
 		// The number may still be an integer, such as 3.0 or 1e3.
-		exact, _ := new(big.Rat).SetString(v.Text) // jsontree has limited the digits and the exponent
+		exact, _ := new(big.Rat).SetString(value.Text) // jsontree has limited the digits and the exponent
 		number, ok = exact.Num().Int64(), exact.IsInt() && exact.Num().IsInt64()
 	}
 
-	if v.Kind == jsontree.String {
-		layout, unit := n.temporal()
-		if number, ok = parseTemporal(v.Text, layout, unit); !ok {
-			return fmt.Errorf("expected a number or a %s such as %s, found %s", n.logicalType(), exampleTime().Format(layout), v.Describe())
+	if value.Kind == jsontree.String {
+		layout, unit := typ.temporal()
+		if number, ok = parseTemporal(value.Text, layout, unit); !ok {
+			return fmt.Errorf("expected a number or a %s such as %s, found %s", typ.logicalType(), exampleTime().Format(layout), value.Describe())
 		}
 	}
 
-	if !ok || (n.kind == "int" && number != int64(int32(number))) {
-		return mismatch(n, v)
+	if !ok || (typ.kind == "int" && number != int64(int32(number))) {
+		return mismatch(typ, value)
 	}
 	e.out = binary.AppendVarint(e.out, number)
 	return nil
 }
 
 // binary encodes a bytes or fixed value, which is given as a UUID, a decimal number, or a string with one character per byte.
-func (e *encoder) binary(n *node, v *jsontree.Value) error {
-	_, _, decimal := n.decimal()
-	hasNumber := utf8.RuneCountInString(v.Text) <= maxDecimalSize // see formatLogical
-	if decimal && e.plain && v.Kind == jsontree.String && hasNumber {
-		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", v.Describe())
+func (e *encoder) binary(typ *node, value *jsontree.Value) error {
+	_, _, decimal := typ.decimal()
+	hasNumber := utf8.RuneCountInString(value.Text) <= maxDecimalSize // see formatLogical
+	if decimal && e.plain && value.Kind == jsontree.String && hasNumber {
+		return fmt.Errorf("expected a decimal, found %s; write the number without quotes", value.Describe())
 	}
 
 	var b []byte
-	if uuid, ok := parseUUID(v.Text); ok && n.binaryUUID() {
+	if uuid, ok := parseUUID(value.Text); ok && typ.binaryUUID() {
 		b = uuid
-	} else if v.Kind == jsontree.Number {
+	} else if value.Kind == jsontree.Number {
 		var err error
 		e.budget.Spend(10)
-		if b, err = parseDecimal(n, v); err != nil {
+		if b, err = parseDecimal(typ, value); err != nil {
 			return err
 		}
 	} else {
-		for _, r := range v.Text {
+		for _, r := range value.Text {
 			if r > 0xff {
-				return fmt.Errorf("%s cannot contain %q; write each byte as a character from U+0000 to U+00FF", n.label(), r)
+				return fmt.Errorf("%s cannot contain %q; write each byte as a character from U+0000 to U+00FF", typ.label(), r)
 			}
 			b = append(b, byte(r))
 		}
 	}
 
-	if n.kind == "bytes" {
+	if typ.kind == "bytes" {
 		e.long(len(b))
-	} else if len(b) != n.size {
-		return fmt.Errorf("expected %d bytes for %s, found %d", n.size, n.name, len(b))
+	} else if len(b) != typ.size {
+		return fmt.Errorf("expected %d bytes for %s, found %d", typ.size, typ.name, len(b))
 	}
 	e.out = append(e.out, b...)
 	return nil
 }
 
 // collection encodes an array or a map as one block of items, and the empty block that ends it.
-func (e *encoder) collection(n *node, v *jsontree.Value) error {
-	if len(v.Items) > 0 {
-		e.long(len(v.Items))
+func (e *encoder) collection(typ *node, value *jsontree.Value) error {
+	if len(value.Items) > 0 {
+		e.long(len(value.Items))
 	}
-	for i, item := range v.Items {
-		if n.kind == "map" {
-			e.budget.Spend(len(v.Keys[i]) / 64)
-			e.bytes(v.Keys[i])
+	for i, item := range value.Items {
+		if typ.kind == "map" {
+			e.budget.Spend(len(value.Keys[i]) / 64)
+			e.bytes(value.Keys[i])
 		}
-		if err := e.value(n.element, item); err != nil {
-			if n.kind == "map" {
-				return limit.InField(v.Keys[i], err)
+		if err := e.value(typ.element, item); err != nil {
+			if typ.kind == "map" {
+				return limit.InField(value.Keys[i], err)
 			}
 			return limit.InItem(i, err)
 		}
@@ -214,19 +214,19 @@ func (e *encoder) collection(n *node, v *jsontree.Value) error {
 	return nil
 }
 
-func (e *encoder) record(n *node, v *jsontree.Value) error {
-	if !e.budget.Spend(len(v.Keys)) {
+func (e *encoder) record(record *node, object *jsontree.Value) error {
+	if !e.budget.Spend(len(object.Keys)) {
 		return e.budget.Err()
 	}
 
-	for _, key := range v.Keys {
-		if n.index[key] == 0 {
-			return limit.InField(key, fmt.Errorf("the record %s has no such field", n.name))
+	for _, key := range object.Keys {
+		if record.index[key] == 0 {
+			return limit.InField(key, fmt.Errorf("the record %s has no such field", record.name))
 		}
 	}
 
-	for _, f := range n.fields {
-		item := v.Get(f.name)
+	for _, f := range record.fields {
+		item := object.Get(f.name)
 		if item == nil {
 			item = f.fallback
 		}
@@ -258,28 +258,28 @@ func (e *encoder) union(n *node, v *jsontree.Value) error {
 
 // branch encodes v as a tagged union if it looks like one, and otherwise as the first branch that can hold it. If none
 // can, it returns the error of the first plausible branch.
-func (e *encoder) branch(n *node, v *jsontree.Value) error {
-	if !e.budget.Spend(len(n.branches) / 2) {
+func (e *encoder) branch(union *node, v *jsontree.Value) error {
+	if !e.budget.Spend(len(union.branches) / 2) {
 		return e.budget.Err()
 	}
 
-	var first error
+	var firstErr error
 	start := len(e.out)
 	// try appends v as branch i, or leaves e.out as it was. An exceeded limit takes precedence over the errors of earlier branches.
 	try := func(i int, v *jsontree.Value) bool {
 		e.long(i)
-		err := e.value(n.branches[i], v)
+		err := e.value(union.branches[i], v)
 		if err != nil {
 			e.out = e.out[:start]
 			e.budget.Spend(10)
-			if first == nil || (errors.Is(err, limit.ErrExceeded) && !errors.Is(first, limit.ErrExceeded)) {
-				first = err
+			if firstErr == nil || (errors.Is(err, limit.ErrExceeded) && !errors.Is(firstErr, limit.ErrExceeded)) {
+				firstErr = err
 			}
 		}
 		return err == nil
 	}
 
-	for i, branch := range n.branches {
+	for i, branch := range union.branches {
 		_, short := splitName(branch.label())
 		if len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short) && try(i, v.Items[0]) {
 			return nil
@@ -288,7 +288,7 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 
 	// Floating-point branches come last because they round.
 	for _, kinds := range [][]string{nil, {"double"}, {"float"}} {
-		for i, branch := range n.branches {
+		for i, branch := range union.branches {
 			rounds := branch.kind == "double" || branch.kind == "float"
 			if ((kinds == nil && !rounds) || slices.Contains(kinds, branch.kind)) && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
 				return nil
@@ -296,11 +296,11 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 		}
 	}
 
-	if err := cmp.Or(e.budget.Err(), first); err != nil {
+	if err := cmp.Or(e.budget.Err(), firstErr); err != nil {
 		return err
 	}
 	var labels []string
-	for _, branch := range n.branches[:min(len(n.branches), 10)] {
+	for _, branch := range union.branches[:min(len(union.branches), 10)] {
 		labels = append(labels, branch.label())
 	}
 	return fmt.Errorf("expected one of [%s], found %s", limit.Abbreviate(strings.Join(labels, ", ")), v.Describe())

@@ -28,22 +28,22 @@ type generator struct {
 	budget limit.Budget
 }
 
-// value appends a value of type n. If there is none, it appends nothing and returns false.
-func (g *generator) value(n *node) bool {
-	if g.active[n] || len(g.out)+n.size > limit.ExampleSize || !g.budget.Spend(n.size/64) || !g.budget.Enter() {
+// value appends a value of the given type. If there is none, it appends nothing and returns false.
+func (g *generator) value(typ *node) bool {
+	if g.active[typ] || len(g.out)+typ.size > limit.ExampleSize || !g.budget.Spend(typ.size/64) || !g.budget.Enter() {
 		return false
 	}
 	defer g.budget.Leave()
 
 	start, brief := len(g.out), g.budget.Spent() > exampleSteps
-	switch n.kind {
+	switch typ.kind {
 	case "union":
-		return g.union(n, brief)
+		return g.union(typ, brief)
 	case "record":
-		g.active[n] = true
-		defer delete(g.active, n)
+		g.active[typ] = true
+		defer delete(g.active, typ)
 		g.out = append(g.out, '{')
-		for _, f := range n.fields {
+		for _, f := range typ.fields {
 			g.out = jsontree.AppendKey(g.out, f.name)
 			if !g.value(f.typ) {
 				g.out = g.out[:start]
@@ -54,22 +54,22 @@ func (g *generator) value(n *node) bool {
 	case "array":
 		g.out = append(g.out, '[')
 		if !brief {
-			g.value(n.element) // the array stays empty if there is no value
+			g.value(typ.element) // the array stays empty if there is no value
 		}
 		g.out = append(g.out, ']')
 	case "map":
 		g.out = append(g.out, `{"key":`...)
-		if brief || !g.value(n.element) {
+		if brief || !g.value(typ.element) {
 			g.out = g.out[:start+1] // keep only the opening brace
 		}
 		g.out = append(g.out, '}')
 	case "enum":
-		if len(n.symbols) == 0 {
+		if len(typ.symbols) == 0 {
 			return false
 		}
-		g.out = jsontree.AppendString(g.out, n.symbols[0])
+		g.out = jsontree.AppendString(g.out, typ.symbols[0])
 	default:
-		g.out = append(g.out, exampleScalar(n)...)
+		g.out = append(g.out, exampleScalar(typ)...)
 	}
 	return true
 }
@@ -87,18 +87,18 @@ func (g *generator) union(n *node, brief bool) bool {
 	return false
 }
 
-func exampleScalar(n *node) string {
-	if layout, _ := n.temporal(); layout != "" {
+func exampleScalar(typ *node) string {
+	if layout, _ := typ.temporal(); layout != "" {
 		return `"` + exampleTime().Format(layout) + `"`
 	}
-	if _, _, ok := n.decimal(); ok && (n.kind == "bytes" || n.size > 0) {
-		text, _ := formatLogical(n, 0, []byte{0})
+	if _, _, ok := typ.decimal(); ok && (typ.kind == "bytes" || typ.size > 0) {
+		text, _ := formatLogical(typ, 0, []byte{0})
 		return text
 	}
-	if n.binaryUUID() || (n.kind == "string" && n.logicalType() == "uuid") {
+	if typ.binaryUUID() || (typ.kind == "string" && typ.logicalType() == "uuid") {
 		return `"00000000-0000-4000-8000-000000000000"`
 	}
-	switch n.kind {
+	switch typ.kind {
 	case "null":
 		return "null"
 	case "boolean":
@@ -108,7 +108,7 @@ func exampleScalar(n *node) string {
 	case "float", "double":
 		return "0.0"
 	case "fixed":
-		return `"` + strings.Repeat("0", n.size) + `"`
+		return `"` + strings.Repeat("0", typ.size) + `"`
 	}
-	return `"` + n.kind + `"`
+	return `"` + typ.kind + `"`
 }

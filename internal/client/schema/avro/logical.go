@@ -83,15 +83,15 @@ func formatUUID(b []byte) string {
 }
 
 // formatLogical returns the JSON for a value of a logical type, or false if only the underlying type can represent it.
-func formatLogical(n *node, number int64, b []byte) (string, bool) {
-	if _, scale, ok := n.decimal(); ok && len(b) > 0 && len(b) <= maxDecimalSize {
+func formatLogical(typ *node, number int64, b []byte) (string, bool) {
+	if _, scale, ok := typ.decimal(); ok && len(b) > 0 && len(b) <= maxDecimalSize {
 		return rows.FormatDecimal(b, scale), true
 	}
-	if n.binaryUUID() {
+	if typ.binaryUUID() {
 		return `"` + formatUUID(b) + `"`, true
 	}
 
-	layout, unit := n.temporal()
+	layout, unit := typ.temporal()
 	if layout == "" || (layout == timeLayout && (number < 0 || number >= int64(24*time.Hour/unit))) {
 		return "", false
 	}

@@ -182,15 +182,15 @@ func (p *parser) reference(name, namespace string) (*node, error) {
 }
 
 // parse returns the node for a type that appears in the given namespace.
-func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
+func (p *parser) parse(source *jsontree.Value, namespace string) (*node, error) {
 	switch {
-	case v.Is(jsontree.String) && primitive(v.Text):
-		return &node{kind: v.Text}, nil
-	case v.Is(jsontree.String):
-		return p.reference(v.Text, namespace)
-	case v.Is(jsontree.Array):
+	case source.Is(jsontree.String) && primitive(source.Text):
+		return &node{kind: source.Text}, nil
+	case source.Is(jsontree.String):
+		return p.reference(source.Text, namespace)
+	case source.Is(jsontree.Array):
 		n := &node{kind: "union"}
-		for _, item := range v.Items {
+		for _, item := range source.Items {
 			branch, err := p.parse(item, namespace)
 			if err != nil {
 				return nil, err
@@ -198,23 +198,23 @@ func (p *parser) parse(v *jsontree.Value, namespace string) (*node, error) {
 			n.branches = append(n.branches, branch)
 		}
 		return n, nil
-	case !v.Is(jsontree.Object):
-		return nil, fmt.Errorf("expected a type name, an object or a union, found %s", v.Describe())
+	case !source.Is(jsontree.Object):
+		return nil, fmt.Errorf("expected a type name, an object or a union, found %s", source.Describe())
 	}
 
-	switch kind := v.Get("type").Str(); {
+	switch kind := source.Get("type").Str(); {
 	case kind == "":
-		return nil, fmt.Errorf(`expected a type name in "type", found %s`, v.Get("type").Describe())
+		return nil, fmt.Errorf(`expected a type name in "type", found %s`, source.Get("type").Describe())
 	case primitive(kind):
-		return &node{kind: kind, source: v}, nil
+		return &node{kind: kind, source: source}, nil
 	case kind == "array" || kind == "map":
-		if v.Get(elementKey(kind)) == nil {
+		if source.Get(elementKey(kind)) == nil {
 			return nil, fmt.Errorf("the %s has no %q", kind, elementKey(kind))
 		}
-		element, err := p.parse(v.Get(elementKey(kind)), namespace)
-		return &node{kind: kind, source: v, element: element}, err
+		element, err := p.parse(source.Get(elementKey(kind)), namespace)
+		return &node{kind: kind, source: source, element: element}, err
 	case kind == "record" || kind == "error" || kind == "enum" || kind == "fixed":
-		return p.define(v, kind, namespace)
+		return p.define(source, kind, namespace)
 	default:
 		return p.reference(kind, namespace)
 	}
@@ -229,85 +229,85 @@ func elementKey(kind string) string {
 }
 
 // define returns the node for the definition of a record, enum or fixed.
-func (p *parser) define(v *jsontree.Value, kind, namespace string) (*node, error) {
-	if v.Get("namespace").Is(jsontree.String) {
-		namespace = v.Get("namespace").Text
+func (p *parser) define(source *jsontree.Value, kind, namespace string) (*node, error) {
+	if source.Get("namespace").Is(jsontree.String) {
+		namespace = source.Get("namespace").Text
 	}
-	name := fullName(v.Get("name").Str(), namespace)
+	name := fullName(source.Get("name").Str(), namespace)
 	namespace, short := splitName(name)
 	if short == "" || name[0] == '.' {
 		return nil, fmt.Errorf(`the %s has no valid "name"`, kind)
 	}
 
-	n, err := p.lookup(name)
+	typ, err := p.lookup(name)
 	if err != nil {
 		return nil, err
 	}
-	if n.kind == "" {
-		return p.fill(n, v, kind, namespace)
+	if typ.kind == "" {
+		return p.fill(typ, source, kind, namespace)
 	}
 
 	// Referenced and generated schemas often repeat a shared type. Java accepts that if the definitions are equal.
-	again, err := p.fill(&node{name: name}, v, kind, namespace)
+	again, err := p.fill(&node{name: name}, source, kind, namespace)
 	if err != nil {
 		return nil, err
 	}
-	if !n.complete || outline(n) != outline(again) {
+	if !typ.complete || outline(typ) != outline(again) {
 		return nil, fmt.Errorf("the type %q is defined twice, in different ways", name)
 	}
-	return n, nil
+	return typ, nil
 }
 
 // fill sets the attributes of a named type from its definition.
-func (p *parser) fill(n *node, v *jsontree.Value, kind, namespace string) (_ *node, err error) {
-	defer func() { n.complete = true }()
-	name := n.name
-	n.kind, n.source, n.index = kind, v, map[string]int{}
+func (p *parser) fill(typ *node, source *jsontree.Value, kind, namespace string) (_ *node, err error) {
+	defer func() { typ.complete = true }()
+	name := typ.name
+	typ.kind, typ.source, typ.index = kind, source, map[string]int{}
 
-	if n.aliases, err = stringList(v, "aliases"); err != nil {
+	if typ.aliases, err = stringList(source, "aliases"); err != nil {
 		return nil, err
 	}
-	if !p.budget.Spend(len(n.aliases) * len(namespace) / 8) {
+	if !p.budget.Spend(len(typ.aliases) * len(namespace) / 8) {
 		return nil, p.budget.Err()
 	}
-	for i, alias := range n.aliases {
-		n.aliases[i] = fullName(alias, namespace)
+	for i, alias := range typ.aliases {
+		typ.aliases[i] = fullName(alias, namespace)
 	}
-	n.aliases = unique(n.aliases)
+	typ.aliases = unique(typ.aliases)
 
 	switch kind {
 	case "fixed":
 		// Describe returns the literal of a number, and nothing that ParseUint accepts for other values.
-		size, err := strconv.ParseUint(v.Get("size").Describe(), 10, 31)
+		size, err := strconv.ParseUint(source.Get("size").Describe(), 10, 31)
 		if err != nil {
 			return nil, fmt.Errorf(`the fixed type %q has no valid "size"`, name)
 		}
-		n.size = int(size)
-		return n, nil
+		typ.size = int(size)
+		return typ, nil
 	case "enum":
-		if v.Get("symbols") == nil {
+		if source.Get("symbols") == nil {
 			return nil, fmt.Errorf(`the enum %q has no "symbols"`, name)
 		}
-		n.symbols, err = stringList(v, "symbols")
-		for i, symbol := range n.symbols {
-			n.index[symbol] = i + 1
+		typ.symbols, err = stringList(source, "symbols")
+		for i, symbol := range typ.symbols {
+			typ.index[symbol] = i + 1
 		}
-		return n, err
+		return typ, err
 	}
 
-	n.kind, n.isError = "record", kind == "error"
-	return n, p.fields(n, namespace)
+	typ.kind, typ.isError = "record", kind == "error"
+	return typ, p.fields(typ, namespace)
 }
 
-// fields parses the fields of the record n.
-func (p *parser) fields(n *node, namespace string) error {
-	if !n.source.Get("fields").Is(jsontree.Array) {
-		return fmt.Errorf(`the record %q has no "fields" array`, n.name)
+// fields parses the fields of a record.
+func (p *parser) fields(record *node, namespace string) error {
+	if !record.source.Get("fields").Is(jsontree.Array) {
+		return fmt.Errorf(`the record %q has no "fields" array`, record.name)
 	}
-	for _, v := range n.source.Get("fields").Items {
+	for _, v := range record.source.Get("fields").Items {
 		f := &field{name: v.Get("name").Str(), fallback: v.Get("default"), source: v}
 		if f.name == "" {
-			return fmt.Errorf(`a field of the record %q has no "name"`, n.name)
+			return fmt.Errorf(`a field of the record %q has no "name"`, record.name)
 		}
 		if len(f.name) > maxNameLength {
 			return limit.Errorf("the name %q is longer than %d bytes", limit.Abbreviate(f.name), maxNameLength)
@@ -329,8 +329,8 @@ func (p *parser) fields(n *node, namespace string) error {
 			}
 		}
 
-		n.fields = append(n.fields, f)
-		n.index[f.name] = len(n.fields)
+		record.fields = append(record.fields, f)
+		record.index[f.name] = len(record.fields)
 	}
 	return nil
 }

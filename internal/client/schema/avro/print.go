@@ -115,86 +115,86 @@ func relativeName(full, from string) string {
 }
 
 // node prints a type that appears in the given namespace. A named type is defined at its first use.
-func (p *printer) node(n *node, namespace string) {
+func (p *printer) node(typ *node, namespace string) {
 	switch {
-	case n.kind == "union":
+	case typ.kind == "union":
 		p.raw("[")
-		for _, branch := range n.branches {
+		for _, branch := range typ.branches {
 			p.out = jsontree.Comma(p.out)
 			p.node(branch, namespace)
 		}
 		p.raw("]")
-	case n.element != nil:
+	case typ.element != nil:
 		p.raw("{")
-		p.member("type", n.kind)
-		p.key(elementKey(n.kind))
-		p.node(n.element, namespace)
-		p.properties(n.source)
+		p.member("type", typ.kind)
+		p.key(elementKey(typ.kind))
+		p.node(typ.element, namespace)
+		p.properties(typ.source)
 		p.raw("}")
-	case n.name == "": // a primitive, which is just a string unless it has properties
+	case typ.name == "": // a primitive, which is just a string unless it has properties
 		start := len(p.out)
 		p.raw("{")
-		p.member("type", n.kind)
-		if p.properties(n.source) == 0 {
-			p.out = jsontree.AppendString(p.out[:start], n.kind)
+		p.member("type", typ.kind)
+		if p.properties(typ.source) == 0 {
+			p.out = jsontree.AppendString(p.out[:start], typ.kind)
 			return
 		}
 		p.raw("}")
 	case p.shallow:
-		p.string(n.name)
-	case p.defined[n] || (n.imported && !p.resolved):
+		p.string(typ.name)
+	case p.defined[typ] || (typ.imported && !p.resolved):
 		// A name without a namespace is also looked up in the null namespace, so Java writes no leading dot.
-		name := relativeName(n.name, namespace)
+		name := relativeName(typ.name, namespace)
 		if name[0] == '.' && p.named[namespace+name] == nil {
 			name = name[1:]
 		}
 		p.string(name)
 	default:
-		p.definition(n, namespace)
+		p.definition(typ, namespace)
 	}
 }
 
 // definition prints a named type in full. enclosing is the namespace in which it appears.
-func (p *printer) definition(n *node, enclosing string) {
-	p.defined[n] = true
-	namespace, name := splitName(n.name)
+func (p *printer) definition(typ *node, enclosing string) {
+	p.defined[typ] = true
+	namespace, name := splitName(typ.name)
 
 	p.raw("{")
-	if n.isError {
+	if typ.isError {
 		p.member("type", "error")
 	} else {
-		p.member("type", n.kind)
+		p.member("type", typ.kind)
 	}
 	p.member("name", name)
 	if namespace != enclosing {
 		p.member("namespace", namespace)
 	}
-	if doc := n.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything && (doc.Text != "" || !p.sorted) {
+	if doc := typ.source.Get("doc"); doc.Is(jsontree.String) && p.detail == everything && (doc.Text != "" || !p.sorted) {
 		p.value("doc", doc)
 	}
 
-	switch n.kind {
+	switch typ.kind {
 	case "record":
 		p.key("fields")
 		p.raw("[")
-		for _, f := range n.fields {
+		for _, f := range typ.fields {
 			p.field(f, namespace)
 		}
 		p.raw("]")
-		p.properties(n.source)
+		p.properties(typ.source)
 	case "enum":
-		p.list("symbols", n.symbols)
-		if symbol := n.source.Get("default"); symbol.Is(jsontree.String) && p.detail != structureOnly {
+		p.list("symbols", typ.symbols)
+		if symbol := typ.source.Get("default"); symbol.Is(jsontree.String) && p.detail != structureOnly {
 			p.value("default", symbol)
 		}
-		p.properties(n.source, "default")
+		p.properties(typ.source, "default")
 	case "fixed":
 		p.key("size")
-		p.raw(strconv.Itoa(n.size))
-		p.properties(n.source)
+		p.raw(strconv.Itoa(typ.size))
+		p.properties(typ.source)
 	}
 
-	p.aliases(n.aliases, func(alias string) string { return relativeName(alias, namespace) })
+	p.aliases(typ.aliases, func(alias string) string { return relativeName(alias, namespace) })
 	p.raw("}")
 }
 

@@ -119,17 +119,18 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 	}
 
 	var best *node
-	for _, c := range candidates {
-		if c.kind == writer.kind && c.name == writer.name {
-			best = c
+	for _, candidate := range candidates {
+		if candidate.kind == writer.kind && candidate.name == writer.name {
+			best = candidate
 			break
 		}
 		// In a union whose layout has changed, Java finds an enum or a fixed only by its full name.
-		if reader.kind == "union" && (c.kind == "enum" || c.kind == "fixed") && !r.sameFullName(c, writer) {
+		if reader.kind == "union" && (candidate.kind == "enum" || candidate.kind == "fixed") && !r.sameFullName(candidate, writer) {
 			continue
 		}
-		if best == nil && ((c.kind == writer.kind && namesMatch(c, writer, &r.budget)) || promotable(c.kind, writer.kind)) {
-			best = c
+		if best == nil && ((candidate.kind == writer.kind && namesMatch(candidate, writer, &r.budget)) ||
+			promotable(candidate.kind, writer.kind)) {
+			best = candidate
 		}
 	}
 

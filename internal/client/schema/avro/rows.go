@@ -62,26 +62,26 @@ func (n *node) onlyBranch() *node {
 }
 
 // columnOf returns the column for a type. A union, record, array or map that cannot have columns of its own becomes JSON.
-func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
+func columnOf(row *rows.Builder, typ *node, path rows.Path) (rowColumn, error) {
 	switch {
-	case n.onlyBranch() != nil:
-		return optionalColumn(b, n, path)
-	case len(n.fields) > 0 && path.Admits(n):
-		return recordColumn(b, n, append(path, n))
-	case n.element != nil && path.Admits(n):
-		element, err := columnOf(b, n.element, append(path, n))
-		if n.kind == "map" {
-			return mapColumn(b, n, element), err
+	case typ.onlyBranch() != nil:
+		return optionalColumn(row, typ, path)
+	case len(typ.fields) > 0 && path.Admits(typ):
+		return recordColumn(row, typ, append(path, typ))
+	case typ.element != nil && path.Admits(typ):
+		element, err := columnOf(row, typ.element, append(path, typ))
+		if typ.kind == "map" {
+			return mapColumn(row, typ, element), err
 		}
 		return rows.List(element, func(in *rowInput) (column.Value, error) {
-			start := b.Start()
-			err := in.each(n, func([]byte) error { return element.Add(b, in) })
-			return b.Finish(start), err
+			start := row.Start()
+			err := in.each(typ, func([]byte) error { return element.Add(row, in) })
+			return row.Finish(start), err
 		}), err
-	case slices.Contains([]string{"union", "record", "array", "map"}, n.kind):
+	case slices.Contains([]string{"union", "record", "array", "map"}, typ.kind):
 		return rows.Primitive(column.JSON, func(in *rowInput) (column.Value, error) {
 			in.out, in.reserved, in.replaced = nil, 0, false
-			if err := in.value(n); err != nil {
+			if err := in.value(typ); err != nil {
 				return column.Value{}, err
 			}
 			if in.replaced {
@@ -90,7 +90,7 @@ func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 			return rows.JSON(in.out)
 		}), nil
 	}
-	return logicalColumn(n, scalarColumn(n)), nil
+	return logicalColumn(typ, scalarColumn(typ)), nil
 }
 
 // optionalColumn returns the column of a union's only branch besides null.
@@ -124,42 +124,42 @@ const seenKeyBytes = 48
 
 var errRepeatedKey = rows.Unfit(errors.New("the map has this key twice"))
 
-func mapColumn(b *rows.Builder, n *node, value rowColumn) rowColumn {
+func mapColumn(row *rows.Builder, typ *node, value rowColumn) rowColumn {
 	key := rows.Primitive(column.String, func(in *rowInput) (column.Value, error) { return rows.Text(in.key) })
 	return rows.Map(key, value, func(in *rowInput) (column.Value, error) {
-		start := b.Start()
+		start := row.Start()
 		seen := map[string]bool{}
 		// A repeated key makes the map null, but its entries must still be read to reach the next value.
 		var repeated error
-		err := in.each(n, func(name []byte) error {
+		err := in.each(typ, func(name []byte) error {
 			if seen[string(name)] {
 				repeated = limit.InField(string(name), errRepeatedKey)
 			}
 			seen[string(name)] = true
 			in.key = name
-			if err := cmp.Or(b.Reserve(seenKeyBytes), key.Add(b, in)); err != nil {
+			if err := cmp.Or(row.Reserve(seenKeyBytes), key.Add(row, in)); err != nil {
 				return err
 			}
-			return value.Add(b, in)
+			return value.Add(row, in)
 		})
-		return b.Finish(start), cmp.Or(err, repeated)
+		return row.Finish(start), cmp.Or(err, repeated)
 	})
 }
 
-func scalarColumn(n *node) rowColumn {
-	kind := column.Kind(n.kind) // the other types have the same names
-	switch n.kind {
+func scalarColumn(typ *node) rowColumn {
+	kind := column.Kind(typ.kind) // the other types have the same names
+	switch typ.kind {
 	case "null", "enum":
 		kind = column.String
 	case "bytes", "fixed":
 		kind = column.Binary
 	}
 	return rows.Primitive(kind, func(in *rowInput) (column.Value, error) {
-		number, b, err := in.scalar(n)
+		number, b, err := in.scalar(typ)
 		if err != nil {
 			return column.Value{}, err
 		}
-		switch n.kind {
+		switch typ.kind {
 		case "null":
 			return column.Value{}, nil
 		case "boolean":
@@ -171,7 +171,7 @@ func scalarColumn(n *node) rowColumn {
 		case "double":
 			return rows.Float(math.Float64frombits(binary.LittleEndian.Uint64(b))), nil
 		case "enum":
-			return rows.Bytes([]byte(n.symbols[number])), nil
+			return rows.Bytes([]byte(typ.symbols[number])), nil
 		case "string":
 			return rows.Text(b)
 		}
@@ -179,29 +179,31 @@ func scalarColumn(n *node) rowColumn {
 	})
 }
 
-// logicalColumn applies the logical type of n, or else its Kafka Connect name, to the column of its underlying type.
-func logicalColumn(n *node, c rowColumn) rowColumn {
-	name := n.source.Get("connect.name").Str()
-	precision, scale, isDecimal := n.decimal()
+// logicalColumn applies the logical type of typ, or else its Kafka Connect name, to the column of its underlying type.
+func logicalColumn(typ *node, underlying rowColumn) rowColumn {
+	name := typ.source.Get("connect.name").Str()
+	precision, scale, isDecimal := typ.decimal()
 	decimal := rows.Decimal{Precision: precision, Scale: scale}
-	if !isDecimal && name == rows.ConnectDecimal && c.Type.Kind == column.Binary {
-		decimal, isDecimal = rows.ConnectParameters(n.source.Get("connect.parameters"))
+	if !isDecimal && name == rows.ConnectDecimal && underlying.Type.Kind == column.Binary {
+		decimal, isDecimal = rows.ConnectParameters(typ.source.Get("connect.parameters"))
 	}
-	switch layout, unit := n.temporal(); {
+	switch layout, unit := typ.temporal(); {
 	case isDecimal:
-		return c.Convert(decimal.Type(), func(v column.Value) (column.Value, error) { return decimal.FromBytes(v.Bytes, int64(decimal.Scale)) })
-	case n.binaryUUID():
-		return c.Convert(column.Type{Kind: column.String}, func(v column.Value) (column.Value, error) {
+		return underlying.Convert(decimal.Type(), func(v column.Value) (column.Value, error) {
+			return decimal.FromBytes(v.Bytes, int64(decimal.Scale))
+		})
+	case typ.binaryUUID():
+		return underlying.Convert(column.Type{Kind: column.String}, func(v column.Value) (column.Value, error) {
 			return rows.Bytes([]byte(formatUUID(v.Bytes))), nil
 		})
 	case layout == time.DateOnly:
-		return c.Date()
+		return underlying.Date()
 	case layout == timeLayout:
-		return c.Time(unit)
+		return underlying.Time(unit)
 	case layout == localLayout:
-		return c.Timestamp(column.Timestamp, unit)
+		return underlying.Timestamp(column.Timestamp, unit)
 	case layout == time.RFC3339Nano:
-		return c.Timestamp(column.TimestampTZ, unit)
+		return underlying.Timestamp(column.TimestampTZ, unit)
 	}
-	return c.Connect(name)
+	return underlying.Connect(name)
 }

@@ -18,28 +18,28 @@ import (
 // across versions. Defaults share one budget, because those that rely on others can be endless or exponentially large.
 func (s *Schema) mistakes(yield func(string, error) bool) {
 	var budget limit.Budget
-	for _, n := range s.own {
-		names := append(strings.Split(n.name, "."), n.symbols...)
-		for _, f := range n.fields {
+	for _, typ := range s.own {
+		names := append(strings.Split(typ.name, "."), typ.symbols...)
+		for _, f := range typ.fields {
 			names = append(names, f.name)
 			if f.fallback == nil {
 				continue
 			}
 			err := checkDefault(f.typ, f.fallback, false, &budget)
-			if err != nil && !yield(n.name+"."+f.name, fmt.Errorf("invalid default value for %s.%s: %w", n.name, f.name, err)) {
+			if err != nil && !yield(typ.name+"."+f.name, fmt.Errorf("invalid default value for %s.%s: %w", typ.name, f.name, err)) {
 				return
 			}
 		}
 
 		for _, name := range slices.DeleteFunc(names, validName) {
 			if !yield(name, fmt.Errorf("invalid name %q in the %s %s: use letters, digits and underscores, and do not start with a digit",
-				limit.Abbreviate(name), n.kind, n.name)) {
+				limit.Abbreviate(name), typ.kind, typ.name)) {
 				return
 			}
 		}
 
-		if symbol := n.source.Get("default"); n.kind == "enum" && symbol.Is(jsontree.String) && !n.hasEnumDefault() &&
-			!yield(n.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), n.name)) {
+		if symbol := typ.source.Get("default"); typ.kind == "enum" && symbol.Is(jsontree.String) && !typ.hasEnumDefault() &&
+			!yield(typ.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), typ.name)) {
 			return
 		}
 	}
@@ -68,8 +68,8 @@ func validName(name string) bool {
 
 // checkDefault validates a default as Java's parser does, which looks only at JSON types and the range of integers. If
 // reading is set, enum symbols must exist too, as they must when a consumer uses the default.
-func checkDefault(n *node, v *jsontree.Value, reading bool, budget *limit.Budget) error {
-	if v == nil {
+func checkDefault(typ *node, value *jsontree.Value, reading bool, budget *limit.Budget) error {
+	if value == nil {
 		return errors.New("it is missing and has no default value")
 	}
 	if !budget.Enter() {
@@ -77,34 +77,34 @@ func checkDefault(n *node, v *jsontree.Value, reading bool, budget *limit.Budget
 	}
 	defer budget.Leave()
 
-	valid := accepts(n, v)
+	valid := accepts(typ, value)
 	switch {
 	case !valid: // the JSON type is wrong
-	case n.kind == "union":
-		valid = slices.ContainsFunc(n.branches, func(branch *node) bool { return checkDefault(branch, v, reading, budget) == nil })
-	case n.kind == "int" || n.kind == "long":
-		number, err := strconv.ParseInt(v.Text, 10, 64)
-		valid = v.Is(jsontree.Number) && err == nil && (n.kind == "long" || number == int64(int32(number)))
-	case n.kind == "bytes" || n.kind == "fixed":
-		valid = v.Is(jsontree.String) // accepts also allows a decimal as a number
-	case n.kind == "enum":
-		valid = !reading || n.index[v.Text] > 0
-	case n.element != nil:
-		for _, item := range v.Items {
-			if err := checkDefault(n.element, item, reading, budget); err != nil {
+	case typ.kind == "union":
+		valid = slices.ContainsFunc(typ.branches, func(branch *node) bool { return checkDefault(branch, value, reading, budget) == nil })
+	case typ.kind == "int" || typ.kind == "long":
+		number, err := strconv.ParseInt(value.Text, 10, 64)
+		valid = value.Is(jsontree.Number) && err == nil && (typ.kind == "long" || number == int64(int32(number)))
+	case typ.kind == "bytes" || typ.kind == "fixed":
+		valid = value.Is(jsontree.String) // accepts also allows a decimal as a number
+	case typ.kind == "enum":
+		valid = !reading || typ.index[value.Text] > 0
+	case typ.element != nil:
+		for _, item := range value.Items {
+			if err := checkDefault(typ.element, item, reading, budget); err != nil {
 				return err
 			}
 		}
 	default: // a record, or a primitive that has no fields to check
-		for _, f := range n.fields {
-			if err := checkDefault(f.typ, cmp.Or(v.Get(f.name), f.fallback), reading, budget); err != nil {
+		for _, f := range typ.fields {
+			if err := checkDefault(f.typ, cmp.Or(value.Get(f.name), f.fallback), reading, budget); err != nil {
 				return limit.InField(f.name, err)
 			}
 		}
 	}
 
 	if !valid && budget.Spend(4) {
-		return mismatch(n, v)
+		return mismatch(typ, value)
 	}
 	return budget.Err()
 }

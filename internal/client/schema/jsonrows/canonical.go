@@ -33,63 +33,63 @@ func Canonical(fields []column.Field, values []column.Value) []byte {
 // canonicalizer converts values to JSON trees. room is the number of bytes left; once it is negative, there is no result.
 type canonicalizer struct{ room int }
 
-func (c *canonicalizer) tree(t column.Type, v column.Value) *jsontree.Value {
-	c.room -= 1 + len(v.Bytes)
-	if c.room < 0 || !v.Valid {
+func (c *canonicalizer) tree(typ column.Type, value column.Value) *jsontree.Value {
+	c.room -= 1 + len(value.Bytes)
+	if c.room < 0 || !value.Valid {
 		return &jsontree.Value{Kind: jsontree.Null, Text: "null"}
 	}
 
 	tree := &jsontree.Value{Kind: jsontree.Object}
-	switch t.Kind {
+	switch typ.Kind {
 	case column.Struct:
-		for i, f := range t.Fields {
+		for i, f := range typ.Fields {
 			c.room -= len(f.Name)
-			tree.Set(f.Name, c.tree(f.Type, v.Items[i]))
+			tree.Set(f.Name, c.tree(f.Type, value.Items[i]))
 		}
 	case column.Map:
-		for pair := range slices.Chunk(v.Items, 2) {
-			tree.Set(c.tree(t.Fields[0].Type, pair[0]).Text, c.tree(t.Fields[1].Type, pair[1]))
+		for pair := range slices.Chunk(value.Items, 2) {
+			tree.Set(c.tree(typ.Fields[0].Type, pair[0]).Text, c.tree(typ.Fields[1].Type, pair[1]))
 		}
 	case column.List:
 		tree.Kind = jsontree.Array
-		for _, item := range v.Items {
-			tree.Items = append(tree.Items, c.tree(t.Fields[0].Type, item))
+		for _, item := range value.Items {
+			tree.Items = append(tree.Items, c.tree(typ.Fields[0].Type, item))
 		}
 	case column.JSON:
-		if parsed, err := jsontree.ParseExact(string(v.Bytes)); err == nil && checkValid(parsed) == nil {
+		if parsed, err := jsontree.ParseExact(string(value.Bytes)); err == nil && checkValid(parsed) == nil {
 			return parsed
 		}
 		c.room = -1 // there is no exact form, so the whole row has none
 	default:
-		tree.Kind, tree.Text = canonicalScalar(t, v)
+		tree.Kind, tree.Text = canonicalScalar(typ, value)
 	}
 	return tree
 }
 
-func canonicalScalar(t column.Type, v column.Value) (jsontree.Kind, string) {
-	instant := time.UnixMicro(v.Int).Add(time.Duration(v.Nanos)).UTC()
-	switch t.Kind {
+func canonicalScalar(typ column.Type, value column.Value) (jsontree.Kind, string) {
+	instant := time.UnixMicro(value.Int).Add(time.Duration(value.Nanos)).UTC()
+	switch typ.Kind {
 	case column.Boolean:
-		return jsontree.Bool, strconv.FormatBool(v.Int != 0)
+		return jsontree.Bool, strconv.FormatBool(value.Int != 0)
 	case column.Int, column.Long:
-		return jsontree.Number, strconv.FormatInt(v.Int, 10)
+		return jsontree.Number, strconv.FormatInt(value.Int, 10)
 	case column.Float, column.Double:
-		return canonicalFloat(v)
+		return canonicalFloat(value)
 	case column.Decimal:
-		return jsontree.Number, rows.FormatDecimal(v.Bytes, t.Scale)
+		return jsontree.Number, rows.FormatDecimal(value.Bytes, typ.Scale)
 	case column.Date:
-		return jsontree.String, time.Unix(0, 0).UTC().AddDate(0, 0, int(v.Int)).Format(time.DateOnly)
+		return jsontree.String, time.Unix(0, 0).UTC().AddDate(0, 0, int(value.Int)).Format(time.DateOnly)
 	case column.Timestamp:
 		return jsontree.String, instant.Format("2006-01-02T15:04:05.999999999")
 	case column.TimestampTZ:
 		return jsontree.String, instant.Format(time.RFC3339Nano)
 	case column.Binary:
-		return jsontree.String, base64.StdEncoding.EncodeToString(v.Bytes)
+		return jsontree.String, base64.StdEncoding.EncodeToString(value.Bytes)
 	}
-	if t.Numeric {
-		return jsontree.Number, string(v.Bytes)
+	if typ.Numeric {
+		return jsontree.Number, string(value.Bytes)
 	}
-	return jsontree.String, string(v.Bytes)
+	return jsontree.String, string(value.Bytes)
 }
 
 func canonicalFloat(v column.Value) (jsontree.Kind, string) {

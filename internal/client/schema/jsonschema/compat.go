@@ -101,12 +101,12 @@ func (c *checker) accepts(reader, writer *lib.Schema) bool {
 
 // check returns the reasons why the reader may reject those values of the writer that have one of the types. It adds the caching of
 // results and the budget to compare. Its result is meaningless once the budget has run out.
-func (c *checker) check(r, w *shape, types typeSet) []problem {
-	if types &= w.types; types == 0 || r.form == everything || !c.budget.Spend(2) {
+func (c *checker) check(reader, writer *shape, types typeSet) []problem {
+	if types &= writer.types; types == 0 || reader.form == everything || !c.budget.Spend(2) {
 		return nil
 	}
 
-	key := comparison{r, w, types}
+	key := comparison{reader, writer, types}
 	if problems, ok := c.failed[key]; ok {
 		return problems
 	}
@@ -115,13 +115,13 @@ func (c *checker) check(r, w *shape, types typeSet) []problem {
 		return nil
 	}
 
-	if !c.budget.Spend(3) || c.unchanged(r, w) || !c.budget.Enter() {
+	if !c.budget.Spend(3) || c.unchanged(reader, writer) || !c.budget.Enter() {
 		return nil
 	}
 	defer c.budget.Leave()
 
 	c.assumed[key] = false
-	problems := c.compare(r, w, types)
+	problems := c.compare(reader, writer, types)
 	if len(problems) > 0 {
 		c.failed[key] = problems
 		c.retry = c.retry || c.assumed[key]
@@ -131,55 +131,55 @@ func (c *checker) check(r, w *shape, types typeSet) []problem {
 }
 
 // compare takes the two shapes apart according to their forms, until it can compare their keywords.
-func (c *checker) compare(r, w *shape, types typeSet) []problem {
+func (c *checker) compare(reader, writer *shape, types typeSet) []problem {
 	switch {
-	case w.form == enumeration:
-		return c.values(r, w, types)
-	case (r.form == anyOf || r.form == oneOf) && slices.ContainsFunc(r.parts, func(part *shape) bool {
-		return w.form != simple && c.budget.Spend(1) && c.unchanged(part, w)
+	case writer.form == enumeration:
+		return c.values(reader, writer, types)
+	case (reader.form == anyOf || reader.form == oneOf) && slices.ContainsFunc(reader.parts, func(part *shape) bool {
+		return writer.form != simple && c.budget.Spend(1) && c.unchanged(part, writer)
 	}):
 		return nil
-	case w.form == anyOf || w.form == oneOf:
-		return c.alternatives(r, w, types)
-	case r.form == allOf:
-		return c.conjunction(r, w, types)
-	case w.form == allOf:
+	case writer.form == anyOf || writer.form == oneOf:
+		return c.alternatives(reader, writer, types)
+	case reader.form == allOf:
+		return c.conjunction(reader, writer, types)
+	case writer.form == allOf:
 		// It is enough that one part of the writer guarantees what the reader needs.
 		var closest []problem
-		for _, part := range w.parts {
-			problems := c.check(r, part, types)
+		for _, part := range writer.parts {
+			problems := c.check(reader, part, types)
 			if len(problems) == 0 {
 				return nil
 			}
-			if closest == nil || (part.form == r.form && !w.explicit) {
+			if closest == nil || (part.form == reader.form && !writer.explicit) {
 				closest = problems
 			}
 		}
-		if r.form != anyOf && r.form != oneOf {
+		if reader.form != anyOf && reader.form != oneOf {
 			return closest
 		}
-		if c.union(r, w, types) == nil {
+		if c.union(reader, writer, types) == nil {
 			return nil
 		}
 		return closest
 	}
 
-	switch r.form {
+	switch reader.form {
 	case anyOf, oneOf:
-		return c.union(r, w, types)
+		return c.union(reader, writer, types)
 	case enumeration:
-		return c.enumerated(r, types)
+		return c.enumerated(reader, types)
 	case negation:
-		return c.negated(r, w, types)
+		return c.negated(reader, writer, types)
 	case conditional:
-		return c.conditional(r, w, types)
+		return c.conditional(reader, writer, types)
 	}
 
 	// The writer is a negation, a conditional or unconstrained. Assuming that it allows everything can only add problems.
-	if w.form != simple {
-		w = c.shapeOf(nil)
+	if writer.form != simple {
+		writer = c.shapeOf(nil)
 	}
-	return c.simple(r, w, types)
+	return c.simple(reader, writer, types)
 }
 
 // valid applies a subschema of either program to a value. known is false if the result depends on a pattern that cannot be evaluated.
@@ -193,29 +193,29 @@ func (c *checker) valid(s *lib.Schema, v any) (valid, known bool) {
 }
 
 // values checks a writer that has a finite set of values, by validating each one.
-func (c *checker) values(r, w *shape, types typeSet) []problem {
-	for _, value := range enumValues(w.schema) {
-		if written, known := c.valid(w.schema, value); (!written && known) || typeOf(value)&types == 0 {
+func (c *checker) values(reader, writer *shape, types typeSet) []problem {
+	for _, value := range enumValues(writer.schema) {
+		if written, known := c.valid(writer.schema, value); (!written && known) || typeOf(value)&types == 0 {
 			continue
 		}
-		if read, known := c.valid(r.schema, value); read && known {
+		if read, known := c.valid(reader.schema, value); read && known {
 			continue
 		}
 
 		// The reader may reject this value. The rest only chooses the error type.
-		if r.form != enumeration {
-			if problems := c.check(r, w.parts[0], types); len(problems) > 0 {
+		if reader.form != enumeration {
+			if problems := c.check(reader, writer.parts[0], types); len(problems) > 0 {
 				return problems
 			}
 			return fail("TYPE_CHANGED")
 		}
-		if problems := c.check(r.parts[0], w.parts[0], types); len(problems) > 0 {
+		if problems := c.check(reader.parts[0], writer.parts[0], types); len(problems) > 0 {
 			return problems
 		}
-		if r.schema.Const != nil {
+		if reader.schema.Const != nil {
 			return []problem{{"ENUM_ARRAY_CHANGED", "/const"}}
 		}
-		if slices.ContainsFunc(r.schema.Enum.Values, func(v any) bool { old, _ := c.valid(w.schema, v); return !old }) {
+		if slices.ContainsFunc(reader.schema.Enum.Values, func(v any) bool { old, _ := c.valid(writer.schema, v); return !old }) {
 			return []problem{{"ENUM_ARRAY_CHANGED", "/enum"}}
 		}
 		return []problem{{"ENUM_ARRAY_NARROWED", "/enum"}}
@@ -224,13 +224,13 @@ func (c *checker) values(r, w *shape, types typeSet) []problem {
 }
 
 // enumerated checks a reader that has a finite set of values against a writer that does not list its own.
-func (c *checker) enumerated(r *shape, types typeSet) []problem {
+func (c *checker) enumerated(reader *shape, types typeSet) []problem {
 	// Only null and the booleans have so few values that the reader can be tried on all of them.
 	if types&^(nullType|booleanType) != 0 {
 		return fail("TYPE_CHANGED")
 	}
 	for _, value := range []any{nil, false, true} {
-		if read, _ := c.valid(r.schema, value); !read && typeOf(value)&types != 0 {
+		if read, _ := c.valid(reader.schema, value); !read && typeOf(value)&types != 0 {
 			return fail("TYPE_CHANGED")
 		}
 	}
@@ -238,36 +238,36 @@ func (c *checker) enumerated(r *shape, types typeSet) []problem {
 }
 
 // alternatives checks each alternative of the writer.
-func (c *checker) alternatives(r, w *shape, types typeSet) []problem {
-	if w.form == anyOf && r.form == oneOf && len(w.parts) > 1 && len(r.parts) > 1 {
+func (c *checker) alternatives(reader, writer *shape, types typeSet) []problem {
+	if writer.form == anyOf && reader.form == oneOf && len(writer.parts) > 1 && len(reader.parts) > 1 {
 		return fail("COMBINED_TYPE_CHANGED")
 	}
 	var problems []problem
 
-	for i, part := range w.parts {
-		found := c.check(r, part, types)
+	for i, part := range writer.parts {
+		found := c.check(reader, part, types)
 		switch {
 		case len(found) == 0:
-		case r.form != anyOf && r.form != oneOf:
+		case reader.form != anyOf && reader.form != oneOf:
 			return found
-		case len(r.parts) < len(w.parts):
+		case len(reader.parts) < len(writer.parts):
 			return fail("SUM_TYPE_NARROWED")
 		default:
 			// Confluent stops at this error type. The differences at the same position usually show the cause.
 			if problems == nil {
 				problems = fail("COMBINED_TYPE_SUBSCHEMAS_CHANGED")
 			}
-			problems = c.add(problems, "/"+string(r.form)+"/"+strconv.Itoa(i), c.check(r.parts[i], part, types)...)
+			problems = c.add(problems, "/"+string(reader.form)+"/"+strconv.Itoa(i), c.check(reader.parts[i], part, types)...)
 		}
 	}
 	return problems
 }
 
 // union checks that, for each type, one alternative of the reader accepts all values of the writer.
-func (c *checker) union(r, w *shape, types typeSet) []problem {
+func (c *checker) union(reader, writer *shape, types typeSet) []problem {
 	for t := typeSet(1); t <= types; t <<= 1 {
-		if t&types != 0 && !slices.ContainsFunc(r.parts, func(part *shape) bool {
-			return !c.budget.Spend(1) || (part.types&t != 0 && len(c.check(part, w, t)) == 0)
+		if t&types != 0 && !slices.ContainsFunc(reader.parts, func(part *shape) bool {
+			return !c.budget.Spend(1) || (part.types&t != 0 && len(c.check(part, writer, t)) == 0)
 		}) {
 			return fail("TYPE_CHANGED")
 		}
@@ -276,41 +276,41 @@ func (c *checker) union(r, w *shape, types typeSet) []problem {
 }
 
 // conjunction checks each part of the reader.
-func (c *checker) conjunction(r, w *shape, types typeSet) (problems []problem) {
-	for _, part := range r.parts {
-		problems = c.add(problems, "", c.check(part, w, types)...)
+func (c *checker) conjunction(reader, writer *shape, types typeSet) (problems []problem) {
+	for _, part := range reader.parts {
+		problems = c.add(problems, "", c.check(part, writer, types)...)
 	}
 	switch {
-	case len(problems) == 0 || !r.explicit || w.form != allOf || !w.explicit:
+	case len(problems) == 0 || !reader.explicit || writer.form != allOf || !writer.explicit:
 		return problems
-	case len(r.parts) > len(w.parts):
+	case len(reader.parts) > len(writer.parts):
 		return fail("PRODUCT_TYPE_EXTENDED")
 	}
 
 	problems = fail("COMBINED_TYPE_SUBSCHEMAS_CHANGED")
-	for i, part := range r.parts {
-		if len(c.check(part, w, types)) > 0 {
-			problems = c.add(problems, fmt.Sprintf("/allOf/%d", i), c.check(part, w.parts[i], types)...)
+	for i, part := range reader.parts {
+		if len(c.check(part, writer, types)) > 0 {
+			problems = c.add(problems, fmt.Sprintf("/allOf/%d", i), c.check(part, writer.parts[i], types)...)
 		}
 	}
 	return problems
 }
 
 // negated checks a reader with "not". It must exclude none of the types, or no more than the writer's own "not" does.
-func (c *checker) negated(r, w *shape, types typeSet) []problem {
-	excluded := c.shapeOf(r.schema.Not)
-	if excluded.types&types == 0 || (w.form == negation && len(c.check(c.shapeOf(w.schema.Not), excluded, types)) == 0) {
+func (c *checker) negated(reader, writer *shape, types typeSet) []problem {
+	excluded := c.shapeOf(reader.schema.Not)
+	if excluded.types&types == 0 || (writer.form == negation && len(c.check(c.shapeOf(writer.schema.Not), excluded, types)) == 0) {
 		return nil
 	}
 	return []problem{{"NOT_TYPE_EXTENDED", "/not"}}
 }
 
 // conditional checks a reader with "if". Unless the writer has an equivalent condition, both branches must accept all its values.
-func (c *checker) conditional(r, w *shape, types typeSet) []problem {
-	then, otherwise := w, w
-	if w.form == conditional && c.accepts(r.schema.If, w.schema.If) && c.accepts(w.schema.If, r.schema.If) {
-		then, otherwise = c.shapeOf(w.schema.Then), c.shapeOf(w.schema.Else)
+func (c *checker) conditional(reader, writer *shape, types typeSet) []problem {
+	then, otherwise := writer, writer
+	if writer.form == conditional && c.accepts(reader.schema.If, writer.schema.If) && c.accepts(writer.schema.If, reader.schema.If) {
+		then, otherwise = c.shapeOf(writer.schema.Then), c.shapeOf(writer.schema.Else)
 	}
-	problems := c.add(nil, "/then", c.check(c.shapeOf(r.schema.Then), then, types)...)
-	return c.add(problems, "/else", c.check(c.shapeOf(r.schema.Else), otherwise, types)...)
+	problems := c.add(nil, "/then", c.check(c.shapeOf(reader.schema.Then), then, types)...)
+	return c.add(problems, "/else", c.check(c.shapeOf(reader.schema.Else), otherwise, types)...)
 }

@@ -23,17 +23,17 @@ func (c *checker) simple(reader, writer *shape, types typeSet) (problems []probl
 		return fail("TYPE_CHANGED")
 	}
 
-	r, w := reader.schema, writer.schema
+	read, written := reader.schema, writer.schema
 	if types&stringType != 0 {
-		problems = append(problems, counts("Length", r.MinLength, w.MinLength, r.MaxLength, w.MaxLength)...)
-		if r.Pattern != nil && w.Pattern == nil {
+		problems = append(problems, counts("Length", read.MinLength, written.MinLength, read.MaxLength, written.MaxLength)...)
+		if read.Pattern != nil && written.Pattern == nil {
 			problems = append(problems, problem{"PATTERN_ADDED", "/pattern"})
-		} else if r.Pattern != nil && r.Pattern.String() != w.Pattern.String() {
+		} else if read.Pattern != nil && read.Pattern.String() != written.Pattern.String() {
 			problems = append(problems, problem{"PATTERN_CHANGED", "/pattern"})
 		}
 	}
 	if types&(integerType|fractionType) != 0 {
-		problems = append(problems, numbers(r, w)...)
+		problems = append(problems, numbers(read, written)...)
 	}
 	if types&arrayType != 0 {
 		problems = c.add(problems, "", c.array(reader, writer)...)
@@ -65,7 +65,7 @@ func counts(noun string, readerMin, writerMin, readerMax, writerMax *int) (probl
 }
 
 // numbers compares the bounds and the multipleOf of a reader and a writer.
-func numbers(r, w *lib.Schema) (problems []problem) {
+func numbers(reader, writer *lib.Schema) (problems []problem) {
 	// sign is 1 for an upper bound. The writer's other bound on the same side can also imply the reader's.
 	bound := func(keyword, name string, sign int, read, written, other *big.Rat, otherMayEqual bool) {
 		switch {
@@ -80,17 +80,17 @@ func numbers(r, w *lib.Schema) (problems []problem) {
 		}
 	}
 
-	bound("maximum", "MAXIMUM", 1, r.Maximum, w.Maximum, w.ExclusiveMaximum, true)
-	bound("minimum", "MINIMUM", -1, r.Minimum, w.Minimum, w.ExclusiveMinimum, true)
-	bound("exclusiveMaximum", "EXCLUSIVE_MAXIMUM", 1, r.ExclusiveMaximum, w.ExclusiveMaximum, w.Maximum, false)
-	bound("exclusiveMinimum", "EXCLUSIVE_MINIMUM", -1, r.ExclusiveMinimum, w.ExclusiveMinimum, w.Minimum, false)
+	bound("maximum", "MAXIMUM", 1, reader.Maximum, writer.Maximum, writer.ExclusiveMaximum, true)
+	bound("minimum", "MINIMUM", -1, reader.Minimum, writer.Minimum, writer.ExclusiveMinimum, true)
+	bound("exclusiveMaximum", "EXCLUSIVE_MAXIMUM", 1, reader.ExclusiveMaximum, writer.ExclusiveMaximum, writer.Maximum, false)
+	bound("exclusiveMinimum", "EXCLUSIVE_MINIMUM", -1, reader.ExclusiveMinimum, writer.ExclusiveMinimum, writer.Minimum, false)
 
 	switch {
-	case r.MultipleOf == nil:
-	case w.MultipleOf == nil:
+	case reader.MultipleOf == nil:
+	case writer.MultipleOf == nil:
 		problems = append(problems, problem{"MULTIPLE_OF_ADDED", "/multipleOf"})
-	case new(big.Rat).Quo(w.MultipleOf, r.MultipleOf).IsInt(): // a multiple of the writer's number is also one of the reader's
-	case new(big.Rat).Quo(r.MultipleOf, w.MultipleOf).IsInt():
+	case new(big.Rat).Quo(writer.MultipleOf, reader.MultipleOf).IsInt(): // a multiple of the writer's number is also one of the reader's
+	case new(big.Rat).Quo(reader.MultipleOf, writer.MultipleOf).IsInt():
 		problems = append(problems, problem{"MULTIPLE_OF_EXPANDED", "/multipleOf"})
 	default:
 		problems = append(problems, problem{"MULTIPLE_OF_CHANGED", "/multipleOf"})
@@ -130,7 +130,7 @@ func (c *checker) remainder(name string, reader, writer *lib.Schema) []problem {
 
 // array compares the keywords for arrays: the leading items by position, then the other items, the counts and "contains".
 func (c *checker) array(reader, writer *shape) (problems []problem) {
-	r, w := reader.schema, writer.schema
+	read, written := reader.schema, writer.schema
 	for i := 0; i < max(len(reader.prefix), len(writer.prefix)) && c.budget.Spend(1); i++ {
 		var found []problem
 		switch {
@@ -146,7 +146,7 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 
 	switch {
 	case reader.rest == nil: // the reader accepts any other item
-	case reader.rest == r.UnevaluatedItems:
+	case reader.rest == read.UnevaluatedItems:
 		problems = c.add(problems, "/unevaluatedItems", c.remainder("UNEVALUATED_ITEMS", reader.rest, writer.rest)...)
 	case len(reader.prefix) > 0 || c.shapeOf(reader.rest).types == 0:
 		problems = c.add(problems, "/additionalItems", c.remainder("ADDITIONAL_ITEMS", reader.rest, writer.rest)...)
@@ -156,27 +156,27 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 		problems = c.add(problems, "/items", c.subschemas(reader.rest, writer.rest)...)
 	}
 
-	problems = append(problems, counts("Items", r.MinItems, w.MinItems, r.MaxItems, w.MaxItems)...)
-	if r.UniqueItems && !w.UniqueItems {
+	problems = append(problems, counts("Items", read.MinItems, written.MinItems, read.MaxItems, written.MaxItems)...)
+	if read.UniqueItems && !written.UniqueItems {
 		problems = append(problems, problem{"UNIQUE_ITEMS_ADDED", "/uniqueItems"})
 	}
 
-	if r.Contains == nil {
+	if read.Contains == nil {
 		return problems
 	}
-	if w.Contains == nil {
+	if written.Contains == nil {
 		return append(problems, problem{"SCHEMA_ADDED", "/contains"})
 	}
 
-	problems = c.add(problems, "/contains", c.subschemas(r.Contains, w.Contains)...)
-	if r.MaxContains != nil { // more items could match a wider schema
-		problems = c.add(problems, "/contains", c.subschemas(w.Contains, r.Contains)...)
+	problems = c.add(problems, "/contains", c.subschemas(read.Contains, written.Contains)...)
+	if read.MaxContains != nil { // more items could match a wider schema
+		problems = c.add(problems, "/contains", c.subschemas(written.Contains, read.Contains)...)
 	}
-	readerMin := r.MinContains
-	if readerMin == nil && w.MinContains != nil {
+	readerMin := read.MinContains
+	if readerMin == nil && written.MinContains != nil {
 		readerMin = new(1) // the default of minContains
 	}
-	return append(problems, counts("Contains", readerMin, w.MinContains, r.MaxContains, w.MaxContains)...)
+	return append(problems, counts("Contains", readerMin, written.MinContains, read.MaxContains, written.MaxContains)...)
 }
 
 // applicable returns the schemas that apply to a property. A pattern that cannot be evaluated might match, so a reader
@@ -223,15 +223,15 @@ func set(names []string) map[string]bool {
 // object compares the keywords for objects: each property that either side declares or the reader requires, and then the rules for the
 // other properties and for the object as a whole.
 func (c *checker) object(reader, writer *shape) (problems []problem) {
-	r, w := reader.schema, writer.schema
-	if !c.budget.Spend(2*(len(reader.properties)+len(writer.properties)) + len(r.Required) + len(w.Required) + len(writer.patterns)) {
+	read, written := reader.schema, writer.schema
+	if !c.budget.Spend(2*(len(reader.properties)+len(writer.properties)) + len(read.Required) + len(written.Required) + len(writer.patterns)) {
 		return nil
 	}
 
-	required, wasRequired := set(r.Required), set(w.Required)
+	required, wasRequired := set(read.Required), set(written.Required)
 	names := maps.Clone(reader.properties)
 	maps.Copy(names, writer.properties)
-	for _, name := range r.Required {
+	for _, name := range read.Required {
 		if _, declared := reader.properties[name]; !declared {
 			names[name] = nil
 		}
@@ -242,13 +242,13 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 			return nil
 		}
 
-		_, read := reader.properties[name]
-		_, written := writer.properties[name]
+		_, inReader := reader.properties[name]
+		_, inWriter := writer.properties[name]
 		found, model := c.property(reader, writer, name)
 		// Confluent lets a default stand in for a missing required property.
 		missing := required[name] && !wasRequired[name] && !hasDefault(reader.properties[name])
 		switch {
-		case read && !written && c.shapeOf(model).form == everything && (len(found) > 0 || missing):
+		case inReader && !inWriter && c.shapeOf(model).form == everything && (len(found) > 0 || missing):
 			noun := "OPTIONAL_PROPERTY"
 			if required[name] && hasDefault(reader.properties[name]) {
 				noun = "REQUIRED_PROPERTY_WITH_DEFAULT"
@@ -256,13 +256,13 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 				noun = "REQUIRED_PROPERTY"
 			}
 			found = fail(noun + "_ADDED_TO_OPEN_CONTENT_MODEL")
-		case read && !written:
+		case inReader && !inWriter:
 			found = c.moved("PROPERTY", true, model, found)
 			if missing {
 				found = c.add(fail("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL"), "", found...)
 			}
 		default:
-			if !read {
+			if !inReader {
 				found = c.moved("PROPERTY", false, model, found)
 			}
 			if missing {
@@ -276,9 +276,9 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 	}
 
 	problems = c.add(problems, "", c.undeclared(reader, writer)...)
-	problems = c.add(problems, "/dependencies", c.dependencies(r, w)...)
-	problems = c.add(problems, "/propertyNames", c.check(c.shapeOf(r.PropertyNames), c.shapeOf(w.PropertyNames), stringType)...)
-	return append(problems, counts("Properties", r.MinProperties, w.MinProperties, r.MaxProperties, w.MaxProperties)...)
+	problems = c.add(problems, "/dependencies", c.dependencies(read, written)...)
+	problems = c.add(problems, "/propertyNames", c.check(c.shapeOf(read.PropertyNames), c.shapeOf(written.PropertyNames), stringType)...)
+	return append(problems, counts("Properties", read.MinProperties, written.MinProperties, read.MaxProperties, written.MaxProperties)...)
 }
 
 // token returns a property name or a pattern as a token of a problem's path.
@@ -341,9 +341,9 @@ func disjoint(a, b lib.Regexp) bool {
 }
 
 // dependencies compares what the presence of a property demands: first other properties, and then schemas.
-func (c *checker) dependencies(r, w *lib.Schema) (problems []problem) {
-	read, written := requiredDependencies(r), requiredDependencies(w)
-	c.budget.Spend(len(read) + len(written) + len(r.Dependencies) + len(r.DependentSchemas) + len(w.Dependencies))
+func (c *checker) dependencies(reader, writer *lib.Schema) (problems []problem) {
+	read, written := requiredDependencies(reader), requiredDependencies(writer)
+	c.budget.Spend(len(read) + len(written) + len(reader.Dependencies) + len(reader.DependentSchemas) + len(writer.Dependencies))
 	for _, name := range sortedKeys(read) {
 		c.budget.Spend(len(read[name]) + len(written[name]))
 		now, before := set(read[name]), set(written[name])
@@ -359,9 +359,9 @@ func (c *checker) dependencies(r, w *lib.Schema) (problems []problem) {
 		problems = c.add(problems, "/"+token(name), fail(kind)...)
 	}
 
-	for _, name := range slices.Concat(sortedKeys(r.Dependencies), sortedKeys(r.DependentSchemas)) {
-		before := schemas(w.Dependencies[name], w.DependentSchemas[name])
-		for _, now := range schemas(r.Dependencies[name], r.DependentSchemas[name]) {
+	for _, name := range slices.Concat(sortedKeys(reader.Dependencies), sortedKeys(reader.DependentSchemas)) {
+		before := schemas(writer.Dependencies[name], writer.DependentSchemas[name])
+		for _, now := range schemas(reader.Dependencies[name], reader.DependentSchemas[name]) {
 			if len(before) > 0 {
 				problems = c.add(problems, "/"+token(name), c.check(c.shapeOf(now), c.shapeOf(before[0]), objectType)...)
 			} else if !c.accepts(now, nil) {

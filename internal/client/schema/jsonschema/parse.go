@@ -241,29 +241,29 @@ func (l *loader) find(location string) (text string, found bool) {
 }
 
 // measure accounts for the value at a path, whose tokens add up to the given length.
-func (l *loader) measure(v *jsontree.Value, path []string, length int) {
-	if v.Is(jsontree.Object) || v.Is(jsontree.Bool) {
+func (l *loader) measure(node *jsontree.Value, path []string, length int) {
+	if node.Is(jsontree.Object) || node.Is(jsontree.Bool) {
 		l.subschemas++
 	}
-	if v.Kind == jsontree.Object || v.Kind == jsontree.Bool || v.Kind == jsontree.Array {
+	if node.Kind == jsontree.Object || node.Kind == jsontree.Bool || node.Kind == jsontree.Array {
 		l.bytes += length
 	} else {
 		l.bytes += len(path) // an invalid value is reported with its path
 	}
 
 	for _, keyword := range []string{"$ref", "$dynamicRef", "$recursiveRef", "$id", "id", "$anchor", "$dynamicAnchor"} {
-		if value := v.Get(keyword); value.Is(jsontree.String) {
+		if value := node.Get(keyword); value.Is(jsontree.String) {
 			l.references[path[0]+value.Text] = true
 			l.bytes += len(path[0]) + l.idLength
 			if keyword == "$id" || keyword == "id" {
-				// This ID encloses the values below v, so its length counts until they have been measured.
+				// This ID encloses the values below node, so its length counts until they have been measured.
 				defer func(previous int) { l.idLength = previous }(l.idLength)
 				l.idLength += len(value.Text)
 			}
 		}
 	}
 
-	if v.Get("$dynamicAnchor").Is(jsontree.String) || v.Get("$recursiveAnchor").Is(jsontree.Bool) {
+	if node.Get("$dynamicAnchor").Is(jsontree.String) || node.Get("$recursiveAnchor").Is(jsontree.Bool) {
 		location := path[0]
 		for _, token := range path[1:] {
 			location += "/" + url.PathEscape(escape(token))
@@ -271,7 +271,7 @@ func (l *loader) measure(v *jsontree.Value, path []string, length int) {
 		l.dynamic = append(l.dynamic, location)
 	}
 
-	for _, name := range v.Get("properties").Names() {
+	for _, name := range node.Get("properties").Names() {
 		if l.order[name] == 0 {
 			l.order[name] = len(l.order) + 1
 		}
@@ -286,12 +286,12 @@ func (l *loader) measure(v *jsontree.Value, path []string, length int) {
 		l.exceeded = limit.Errorf("it has too many references or deeply nested subschemas for its size")
 	}
 
-	for i := 0; i < len(v.Items) && l.exceeded == nil; i++ {
+	for i := 0; i < len(node.Items) && l.exceeded == nil; i++ {
 		token := fmt.Sprint(i)
-		if v.Kind == jsontree.Object {
-			token = v.Keys[i]
+		if node.Kind == jsontree.Object {
+			token = node.Keys[i]
 		}
-		l.measure(v.Items[i], append(path, token), length+1+len(token))
+		l.measure(node.Items[i], append(path, token), length+1+len(token))
 	}
 }
 

@@ -136,30 +136,32 @@ func (d *declaration) add(s *lib.Schema, definition *jsontree.Value) {
 
 // column returns the column for the values that match all the given subschemas.
 func (p *planner) column(all []*lib.Schema, path rows.Path) (rowColumn, error) {
-	d := &declaration{seen: map[*lib.Schema]bool{}, types: anyType &^ nullType, properties: map[string][]*lib.Schema{}}
+	declared := &declaration{seen: map[*lib.Schema]bool{}, types: anyType &^ nullType, properties: map[string][]*lib.Schema{}}
 	for _, s := range all {
-		p.collect(d, s)
+		p.collect(declared, s)
 	}
 	if err := p.budget.Err(); err != nil {
 		return rowColumn{}, err
 	}
 
-	inner := append(path, string(d.identity))
+	inner := append(path, string(declared.identity))
 	switch {
-	case !path.Admits(string(d.identity)): // recursive or too deep
-	case len(d.names) > 0 && (d.types == objectType || d.types == anyType&^nullType):
-		c, err := jsonrows.Struct(p.row, d.names, func(i int) (rowColumn, error) { return p.column(d.properties[d.names[i]], inner) })
-		return c.Connect(d.title), err
-	case d.types == arrayType && !d.irregular:
-		element, err := p.column(d.items, inner)
+	case !path.Admits(string(declared.identity)): // recursive or too deep
+	case len(declared.names) > 0 && (declared.types == objectType || declared.types == anyType&^nullType):
+		c, err := jsonrows.Struct(p.row, declared.names, func(i int) (rowColumn, error) {
+			return p.column(declared.properties[declared.names[i]], inner)
+		})
+		return c.Connect(declared.title), err
+	case declared.types == arrayType && !declared.irregular:
+		element, err := p.column(declared.items, inner)
 		return jsonrows.List(p.row, element), err
-	case d.types == objectType && !d.irregular && len(d.values) > 0:
+	case declared.types == objectType && !declared.irregular && len(declared.values) > 0:
 		// A map of JSON values becomes one JSON column instead.
-		if value, err := p.column(d.values, inner); err != nil || value.Type.Kind != column.JSON {
+		if value, err := p.column(declared.values, inner); err != nil || value.Type.Kind != column.JSON {
 			return jsonrows.Map(p.row, value), err
 		}
 	}
-	return d.primitive().Connect(d.title), nil
+	return declared.primitive().Connect(declared.title), nil
 }
 
 // primitive returns the column for a value that gets no nested columns. It is JSON if no other type fits.

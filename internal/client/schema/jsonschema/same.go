@@ -16,9 +16,9 @@ type outline struct {
 }
 
 func (c *checker) outlineOf(s *lib.Schema) outline {
-	o, known := c.outlines[s]
+	result, known := c.outlines[s]
 	if known {
-		return o
+		return result
 	}
 
 	patterns, source := map[string]*lib.Schema{}, ""
@@ -51,20 +51,20 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 		if allowed, ok := keyword.(bool); ok {
 			text = fmt.Append(text, allowed)
 		}
-		o.children = append(o.children, schemas(keyword)...)
-		text = fmt.Appendln(text, len(o.children))
+		result.children = append(result.children, schemas(keyword)...)
+		text = fmt.Appendln(text, len(result.children))
 	}
 	for _, named := range []map[string]*lib.Schema{s.Properties, patterns, dependencies, s.DependentSchemas} {
 		names := sortedKeys(named)
 		text = fmt.Appendf(text, "%q", names)
 		for _, name := range names {
-			o.children = append(o.children, named[name])
+			result.children = append(result.children, named[name])
 		}
 	}
 
-	o.constraints = unique.Make(string(text))
-	c.outlines[s] = o
-	return o
+	result.constraints = unique.Make(string(text))
+	c.outlines[s] = result
+	return result
 }
 
 // unchanged reports whether two shapes differ at most in annotations. The proof of inclusion is incomplete, so without
@@ -89,30 +89,30 @@ func (c *checker) same(a, b *lib.Schema) bool {
 	// The search is breadth-first. A difference also makes each pair on the way to it unequal, which parents leads back through.
 	parents := map[pair]pair{{a, b}: {}}
 	for queue := []pair{{a, b}}; len(queue) > 0; queue = queue[1:] {
-		p := queue[0]
-		equal, known := c.equal[p]
+		current := queue[0]
+		equal, known := c.equal[current]
 		if equal {
 			continue
 		}
 
-		x, y := c.outlineOf(p[0]), c.outlineOf(p[1])
+		x, y := c.outlineOf(current[0]), c.outlineOf(current[1])
 		if known || x.constraints != y.constraints || !c.equalBudget.Spend(4*(1+len(x.children))) {
-			for ; p != (pair{}); p = parents[p] {
-				c.equal[p] = false
+			for ; current != (pair{}); current = parents[current] {
+				c.equal[current] = false
 			}
 			return false
 		}
 		for i := range x.children {
 			next := pair{x.children[i], y.children[i]}
 			if _, seen := parents[next]; !seen {
-				parents[next] = p
+				parents[next] = current
 				queue = append(queue, next)
 			}
 		}
 	}
 
-	for p := range parents {
-		c.equal[p] = true
+	for current := range parents {
+		c.equal[current] = true
 	}
 	return true
 }

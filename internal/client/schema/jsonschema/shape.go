@@ -140,16 +140,16 @@ func combine(f form, schema *lib.Schema, parts ...*shape) *shape {
 	return result
 }
 
-// split builds the shape of s, with one part for each form that it uses. shapeOf caches the result.
-func (c *checker) split(s *lib.Schema) *shape {
-	if s == nil {
+// split builds the shape of a schema, with one part for each form that it uses. shapeOf caches the result.
+func (c *checker) split(schema *lib.Schema) *shape {
+	if schema == nil {
 		return &shape{form: everything, schema: &lib.Schema{}, types: anyType}
 	}
 
-	if values := enumValues(s); values != nil {
-		others := *s
+	if values := enumValues(schema); values != nil {
+		others := *schema
 		others.Const, others.Enum = nil, nil
-		result := &shape{form: enumeration, schema: s, parts: []*shape{c.split(&others)}}
+		result := &shape{form: enumeration, schema: schema, parts: []*shape{c.split(&others)}}
 		for _, value := range values {
 			result.types |= typeOf(value) & result.parts[0].types
 		}
@@ -157,16 +157,16 @@ func (c *checker) split(s *lib.Schema) *shape {
 	}
 
 	var parts []*shape
-	if base := c.simpleShape(s); base != nil {
+	if base := c.simpleShape(schema); base != nil {
 		parts = append(parts, base)
 	}
-	for _, target := range references(s) {
+	for _, target := range references(schema) {
 		parts = append(parts, c.shapeOf(target))
 	}
 
 	// Each part is validated by a schema that has only its keywords, and the hook that charges the budget.
 	group := func(f form, only lib.Schema, members []*lib.Schema) {
-		only.Format = s.Format
+		only.Format = schema.Format
 		var shapes []*shape
 		for _, member := range members {
 			shapes = append(shapes, c.shapeOf(member))
@@ -177,22 +177,22 @@ func (c *checker) split(s *lib.Schema) *shape {
 			parts = append(parts, combined)
 		}
 	}
-	group(allOf, lib.Schema{AllOf: s.AllOf}, s.AllOf)
-	group(anyOf, lib.Schema{AnyOf: s.AnyOf}, s.AnyOf)
-	group(oneOf, lib.Schema{OneOf: s.OneOf}, s.OneOf)
+	group(allOf, lib.Schema{AllOf: schema.AllOf}, schema.AllOf)
+	group(anyOf, lib.Schema{AnyOf: schema.AnyOf}, schema.AnyOf)
+	group(oneOf, lib.Schema{OneOf: schema.OneOf}, schema.OneOf)
 
-	if s.Not != nil {
-		parts = append(parts, &shape{form: negation, types: anyType, schema: &lib.Schema{Not: s.Not, Format: s.Format}})
+	if schema.Not != nil {
+		parts = append(parts, &shape{form: negation, types: anyType, schema: &lib.Schema{Not: schema.Not, Format: schema.Format}})
 	}
-	if s.If != nil {
+	if schema.If != nil {
 		parts = append(parts, &shape{form: conditional, types: anyType,
-			schema: &lib.Schema{If: s.If, Then: s.Then, Else: s.Else, Format: s.Format}})
+			schema: &lib.Schema{If: schema.If, Then: schema.Then, Else: schema.Else, Format: schema.Format}})
 	}
 
 	if len(parts) == 0 {
 		return c.shapeOf(nil)
 	}
-	return combine(allOf, s, parts...)
+	return combine(allOf, schema, parts...)
 }
 
 // asSchema converts the value of additionalProperties or additionalItems.
@@ -204,7 +204,7 @@ func asSchema(v any) *lib.Schema {
 	return s
 }
 
-// simpleShape returns the simple keywords of s, or nil if it has none.
+// simpleShape returns the simple keywords of a schema, or nil if it has none.
 func (c *checker) simpleShape(s *lib.Schema) *shape {
 	only := *s
 	only.Ref = nil

@@ -236,8 +236,9 @@ func (p *program) instrument(queue []*lib.Schema) error {
 	return nil
 }
 
-// hook replaces the format of s with one that charges the budget for applying s to a value. costs has the entryCost of each subschema.
-func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
+// hook replaces the format of a schema with one that charges the budget for applying it to a value. costs has the entryCost of each
+// subschema.
+func (p *program) hook(schema *lib.Schema, costs map[*lib.Schema]int) {
 	sum := func(list []*lib.Schema) (total int) {
 		for _, item := range list {
 			total += costs[item]
@@ -245,19 +246,19 @@ func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
 		return total
 	}
 
-	prefix, _ := items(s)
-	perMember, perItem, subschemas := sum(forMembers(s)), sum(forItems(s)), len(inPlace(s))
-	fixed, names := sum(inPlace(s)), len(s.Required)
-	for _, list := range requiredDependencies(s) {
+	prefix, _ := items(schema)
+	perMember, perItem, subschemas := sum(forMembers(schema)), sum(forItems(schema)), len(inPlace(schema))
+	fixed, names := sum(inPlace(schema)), len(schema.Required)
+	for _, list := range requiredDependencies(schema) {
 		names += 1 + len(list)
 	}
-	if s.DynamicRef != nil || s.RecursiveRef != nil { // the target is searched among all enclosing schemas
+	if schema.DynamicRef != nil || schema.RecursiveRef != nil { // the target is searched among all enclosing schemas
 		fixed += 100
 	}
 
 	format := &lib.Format{}
-	if s.Format != nil {
-		format.Name = s.Format.Name
+	if schema.Format != nil {
+		format.Name = schema.Format.Name
 	}
 
 	format.Validate = func(v any) error {
@@ -273,20 +274,20 @@ func (p *program) hook(s *lib.Schema, costs map[*lib.Schema]int) {
 			cost += size * (1 + subschemas) / 3
 		case []any:
 			cost += len(v)*perItem + sum(prefix[:min(len(prefix), len(v))]) + len(v)*subschemas/4
-			if s.UniqueItems {
+			if schema.UniqueItems {
 				size, _ := measureValue(v)
 				cost += size * min(len(v), 20) / 4
 			}
 		case map[string]any:
 			cost += len(v)*perMember + names/4 + len(v)*(1+subschemas)/4
 			for name := range v {
-				cost += costs[s.Properties[name]] + len(name)/256
+				cost += costs[schema.Properties[name]] + len(name)/256
 			}
 		}
 		p.budget.Spend(cost * p.weight)
 		return p.budget.Err()
 	}
-	s.Format = format
+	schema.Format = format
 }
 
 // requiredDependencies returns the properties that the presence of each property requires, in any draft.

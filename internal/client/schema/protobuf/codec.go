@@ -117,13 +117,13 @@ func (d *decoder) unmarshal(descriptor protoreflect.MessageDescriptor, data []by
 }
 
 // prepare bounds the work of converting a message to JSON, which prints absent fields and decodes the value of an Any.
-func (d *decoder) prepare(m protoreflect.Message) (err error) {
+func (d *decoder) prepare(message protoreflect.Message) (err error) {
 	d.depth++
 	defer func() { d.depth-- }()
 
-	fields := m.Descriptor().Fields()
+	fields := message.Descriptor().Fields()
 	for i := range fields.Len() {
-		if field := fields.Get(i); !field.HasPresence() || m.Has(field) {
+		if field := fields.Get(i); !field.HasPresence() || message.Has(field) {
 			d.names += max(len(field.Name()), len(field.JSONName()))
 			if field.Enum() != nil {
 				d.names += len(field.Enum().Values().Get(0).Name())
@@ -137,11 +137,11 @@ func (d *decoder) prepare(m protoreflect.Message) (err error) {
 		return errTooLarge()
 	}
 
-	if m.Descriptor().FullName() == "google.protobuf.Any" {
-		return d.prepareAny(m)
+	if message.Descriptor().FullName() == "google.protobuf.Any" {
+		return d.prepareAny(message)
 	}
 
-	m.Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+	message.Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case field.IsMap():
 			v.Map().Range(func(_ protoreflect.MapKey, item protoreflect.Value) bool {
@@ -181,10 +181,10 @@ func (d *decoder) prepareValue(field protoreflect.FieldDescriptor, v protoreflec
 }
 
 // prepareAny prepares the message inside an Any, whose field 1 is the type URL and whose field 2 is the value.
-func (d *decoder) prepareAny(m protoreflect.Message) error {
-	fields := m.Descriptor().Fields()
-	url, field := m.Get(fields.ByNumber(1)).String(), fields.ByNumber(2)
-	data := m.Get(field).Bytes()
+func (d *decoder) prepareAny(message protoreflect.Message) error {
+	fields := message.Descriptor().Fields()
+	url, field := message.Get(fields.ByNumber(1)).String(), fields.ByNumber(2)
+	data := message.Get(field).Bytes()
 	if len(data) == 0 && url == "" {
 		return nil
 	}
@@ -193,7 +193,7 @@ func (d *decoder) prepareAny(m protoreflect.Message) error {
 	typ, err := d.types.FindMessageByURL(url)
 	if err != nil {
 		// anyResolver will present this value as a BytesValue, so it must be encoded as one.
-		m.Set(field, protoreflect.ValueOfBytes(protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), data)))
+		message.Set(field, protoreflect.ValueOfBytes(protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), data)))
 		return nil
 	}
 
@@ -201,7 +201,7 @@ func (d *decoder) prepareAny(m protoreflect.Message) error {
 	inner, err := d.unmarshal(typ.Descriptor(), data)
 	if err == nil {
 		data, err = proto.Marshal(inner)
-		m.Set(field, protoreflect.ValueOfBytes(data))
+		message.Set(field, protoreflect.ValueOfBytes(data))
 	}
 	return err
 }

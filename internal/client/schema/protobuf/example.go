@@ -58,24 +58,24 @@ func specialExample(name protoreflect.FullName) string {
 	return ""
 }
 
-// message appends a value for m. If it returns false, the caller must discard what it has appended.
-func (g *generator) message(m protoreflect.MessageDescriptor) bool {
-	if text := specialExample(m.FullName()); text != "" {
+// message appends a value of a message type. If it returns false, the caller must discard what it has appended.
+func (g *generator) message(message protoreflect.MessageDescriptor) bool {
+	if text := specialExample(message.FullName()); text != "" {
 		g.out = append(g.out, text...)
 		return true
 	}
 
-	if g.active[m] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+m.Fields().Len()) {
+	if g.active[message] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+message.Fields().Len()) {
 		return false
 	}
 
-	g.active[m] = true
-	defer delete(g.active, m)
+	g.active[message] = true
+	defer delete(g.active, message)
 
 	chosen := map[protoreflect.OneofDescriptor]bool{}
-	brief := g.budget.Spent()-m.Fields().Len() > exampleSteps || len(g.active) > exampleDepth
+	brief := g.budget.Spent()-message.Fields().Len() > exampleSteps || len(g.active) > exampleDepth
 	g.out = append(g.out, '{')
-	for _, field := range all(m.Fields()) {
+	for _, field := range all(message.Fields()) {
 		required, oneof, start := field.Cardinality() == protoreflect.Required, realOneof(field), len(g.out)
 		switch {
 		case !required && (brief || chosen[oneof]): // left out

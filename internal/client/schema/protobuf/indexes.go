@@ -121,14 +121,14 @@ func (s *Schema) Imported() string {
 		lines = append(lines, fmt.Sprint(name, index)) // they may be re-exported
 	})
 
-	seen, open := map[protoreflect.Descriptor]bool{}, false
+	seen, openEnded := map[protoreflect.Descriptor]bool{}, false
 	for ; len(queue) > 0; queue = queue[1:] {
 		m := queue[0]
 		if seen[m] {
 			continue
 		}
 		seen[m] = true
-		open = open || m.FullName() == "google.protobuf.Any" || m.ExtensionRanges().Len() > 0
+		openEnded = openEnded || m.FullName() == "google.protobuf.Any" || m.ExtensionRanges().Len() > 0
 		for _, field := range all(m.Fields()) {
 			if m.ParentFile() != s.file {
 				lines = append(lines, signature(field))
@@ -148,7 +148,7 @@ func (s *Schema) Imported() string {
 
 	// The field signatures above do not cover the contents of an Any or an extension.
 	for _, name := range slices.Sorted(maps.Keys(s.sources)) {
-		if open && wellKnown(name) == nil { // a record can contain any imported type or extension
+		if openEnded && wellKnown(name) == nil { // a record can contain any imported type or extension
 			lines = append(lines, name, s.sources[name])
 		}
 	}

@@ -102,11 +102,11 @@ func (c nameCharger) elements(elements, references, prefix, scopes int) {
 }
 
 // scope charges for a message and everything that is nested in it.
-func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) {
-	prefix += len(m.GetName())
-	elements := len(m.Field) + len(m.Extension) + len(m.OneofDecl) + len(m.NestedType) + len(m.EnumType)
-	references := len(m.Extension) + len(m.GetOptions().GetUninterpretedOption())
-	for _, fields := range [][]*descriptorpb.FieldDescriptorProto{m.Field, m.Extension} {
+func (c nameCharger) scope(message *descriptorpb.DescriptorProto, prefix, scopes int) {
+	prefix += len(message.GetName())
+	elements := len(message.Field) + len(message.Extension) + len(message.OneofDecl) + len(message.NestedType) + len(message.EnumType)
+	references := len(message.Extension) + len(message.GetOptions().GetUninterpretedOption())
+	for _, fields := range [][]*descriptorpb.FieldDescriptorProto{message.Field, message.Extension} {
 		for _, field := range fields {
 			references += len(field.GetOptions().GetUninterpretedOption())
 			if field.TypeName != nil {
@@ -115,7 +115,7 @@ func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) 
 		}
 	}
 
-	for _, enum := range m.EnumType {
+	for _, enum := range message.EnumType {
 		elements += len(enum.Value)
 		references += len(enum.GetOptions().GetUninterpretedOption())
 		for _, value := range enum.Value {
@@ -124,7 +124,7 @@ func (c nameCharger) scope(m *descriptorpb.DescriptorProto, prefix, scopes int) 
 	}
 
 	c.elements(elements, references, prefix, scopes)
-	for _, nested := range m.NestedType {
+	for _, nested := range message.NestedType {
 		if c.budget.Err() == nil {
 			c.scope(nested, prefix, scopes+1)
 		}

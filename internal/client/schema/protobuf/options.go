@@ -277,9 +277,9 @@ func sortedMembers(parts []string) []string {
 }
 
 // rawOption returns the two sides of an option assignment as text.
-func rawOption(o *descriptorpb.UninterpretedOption) (name, value string) {
+func rawOption(raw *descriptorpb.UninterpretedOption) (name, value string) {
 	var parts []string
-	for _, part := range o.Name {
+	for _, part := range raw.Name {
 		if part.GetIsExtension() {
 			parts = append(parts, "("+part.GetNamePart()+")")
 		} else {
@@ -287,18 +287,18 @@ func rawOption(o *descriptorpb.UninterpretedOption) (name, value string) {
 		}
 	}
 
-	value = o.GetIdentifierValue()
+	value = raw.GetIdentifierValue()
 	switch {
-	case o.PositiveIntValue != nil:
-		value = fmt.Sprint(o.GetPositiveIntValue())
-	case o.NegativeIntValue != nil:
-		value = fmt.Sprint(o.GetNegativeIntValue())
-	case o.DoubleValue != nil:
-		value = float(o.GetDoubleValue(), 64)
-	case o.AggregateValue != nil:
-		value = "{ " + o.GetAggregateValue() + " }"
-	case o.IdentifierValue == nil:
-		value = quote(string(o.StringValue))
+	case raw.PositiveIntValue != nil:
+		value = fmt.Sprint(raw.GetPositiveIntValue())
+	case raw.NegativeIntValue != nil:
+		value = fmt.Sprint(raw.GetNegativeIntValue())
+	case raw.DoubleValue != nil:
+		value = float(raw.GetDoubleValue(), 64)
+	case raw.AggregateValue != nil:
+		value = "{ " + raw.GetAggregateValue() + " }"
+	case raw.IdentifierValue == nil:
+		value = quote(string(raw.StringValue))
 	}
 	return strings.Join(parts, "."), value
 }

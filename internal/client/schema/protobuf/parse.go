@@ -47,8 +47,8 @@ type Schema struct {
 type Options struct{ Lenient, SkipMapEntries bool }
 
 // Parse parses a schema whose imports are built in or in dependencies, by name. Any other import is taken to be empty.
-func Parse(text string, dependencies map[string]string, o Options) (*Schema, error) {
-	s, err := compile(text, dependencies, o)
+func Parse(text string, dependencies map[string]string, opts Options) (*Schema, error) {
+	s, err := compile(text, dependencies, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func Parse(text string, dependencies map[string]string, o Options) (*Schema, err
 	// The result is compiled from the canonical text, so that it does not depend on the form in which the schema was sent.
 	if canonical != text {
 		relaxed := s.relaxed
-		s, err = compile(canonical, dependencies, o)
+		s, err = compile(canonical, dependencies, opts)
 		if err == nil && (relaxed || s.relaxed) { // the two sets of rules do not resolve the same options
 			canonical, err = s.print(false)
 		}
@@ -85,13 +85,13 @@ func (s *Schema) Size() int {
 var errEmpty = errors.New("the schema is empty")
 
 // compile compiles text and its imports. It does not set the canonical text of the result.
-func compile(text string, dependencies map[string]string, o Options) (*Schema, error) {
+func compile(text string, dependencies map[string]string, opts Options) (*Schema, error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, errEmpty
 	}
 
 	l := loader{sources: dependencies, loaded: map[string]*imported{rootName: nil}, files: new(protoregistry.Files), symbols: symbols{}}
-	file, err := l.compile(rootName, text, o)
+	file, err := l.compile(rootName, text, opts)
 	if err != nil {
 		return nil, cleanError(err)
 	}
@@ -198,25 +198,25 @@ func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
 }
 
 // compile turns text or a serialized descriptor into a validated descriptor, and registers it.
-func (l *loader) compile(name, text string, o Options) (protoreflect.FileDescriptor, error) {
-	file, err := l.compileStandard(name, text, o)
+func (l *loader) compile(name, text string, opts Options) (protoreflect.FileDescriptor, error) {
+	file, err := l.compileStandard(name, text, opts)
 	if err == nil || l.broken || errors.Is(err, limit.ErrExceeded) {
 		return file, err
 	}
-	return l.compileRelaxed(name, text, o)
+	return l.compileRelaxed(name, text, opts)
 }
 
 // prepare names a file, and puts its messages at the indexes that its sender uses.
-func prepare(file *descriptorpb.FileDescriptorProto, name string, o Options) {
+func prepare(file *descriptorpb.FileDescriptorProto, name string, opts Options) {
 	file.Name, file.SourceCodeInfo = &name, nil
-	if o.SkipMapEntries {
+	if opts.SkipMapEntries {
 		skipEntries(file)
 	}
 	holdPositions(file, false)
 }
 
 // compileStandard compiles a file by protoc's rules.
-func (l *loader) compileStandard(name, text string, o Options) (protoreflect.FileDescriptor, error) {
+func (l *loader) compileStandard(name, text string, opts Options) (protoreflect.FileDescriptor, error) {
 	descriptor, err := l.deserialize(text)
 	if descriptor == nil && err == nil {
 		descriptor, err = l.parse(name, text)
@@ -225,7 +225,7 @@ func (l *loader) compileStandard(name, text string, o Options) (protoreflect.Fil
 		return nil, err
 	}
 
-	prepare(descriptor, name, o)
+	prepare(descriptor, name, opts)
 	file, err := protodesc.NewFile(descriptor, l.files)
 	if err != nil {
 		return nil, err

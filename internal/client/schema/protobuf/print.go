@@ -215,20 +215,20 @@ func realOneof(field protoreflect.FieldDescriptor) protoreflect.OneofDescriptor 
 }
 
 // message writes the body of a message or a group.
-func (p *printer) message(m protoreflect.MessageDescriptor) {
+func (p *printer) message(message protoreflect.MessageDescriptor) {
 	var reserved [][2]int
-	for _, r := range all(m.ReservedRanges()) {
+	for _, r := range all(message.ReservedRanges()) {
 		reserved = append(reserved, [2]int{int(r[0]), int(r[1]) - 1}) // a message's ranges exclude their end, unlike an enum's
 	}
-	p.reserved(reserved, int(protowire.MaxValidNumber), m.ReservedNames())
-	p.statements(p.options(m.Options(), m.FullName()))
+	p.reserved(reserved, int(protowire.MaxValidNumber), message.ReservedNames())
+	p.statements(p.options(message.Options(), message.FullName()))
 
-	members := append(all(m.Fields()), p.declared(m.Extensions())...)
-	explicit := p.explicitEntries(m.Messages(), groupsOf(members))
+	members := append(all(message.Fields()), p.declared(message.Extensions())...)
+	explicit := p.explicitEntries(message.Messages(), groupsOf(members))
 	var plain []protoreflect.FieldDescriptor
 	var oneofs []protoreflect.OneofDescriptor
 	seen := map[protoreflect.OneofDescriptor]bool{}
-	for _, field := range p.sorted(all(m.Fields())) {
+	for _, field := range p.sorted(all(message.Fields())) {
 		if oneof := realOneof(field); oneof == nil {
 			plain = append(plain, field)
 		} else if !seen[oneof] {
@@ -240,13 +240,13 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 	p.section(len(oneofs))
 	for _, oneof := range oneofs {
 		p.block("oneof "+string(oneof.Name()), func() {
-			p.statements(p.options(oneof.Options(), m.FullName()))
+			p.statements(p.options(oneof.Options(), message.FullName()))
 			p.fields(all(oneof.Fields()), explicit)
 		})
 	}
 
 	// The positions are sorted instead of the ranges, because a range's options are looked up by position.
-	order := make([]int, m.ExtensionRanges().Len())
+	order := make([]int, message.ExtensionRanges().Len())
 	if p.plain {
 		order = nil
 	}
@@ -254,17 +254,19 @@ func (p *printer) message(m protoreflect.MessageDescriptor) {
 		order[i] = i
 	}
 	if p.normalize {
-		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(m.ExtensionRanges().Get(a)[0], m.ExtensionRanges().Get(b)[0]) })
+		slices.SortFunc(order, func(a, b int) int {
+			return cmp.Compare(message.ExtensionRanges().Get(a)[0], message.ExtensionRanges().Get(b)[0])
+		})
 	}
 	p.section(len(order))
 	for _, i := range order {
-		r := m.ExtensionRanges().Get(i)
+		r := message.ExtensionRanges().Get(i)
 		p.write("extensions ", numberRange(int(r[0]), int(r[1])-1, int(protowire.MaxValidNumber)),
-			brackets(p.options(m.ExtensionRangeOptions(i), m.FullName())), ";\n")
+			brackets(p.options(message.ExtensionRangeOptions(i), message.FullName())), ";\n")
 	}
 
-	p.extensions(m.Extensions())
-	p.definitions(m.Messages(), m.Enums(), members)
+	p.extensions(message.Extensions())
+	p.definitions(message.Messages(), message.Enums(), members)
 }
 
 // numberRange formats an inclusive range. largest is the number that is written as "max".
@@ -394,21 +396,21 @@ func (p *printer) extensions(extensions protoreflect.ExtensionDescriptors) {
 }
 
 // enum writes the body of an enum.
-func (p *printer) enum(e protoreflect.EnumDescriptor) {
+func (p *printer) enum(enum protoreflect.EnumDescriptor) {
 	var reserved [][2]int
-	for _, r := range all(e.ReservedRanges()) {
+	for _, r := range all(enum.ReservedRanges()) {
 		reserved = append(reserved, [2]int{int(r[0]), int(r[1])})
 	}
-	p.reserved(reserved, math.MaxInt32, e.ReservedNames())
+	p.reserved(reserved, math.MaxInt32, enum.ReservedNames())
 	// The options and values start no section, so the header's line must be ended here unless a reservation has done that.
-	if len(reserved)+e.ReservedNames().Len() == 0 {
+	if len(reserved)+enum.ReservedNames().Len() == 0 {
 		p.section(1)
 	}
-	for _, o := range p.options(e.Options(), e.FullName().Parent()) {
+	for _, o := range p.options(enum.Options(), enum.FullName().Parent()) {
 		p.write("option ", o.text, ";\n")
 	}
 
-	values := all(e.Values())
+	values := all(enum.Values())
 	if p.normalize {
 		// The first value is the default, so it stays first, although Confluent moves it. Aliases keep their order too,
 		// because a number is decoded as the first of its names.
@@ -423,24 +425,24 @@ func (p *printer) enum(e protoreflect.EnumDescriptor) {
 	}
 
 	for _, value := range values {
-		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(p.options(value.Options(), e.FullName().Parent()))))
+		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(p.options(value.Options(), enum.FullName().Parent()))))
 	}
 }
 
-func (p *printer) service(s protoreflect.ServiceDescriptor) {
+func (p *printer) service(service protoreflect.ServiceDescriptor) {
 	argument := func(streaming bool, message protoreflect.MessageDescriptor) string {
 		if streaming {
-			return "(stream " + p.typeName(message, s.FullName()) + ")"
+			return "(stream " + p.typeName(message, service.FullName()) + ")"
 		}
-		return "(" + p.typeName(message, s.FullName()) + ")"
+		return "(" + p.typeName(message, service.FullName()) + ")"
 	}
-	p.block("service "+string(s.Name()), func() {
-		p.statements(p.options(s.Options(), s.FullName()))
-		p.section(s.Methods().Len())
-		for _, m := range all(s.Methods()) {
-			p.write("rpc ", string(m.Name()), " ", argument(m.IsStreamingClient(), m.Input()))
-			p.write(" returns ", argument(m.IsStreamingServer(), m.Output()))
-			if options := p.options(m.Options(), s.FullName()); len(options) > 0 {
+	p.block("service "+string(service.Name()), func() {
+		p.statements(p.options(service.Options(), service.FullName()))
+		p.section(service.Methods().Len())
+		for _, method := range all(service.Methods()) {
+			p.write("rpc ", string(method.Name()), " ", argument(method.IsStreamingClient(), method.Input()))
+			p.write(" returns ", argument(method.IsStreamingServer(), method.Output()))
+			if options := p.options(method.Options(), service.FullName()); len(options) > 0 {
 				p.write(" {")
 				p.indent++
 				p.statements(options)

@@ -33,20 +33,20 @@ type relaxedLinker struct {
 }
 
 // compileRelaxed is like compileStandard, for a file that is not valid by protoc's rules.
-func (l *loader) compileRelaxed(name, text string, o Options) (protoreflect.FileDescriptor, error) {
+func (l *loader) compileRelaxed(name, text string, opts Options) (protoreflect.FileDescriptor, error) {
 	r := relaxedLinker{loader: l, local: map[protoreflect.FullName]proto.Message{}, uses: map[protoreflect.FullName]int{}}
 	var err error
 	if r.file, err = l.deserialize(text); err != nil {
 		return nil, err
 	}
 	if r.file == nil {
-		if r.parsed, err = l.parseDialect(name, text, o.Lenient); err != nil {
+		if r.parsed, err = l.parseDialect(name, text, opts.Lenient); err != nil {
 			return nil, err
 		}
 		r.file = r.parsed.FileDescriptorProto()
 	}
 
-	prepare(r.file, name, o)
+	prepare(r.file, name, opts)
 	r.types = dynamicpb.NewTypes(l.files)
 	r.header()
 	// Each pass covers the whole file before the next begins: link needs all declared types, and checkEntries all their uses.
@@ -125,17 +125,17 @@ func checkNames[E element](r *relaxedLinker, taken map[string]bool, elements []E
 }
 
 // declare checks the names in one scope, and records its messages and enums in r.local.
-func (r *relaxedLinker) declare(scope protoreflect.FullName, m *descriptorpb.DescriptorProto) {
+func (r *relaxedLinker) declare(scope protoreflect.FullName, message *descriptorpb.DescriptorProto) {
 	types := map[string]bool{}
-	checkNames(r, types, m.NestedType)
-	checkNames(r, types, m.EnumType)
-	checkNames(r, map[string]bool{}, slices.Concat(m.Field, m.Extension))
-	checkNames(r, map[string]bool{}, m.OneofDecl)
+	checkNames(r, types, message.NestedType)
+	checkNames(r, types, message.EnumType)
+	checkNames(r, map[string]bool{}, slices.Concat(message.Field, message.Extension))
+	checkNames(r, map[string]bool{}, message.OneofDecl)
 
-	for _, nested := range m.NestedType {
+	for _, nested := range message.NestedType {
 		r.local[scope.Append(protoreflect.Name(nested.GetName()))] = nested
 	}
-	for _, enum := range m.EnumType {
+	for _, enum := range message.EnumType {
 		r.local[scope.Append(protoreflect.Name(enum.GetName()))] = enum
 		checkNames(r, map[string]bool{}, enum.Value)
 		if len(enum.Value) == 0 {
@@ -210,9 +210,9 @@ func (r *relaxedLinker) resolveMessage(at element, scope protoreflect.FullName, 
 }
 
 // link resolves the types and interprets the options in one scope, and checks that its field numbers are distinct.
-func (r *relaxedLinker) link(scope protoreflect.FullName, m *descriptorpb.DescriptorProto) {
+func (r *relaxedLinker) link(scope protoreflect.FullName, message *descriptorpb.DescriptorProto) {
 	numbers, jsonNames := map[int32]string{}, map[string]int{}
-	for _, field := range m.Field {
+	for _, field := range message.Field {
 		r.field(scope, field)
 		if other, taken := numbers[field.GetNumber()]; taken {
 			r.fail(field, "message %s: fields %s and %s have the same tag %d", scope, other, field.GetName(), field.GetNumber())
@@ -221,22 +221,22 @@ func (r *relaxedLinker) link(scope protoreflect.FullName, m *descriptorpb.Descri
 		jsonNames[field.GetJsonName()]++
 	}
 
-	for _, field := range m.Field {
+	for _, field := range message.Field {
 		if jsonNames[field.GetJsonName()] > 1 { // the values of such fields could not be told apart in JSON
 			field.JsonName = field.Name
 		}
 	}
 
-	for _, field := range m.Extension {
+	for _, field := range message.Extension {
 		r.field(scope, field)
 		r.resolveMessage(field, scope, field.Extendee)
 	}
 
-	r.interpret(scope, m.Options)
-	for _, oneof := range m.OneofDecl {
+	r.interpret(scope, message.Options)
+	for _, oneof := range message.OneofDecl {
 		r.interpret(scope, oneof.Options)
 	}
-	for _, enum := range m.EnumType {
+	for _, enum := range message.EnumType {
 		r.interpret(scope, enum.Options)
 		for _, value := range enum.Value {
 			r.interpret(scope, value.Options)
@@ -346,19 +346,19 @@ func (r *relaxedLinker) services() {
 
 // interpret sets the options that are standard or imported and have a value of the right type. The others stay as text.
 func (r *relaxedLinker) interpret(scope protoreflect.FullName, options proto.Message) {
-	m := options.ProtoReflect()
-	if !m.IsValid() || r.parsed == nil {
+	target := options.ProtoReflect()
+	if !target.IsValid() || r.parsed == nil {
 		return
 	}
 
-	pending := m.Descriptor().Fields().ByName("uninterpreted_option")
-	items := all(m.Get(pending).List())
-	m.Clear(pending)
+	pending := target.Descriptor().Fields().ByName("uninterpreted_option")
+	items := all(target.Get(pending).List())
+	target.Clear(pending)
 	for _, item := range items {
-		o := item.Message().Interface().(*descriptorpb.UninterpretedOption)
+		raw := item.Message().Interface().(*descriptorpb.UninterpretedOption)
 		// The assignment a.(b).c = v is parsed as a{[b]{c:v}} in Protobuf's text format.
 		var path []string
-		for _, part := range o.Name {
+		for _, part := range raw.Name {
 			name := part.GetNamePart()
 			if part.GetIsExtension() {
 				name = "[" + string(search(scope, name, r.isExtension)) + "]"
@@ -366,20 +366,20 @@ func (r *relaxedLinker) interpret(scope protoreflect.FullName, options proto.Mes
 			path = append(path, name)
 		}
 
-		_, value := rawOption(o)
+		_, value := rawOption(raw)
 		values := []string{value}
-		if text := string(o.StringValue); text == "true" || text == "false" { // a boolean may be in quotes
+		if text := string(raw.StringValue); text == "true" || text == "false" { // a boolean may be in quotes
 			values = append(values, text)
 		}
 
-		parsed := m.New().Interface()
+		parsed := target.New().Interface()
 		if slices.ContainsFunc(values, func(value string) bool {
 			text := strings.Join(path, "{") + ":" + value + strings.Repeat("}", len(path)-1)
 			return prototext.UnmarshalOptions{AllowPartial: true, Resolver: r.types}.Unmarshal([]byte(text), parsed) == nil
 		}) {
 			proto.Merge(options, parsed)
 		} else {
-			m.Mutable(pending).List().Append(item)
+			target.Mutable(pending).List().Append(item)
 		}
 	}
 }

@@ -83,28 +83,28 @@ func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
 }
 
 // field returns a column that reads a field from its message.
-func (r *rowReader) field(f protoreflect.FieldDescriptor, path rows.Path) (c rowColumn, err error) {
+func (r *rowReader) field(field protoreflect.FieldDescriptor, path rows.Path) (col rowColumn, err error) {
 	switch {
-	case f.IsMap():
-		c, err = r.single(f.MapValue(), append(path, f.FullName()))
-		c = r.mapOf(scalarColumn(f.MapKey()), c)
-	case f.IsList():
-		c, err = r.single(f, append(path, f.FullName()))
-		c = r.listOf(c)
+	case field.IsMap():
+		col, err = r.single(field.MapValue(), append(path, field.FullName()))
+		col = r.mapOf(scalarColumn(field.MapKey()), col)
+	case field.IsList():
+		col, err = r.single(field, append(path, field.FullName()))
+		col = r.listOf(col)
 	default:
-		c, err = r.single(f, path)
+		col, err = r.single(field, path)
 	}
 
 	// An absent field with a declared default has that value, unless it is in a oneof.
-	nullable := f.HasPresence() && (!f.HasDefault() || realOneof(f) != nil)
-	read := c.Read
-	c.Read = func(v protoreflect.Value) (column.Value, error) {
-		if nullable && !v.Message().Has(f) {
+	nullable := field.HasPresence() && (!field.HasDefault() || realOneof(field) != nil)
+	read := col.Read
+	col.Read = func(v protoreflect.Value) (column.Value, error) {
+		if nullable && !v.Message().Has(field) {
 			return column.Value{}, nil
 		}
-		return read(v.Message().Get(f))
+		return read(v.Message().Get(field))
 	}
-	return c, err
+	return col, err
 }
 
 func (r *rowReader) listOf(element rowColumn) rowColumn {
@@ -143,29 +143,29 @@ func (r *rowReader) mapOf(key, value rowColumn) rowColumn {
 }
 
 // single returns the column for one value of a field. It checks the fields of a well-known type, because any schema can use its name.
-func (r *rowReader) single(f protoreflect.FieldDescriptor, path rows.Path) (rowColumn, error) {
-	if f.Message() == nil {
-		return scalarColumn(f), nil
+func (r *rowReader) single(field protoreflect.FieldDescriptor, path rows.Path) (rowColumn, error) {
+	if field.Message() == nil {
+		return scalarColumn(field), nil
 	}
 
-	c, err := r.message(f.Message(), path)
+	col, err := r.message(field.Message(), path)
 	if err != nil {
-		return c, err
+		return col, err
 	}
 
-	switch name := f.Message().FullName(); {
-	case f.Message().ParentFile().Path() == "google/protobuf/wrappers.proto" && c.Type.Kind == column.Struct,
-		name == "google.type.Decimal" && c.Has("value string"):
-		return c.Convert(c.Type.Fields[0].Type, func(v column.Value) (column.Value, error) { return v.Items[0], nil }), nil
-	case name == "google.protobuf.Timestamp" && c.Has("seconds long", "nanos int"):
-		return c.Convert(column.Type{Kind: column.TimestampTZ}, timestampValue), nil
-	case name == "google.type.Date" && c.Has("year int", "month int", "day int"):
-		return c.Convert(column.Type{Kind: column.Date}, dateValue), nil
-	case name == "google.type.TimeOfDay" && c.Has("hours int", "minutes int", "seconds int", "nanos int"):
-		return c.Convert(column.Type{Kind: column.Long}, nanosOfDay).Time(time.Nanosecond), nil
-	case name == "confluent.type.Decimal" && c.Has("value binary", "precision long", "scale int"):
-		decimal, err := r.declaredDecimal(f)
-		return c.Convert(decimal.Type(), func(v column.Value) (column.Value, error) {
+	switch name := field.Message().FullName(); {
+	case field.Message().ParentFile().Path() == "google/protobuf/wrappers.proto" && col.Type.Kind == column.Struct,
+		name == "google.type.Decimal" && col.Has("value string"):
+		return col.Convert(col.Type.Fields[0].Type, func(v column.Value) (column.Value, error) { return v.Items[0], nil }), nil
+	case name == "google.protobuf.Timestamp" && col.Has("seconds long", "nanos int"):
+		return col.Convert(column.Type{Kind: column.TimestampTZ}, timestampValue), nil
+	case name == "google.type.Date" && col.Has("year int", "month int", "day int"):
+		return col.Convert(column.Type{Kind: column.Date}, dateValue), nil
+	case name == "google.type.TimeOfDay" && col.Has("hours int", "minutes int", "seconds int", "nanos int"):
+		return col.Convert(column.Type{Kind: column.Long}, nanosOfDay).Time(time.Nanosecond), nil
+	case name == "confluent.type.Decimal" && col.Has("value binary", "precision long", "scale int"):
+		decimal, err := r.declaredDecimal(field)
+		return col.Convert(decimal.Type(), func(v column.Value) (column.Value, error) {
 			unscaled := v.Items[0].Bytes
 			if len(unscaled) == 0 { // the default value of the message
 				unscaled = []byte{0}
@@ -173,7 +173,7 @@ func (r *rowReader) single(f protoreflect.FieldDescriptor, path rows.Path) (rowC
 			return decimal.FromBytes(unscaled, v.Items[2].Int)
 		}), err
 	}
-	return c, nil
+	return col, nil
 }
 
 // declaredDecimal returns the precision and scale in a field's confluent.field_meta option.
@@ -231,11 +231,11 @@ func nanosOfDay(v column.Value) (column.Value, error) {
 	return rows.Int(total), nil
 }
 
-func scalarColumn(f protoreflect.FieldDescriptor) rowColumn {
+func scalarColumn(field protoreflect.FieldDescriptor) rowColumn {
 	signed := func(v protoreflect.Value) (column.Value, error) { return rows.Int(v.Int()), nil }
 	unsigned := func(v protoreflect.Value) (column.Value, error) { return rows.Int(int64(v.Uint())), nil }
 	floating := func(v protoreflect.Value) (column.Value, error) { return rows.Float(v.Float()), nil }
-	switch f.Kind() {
+	switch field.Kind() {
 	case protoreflect.BoolKind:
 		return rows.Primitive(column.Boolean, func(v protoreflect.Value) (column.Value, error) { return rows.Bool(v.Bool()), nil })
 	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind:
@@ -257,7 +257,7 @@ func scalarColumn(f protoreflect.FieldDescriptor) rowColumn {
 		return rows.Primitive(column.String, func(v protoreflect.Value) (column.Value, error) { return rows.Text([]byte(v.String())) })
 	case protoreflect.EnumKind:
 		return rows.Primitive(column.String, func(v protoreflect.Value) (column.Value, error) {
-			if value := f.Enum().Values().ByNumber(v.Enum()); value != nil {
+			if value := field.Enum().Values().ByNumber(v.Enum()); value != nil {
 				return rows.Text([]byte(value.Name()))
 			}
 			return rows.Bytes(strconv.AppendInt(nil, int64(v.Enum()), 10)), nil

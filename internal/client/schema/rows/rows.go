@@ -197,26 +197,26 @@ func (b *Builder) release() {
 }
 
 // Decoder returns the decoder for a schema's root. open makes the source for a payload.
-func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, error)) (*column.Decoder, error) {
+func Decoder[S any](builder *Builder, root Column[S], open func(payload []byte) (S, error)) (*column.Decoder, error) {
 	if root.Type.Kind != column.Struct {
-		wrapper, err := Struct(b, []string{"value"}, func(int) (Column[S], error) { return root, nil }, func(s S, _ int) S { return s })
+		wrapper, err := Struct(builder, []string{"value"}, func(int) (Column[S], error) { return root, nil }, func(s S, _ int) S { return s })
 		if err != nil {
 			return nil, err
 		}
 		root = wrapper
 	}
 
-	d := &column.Decoder{Fields: root.Type.Fields, MaxMemory: math.MaxInt64}
-	expands := slices.ContainsFunc(d.Fields, hasJSON)
-	d.Decode = func(payload []byte) (column.Row, error) {
+	decoder := &column.Decoder{Fields: root.Type.Fields, MaxMemory: math.MaxInt64}
+	expands := slices.ContainsFunc(decoder.Fields, hasJSON)
+	decoder.Decode = func(payload []byte) (column.Row, error) {
 		if len(payload) > limit.RecordSize {
 			return column.Row{}, ErrRecordSize
 		}
 
 		// A row that is no larger than the previous one needs only this allocation.
-		*b = Builder{pending: b.pending, free: make([]column.Value, min(b.values, maxSpare)), memory: d.MaxMemory}
-		defer b.release()
-		if expands && b.Reserve(len(payload)*JSONExpansion) != nil {
+		*builder = Builder{pending: builder.pending, free: make([]column.Value, min(builder.values, maxSpare)), memory: decoder.MaxMemory}
+		defer builder.release()
+		if expands && builder.Reserve(len(payload)*JSONExpansion) != nil {
 			return column.Row{}, column.ErrMemory
 		}
 
@@ -225,7 +225,7 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		if err == nil {
 			row, err = root.Read(source)
 		}
-		if b.memory < 0 { // however a schema language has reported that
+		if builder.memory < 0 { // however a schema language has reported that
 			err = column.ErrMemory
 		}
 		if err != nil {
@@ -236,9 +236,9 @@ func Decoder[S any](b *Builder, root Column[S], open func(payload []byte) (S, er
 		if !row.Valid {
 			row.Items = make([]column.Value, len(root.Type.Fields))
 		}
-		return column.Row{Values: row.Items, Type: b.Type, Partial: b.Partial, Unfit: errors.Join(b.unfit...)}, nil
+		return column.Row{Values: row.Items, Type: builder.Type, Partial: builder.Partial, Unfit: errors.Join(builder.unfit...)}, nil
 	}
-	return d, nil
+	return decoder, nil
 }
 
 func hasJSON(f column.Field) bool {

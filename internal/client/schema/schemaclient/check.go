@@ -62,28 +62,28 @@ type Checker struct {
 
 // Add checks one record and updates the report. It returns an error, and does not count the record, only if the result is
 // unknown: the registry is unavailable or rejects the request, or the record's own schema cannot be parsed.
-func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
-	data := DataOf(r, c.Key)
+func (c *Checker) Add(ctx context.Context, record *kgo.Record) error {
+	data := DataOf(record, c.Key)
 	if data.Bytes == nil {
 		c.Report.Checked++
 		c.Report.Null++
 		return nil
 	}
 
-	f, err := c.Client.Unframe(ctx, data)
-	id := f.ID.String()
+	framed, err := c.Client.Unframe(ctx, data)
+	id := framed.ID.String()
 	switch {
 	case errors.Is(err, ErrNoSchemaID):
 		id = ""
 	case IsNotFound(err):
 		err = errors.New("the schema that the record was written with is not registered")
-	case err != nil && f.Schema == nil: // the schema could not be fetched or parsed
+	case err != nil && framed.Schema == nil: // the schema could not be fetched or parsed
 		return err
 	case err != nil: // invalid message index
-	case f.Schema.Type() != c.Reader.Type():
-		err = fmt.Errorf("the record was written with a schema of type %s, not %s", f.Schema.Type(), c.Reader.Type())
+	case framed.Schema.Type() != c.Reader.Type():
+		err = fmt.Errorf("the record was written with a schema of type %s, not %s", framed.Schema.Type(), c.Reader.Type())
 	default:
-		err = c.Reader.CanRead(f.Schema, f.Payload, f.Message)
+		err = c.Reader.CanRead(framed.Schema, framed.Payload, framed.Message)
 	}
 
 	c.Report.Checked++
@@ -92,7 +92,7 @@ func (c *Checker) Add(ctx context.Context, r *kgo.Record) error {
 		p := c.Report.problem(truncate(err.Error()), id)
 		p.Count++
 		if len(p.Examples) < maxExamples {
-			p.Examples = append(p.Examples, Example{Partition: r.Partition, Offset: r.Offset, Data: exampleText(data.Bytes, f)})
+			p.Examples = append(p.Examples, Example{Partition: record.Partition, Offset: record.Offset, Data: exampleText(data.Bytes, framed)})
 		}
 	}
 	return nil

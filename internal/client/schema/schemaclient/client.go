@@ -149,15 +149,15 @@ func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error)
 		return nil, err
 	}
 
-	e := cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
+	entry := cacheEntry{err: err, expires: c.now().Add(notFoundTTL)}
 	if err == nil {
-		e.schema, e.err = c.parseSource(source)
-		e.expires = c.now().Add(foundTTL)
+		entry.schema, entry.err = c.parseSource(source)
+		entry.expires = c.now().Add(foundTTL)
 	}
 
 	size := minEntryBytes
-	if e.schema != nil {
-		size += e.schema.Size()
+	if entry.schema != nil {
+		size += entry.schema.Size()
 	}
 
 	c.mu.Lock()
@@ -166,8 +166,8 @@ func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error)
 		clear(c.cache)
 		c.bytes = size
 	}
-	c.cache[key] = e
-	return e.schema, e.err
+	c.cache[key] = entry
+	return entry.schema, entry.err
 }
 
 // Parse fetches the references of d, which need not be registered, and parses it.

@@ -41,9 +41,9 @@ type Options struct {
 }
 
 // New returns a client. It does not connect.
-func New(o Options) (*Client, error) {
+func New(options Options) (*Client, error) {
 	var urls, hosts []string
-	for _, text := range o.URLs {
+	for _, text := range options.URLs {
 		u, ok := web.ParseURL(text)
 		if !ok {
 			return nil, errors.New("invalid schema registry URL: expected http[s]://host:port")
@@ -52,23 +52,23 @@ func New(o Options) (*Client, error) {
 		hosts = append(hosts, u.Hostname())
 	}
 
-	if o.Transport == nil && o.TLS != nil {
-		t := tlsTransport{o.TLS, map[string]*http.Transport{}}
+	if options.Transport == nil && options.TLS != nil {
+		t := tlsTransport{options.TLS, map[string]*http.Transport{}}
 		for _, host := range hosts {
 			t.byHost[host] = t.forHost(host)
 		}
-		o.Transport = t
+		options.Transport = t
 	}
 
 	// A negative argument only reads the memory limit.
-	transport := Limit(o.Transport, min(256<<20, debug.SetMemoryLimit(-1)/16)) // the tools list all schemas
+	transport := Limit(options.Transport, min(256<<20, debug.SetMemoryLimit(-1)/16)) // the tools list all schemas
 	opts := []sr.ClientOpt{
-		sr.URLs(urls...), sr.UserAgent(cmp.Or(o.UserAgent, "brolga")), sr.BearerToken(o.BearerToken),
-		sr.HTTPClient(&http.Client{Transport: transport, Timeout: o.Timeout}), sr.PreReq(setCacheControl),
+		sr.URLs(urls...), sr.UserAgent(cmp.Or(options.UserAgent, "brolga")), sr.BearerToken(options.BearerToken),
+		sr.HTTPClient(&http.Client{Transport: transport, Timeout: options.Timeout}), sr.PreReq(setCacheControl),
 	}
-	if o.Login != nil {
-		password, _ := o.Login.Password()
-		opts = append(opts, sr.BasicAuth(o.Login.Username(), password))
+	if options.Login != nil {
+		password, _ := options.Login.Password()
+		opts = append(opts, sr.BasicAuth(options.Login.Username(), password))
 	}
 
 	rest, err := sr.NewClient(opts...)
@@ -76,8 +76,8 @@ func New(o Options) (*Client, error) {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
 	}
 	return &Client{
-		Client: rest, now: o.Now, cache: map[cacheKey]cacheEntry{},
-		cacheBytes: cmp.Or(o.CacheBytes, maxCacheBytes), parsing: cmp.Or(o.Parsing, new(sync.Mutex)),
+		Client: rest, now: options.Now, cache: map[cacheKey]cacheEntry{},
+		cacheBytes: cmp.Or(options.CacheBytes, maxCacheBytes), parsing: cmp.Or(options.Parsing, new(sync.Mutex)),
 	}, nil
 }
 
