@@ -87,7 +87,8 @@ func MessageIndex(b []byte) (message []int, rest []byte, err error) {
 		if n <= 0 || i < 0 || i != int64(int32(i)) {
 			return nil, nil, errMessageIndex
 		}
-		message, b = append(message, int(i)), b[n:]
+		message = append(message, int(i))
+		b = b[n:]
 	}
 	return message, b, nil
 }

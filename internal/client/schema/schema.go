@@ -126,7 +126,8 @@ func (s *Schema) parse(source Source) (err error) {
 	named := map[string]string{}
 	for _, d := range source.Dependencies {
 		total += len(d.Name) + len(d.Text)
-		texts, named[d.Name] = append(texts, d.Text), d.Text
+		texts = append(texts, d.Text)
+		named[d.Name] = d.Text
 	}
 
 	switch {

@@ -190,7 +190,7 @@ func (c *checker) compare(reader, writer *node) (problems []problem) {
 			problems = c.add(problems, path+"/type", c.check(f.typ, matches[0].typ)...)
 		case len(matches) > 1:
 			problems = c.add(problems, path, problem{"AMBIGUOUS_FIELD_ALIAS", "", f.name})
-		case f.fallback == nil:
+		case f.defaultValue == nil:
 			problems = c.add(problems, path, problem{"READER_FIELD_MISSING_DEFAULT_VALUE", "", f.name})
 		}
 	}

@@ -82,8 +82,9 @@ func (in *input) scalar(typ *node) (number int64, b []byte, err error) {
 		}
 	case "int", "long", "enum":
 		number, err = in.long()
-		if err == nil && ((typ.kind == "int" && number != int64(int32(number))) ||
-			(typ.kind == "enum" && (number < 0 || number >= int64(len(typ.symbols))))) {
+		overflows := typ.kind == "int" && number != int64(int32(number))
+		noSuchSymbol := typ.kind == "enum" && (number < 0 || number >= int64(len(typ.symbols)))
+		if err == nil && (overflows || noSuchSymbol) {
 			err = fmt.Errorf("%d is out of range for %s", number, typ.label())
 		}
 	case "float":
@@ -233,7 +234,9 @@ func (d *decoder) union(n *node) error {
 	if err != nil {
 		return err
 	}
-	if (d.plain && (!d.exact || n.onlyBranch() != nil)) || branch.kind == "null" {
+
+	untagged := d.plain && (!d.exact || n.onlyBranch() != nil)
+	if untagged || branch.kind == "null" {
 		return d.value(branch)
 	}
 	d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())

@@ -228,13 +228,13 @@ func (e *encoder) record(record *node, object *jsontree.Value) error {
 	for _, f := range record.fields {
 		item := object.Get(f.name)
 		if item == nil {
-			item = f.fallback
+			item = f.defaultValue
 		}
 		if item == nil {
 			return limit.InField(f.name, errors.New("it is missing and has no default value"))
 		}
 		plain := e.plain
-		e.plain = plain && item != f.fallback // a default is always in Avro's encoding
+		e.plain = plain && item != f.defaultValue // a default is always in Avro's encoding
 		err := e.value(f.typ, item)
 		e.plain = plain
 		if err != nil {
@@ -281,16 +281,18 @@ func (e *encoder) branch(union *node, v *jsontree.Value) error {
 
 	for i, branch := range union.branches {
 		_, short := splitName(branch.label())
-		if len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short) && try(i, v.Items[0]) {
+		tagged := len(v.Keys) == 1 && (v.Keys[0] == branch.label() || v.Keys[0] == short)
+		if tagged && try(i, v.Items[0]) {
 			return nil
 		}
 	}
 
 	// Floating-point branches come last because they round.
-	for _, kinds := range [][]string{nil, {"double"}, {"float"}} {
+	for _, pass := range []string{"exact", "double", "float"} {
 		for i, branch := range union.branches {
 			rounds := branch.kind == "double" || branch.kind == "float"
-			if ((kinds == nil && !rounds) || slices.Contains(kinds, branch.kind)) && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
+			inPass := branch.kind == pass || (pass == "exact" && !rounds)
+			if inPass && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
 				return nil
 			}
 		}

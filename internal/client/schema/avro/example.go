@@ -35,7 +35,8 @@ func (g *generator) value(typ *node) bool {
 	}
 	defer g.budget.Leave()
 
-	start, brief := len(g.out), g.budget.Spent() > exampleSteps
+	start := len(g.out)
+	brief := g.budget.Spent() > exampleSteps
 	switch typ.kind {
 	case "union":
 		return g.union(typ, brief)

@@ -44,17 +44,17 @@ type node struct {
 }
 
 type field struct {
-	name     string
-	typ      *node
-	aliases  []string
-	fallback *jsontree.Value // the default value, or nil
-	source   *jsontree.Value
+	name         string
+	typ          *node
+	aliases      []string
+	defaultValue *jsontree.Value // the default value, or nil
+	source       *jsontree.Value
 }
 
 // maxNameLength bounds full names, which are repeated in every use of a type and in every error.
 const maxNameLength = 1000
 
-func primitive(name string) bool {
+func isPrimitive(name string) bool {
 	switch name {
 	case "null", "boolean", "int", "long", "float", "double", "bytes", "string":
 		return true
@@ -184,7 +184,7 @@ func (p *parser) reference(name, namespace string) (*node, error) {
 // parse returns the node for a type that appears in the given namespace.
 func (p *parser) parse(source *jsontree.Value, namespace string) (*node, error) {
 	switch {
-	case source.Is(jsontree.String) && primitive(source.Text):
+	case source.Is(jsontree.String) && isPrimitive(source.Text):
 		return &node{kind: source.Text}, nil
 	case source.Is(jsontree.String):
 		return p.reference(source.Text, namespace)
@@ -205,7 +205,7 @@ func (p *parser) parse(source *jsontree.Value, namespace string) (*node, error) 
 	switch kind := source.Get("type").Str(); {
 	case kind == "":
 		return nil, fmt.Errorf(`expected a type name in "type", found %s`, source.Get("type").Describe())
-	case primitive(kind):
+	case isPrimitive(kind):
 		return &node{kind: kind, source: source}, nil
 	case kind == "array" || kind == "map":
 		if source.Get(elementKey(kind)) == nil {
@@ -305,7 +305,7 @@ func (p *parser) fields(record *node, namespace string) error {
 		return fmt.Errorf(`the record %q has no "fields" array`, record.name)
 	}
 	for _, v := range record.source.Get("fields").Items {
-		f := &field{name: v.Get("name").Str(), fallback: v.Get("default"), source: v}
+		f := &field{name: v.Get("name").Str(), defaultValue: v.Get("default"), source: v}
 		if f.name == "" {
 			return fmt.Errorf(`a field of the record %q has no "name"`, record.name)
 		}
@@ -323,9 +323,9 @@ func (p *parser) fields(record *node, namespace string) error {
 		f.aliases = unique(f.aliases)
 
 		// Java converts a quoted default of a floating-point field to a number.
-		if kind := f.typ.kind; (kind == "float" || kind == "double") && f.fallback.Is(jsontree.String) {
-			if number, err := jsontree.Parse(f.fallback.Text); err == nil && number.Is(jsontree.Number) {
-				f.fallback = &jsontree.Value{Kind: jsontree.Number, Text: javaDouble(number.Text)}
+		if kind := f.typ.kind; (kind == "float" || kind == "double") && f.defaultValue.Is(jsontree.String) {
+			if number, err := jsontree.Parse(f.defaultValue.Text); err == nil && number.Is(jsontree.Number) {
+				f.defaultValue = &jsontree.Value{Kind: jsontree.Number, Text: javaDouble(number.Text)}
 			}
 		}
 
@@ -338,9 +338,8 @@ func (p *parser) fields(record *node, namespace string) error {
 // stringList returns the strings in an optional member of v.
 func stringList(v *jsontree.Value, key string) ([]string, error) {
 	list := v.Get(key)
-	if list != nil && (!list.Is(jsontree.Array) || slices.ContainsFunc(list.Items, func(v *jsontree.Value) bool {
-		return !v.Is(jsontree.String)
-	})) {
+	notString := func(item *jsontree.Value) bool { return !item.Is(jsontree.String) }
+	if list != nil && (!list.Is(jsontree.Array) || slices.ContainsFunc(list.Items, notString)) {
 		return nil, fmt.Errorf("%q must be an array of strings", key)
 	}
 

@@ -106,7 +106,7 @@ func javaDouble(text string) string {
 // relativeName returns the shortest name that refers to full from within a namespace.
 func relativeName(full, from string) string {
 	switch namespace, name := splitName(full); {
-	case namespace == from && !primitive(name):
+	case namespace == from && !isPrimitive(name):
 		return name
 	case namespace == "" && from != "":
 		return "." + name
@@ -208,12 +208,12 @@ func (p *printer) field(f *field, namespace string) {
 	}
 
 	switch {
-	case f.fallback == nil || p.detail == structureOnly:
-	case p.sorted && f.fallback.Is(jsontree.Number) && (f.typ.kind == "float" || f.typ.kind == "double"):
+	case f.defaultValue == nil || p.detail == structureOnly:
+	case p.sorted && f.defaultValue.Is(jsontree.Number) && (f.typ.kind == "float" || f.typ.kind == "double"):
 		p.key("default")
-		p.raw(javaDouble(f.fallback.Text))
+		p.raw(javaDouble(f.defaultValue.Text))
 	default:
-		p.value("default", f.fallback)
+		p.value("default", f.defaultValue)
 	}
 
 	if order := strings.ToLower(f.source.Get("order").Str()); order != "" && order != "ascending" {

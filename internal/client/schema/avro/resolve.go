@@ -164,10 +164,10 @@ func (r *resolver) record(reader, writer *node) error {
 				targets[matches[0]] = f.typ
 			case len(matches) > 1:
 				return limit.InField(f.name, errors.New("its name and aliases match more than one field of the record"))
-			case f.fallback == nil:
+			case f.defaultValue == nil:
 				return limit.InField(f.name, errors.New("it is missing from the record and has no default value"))
 			default:
-				if err := checkDefault(f.typ, f.fallback, true, &r.budget); err != nil {
+				if err := checkDefault(f.typ, f.defaultValue, true, &r.budget); err != nil {
 					return limit.InField(f.name, fmt.Errorf("it is missing from the record and has an invalid default value: %w", err))
 				}
 			}

@@ -22,10 +22,10 @@ func (s *Schema) mistakes(yield func(string, error) bool) {
 		names := append(strings.Split(typ.name, "."), typ.symbols...)
 		for _, f := range typ.fields {
 			names = append(names, f.name)
-			if f.fallback == nil {
+			if f.defaultValue == nil {
 				continue
 			}
-			err := checkDefault(f.typ, f.fallback, false, &budget)
+			err := checkDefault(f.typ, f.defaultValue, false, &budget)
 			if err != nil && !yield(typ.name+"."+f.name, fmt.Errorf("invalid default value for %s.%s: %w", typ.name, f.name, err)) {
 				return
 			}
@@ -38,8 +38,9 @@ func (s *Schema) mistakes(yield func(string, error) bool) {
 			}
 		}
 
-		if symbol := typ.source.Get("default"); typ.kind == "enum" && symbol.Is(jsontree.String) && !typ.hasEnumDefault() &&
-			!yield(typ.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), typ.name)) {
+		symbol := typ.source.Get("default")
+		unknownDefault := typ.kind == "enum" && symbol.Is(jsontree.String) && !typ.hasEnumDefault()
+		if unknownDefault && !yield(typ.name+".", fmt.Errorf("the default %s is not a symbol of the enum %s", symbol.Describe(), typ.name)) {
 			return
 		}
 	}
@@ -97,7 +98,7 @@ func checkDefault(typ *node, value *jsontree.Value, reading bool, budget *limit.
 		}
 	default: // a record, or a primitive that has no fields to check
 		for _, f := range typ.fields {
-			if err := checkDefault(f.typ, cmp.Or(value.Get(f.name), f.fallback), reading, budget); err != nil {
+			if err := checkDefault(f.typ, cmp.Or(value.Get(f.name), f.defaultValue), reading, budget); err != nil {
 				return limit.InField(f.name, err)
 			}
 		}

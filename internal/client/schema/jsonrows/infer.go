@@ -182,7 +182,8 @@ func (in *Inference) set(name, text []byte) error {
 		}
 	}
 
-	kind, value, err := infer(text, in.find(fields, column.Double) < 0 && in.find(fields, column.Decimal) >= 0)
+	preferDecimal := in.find(fields, column.Double) < 0 && in.find(fields, column.Decimal) >= 0
+	kind, value, err := infer(text, preferDecimal)
 	// A field that began as a string keeps its times there, so that free text and the tables of earlier builds do not split.
 	if kind == column.String && in.find(fields, column.String) != 0 {
 		kind, value = inferTime(value)

@@ -25,8 +25,13 @@ func LenientIncompatibilities(reader, writer *Schema, readerName, writerName str
 }
 
 func incompatibilities(reader, writer *Schema, readerName, writerName string, lenient bool) ([]string, error) {
-	c := checker{failed: map[comparison][]problem{}, shapes: map[*lib.Schema]*shape{}, lenient: lenient}
-	c.outlines, c.equal = map[*lib.Schema]outline{}, map[[2]*lib.Schema]bool{}
+	c := checker{
+		lenient:  lenient,
+		shapes:   map[*lib.Schema]*shape{},
+		failed:   map[comparison][]problem{},
+		outlines: map[*lib.Schema]outline{},
+		equal:    map[[2]*lib.Schema]bool{},
+	}
 
 	for i, s := range []*Schema{reader, writer} {
 		p, err := s.acquire(&c.budget)
@@ -132,12 +137,11 @@ func (c *checker) check(reader, writer *shape, types typeSet) []problem {
 
 // compare takes the two shapes apart according to their forms, until it can compare their keywords.
 func (c *checker) compare(reader, writer *shape, types typeSet) []problem {
+	equalsWriter := func(part *shape) bool { return writer.form != simple && c.budget.Spend(1) && c.unchanged(part, writer) }
 	switch {
 	case writer.form == enumeration:
 		return c.values(reader, writer, types)
-	case (reader.form == anyOf || reader.form == oneOf) && slices.ContainsFunc(reader.parts, func(part *shape) bool {
-		return writer.form != simple && c.budget.Spend(1) && c.unchanged(part, writer)
-	}):
+	case (reader.form == anyOf || reader.form == oneOf) && slices.ContainsFunc(reader.parts, equalsWriter):
 		return nil
 	case writer.form == anyOf || writer.form == oneOf:
 		return c.alternatives(reader, writer, types)
@@ -266,9 +270,13 @@ func (c *checker) alternatives(reader, writer *shape, types typeSet) []problem {
 // union checks that, for each type, one alternative of the reader accepts all values of the writer.
 func (c *checker) union(reader, writer *shape, types typeSet) []problem {
 	for t := typeSet(1); t <= types; t <<= 1 {
-		if t&types != 0 && !slices.ContainsFunc(reader.parts, func(part *shape) bool {
+		if t&types == 0 {
+			continue
+		}
+		accepted := slices.ContainsFunc(reader.parts, func(part *shape) bool {
 			return !c.budget.Spend(1) || (part.types&t != 0 && len(c.check(part, writer, t)) == 0)
-		}) {
+		})
+		if !accepted {
 			return fail("TYPE_CHANGED")
 		}
 	}
@@ -280,8 +288,11 @@ func (c *checker) conjunction(reader, writer *shape, types typeSet) (problems []
 	for _, part := range reader.parts {
 		problems = c.add(problems, "", c.check(part, writer, types)...)
 	}
+
+	// Confluent has error types of its own for two schemas that both spell out an allOf.
+	bothExplicit := reader.explicit && writer.form == allOf && writer.explicit
 	switch {
-	case len(problems) == 0 || !reader.explicit || writer.form != allOf || !writer.explicit:
+	case len(problems) == 0 || !bothExplicit:
 		return problems
 	case len(reader.parts) > len(writer.parts):
 		return fail("PRODUCT_TYPE_EXTENDED")

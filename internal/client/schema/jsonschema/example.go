@@ -113,11 +113,14 @@ func (g *generator) flatten(all []*lib.Schema, choice int) (flat []*lib.Schema, 
 	seen := map[*lib.Schema]bool{}
 	for queue := slices.Clone(all); len(queue) > 0 && g.budget.Spend(1); queue = queue[1:] {
 		if s := queue[0]; !seen[s] {
-			seen[s], flat = true, append(flat, s)
-			queue = append(append(queue, references(s)...), s.AllOf...)
+			seen[s] = true
+			flat = append(flat, s)
+			queue = append(queue, references(s)...)
+			queue = append(queue, s.AllOf...)
 			for _, alternatives := range [][]*lib.Schema{s.AnyOf, s.OneOf, schemas(s.Then, s.Else)} {
 				if len(alternatives) > 0 {
-					queue, choices = append(queue, alternatives[choice%len(alternatives)]), max(choices, len(alternatives))
+					queue = append(queue, alternatives[choice%len(alternatives)])
+					choices = max(choices, len(alternatives))
 				}
 			}
 		}
@@ -191,7 +194,8 @@ func (g *generator) candidate(all, flat []*lib.Schema, variant int) (any, bool) 
 // object builds an object for the schemas, or returns nil if a required property has no value. If brief is set, it omits optional
 // properties.
 func (g *generator) object(flat []*lib.Schema, variant int, brief bool) map[string]any {
-	names, least := map[string]bool{}, 0 // true if required
+	names := map[string]bool{} // true if required
+	least := 0
 	for _, s := range flat {
 		g.budget.Spend(len(s.Properties) + len(s.Required))
 		for name := range s.Properties {
@@ -242,7 +246,8 @@ func (g *generator) array(flat []*lib.Schema, brief bool) []any {
 	least, length, unique := 0, 1, false
 	for _, s := range flat {
 		prefix, _ := items(s)
-		length, unique = max(length, len(prefix)), unique || s.UniqueItems
+		length = max(length, len(prefix))
+		unique = unique || s.UniqueItems
 		for _, bound := range []*int{s.MinItems, s.MinContains} {
 			if bound != nil {
 				least = max(least, min(*bound, maxExampleLength))
@@ -344,7 +349,8 @@ func (g *generator) strings(flat []*lib.Schema, variant int) (candidates []any) 
 
 // exampleNumbers returns numbers near zero and near each bound.
 func exampleNumbers(flat []*lib.Schema, variant int) (candidates []any) {
-	step, anchors := big.NewRat(1, 1), []*big.Rat{new(big.Rat)}
+	step := big.NewRat(1, 1)
+	anchors := []*big.Rat{new(big.Rat)}
 	for _, s := range flat[:min(len(flat), 20)] {
 		step = cmp.Or(s.MultipleOf, step)
 		for _, bound := range []*big.Rat{s.Minimum, s.ExclusiveMinimum, s.Maximum, s.ExclusiveMaximum} {

@@ -15,17 +15,19 @@ import (
 
 // simple compares the keywords of two simple shapes, for the given types.
 func (c *checker) simple(reader, writer *shape, types typeSet) (problems []problem) {
-	if missing := types &^ reader.types; missing == fractionType && reader.types&integerType != 0 {
+	switch missing := types &^ reader.types; {
+	case missing == 0:
+	case missing == fractionType && reader.types&integerType != 0: // "number" has become "integer", which has the same keywords
 		problems = fail("TYPE_NARROWED")
-	} else if missing != 0 && len(typeNames(reader.schema)) > 1 && len(typeNames(writer.schema)) > len(typeNames(reader.schema)) {
+	case len(typeNames(reader.schema)) > 1 && len(typeNames(writer.schema)) > len(typeNames(reader.schema)):
 		return fail("SUM_TYPE_NARROWED")
-	} else if missing != 0 {
+	default:
 		return fail("TYPE_CHANGED")
 	}
 
 	read, written := reader.schema, writer.schema
 	if types&stringType != 0 {
-		problems = append(problems, counts("Length", read.MinLength, written.MinLength, read.MaxLength, written.MaxLength)...)
+		problems = append(problems, compareCounts("Length", read.MinLength, written.MinLength, read.MaxLength, written.MaxLength)...)
 		if read.Pattern != nil && written.Pattern == nil {
 			problems = append(problems, problem{"PATTERN_ADDED", "/pattern"})
 		} else if read.Pattern != nil && read.Pattern.String() != written.Pattern.String() {
@@ -33,7 +35,7 @@ func (c *checker) simple(reader, writer *shape, types typeSet) (problems []probl
 		}
 	}
 	if types&(integerType|fractionType) != 0 {
-		problems = append(problems, numbers(read, written)...)
+		problems = append(problems, compareNumbers(read, written)...)
 	}
 	if types&arrayType != 0 {
 		problems = c.add(problems, "", c.array(reader, writer)...)
@@ -44,8 +46,8 @@ func (c *checker) simple(reader, writer *shape, types typeSet) (problems []probl
 	return problems
 }
 
-// counts compares a pair of keywords such as minLength and maxLength.
-func counts(noun string, readerMin, writerMin, readerMax, writerMax *int) (problems []problem) {
+// compareCounts compares a pair of keywords such as minLength and maxLength.
+func compareCounts(noun string, readerMin, writerMin, readerMax, writerMax *int) (problems []problem) {
 	name := strings.ToUpper(noun)
 	switch {
 	case readerMin == nil:
@@ -64,8 +66,8 @@ func counts(noun string, readerMin, writerMin, readerMax, writerMax *int) (probl
 	return problems
 }
 
-// numbers compares the bounds and the multipleOf of a reader and a writer.
-func numbers(reader, writer *lib.Schema) (problems []problem) {
+// compareNumbers compares the bounds and the multipleOf of a reader and a writer.
+func compareNumbers(reader, writer *lib.Schema) (problems []problem) {
 	// sign is 1 for an upper bound. The writer's other bound on the same side can also imply the reader's.
 	bound := func(keyword, name string, sign int, read, written, other *big.Rat, otherMayEqual bool) {
 		switch {
@@ -98,9 +100,9 @@ func numbers(reader, writer *lib.Schema) (problems []problem) {
 	return problems
 }
 
-// moved describes the problems of a property or item that only one schema declares. The other schema covers it with
+// oneSided describes the problems of a property or item that only one schema declares. The other schema covers it with
 // its content model, which is open if it accepts everything and closed if it accepts nothing.
-func (c *checker) moved(noun string, added bool, model *lib.Schema, problems []problem) []problem {
+func (c *checker) oneSided(noun string, added bool, model *lib.Schema, problems []problem) []problem {
 	switch covering := c.shapeOf(model); {
 	case len(problems) == 0:
 		return nil
@@ -135,9 +137,9 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 		var found []problem
 		switch {
 		case i >= len(writer.prefix):
-			found = c.moved("ITEM", true, writer.rest, c.subschemas(reader.prefix[i], writer.rest))
+			found = c.oneSided("ITEM", true, writer.rest, c.subschemas(reader.prefix[i], writer.rest))
 		case i >= len(reader.prefix):
-			found = c.moved("ITEM", false, reader.rest, c.subschemas(reader.rest, writer.prefix[i]))
+			found = c.oneSided("ITEM", false, reader.rest, c.subschemas(reader.rest, writer.prefix[i]))
 		default:
 			found = c.subschemas(reader.prefix[i], writer.prefix[i])
 		}
@@ -156,7 +158,7 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 		problems = c.add(problems, "/items", c.subschemas(reader.rest, writer.rest)...)
 	}
 
-	problems = append(problems, counts("Items", read.MinItems, written.MinItems, read.MaxItems, written.MaxItems)...)
+	problems = append(problems, compareCounts("Items", read.MinItems, written.MinItems, read.MaxItems, written.MaxItems)...)
 	if read.UniqueItems && !written.UniqueItems {
 		problems = append(problems, problem{"UNIQUE_ITEMS_ADDED", "/uniqueItems"})
 	}
@@ -176,7 +178,7 @@ func (c *checker) array(reader, writer *shape) (problems []problem) {
 	if readerMin == nil && written.MinContains != nil {
 		readerMin = new(1) // the default of minContains
 	}
-	return append(problems, counts("Contains", readerMin, written.MinContains, read.MaxContains, written.MaxContains)...)
+	return append(problems, compareCounts("Contains", readerMin, written.MinContains, read.MaxContains, written.MaxContains)...)
 }
 
 // applicable returns the schemas that apply to a property. A pattern that cannot be evaluated might match, so a reader
@@ -247,8 +249,9 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 		found, model := c.property(reader, writer, name)
 		// Confluent lets a default stand in for a missing required property.
 		missing := required[name] && !wasRequired[name] && !hasDefault(reader.properties[name])
+		added := inReader && !inWriter
 		switch {
-		case inReader && !inWriter && c.shapeOf(model).form == everything && (len(found) > 0 || missing):
+		case added && c.shapeOf(model).form == everything && (len(found) > 0 || missing):
 			noun := "OPTIONAL_PROPERTY"
 			if required[name] && hasDefault(reader.properties[name]) {
 				noun = "REQUIRED_PROPERTY_WITH_DEFAULT"
@@ -256,33 +259,34 @@ func (c *checker) object(reader, writer *shape) (problems []problem) {
 				noun = "REQUIRED_PROPERTY"
 			}
 			found = fail(noun + "_ADDED_TO_OPEN_CONTENT_MODEL")
-		case inReader && !inWriter:
-			found = c.moved("PROPERTY", true, model, found)
+		case added:
+			found = c.oneSided("PROPERTY", true, model, found)
 			if missing {
 				found = c.add(fail("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL"), "", found...)
 			}
 		default:
 			if !inReader {
-				found = c.moved("PROPERTY", false, model, found)
+				found = c.oneSided("PROPERTY", false, model, found)
 			}
 			if missing {
-				problems = c.add(problems, "/required/"+token(name), fail("REQUIRED_ATTRIBUTE_ADDED")...)
+				problems = c.add(problems, "/required/"+pathToken(name), fail("REQUIRED_ATTRIBUTE_ADDED")...)
 			}
 		}
 
 		if len(found) > 0 {
-			problems = c.add(problems, "/properties/"+token(name), found...)
+			problems = c.add(problems, "/properties/"+pathToken(name), found...)
 		}
 	}
 
 	problems = c.add(problems, "", c.undeclared(reader, writer)...)
 	problems = c.add(problems, "/dependencies", c.dependencies(read, written)...)
 	problems = c.add(problems, "/propertyNames", c.check(c.shapeOf(read.PropertyNames), c.shapeOf(written.PropertyNames), stringType)...)
-	return append(problems, counts("Properties", read.MinProperties, written.MinProperties, read.MaxProperties, written.MaxProperties)...)
+	counts := compareCounts("Properties", read.MinProperties, written.MinProperties, read.MaxProperties, written.MaxProperties)
+	return append(problems, counts...)
 }
 
-// token returns a property name or a pattern as a token of a problem's path.
-func token(name string) string { return escape(limit.Abbreviate(name)) }
+// pathToken returns a property name or a pattern as a token of a problem's path.
+func pathToken(name string) string { return escape(limit.Abbreviate(name)) }
 
 // property checks that each of the reader's schemas for a name is implied by one of the writer's. It also returns the
 // schema that covers the name on the side that does not declare it.
@@ -305,25 +309,25 @@ func (c *checker) property(reader, writer *shape, name string) (problems []probl
 func (c *checker) undeclared(reader, writer *shape) (problems []problem) {
 	sources := sortedKeys(writer.patterns)
 	for _, source := range sortedKeys(reader.patterns) {
-		r, path := reader.patterns[source].schema, "/patternProperties/"+token(source)
+		r, path := reader.patterns[source].schema, "/patternProperties/"+pathToken(source)
 		if w, ok := writer.patterns[source]; ok {
 			problems = c.add(problems, path, c.subschemas(r, w.schema)...)
 			continue
 		}
-		problems = c.add(problems, path, c.moved("PROPERTY", true, writer.additional, c.subschemas(r, writer.additional))...)
+		problems = c.add(problems, path, c.oneSided("PROPERTY", true, writer.additional, c.subschemas(r, writer.additional))...)
 		// A name that matches the reader's new pattern may also have matched one of the writer's.
 		for i := 0; i < len(sources) && c.budget.Spend(1); i++ {
 			w := writer.patterns[sources[i]]
 			if !disjoint(reader.patterns[source].Regexp, w.Regexp) {
-				problems = c.add(problems, path, c.moved("PROPERTY", true, w.schema, c.subschemas(r, w.schema))...)
+				problems = c.add(problems, path, c.oneSided("PROPERTY", true, w.schema, c.subschemas(r, w.schema))...)
 			}
 		}
 	}
 
 	for _, source := range sources {
 		if _, ok := reader.patterns[source]; !ok {
-			found := c.moved("PROPERTY", false, reader.additional, c.subschemas(reader.additional, writer.patterns[source].schema))
-			problems = c.add(problems, "/patternProperties/"+token(source), found...)
+			found := c.oneSided("PROPERTY", false, reader.additional, c.subschemas(reader.additional, writer.patterns[source].schema))
+			problems = c.add(problems, "/patternProperties/"+pathToken(source), found...)
 		}
 	}
 
@@ -356,16 +360,16 @@ func (c *checker) dependencies(reader, writer *lib.Schema) (problems []problem) 
 		case slices.ContainsFunc(written[name], func(other string) bool { return !now[other] }):
 			kind = "DEPENDENCY_ARRAY_CHANGED"
 		}
-		problems = c.add(problems, "/"+token(name), fail(kind)...)
+		problems = c.add(problems, "/"+pathToken(name), fail(kind)...)
 	}
 
 	for _, name := range slices.Concat(sortedKeys(reader.Dependencies), sortedKeys(reader.DependentSchemas)) {
 		before := schemas(writer.Dependencies[name], writer.DependentSchemas[name])
 		for _, now := range schemas(reader.Dependencies[name], reader.DependentSchemas[name]) {
 			if len(before) > 0 {
-				problems = c.add(problems, "/"+token(name), c.check(c.shapeOf(now), c.shapeOf(before[0]), objectType)...)
+				problems = c.add(problems, "/"+pathToken(name), c.check(c.shapeOf(now), c.shapeOf(before[0]), objectType)...)
 			} else if !c.accepts(now, nil) {
-				problems = c.add(problems, "/"+token(name), fail("DEPENDENCY_SCHEMA_ADDED")...)
+				problems = c.add(problems, "/"+pathToken(name), fail("DEPENDENCY_SCHEMA_ADDED")...)
 			}
 		}
 	}

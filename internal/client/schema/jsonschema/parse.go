@@ -188,11 +188,16 @@ func (l *loader) Load(location string) (any, error) {
 	}
 
 	document := native(tree)
+	object, ok := document.(map[string]any)
+	if !ok {
+		return document, nil
+	}
+
 	// Like Confluent, treat a document with an unknown meta-schema as draft 7.
-	if object, ok := document.(map[string]any); ok && tree.Get("$schema").Is(jsontree.String) && !knownDraft(tree.Get("$schema").Text) {
+	if draft := tree.Get("$schema"); draft.Is(jsontree.String) && !knownDraft(draft.Text) {
 		delete(object, "$schema")
 	}
-	if object, ok := document.(map[string]any); ok && l.referenced != nil {
+	if l.referenced != nil {
 		repair(object, l.referenced)
 	}
 	return document, nil

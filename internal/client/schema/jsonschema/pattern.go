@@ -155,9 +155,12 @@ func sample(out []rune, re *syntax.Regexp, repeat int) []rune {
 // prefix returns the literal text with which every match of an anchored pattern starts.
 func (re *pattern) prefix() []rune {
 	t := re.tree
-	if t == nil || t.Op != syntax.OpConcat || t.Sub[0].Op != syntax.OpBeginText || t.Sub[1].Op != syntax.OpLiteral ||
-		t.Sub[1].Flags&syntax.FoldCase != 0 {
+	if t == nil || t.Op != syntax.OpConcat || t.Sub[0].Op != syntax.OpBeginText {
 		return nil
 	}
-	return t.Sub[1].Rune
+	first := t.Sub[1]
+	if first.Op != syntax.OpLiteral || first.Flags&syntax.FoldCase != 0 {
+		return nil
+	}
+	return first.Rune
 }

@@ -51,7 +51,12 @@ func segments(reference string) []string {
 // repair rewrites a document in place. See repairer.
 func repair(document map[string]any, referenced map[string]bool) {
 	draft, _ := document["$schema"].(string)
-	r := repairer{strings.Contains(draft, "draft-04"), strings.Contains(draft, "draft/20"), referenced, map[string]bool{}}
+	r := repairer{
+		draft4:     strings.Contains(draft, "draft-04"),
+		modern:     strings.Contains(draft, "draft/20"),
+		referenced: referenced,
+		ids:        map[string]bool{},
+	}
 	r.schema(document, "")
 	if draft != "" {
 		document["$schema"] = draft // annotations may have removed it from beside a $ref

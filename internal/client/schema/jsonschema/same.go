@@ -3,7 +3,6 @@ package jsonschema
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"unique"
 
 	lib "github.com/santhosh-tekuri/jsonschema/v6"
@@ -71,9 +70,10 @@ func (c *checker) outlineOf(s *lib.Schema) outline {
 // this a part of a schema that it cannot handle would block every change to the other parts.
 func (c *checker) unchanged(r, w *shape) bool {
 	// A simple shape lacks the neighboring keywords on which the meaning of these two depends.
-	if slices.ContainsFunc([]*shape{r, w}, func(s *shape) bool {
+	usesUnevaluated := func(s *shape) bool {
 		return s.form == simple && (s.schema.UnevaluatedProperties != nil || s.schema.UnevaluatedItems != nil)
-	}) {
+	}
+	if usesUnevaluated(r) || usesUnevaluated(w) {
 		return false
 	}
 	return c.same(r.schema, w.schema)

@@ -226,7 +226,7 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 	result.additional = asSchema(s.AdditionalProperties)
 	if s.AdditionalProperties == nil && s.UnevaluatedProperties != nil {
 		result.additional = s.UnevaluatedProperties
-		c.evaluated(result, s, map[*lib.Schema]bool{})
+		c.exemptEvaluated(result, s, map[*lib.Schema]bool{})
 	}
 
 	prefix, rest := items(s)
@@ -235,9 +235,10 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 		result.rest = s.UnevaluatedItems
 	}
 
-	constrained := result.types != anyType || s.UniqueItems || s.Pattern != nil ||
-		len(schemas(result.additional, result.rest, prefix, s.Contains, s.PropertyNames)) > 0 ||
-		len(result.properties)+len(result.patterns)+len(s.Required)+len(s.Dependencies)+len(s.DependentRequired)+len(s.DependentSchemas) > 0
+	hasSubschemas := len(schemas(result.additional, result.rest, prefix, s.Contains, s.PropertyNames)) > 0
+	hasProperties := len(result.properties)+len(result.patterns)+len(s.Required) > 0
+	hasDependencies := len(s.Dependencies)+len(s.DependentRequired)+len(s.DependentSchemas) > 0
+	constrained := result.types != anyType || s.UniqueItems || s.Pattern != nil || hasSubschemas || hasProperties || hasDependencies
 	for _, bound := range []*int{s.MinLength, s.MaxLength, s.MinItems, s.MaxItems, s.MinProperties, s.MaxProperties} {
 		constrained = constrained || bound != nil
 	}
@@ -250,8 +251,8 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 	return result
 }
 
-// evaluated exempts the properties that the in-place subschemas of s declare from the additional schema of result.
-func (c *checker) evaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]bool) {
+// exemptEvaluated exempts the properties that the in-place subschemas of s declare from the additional schema of result.
+func (c *checker) exemptEvaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]bool) {
 	for _, next := range inPlace(s) {
 		if !c.budget.Spend(1) || seen[next] || next == s.Not || !c.budget.Spend(len(next.Properties)+len(next.PatternProperties)) {
 			continue
@@ -269,6 +270,6 @@ func (c *checker) evaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]b
 		for re := range next.PatternProperties {
 			result.patterns[re.String()] = patternSchema{re, result.patterns[re.String()].schema}
 		}
-		c.evaluated(result, next, seen)
+		c.exemptEvaluated(result, next, seen)
 	}
 }

@@ -247,8 +247,10 @@ func (p *program) hook(schema *lib.Schema, costs map[*lib.Schema]int) {
 	}
 
 	prefix, _ := items(schema)
-	perMember, perItem, subschemas := sum(forMembers(schema)), sum(forItems(schema)), len(inPlace(schema))
-	fixed, names := sum(inPlace(schema)), len(schema.Required)
+	perMember, perItem := sum(forMembers(schema)), sum(forItems(schema))
+	subschemas := len(inPlace(schema))
+	fixed := sum(inPlace(schema))
+	names := len(schema.Required)
 	for _, list := range requiredDependencies(schema) {
 		names += 1 + len(list)
 	}
@@ -309,7 +311,7 @@ func explain(err error) error {
 		return err
 	}
 
-	failure = specific(failure)
+	failure = mostSpecific(failure)
 	if mismatch, ok := failure.ErrorKind.(*kind.Pattern); ok {
 		mismatch.Got = limit.Abbreviate(mismatch.Got)
 	}
@@ -327,9 +329,9 @@ func explain(err error) error {
 	return err
 }
 
-// specific returns the deepest cause. Among equally deep ones it prefers any to a wrong type, which usually comes from
+// mostSpecific returns the deepest cause. Among equally deep ones it prefers any to a wrong type, which usually comes from
 // an alternative that was not intended.
-func specific(failure *lib.ValidationError) *lib.ValidationError {
+func mostSpecific(failure *lib.ValidationError) *lib.ValidationError {
 	if _, names := failure.ErrorKind.(*kind.PropertyNames); names || len(failure.Causes) == 0 {
 		return failure
 	}
@@ -342,7 +344,7 @@ func specific(failure *lib.ValidationError) *lib.ValidationError {
 	}
 	causes := make([]*lib.ValidationError, len(failure.Causes))
 	for i, cause := range failure.Causes {
-		causes[i] = specific(cause)
+		causes[i] = mostSpecific(cause)
 	}
 	return slices.MinFunc(causes, func(a, b *lib.ValidationError) int {
 		return cmp.Or(len(b.InstanceLocation)-len(a.InstanceLocation), wrongType(a)-wrongType(b),

@@ -307,6 +307,9 @@ func (v *Value) find(key string) int {
 	return v.index[key] - 1
 }
 
+// maxUnindexedKeys is the number of members up to which an object is searched linearly.
+const maxUnindexedKeys = 16
+
 // Set adds or replaces a member of an object.
 func (v *Value) Set(key string, item *Value) {
 	if i := v.find(key); i >= 0 {
@@ -316,8 +319,8 @@ func (v *Value) Set(key string, item *Value) {
 
 	v.Keys, v.Items = append(v.Keys, key), append(v.Items, item)
 
-	// A small object is searched linearly. A larger one gets an index, which first has to catch up with the existing keys.
-	if v.index == nil && len(v.Keys) > 16 {
+	// A new index first has to catch up with the existing keys.
+	if v.index == nil && len(v.Keys) > maxUnindexedKeys {
 		v.index = map[string]int{}
 	}
 	for i := len(v.index); v.index != nil && i < len(v.Keys); i++ {

@@ -21,8 +21,8 @@ import (
 
 const metaImport = "confluent/meta.proto"
 
-// metaOption reports whether a full name is that of one of the options in metaImport.
-func metaOption(name string) bool {
+// isMetaOption reports whether a full name is that of one of the options in metaImport.
+func isMetaOption(name string) bool {
 	return slices.Contains([]string{
 		"confluent.file_meta", "confluent.message_meta", "confluent.field_meta", "confluent.enum_meta", "confluent.enum_value_meta",
 	}, name)
@@ -62,13 +62,14 @@ func builtIn(name string) string {
 	switch name {
 	case metaImport:
 		return `syntax = "proto3"; package confluent; import "google/protobuf/descriptor.proto";` +
-			message("Meta", "string doc", "map<string, string> params", "repeated string tags", "repeated Rule rules") +
-			message("Rule", "string name", "string doc", "string expr", "string sql") +
-			meta("File", "file") + meta("Message", "message") + meta("Field", "field") + meta("Enum", "enum") + meta("EnumValue", "enum_value")
+			messageText("Meta", "string doc", "map<string, string> params", "repeated string tags", "repeated Rule rules") +
+			messageText("Rule", "string name", "string doc", "string expr", "string sql") +
+			metaExtension("File", "file") + metaExtension("Message", "message") + metaExtension("Field", "field") +
+			metaExtension("Enum", "enum") + metaExtension("EnumValue", "enum_value")
 	case "confluent/type/decimal.proto", "confluent/types/decimal.proto": // the Python client uses the second path
-		return confluentType + message("Decimal", "bytes value", "uint32 precision", "int32 scale")
+		return confluentType + messageText("Decimal", "bytes value", "uint32 precision", "int32 scale")
 	case "confluent/type/variant.proto", "confluent/types/variant.proto":
-		return confluentType + message("Variant", "bytes metadata", "bytes value")
+		return confluentType + messageText("Variant", "bytes metadata", "bytes value")
 	}
 
 	if file, ok := strings.CutPrefix(name, "google/type/"); ok && googleType(file) != "" {
@@ -99,52 +100,52 @@ func builtInPath(typeName string) string {
 func googleType(file string) string {
 	switch file {
 	case "calendar_period.proto":
-		return enum("CalendarPeriod", "CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR")
+		return enumText("CalendarPeriod", "CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR")
 	case "color.proto":
 		return `import "google/protobuf/wrappers.proto";` +
-			message("Color", "float red", "float green", "float blue", "google.protobuf.FloatValue alpha")
+			messageText("Color", "float red", "float green", "float blue", "google.protobuf.FloatValue alpha")
 	case "date.proto":
-		return message("Date", "int32 year", "int32 month", "int32 day")
+		return messageText("Date", "int32 year", "int32 month", "int32 day")
 	case "datetime.proto":
 		return `import "google/protobuf/duration.proto"; message DateTime {` +
 			numbered("int32 year", "int32 month", "int32 day", "int32 hours", "int32 minutes", "int32 seconds", "int32 nanos") +
 			`oneof time_offset { google.protobuf.Duration utc_offset = 8; TimeZone time_zone = 9; } }` +
-			message("TimeZone", "string id", "string version")
+			messageText("TimeZone", "string id", "string version")
 	case "dayofweek.proto":
-		return enum("DayOfWeek", "DAY_OF_WEEK_UNSPECIFIED MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY")
+		return enumText("DayOfWeek", "DAY_OF_WEEK_UNSPECIFIED MONDAY TUESDAY WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY")
 	case "decimal.proto":
-		return message("Decimal", "string value")
+		return messageText("Decimal", "string value")
 	case "expr.proto":
-		return message("Expr", "string expression", "string title", "string description", "string location")
+		return messageText("Expr", "string expression", "string title", "string description", "string location")
 	case "fraction.proto":
-		return message("Fraction", "int64 numerator", "int64 denominator")
+		return messageText("Fraction", "int64 numerator", "int64 denominator")
 	case "interval.proto":
 		return `import "google/protobuf/timestamp.proto";` +
-			message("Interval", "google.protobuf.Timestamp start_time", "google.protobuf.Timestamp end_time")
+			messageText("Interval", "google.protobuf.Timestamp start_time", "google.protobuf.Timestamp end_time")
 	case "latlng.proto":
-		return message("LatLng", "double latitude", "double longitude")
+		return messageText("LatLng", "double latitude", "double longitude")
 	case "localized_text.proto":
-		return message("LocalizedText", "string text", "string language_code")
+		return messageText("LocalizedText", "string text", "string language_code")
 	case "money.proto":
-		return message("Money", "string currency_code", "int64 units", "int32 nanos")
+		return messageText("Money", "string currency_code", "int64 units", "int32 nanos")
 	case "month.proto":
-		return enum("Month", "MONTH_UNSPECIFIED JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER")
+		return enumText("Month", "MONTH_UNSPECIFIED JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER")
 	case "phone_number.proto":
-		return `message PhoneNumber {` + message("ShortCode", "string region_code", "string number") +
+		return `message PhoneNumber {` + messageText("ShortCode", "string region_code", "string number") +
 			`oneof kind { string e164_number = 1; ShortCode short_code = 2; } string extension = 3; }`
 	case "postal_address.proto":
-		return message("PostalAddress", "int32 revision", "string region_code", "string language_code", "string postal_code",
+		return messageText("PostalAddress", "int32 revision", "string region_code", "string language_code", "string postal_code",
 			"string sorting_code", "string administrative_area", "string locality", "string sublocality",
 			"repeated string address_lines", "repeated string recipients", "string organization")
 	case "quaternion.proto":
-		return message("Quaternion", "double x", "double y", "double z", "double w")
+		return messageText("Quaternion", "double x", "double y", "double z", "double w")
 	case "timeofday.proto":
-		return message("TimeOfDay", "int32 hours", "int32 minutes", "int32 seconds", "int32 nanos")
+		return messageText("TimeOfDay", "int32 hours", "int32 minutes", "int32 seconds", "int32 nanos")
 	}
 	return ""
 }
 
-func message(name string, fields ...string) string {
+func messageText(name string, fields ...string) string {
 	return "message " + name + " {" + numbered(fields...) + "}"
 }
 
@@ -157,13 +158,13 @@ func numbered(fields ...string) string {
 	return text.String()
 }
 
-// enum numbers values from 0.
-func enum(name, values string) string {
+// enumText numbers values from 0.
+func enumText(name, values string) string {
 	names := strings.Fields(values)
 	return "enum " + name + " {" + names[0] + " = 0;" + numbered(names[1:]...) + "}"
 }
 
-// meta declares one of Confluent's options, such as field_meta, under the field number 1088.
-func meta(options, element string) string {
+// metaExtension declares one of Confluent's options, such as field_meta, under the field number 1088.
+func metaExtension(options, element string) string {
 	return fmt.Sprintf("extend google.protobuf.%sOptions { Meta %s_meta = 1088; }", options, element)
 }

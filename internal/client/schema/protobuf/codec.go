@@ -87,7 +87,7 @@ func (r anyResolver) FindMessageByURL(url string) (protoreflect.MessageType, err
 // decoder converts one record within the limits.
 type decoder struct {
 	scanner
-	names int // an estimate of the bytes that field and enum names add to the JSON
+	nameBytes int // an estimate of the bytes that field and enum names add to the JSON
 }
 
 // parse builds a message within the budget.
@@ -124,16 +124,16 @@ func (d *decoder) prepare(message protoreflect.Message) (err error) {
 	fields := message.Descriptor().Fields()
 	for i := range fields.Len() {
 		if field := fields.Get(i); !field.HasPresence() || message.Has(field) {
-			d.names += max(len(field.Name()), len(field.JSONName()))
+			d.nameBytes += max(len(field.Name()), len(field.JSONName()))
 			if field.Enum() != nil {
-				d.names += len(field.Enum().Values().Get(0).Name())
+				d.nameBytes += len(field.Enum().Values().Get(0).Name())
 			}
 		}
 	}
 	if !d.budget.Spend(fields.Len() / 2) {
 		return d.budget.Err()
 	}
-	if d.names > limit.RecordSize {
+	if d.nameBytes > limit.RecordSize {
 		return errTooLarge()
 	}
 
@@ -156,7 +156,7 @@ func (d *decoder) prepare(message protoreflect.Message) (err error) {
 			err = d.prepareValue(field, v)
 		}
 		if field.IsExtension() {
-			d.names += len(field.FullName())
+			d.nameBytes += len(field.FullName())
 		}
 		if err != nil {
 			err = limit.InField(string(field.Name()), err)
@@ -172,7 +172,7 @@ func (d *decoder) prepareValue(field protoreflect.FieldDescriptor, v protoreflec
 	}
 	if field.Enum() != nil {
 		if value := field.Enum().Values().ByNumber(v.Enum()); value != nil {
-			if d.names += len(value.Name()); d.names > limit.RecordSize {
+			if d.nameBytes += len(value.Name()); d.nameBytes > limit.RecordSize {
 				return errTooLarge()
 			}
 		}

@@ -163,7 +163,8 @@ func (c *checker) oneofs(reader, writer protoreflect.MessageDescriptor) {
 		removed := slices.DeleteFunc(all(oneof.Fields()), func(field protoreflect.FieldDescriptor) bool {
 			return reader.Fields().ByNumber(field.Number()) != nil
 		})
-		if !oneof.IsSynthetic() && (len(removed) < oneof.Fields().Len() || reader.Oneofs().ByName(oneof.Name()) != nil) {
+		remains := len(removed) < oneof.Fields().Len() || reader.Oneofs().ByName(oneof.Name()) != nil
+		if remains && !oneof.IsSynthetic() {
 			for _, field := range removed {
 				c.report("ONEOF_FIELD_REMOVED", fieldPath(field))
 			}

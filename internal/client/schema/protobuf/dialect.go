@@ -79,7 +79,11 @@ func standardize(text string) string {
 		}
 
 		quoted := token[0] == '"' || token[0] == '\''
-		reserving = token != ";" && (reserving || (previous == "reserved" && (quoted || numberPattern().MatchString(token))))
+		if token == ";" {
+			reserving = false
+		} else if previous == "reserved" && (quoted || numberPattern().MatchString(token)) {
+			reserving = true
+		}
 
 		replacement := token
 		switch {
@@ -88,13 +92,15 @@ func standardize(text string) string {
 		case token == "," && reserving: // it also mixes names and numbers
 			replacement = "; reserved "
 		case token == "[" && previous == "=": // protoc has lists only inside a message value
-			replacement, closing = "{"+listMarker+":[", append(closing, "]}")
+			replacement = "{" + listMarker + ":["
+			closing = append(closing, "]}")
 		case token == "[":
 			closing = append(closing, "]")
 		case token == "]" && len(closing) > 0:
 			replacement, closing = closing[len(closing)-1], closing[:len(closing)-1]
 		case token[0] != '-' && !numberPattern().MatchString(token): // leave numbers and signs as they are
-			replacement = digitPattern().ReplaceAllString(strings.ReplaceAll(token, "-", hyphenMarker), digitMarker+"$0")
+			replacement = strings.ReplaceAll(token, "-", hyphenMarker)
+			replacement = digitPattern().ReplaceAllString(replacement, digitMarker+"$0")
 		}
 
 		out.WriteString(replacement)
@@ -114,7 +120,9 @@ func restore(m protoreflect.Message) {
 		case field.Message() != nil:
 			restore(v.Message())
 		case field.Kind() == protoreflect.StringKind && !field.IsList():
-			m.Set(field, protoreflect.ValueOfString(strings.ReplaceAll(strings.ReplaceAll(v.String(), hyphenMarker, "-"), digitMarker, "")))
+			text := strings.ReplaceAll(v.String(), hyphenMarker, "-")
+			text = strings.ReplaceAll(text, digitMarker, "")
+			m.Set(field, protoreflect.ValueOfString(text))
 		}
 	}
 

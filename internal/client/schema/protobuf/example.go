@@ -65,7 +65,8 @@ func (g *generator) message(message protoreflect.MessageDescriptor) bool {
 		return true
 	}
 
-	if g.active[message] || len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize || !g.budget.Spend(1+message.Fields().Len()) {
+	tooLarge := len(g.active) >= maxNesting-2 || len(g.out) > limit.ExampleSize
+	if g.active[message] || tooLarge || !g.budget.Spend(1+message.Fields().Len()) {
 		return false
 	}
 
@@ -76,7 +77,9 @@ func (g *generator) message(message protoreflect.MessageDescriptor) bool {
 	brief := g.budget.Spent()-message.Fields().Len() > exampleSteps || len(g.active) > exampleDepth
 	g.out = append(g.out, '{')
 	for _, field := range all(message.Fields()) {
-		required, oneof, start := field.Cardinality() == protoreflect.Required, realOneof(field), len(g.out)
+		required := field.Cardinality() == protoreflect.Required
+		oneof := realOneof(field)
+		start := len(g.out)
 		switch {
 		case !required && (brief || chosen[oneof]): // left out
 		case g.field(field):
@@ -106,9 +109,12 @@ func (g *generator) field(field protoreflect.FieldDescriptor) bool {
 		case protoreflect.BoolKind:
 			key = "false"
 		}
-		g.out, closing, field = jsontree.AppendKey(append(g.out, '{'), key), "}", field.MapValue()
+		g.out = jsontree.AppendKey(append(g.out, '{'), key)
+		closing = "}"
+		field = field.MapValue()
 	case field.IsList():
-		g.out, closing = append(g.out, '['), "]"
+		g.out = append(g.out, '[')
+		closing = "]"
 	}
 
 	switch field.Kind() {

@@ -75,10 +75,10 @@ func wordByte(c byte) bool {
 // chargeNames charges the cost of linking a file. Every element stores its full name, and a reference is looked up in
 // every enclosing scope along each of the given number of import paths.
 func chargeNames(budget *limit.Budget, file *descriptorpb.FileDescriptorProto, paths int) {
-	c := nameCharger{budget, paths}
+	c := nameCharger{budget: budget, paths: paths}
 	scopes := 2 + strings.Count(file.GetPackage(), ".")
-	c.scope(&descriptorpb.DescriptorProto{NestedType: file.MessageType, EnumType: file.EnumType, Extension: file.Extension},
-		len(file.GetPackage()), scopes)
+	top := &descriptorpb.DescriptorProto{NestedType: file.MessageType, EnumType: file.EnumType, Extension: file.Extension}
+	c.scope(top, len(file.GetPackage()), scopes)
 	c.elements(0, 1+len(file.GetOptions().GetUninterpretedOption()), len(file.GetPackage()), scopes)
 
 	for _, service := range file.Service {

@@ -56,7 +56,7 @@ func (p *printer) options(source proto.Message, scope protoreflect.FullName) []o
 
 	// Only custom options are in parentheses.
 	options = slices.DeleteFunc(options, func(o option) bool {
-		return p.plain && strings.HasPrefix(o.text, "(") && !strings.HasPrefix(strings.TrimLeft(o.text, "(."), "confluent.")
+		return p.omitExtensions && strings.HasPrefix(o.text, "(") && !strings.HasPrefix(strings.TrimLeft(o.text, "(."), "confluent.")
 	})
 	return p.sortOptions(options)
 }
@@ -81,7 +81,7 @@ func (p *printer) sortOptions(options []option) []option {
 // none, because adapt makes their names absolute.
 func (p *printer) optionName(extension protoreflect.FieldDescriptor, scope protoreflect.FullName) string {
 	name := string(extension.FullName())
-	if first, _, _ := strings.Cut(name, "."); !metaOption(name) && p.shadowed(first, scope, "", true) {
+	if first, _, _ := strings.Cut(name, "."); !isMetaOption(name) && p.shadowed(first, scope, "", true) {
 		return "." + name
 	}
 	return name
@@ -91,7 +91,7 @@ func (p *printer) optionName(extension protoreflect.FieldDescriptor, scope proto
 func (p *printer) fieldOptions(field protoreflect.FieldDescriptor) []option {
 	options := p.options(field.Options(), field.FullName().Parent())
 	if field.HasDefault() {
-		value := scalar(field, field.Default())
+		value := formatScalar(field, field.Default())
 		if named := field.DefaultEnumValue(); named != nil {
 			value = string(named.Name())
 		}
@@ -132,7 +132,7 @@ func (p *printer) values(field protoreflect.FieldDescriptor, v protoreflect.Valu
 	case field.IsMap():
 		v.Map().Range(func(key protoreflect.MapKey, value protoreflect.Value) bool {
 			texts = append(texts, enclose("{", "}", []string{
-				"key: " + scalar(field.MapKey(), key.Value()), "value: " + p.value(field.MapValue(), value),
+				"key: " + formatScalar(field.MapKey(), key.Value()), "value: " + p.value(field.MapValue(), value),
 			}))
 			return true
 		})
@@ -150,7 +150,7 @@ func (p *printer) values(field protoreflect.FieldDescriptor, v protoreflect.Valu
 // value formats a scalar, or a message in Protobuf's text format.
 func (p *printer) value(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	if field.Message() == nil {
-		return p.charge(scalar(field, v))
+		return p.charge(formatScalar(field, v))
 	}
 
 	var members []string
@@ -184,16 +184,16 @@ func bracketList(items []string) string {
 	return enclose("[", "]", items)
 }
 
-func scalar(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
+func formatScalar(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	switch field.Kind() {
 	case protoreflect.StringKind:
 		return quote(v.String())
 	case protoreflect.BytesKind:
 		return quote(string(v.Bytes()))
 	case protoreflect.FloatKind:
-		return float(v.Float(), 32)
+		return formatFloat(v.Float(), 32)
 	case protoreflect.DoubleKind:
-		return float(v.Float(), 64)
+		return formatFloat(v.Float(), 64)
 	case protoreflect.EnumKind:
 		if value := field.Enum().Values().ByNumber(v.Enum()); value != nil {
 			return string(value.Name())
@@ -202,7 +202,7 @@ func scalar(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	return v.String()
 }
 
-func float(f float64, bits int) string {
+func formatFloat(f float64, bits int) string {
 	switch {
 	case math.IsNaN(f):
 		return "nan"
@@ -294,7 +294,7 @@ func rawOption(raw *descriptorpb.UninterpretedOption) (name, value string) {
 	case raw.NegativeIntValue != nil:
 		value = fmt.Sprint(raw.GetNegativeIntValue())
 	case raw.DoubleValue != nil:
-		value = float(raw.GetDoubleValue(), 64)
+		value = formatFloat(raw.GetDoubleValue(), 64)
 	case raw.AggregateValue != nil:
 		value = "{ " + raw.GetAggregateValue() + " }"
 	case raw.IdentifierValue == nil:

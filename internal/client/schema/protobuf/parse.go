@@ -98,8 +98,13 @@ func compile(text string, dependencies map[string]string, opts Options) (*Schema
 
 	l.symbols.add(file.Messages(), file.Enums())
 	return &Schema{
-		file: file, files: l.files, types: dynamicpb.NewTypes(l.files), symbols: l.symbols, sources: dependencies, relaxed: l.relaxed,
-		steps: l.budget.Spent(),
+		file:    file,
+		files:   l.files,
+		types:   dynamicpb.NewTypes(l.files),
+		symbols: l.symbols,
+		sources: dependencies,
+		relaxed: l.relaxed,
+		steps:   l.budget.Spent(),
 	}, nil
 }
 
@@ -118,14 +123,14 @@ func cleanError(err error) error {
 // loader compiles a file and its imports. It calls protocompile's phases directly, on the calling goroutine, so that
 // it can check limits between them.
 type loader struct {
-	sources map[string]string
-	loaded  map[string]*imported // nil while a file is being compiled
-	files   *protoregistry.Files
-	budget  limit.Budget
-	symbols symbols // of the imported files
-	broken  bool    // an import has failed, which the relaxed rules cannot repair
-	relaxed bool    // a file has needed the relaxed rules
-	missing string  // an import that is neither built in nor referenced
+	sources       map[string]string
+	loaded        map[string]*imported // nil while a file is being compiled
+	files         *protoregistry.Files
+	budget        limit.Budget
+	symbols       symbols // of the imported files
+	importFailed  bool    // an import has failed, which the relaxed rules cannot repair
+	relaxed       bool    // a file has needed the relaxed rules
+	missingImport string  // an import that is neither built in nor referenced
 }
 
 // imported is an import that has been compiled.
@@ -189,7 +194,7 @@ func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
 	text, ok := l.sources[name]
 	if !ok {
 		if text = builtIn(name); text == "" {
-			l.missing = name // it often defines only options
+			l.missingImport = name // it often defines only options
 			// An empty file costs almost no steps, so this bounds the number of them.
 			l.budget.Spend(limit.Steps / limit.Dependencies / 2)
 		}
@@ -200,14 +205,14 @@ func (l *loader) find(name string) (protoreflect.FileDescriptor, error) {
 // compile turns text or a serialized descriptor into a validated descriptor, and registers it.
 func (l *loader) compile(name, text string, opts Options) (protoreflect.FileDescriptor, error) {
 	file, err := l.compileStandard(name, text, opts)
-	if err == nil || l.broken || errors.Is(err, limit.ErrExceeded) {
+	if err == nil || l.importFailed || errors.Is(err, limit.ErrExceeded) {
 		return file, err
 	}
 	return l.compileRelaxed(name, text, opts)
 }
 
-// prepare names a file, and puts its messages at the indexes that its sender uses.
-func prepare(file *descriptorpb.FileDescriptorProto, name string, opts Options) {
+// prepareFile names a file, and puts its messages at the indexes that its sender uses.
+func prepareFile(file *descriptorpb.FileDescriptorProto, name string, opts Options) {
 	file.Name, file.SourceCodeInfo = &name, nil
 	if opts.SkipMapEntries {
 		skipEntries(file)
@@ -225,7 +230,7 @@ func (l *loader) compileStandard(name, text string, opts Options) (protoreflect.
 		return nil, err
 	}
 
-	prepare(descriptor, name, opts)
+	prepareFile(descriptor, name, opts)
 	file, err := protodesc.NewFile(descriptor, l.files)
 	if err != nil {
 		return nil, err
@@ -260,10 +265,11 @@ func (l *loader) imports(file *descriptorpb.FileDescriptorProto) (linker.Files, 
 	for _, name := range file.Dependency {
 		dependency, err := l.load(name)
 		if err != nil {
-			l.broken = true
+			l.importFailed = true
 			return nil, err
 		}
-		files, paths = append(files, dependency.File), min(paths+dependency.paths, limit.Steps)
+		files = append(files, dependency.File)
+		paths = min(paths+dependency.paths, limit.Steps)
 	}
 	chargeNames(&l.budget, file, paths)
 	return files, l.budget.Err()
@@ -336,8 +342,9 @@ func adapt(tree *ast.FileNode) (entries map[ast.Node]bool, usesMeta bool) {
 			return nil
 		},
 		DoVisitFieldReferenceNode: func(reference *ast.FieldReferenceNode) error {
-			if name := strings.TrimPrefix(string(reference.Name.AsIdentifier()), "."); reference.IsExtension() && metaOption(name) {
-				usesMeta, reference.Name = true, ast.NewIdentNode("."+name, reference.Name.Start())
+			if name := strings.TrimPrefix(string(reference.Name.AsIdentifier()), "."); reference.IsExtension() && isMetaOption(name) {
+				usesMeta = true
+				reference.Name = ast.NewIdentNode("."+name, reference.Name.Start())
 			}
 			return nil
 		},

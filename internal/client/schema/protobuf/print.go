@@ -17,13 +17,13 @@ import (
 // printer writes .proto text in the layout of Confluent's registry.
 type printer struct {
 	*Schema
-	normalize bool
-	plain     bool                           // omit extensions and custom options
-	packages  map[protoreflect.FullName]bool // the packages of all files, and their parents
-	out       strings.Builder
-	indent    int
-	budget    limit.Budget
-	err       error
+	normalize      bool
+	omitExtensions bool                           // omit extensions and custom options
+	packages       map[protoreflect.FullName]bool // the packages of all files, and their parents
+	out            strings.Builder
+	indent         int
+	budget         limit.Budget
+	err            error
 }
 
 func (s *Schema) print(normalize bool) (string, error) {
@@ -31,11 +31,13 @@ func (s *Schema) print(normalize bool) (string, error) {
 }
 
 // WithoutExtensions returns the canonical text without extensions, extension ranges and custom options other than Confluent's.
-func (s *Schema) WithoutExtensions() (string, error) { return s.printWith(&printer{plain: true}) }
+func (s *Schema) WithoutExtensions() (string, error) {
+	return s.printWith(&printer{omitExtensions: true})
+}
 
 // declared returns the extensions to write. The group of an omitted one becomes a message, which preserves the message indexes.
 func (p *printer) declared(extensions protoreflect.ExtensionDescriptors) []protoreflect.FieldDescriptor {
-	if p.plain {
+	if p.omitExtensions {
 		return nil
 	}
 	return all(extensions)
@@ -232,7 +234,8 @@ func (p *printer) message(message protoreflect.MessageDescriptor) {
 		if oneof := realOneof(field); oneof == nil {
 			plain = append(plain, field)
 		} else if !seen[oneof] {
-			seen[oneof], oneofs = true, append(oneofs, oneof)
+			seen[oneof] = true
+			oneofs = append(oneofs, oneof)
 		}
 	}
 
@@ -247,7 +250,7 @@ func (p *printer) message(message protoreflect.MessageDescriptor) {
 
 	// The positions are sorted instead of the ranges, because a range's options are looked up by position.
 	order := make([]int, message.ExtensionRanges().Len())
-	if p.plain {
+	if p.omitExtensions {
 		order = nil
 	}
 	for i := range order {
@@ -367,7 +370,8 @@ func (p *printer) shadowed(name string, inner, outer protoreflect.FullName, incl
 		candidate := scope.Append(protoreflect.Name(name))
 		found, _ := p.files.FindDescriptorByName(candidate)
 		field, isField := found.(protoreflect.FieldDescriptor)
-		if p.packages[candidate] || p.symbols[candidate] != nil || (found != nil && (!isField || includeFields || field.IsExtension())) {
+		ignored := isField && !includeFields && !field.IsExtension()
+		if p.packages[candidate] || p.symbols[candidate] != nil || (found != nil && !ignored) {
 			return true
 		}
 	}
@@ -376,7 +380,7 @@ func (p *printer) shadowed(name string, inner, outer protoreflect.FullName, incl
 
 // extensions writes one extend block for each extended message.
 func (p *printer) extensions(extensions protoreflect.ExtensionDescriptors) {
-	if p.plain {
+	if p.omitExtensions {
 		return
 	}
 	var order []protoreflect.MessageDescriptor
@@ -425,7 +429,8 @@ func (p *printer) enum(enum protoreflect.EnumDescriptor) {
 	}
 
 	for _, value := range values {
-		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(p.options(value.Options(), enum.FullName().Parent()))))
+		options := p.options(value.Options(), enum.FullName().Parent())
+		p.write(fmt.Sprintf("%s = %d%s;\n", value.Name(), value.Number(), brackets(options)))
 	}
 }
 

@@ -46,7 +46,7 @@ func (l *loader) compileRelaxed(name, text string, opts Options) (protoreflect.F
 		r.file = r.parsed.FileDescriptorProto()
 	}
 
-	prepare(r.file, name, opts)
+	prepareFile(r.file, name, opts)
 	r.types = dynamicpb.NewTypes(l.files)
 	r.header()
 	// Each pass covers the whole file before the next begins: link needs all declared types, and checkEntries all their uses.
@@ -183,8 +183,8 @@ func (r *relaxedLinker) resolve(at element, scope protoreflect.FullName, name *s
 		if _, ok := at.(*descriptorpb.MethodDescriptorProto); ok {
 			kind = "method"
 		}
-		if r.missing != "" {
-			hint = fmt.Sprintf("; the import %q is not built in: add a reference with that name", limit.Abbreviate(r.missing))
+		if r.missingImport != "" {
+			hint = fmt.Sprintf("; the import %q is not built in: add a reference with that name", limit.Abbreviate(r.missingImport))
 		}
 		r.fail(at, "%s %s: unknown type %s%s", kind, scope.Append(protoreflect.Name(at.GetName())), *name, hint)
 	}
@@ -257,8 +257,9 @@ func (r *relaxedLinker) field(scope protoreflect.FullName, field *descriptorpb.F
 	case kind == protoreflect.GroupKind:
 		r.resolveMessage(field, scope, field.TypeName)
 		group := protoreflect.FullName(strings.TrimPrefix(field.GetTypeName(), "."))
-		if cmp.Or(r.file.GetSyntax(), "proto2") != "proto2" || group.Parent() != scope ||
-			strings.ToLower(string(group.Name())) != field.GetName() {
+		isProto2 := cmp.Or(r.file.GetSyntax(), "proto2") == "proto2"
+		belongsToField := group.Parent() == scope && strings.ToLower(string(group.Name())) == field.GetName()
+		if !isProto2 || !belongsToField {
 			r.fail(field, "field %s is an invalid group", field.GetName())
 		}
 	case field.Type != nil && kind != protoreflect.MessageKind && kind != protoreflect.EnumKind: // a scalar
@@ -373,10 +374,11 @@ func (r *relaxedLinker) interpret(scope protoreflect.FullName, options proto.Mes
 		}
 
 		parsed := target.New().Interface()
-		if slices.ContainsFunc(values, func(value string) bool {
+		valid := slices.ContainsFunc(values, func(value string) bool {
 			text := strings.Join(path, "{") + ":" + value + strings.Repeat("}", len(path)-1)
 			return prototext.UnmarshalOptions{AllowPartial: true, Resolver: r.types}.Unmarshal([]byte(text), parsed) == nil
-		}) {
+		})
+		if valid {
 			proto.Merge(options, parsed)
 		} else {
 			target.Mutable(pending).List().Append(item)

@@ -67,11 +67,11 @@ func (r *rowReader) message(m protoreflect.MessageDescriptor, path rows.Path) (r
 
 // readJSON converts a message to JSON text, after reserving memory for the names in it.
 func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
-	before := r.decoder.names
+	before := r.decoder.nameBytes
 	if err := r.decoder.prepare(v.Message()); err != nil {
 		return column.Value{}, cleanError(err)
 	}
-	if err := r.row.Reserve((r.decoder.names - before) * rows.JSONExpansion); err != nil {
+	if err := r.row.Reserve((r.decoder.nameBytes - before) * rows.JSONExpansion); err != nil {
 		return column.Value{}, err
 	}
 

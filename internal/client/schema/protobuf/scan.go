@@ -38,8 +38,11 @@ type scanner struct {
 	memory  int           // estimates the bytes that the scanned values need after Unmarshal
 	row     *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
 	check   bool          // declared fields must have their wire types, and integers must fit
-	unknown []string      // with check, the first 20 undeclared fields
+	unknown []string      // with check, the first maxUnknownFields undeclared fields
 }
+
+// maxUnknownFields is the number of undeclared fields that DecodeChecked lists.
+const maxUnknownFields = 20
 
 // valueCost makes a full budget last for limit.Values values.
 const valueCost = limit.Steps / limit.Values
@@ -112,7 +115,7 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 			}
 			written = nil // Unmarshal treats it as an unknown field
 		}
-		if written == nil && s.check && len(s.unknown) < 20 {
+		if written == nil && s.check && len(s.unknown) < maxUnknownFields {
 			s.unknown = append(s.unknown, fmt.Sprintf("%s.%d", limit.Abbreviate(string(writer.FullName())), number))
 		}
 		if s.row != nil && (written == nil || written.IsExtension()) {
@@ -131,7 +134,8 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 				}
 				chosen[oneof] = read
 			}
-			if present[number] && written != nil && written.Cardinality() == protoreflect.Repeated && read.Cardinality() != protoreflect.Repeated {
+			writtenAsList := written != nil && written.Cardinality() == protoreflect.Repeated
+			if present[number] && writtenAsList && read.Cardinality() != protoreflect.Repeated {
 				err = errors.New("the record has several values, but the field is not repeated")
 			}
 			present[number] = true
@@ -239,7 +243,7 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 			case protowire.Fixed64Type:
 				raw, _ = protowire.ConsumeFixed64(data)
 			}
-			if was, is := integer(written.Kind(), raw), integer(read.Kind(), raw); was != is {
+			if was, is := formatInteger(written.Kind(), raw), formatInteger(read.Kind(), raw); was != is {
 				return fmt.Errorf("the value %s would be read as %s by the type %s", was, is, describe(read))
 			}
 			if enum := read.Enum(); enum != nil && enum.IsClosed() && enum.Values().ByNumber(protoreflect.EnumNumber(raw)) == nil {
@@ -266,8 +270,8 @@ func overflows(kind protoreflect.Kind, data []byte) bool {
 	return false
 }
 
-// integer returns the number that an integer type reads from the raw bits of a value.
-func integer(kind protoreflect.Kind, raw uint64) string {
+// formatInteger returns the number that an integer type reads from the raw bits of a value.
+func formatInteger(kind protoreflect.Kind, raw uint64) string {
 	switch kind {
 	case protoreflect.BoolKind:
 		return fmt.Sprint(min(raw, 1))

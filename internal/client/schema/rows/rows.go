@@ -43,12 +43,12 @@ type Column[S any] struct {
 
 // Primitive returns a column of a kind that has neither parameters nor fields.
 func Primitive[S any](kind column.Kind, read func(S) (column.Value, error)) Column[S] {
-	return Column[S]{column.Type{Kind: kind}, read, 1}
+	return Column[S]{Type: column.Type{Kind: kind}, Read: read, width: 1}
 }
 
 // List returns a column of lists.
 func List[S any](element Column[S], read func(S) (column.Value, error)) Column[S] {
-	return Column[S]{column.ListOf(element.Type), read, element.width}
+	return Column[S]{Type: column.ListOf(element.Type), Read: read, width: element.width}
 }
 
 // Map returns a column of maps. A map is null if one of its keys does not fit.

@@ -57,12 +57,12 @@ type Client struct {
 	now func() time.Time
 
 	parsing    *sync.Mutex // held while a schema is parsed; see Options.Parsing
-	cacheBytes int         // the limit on bytes
+	cacheLimit int         // the limit on cachedBytes
 	loading    singleflight.Group
 
-	mu    sync.Mutex
-	cache map[cacheKey]cacheEntry
-	bytes int // of the entries that were added since the cache was last cleared
+	mu          sync.Mutex
+	cache       map[cacheKey]cacheEntry
+	cachedBytes int // of the entries that were added since the cache was last cleared
 }
 
 type cacheKey struct {
@@ -145,7 +145,9 @@ func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error)
 	if err == nil {
 		source, err = c.Source(ctx, d)
 	}
-	if response, ok := errors.AsType[*sr.ResponseError](err); err != nil && (!ok || response.StatusCode >= 500 || IsOutage(err)) {
+	response, responded := errors.AsType[*sr.ResponseError](err)
+	rejected := responded && response.StatusCode < http.StatusInternalServerError && !IsOutage(err)
+	if err != nil && !rejected {
 		return nil, err
 	}
 
@@ -162,9 +164,9 @@ func (c *Client) load(ctx context.Context, key cacheKey) (*schema.Schema, error)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.bytes += size; c.bytes > c.cacheBytes {
+	if c.cachedBytes += size; c.cachedBytes > c.cacheLimit {
 		clear(c.cache)
-		c.bytes = size
+		c.cachedBytes = size
 	}
 	c.cache[key] = entry
 	return entry.schema, entry.err
@@ -217,7 +219,8 @@ func (c *Client) Resolve(ctx context.Context, d Definition, allowAliases bool) (
 				return fmt.Errorf("failed to fetch reference %s (subject %s, version %d): %w", ref.Name, subject, ref.Version, err)
 			}
 			// The prefix ":.:" names the default context, which an unqualified subject is in too.
-			if !allowAliases && strings.TrimPrefix(cmp.Or(child.Subject, subject), ":.:") != strings.TrimPrefix(subject, ":.:") {
+			isAlias := strings.TrimPrefix(cmp.Or(child.Subject, subject), ":.:") != strings.TrimPrefix(subject, ":.:")
+			if isAlias && !allowAliases {
 				return ErrAlias
 			}
 

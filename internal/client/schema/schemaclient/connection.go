@@ -53,7 +53,7 @@ func New(options Options) (*Client, error) {
 	}
 
 	if options.Transport == nil && options.TLS != nil {
-		t := tlsTransport{options.TLS, map[string]*http.Transport{}}
+		t := tlsTransport{settings: options.TLS, byHost: map[string]*http.Transport{}}
 		for _, host := range hosts {
 			t.byHost[host] = t.forHost(host)
 		}
@@ -76,8 +76,11 @@ func New(options Options) (*Client, error) {
 		return nil, fmt.Errorf("failed to create the schema registry client: %w", err)
 	}
 	return &Client{
-		Client: rest, now: options.Now, cache: map[cacheKey]cacheEntry{},
-		cacheBytes: cmp.Or(options.CacheBytes, maxCacheBytes), parsing: cmp.Or(options.Parsing, new(sync.Mutex)),
+		Client:     rest,
+		now:        options.Now,
+		cache:      map[cacheKey]cacheEntry{},
+		cacheLimit: cmp.Or(options.CacheBytes, maxCacheBytes),
+		parsing:    cmp.Or(options.Parsing, new(sync.Mutex)),
 	}, nil
 }
 
