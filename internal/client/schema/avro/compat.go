@@ -20,7 +20,7 @@ func Incompatibilities(reader, writer *Schema, readerName, writerName string) ([
 	return reasons, c.budget.Err()
 }
 
-// problem is one incompatibility. Its path is a JSON pointer relative to the compared types. kind is Confluent's error type.
+// problem is one incompatibility. Its path is a JSON pointer relative to the compared types. kind is the errorType in its message.
 type problem struct{ kind, path, detail string }
 
 func (p problem) describe(reader, writer string) string {

@@ -47,7 +47,7 @@ type field struct {
 	name         string
 	typ          *node
 	aliases      []string
-	defaultValue *jsontree.Value // the default value, or nil
+	defaultValue *jsontree.Value // nil if there is none
 	source       *jsontree.Value
 }
 

@@ -179,7 +179,7 @@ func (c *checker) compare(reader, writer *shape, types typeSet) []problem {
 		return c.conditional(reader, writer, types)
 	}
 
-	// The writer is a negation, a conditional or unconstrained. Assuming that it allows everything can only add problems.
+	// A writer that is a negation or a conditional is assumed to allow everything, which can only add problems.
 	if writer.form != simple {
 		writer = c.shapeOf(nil)
 	}

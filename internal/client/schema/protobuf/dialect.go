@@ -126,11 +126,11 @@ func restore(m protoreflect.Message) {
 		}
 	}
 
-	// Unwrap a list. The descriptor has no field for one, so it is kept as an identifier, which rawOption returns verbatim.
 	if o, ok := m.Interface().(*descriptorpb.UninterpretedOption); ok {
 		if o.AggregateValue != nil {
 			o.AggregateValue = new(withoutSeparators(o.GetAggregateValue()))
 		}
+		// Unwrap a list. The descriptor has no field for one, so it is kept as an identifier, which rawOption returns verbatim.
 		if list, ok := strings.CutPrefix(o.GetAggregateValue(), listMarker); ok {
 			o.AggregateValue, o.IdentifierValue = nil, new(strings.TrimLeft(list, ": "))
 		}

@@ -18,7 +18,7 @@ import (
 type printer struct {
 	*Schema
 	normalize      bool
-	omitExtensions bool                           // omit extensions and custom options
+	omitExtensions bool                           // also omits custom options other than Confluent's
 	packages       map[protoreflect.FullName]bool // the packages of all files, and their parents
 	out            strings.Builder
 	indent         int
@@ -43,7 +43,6 @@ func (p *printer) declared(extensions protoreflect.ExtensionDescriptors) []proto
 	return all(extensions)
 }
 
-// printWith prints s with the settings of p.
 func (s *Schema) printWith(p *printer) (string, error) {
 	p.Schema, p.packages = s, map[protoreflect.FullName]bool{}
 	s.files.RangeFiles(func(file protoreflect.FileDescriptor) bool {

@@ -183,9 +183,9 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 	}
 
 	data = data[:size]
+	// ConsumeFieldValue has checked the value, so ConsumeBytes and ConsumeGroup cannot fail.
 	switch typ {
 	case protowire.BytesType:
-		// ConsumeFieldValue has checked the value, so neither of these calls can fail.
 		data, _ = protowire.ConsumeBytes(data)
 	case protowire.StartGroupType:
 		s.budget.Spend(size / 64) // each enclosing group has read these bytes to find its end

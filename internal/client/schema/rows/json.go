@@ -49,7 +49,7 @@ func JSON(text []byte) (column.Value, error) {
 			literal := text[start:decoder.InputOffset()]
 			return len(literal) > n && len(bytes.TrimLeft(literal, ",: \t\r\n")) > n
 		}
-		longNumber := token.Kind() == '0' && longerThan(maxJSONNumberBytes)                    // the kind of every number
+		longNumber := token.Kind() == '0' && longerThan(maxJSONNumberBytes)                    // '0' is the kind of every number
 		longName := container == '{' && count%2 == 1 && longerThan(maxJSONNameBytes+len(`""`)) // the count includes both names and values
 		if depth > maxJSONDepth || longNumber || longName {
 			return column.Value{}, errJSONLimits

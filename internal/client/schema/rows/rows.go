@@ -232,7 +232,7 @@ func Decoder[S any](builder *Builder, root Column[S], open func(payload []byte) 
 			return column.Row{}, err
 		}
 
-		// The root is null, and therefore so is each column.
+		// If the root is null, so is each column.
 		if !row.Valid {
 			row.Items = make([]column.Value, len(root.Type.Fields))
 		}
