@@ -40,10 +40,12 @@ func (t *translation) readVariableFiles(variables []string) error {
 		if !t.env.has(name) {
 			continue
 		}
+
 		text, err := os.ReadFile(t.env[name])
 		if err != nil {
 			return fmt.Errorf("Failed to read %s: %w", t.nameOf(name), err)
 		}
+
 		t.env[name] = strings.TrimRight(string(text), "\n")
 		delete(t.env, variable)
 		t.rename(name, variable)
@@ -65,23 +67,27 @@ func bitnamiSecurity(e Environ, p map[string]string, read func(path string) ([]b
 			b.put(clientAuth, e["KAFKA_TLS_INTER_BROKER_AUTH"])
 		}
 	}
+
 	if !secured && !logins && switchedOff(e["ALLOW_PLAINTEXT_LISTENER"]) {
 		return nil, errors.New("ALLOW_PLAINTEXT_LISTENER is off, but no listener uses TLS or SASL. Secure a listener, or set it to yes")
 	}
+
 	if secured {
 		if err := b.stores(); err != nil {
 			return nil, err
 		}
 	}
+
 	if !logins {
 		return nil, nil
 	}
 	return b.logins()
 }
 
+// bitnami derives a node's security properties from the variables of Bitnami's image.
 type bitnami struct {
 	env   Environ
-	props map[string]string
+	props map[string]string // changed in place
 	read  func(path string) ([]byte, error)
 }
 
@@ -106,19 +112,24 @@ func (b *bitnami) stores() error {
 	b.put("ssl.client.auth", b.env.or("KAFKA_TLS_CLIENT_AUTH", "required"))
 	password := b.env["KAFKA_CERTIFICATE_PASSWORD"]
 	b.put("ssl.key.password", password)
+
 	ownKeys := b.props["ssl.keystore.location"] != "" || b.props["ssl.keystore.key"] != ""
 	configured := map[string]bool{
 		"ssl.keystore": ownKeys, "ssl.truststore": b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != "",
 	}
+
 	for _, f := range bitnamiStoreFiles {
 		if (f.kind == "PEM") != strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM") {
 			continue
 		}
+
+		// The error is checked below, because a store may be optional.
 		path, value, err := b.find(f.name)
 		if f.kind == "JKS" {
 			b.put(f.store+".password", password)
-			value = []byte(path)
+			value = []byte(path) // a JKS store is configured by its path, and a PEM store by its content
 		}
+
 		switch {
 		case configured[f.store], err != nil && ownKeys && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE"):
 		case err != nil:
@@ -140,6 +151,7 @@ func (b *bitnami) find(name string) (string, []byte, error) {
 		}
 		return other, text, err
 	}
+
 	var last error
 	for _, dir := range bitnamiCerts {
 		path := filepath.Join(dir, name)
@@ -149,6 +161,7 @@ func (b *bitnami) find(name string) (string, []byte, error) {
 		}
 		last = err
 	}
+
 	return "", nil, fmt.Errorf("A listener uses TLS, but %s was not found; mount it in %s "+
 		"(%w)", name, strings.Join(bitnamiCerts, " or "), last)
 }
@@ -173,9 +186,12 @@ func (b *bitnami) logins() ([]scramUser, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env["KAFKA_INTER_BROKER_PASSWORD"]}
 	control := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env["KAFKA_CONTROLLER_PASSWORD"]}
 	interBrokerMechanism, controlMechanism := b.props["sasl.mechanism.inter.broker.protocol"], b.props["sasl.mechanism.controller.protocol"]
+
+	// The kind of a listener determines which password it needs and which users it accepts.
 	for _, listener := range saslListeners(b.props) {
 		prefix := "listener.name." + listener + "."
 		enabled := config.SplitList(cmp.Or(b.props[prefix+"sasl.enabled.mechanisms"], b.props["sasl.enabled.mechanisms"]))
@@ -195,6 +211,8 @@ func (b *bitnami) logins() ([]scramUser, error) {
 			return nil, err
 		}
 	}
+
+	// The last line drops the entries without a password, and those of mechanisms other than SCRAM.
 	var users []scramUser
 	for _, m := range config.SplitList(b.props["sasl.enabled.mechanisms"]) {
 		for _, u := range clients {
@@ -236,6 +254,7 @@ func (b *bitnami) interBroker() string {
 	return cmp.Or(b.props["inter.broker.listener.name"], b.props["security.inter.broker.protocol"])
 }
 
+// isOneOf reports whether a comma-separated list contains name, ignoring case.
 func isOneOf(name, list string) bool {
 	return slices.ContainsFunc(config.SplitList(list), func(n string) bool { return strings.EqualFold(n, name) })
 }
@@ -247,12 +266,14 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	}
 	names := split(cmp.Or(b.env["KAFKA_CLIENT_USERS"], b.env["KAFKA_CLIENT_USER"], b.env["KAFKA_BROKER_USER"]))
 	passwords := split(cmp.Or(b.env["KAFKA_CLIENT_PASSWORDS"], b.env["KAFKA_CLIENT_PASSWORD"], b.env["KAFKA_BROKER_PASSWORD"]))
+
 	if len(names) == 0 && len(passwords) > 0 {
 		names = []string{"user"}
 	}
 	if len(names) != len(passwords) {
 		return nil, fmt.Errorf("KAFKA_CLIENT_USERS lists %d users, but KAFKA_CLIENT_PASSWORDS has %d passwords", len(names), len(passwords))
 	}
+
 	users := make([]bitnamiUser, len(names))
 	for i := range names {
 		users[i] = bitnamiUser{names[i], passwords[i]}
@@ -265,10 +286,12 @@ func (b *bitnami) entries(prefix string, mechanisms []string, own bitnamiUser, u
 	if own.password != "" {
 		users = append(slices.Clone(users), own)
 	}
+
 	for _, mechanism := range mechanisms {
 		if !slices.Contains(bitnamiMechanisms, mechanism) {
 			continue // other mechanisms need an explicit JAAS entry
 		}
+
 		entry := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{}}
 		if own.password != "" {
 			entry.Options["username"], entry.Options["password"] = own.name, own.password

@@ -26,6 +26,7 @@ func ServerSettings(e Environ) (properties, logLevels map[string]string) {
 // Configuration returns the server's properties for a container with this environment, and the variable that set each
 // property, if any.
 func Configuration(environ []string) (properties, variables map[string]string, err error) {
+	// Inspecting the configuration must not change this process's environment.
 	keep := func(string, string) error { return nil }
 	c, err := newContainer(nil, Host{Stdout: io.Discard, Stderr: io.Discard, Environ: environ, Setenv: keep}, nil)
 	if err != nil {
@@ -34,12 +35,14 @@ func Configuration(environ []string) (properties, variables map[string]string, e
 	if c.kind.isClient() {
 		return nil, nil, errors.New("this container runs only the " + string(c.kind) + " and has no broker configuration")
 	}
+
 	if err := check(c.env, c.kind); err != nil {
 		return nil, nil, err
 	}
 	if err := c.readProperties(); err != nil {
 		return nil, nil, err
 	}
+
 	variables = map[string]string{}
 	for key := range c.properties {
 		v := variableOf(key)

@@ -65,6 +65,8 @@ func (w *fourLetterListener) runAccept() {
 			w.failed <- err
 			return
 		}
+
+		// A connection beyond the limit is closed, because each one that is being examined occupies goroutines.
 		select {
 		case w.silent <- struct{}{}:
 			w.running.Go(func() { w.runDispatch(c) })
@@ -77,6 +79,8 @@ func (w *fourLetterListener) runAccept() {
 // runDispatch dispatches a connection based on its first byte.
 func (w *fourLetterListener) runDispatch(c net.Conn) {
 	defer func() { <-w.silent }()
+
+	// Close waits for this function, so it interrupts the read with a deadline in the past.
 	ended := make(chan struct{})
 	defer close(ended)
 	go func() { // this goroutine exits when runDispatch returns
@@ -86,16 +90,19 @@ func (w *fourLetterListener) runDispatch(c net.Conn) {
 		case <-ended:
 		}
 	}()
+
 	c.SetReadDeadline(time.Now().Add(fourLetterTimeout))
 	first, err := peek(c)
 	if err != nil {
 		c.Close()
 		return
 	}
+
 	if first >= 'a' && first <= 'z' {
 		w.serveCommand(c)
 		return
 	}
+
 	c.SetReadDeadline(time.Time{})
 	select {
 	case w.accepted <- c:
@@ -111,6 +118,7 @@ func (w *fourLetterListener) serveCommand(c net.Conn) {
 	if _, err := io.ReadFull(c, word[:]); err != nil {
 		return
 	}
+
 	c.SetWriteDeadline(time.Now().Add(fourLetterTimeout))
 	_, _ = io.WriteString(c, w.respond(string(word[:]))) // the client may have disconnected
 	if tcp, ok := c.(*net.TCPConn); ok && tcp.CloseWrite() == nil {
@@ -130,9 +138,11 @@ func peek(c net.Conn) (byte, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var first [1]byte
 	var n int
 	var failed error
+	// If the callback returns false, Read waits until the socket is readable and calls it again.
 	err = raw.Read(func(fd uintptr) bool {
 		n, _, failed = unix.Recvfrom(int(fd), first[:], unix.MSG_PEEK)
 		return failed != unix.EAGAIN && failed != unix.EINTR

@@ -33,7 +33,7 @@ func (k fourLetterHandler) respond(word string) string {
 	return word + " is not executed because it is not in the whitelist.\n"
 }
 
-// mode returns ZooKeeper's name for the controller's state.
+// mode returns ZooKeeper's name for the controller's state, or false if the request fails or no controller is active.
 func (k fourLetterHandler) mode() (string, bool) {
 	var resp wire.DescribeClusterResponse
 	err := k.roundTrip(k.address, describeControllers(), describeControllersVersion, &resp)
@@ -65,6 +65,7 @@ func newFourLetterHandler(p map[string]string) fourLetterHandler {
 	self, _ := strconv.Atoi(p["node.id"]) // written by zooKeeperProperties
 	_, port, _ := strings.Cut(p["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
+
 	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: newRoundTrip(),
 		voters: 1 + strings.Count(p["controller.quorum.voters"], ",")}
 }

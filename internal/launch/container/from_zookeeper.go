@@ -32,15 +32,18 @@ var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCom
 func (t *translation) fromZooKeeper(o containerHost) {
 	detected := len(t.env.matching(zooKeeperVariables)) > 0
 	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
+	// Unless its name has already selected ZooKeeper, a container with any sign of another kind is left alone.
 	if t.named != ZooKeeperReplacement && (t.kind() != Single || configuresBroker(t.env) || len(otherBroker) > 0) {
 		return
 	}
+
 	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {
 		detected = slices.ContainsFunc(o.names(), likeZooKeeper().MatchString)
 	}
 	if !detected {
 		return
 	}
+
 	if servers := t.env["ZOO_SERVERS"]; servers != "" {
 		t.set("ZOOKEEPER_SERVERS", zooServers(servers), "ZOO_SERVERS")
 	}
@@ -63,17 +66,20 @@ func zooServers(list string) string {
 		id      int
 		address string
 	}
+
 	var all []server
 	for i, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ' ' || r == ',' }) {
 		s := server{i + 1, entry}
 		if m := zooServer().FindStringSubmatch(entry); m != nil {
 			s.address = m[2]
+			// An entry normally has its ID in one of the two places. Without an ID, its position counts.
 			if id, err := strconv.Atoi(m[1] + m[3]); err == nil {
 				s.id = id
 			}
 		}
 		all = append(all, s)
 	}
+
 	slices.SortStableFunc(all, func(a, b server) int { return a.id - b.id })
 	text := make([]string, len(all))
 	for i, s := range all {
@@ -92,12 +98,15 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 	if err != nil {
 		return nil, err
 	}
+
 	for key := range p {
 		if strings.HasPrefix(key, "server.") {
 			return nil, fmt.Errorf("Unsupported key %s in %s: to run several servers, start one container for each and set "+
 				"ZOOKEEPER_SERVERS", key, args[0])
 		}
 	}
+
+	// The environment is meant for the broker, so the controller gets just a few of its variables.
 	env := ParseEnviron(h.Environ)
 	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, arguments: args, translation: &translation{}, env: Environ{
 		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: env[clusterIDVariable],
@@ -109,6 +118,7 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 	if dir := p["dataDir"]; dir != "" {
 		c.zooKeeperDir = filepath.Join(dir, "brolga")
 	}
+
 	c.hostname, err = os.Hostname()
 	return c, err
 }

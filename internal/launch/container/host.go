@@ -27,10 +27,10 @@ const (
 	engineSocket = "/var/run/docker.sock"
 )
 
-// dockerHost implements outside for a real container.
+// dockerHost implements containerHost for a real container.
 type dockerHost struct{ hostname, resolvConf, socket string }
 
-// address returns the first address of the host name, like `hostname -i`.
+// address returns the first address of the host name, like `hostname -i`, or the host name itself if the lookup fails.
 func (a dockerHost) address() string {
 	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
 	defer cancel()
@@ -49,11 +49,13 @@ func (a dockerHost) names() []string {
 	if err != nil || err2 != nil || !ip.Is4() || !strings.Contains(string(conf), "nameserver "+engineDNS) {
 		return names
 	}
+
 	conn, err := net.DialTimeout("udp", net.JoinHostPort(engineDNS, "53"), dnsTimeout)
 	if err != nil {
 		return names
 	}
 	defer conn.Close()
+
 	full, err := lookupPTR(conn, ip)
 	if err != nil {
 		return names
@@ -82,6 +84,7 @@ func lookupPTR(conn net.Conn, ip netip.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	question := dnsmessage.Message{
 		Header:    dnsmessage.Header{ID: 1, RecursionDesired: true},
 		Questions: []dnsmessage.Question{{Name: name, Type: dnsmessage.TypePTR, Class: dnsmessage.ClassINET}},
@@ -90,6 +93,7 @@ func lookupPTR(conn net.Conn, ip netip.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	response := make([]byte, 1<<10)
 	err = conn.SetDeadline(time.Now().Add(dnsTimeout))
 	if err == nil {
@@ -98,6 +102,7 @@ func lookupPTR(conn net.Conn, ip netip.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	n, err := conn.Read(response)
 	if err != nil {
 		return "", err
@@ -131,23 +136,26 @@ func (a dockerHost) evaluate(command string) (string, error) {
 	return string(out), err
 }
 
-// published queries Docker for the host port that a container port is published on. It returns "" if the Docker socket
-// is not mounted.
+// published queries Docker for the host port that a container port is published on. It returns "" if the Docker socket is not mounted or
+// the port is not published.
 func (a dockerHost) published(port string) (string, error) {
 	if _, err := os.Stat(a.socket); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
+
 	client := http.Client{Timeout: engineTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", a.socket)
 		},
 	}}
+	// Docker's default host name for a container is the start of its ID.
 	resp, err := client.Get("http://engine/containers/" + a.hostname + "/json")
 	if err != nil {
-		return "", fmt.Errorf("failed to query the Docker engine: %w", errors.Unwrap(err))
+		return "", fmt.Errorf("failed to query the Docker engine: %w", errors.Unwrap(err)) // unwrapping removes the made-up URL
 	}
 	defer resp.Body.Close()
+
 	var container struct {
 		NetworkSettings struct {
 			Ports map[string][]struct{ HostPort string }
@@ -157,6 +165,7 @@ func (a dockerHost) published(port string) (string, error) {
 	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, limit)).Decode(&container); err != nil {
 		return "", fmt.Errorf("failed to decode the Docker engine's response: %w", err)
 	}
+
 	if at := container.NetworkSettings.Ports[port+"/tcp"]; len(at) > 0 {
 		return at[0].HostPort, nil
 	}

@@ -18,25 +18,31 @@ var hostAndPort = []string{
 // any host name, the container's address is advertised, because it is reachable from both the container network and the
 // host.
 func (t *translation) fromHostAndPort(o containerHost) error {
+	// These variables are removed even if they go unused, or they would become properties.
 	defer func() {
 		for _, name := range hostAndPort {
 			delete(t.env, name)
 		}
 	}()
+
+	// source is the variable that error messages name as the origin of the listeners.
 	source := ""
 	for _, name := range hostAndPort {
 		if source == "" && t.env.has(name) {
 			source = name
 		}
 	}
+
 	kind := t.kind()
 	if source != "" || t.defaults || (kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS")) {
 		t.fromSample()
 	}
+
 	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || (kind == KRaft && !isBroker(t.env)) ||
 		(source == "" && kind != ZooKeeperBroker && !t.defaults) || (t.env.has("KAFKA_LISTENERS") && source == "") {
 		return nil
 	}
+
 	port, err := t.portOf("KAFKA_PORT")
 	if err != nil {
 		return err
@@ -51,10 +57,12 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 	if advertised == "" {
 		advertised = t.published(o, port)
 	}
+
 	host := t.env.or("KAFKA_ADVERTISED_HOST_NAME", t.env.or("KAFKA_ADVERTISED_HOST", t.env.or("KAFKA_HOST_NAME", t.env["KAFKA_HOST"])))
 	if host == "" {
 		host = o.address()
 	}
+
 	outer := t.env.or("KAFKA_ADVERTISED_PROTOCOL_NAME", "PLAINTEXT")
 	if inner := t.env.or("KAFKA_PROTOCOL_NAME", outer); inner != outer { // one listener for outside clients, one for the network
 		t.set("KAFKA_LISTENERS", fmt.Sprintf("%s://:%s,%s://:%s", outer, advertised, inner, port), source)
@@ -63,7 +71,9 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 		t.set("KAFKA_INTER_BROKER_LISTENER_NAME", inner, "KAFKA_PROTOCOL_NAME")
 		return nil
 	}
+
 	listeners := outer + "://:" + port
+	// Any other name is advertised, but not bound.
 	if bind := t.env["KAFKA_HOST_NAME"]; bind == "localhost" || net.ParseIP(bind) != nil {
 		listeners = outer + "://" + net.JoinHostPort(bind, port)
 	}

@@ -25,9 +25,12 @@ func (c *container) findJAAS(p map[string]string) error {
 	if mounted != nil && (c.translation.bitnami || option == "") {
 		option = "-Djava.security.auth.login.config=" + mounted[0]
 	}
+
+	// An empty option is contained in any value, so nothing is added if no file was found.
 	if saslListeners(p) == nil || strings.Contains(c.env["KAFKA_OPTS"], option) {
 		return nil
 	}
+
 	c.env["KAFKA_OPTS"] += " " + option
 	return c.Setenv("KAFKA_OPTS", c.env["KAFKA_OPTS"])
 }
@@ -46,6 +49,7 @@ func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, er
 			if p[key] != "" {
 				continue
 			}
+
 			entry, err := file.Server(listener, mechanism)
 			if err != nil {
 				return err
@@ -79,11 +83,12 @@ func protocolsOf(p map[string]string) []listenerProtocol {
 		name, protocol, _ := strings.Cut(pair, ":")
 		protocols[strings.ToLower(strings.TrimSpace(name))] = strings.TrimSpace(protocol)
 	}
+
 	var all []listenerProtocol
 	for _, key := range []string{"listeners", "advertised.listeners", "controller.listener.names"} {
 		for _, l := range config.SplitList(p[key]) {
 			name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(l)), "://")
-			protocol := cmp.Or(protocols[name], name)
+			protocol := cmp.Or(protocols[name], name) // a listener without an entry is named after its protocol
 			if l := (listenerProtocol{name, strings.ToUpper(protocol)}); !slices.Contains(all, l) {
 				all = append(all, l)
 			}

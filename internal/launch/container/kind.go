@@ -51,6 +51,8 @@ func KindOf(e Environ) Kind {
 	ui, unreadable := e.kafkaUI()
 	client := len(e.matching(nodeVariables)) == 0
 	console := client && e["KAFKA_CONSOLE_LISTENER"] != "none"
+
+	// The first case that matches wins, which is why some kinds appear more than once.
 	switch {
 	case e.has("KAFKA_PROCESS_ROLES"):
 		return KRaft
@@ -94,11 +96,13 @@ var serviceNames = []struct {
 // kindByName returns the kind that a container's name selects if a shared env_file gives it the variables of several, or else "".
 // The last matching word counts, because the name of a project may precede it.
 func kindByName(e Environ, o containerHost) (kind Kind) {
+	// The names may take DNS lookups, so they are fetched on first use.
 	names, longest := sync.OnceValue(o.names), 0
 	for _, s := range serviceNames {
 		if len(e.matching(s.variables)) == 0 {
 			continue
 		}
+
 		upToWord := regexp.MustCompile(`^(.*[-_ ])?(` + s.name + `)\d*($|[-_. ])`)
 		if n := len(upToWord.FindString(strings.Join(names(), " "))); n > longest {
 			kind, longest = s.kind, n

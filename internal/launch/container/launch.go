@@ -23,6 +23,7 @@ func (c *container) launch() error {
 	if err := c.checkServices(); err != nil {
 		return err
 	}
+
 	if c.kind == RegistryOnly {
 		return c.launchRegistry()
 	}
@@ -45,6 +46,7 @@ func (c *container) launch() error {
 			return err
 		}
 	}
+
 	topics, err := parseTopics(c.env)
 	if err != nil {
 		return c.translation.withUserNames(err)
@@ -54,7 +56,7 @@ func (c *container) launch() error {
 	}
 
 	s := Options{Signals: c.signals}
-	s.Levels, _ = levels(c.env)
+	s.Levels, _ = levels(c.env) // configure reports invalid entries
 	ending := make(chan struct{})
 	defer close(ending)
 	s.Started = func() {
@@ -64,6 +66,7 @@ func (c *container) launch() error {
 		}
 	}
 	if c.kind == ZooKeeperReplacement {
+		// The listener is found by the text of its port, which zooKeeperProperties has written without leading zeros.
 		s.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
 
@@ -86,6 +89,7 @@ func (c *container) ready() string {
 		advertised = c.properties["listeners"]
 	}
 	advertised = strings.ReplaceAll(advertised, "://:", "://"+c.hostname+":") // the server substitutes the host name in the same way
+
 	switch {
 	case c.kind == ZooKeeperReplacement:
 		return "Ready as a " + string(c.kind) + "; brokers connect on port " + c.env["ZOOKEEPER_CLIENT_PORT"]
@@ -104,6 +108,7 @@ func (c *container) runCreateTopics(topics []config.TopicSpec, ending <-chan str
 		return
 	}
 	defer os.Remove(properties)
+
 	for _, topic := range topics {
 		for begun := time.Now(); ; {
 			var output bytes.Buffer

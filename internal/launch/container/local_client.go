@@ -23,7 +23,8 @@ func (c *container) localClient() (bootstrap, file string, err error) {
 	return bootstrap, f.Name(), nil
 }
 
-// localListener returns the lower-case name and the address of the inter-broker listener.
+// localListener returns the lower-case name and the address of the inter-broker listener, or else of the first one that is not a
+// controller listener.
 func localListener(p map[string]string) (name, address string) {
 	list := p["advertised.listeners"]
 	if list == "" {
@@ -33,6 +34,7 @@ func localListener(p map[string]string) (name, address string) {
 	for _, l := range protocolsOf(p) {
 		protocols[l.name] = l.protocol
 	}
+
 	for _, l := range config.SplitList(list) {
 		n, at, _ := strings.Cut(strings.TrimSpace(l), "://")
 		n = strings.ToLower(n)
@@ -45,6 +47,7 @@ func localListener(p map[string]string) (name, address string) {
 			name, address = n, at
 		}
 	}
+
 	if strings.HasPrefix(address, ":") || strings.HasPrefix(address, "0.0.0.0:") {
 		address = "localhost" + address[strings.LastIndexByte(address, ':'):]
 	}
@@ -55,6 +58,7 @@ func localListener(p map[string]string) (name, address string) {
 func clientOf(p map[string]string, listener string) map[string]string {
 	client := map[string]string{}
 	prefix := "listener.name." + listener + "."
+	// The listener's own ssl.* keys override the general ones, in whichever order the map yields them.
 	for key, value := range p {
 		if (strings.HasPrefix(key, "ssl.") && client[key] == "") || strings.HasPrefix(key, "config.providers") {
 			client[key] = value
@@ -63,8 +67,10 @@ func clientOf(p map[string]string, listener string) map[string]string {
 			client[own] = value
 		}
 	}
+
 	// The certificate may not cover the host name that is used here.
 	client["ssl.endpoint.identification.algorithm"] = ""
+
 	for _, l := range protocolsOf(p) {
 		if l.name == listener {
 			client["security.protocol"] = l.protocol

@@ -36,10 +36,12 @@ func levels(e Environ) (levels map[string]string, invalid []string) {
 		}
 		invalid = append(invalid, entry)
 	}
+
 	if root := e[rootLevelVariable]; root != "" {
 		levels["kafka"] = "INFO"
 		put(rootLevelVariable+"="+root, "root", root)
 	}
+
 	named := map[string]string{}
 	for entry := range strings.SplitSeq(e[loggersVariable], ",") {
 		if name, level, ok := strings.Cut(strings.TrimSpace(entry), "="); ok {
@@ -48,8 +50,10 @@ func levels(e Environ) (levels map[string]string, invalid []string) {
 			invalid = append(invalid, entry)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		put(name+"="+named[name], name, named[name])
+		// A level for a logger's old name also applies to its new name, unless that has an entry of its own.
 		if level, ok := levels[name]; ok && renamedLoggers[name] != "" && named[renamedLoggers[name]] == "" {
 			levels[renamedLoggers[name]] = level
 		}

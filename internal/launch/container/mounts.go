@@ -16,13 +16,14 @@ import (
 // mounts lists the mount points of the container.
 type mounts []string
 
-// readMounts parses mountinfo (proc_pid_mountinfo(5)).
+// readMounts parses mountinfo (proc_pid_mountinfo(5)). It returns nil if the file cannot be opened.
 func readMounts(mountinfo string) mounts {
 	f, err := os.Open(mountinfo)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
+
 	var all mounts
 	for in := bufio.NewScanner(f); in.Scan(); {
 		const mountPoint = 4
@@ -76,6 +77,7 @@ func (m mounts) brokerDir(formatted func(dir string) bool) string {
 	if formatted(dir) {
 		return dir
 	}
+
 	for _, v := range brokerVolumes {
 		mounted := slices.ContainsFunc(m, func(at string) bool { return at != "/" && strings.HasPrefix(v.data+"/", at+"/") })
 		if mounted && formatted(v.data) {
@@ -138,6 +140,8 @@ func (c *container) readFiles(paths []string) error {
 			c.mounts = append(c.mounts, real) // never overwrite it
 		}
 	}
+
+	// Appended lines override the variables, whereas the user's own file only supplements them.
 	added, err := config.Parse(strings.NewReader(c.additions))
 	for key, value := range added {
 		c.env[variableOf(key)] = value

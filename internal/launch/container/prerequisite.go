@@ -34,7 +34,8 @@ func prerequisite(h Host, name string, args []string) int {
 	if len(args) > 0 {
 		command, args = args[0], args[1:]
 	}
-	err := errUsage
+
+	err := errUsage // remains if no case matches
 	env := ParseEnviron(h.Environ)
 	switch {
 	case command == "ensure" && len(args) > 0:
@@ -59,6 +60,7 @@ func prerequisite(h Host, name string, args []string) int {
 	case command == "kafka-ready":
 		err = kafkaReady(args)
 	}
+
 	if err != nil {
 		fmt.Fprintln(h.Stderr, err)
 		return 1
@@ -88,6 +90,7 @@ func checkPath(path, mode string) error {
 	if err != nil {
 		return err
 	}
+
 	switch mode {
 	case "existence":
 		return nil
@@ -160,7 +163,7 @@ func checkNotReset(c net.Conn) error {
 	return nil
 }
 
-// kafkaReady parses the arguments of kafka-ready, in which options may appear at any position.
+// kafkaReady implements kafka-ready, whose options may appear at any position.
 func kafkaReady(args []string) error {
 	var words []string
 	servers := ""
@@ -170,12 +173,14 @@ func kafkaReady(args []string) error {
 			words = append(words, args[i])
 			continue
 		}
+
 		if !inline {
 			if i++; i == len(args) {
 				return fmt.Errorf("%s requires a value\n%w", name, errUsage)
 			}
 			value = args[i]
 		}
+
 		switch name {
 		case "-b", "--bootstrap_broker_list", "--bootstrap-broker-list":
 			servers = value
@@ -187,6 +192,7 @@ func kafkaReady(args []string) error {
 			return fmt.Errorf("Unsupported option %s; specify the brokers with -b\n%w", name, errUsage)
 		}
 	}
+
 	if len(words) != 2 || servers == "" {
 		return errUsage
 	}
@@ -200,9 +206,11 @@ func brokersReady(ctx context.Context, want, servers string) error {
 	if err != nil || err2 != nil {
 		return errUsage
 	}
+
 	roundTrip := newRoundTrip()
 	return retry(ctx, func() (err error) {
 		for _, address := range addresses {
+			// An empty list requests no topics, whereas nil would request all of them.
 			req := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}
 			var resp wire.MetadataResponse
 			const version = 1
@@ -225,6 +233,7 @@ func brokersReady(ctx context.Context, want, servers string) error {
 // open, otherwise it sends the input and prints the response.
 func netcat(h Host, args []string) int {
 	scanOnly, timeout := false, 10*time.Second
+	// Other options are skipped, and so is an invalid timeout.
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
 		switch args[0] {
 		case "-z", "-vz", "-zv":
@@ -240,16 +249,19 @@ func netcat(h Host, args []string) int {
 		}
 		args = args[1:]
 	}
+
 	if len(args) != 2 {
 		fmt.Fprintln(h.Stderr, "USAGE: nc [-z] [-w seconds] host port")
 		return 1
 	}
+
 	c, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), timeout)
 	if err == nil && scanOnly {
 		err = checkNotReset(c)
 	} else if err == nil {
 		err = exchange(c, h.Stdin, h.Stdout)
 	}
+
 	if err != nil {
 		fmt.Fprintln(h.Stderr, err)
 		return 1

@@ -42,6 +42,7 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 			p[key] = value
 		}
 	}
+
 	if p["listeners"] == "" && p["advertised.listeners"] != "" {
 		p["listeners"] = listenersOf(p["advertised.listeners"])
 	}
@@ -133,6 +134,7 @@ func zooKeeperBrokerProperties(e Environ, p map[string]string, at nodeContext) e
 	if err != nil {
 		return err
 	}
+
 	p["process.roles"] = "broker"
 	delete(p, "controller.quorum.voters") // Kafka ignores it in ZooKeeper mode
 	// Kafka ignores these too, and a broker must not trust its session for longer than the controller does.
@@ -141,15 +143,18 @@ func zooKeeperBrokerProperties(e Environ, p map[string]string, at nodeContext) e
 	p[config.ReplacesZooKeeperKey] = "true"
 	p["controller.quorum.bootstrap.servers"] = strings.Join(addresses, ",")
 	p["controller.listener.names"] = controllers
+
 	if p["listener.security.protocol.map"] == "" { // Kafka's default
 		p["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL"
 	}
 	p["listener.security.protocol.map"] += "," + controllers + ":PLAINTEXT"
+
 	if p["broker.id"] == "-1" {
 		delete(p, "broker.id")
 	}
 	if p["node.id"] == "" && p["broker.id"] == "" {
 		const first = 1001 // the first broker ID that Kafka generates in ZooKeeper mode
+		// A formatted directory keeps an ID that was generated for it.
 		p["node.id"] = strconv.Itoa(max(at.storedID, first))
 	}
 	return nil
@@ -161,11 +166,13 @@ func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	client, err := strconv.ParseUint(e["ZOOKEEPER_CLIENT_PORT"], 10, 16)
 	if err != nil || client == 0 || int(client) == self.port {
 		return nil, fmt.Errorf("Invalid port in ZOOKEEPER_CLIENT_PORT: %s; it must be from 1 to 65535 and differ from the peer "+
 			"port", e["ZOOKEEPER_CLIENT_PORT"])
 	}
+
 	p := map[string]string{
 		"process.roles":                  "controller",
 		config.ReplacesZooKeeperKey:      "true",
@@ -178,6 +185,7 @@ func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
 		"console.listener":               "none",
 		"metrics.listener":               metricsListen,
 	}
+
 	for _, own := range []string{"metrics.listener", "log.format"} {
 		if v := propertiesOf(e)[own]; v != "" {
 			p[own] = v

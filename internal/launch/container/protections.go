@@ -103,6 +103,7 @@ func (c *container) checkProtections() error {
 	return c.enforce(nodeRules(c.kind))
 }
 
+// enforce returns an error for the first setting that a rule rejects, and logs a warning for each one that a rule ignores.
 func (c *container) enforce(rules []unappliedRule) error {
 	settings, err := c.settings()
 	for _, rule := range rules {
@@ -116,6 +117,8 @@ func (c *container) enforce(rules []unappliedRule) error {
 	return err
 }
 
+// settings returns what the rules are matched against: the variables, the JVM options in them, the paths of scripts and templates, and for
+// a ZooKeeperReplacement the keys of ZooKeeper's files.
 func (c *container) settings() ([]setting, error) {
 	var all []setting
 	for _, name := range c.env.names() {
@@ -124,9 +127,11 @@ func (c *container) settings() ([]setting, error) {
 			all = append(all, settingsIn(c.env[name], name)...)
 		}
 	}
+
 	for _, path := range existing(scriptFiles) {
 		all = append(all, setting{path, "true", path})
 	}
+
 	if c.kind != ZooKeeperReplacement {
 		return all, nil
 	}
@@ -145,6 +150,7 @@ func (c *container) settings() ([]setting, error) {
 // settingsIn returns the -Dname=value options and ZooKeeper's key=value pairs in a text.
 func settingsIn(text, source string) []setting {
 	var all []setting
+	// The replacer separates options from the name of a variable that they are assigned to, as in FLAGS="-Da=b", and drops quotes.
 	for word := range strings.FieldsSeq(strings.NewReplacer(`="-`, " -", "='-", " -", "=-D", " -D", `"`, "", "'", "").Replace(text)) {
 		key, value, _ := strings.Cut(word, "=")
 		name, isOption := strings.CutPrefix(key, "-D")
@@ -170,6 +176,7 @@ func (r unappliedRule) find(settings []setting) []setting {
 	})
 }
 
+// switchedOff reports whether a value disables a protection. That includes the protocol PLAINTEXT and the wildcard address.
 func switchedOff(value string) bool {
 	return slices.Contains([]string{"false", "no", "0", "none", "plaintext", "0.0.0.0"}, strings.ToLower(strings.Trim(value, ` "'`)))
 }

@@ -56,6 +56,7 @@ func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 				last = resp.ErrorCode
 			}
 		}
+
 		if sched.Sleep(ctx, retryBackoff) != nil {
 			return "", fmt.Errorf("No controller is responding at %s, the address in KAFKA_ZOOKEEPER_CONNECT (%w). The ZooKeeper service must "+
 				"also use the brolga/brolga image, which runs a controller instead of ZooKeeper", strings.Join(addresses, ","), last)

@@ -20,6 +20,7 @@ func check(e Environ, kind Kind) error {
 	if err := rejectQuotes(e); err != nil {
 		return err
 	}
+
 	controllerOnly := kind == KRaft && !isBroker(e)
 	switch {
 	case controllerOnly && e.has("KAFKA_ADVERTISED_LISTENERS"):
@@ -37,9 +38,11 @@ func check(e Environ, kind Kind) error {
 func rejectQuotes(e Environ) error {
 	for _, name := range e.names() {
 		key, ok := propertyOf(name)
+		// A password may really begin and end with a quote, and the error would print it.
 		if d, known := config.Broker(key); !ok || (!known && name != zooKeeperConnect) || d.Sensitive() {
 			continue
 		}
+
 		value := strings.TrimSpace(e[name])
 		if n := len(value) - 1; n > 0 && value[0] == value[n] && strings.ContainsRune(`"'`, rune(value[0])) {
 			return fmt.Errorf("%s=%s contains literal quotes; use %s=%s", name, value, name, value[1:n])
@@ -65,6 +68,7 @@ func readSecrets(p map[string]string, read func(path string) ([]byte, error)) er
 		}
 		delete(p, name)
 	}
+
 	for name, key := range map[string]string{
 		"ssl.keystore.credentials": "ssl.keystore.password", "ssl.key.credentials": "ssl.key.password",
 		"ssl.truststore.credentials": "ssl.truststore.password",

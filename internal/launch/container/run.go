@@ -45,6 +45,7 @@ func Run(args []string, h Host) int {
 	if len(args) > 0 {
 		command, args = args[0], args[1:]
 	}
+
 	do, create := (*container).run, newContainer
 	switch command {
 	case "run":
@@ -64,10 +65,12 @@ func Run(args []string, h Host) int {
 		fmt.Fprintln(h.Stderr, "Unknown command", command)
 		return 1
 	}
+
 	// The kernel discards signals that PID 1 does not handle, so install the handlers first.
 	signals := make(chan os.Signal, 2)
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
+
 	c, err := create(args, h, signals)
 	if err == nil {
 		err = do(c)

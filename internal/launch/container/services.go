@@ -25,6 +25,7 @@ func (e Environ) matching(pattern string) []string {
 	return slices.DeleteFunc(e.names(), func(name string) bool { return !e.has(name) || !re.MatchString(name) })
 }
 
+// kafkaUI returns Kafka UI's settings. If a source is unreadable, it returns the other settings together with the error.
 func (e Environ) kafkaUI() (kafkaui.Settings, error) {
 	var environ []string
 	for name, value := range e {
@@ -45,9 +46,11 @@ func (c *container) checkServices() error {
 			return cmp.Or(unreadable, err)
 		}
 	}
+
 	for _, warning := range warnings {
 		c.log("WARN", warning)
 	}
+
 	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
 	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|\w*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)\w*`
 	is, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
@@ -73,9 +76,11 @@ func serviceArguments(e Environ, prefix, port string, clients ...string) []strin
 		port = e[prefix+"PORT"]
 	}
 	args := []string{"--listener", e.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
+
 	if file := e["KAFKA_AUDIT_LOG_FILE"]; file != "" {
 		args = append(args, "--override", "audit.log.file="+file)
 	}
+
 	jvm := kafkaui.SystemProperties("", e["JAVA_TOOL_OPTIONS"]+" "+e["KAFKAREST_OPTS"]+" "+e[prefix+"OPTS"])
 	for _, client := range clients {
 		own := e.matching("(?i)" + prefix + client + "ssl.truststore")
@@ -85,6 +90,7 @@ func serviceArguments(e Environ, prefix, port string, clients ...string) []strin
 			}
 		}
 	}
+
 	for _, variable := range e.names() {
 		if name, ok := strings.CutPrefix(variable, prefix); ok && name != "LISTENERS" && name != "PORT" {
 			key := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(name))
@@ -94,7 +100,8 @@ func serviceArguments(e Environ, prefix, port string, clients ...string) []strin
 	return args
 }
 
-// runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names.
+// runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names. ownPrefix
+// starts the names of the service's variables.
 func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, own string, args []string) {
 	var failure strings.Builder
 	c.code = serve(args, c.signals, c.Stdout, &failure)

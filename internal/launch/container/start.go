@@ -55,10 +55,12 @@ type container struct {
 // newContainer parses the command line, which may set variables, and the environment.
 func newContainer(args []string, h Host, signals chan os.Signal) (*container, error) {
 	c := &container{Host: h, env: ParseEnviron(h.Environ), signals: signals, fromFile: map[string]string{}}
+
 	if len(args) > 1 && args[0] == "--image" {
 		c.apache = args[1] == "apache"
 		args = args[2:]
 	}
+
 	if len(args) > 0 {
 		c.println("===> Overriding env params with args ...")
 	}
@@ -72,6 +74,7 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 			return nil, err
 		}
 	}
+
 	var err error
 	if c.hostname, err = os.Hostname(); err != nil {
 		return nil, err
@@ -93,6 +96,7 @@ func (c *container) translate(o containerHost) error {
 	if err != nil {
 		return err
 	}
+
 	maps.Copy(t.written, c.fromFile)
 	c.translation, c.env, c.kind = t, t.env, t.kind()
 	if c.env[clusterIDVariable] != id { // the server reads it from the process environment
@@ -111,12 +115,14 @@ func (c *container) readMounted(path string) error {
 	if err != nil {
 		return err
 	}
+
 	if path == bitnamiFile {
 		maps.DeleteFunc(c.env, func(name, _ string) bool { return strings.HasPrefix(name, bitnamiPrefix) })
 	}
 	if props["listeners"] == "" && props["advertised.listeners"] == "" {
 		props["listeners"] = "PLAINTEXT://:" + clientPort // Kafka's default
 	}
+
 	for name, value := range props {
 		if v := variableOf(name); !c.env.has(v) && !c.env.has(bitnamiPrefix+strings.TrimPrefix(v, prefix)) {
 			c.env[v] = value
@@ -134,12 +140,14 @@ func (c *container) run() error {
 	if err := c.configure(); err != nil {
 		return err
 	}
+
 	if !c.kind.isClient() {
 		c.println("===> Running preflight checks ... ")
 		if err := c.prepare(); err != nil {
 			return err
 		}
 	}
+
 	c.println("===> Launching ... ")
 	return c.launch()
 }
@@ -187,6 +195,7 @@ func (c *container) configure() error {
 	text.WriteString(generatedEnd + c.additions)
 
 	c.file = propertiesFile
+	// err stays set if propertiesFile is not tried, so that the other file is used then too.
 	err := errors.ErrUnsupported
 	if c.kind != ZooKeeperReplacement && c.mounts.writes(c.file) {
 		err = os.WriteFile(c.file, text.Bytes(), 0o600)
@@ -214,6 +223,7 @@ func (c *container) findFile() error {
 	if c.file != "" {
 		return nil
 	}
+
 	for _, path := range []string{propertiesFile, c.otherFile()} {
 		if text, err := os.ReadFile(path); err == nil && c.mounts.writes(path) && !strings.HasPrefix(string(text), imageDefaults) {
 			c.file = path
@@ -229,6 +239,7 @@ func (c *container) readProperties() error {
 		return nil
 	}
 
+	// The node ID of a formatted directory is an input to the properties, so the directories are determined first.
 	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
 	if at.zooKeeperDir == "" {
 		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
@@ -258,6 +269,7 @@ func (c *container) readProperties() error {
 		}
 	}
 
+	// The server's own validation runs here, so that its errors can name the user's variables.
 	cfg, err := config.LoadFrom(maps.Clone(p), nil, system)
 	if err != nil {
 		return c.translation.withUserNames(err)
@@ -287,23 +299,28 @@ func (c *container) prepare() error {
 	if err := c.readProperties(); err != nil {
 		return err
 	}
+
 	for _, dir := range dirsOf(c.properties) {
 		c.println("===> Check if " + dir + " is writable ...")
 		if err := writable(dir); err != nil {
 			return fmt.Errorf("%w%s\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, ownerAdvice(dir), dir)
 		}
 	}
+
 	if _, err := parseTopics(c.env); err != nil {
 		return c.translation.withUserNames(err)
 	}
+
 	s, err := readStoredIdentity(c.properties)
 	if err != nil {
 		return err
 	}
+	// The ID is checked even if nothing is left to format, so that a mismatch with the stored one is reported.
 	id, err := c.clusterID(s)
 	if err != nil || s.allFormatted || id == "" {
 		return err
 	}
+
 	if err := c.checkRestore(id); err != nil {
 		return err
 	}
@@ -337,12 +354,15 @@ func (c *container) clusterID(s storedIdentity) (string, error) {
 	case wanted != "":
 		return wanted, nil
 	case c.kind == ZooKeeperReplacement && strings.Contains(c.properties["controller.quorum.voters"], ","):
+		// Several controllers have to be formatted with the same ID, and the Compose file of a ZooKeeper ensemble has none.
 		return agreedClusterID(c.properties["controller.quorum.voters"]), nil
 	case c.kind == ZooKeeperBroker:
 		return c.controllerClusterID()
 	case c.kind == KRaft && c.apache:
 		return apacheClusterID, nil
 	}
+
+	// Without a given ID, a node can start only if it is the whole quorum.
 	cfg, err := config.LoadFrom(maps.Clone(config.Properties(c.properties)), nil, system)
 	if err != nil {
 		return "", err
@@ -366,6 +386,7 @@ func (c *container) controllerClusterID() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("Invalid number of seconds in KAFKA_CUB_ZK_TIMEOUT: %s", c.env["KAFKA_CUB_ZK_TIMEOUT"])
 	}
+
 	c.println("===> Check if Zookeeper is healthy ...")
 	ctx, cancel := signal.NotifyContext(context.Background(), stopsignal.All()...)
 	defer cancel()
@@ -381,15 +402,18 @@ func (c *container) format(id string) error {
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
 	p := c.properties
+	// A controller of a dynamic quorum is formatted as its sole voter.
 	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" &&
 		isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")
 	}
+
 	if isOneOf("controller", p["process.roles"]) {
 		for _, u := range c.scramUsers {
 			args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", u.mechanism, u.name, u.password))
 		}
 	}
+
 	if code := c.Tool(c.Stdout, c.Stderr, args...); code != 0 {
 		return fmt.Errorf("Command [kafka-storage format] FAILED !")
 	}

@@ -27,6 +27,7 @@ func readStoredIdentity(p map[string]string) (s storedIdentity, err error) {
 	if err := check(vfs.OS, all); err != nil {
 		return s, err
 	}
+
 	s.allFormatted = true
 	for _, dir := range dirsOf(p) {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)

@@ -19,11 +19,13 @@ func parseTopics(e Environ) ([]config.TopicSpec, error) {
 		variable = "KAFKA_CREATE_TOPICS"
 		separators = strings.NewReplacer("$'", "", "'", "", `\n`, "\n", `\t`, "\t").Replace(e.or("KAFKA_CREATE_TOPICS_SEPARATOR", separators))
 	}
+
 	var all []config.TopicSpec
 	for entry := range strings.FieldsFuncSeq(e[variable], func(r rune) bool { return strings.ContainsRune(separators, r) }) {
 		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
 		}
+
 		topic, err := config.ParseTopicSpec(entry)
 		if err != nil {
 			return nil, fmt.Errorf("%s has an invalid entry %s: %w", variable, entry, err)

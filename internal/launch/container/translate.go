@@ -35,7 +35,7 @@ type translation struct {
 	written map[string]string // variable → the original variable that set it
 	filled  map[string]bool   // variables that have an image's default value
 	named   Kind              // the result of kindByName
-	bitnami bool
+	bitnami bool              // the variables are those of Bitnami's image
 	// defaults is set if the image needs no configured listeners. controller is the controller's
 	// listener in that case.
 	defaults   bool
@@ -47,17 +47,23 @@ type translation struct {
 // Variables of Confluent's image take precedence.
 func translate(e Environ, o containerHost) (*translation, error) {
 	t := &translation{env: maps.Clone(e), written: map[string]string{}, filled: map[string]bool{}}
+	// Kubernetes injects variables for each Service, such as KAFKA_PORT=tcp://…, which are not settings.
 	maps.DeleteFunc(t.env, func(name, value string) bool { return kafkaui.Injected().MatchString(name + "=" + value) })
 	t.noteLowerCase()
+
+	// A conflict matters only to a broker or a KRaft controller, so it is reported once the kind is known.
 	conflict := t.fromBitnami()
 	t.named = kindByName(t.env, o)
 	t.fromZooKeeper(o)
+
 	if t.kind().isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
 		return t, nil
 	}
 	if t.kind() == ZooKeeperReplacement {
 		return t, t.readVariableFiles(bitnamiZooKeeperFiles)
 	}
+
+	// fromBitnami runs again for the variables that have just been read from files, such as KAFKA_KRAFT_CLUSTER_ID.
 	if err := errors.Join(conflict, t.readVariableFiles(bitnamiKafkaFiles), t.fromBitnami()); err != nil {
 		return nil, err
 	}
@@ -68,6 +74,7 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	if err := t.fromHostAndPort(o); err != nil {
 		return nil, err
 	}
+
 	t.rename("KAFKA_CONSOLE_READONLY", "KAFKA_CONSOLE_READ_ONLY") // a separate console accepts Spring's spellings
 	t.rename("KAFKA_CONSOLE_USERSFILE", "KAFKA_CONSOLE_USERS_FILE")
 	const maxDifference = "KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS" // replaced by KIP-937
@@ -90,11 +97,12 @@ func (t *translation) noteLowerCase() {
 	}
 }
 
-// set sets a variable unless it already has a value. from is the original variable.
+// set sets a variable unless it already has a value, or value is empty. from is the original variable, or "" for an image's default.
 func (t *translation) set(variable, value, from string) {
 	if value == "" || t.env.has(variable) {
 		return
 	}
+
 	t.env[variable] = value
 	t.filled[variable] = from == ""
 	if from != "" && from != variable {
@@ -102,7 +110,7 @@ func (t *translation) set(variable, value, from string) {
 	}
 }
 
-// rename moves the value of a variable to another one.
+// rename moves the value of a variable to another one. If that already has a value, the moved one is dropped.
 func (t *translation) rename(from, to string) {
 	if value, there := t.env[from]; there && from != to {
 		t.set(to, value, from)
@@ -129,6 +137,7 @@ const (
 	clusterIDVariable = "CLUSTER_ID"
 )
 
+// dataKeys are the properties that protect data, for which fromBitnami does not choose between two values.
 var dataKeys = []string{"min.insync.replicas", "default.replication.factor", "delete.topic.enable", "unclean.leader.election.enable"}
 
 // fromBitnami removes Bitnami's prefix KAFKA_CFG_ from the properties, and renames the cluster
@@ -141,12 +150,14 @@ func (t *translation) fromBitnami() (conflict error) {
 			// Bitnami's image cannot express an underscore in a key, except in these listener names.
 			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_",
 				"_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
+
 			key, _ := propertyOf(prefix + rest)
 			_, _, key = config.SplitListenerPrefix(key)
 			value, other := t.env[name], t.env[prefix+rest]
 			if value != "" && other != "" && value != other && (config.IsSecurityKey(key) || slices.Contains(dataKeys, key)) {
 				conflict = fmt.Errorf("%s and %s have different values; remove one of them", name, t.nameOf(prefix+rest))
 			}
+
 			if key == "ssl.endpoint.identification.algorithm" { // an empty value has a meaning
 				t.env[prefix+rest] = other
 			}
@@ -182,6 +193,7 @@ func (t *translation) fromCommands(o containerHost) error {
 		if command == "" {
 			continue
 		}
+
 		value, err := o.evaluate(command)
 		if value = strings.TrimSpace(value); err != nil || value == "" {
 			if err == nil {
@@ -189,6 +201,7 @@ func (t *translation) fromCommands(o containerHost) error {
 			}
 			return fmt.Errorf("Failed to evaluate %s=%s: %w", c.command, command, err)
 		}
+
 		for name, text := range t.env {
 			t.env[name] = strings.ReplaceAll(text, "_{"+c.command+"}", value)
 		}
@@ -233,10 +246,13 @@ func (t *translation) fromUnprefixed() {
 			"registry and the HTTP proxy run only with KAFKA_SCHEMA_REGISTRY_LISTENER and KAFKA_HTTP_PROXY_LISTENER. It does not "+
 			"open the ports that PASSWORD and ENABLE_SSL protect, and ignores them")
 	}
+
 	if t.env.has("KAFKA_NODE_ID") { // the standard variable takes precedence
 		delete(t.env, "NODE_ID")
 		delete(t.env, "BROKER_ID")
 	}
+
+	// The order of the table matters: a common name counts only if a distinctive variable above it is set.
 	for _, d := range unprefixed {
 		if detected = detected || (d.distinctive && t.env.has(d.variable)); detected && d.is != "" {
 			t.rename(d.variable, d.is)
@@ -245,10 +261,13 @@ func (t *translation) fromUnprefixed() {
 	if !detected {
 		return
 	}
+
 	if !t.env.has("KAFKA_NODE_ID") {
 		t.set("KAFKA_BROKER_ID", "1", "")
 	}
 	t.defaults = true
+
+	// A cluster ID without ZooKeeper selects KRaft, with the roles that NODE_ROLE names.
 	if !t.env.has(clusterIDVariable) || t.env.has(zooKeeperConnect) {
 		return
 	}
@@ -257,6 +276,7 @@ func (t *translation) fromUnprefixed() {
 		t.set("KAFKA_PROCESS_ROLES", role, "NODE_ROLE")
 		return
 	}
+
 	port := t.env.or("CONTROLLER_PORT", "9093")
 	t.controller = controllers + "://:" + port
 	t.set("KAFKA_CONTROLLER_QUORUM_VOTERS", t.env.or("KAFKA_NODE_ID", t.env["KAFKA_BROKER_ID"])+"@localhost:"+port, "")
@@ -264,10 +284,10 @@ func (t *translation) fromUnprefixed() {
 		t.set("KAFKA_PROCESS_ROLES", role, "NODE_ROLE")
 		t.set("KAFKA_LISTENERS", t.controller, "CONTROLLER_PORT")
 	}
-	t.set("KAFKA_PROCESS_ROLES", "broker,controller", "")
+	t.set("KAFKA_PROCESS_ROLES", "broker,controller", "") // has no effect if the role has just been set
 }
 
-// portOf parses a variable with a port.
+// portOf returns the validated port in a variable, or "" if it is not set.
 func (t *translation) portOf(variable string) (string, error) {
 	text := t.env[variable]
 	if text == "" {

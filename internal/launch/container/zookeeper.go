@@ -33,15 +33,18 @@ func ensembleMembers(e Environ, hostname string) (self ensembleMember, all []ens
 			return self, nil, fmt.Errorf("Invalid ZOOKEEPER_SERVER_ID %s: expected a number from 1 to 255", text)
 		}
 	}
+
 	list := e.or("ZOOKEEPER_SERVERS", "")
 	if list == "" {
 		self = ensembleMember{id, hostname, peerPort}
 		return self, []ensembleMember{self}, nil
 	}
+
 	for entry := range strings.SplitSeq(list, ";") {
 		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
 		}
+
 		host, rest, _ := strings.Cut(entry, ":")
 		port, _, _ := strings.Cut(rest, ":")
 		k := ensembleMember{id: len(all) + 1, host: host, port: peerPort}
@@ -53,11 +56,13 @@ func ensembleMembers(e Environ, hostname string) (self ensembleMember, all []ens
 				"semicolons",
 				entry)
 		}
+
 		if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
 			k.host = hostname
 		}
 		all = append(all, k)
 	}
+
 	if id > len(all) {
 		return self, nil, fmt.Errorf("ZOOKEEPER_SERVER_ID is %d, but ZOOKEEPER_SERVERS lists only %d server(s)", id, len(all))
 	}
@@ -91,6 +96,7 @@ func ensembleAddresses(connect string) ([]string, error) {
 		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
 		}
+
 		host, port, err := net.SplitHostPort(entry)
 		if err != nil {
 			host, port = entry, "2181"
@@ -100,6 +106,7 @@ func ensembleAddresses(connect string) ([]string, error) {
 		}
 		all = append(all, net.JoinHostPort(host, port))
 	}
+
 	if len(all) == 0 {
 		return nil, fmt.Errorf("Invalid KAFKA_ZOOKEEPER_CONNECT %s: expected a list of host:port", connect)
 	}

@@ -27,6 +27,7 @@ down gracefully.`,
 brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
 brolga server --ephemeral --topic orders:3`,
 	}
+
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringArray("override", nil, "`property=value` that overrides the file; may be repeated")

@@ -55,11 +55,12 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "Not starting an ephemeral server because its parent process has already exited")
 		return exitFailed
 	}
+
 	// The parent's exit closes its pipes, and the next log line must not terminate this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, cancel := signal.NotifyContext(context.Background(), stopsignal.All()...)
 	defer cancel()
-	defer watchParent(parent, cancel)()
+	defer watchParent(parent, cancel)() // starts watching now, and stops on return
 
 	dir, remove, err := temporaryDir()
 	if err != nil {
@@ -67,6 +68,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	defer remove()
+
 	if !slices.Contains(args, verboseFlag) {
 		s.Levels = map[string]string{logging.Root: "WARN"}
 	}
@@ -75,6 +77,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
+
 	return serve(setup.cfg, s, stderr, stderr, func(o node.Options) error {
 		o.MaxReplicationFactor = setup.maxReplicas
 		if setup.control {
@@ -94,6 +97,7 @@ func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to
 	if first.tables != nil {
 		a.TableCatalogURL = first.tables.catalogURL
 	}
+
 	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }
 	for i := range instances {
 		n := instances[i].Load()
@@ -103,6 +107,7 @@ func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to
 		}
 	}
 	a.BootstrapServers = a.Listeners[first.cfg.AdvertisedListeners()[0].Name]
+
 	out := json.NewEncoder(to)
 	out.SetEscapeHTML(false) // the jar does not decode such escapes
 	return out.Encode(a)
@@ -133,9 +138,11 @@ func watchParent(parent int, exited func()) (cancel func()) {
 // alone is no evidence, because a test runner in a container may be process 1.
 func wasAdopted(parent int) bool {
 	own, err := unix.Getsid(0)
+	// The test says nothing about a session leader, or about a parent outside this PID namespace, whose ID reads as 0.
 	if err != nil || own == os.Getpid() || parent == 0 {
 		return false
 	}
+
 	theirs, err := unix.Getsid(parent)
 	return err == nil && theirs != own
 }
@@ -146,10 +153,12 @@ func temporaryDir() (dir string, remove func(), err error) {
 	if dir, err = os.MkdirTemp("", "brolga-ephemeral-"); err != nil {
 		return "", nil, err
 	}
+
 	cleaner := exec.Command("/bin/sh", "-c", `read -r line; rm -rf -- "$0"`, dir)
 	cleaner.Env, cleaner.SysProcAttr = []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH")}, &syscall.SysProcAttr{Setsid: true}
 	alive, err := cleaner.StdinPipe()
 	started := err == nil && cleaner.Start() == nil
+
 	return dir, func() {
 		_ = os.RemoveAll(dir) // the shell tries again
 		if started {

@@ -26,11 +26,13 @@ func httpListeners() []string {
 func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writer) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	set, err := nodeset.New(e.nodes, cancel)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, shutdown{stallTimeout: stallTimeout}.await(set.Close)) }()
+
 	instances := make([]atomic.Pointer[instance], e.nodes) // the latest of each node
 	for i := range instances {
 		cfg, err := e.nodeConfig(set, i+1)
@@ -47,19 +49,23 @@ func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writ
 			return n.Node, n, nil
 		})
 	}
+
 	if err := set.Start(ctx); err != nil {
 		return err
 	}
 	if err := instances[0].Load().seed(ctx, e.plan); err != nil {
 		return fmt.Errorf("Failed to set up the broker: %w", err)
 	}
+	// A client may contact any node first, so each must know the initial topics before the addresses are printed.
 	if err := set.AwaitMetadata(ctx); err != nil {
 		return err
 	}
+
 	if err := e.printAddresses(instances, stdout); err != nil {
 		o.Log.Error("Shutting down: failed to print the addresses", "err", err)
 		return nil
 	}
+
 	if e.control {
 		go func() {
 			defer cancel()
@@ -68,6 +74,7 @@ func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writ
 			}
 		}()
 	}
+
 	<-ctx.Done()
 	return nil
 }
@@ -83,6 +90,7 @@ func (e *ephemeralSetup) nodeConfig(set *nodeset.Set, id int) (_ *config.Static,
 			return nil, err
 		}
 	}
+
 	if e.nodes > 1 {
 		const protocols = "listener.security.protocol.map"
 		own["node.id"] = strconv.Itoa(id)
@@ -92,6 +100,7 @@ func (e *ephemeralSetup) nodeConfig(set *nodeset.Set, id int) (_ *config.Static,
 		}
 		set.Join(id, own)
 	}
+
 	args := slices.Clone(e.args)
 	for key, value := range own {
 		args = append(args, "--override", key+"="+value)

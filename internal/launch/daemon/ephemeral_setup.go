@@ -27,6 +27,7 @@ const (
 	maxReplicasFlag = "--max-replication-factor"
 )
 
+// isEphemeralOnly reports whether an argument is one of the flags above that a normal server rejects.
 func isEphemeralOnly(arg string) bool {
 	flag, _, _ := strings.Cut(arg, "=")
 	return arg == controlFlag || flag == topicFlag || flag == nodesFlag || flag == maxReplicasFlag
@@ -49,11 +50,14 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 		return nil, err
 	}
 	e.args = slices.DeleteFunc(e.args, func(arg string) bool { return arg == ephemeralFlag || arg == verboseFlag })
+
 	e.cfg, err = e.load(e.args)
+	// Schemas need a registry, so one is enabled even if the configuration has turned it off.
 	if err == nil && e.plan.NeedsRegistry() && e.cfg.String(registryKey) == web.Off {
 		e.args = append(e.args, "--override", registryKey+"=http://127.0.0.1:0")
 		e.cfg, err = e.load(e.args)
 	}
+
 	switch {
 	case err != nil:
 		return nil, err
@@ -69,6 +73,7 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 		return nil, errors.New("The authorizer would deny the nodes' requests to each other, which they send as User:ANONYMOUS. Use one " +
 			"node, set allow.everyone.if.no.acl.found=true, or give CONTROLLER a secure protocol in listener.security.protocol.map")
 	}
+
 	// A program that controls the server does not show its warnings, so a misspelled key would go unnoticed.
 	if unknown := e.cfg.Ignored(); e.control && len(unknown) > 0 {
 		return nil, fmt.Errorf("Invalid configuration: unknown keys %v", unknown)
@@ -76,6 +81,7 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 	return e, nil
 }
 
+// hasFixedPort reports whether any Kafka or HTTP listener has a port other than 0.
 func hasFixedPort(cfg *config.Static) bool {
 	for _, key := range httpListeners() {
 		if address, err := web.ParseAddress(cfg.String(key)); err == nil && address.Port != "0" {
@@ -99,12 +105,14 @@ func (e *ephemeralSetup) load(args []string) (*config.Static, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	const anyPort = "127.0.0.1:0"
 	props := nodeset.Defaults(e.nodes)
 	maps.Copy(props, config.Properties{"log.dirs": e.dir, "listeners": "PLAINTEXT://" + anyPort})
 	for _, key := range httpListeners() {
 		props[key] = "http://" + anyPort
 	}
+
 	if file != "" {
 		own, err := readProperties(file)
 		if err != nil {
@@ -146,6 +154,7 @@ func (e *ephemeralSetup) takeFlags(args []string) (rest []string, _ error) {
 			i++
 			value = args[i]
 		}
+
 		if err := setters[flag](value); err != nil {
 			return nil, err
 		}
@@ -153,11 +162,13 @@ func (e *ephemeralSetup) takeFlags(args []string) (rest []string, _ error) {
 	return rest, nil
 }
 
+// addTopic adds the topic of a --topic flag to the plan.
 func (e *ephemeralSetup) addTopic(value string) error {
 	spec, err := config.ParseTopicSpec(value)
 	if err != nil {
 		return fmt.Errorf("Invalid topic %s: %w", value, err)
 	}
+	// A partition count of -1 selects the broker's default.
 	e.plan.Topics = append(e.plan.Topics, resources.NewTopic{
 		Name: spec.Name, Partitions: int32(cmp.Or(spec.Partitions, -1)), ReplicationFactor: int16(spec.Replicas), Configs: spec.Configs,
 	})

@@ -22,15 +22,16 @@ type faultyDisk struct {
 	fault atomic.Pointer[diskFault]
 }
 
+// diskFault is a parsed command of faultyDisk.
 type diskFault struct {
 	ops  []vfstest.Op
-	part string
+	part string // the affected files: all, data or metadata
 	hang bool
 	slow time.Duration
 	err  error
 
-	seen, hit atomic.Int64
-	cleared   chan struct{}
+	seen, hit atomic.Int64  // operations that could have failed, and operations that were affected
+	cleared   chan struct{} // closed to release the operations that hang or are delayed
 }
 
 // diskOperations maps the names in commands to operations.
@@ -50,6 +51,7 @@ func parseDiskFault(command string) (*diskFault, error) {
 	if len(words) != 3 || !slices.Contains([]string{"all", "data", "metadata"}, words[2]) {
 		return nil, fmt.Errorf("invalid disk fault %q", command)
 	}
+
 	f := &diskFault{part: words[2], cleared: make(chan struct{})}
 	for _, name := range strings.Split(words[0], ",") {
 		ops := diskOperations[name]
@@ -63,6 +65,7 @@ func parseDiskFault(command string) (*diskFault, error) {
 		}
 		f.ops = append(f.ops, ops...)
 	}
+
 	f.hang, f.err = words[1] == "hang", diskErrors[words[1]]
 	if !f.hang && f.err == nil {
 		var err error
@@ -73,11 +76,13 @@ func parseDiskFault(command string) (*diskFault, error) {
 	return f, nil
 }
 
+// inject replaces the current fault with the one that a command describes.
 func (d *faultyDisk) inject(command string) error {
 	f, err := parseDiskFault(command)
 	if err != nil {
 		return err
 	}
+
 	d.clear()
 	d.fault.Store(f)
 	return nil
@@ -91,6 +96,7 @@ func (d *faultyDisk) clear() int64 {
 	if f == nil {
 		return 0
 	}
+
 	close(f.cleared)
 	return f.hit.Load()
 }
@@ -102,6 +108,7 @@ func (d *faultyDisk) before(op vfstest.Op, name string) error {
 		(f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic)) {
 		return nil
 	}
+
 	switch {
 	case f.hang:
 		f.hit.Add(1)

@@ -55,6 +55,7 @@ func enableFaults(socket string, o *node.Options) (func(), error) {
 	if socket == "" {
 		return func() {}, nil
 	}
+
 	// Remove the socket that a killed process may have left behind.
 	if err := os.Remove(socket); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -63,6 +64,7 @@ func enableFaults(socket string, o *node.Options) (func(), error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", faultsVariable, err)
 	}
+
 	m := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
 	m.running.Go(m.runAccept)
 	o.Clock, o.FS, o.Machine = &m.clock, vfstest.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
@@ -75,6 +77,7 @@ func (m *faultServer) runAccept() {
 		if err != nil {
 			return // the listener was closed
 		}
+
 		m.mu.Lock()
 		m.conns[nc] = struct{}{}
 		m.mu.Unlock()
@@ -95,6 +98,7 @@ func (m *faultServer) runCommands(nc net.Conn) {
 	}
 }
 
+// execute runs a command and returns its response, which is to be ignored if there is an error.
 func (m *faultServer) execute(line string) (string, error) {
 	command, rest, _ := strings.Cut(line, " ")
 	switch command {
@@ -106,7 +110,7 @@ func (m *faultServer) execute(line string) (string, error) {
 		return "ok", err
 	case "disk":
 		return "ok", m.disk.inject(rest)
-	case "disk-right":
+	case "disk-right": // ends the fault
 		return fmt.Sprint("ok ", m.disk.clear()), nil
 	}
 	return "", fmt.Errorf("unknown command %q", line)

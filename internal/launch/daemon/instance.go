@@ -38,6 +38,9 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	o.Preflight = func(s *security.Listeners) error {
 		return errors.Join(checkRegistry(cfg), checkProxy(cfg, s), checkTables(cfg), checkConsole(cfg, s))
 	}
+
+	// The node needs the validator in order to start, and the built-in registry needs the node. That registry is therefore attached below,
+	// unless an external one is configured.
 	external, err := validation.NewRemote(cfg, os.ReadFile, time.Now)
 	if err != nil {
 		return nil, err
@@ -45,17 +48,20 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	schemas := validation.New(o.Log, time.Now)
 	schemas.SetRegistry(external)
 	o.Schemas = schemas
+
 	started, err := node.Start(ctx, cfg, o)
 	if err != nil {
 		return nil, err
 	}
 	n := &instance{Node: started, cfg: cfg, log: o.Log}
+
 	if err := n.serveRegistry(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	if external == nil && n.registry != nil {
 		schemas.SetRegistry(validation.BuiltIn{Server: n.registry})
 	}
+
 	if err := n.serveProxy(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

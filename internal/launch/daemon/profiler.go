@@ -26,27 +26,32 @@ func startProfiler(listener string, log *slog.Logger) (*web.Server, error) {
 	if listener == web.Off {
 		return nil, nil
 	}
+
 	address, err := web.ParseAddress(listener)
 	if err != nil || address.TLS || !address.IsLoopback() {
 		return nil, fmt.Errorf("Invalid value %s for configuration %s: expected none or a loopback address, such as http://localhost:6060",
 			listener, profilerKey)
 	}
+
 	s, err := web.Listen(address, web.Options{MaxConns: profilerMaxConns, Log: log})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", profilerKey, err)
 	}
+
 	// pprof.Cmdline is omitted, because --override arguments may contain passwords.
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /debug/pprof/", pprof.Index)
 	routes.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	routes.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	s.Serve(context.Background(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A web page in a local browser can reach a loopback address, by a cross-site request or by DNS rebinding.
 		if !web.IsAllowedHost(r.Host, nil) || r.Header.Get("Sec-Fetch-Site") == "cross-site" {
 			http.Error(w, "The profiler accepts requests only from localhost.", http.StatusForbidden)
 			return
 		}
 		routes.ServeHTTP(w, r)
 	}))
+
 	runtime.SetMutexProfileFraction(mutexProfileFraction)
 	runtime.SetBlockProfileRate(int(blockProfileRate))
 	log.Info("Serving the profiler", "url", s.Address().String()+"/debug/pprof/")

@@ -70,12 +70,14 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	if slices.Contains(args, ephemeralFlag) {
 		return runEphemeral(args, s, stdout, stderr)
 	}
+
 	cfg, file, err := loadWithFile(args)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
 	s.file = file
+
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
 	}
@@ -91,15 +93,18 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 	slog.SetDefault(log)
 	log.Info("Starting " + version.Banner())
 	limitMemory()
+
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
 	o.SecretUsers = s.SecretUsers
 	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
+
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
 	defer stopFaults()
+
 	profiler, err := startProfiler(cfg.String(profilerKey), log)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
@@ -108,6 +113,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 	if profiler != nil {
 		defer profiler.Close()
 	}
+
 	for {
 		err := run(o)
 		switch {
@@ -121,22 +127,27 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 	}
 }
 
-// runOnce runs a node until a signal arrives or the node fails.
+// runOnce runs a node until a signal arrives, the node fails or has to restart, or the file cannot be applied. ready is called once the
+// node has started, before the file is applied.
 func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance)) error {
 	log := o.Log
 	var seeding atomic.Bool
 	seeding.Store(s.file != nil)
 	o.Seeding = seeding.Load
+
 	progress := make(chan struct{}, 1)
 	o.OnProgress = func() { sched.Notify(progress) }
+	// Another signal cuts short a shutdown that a signal began, but not one that follows a failure.
 	afterFailure := shutdown{stallTimeout: stallTimeout, progress: progress}
 	afterSignal := afterFailure
 	afterSignal.signals = s.Signals
+
 	n, err := startUntil(cfg, o, s.Signals, afterSignal)
 	if err != nil {
 		return err
 	}
 	ready(n)
+
 	seedFailed, stopSeeding := n.startSeeding(s.file, func() {
 		seeding.Store(false)
 		if s.Started != nil {
@@ -147,6 +158,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 		stopSeeding()
 		return n.Close()
 	}
+
 	select {
 	case err = <-seedFailed:
 	case got := <-s.Signals:
@@ -159,6 +171,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 		}
 		log.Error("Shutting down after a fatal error", "err", err)
 	}
+
 	closeErr := afterFailure.await(shutDown)
 	switch {
 	case node.Restarts(err) && errors.Is(closeErr, errUnclean):
@@ -177,6 +190,7 @@ func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, st
 		n   *instance
 		err error
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	started := make(chan start, 1)
@@ -184,6 +198,7 @@ func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, st
 		n, err := startInstance(ctx, cfg, o)
 		started <- start{n, err}
 	}()
+
 	select {
 	case s := <-started:
 		return s.n, s.err
@@ -191,11 +206,12 @@ func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, st
 		logSignal(o.Log, got)
 		cancel()
 	}
+
 	err := stop.await(func() error {
 		s := <-started
 		switch {
 		case node.Restarts(s.err):
-			return nil
+			return nil // the signal overrides the restart
 		case s.err != nil:
 			return s.err
 		}
@@ -218,6 +234,8 @@ func Load(args []string) (*config.Static, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A file replaces the standalone defaults instead of adding to them.
 	props := config.Standalone()
 	props[registryKey] = defaultRegistryListener
 	props[proxyKey] = defaultProxyListener
@@ -226,11 +244,13 @@ func Load(args []string) (*config.Static, error) {
 			return nil, err
 		}
 	}
+
 	sources := config.Sources{Env: os.LookupEnv, File: os.ReadFile}
 	cfg, err := config.LoadFrom(props, overrides, sources)
 	if err != nil {
 		return nil, err
 	}
+
 	// The default is left out if it would split the tables of a cluster, or overlaps a directory that the user has chosen.
 	if dir, err := filepath.Abs(defaultTablesDir); err == nil && file == "" && cfg.IsStandalone() {
 		props[tablesURLKey] = "file://" + dir
@@ -247,6 +267,7 @@ func ForMachine(cfg *config.Static) *config.Static {
 	return cfg.ForMachine(runtime.GOMAXPROCS(0), fair.HeapTarget())
 }
 
+// parseArgs splits the arguments of kafka-server-start into the properties file, which may be "", and the key=value overrides.
 func parseArgs(args []string) (file string, overrides []string, err error) {
 	for i := 0; i < len(args); i++ {
 		arg := args[i]

@@ -47,8 +47,10 @@ func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
 		return errors.New("The file to apply has schemas, but this node has no schema registry. Set " + registryKey +
 			" (KAFKA_SCHEMA_REGISTRY_LISTENER in a container), for example to " + defaultRegistryListener)
 	}
+
 	for {
 		err := n.seed(ctx, seed.Plan{File: file})
+		// A replication factor may be too high only because other brokers have yet to register.
 		needsBrokers := errors.Is(err, kerr.InvalidReplicationFactor) && !n.cfg.IsStandalone()
 		switch {
 		case err == nil:
@@ -56,6 +58,7 @@ func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
 		case !needsBrokers && !apply.IsTransient(err):
 			return fmt.Errorf("Failed to apply the file: %w", err)
 		}
+
 		n.log.Warn("The file cannot be applied yet; retrying", "reason", err)
 		if err := sched.Sleep(ctx, time.Second); err != nil {
 			return err
@@ -69,6 +72,7 @@ func (n *instance) startSeeding(file *apply.File, done func()) (failed <-chan er
 		done()
 		return nil, func() {}
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	failure, ended := make(chan error, 1), make(chan struct{})
 	go func() {
@@ -90,6 +94,8 @@ func loadWithFile(args []string) (*config.Static, *apply.File, error) {
 	if i := slices.IndexFunc(args, isEphemeralOnly); i >= 0 {
 		return nil, nil, fmt.Errorf("Option %s requires %s", args[i], ephemeralFlag)
 	}
+
+	// The flags are parsed as for an ephemeral server. After the check above, --apply is the only one left.
 	var setup ephemeralSetup
 	rest, err := setup.takeFlags(args)
 	if err != nil {

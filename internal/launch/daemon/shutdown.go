@@ -32,6 +32,7 @@ func (s shutdown) await(closeNode func() error) error {
 	begin := time.Now()
 	done := make(chan error, 1)
 	go func() { done <- closeNode() }()
+
 	stalled := time.NewTimer(s.stallTimeout)
 	defer stalled.Stop()
 	for {

@@ -25,6 +25,7 @@ func (a *application) start(bootstrap []string) error {
 	if a.client.Load() != nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	options := []kgo.Opt{kgo.WithContext(ctx), kgo.SeedBrokers(bootstrap...), kgo.ClientID(a.name), kgo.MetadataMinAge(time.Second)}
 	client, err := kgo.NewClient(append(options, a.options...)...)
@@ -32,6 +33,7 @@ func (a *application) start(bootstrap []string) error {
 		cancel()
 		return err
 	}
+
 	a.cancel = cancel
 	a.client.Store(client)
 	a.running.Go(func() {

@@ -52,7 +52,7 @@ func (s *Shop) applications() []*application {
 	}
 }
 
-// every returns the step of a producer that calls next about eight times per second, in waves of five minutes.
+// every returns the step of a producer that calls next about eight times per second, in waves of five minutes. n counts the calls.
 func every(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
 	n := 0
 	return func(ctx context.Context, client *kgo.Client) {
@@ -67,6 +67,7 @@ func every(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
 	}
 }
 
+// browse returns the page views of one visit.
 func (s *Shop) browse(int) (views []*kgo.Record) {
 	session := fmt.Sprintf("session-%04x", rand.N(1<<16))
 	device := pick("phone", "phone", "desktop", "tablet")
@@ -78,6 +79,7 @@ func (s *Shop) browse(int) (views []*kgo.Record) {
 	return views
 }
 
+// checkout returns the nth order. Some orders get an invalid email address, which the mailer rejects.
 func (s *Shop) checkout(n int) []*kgo.Record {
 	o := newOrder()
 	if slices.Contains([]int{3, 11, 24}, n) || n%500 == 0 { // a few dead letters at once, and then one per minute
@@ -86,12 +88,16 @@ func (s *Shop) checkout(n int) []*kgo.Record {
 	return s.encode("orders", o.ID, o)
 }
 
+// bill turns a batch of orders into invoices. During the poison-record incident, it gets stuck on the partition of the invalid order.
 func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 	var consumed, invoices []*kgo.Record
 	for _, r := range client.PollFetches(ctx).Records() {
+		// Without an argument, PauseFetchPartitions just returns the paused partitions. The records after the poison record in this batch must
+		// not be committed.
 		if slices.Contains(client.PauseFetchPartitions(nil)[r.Topic], r.Partition) {
 			continue
 		}
+
 		var o order
 		valid := s.decode(r, &o) && o.Currency != invalidCurrency
 		switch poison := s.poison.Load(); {
@@ -101,6 +107,7 @@ func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 		case poison != nil && r.Partition == poison.Partition && r.Offset > poison.Offset:
 			s.poison.CompareAndSwap(poison, nil) // someone has skipped it
 		}
+
 		consumed = append(consumed, r)
 		if valid {
 			invoices = append(invoices, s.encode("invoices", o.ID, map[string]any{
@@ -111,12 +118,14 @@ func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 	finish(ctx, client, consumed, invoices)
 }
 
+// ship turns a batch of orders into shipments. During the slow-consumer incident, it handles about three orders per second.
 func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
 	limit := 100
 	if s.slow.Load() {
 		limit = 1
 		sleep(ctx, 300*time.Millisecond)
 	}
+
 	consumed := client.PollRecords(ctx, limit).Records()
 	var shipments []*kgo.Record
 	for _, r := range consumed {
@@ -129,6 +138,7 @@ func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
 	finish(ctx, client, consumed, shipments)
 }
 
+// mail accepts the invoices with a valid email address, and rejects the others.
 func (s *Shop) mail(ctx context.Context, client *kgo.Client) {
 	for _, r := range client.PollFetches(ctx).Records() {
 		var invoice struct{ Email string }
@@ -148,6 +158,7 @@ func (s *Shop) encode(topic, key string, value any) []*kgo.Record {
 	if err != nil {
 		return nil
 	}
+
 	return []*kgo.Record{{Topic: topic, Key: []byte(key), Value: append(f.schema.Type().AppendID(nil, f.id, nil), payload...),
 		Headers: []kgo.RecordHeader{{Key: "trace", Value: fmt.Appendf(nil, "%016x", rand.Uint64())}}}}
 }
@@ -159,6 +170,7 @@ func (s *Shop) decode(r *kgo.Record, value any) bool {
 	if err != nil {
 		return false
 	}
+
 	text, err := f.schema.DecodePlain(payload, message)
 	return err == nil && json.Unmarshal(text, value) == nil
 }
@@ -169,9 +181,11 @@ func newOrder() order {
 		place{"Denver", "US", "USD"}, place{"Boston", "US", "USD"}, place{"Darwin", "AU", "AUD"}, place{"Halifax", "CA", "CAD"})
 	first := pick("Amara", "Ben", "Chloe", "Diego", "Elif", "Farid", "Greta", "Hana", "Ivan", "Jonas", "Keiko", "Lena", "Mateo", "Nia")
 	last := pick("Adler", "Brown", "Costa", "Dubois", "Evans", "Fischer", "Garcia", "Haddad", "Ito", "Jensen", "Khan", "Novak", "Okafor")
+
 	o := order{ID: fmt.Sprintf("order-%06X", rand.N(1<<24)), Currency: at.currency}
 	email := strings.ToLower(first+"."+last) + "@example.com"
 	o.Customer = customer{Name: first + " " + last, Email: email, City: at.city, Country: at.country}
+
 	for range 1 + rand.N(3) {
 		next := newItem()
 		o.Items = append(o.Items, next)
@@ -188,4 +202,5 @@ func newItem() item {
 
 func pick[T any](choices ...T) T { return choices[rand.N(len(choices))] }
 
+// cents rounds an amount to two decimal places.
 func cents(amount float64) float64 { return math.Round(amount*100) / 100 }

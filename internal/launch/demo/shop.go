@@ -65,12 +65,14 @@ type format struct {
 func Start(ctx context.Context, o Options) (*Shop, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	s := &Shop{o: o, formats: map[string]format{}}
 	for err := s.prepare(ctx); err != nil; err = s.prepare(ctx) {
 		if !sleep(ctx, time.Second) {
 			return nil, fmt.Errorf("failed to create the demo's topics and schemas: %w", err)
 		}
 	}
+
 	s.apps = s.applications()
 	for _, a := range s.apps {
 		if err := a.start(o.Bootstrap); err != nil {
@@ -81,12 +83,14 @@ func Start(ctx context.Context, o Options) (*Shop, error) {
 	return s, nil
 }
 
+// prepare creates the missing resources of shop.yaml, and loads the schemas of the topics into formats.
 func (s *Shop) prepare(ctx context.Context) error {
 	loader := apply.Loader{Stdin: strings.NewReader(resources), Variables: map[string]string{"REPLICAS": strconv.Itoa(s.o.Replicas)}}
 	file, err := loader.Load("-")
 	if err != nil {
 		return err
 	}
+
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.o.Bootstrap...), kgo.ClientID("brolga-seed"))
 	if err != nil {
 		return err
@@ -96,9 +100,11 @@ func (s *Shop) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if err := apply.Seed(ctx, file, apply.Target{Kafka: client, Registry: registry}, slog.New(slog.DiscardHandler)); err != nil {
 		return err
 	}
+
 	for _, topic := range []string{"orders", "invoices", "shipments"} {
 		first, err := registry.Version(ctx, topic+"-value", 1) // users may have registered later versions
 		if err != nil {
@@ -117,6 +123,7 @@ func (s *Shop) prepare(ctx context.Context) error {
 func (s *Shop) Close() {
 	s.changing.Lock()
 	defer s.changing.Unlock()
+
 	var stopping sync.WaitGroup
 	for _, a := range s.apps {
 		stopping.Go(a.stop)
@@ -167,16 +174,19 @@ func (s *Shop) application(name string) *application {
 	return nil
 }
 
+// causePoison writes an order with an invalid currency, unless the incident is already running.
 func (s *Shop) causePoison(ctx context.Context) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.o.Bootstrap...), kgo.ClientID("checkout"), kgo.DisableIdempotentWrite())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	// billing may read the record before its position is known.
 	if !s.poison.CompareAndSwap(nil, &kgo.Record{Partition: -1}) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	o := newOrder()

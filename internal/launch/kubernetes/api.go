@@ -36,6 +36,7 @@ func newAPIClient(env container.Environ, dir string) (*apiClient, error) {
 	if host == "" || port == "" {
 		return nil, errors.New("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set")
 	}
+
 	roots, err := readRoots(filepath.Join(dir, "ca.crt"))
 	if err != nil {
 		return nil, fmt.Errorf("the service account token is not mounted: %w", err)
@@ -50,16 +51,19 @@ func (a *apiClient) get(ctx context.Context, path string, object any) error {
 	if err != nil {
 		return err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, a.base+path, nil)
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+
 	resp, err := a.http.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	body := json.NewDecoder(io.LimitReader(resp.Body, maxObjectBytes))
 	if resp.StatusCode != http.StatusOK {
 		var status struct{ Message string }
@@ -89,6 +93,7 @@ func (a *apiClient) loadBalancerHost(ctx context.Context, name string) (string, 
 	if err != nil {
 		return "", err
 	}
+
 	var service struct {
 		Status struct {
 			LoadBalancer struct {
@@ -99,6 +104,7 @@ func (a *apiClient) loadBalancerHost(ctx context.Context, name string) (string, 
 	if err := a.get(ctx, "/api/v1/namespaces/"+strings.TrimSpace(string(namespace))+"/services/"+name, &service); err != nil {
 		return "", err
 	}
+
 	for _, ingress := range service.Status.LoadBalancer.Ingress {
 		if host := cmp.Or(ingress.Hostname, ingress.IP); host != "" {
 			return host, nil

@@ -41,6 +41,7 @@ func (k *keyStore) refresh(now time.Time) (bool, error) {
 	if dir == "" {
 		dir = k.caDir
 	}
+
 	cert, err := readSecret(filepath.Join(dir, "tls.crt"))
 	if err != nil {
 		return false, err
@@ -49,10 +50,12 @@ func (k *keyStore) refresh(now time.Time) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	source := slices.Concat(key, []byte("\n"), cert)
 	if bytes.Equal(source, k.source) && (k.tlsDir != "" || now.Sub(k.issued) < renewalAge) {
 		return false, nil
 	}
+
 	text := source
 	if k.tlsDir != "" {
 		err = k.check(cert, key)
@@ -62,6 +65,8 @@ func (k *keyStore) refresh(now time.Time) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("invalid Secret in %s: %w", dir, err)
 	}
+
+	// The rename keeps the server from reloading a partly written file.
 	if err := os.WriteFile(k.file+".tmp", text, 0o600); err != nil {
 		return false, err
 	}

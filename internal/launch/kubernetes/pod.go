@@ -55,6 +55,7 @@ type pod struct {
 	signals                     chan os.Signal
 	runDir, dataDir, accountDir string
 
+	// These fields are set by flags.
 	secrets
 	domain      string
 	firstID     int
@@ -67,6 +68,7 @@ type pod struct {
 	registryURL string
 	registry    secrets // of registryUser
 
+	// These fields are determined at startup.
 	name       string
 	ordinal    int
 	id         int32
@@ -104,16 +106,19 @@ func (p *pod) run(ctx context.Context) error {
 	if err := p.identify(); err != nil {
 		return err
 	}
+
+	// The probes are served first, because prepare may wait for a long time.
 	ready := newReadiness(fmt.Sprintf("http://127.0.0.1:%d/readyz", metricsPort))
 	stopProbes, err := ready.serve(web.Address{Port: strconv.Itoa(probePort)})
 	if err != nil {
 		return err
 	}
 	defer stopProbes()
+
 	levels, err := p.prepare(ctx)
 	switch {
 	case ctx.Err() != nil:
-		return nil
+		return nil // a signal has ended the wait
 	case err != nil:
 		return err
 	case p.diagnostic:
@@ -130,12 +135,14 @@ func (p *pod) run(ctx context.Context) error {
 	if p.keys != nil {
 		running.Go(func() { p.keys.keepCurrent(ctx, p.log) })
 	}
+
 	// The server calls Started again after it has restarted its node.
 	started := sync.OnceFunc(func() { running.Go(func() { p.catchUp(ctx, ready) }) })
 	o := container.Options{Signals: p.signals, Levels: levels, Started: started}
 	if p.usesSASL() {
 		o.SecretUsers = []string{provision.AdminUser}
 	}
+
 	if p.host.Server([]string{filepath.Join(p.runDir, serverFile)}, o, p.host.Stdout, p.host.Stderr) != 0 {
 		return errServerFailed
 	}
@@ -149,11 +156,13 @@ func (p *pod) identify() (err error) {
 			return err
 		}
 	}
+
 	ordinal, err := strconv.ParseUint(p.name[strings.LastIndexByte(p.name, '-')+1:], 10, 16)
 	if err != nil {
 		return fmt.Errorf("invalid pod name %q: expected the name of a StatefulSet's pod, such as brolga-0, in POD_NAME", p.name)
 	}
 	p.ordinal, p.id = int(ordinal), int32(p.firstID+int(ordinal))
+
 	switch {
 	case p.domain == "" || len(p.controllers) == 0:
 		return errors.New("--domain and --controllers are required")
@@ -176,6 +185,7 @@ func (p *pod) prepare(ctx context.Context) (levels map[string]string, err error)
 			return nil, err
 		}
 	}
+
 	server, levels := container.ServerSettings(p.env)
 	if err := p.complete(server); err != nil {
 		return nil, err
@@ -184,11 +194,13 @@ func (p *pod) prepare(ctx context.Context) (levels map[string]string, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	for name, properties := range map[string]map[string]string{serverFile: server, clientFile: client} {
 		if err := writeProperties(filepath.Join(p.runDir, name), properties); err != nil {
 			return nil, err
 		}
 	}
+
 	p.log.Info("Configured the node", "pod", p.name, "nodeId", p.id, "roles", server["process.roles"], "rack", p.rack,
 		"advertisedListeners", server["advertised.listeners"])
 	return levels, nil
@@ -210,6 +222,7 @@ func (p *pod) findRack(ctx context.Context) error {
 	if p.rack = p.env["POD_RACK"]; p.rack != "" {
 		return nil
 	}
+
 	api, err := newAPIClient(p.env, p.accountDir)
 	if err != nil {
 		return fmt.Errorf("failed to determine the rack: %w", err)
@@ -220,6 +233,7 @@ func (p *pod) findRack(ctx context.Context) error {
 	})
 }
 
+// findExternalAddress sets advertised if the pod has an external port. Without --external-host, it waits for the load balancer.
 func (p *pod) findExternalAddress(ctx context.Context) error {
 	port := p.external.port
 	if p.external.firstPort != 0 {
@@ -228,6 +242,7 @@ func (p *pod) findExternalAddress(ctx context.Context) error {
 	if port == 0 {
 		return nil
 	}
+
 	host := strings.ReplaceAll(p.external.host, "{ordinal}", strconv.Itoa(p.ordinal))
 	if host == "" {
 		api, err := newAPIClient(p.env, p.accountDir)
@@ -242,19 +257,24 @@ func (p *pod) findExternalAddress(ctx context.Context) error {
 			return err
 		}
 	}
+
 	p.advertised = net.JoinHostPort(host, strconv.Itoa(port))
 	return nil
 }
 
+// openKeyStore writes the node's key and certificate if TLS is enabled. It must follow findExternalAddress, whose host the certificate has
+// to cover.
 func (p *pod) openKeyStore(context.Context) error {
 	if !p.usesTLS() {
 		return nil
 	}
+
 	p.keys = &keyStore{secrets: p.secrets, file: filepath.Join(p.runDir, "node.pem"), required: []string{p.fqdn()}}
 	if host, _, err := net.SplitHostPort(p.advertised); err == nil {
 		p.keys.required = append(p.keys.required, host)
 	}
 	p.keys.optional = append(config.SplitList(p.tlsHosts), p.domain, "localhost", "127.0.0.1", "::1")
+
 	_, err := p.keys.refresh(time.Now())
 	return err
 }
@@ -268,17 +288,20 @@ func (p *pod) findQuorum(ctx context.Context) error {
 	if !p.isController() && logdir.HoldsMetadataLog(vfs.OS, p.dataDir) {
 		return nil
 	}
+
 	q, err := dialQuorum(p.secrets, p.controllers)
 	if err != nil {
 		return err
 	}
 	defer q.close()
+
 	if !p.isController() {
 		return retry(ctx, p.log, "an active controller", func(ctx context.Context) error {
 			_, err := q.describe(ctx)
 			return err
 		})
 	}
+
 	// Without a leader, this is a first start or a restart of the whole cluster, and the configured voters apply.
 	state, err := q.describe(ctx)
 	p.joining = err == nil && !slices.Equal(state.voters(), p.controllers.ids())

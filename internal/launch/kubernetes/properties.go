@@ -23,6 +23,7 @@ func (p *pod) complete(properties map[string]string) error {
 	if p.rack != "" {
 		own["broker.rack"] = p.rack
 	}
+
 	if p.isController() && !p.joining {
 		own["controller.quorum.voters"] = p.controllers.String()
 	} else {
@@ -31,15 +32,18 @@ func (p *pod) complete(properties map[string]string) error {
 	if p.joining {
 		own["controller.quorum.auto.join.enable"] = "true"
 	}
+
 	if p.keys != nil {
 		own["ssl.keystore.type"], own["ssl.keystore.location"] = "PEM", p.keys.file
 		own["ssl.truststore.type"], own["ssl.truststore.location"] = "PEM", p.trustFile()
 	}
+
 	if p.usesSASL() {
 		jaas, err := p.jaas(p.nodeUser())
 		if err != nil {
 			return err
 		}
+		// The password is read only so that a Secret without it fails now.
 		if _, err := p.password(provision.AdminUser); err != nil {
 			return err
 		}
@@ -51,6 +55,7 @@ func (p *pod) complete(properties map[string]string) error {
 			own["listener.name.internal.scram-sha-512.sasl.jaas.config"] = jaas
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(own)) {
 		if _, set := properties[key]; set {
 			return fmt.Errorf("%s is determined by the chart: remove it from config and extraEnv", key)
@@ -65,10 +70,12 @@ func (p *pod) addRegistry(properties map[string]string) error {
 	if p.registryURL == "" || properties["confluent.schema.registry.url"] != "" {
 		return nil
 	}
+
 	properties["confluent.schema.registry.url"] = p.registryURL
 	if p.usesTLS() {
 		properties["confluent.ssl.truststore.type"], properties["confluent.ssl.truststore.location"] = "PEM", p.trustFile()
 	}
+
 	if !p.registry.usesSASL() {
 		return nil
 	}
@@ -87,6 +94,7 @@ func (p *pod) listenerProperties() config.Properties {
 		listeners = append(listeners, fmt.Sprintf("%s://:%d", name, port))
 		advertised = append(advertised, name+"://"+address)
 	}
+
 	own := config.Properties{"controller.listener.names": "CONTROLLER"}
 	if p.broker {
 		roles, own["inter.broker.listener.name"] = append(roles, "broker"), "INTERNAL"
@@ -100,6 +108,7 @@ func (p *pod) listenerProperties() config.Properties {
 		roles = append(roles, "controller")
 		add("CONTROLLER", controllerPort, "")
 	}
+
 	own["process.roles"] = strings.Join(roles, ",")
 	own["listeners"], own["advertised.listeners"] = strings.Join(listeners, ","), strings.Join(advertised, ",")
 	own["listener.security.protocol.map"] = fmt.Sprintf("CLIENT:%s,INTERNAL:%[1]s,EXTERNAL:%[1]s,CONTROLLER:%[1]s", p.protocol())
@@ -112,6 +121,7 @@ func (s secrets) clientProperties(user string) (config.Properties, error) {
 	if s.usesTLS() {
 		client["ssl.truststore.type"], client["ssl.truststore.location"] = "PEM", s.trustFile()
 	}
+
 	if !s.usesSASL() || user == "" {
 		return client, nil
 	}

@@ -44,16 +44,19 @@ func (p *provisioner) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	client, err := p.connect(config.SplitList(p.bootstrap)...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
 	if err := retry(ctx, p.log, "the brokers", func(ctx context.Context) error { return p.checkBrokers(ctx, client) }); err != nil {
 		return fmt.Errorf("the cluster is not available: %w", err)
 	}
+
 	options := apply.Options{CreateOnly: !p.updateExisting, KeepPasswords: true}
 	return retry(ctx, p.log, "the cluster", func(context.Context) error {
 		// A large file takes longer than retry allows for an attempt, so each request is limited instead.
@@ -82,9 +85,10 @@ func (p *provisioner) setPasswords(ctx context.Context, client *kgo.Client) erro
 	return nil
 }
 
+// checkBrokers returns an error unless at least the expected number of brokers is running.
 func (p *provisioner) checkBrokers(ctx context.Context, client *kgo.Client) error {
 	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{}
+	req.Topics = []kmsg.MetadataRequestTopic{} // no topics; nil would request all of them
 	resp, err := req.RequestWith(ctx, client)
 	if err == nil && len(clusterinfo.LiveBrokers(resp)) < p.brokers {
 		err = fmt.Errorf("%d of %d brokers are running", len(clusterinfo.LiveBrokers(resp)), p.brokers)

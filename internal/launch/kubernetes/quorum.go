@@ -99,28 +99,32 @@ func (q quorumClient) describe(ctx context.Context) (*quorumState, error) {
 	const timeout = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	controllers := q.client.SeedBrokers()
 	states, errs := make([]*quorumState, len(controllers)), make([]error, len(controllers))
 	var running sync.WaitGroup
 	for i, c := range controllers {
 		running.Go(func() {
 			if states[i], errs[i] = describeQuorum(ctx, c); errs[i] == nil {
-				cancel()
+				cancel() // the other responses are no longer needed
 			}
 		})
 	}
 	running.Wait()
+
 	if i := slices.Index(errs, nil); i >= 0 {
 		return states[i], nil
 	}
 	return nil, fmt.Errorf("no active controller responds: %w", errs[0])
 }
 
+// describeQuorum sends DescribeQuorum to one node.
 func describeQuorum(ctx context.Context, to *kgo.Broker) (*quorumState, error) {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{
 		{Topic: metadata.ClusterMetadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}}},
 	}
+
 	resp, err := req.RequestWith(ctx, to)
 	switch {
 	case err != nil:
@@ -130,6 +134,7 @@ func describeQuorum(ctx context.Context, to *kgo.Broker) (*quorumState, error) {
 	case len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1:
 		return nil, errors.New("invalid DescribeQuorum response: expected one partition")
 	}
+
 	p := resp.Topics[0].Partitions[0]
 	return &quorumState{p, to}, kerr.ErrorForCode(p.ErrorCode)
 }
@@ -140,9 +145,11 @@ func (q quorumClient) makeDynamic(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	const upgrade = 1
 	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: metadata.KRaftVersion, MaxVersionLevel: 1, UpgradeType: upgrade}}
+
 	resp, err := req.RequestWith(ctx, state.source)
 	if err != nil {
 		return err

@@ -33,6 +33,7 @@ func newReadiness(nodeURL string) *readiness {
 	return r
 }
 
+// set records why the node has not caught up yet, or with nil that it has.
 func (r *readiness) set(pending error) { r.pending.Store(&pending) }
 
 // check returns nil if the node has caught up since the process started and can serve clients now.
@@ -40,11 +41,13 @@ func (r *readiness) check() error {
 	if err := *r.pending.Load(); err != nil {
 		return err
 	}
+
 	resp, err := r.http.Get(r.nodeURL)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+
 	reason, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial reason is still useful
 	if resp.StatusCode != http.StatusOK {
 		return errors.New(strings.TrimSpace(string(reason)))
@@ -84,14 +87,16 @@ func (p *pod) catchUp(ctx context.Context, ready *readiness) {
 	if p.broker {
 		c.broker = fmt.Sprintf("%s:%d", p.fqdn(), internalPort)
 	}
+
 	err := retry(ctx, p.log, "the node to catch up", func(ctx context.Context) error {
 		err := c.check(ctx)
 		ready.set(err)
 		return err
 	})
 	if err != nil {
-		return
+		return // the pod is stopping
 	}
+
 	p.log.Info("The node is in sync, and the pod is ready")
 	if p.isController() {
 		_ = retry(ctx, p.log, "the quorum to become dynamic", c.makeDynamic) // fails only if the pod is stopping
@@ -106,7 +111,7 @@ type syncCheck struct {
 	broker      string         // address of the node's internal listener, or "" unless it is a broker
 
 	target   int64 // metadata offset that a controller must reach, or -1 until it is known
-	adminSet bool
+	adminSet bool  // the administrator's password has been set
 }
 
 // check returns nil if the node is in sync, and otherwise the reason why it is not.
@@ -125,6 +130,7 @@ func (c *syncCheck) check(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if c.broker == "" {
 		return nil
 	}
@@ -133,6 +139,7 @@ func (c *syncCheck) check(ctx context.Context) error {
 		return err
 	}
 	defer client.Close()
+
 	if c.usesSASL() && !c.adminSet { // the Secret determines the administrator's password
 		password, err := c.password(provision.AdminUser)
 		if err != nil {
@@ -143,6 +150,7 @@ func (c *syncCheck) check(ctx context.Context) error {
 		}
 		c.adminSet = true
 	}
+
 	return c.checkReplicas(ctx, client.SeedBrokers()[0])
 }
 
@@ -151,6 +159,7 @@ func (c *syncCheck) checkVoter(state *quorumState) error {
 	if c.target < 0 {
 		c.target = state.HighWatermark
 	}
+
 	for _, v := range state.CurrentVoters {
 		if v.ReplicaID != c.id {
 			continue
@@ -173,10 +182,12 @@ func (c *syncCheck) checkReplicas(ctx context.Context, self *kgo.Broker) error {
 	if err != nil {
 		return fmt.Errorf("failed to list the reassignments: %w", err)
 	}
+
 	topics, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, self)
 	if err != nil {
 		return fmt.Errorf("failed to list the partitions: %w", err)
 	}
+
 	if behind := outOfSync(c.id, topics, moves); len(behind) > 0 {
 		return fmt.Errorf("%d replicas are not in sync, such as %s", len(behind), behind[0])
 	}
@@ -192,6 +203,7 @@ func outOfSync(broker int32, topics *kmsg.MetadataResponse, moves *kmsg.ListPart
 			adding[partitionName(t.Topic, p.Partition)] = slices.Contains(p.AddingReplicas, broker)
 		}
 	}
+
 	for _, t := range topics.Topics {
 		for _, p := range t.Partitions {
 			if t.Topic == nil || p.Leader < 0 || !slices.Contains(p.Replicas, broker) || slices.Contains(p.ISR, broker) {

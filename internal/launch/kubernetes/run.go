@@ -47,6 +47,7 @@ func Command(h Host) *cobra.Command {
 	env := container.ParseEnviron(h.Environ)
 	log := logging.New(h.Stdout, logging.Options{JSON: env["KAFKA_LOG_FORMAT"] == "json"}).With(logging.LoggerKey, "brolga.kubernetes")
 	signals := make(chan os.Signal, 2) // the buffer keeps a signal for a server that has not started yet
+
 	var commands []*cobra.Command
 	add := func(example, about string, c command) {
 		cmd := &cobra.Command{Use: strings.Fields(example)[0], Short: about, Example: "brolga kubernetes " + example, Args: cobra.NoArgs}
@@ -54,6 +55,7 @@ func Command(h Host) *cobra.Command {
 		c.declare(cmd)
 		commands = append(commands, native.Service(process.EnvWithOutput(h.Stdout, h.Stderr), cmd))
 	}
+
 	add("run --broker --domain brolga-headless --controllers 0@brolga-0.brolga-headless:9093", "Start the node of a StatefulSet's pod",
 		&pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
 	add("console --bootstrap-server brolga:9092", "Start a standalone console",
@@ -92,11 +94,13 @@ func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
 			err = <-done
 		}
 	}
+
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errServerFailed):
+	case errors.Is(err, errServerFailed): // already printed
 	case ctx.Err() != nil:
+		// A process that a signal has ended conventionally exits with 128 plus the signal's number.
 		return 128 + int((<-signals).(syscall.Signal))
 	default:
 		fmt.Fprintln(stderr, err)
@@ -126,6 +130,7 @@ func retry(ctx context.Context, log *slog.Logger, waitingFor string, attempt fun
 		if err == nil || errors.As(err, new(permanentError)) {
 			return err
 		}
+
 		if time.Since(logged) >= retryLogInterval {
 			log.Info("Waiting for "+waitingFor, "reason", err)
 			logged = time.Now()

@@ -49,6 +49,7 @@ func (s *scaleCheck) run(ctx context.Context) error {
 		s.log.Info("The release has no running pods")
 		return nil
 	}
+
 	limited, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	var obstacles []string
@@ -67,6 +68,8 @@ func (s *scaleCheck) run(ctx context.Context) error {
 		s.log.Info("No node that would be removed hosts replicas or is a voter")
 		return nil
 	}
+
+	// The cluster could not be inspected, so the change is safe only if it removes no running pod.
 	for _, host := range config.SplitList(s.removedHosts) {
 		if s.mayExist(ctx, host) {
 			return fmt.Errorf("The scale-down is rejected, because the cluster cannot confirm that %s holds no data: %w", host, err)
@@ -82,6 +85,8 @@ func (s *scaleCheck) mayExist(ctx context.Context, host string) bool {
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupHost
 	}
+
+	// The final dot keeps the resolver from trying its search domains.
 	_, err := lookup(ctx, host+".")
 	var dns *net.DNSError
 	return !errors.As(err, &dns) || !dns.IsNotFound
@@ -94,11 +99,13 @@ func (s *scaleCheck) inspect(ctx context.Context) ([]string, error) {
 		return nil, permanentError{err}
 	}
 	defer client.Close()
+
 	// A broker forwards DescribeQuorum to the active controller, which may be one of those to be removed.
 	state, err := quorumClient{client}.describe(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	topics, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, state.source)
 	if err != nil {
 		return nil, err
@@ -106,6 +113,7 @@ func (s *scaleCheck) inspect(ctx context.Context) ([]string, error) {
 	return s.obstacles(topics, state), nil
 }
 
+// obstacles returns a sentence for each node to be removed that hosts replicas or is a voter.
 func (s *scaleCheck) obstacles(topics *kmsg.MetadataResponse, state *quorumState) (all []string) {
 	replicas := map[int32]int{}
 	for _, t := range topics.Topics {
@@ -117,10 +125,12 @@ func (s *scaleCheck) obstacles(topics *kmsg.MetadataResponse, state *quorumState
 			}
 		}
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(replicas)) {
 		all = append(all, fmt.Sprintf("Broker %d hosts %d replicas: run brolga cluster decommission %[1]d", id, replicas[id]))
 	}
 	for _, v := range state.CurrentVoters {
+		// A voter with replicas already has a sentence above.
 		if !slices.Contains(s.controllers.ids(), v.ReplicaID) && replicas[v.ReplicaID] == 0 {
 			all = append(all, fmt.Sprintf("Node %d is a voter: run kafka-metadata-quorum remove-controller --controller-id %[1]d "+
 				"--controller-directory-id=%s", v.ReplicaID, wire.UUID(v.ReplicaDirectoryID)))

@@ -126,6 +126,7 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 		}
 		opts = append(opts, kgo.DialTLSConfig(&tls.Config{RootCAs: roots}))
 	}
+
 	if s.usesSASL() {
 		password, err := s.password(s.nodeUser())
 		if err != nil {
@@ -133,6 +134,7 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 		}
 		opts = append(opts, kgo.SASL(scram.Auth{User: s.nodeUser(), Pass: password}.AsSha512Mechanism()))
 	}
+
 	return kgo.NewClient(append(opts, s.commandConfig...)...)
 }
 

@@ -64,6 +64,7 @@ func (s *service) run(ctx context.Context) error {
 	if s.bootstrap == "" {
 		return errors.New("--bootstrap-server is required")
 	}
+
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -75,6 +76,7 @@ func (s *service) run(ctx context.Context) error {
 		}
 		running.Go(func() { keys.keepCurrent(ctx, s.log) })
 	}
+
 	arguments, serve := s.registryArguments, s.host.Registry
 	switch s.user {
 	case consoleUser:
@@ -84,6 +86,7 @@ func (s *service) run(ctx context.Context) error {
 	case tableWriterUser:
 		arguments, serve = s.tableWriterArguments, s.host.TableWriter
 	}
+
 	settings, _ := container.ServerSettings(s.env)
 	args, err := arguments(settings)
 	if err != nil || ctx.Err() != nil {
@@ -103,12 +106,14 @@ func (s *service) commonArguments(port int, user string) ([]string, error) {
 	if s.usesTLS() {
 		scheme = "https"
 	}
+
 	file, err := s.writeClient(clientFile, user)
 	listenerFlag := fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)
 	metricsFlag := fmt.Sprintf("--metrics-listener=http://:%d", metricsPort)
 	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, listenerFlag, metricsFlag}, err
 }
 
+// writeClient writes a client properties file for user in runDir.
 func (s *service) writeClient(name, user string) (path string, _ error) {
 	properties, err := s.clientProperties(user)
 	if err != nil {
@@ -136,6 +141,7 @@ func (s *service) proxyArguments(settings map[string]string) ([]string, error) {
 }
 
 func (s *service) tableWriterArguments(settings map[string]string) ([]string, error) {
+	// These properties go into a file, which keeps the password out of the arguments.
 	properties := config.Properties{"audit.log.file": settings["audit.log.file"]}
 	if s.usesSASL() && s.registryURL != "" {
 		password, err := s.password(s.user)
@@ -144,6 +150,7 @@ func (s *service) tableWriterArguments(settings map[string]string) ([]string, er
 		}
 		properties["schema.registry.basic.auth.user.info"] = s.user + ":" + password
 	}
+
 	file := filepath.Join(s.runDir, "table-writer.properties")
 	args, err := s.registryClientArguments(catalogPort, settings)
 	return append(args, file), cmp.Or(err, writeProperties(file, properties))
@@ -173,6 +180,7 @@ func (s *service) consoleArguments(settings map[string]string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+
 	args = append(args, "--name=brolga", "--state-file="+consoleStateFile)
 	if s.usesTLS() {
 		args = append(args, "--certificate="+s.keyFile())
@@ -184,15 +192,18 @@ func (s *service) consoleArguments(settings map[string]string) ([]string, error)
 		}
 		args = append(args, "--history-config="+file)
 	}
+
 	if s.registryURL != "" && settings["console.schema.registry.url"] == "" {
 		args = append(args, "--schema-registry="+s.registryURL, fmt.Sprint("--schema-registry-login=", s.usesSASL()))
 		if s.usesTLS() {
 			args = append(args, "--schema-registry-ca-file="+s.trustFile())
 		}
 	}
+
 	if settings["console.oidc.issuer.url"] == "" {
 		return args, nil
 	}
+	// As on the broker, the most specific key for the client listener wins.
 	const listener, claim = "listener.name.client.", "sasl.oauthbearer.sub.claim.name"
 	args = append(args, "--oidc-user-claim="+cmp.Or(settings[listener+"oauthbearer."+claim], settings[listener+claim], settings[claim]))
 	return args, nil

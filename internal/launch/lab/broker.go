@@ -35,14 +35,14 @@ type broker struct {
 	program string
 	now     func() time.Time
 	spawn   func(*exec.Cmd) error
-	notify  func(b *broker, what string)
+	notify  func(b *broker, what string) // reports an event to the user; called without mu
 
 	// changing serializes operations on the broker's process.
 	changing sync.Mutex
 
 	mu    sync.Mutex
 	state view.LabState
-	since time.Time
+	since time.Time     // when state was entered
 	cmd   *exec.Cmd     // nil while there is no process
 	ready chan struct{} // closed when the process is ready
 	ended chan struct{} // closed when the process has exited
@@ -85,12 +85,15 @@ func (b *broker) launch() error {
 func (b *broker) start(ctx context.Context) error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
+
 	if err := b.launch(); err != nil {
 		return err
 	}
+
 	b.mu.Lock()
 	ready, ended := b.ready, b.ended
 	b.mu.Unlock()
+
 	late := time.NewTimer(startTimeout)
 	defer late.Stop()
 	select {
@@ -111,6 +114,7 @@ func (b *broker) runLocked() error {
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.Command(b.program, "server", filepath.Join(b.dir, "server.properties"))
 	out, outW := io.Pipe()
 	cmd.Stdout = io.MultiWriter(log, outW)
@@ -120,6 +124,7 @@ func (b *broker) runLocked() error {
 		log.Close()
 		return fmt.Errorf("Failed to start broker %d: %w", b.id, err)
 	}
+
 	b.cmd = cmd
 	b.ready = make(chan struct{})
 	b.ended = make(chan struct{})
@@ -140,9 +145,11 @@ func (b *broker) runReader(out io.Reader, cmd *exec.Cmd) {
 			break
 		}
 	}
+
 	_, _ = io.Copy(io.Discard, out) // returns when the process exits
 }
 
+// markReady records that a process has logged readyLine, unless it has exited or is being stopped.
 func (b *broker) markReady(cmd *exec.Cmd) {
 	b.mu.Lock()
 	isCurrent := b.cmd == cmd && b.state == view.LabStarting
@@ -161,12 +168,14 @@ func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, stderr *lastLine,
 	err := cmd.Wait()
 	out.Close()
 	log.Close()
+
 	b.mu.Lock()
 	wanted := b.state == view.LabStopping
 	b.cmd, b.last = nil, stderr.String()
 	b.setLocked(view.LabStopped)
 	b.mu.Unlock()
 	close(ended)
+
 	switch {
 	case wanted || err == nil:
 		b.notify(b, "stopped")
@@ -175,6 +184,7 @@ func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, stderr *lastLine,
 	}
 }
 
+// lastError returns the last line of the exited process's standard error, or else a pointer to its log.
 func (b *broker) lastError() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -188,6 +198,7 @@ func (b *broker) lastError() string {
 func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
+
 	b.mu.Lock()
 	if b.cmd == nil {
 		b.mu.Unlock()
@@ -199,9 +210,11 @@ func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	}
 	b.setLocked(view.LabStopping)
 	b.mu.Unlock()
+
 	if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("Failed to stop broker %d: %w", b.id, err)
 	}
+
 	late := time.NewTimer(stopTimeout)
 	defer late.Stop()
 	select {
@@ -214,12 +227,13 @@ func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	}
 }
 
-// freeze pauses or resumes the process.
+// freeze pauses or resumes the process with a signal. It fails unless the broker is in the state from.
 func (b *broker) freeze(from, to view.LabState, signal syscall.Signal) error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.cmd == nil || b.state != from {
 		return fmt.Errorf("Broker %d is %s, not %s", b.id, b.state, from)
 	}

@@ -46,6 +46,8 @@ func listenControl(dir string, l *Lab) (*control, error) {
 		conn.Close()
 		return nil, fmt.Errorf("A lab is already running in %s; see `brolga lab status`", dir)
 	}
+
+	// Nobody is listening, so a socket that exists was left behind by a lab that was killed.
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -56,6 +58,7 @@ func listenControl(dir string, l *Lab) (*control, error) {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	c := &control{lab: l, path: path, listener: listener, stop: stop}
 	c.serving.Add(1)
@@ -79,11 +82,13 @@ func (c *control) runAccept(ctx context.Context) {
 func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	defer c.serving.Done()
 	defer conn.Close()
+
 	_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second))
 	line, err := bufio.NewReaderSize(conn, 4<<10).ReadSlice('\n')
 	if err != nil {
 		return
 	}
+
 	var r request
 	resp := reply{Console: c.lab.o.Console}
 	if err := json.Unmarshal(line, &r); err != nil {
@@ -91,6 +96,7 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	} else if err := c.perform(ctx, r); err != nil {
 		resp.Error = err.Error()
 	}
+
 	resp.Brokers, resp.Demo = c.lab.Brokers(), c.lab.Demo()
 	_ = json.NewEncoder(conn).Encode(resp) // the client may have disconnected
 }
@@ -119,9 +125,11 @@ func send(dir string, r request) (reply, error) {
 		return reply{}, fmt.Errorf("No lab is running in %s; start one with `brolga lab`", dir)
 	}
 	defer conn.Close()
+
 	if err := json.NewEncoder(conn).Encode(r); err != nil {
 		return reply{}, err
 	}
+
 	var resp reply
 	if err := json.NewDecoder(conn).Decode(&resp); err != nil {
 		return reply{}, errors.New("The lab closed the connection without responding")

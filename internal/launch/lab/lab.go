@@ -33,6 +33,7 @@ func Open(o Options, notify func(broker int32, what string)) (*Lab, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
+
 	l := &Lab{o: o, spawner: newSpawner()}
 	for id := int32(1); int(id) <= o.Brokers; id++ {
 		l.brokers = append(l.brokers, &broker{
@@ -41,12 +42,14 @@ func Open(o Options, notify func(broker int32, what string)) (*Lab, error) {
 			notify: func(b *broker, what string) { notify(b.id, what) },
 		})
 	}
+
 	control, err := listenControl(o.Dir, l)
 	if err != nil {
 		l.spawner.close()
 		return nil, err
 	}
 	l.control = control
+
 	if err := l.prepare(); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
@@ -62,11 +65,13 @@ func (l *Lab) prepare() error {
 	if err != nil {
 		return err
 	}
+
 	if l.o.Secure {
 		if l.o.secured, err = l.o.secure(); err != nil {
 			return err
 		}
 	}
+
 	if err := errors.Join(l.o.registry.choose(l.o.Brokers), l.o.proxy.choose(l.o.Brokers), l.o.catalog.choose(l.o.Brokers)); err != nil {
 		return err
 	}
@@ -75,6 +80,7 @@ func (l *Lab) prepare() error {
 			return err
 		}
 	}
+
 	for _, b := range l.brokers {
 		if err := os.MkdirAll(b.dir, 0o755); err != nil {
 			return err
@@ -83,11 +89,13 @@ func (l *Lab) prepare() error {
 		if err := l.o.writeProperties(file, b.id); err != nil {
 			return err
 		}
+
 		format := exec.Command(l.o.Program, "kafka-storage", "format", "--cluster-id", id, "--config", file, "--ignore-formatted")
 		if out, err := format.CombinedOutput(); err != nil {
 			return fmt.Errorf("Failed to format the data directory of broker %d: %s", b.id, out)
 		}
 	}
+
 	return l.checkPorts()
 }
 
@@ -125,6 +133,7 @@ func (l *Lab) StartAll(ctx context.Context) error {
 	if err := l.each(func(b *broker) error { return b.start(ctx) }); err != nil || !l.o.Demo {
 		return err
 	}
+
 	shop, err := demo.Start(ctx, demo.Options{Bootstrap: l.o.bootstrap(), Registry: l.o.registry.urls(), Replicas: min(3, l.o.Brokers)})
 	l.shop.Store(shop)
 	return err
@@ -135,15 +144,17 @@ func (l *Lab) Close() error {
 	if shop := l.shop.Swap(nil); shop != nil {
 		shop.Close()
 	}
+
 	err := l.each(func(b *broker) error {
 		if b.view().PID == 0 {
 			return nil
 		}
 		if err := b.stop(context.Background(), syscall.SIGTERM); err != nil {
-			return b.stop(context.Background(), syscall.SIGKILL)
+			return b.stop(context.Background(), syscall.SIGKILL) // also if the graceful stop has timed out
 		}
 		return nil
 	})
+
 	if l.control != nil {
 		l.control.close()
 	}
@@ -151,6 +162,7 @@ func (l *Lab) Close() error {
 	return err
 }
 
+// each calls do for all brokers at the same time, and joins the errors.
 func (l *Lab) each(do func(*broker) error) error {
 	errs := make([]error, len(l.brokers))
 	var wait sync.WaitGroup
@@ -176,6 +188,7 @@ func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	if id < 1 || int(id) > len(l.brokers) {
 		return fmt.Errorf("Unknown broker: this lab has brokers 1 to %d, not %d", len(l.brokers), id)
 	}
+
 	b := l.brokers[id-1]
 	switch verb {
 	case view.LabStart:

@@ -74,6 +74,7 @@ func (o *Options) check() error {
 	case o.Demo && o.registry.first == 0:
 		return errors.New("The demo needs the schema registry; omit --registry-port 0")
 	}
+
 	abs, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return err

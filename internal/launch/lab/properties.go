@@ -19,9 +19,12 @@ import (
 func (o *Options) properties(id int32) []byte {
 	port, controllerPort := o.Port+int(id)-1, o.ControllerPort+int(id)-1
 	isVoter := int(id) <= o.voters()
+
 	var b bytes.Buffer
+	// checkBrokerCount parses this line at the next start.
 	fmt.Fprintf(&b, "# Broker %d of a lab of %d; regenerated each time the lab starts.\n", id, o.Brokers)
 	line := func(key, format string, args ...any) { fmt.Fprintf(&b, key+"="+format+"\n", args...) }
+
 	clients, protocols := "PLAINTEXT", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"
 	if o.secured != nil {
 		clients, protocols = "SASL_SSL", "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL"
@@ -33,6 +36,7 @@ func (o *Options) properties(id int32) []byte {
 	} else {
 		line("process.roles", "broker")
 	}
+
 	line("node.id", "%d", id)
 	line("controller.quorum.voters", "%s", o.quorumVoters())
 	line("controller.listener.names", "CONTROLLER")
@@ -41,6 +45,7 @@ func (o *Options) properties(id int32) []byte {
 	line("listener.security.protocol.map", "%s", protocols)
 	line("inter.broker.listener.name", "%s", clients)
 	line("log.dirs", "%s", filepath.Join(o.brokerDir(id), "data"))
+
 	copies, inSync := min(3, o.Brokers), min(2, o.Brokers)
 	line("offsets.topic.replication.factor", "%d", copies)
 	line("transaction.state.log.replication.factor", "%d", copies)
@@ -48,6 +53,7 @@ func (o *Options) properties(id int32) []byte {
 	line("share.coordinator.state.topic.replication.factor", "%d", copies)
 	line("share.coordinator.state.topic.min.isr", "%d", inSync)
 	line("group.initial.rebalance.delay.ms", "0")
+
 	if id == 1 && o.Console != web.Off {
 		// brolga doctor and brolga group ask a broker's own console about late groups. Nobody needs its address.
 		line("console.listener", "http://localhost:0")
@@ -60,12 +66,14 @@ func (o *Options) properties(id int32) []byte {
 	} else {
 		line("metrics.listener", "none")
 	}
+
 	if urls := o.registry.urls(); len(urls) > 0 {
 		line("schema.registry.listener", "%s", urls[id-1])
 	}
 	if urls := o.proxy.urls(); len(urls) > 0 {
 		line("http.proxy.listener", "%s", urls[id-1])
 	}
+
 	line("tables.url", "file://%s", filepath.Join(o.Dir, "tables"))
 	line("tables.allowed.topics", "*")
 	if urls := o.catalog.urls(); len(urls) > 0 {
@@ -73,6 +81,7 @@ func (o *Options) properties(id int32) []byte {
 	} else {
 		line("tables.listener", "none")
 	}
+
 	if o.secured != nil {
 		b.WriteString(o.secured.NodeProperties(int(id), clients, "CONTROLLER"))
 	}
@@ -86,6 +95,7 @@ func (o *Options) checkBrokerCount() error {
 	if err != nil {
 		return nil // a new lab; other errors surface when the file is written
 	}
+
 	var previous Options
 	if _, err := fmt.Sscanf(string(b), "# Broker 1 of a lab of %d;", &previous.Brokers); err != nil || previous.Brokers == o.Brokers {
 		return nil
@@ -93,6 +103,7 @@ func (o *Options) checkBrokerCount() error {
 	if _, err := os.Stat(filepath.Join(o.brokerDir(1), "data", "__cluster_metadata-0")); err != nil {
 		return nil // the lab was never started
 	}
+
 	if previous.voters() != o.voters() {
 		return fmt.Errorf("%s contains a lab of %d broker(s) with %d controller(s), but a lab of %d needs %d. The controllers of an "+
 			"existing cluster cannot be changed through its configuration. Continue with --brokers %[2]d, start a second lab with --dir, "+
@@ -131,6 +142,7 @@ func (o *Options) clusterID() (string, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return "", err
 	}
+
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	text := base64.RawURLEncoding.EncodeToString(id[:])

@@ -40,6 +40,7 @@ applications, and of the incidents poison-record and slow-consumer.`,
 		Example: "brolga lab --brokers 3\nbrolga lab --demo\n\n# In a second terminal\nbrolga lab kill 2\nbrolga lab start poison-record",
 		RunE:    func(*cobra.Command, []string) error { return runLab(o, env.Stdout) },
 	}
+
 	root.Flags().StringVar(&o.Dir, "dir", o.Dir, "`directory` for the lab's configuration and data")
 	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "number of brokers")
 	root.Flags().IntVar(&o.Port, "port", o.Port, "port of the first broker")
@@ -51,6 +52,7 @@ applications, and of the incidents poison-record and slow-consumer.`,
 	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
 		"directory")
 	root.Flags().BoolVar(&o.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")
+
 	for _, v := range []struct {
 		verb view.LabVerb
 		does string
@@ -69,6 +71,7 @@ applications, and of the incidents poison-record and slow-consumer.`,
 		Use: "status", Short: "Show the state of the brokers and the demo", Example: "brolga lab status",
 		Run: func(c *native.Call, _ []string) error { return sendVerb(c, o.Dir, "", "0") },
 	}))
+
 	for _, cmd := range root.Commands() {
 		cmd.Flags().AddFlag(root.Flag("dir"))
 	}
@@ -81,6 +84,7 @@ func (o *Options) brokerIDs(context.Context, *native.Call) (ids []string, _ erro
 	if err != nil {
 		return nil, err
 	}
+
 	resp, err := send(dir, request{})
 	if err != nil {
 		return nil, err
@@ -93,12 +97,14 @@ func (o *Options) brokerIDs(context.Context, *native.Call) (ids []string, _ erro
 
 // sendVerb sends a command to the running lab and prints the brokers' states.
 func sendVerb(c *native.Call, dir string, verb view.LabVerb, target string) error {
+	// A target that is not a number names a part of the demo, which can be started and stopped, but not killed or paused.
 	r := request{Verb: verb, Name: target}
 	if id, err := strconv.ParseInt(target, 10, 32); err == nil {
 		r = request{Verb: verb, Broker: int32(id)}
 	} else if verb != view.LabStart && verb != view.LabStop {
 		return native.Usagef("Invalid broker ID %s: expected a number such as 1, 2 or 3", target)
 	}
+
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
@@ -121,6 +127,7 @@ func printStatus(w io.Writer, brokers []view.LabBroker, demo []view.DemoPart) {
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", b.ID, b.State, b.Address, pid)
 	}
+
 	if len(demo) > 0 {
 		fmt.Fprintln(table, "\nDEMO\tSTATE")
 	}
@@ -128,6 +135,7 @@ func printStatus(w io.Writer, brokers []view.LabBroker, demo []view.DemoPart) {
 		fmt.Fprintf(table, "%s\t%s\n", p.Name, map[bool]view.LabState{true: view.LabRunning, false: view.LabStopped}[p.Running])
 	}
 	_ = table.Flush() // the terminal may be closed
+
 	if slices.ContainsFunc(brokers, func(b view.LabBroker) bool { return b.State == view.LabStarting }) {
 		fmt.Fprintln(w, "A starting broker waits until a majority of the controllers is running.")
 	}
@@ -141,9 +149,11 @@ func runLab(o Options, stdout io.Writer) error {
 	}
 	o.Program = program
 	o.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
+
 	signals := make(chan os.Signal, 2)
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
+
 	notify := func(broker int32, what string) {
 		fmt.Fprintf(stdout, "%s  broker %d %s\n", time.Now().Format(time.TimeOnly), broker, what)
 	}
@@ -151,6 +161,7 @@ func runLab(o Options, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	started := make(chan error, 1)
@@ -166,11 +177,14 @@ func runLab(o Options, stdout io.Writer) error {
 		_ = l.Close() // the first error is the one to report
 		return err
 	}
+
+	// The lab is usable without its console.
 	page, err := serveConsole(l)
 	if err != nil {
 		fmt.Fprintln(stdout, "Failed to start the console:", err)
 	}
 	printWelcome(stdout, l, page != nil)
+
 	<-signals
 	signal.Reset(syscall.SIGINT, syscall.SIGTERM) // a second one ends this process at once, but a terminal may repeat SIGHUP
 	fmt.Fprintln(stdout, "\nStopping the brokers …")
@@ -191,15 +205,18 @@ func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
 	if hasConsole && l.o.secured != nil {
 		fmt.Fprintf(w, "                    log in as %s with the password from client.properties below\n", provision.AdminUser)
 	}
+
 	l.o.registry.print(w, "Schema registry")
 	l.o.proxy.print(w, "HTTP proxy")
 	l.o.catalog.print(w, "Table catalog")
+
 	connection := []string{"-b", l.o.bootstrap()[0]}
 	if l.o.secured != nil {
 		clients := l.o.secured.Clients()
 		fmt.Fprintf(w, "Client files        %s\n", clients)
 		connection = append(connection, "--command-config", filepath.Join(clients, "client.properties"))
 	}
+
 	at := manage.CommandLine(connection...)
 	broker := fmt.Sprint(min(2, l.o.Brokers))
 	try := []string{
@@ -210,6 +227,7 @@ func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
 	if l.o.Demo {
 		try = []string{"brolga consume orders --tail 5 " + at, l.Command("poison-record", view.LabStart), "brolga group describe billing " + at}
 	}
+
 	fmt.Fprintf(w, "\nTry in a second terminal:\n  %s\n", strings.Join(try, "\n  "))
 	fmt.Fprintf(w, "Ctrl-C stops everything; the data is kept in %s\n", l.o.Dir)
 }

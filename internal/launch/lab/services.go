@@ -30,7 +30,7 @@ func (s *servicePorts) choose(brokers int) error {
 				return err
 			}
 		}
-		defer l.Close()
+		defer l.Close() // keep it open until all are chosen, so that the ports are distinct
 		s.chosen = append(s.chosen, l.Addr().(*net.TCPAddr).Port)
 	}
 	return nil

@@ -18,7 +18,7 @@ type member struct {
 	id      int
 	options node.Options
 	launch  Launch
-	failed  func()
+	failed  func()              // called if the node fails after it has started, unless it restarts
 	run     atomic.Pointer[run] // nil while the node is stopped
 }
 
@@ -53,12 +53,14 @@ func (m *member) serve(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
+
 	r.node.Store(n)
 	select {
 	case <-ctx.Done():
 	case err = <-n.Failed():
 	}
 	r.node.Store(nil)
+
 	if err != nil && !node.Restarts(err) {
 		m.failed()
 	}

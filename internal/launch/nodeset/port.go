@@ -27,10 +27,12 @@ func reservePort() (*port, error) {
 		return nil, fmt.Errorf("failed to reserve a port: %w", err)
 	}
 	defer l.Close()
+
 	p := &port{address: l.Addr().String()}
 	if p.dialed, err = net.Dial("tcp", p.address); err != nil {
 		return nil, fmt.Errorf("failed to reserve a port: %w", err)
 	}
+
 	for {
 		if p.served, err = l.Accept(); err != nil {
 			p.dialed.Close()

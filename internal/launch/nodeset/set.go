@@ -55,6 +55,7 @@ func New(size int, failed func()) (*Set, error) {
 	if size < 1 || size > maxNodes {
 		return nil, fmt.Errorf("invalid number of nodes %d: must be between 1 and %d", size, maxNodes)
 	}
+
 	s := &Set{clusterID: bootstrap.NewUUID().String(), failed: failed}
 	for size > 1 && len(s.quorum) < min(size-1+size%2, maxControllers) {
 		address, err := s.Reserve("127.0.0.1:0")
@@ -98,12 +99,14 @@ func (s *Set) Join(id int, props config.Properties) {
 	if len(s.quorum) == 0 {
 		return
 	}
+
 	var voters []string
 	for i, address := range s.quorum {
 		voters = append(voters, fmt.Sprintf("%d@%s", i+1, address))
 	}
 	props["controller.quorum.voters"] = strings.Join(voters, ",")
 	props["controller.listener.names"] = "CONTROLLER"
+
 	if id <= len(s.quorum) {
 		props["listeners"] += ",CONTROLLER://" + s.quorum[id-1]
 	} else {
@@ -114,7 +117,7 @@ func (s *Set) Join(id int, props config.Properties) {
 // Add adds a stopped node. The IDs must be consecutive. The set completes o before it passes it to launch.
 func (s *Set) Add(id int, o node.Options, launch Launch) {
 	o.Listen = s.listen
-	o.Disposable = s.closed.Load
+	o.Disposable = s.closed.Load // after Close the data is discarded, so it need not be synced
 	o.ClusterID = cmp.Or(o.ClusterID, s.clusterID)
 	s.members = append(s.members, &member{id: id, options: o, launch: launch, failed: s.failed})
 }
@@ -136,10 +139,12 @@ func (s *Set) with(ids []int, f func([]*member) error) error {
 	if s.Closed() {
 		return ErrClosed
 	}
+
 	first, last := s.members[0].id, s.members[len(s.members)-1].id
 	if i := slices.IndexFunc(ids, func(id int) bool { return id < first || id > last }); i >= 0 {
 		return fmt.Errorf("invalid node %d: the nodes are %d to %d", ids[i], first, last)
 	}
+
 	return f(slices.DeleteFunc(slices.Clone(s.members), func(m *member) bool { return len(ids) > 0 && !slices.Contains(ids, m.id) }))
 }
 
@@ -185,6 +190,7 @@ func (s *Set) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed.Store(true)
+
 	err := stop(s.members)
 	for _, p := range s.ports {
 		p.release()
@@ -202,15 +208,19 @@ func stop(members []*member) error {
 	return errors.Join(errs...)
 }
 
+// start starts the stopped ones among members, and overwrites that slice. The caller holds mu.
 func (s *Set) start(ctx context.Context, members []*member) error {
 	members = slices.DeleteFunc(members, (*member).isStarted)
 	for _, m := range members {
 		m.start()
 	}
+
+	// Without a majority of the voters no node can become ready, so there is nothing to wait for.
 	voters := s.members[:max(1, len(s.quorum))]
 	if stopped := slices.DeleteFunc(slices.Clone(voters), (*member).isStarted); len(stopped) > len(voters)/2 {
 		return nil
 	}
+
 	err := s.awaitReady(ctx)
 	if err != nil {
 		_ = stop(members) // their errors repeat the cause
@@ -224,6 +234,7 @@ func (s *Set) awaitReady(ctx context.Context) error {
 	defer cancel()
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
+
 	for {
 		var waiting []int
 		for _, m := range s.members {
@@ -234,6 +245,7 @@ func (s *Set) awaitReady(ctx context.Context) error {
 				waiting = append(waiting, m.id)
 			}
 		}
+
 		if len(waiting) == 0 {
 			return nil
 		}
@@ -252,6 +264,7 @@ func (s *Set) isReady(m *member) bool {
 	if n == nil || n.Unready() != "" || n.Image().EndOffset() < s.minOffset {
 		return false
 	}
+
 	image := n.Image()
 	for _, other := range s.members {
 		seen := image.Broker(int32(other.id))
@@ -259,12 +272,14 @@ func (s *Set) isReady(m *member) bool {
 		if listed != other.isStarted() {
 			return false
 		}
+		// The registration that m sees may be from before the other node's restart.
 		if o := other.serving(); listed && o != nil {
 			if own := o.Image().Broker(int32(other.id)); own == nil || seen.Epoch != own.Epoch {
 				return false
 			}
 		}
 	}
+
 	for t := range image.Topics() {
 		for _, p := range t.Partitions() {
 			if !s.hasRecovered(p) {

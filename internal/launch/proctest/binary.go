@@ -32,6 +32,7 @@ func Main(m interface{ Run() int }) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+
 	built.dir = dir
 	code := m.Run()
 	os.RemoveAll(dir)
@@ -46,12 +47,14 @@ func Binary() (string, error) {
 	if built.dir == "" { // the result would depend on the host's free space and the user's profiles
 		return "", errors.New("TestMain must call proctest.Main")
 	}
+
 	if path := os.Getenv("BROLGA"); path != "" {
 		if _, err := os.Stat(path); err != nil {
 			return "", fmt.Errorf("invalid BROLGA: %w", err)
 		}
 		return path, nil
 	}
+
 	path := filepath.Join(built.dir, "brolga")
 	built.once.Do(func() { built.err = build(path) })
 	return path, built.err
@@ -68,6 +71,7 @@ func build(path string) error {
 		return fmt.Errorf("failed to find the checkout: %w", err)
 	}
 	root := filepath.Dir(string(goMod))
+
 	// go test caches a result until a file or directory opened by the test process changes. It does not track the files
 	// that the compiler reads, so walk the sources here.
 	for _, sources := range []string{"cmd", "internal"} {
@@ -81,6 +85,7 @@ func build(path string) error {
 			return err
 		}
 	}
+
 	for _, args := range [][]string{
 		{"go", "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./cmd/brolga"},
 		{"sh", "scripts/link-tools.sh", filepath.Dir(path)},

@@ -69,6 +69,7 @@ func Standalone(binary, dir string, overrides ...string) *exec.Cmd {
 	defaults := []string{
 		"console.listener=none", "metrics.listener=none", "schema.registry.listener=none", "http.proxy.listener=none", "tables.listener=none",
 	}
+
 	args := []string{"server"}
 	for _, o := range slices.Concat(defaults, overrides, []string{"log.dirs=" + dir}) {
 		args = append(args, "--override", o)
@@ -84,7 +85,7 @@ func (p *Process) AwaitReady(ctx context.Context, ready func(context.Context) er
 		if p.Running() {
 			return ready(ctx)
 		}
-		cancel()
+		cancel() // ends the polling
 		return fmt.Errorf("the process exited: %v", p.ExitState())
 	})
 }

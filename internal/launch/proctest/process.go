@@ -24,6 +24,7 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
+
 	p := &Process{cmd: cmd, done: make(chan struct{})}
 	started := make(chan error)
 	go func() {
@@ -37,6 +38,7 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 			close(p.done)
 		}
 	}()
+
 	if err := <-started; err != nil {
 		return nil, fmt.Errorf("failed to start %s: %w", cmd.Path, err)
 	}
@@ -50,6 +52,7 @@ func StartLogged(cmd *exec.Cmd, file string) (*Process, error) {
 		return nil, err
 	}
 	defer log.Close() // the program has its own descriptor
+
 	cmd.Stdout = log
 	if cmd.Stderr == nil {
 		cmd.Stderr = log

@@ -36,15 +36,19 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 	if len(p.Topics) == 0 && p.File == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	own := []kgo.Opt{kgo.ClientID("brolga-seed"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(10 * time.Millisecond)}
 	client, err := kgo.NewClient(slices.Concat(adminapi.ClientOptions(), own, connect)...)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	cluster := apply.Target{Kafka: client}
+	// The transport calls the registry in this process, so the URL is a placeholder.
 	if schemas != nil {
 		cluster.Registry, err = schemaclient.New(schemaclient.Options{
 			URLs: []string{"http://localhost"}, Transport: schemas.Transport(principal, netip.AddrFrom4([4]byte{127, 0, 0, 1})),
@@ -54,11 +58,13 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 			return err
 		}
 	}
+
 	if p.File != nil {
 		if err := apply.Seed(ctx, p.File, cluster, log); err != nil {
 			return err
 		}
 	}
+
 	for _, t := range p.Topics {
 		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, t, false); err != nil {
 			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
