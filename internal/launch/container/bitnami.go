@@ -55,33 +55,33 @@ func (t *translation) readVariableFiles(variables []string) error {
 
 // bitnamiSecurity adds the properties for the variables with which Bitnami's image configures TLS and SASL, such as
 // KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the SCRAM credentials to store.
-func bitnamiSecurity(e Environ, p map[string]string, read func(path string) ([]byte, error)) ([]scramUser, error) {
-	b := &bitnami{e, p, read}
-	var secured, logins bool
-	for _, l := range protocolsOf(p) {
-		secured = secured || strings.HasSuffix(l.protocol, "SSL")
-		logins = logins || strings.HasPrefix(l.protocol, "SASL_")
+func bitnamiSecurity(env Environ, props map[string]string, read func(path string) ([]byte, error)) ([]scramUser, error) {
+	security := &bitnami{env, props, read}
+	var usesTLS, usesSASL bool
+	for _, l := range protocolsOf(props) {
+		usesTLS = usesTLS || strings.HasSuffix(l.protocol, "SSL")
+		usesSASL = usesSASL || strings.HasPrefix(l.protocol, "SASL_")
 		clientAuth := "listener.name." + l.name + ".ssl.client.auth"
-		b.put(clientAuth, e["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"])
-		if strings.EqualFold(l.name, b.interBroker()) {
-			b.put(clientAuth, e["KAFKA_TLS_INTER_BROKER_AUTH"])
+		security.put(clientAuth, env["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"])
+		if strings.EqualFold(l.name, security.interBroker()) {
+			security.put(clientAuth, env["KAFKA_TLS_INTER_BROKER_AUTH"])
 		}
 	}
 
-	if !secured && !logins && switchedOff(e["ALLOW_PLAINTEXT_LISTENER"]) {
+	if !usesTLS && !usesSASL && switchedOff(env["ALLOW_PLAINTEXT_LISTENER"]) {
 		return nil, errors.New("ALLOW_PLAINTEXT_LISTENER is off, but no listener uses TLS or SASL. Secure a listener, or set it to yes")
 	}
 
-	if secured {
-		if err := b.stores(); err != nil {
+	if usesTLS {
+		if err := security.stores(); err != nil {
 			return nil, err
 		}
 	}
 
-	if !logins {
+	if !usesSASL {
 		return nil, nil
 	}
-	return b.logins()
+	return security.logins()
 }
 
 // bitnami derives a node's security properties from the variables of Bitnami's image.
@@ -113,30 +113,30 @@ func (b *bitnami) stores() error {
 	password := b.env["KAFKA_CERTIFICATE_PASSWORD"]
 	b.put("ssl.key.password", password)
 
-	ownKeys := b.props["ssl.keystore.location"] != "" || b.props["ssl.keystore.key"] != ""
+	hasKeyStore := b.props["ssl.keystore.location"] != "" || b.props["ssl.keystore.key"] != ""
 	configured := map[string]bool{
-		"ssl.keystore": ownKeys, "ssl.truststore": b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != "",
+		"ssl.keystore": hasKeyStore, "ssl.truststore": b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != "",
 	}
 
-	for _, f := range bitnamiStoreFiles {
-		if (f.kind == "PEM") != strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM") {
+	for _, file := range bitnamiStoreFiles {
+		if (file.kind == "PEM") != strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM") {
 			continue
 		}
 
 		// The error is checked below, because a store may be optional.
-		path, value, err := b.find(f.name)
-		if f.kind == "JKS" {
-			b.put(f.store+".password", password)
+		path, value, err := b.find(file.name)
+		if file.kind == "JKS" {
+			b.put(file.store+".password", password)
 			value = []byte(path) // a JKS store is configured by its path, and a PEM store by its content
 		}
 
 		switch {
-		case configured[f.store], err != nil && ownKeys && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE"):
+		case configured[file.store], err != nil && hasKeyStore && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE"):
 		case err != nil:
 			return err
 		default:
-			b.put(f.store+".type", f.kind)
-			b.put(f.store+"."+f.key, string(value))
+			b.put(file.store+".type", file.kind)
+			b.put(file.store+"."+file.key, string(value))
 		}
 	}
 	return nil
@@ -152,18 +152,18 @@ func (b *bitnami) find(name string) (string, []byte, error) {
 		return other, text, err
 	}
 
-	var last error
+	var lastErr error
 	for _, dir := range bitnamiCerts {
 		path := filepath.Join(dir, name)
 		text, err := b.read(path)
 		if err == nil {
 			return path, text, nil
 		}
-		last = err
+		lastErr = err
 	}
 
 	return "", nil, fmt.Errorf("A listener uses TLS, but %s was not found; mount it in %s "+
-		"(%w)", name, strings.Join(bitnamiCerts, " or "), last)
+		"(%w)", name, strings.Join(bitnamiCerts, " or "), lastErr)
 }
 
 // bitnamiMechanisms are enabled by default.
@@ -188,8 +188,8 @@ func (b *bitnami) logins() ([]scramUser, error) {
 	}
 
 	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env["KAFKA_INTER_BROKER_PASSWORD"]}
-	control := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env["KAFKA_CONTROLLER_PASSWORD"]}
-	interBrokerMechanism, controlMechanism := b.props["sasl.mechanism.inter.broker.protocol"], b.props["sasl.mechanism.controller.protocol"]
+	controller := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env["KAFKA_CONTROLLER_PASSWORD"]}
+	interBrokerMechanism, controllerMechanism := b.props["sasl.mechanism.inter.broker.protocol"], b.props["sasl.mechanism.controller.protocol"]
 
 	// The kind of a listener determines which password it needs and which users it accepts.
 	for _, listener := range saslListeners(b.props) {
@@ -197,9 +197,9 @@ func (b *bitnami) logins() ([]scramUser, error) {
 		enabled := config.SplitList(cmp.Or(b.props[prefix+"sasl.enabled.mechanisms"], b.props["sasl.enabled.mechanisms"]))
 		switch {
 		case isOneOf(listener, b.props["controller.listener.names"]):
-			b.put(prefix+"sasl.enabled.mechanisms", controlMechanism)
-			err = b.requirePassword(listener, "KAFKA_CONTROLLER_PASSWORD", control.password != "", controlMechanism)
-			b.entries(prefix, []string{controlMechanism}, control, nil)
+			b.put(prefix+"sasl.enabled.mechanisms", controllerMechanism)
+			err = b.requirePassword(listener, "KAFKA_CONTROLLER_PASSWORD", controller.password != "", controllerMechanism)
+			b.entries(prefix, []string{controllerMechanism}, controller, nil)
 		case strings.EqualFold(listener, b.interBroker()):
 			err = b.requirePassword(listener, "KAFKA_INTER_BROKER_PASSWORD", interBroker.password != "", interBrokerMechanism)
 			b.entries(prefix, enabled, interBroker, clients)
@@ -214,12 +214,12 @@ func (b *bitnami) logins() ([]scramUser, error) {
 
 	// The last line drops the entries without a password, and those of mechanisms other than SCRAM.
 	var users []scramUser
-	for _, m := range config.SplitList(b.props["sasl.enabled.mechanisms"]) {
+	for _, mechanism := range config.SplitList(b.props["sasl.enabled.mechanisms"]) {
 		for _, u := range clients {
-			users = append(users, scramUser{u, m})
+			users = append(users, scramUser{u, mechanism})
 		}
 	}
-	users = append(users, scramUser{interBroker, interBrokerMechanism}, scramUser{control, controlMechanism})
+	users = append(users, scramUser{interBroker, interBrokerMechanism}, scramUser{controller, controllerMechanism})
 	return slices.DeleteFunc(users, func(u scramUser) bool { return u.password == "" || !strings.HasPrefix(u.mechanism, "SCRAM-") }), nil
 }
 

@@ -27,8 +27,8 @@ func ServerSettings(e Environ) (properties, logLevels map[string]string) {
 // property, if any.
 func Configuration(environ []string) (properties, variables map[string]string, err error) {
 	// Inspecting the configuration must not change this process's environment.
-	keep := func(string, string) error { return nil }
-	c, err := newContainer(nil, Host{Stdout: io.Discard, Stderr: io.Discard, Environ: environ, Setenv: keep}, nil)
+	skipSetenv := func(string, string) error { return nil }
+	c, err := newContainer(nil, Host{Stdout: io.Discard, Stderr: io.Discard, Environ: environ, Setenv: skipSetenv}, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,9 +45,9 @@ func Configuration(environ []string) (properties, variables map[string]string, e
 
 	variables = map[string]string{}
 	for key := range c.properties {
-		v := variableOf(key)
-		if _, mounted := c.fromFile[v]; c.env.has(v) && !mounted && !c.translation.filled[v] {
-			variables[key] = c.translation.nameOf(v)
+		variable := variableOf(key)
+		if _, mounted := c.fromFile[variable]; c.env.has(variable) && !mounted && !c.translation.filled[variable] {
+			variables[key] = c.translation.nameOf(variable)
 		}
 	}
 	return c.properties, variables, nil

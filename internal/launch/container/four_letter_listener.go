@@ -60,7 +60,7 @@ func (w *fourLetterListener) Close() error {
 
 func (w *fourLetterListener) runAccept() {
 	for {
-		c, err := w.Listener.Accept()
+		conn, err := w.Listener.Accept()
 		if err != nil {
 			w.failed <- err
 			return
@@ -69,15 +69,15 @@ func (w *fourLetterListener) runAccept() {
 		// A connection beyond the limit is closed, because each one that is being examined occupies goroutines.
 		select {
 		case w.silent <- struct{}{}:
-			w.running.Go(func() { w.runDispatch(c) })
+			w.running.Go(func() { w.runDispatch(conn) })
 		default:
-			c.Close()
+			conn.Close()
 		}
 	}
 }
 
 // runDispatch dispatches a connection based on its first byte.
-func (w *fourLetterListener) runDispatch(c net.Conn) {
+func (w *fourLetterListener) runDispatch(conn net.Conn) {
 	defer func() { <-w.silent }()
 
 	// Close waits for this function, so it interrupts the read with a deadline in the past.
@@ -86,53 +86,53 @@ func (w *fourLetterListener) runDispatch(c net.Conn) {
 	go func() { // this goroutine exits when runDispatch returns
 		select {
 		case <-w.done:
-			c.SetReadDeadline(time.Unix(1, 0))
+			conn.SetReadDeadline(time.Unix(1, 0))
 		case <-ended:
 		}
 	}()
 
-	c.SetReadDeadline(time.Now().Add(fourLetterTimeout))
-	first, err := peek(c)
+	conn.SetReadDeadline(time.Now().Add(fourLetterTimeout))
+	first, err := peek(conn)
 	if err != nil {
-		c.Close()
+		conn.Close()
 		return
 	}
 
 	if first >= 'a' && first <= 'z' {
-		w.serveCommand(c)
+		w.serveCommand(conn)
 		return
 	}
 
-	c.SetReadDeadline(time.Time{})
+	conn.SetReadDeadline(time.Time{})
 	select {
-	case w.accepted <- c:
+	case w.accepted <- conn:
 	case <-w.done:
-		c.Close()
+		conn.Close()
 	}
 }
 
 // serveCommand responds to a four-letter command and closes the connection, like ZooKeeper.
-func (w *fourLetterListener) serveCommand(c net.Conn) {
-	defer c.Close()
+func (w *fourLetterListener) serveCommand(conn net.Conn) {
+	defer conn.Close()
 	var word [4]byte
-	if _, err := io.ReadFull(c, word[:]); err != nil {
+	if _, err := io.ReadFull(conn, word[:]); err != nil {
 		return
 	}
 
-	c.SetWriteDeadline(time.Now().Add(fourLetterTimeout))
-	_, _ = io.WriteString(c, w.respond(string(word[:]))) // the client may have disconnected
-	if tcp, ok := c.(*net.TCPConn); ok && tcp.CloseWrite() == nil {
-		const newline = 64 // drain trailing input, which would otherwise reset the connection and lose the response
-		_, _ = io.CopyN(io.Discard, c, newline)
+	conn.SetWriteDeadline(time.Now().Add(fourLetterTimeout))
+	_, _ = io.WriteString(conn, w.respond(string(word[:]))) // the client may have disconnected
+	if tcp, ok := conn.(*net.TCPConn); ok && tcp.CloseWrite() == nil {
+		const maxTrailingBytes = 64 // drain trailing input, which would otherwise reset the connection and lose the response
+		_, _ = io.CopyN(io.Discard, conn, maxTrailingBytes)
 	}
 }
 
 // peek returns the first byte from a connection without consuming it, so that the server can
 // read it again.
-func peek(c net.Conn) (byte, error) {
-	tcp, ok := c.(*net.TCPConn)
+func peek(conn net.Conn) (byte, error) {
+	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
-		return 0, fmt.Errorf("BUG: listener %s is not TCP", c.LocalAddr())
+		return 0, fmt.Errorf("BUG: listener %s is not TCP", conn.LocalAddr())
 	}
 	raw, err := tcp.SyscallConn()
 	if err != nil {
@@ -141,17 +141,17 @@ func peek(c net.Conn) (byte, error) {
 
 	var first [1]byte
 	var n int
-	var failed error
+	var recvErr error
 	// If the callback returns false, Read waits until the socket is readable and calls it again.
 	err = raw.Read(func(fd uintptr) bool {
-		n, _, failed = unix.Recvfrom(int(fd), first[:], unix.MSG_PEEK)
-		return failed != unix.EAGAIN && failed != unix.EINTR
+		n, _, recvErr = unix.Recvfrom(int(fd), first[:], unix.MSG_PEEK)
+		return recvErr != unix.EAGAIN && recvErr != unix.EINTR
 	})
 	switch {
 	case err != nil:
 		return 0, err
-	case failed != nil:
-		return 0, failed
+	case recvErr != nil:
+		return 0, recvErr
 	case n == 0:
 		return 0, io.EOF
 	}

@@ -61,11 +61,11 @@ func (k fourLetterHandler) listen(clientPort string) func(address string) (net.L
 }
 
 // newFourLetterHandler returns the four-letter command handler of a container that replaces ZooKeeper.
-func newFourLetterHandler(p map[string]string) fourLetterHandler {
-	self, _ := strconv.Atoi(p["node.id"]) // written by zooKeeperProperties
-	_, port, _ := strings.Cut(p["listeners"], controllers+"://0.0.0.0:")
+func newFourLetterHandler(props map[string]string) fourLetterHandler {
+	self, _ := strconv.Atoi(props["node.id"]) // written by zooKeeperProperties
+	_, port, _ := strings.Cut(props["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
 
 	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: newRoundTrip(),
-		voters: 1 + strings.Count(p["controller.quorum.voters"], ",")}
+		voters: 1 + strings.Count(props["controller.quorum.voters"], ",")}
 }

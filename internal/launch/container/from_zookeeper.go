@@ -29,7 +29,7 @@ var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCom
 
 // fromZooKeeper determines whether the container replaces ZooKeeper. In some Compose files the service name is the only
 // indication.
-func (t *translation) fromZooKeeper(o containerHost) {
+func (t *translation) fromZooKeeper(host containerHost) {
 	detected := len(t.env.matching(zooKeeperVariables)) > 0
 	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
 	// Unless its name has already selected ZooKeeper, a container with any sign of another kind is left alone.
@@ -38,7 +38,7 @@ func (t *translation) fromZooKeeper(o containerHost) {
 	}
 
 	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {
-		detected = slices.ContainsFunc(o.names(), likeZooKeeper().MatchString)
+		detected = slices.ContainsFunc(host.names(), likeZooKeeper().MatchString)
 	}
 	if !detected {
 		return
@@ -67,22 +67,22 @@ func zooServers(list string) string {
 		address string
 	}
 
-	var all []server
+	var servers []server
 	for i, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ' ' || r == ',' }) {
 		s := server{i + 1, entry}
-		if m := zooServer().FindStringSubmatch(entry); m != nil {
-			s.address = m[2]
+		if match := zooServer().FindStringSubmatch(entry); match != nil {
+			s.address = match[2]
 			// An entry normally has its ID in one of the two places. Without an ID, its position counts.
-			if id, err := strconv.Atoi(m[1] + m[3]); err == nil {
+			if id, err := strconv.Atoi(match[1] + match[3]); err == nil {
 				s.id = id
 			}
 		}
-		all = append(all, s)
+		servers = append(servers, s)
 	}
 
-	slices.SortStableFunc(all, func(a, b server) int { return a.id - b.id })
-	text := make([]string, len(all))
-	for i, s := range all {
+	slices.SortStableFunc(servers, func(a, b server) int { return a.id - b.id })
+	text := make([]string, len(servers))
+	for i, s := range servers {
 		text[i] = s.address
 	}
 	return strings.Join(text, ";")
@@ -90,16 +90,16 @@ func zooServers(list string) string {
 
 // newEnsembleMember returns the container for `zookeeper-server-start zookeeper.properties`: a
 // controller for the broker that another process in the same container will start.
-func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*container, error) {
+func newEnsembleMember(args []string, host Host, signals chan os.Signal) (*container, error) {
 	if len(args) != 1 {
 		return nil, errors.New("USAGE: zookeeper-server-start zookeeper.properties")
 	}
-	p, err := config.ParseFile(args[0])
+	props, err := config.ParseFile(args[0])
 	if err != nil {
 		return nil, err
 	}
 
-	for key := range p {
+	for key := range props {
 		if strings.HasPrefix(key, "server.") {
 			return nil, fmt.Errorf("Unsupported key %s in %s: to run several servers, start one container for each and set "+
 				"ZOOKEEPER_SERVERS", key, args[0])
@@ -107,15 +107,15 @@ func newEnsembleMember(args []string, h Host, signals chan os.Signal) (*containe
 	}
 
 	// The environment is meant for the broker, so the controller gets just a few of its variables.
-	env := ParseEnviron(h.Environ)
-	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, arguments: args, translation: &translation{}, env: Environ{
+	env := ParseEnviron(host.Environ)
+	c := &container{Host: host, signals: signals, kind: ZooKeeperReplacement, arguments: args, translation: &translation{}, env: Environ{
 		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: env[clusterIDVariable],
 		"KAFKA_METRICS_LISTENER": "none", "KAFKA_OPTS": env["KAFKA_OPTS"], "EXTRA_ARGS": env["EXTRA_ARGS"],
 	}}
-	if port := p["clientPort"]; port != "" {
+	if port := props["clientPort"]; port != "" {
 		c.env["ZOOKEEPER_CLIENT_PORT"] = port
 	}
-	if dir := p["dataDir"]; dir != "" {
+	if dir := props["dataDir"]; dir != "" {
 		c.zooKeeperDir = filepath.Join(dir, "brolga")
 	}
 

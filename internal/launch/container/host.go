@@ -31,22 +31,22 @@ const (
 type dockerHost struct{ hostname, resolvConf, socket string }
 
 // address returns the first address of the host name, like `hostname -i`, or the host name itself if the lookup fails.
-func (a dockerHost) address() string {
+func (h dockerHost) address() string {
 	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
 	defer cancel()
-	if all, err := net.DefaultResolver.LookupHost(ctx, a.hostname); err == nil && len(all) > 0 {
+	if all, err := net.DefaultResolver.LookupHost(ctx, h.hostname); err == nil && len(all) > 0 {
 		return all[0]
 	}
-	return a.hostname
+	return h.hostname
 }
 
 // names returns the host name and Docker's name for the container's address. Docker appends the network name, and
 // Compose prepends the project name.
-func (a dockerHost) names() []string {
-	names := []string{a.hostname}
-	conf, err := os.ReadFile(a.resolvConf)
-	ip, err2 := netip.ParseAddr(a.address())
-	if err != nil || err2 != nil || !ip.Is4() || !strings.Contains(string(conf), "nameserver "+engineDNS) {
+func (h dockerHost) names() []string {
+	names := []string{h.hostname}
+	conf, err := os.ReadFile(h.resolvConf)
+	ip, parseErr := netip.ParseAddr(h.address())
+	if err != nil || parseErr != nil || !ip.Is4() || !strings.Contains(string(conf), "nameserver "+engineDNS) {
 		return names
 	}
 
@@ -125,7 +125,7 @@ func parsePTR(response []byte) (string, error) {
 }
 
 // evaluate runs a command in bash, as the images' scripts do.
-func (a dockerHost) evaluate(command string) (string, error) {
+func (h dockerHost) evaluate(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, "bash", "-c", command).Output()
@@ -138,19 +138,19 @@ func (a dockerHost) evaluate(command string) (string, error) {
 
 // published queries Docker for the host port that a container port is published on. It returns "" if the Docker socket is not mounted or
 // the port is not published.
-func (a dockerHost) published(port string) (string, error) {
-	if _, err := os.Stat(a.socket); errors.Is(err, fs.ErrNotExist) {
+func (h dockerHost) published(port string) (string, error) {
+	if _, err := os.Stat(h.socket); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 
 	client := http.Client{Timeout: engineTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", a.socket)
+			return new(net.Dialer).DialContext(ctx, "unix", h.socket)
 		},
 	}}
 	// Docker's default host name for a container is the start of its ID.
-	resp, err := client.Get("http://engine/containers/" + a.hostname + "/json")
+	resp, err := client.Get("http://engine/containers/" + h.hostname + "/json")
 	if err != nil {
 		return "", fmt.Errorf("failed to query the Docker engine: %w", errors.Unwrap(err)) // unwrapping removes the made-up URL
 	}
@@ -166,8 +166,8 @@ func (a dockerHost) published(port string) (string, error) {
 		return "", fmt.Errorf("failed to decode the Docker engine's response: %w", err)
 	}
 
-	if at := container.NetworkSettings.Ports[port+"/tcp"]; len(at) > 0 {
-		return at[0].HostPort, nil
+	if bindings := container.NetworkSettings.Ports[port+"/tcp"]; len(bindings) > 0 {
+		return bindings[0].HostPort, nil
 	}
 	return "", nil
 }

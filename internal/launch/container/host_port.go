@@ -17,7 +17,7 @@ var hostAndPort = []string{
 // fromHostAndPort builds listeners from host names and ports. As in Kafka, explicit listeners take precedence. Without
 // any host name, the container's address is advertised, because it is reachable from both the container network and the
 // host.
-func (t *translation) fromHostAndPort(o containerHost) error {
+func (t *translation) fromHostAndPort(docker containerHost) error {
 	// These variables are removed even if they go unused, or they would become properties.
 	defer func() {
 		for _, name := range hostAndPort {
@@ -47,27 +47,27 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 	if err != nil {
 		return err
 	}
-	advertised, err := t.portOf("KAFKA_ADVERTISED_PORT")
+	advertisedPort, err := t.portOf("KAFKA_ADVERTISED_PORT")
 	if err != nil {
 		return err
 	}
 	if port == "" {
 		port = clientPort
 	}
-	if advertised == "" {
-		advertised = t.published(o, port)
+	if advertisedPort == "" {
+		advertisedPort = t.published(docker, port)
 	}
 
 	host := t.env.or("KAFKA_ADVERTISED_HOST_NAME", t.env.or("KAFKA_ADVERTISED_HOST", t.env.or("KAFKA_HOST_NAME", t.env["KAFKA_HOST"])))
 	if host == "" {
-		host = o.address()
+		host = docker.address()
 	}
 
 	outer := t.env.or("KAFKA_ADVERTISED_PROTOCOL_NAME", "PLAINTEXT")
 	if inner := t.env.or("KAFKA_PROTOCOL_NAME", outer); inner != outer { // one listener for outside clients, one for the network
-		t.set("KAFKA_LISTENERS", fmt.Sprintf("%s://:%s,%s://:%s", outer, advertised, inner, port), source)
+		t.set("KAFKA_LISTENERS", fmt.Sprintf("%s://:%s,%s://:%s", outer, advertisedPort, inner, port), source)
 		t.set("KAFKA_ADVERTISED_LISTENERS",
-			fmt.Sprintf("%s://%s:%s,%s://%s:%s", outer, host, advertised, inner, t.env["KAFKA_HOST_NAME"], port), source)
+			fmt.Sprintf("%s://%s:%s,%s://%s:%s", outer, host, advertisedPort, inner, t.env["KAFKA_HOST_NAME"], port), source)
 		t.set("KAFKA_INTER_BROKER_LISTENER_NAME", inner, "KAFKA_PROTOCOL_NAME")
 		return nil
 	}
@@ -81,7 +81,7 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 		listeners += "," + t.controller
 	}
 	t.set("KAFKA_LISTENERS", listeners, source)
-	t.set("KAFKA_ADVERTISED_LISTENERS", outer+"://"+net.JoinHostPort(host, advertised), source)
+	t.set("KAFKA_ADVERTISED_LISTENERS", outer+"://"+net.JoinHostPort(host, advertisedPort), source)
 	return nil
 }
 
@@ -95,8 +95,8 @@ func (t *translation) fromSample() {
 
 // published returns the host port that a container port is published on. It queries Docker if the Docker socket is
 // mounted, and otherwise assumes the same port.
-func (t *translation) published(o containerHost, port string) string {
-	found, err := o.published(port)
+func (t *translation) published(host containerHost, port string) string {
+	found, err := host.published(port)
 	if err != nil {
 		t.notes = append(t.notes, fmt.Sprintf("Advertising port %s; if it is published on a different host port, set KAFKA_ADVERTISED_PORT "+
 			"(%v)",

@@ -16,7 +16,7 @@ var jaasFile = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 
 // findJAAS makes KAFKA_OPTS name the JAAS file that the original image would use: Bitnami's kafka_jaas.conf, or else the one in any
 // option of the JVM.
-func (c *container) findJAAS(p map[string]string) error {
+func (c *container) findJAAS(props map[string]string) error {
 	option := ""
 	for _, name := range javaVariables {
 		option = cmp.Or(option, jaasFile().FindString(c.env[name]))
@@ -27,7 +27,7 @@ func (c *container) findJAAS(p map[string]string) error {
 	}
 
 	// An empty option is contained in any value, so nothing is added if no file was found.
-	if saslListeners(p) == nil || strings.Contains(c.env["KAFKA_OPTS"], option) {
+	if saslListeners(props) == nil || strings.Contains(c.env["KAFKA_OPTS"], option) {
 		return nil
 	}
 
@@ -38,15 +38,15 @@ func (c *container) findJAAS(p map[string]string) error {
 // readJAAS converts the JAAS file named in KAFKA_OPTS into broker properties. The section KafkaServer holds the entries
 // for all listeners, and <listener>.KafkaServer those of a single listener. The server also reads the file, but
 // converting it here keeps Bitnami's variables from overriding its entries.
-func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, error)) error {
-	file, err := auth.LoadJAASFile(e["KAFKA_OPTS"], read)
+func readJAAS(env Environ, props map[string]string, read func(path string) ([]byte, error)) error {
+	file, err := auth.LoadJAASFile(env["KAFKA_OPTS"], read)
 	if err != nil {
 		return err
 	}
-	for _, listener := range saslListeners(p) {
+	for _, listener := range saslListeners(props) {
 		for _, mechanism := range auth.Mechanisms {
 			key := "listener.name." + listener + "." + strings.ToLower(mechanism) + ".sasl.jaas.config"
-			if p[key] != "" {
+			if props[key] != "" {
 				continue
 			}
 
@@ -55,7 +55,7 @@ func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, er
 				return err
 			}
 			if entry.Module != "" {
-				p[key] = entry.String()
+				props[key] = entry.String()
 			}
 		}
 	}
@@ -77,16 +77,16 @@ func saslListeners(p map[string]string) []string {
 type listenerProtocol struct{ name, protocol string }
 
 // protocolsOf returns all listeners that this node has or connects to.
-func protocolsOf(p map[string]string) []listenerProtocol {
+func protocolsOf(props map[string]string) []listenerProtocol {
 	protocols := map[string]string{}
-	for _, pair := range config.SplitList(p["listener.security.protocol.map"]) {
+	for _, pair := range config.SplitList(props["listener.security.protocol.map"]) {
 		name, protocol, _ := strings.Cut(pair, ":")
 		protocols[strings.ToLower(strings.TrimSpace(name))] = strings.TrimSpace(protocol)
 	}
 
 	var all []listenerProtocol
 	for _, key := range []string{"listeners", "advertised.listeners", "controller.listener.names"} {
-		for _, l := range config.SplitList(p[key]) {
+		for _, l := range config.SplitList(props[key]) {
 			name, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(l)), "://")
 			protocol := cmp.Or(protocols[name], name) // a listener without an entry is named after its protocol
 			if l := (listenerProtocol{name, strings.ToUpper(protocol)}); !slices.Contains(all, l) {

@@ -47,34 +47,35 @@ const nodeVariables = `(KAFKA_(CFG_|ADVERTISED_|CONTROLLER_(QUORUM|LISTENER)|AUT
 
 // KindOf returns the kind of a container with this environment. For the kinds that run no node, the address of a cluster is the
 // strongest sign.
-func KindOf(e Environ) Kind {
-	ui, unreadable := e.kafkaUI()
-	client := len(e.matching(nodeVariables)) == 0
-	console := client && e["KAFKA_CONSOLE_LISTENER"] != "none"
+func KindOf(env Environ) Kind {
+	ui, unreadable := env.kafkaUI()
+	noNode := len(env.matching(nodeVariables)) == 0
+	consoleAllowed := noNode && env["KAFKA_CONSOLE_LISTENER"] != "none"
 
 	// The first case that matches wins, which is why some kinds appear more than once.
 	switch {
-	case e.has("KAFKA_PROCESS_ROLES"):
+	case env.has("KAFKA_PROCESS_ROLES"):
 		return KRaft
-	case e.has("ZOOKEEPER_CLIENT_PORT"):
+	case env.has("ZOOKEEPER_CLIENT_PORT"):
 		return ZooKeeperReplacement
-	case console && ui.NamesClusters():
+	case consoleAllowed && ui.NamesClusters():
 		return ConsoleOnly
-	case client && e.has(proxyPrefix+"BOOTSTRAP_SERVERS"):
+	case noNode && env.has(proxyPrefix+"BOOTSTRAP_SERVERS"):
 		return ProxyOnly
-	case client && len(e.matching(registryPrefix+"KAFKASTORE_")) > 0:
+	case noNode && len(env.matching(registryPrefix+"KAFKASTORE_")) > 0:
 		return RegistryOnly
-	case e.has(zooKeeperConnect):
+	case env.has(zooKeeperConnect):
 		return ZooKeeperBroker
-	case console && ui.On("DYNAMIC_CONFIG_ENABLED"):
+	case consoleAllowed && ui.On("DYNAMIC_CONFIG_ENABLED"):
 		return ConsoleOnly
-	case !client || configuresBroker(e):
+	case !noNode || configuresBroker(env):
 		return Single
-	case console && (ui.Recognized() || (unreadable != nil && !e.has("SPRING_CONFIG_LOCATION"))): // applications have that variable too
+	// Applications have SPRING_CONFIG_LOCATION too.
+	case consoleAllowed && (ui.Recognized() || (unreadable != nil && !env.has("SPRING_CONFIG_LOCATION"))):
 		return ConsoleOnly
-	case len(e.matching(proxyPrefix+"(ZOOKEEPER_CONNECT|HOST_NAME|LISTENERS)$")) > 0:
+	case len(env.matching(proxyPrefix+"(ZOOKEEPER_CONNECT|HOST_NAME|LISTENERS)$")) > 0:
 		return ProxyOnly
-	case len(e.matching(registryPrefix+"(HOST_NAME|LISTENERS)$")) > 0:
+	case len(env.matching(registryPrefix+"(HOST_NAME|LISTENERS)$")) > 0:
 		return RegistryOnly
 	}
 	return Single
@@ -95,17 +96,17 @@ var serviceNames = []struct {
 
 // kindByName returns the kind that a container's name selects if a shared env_file gives it the variables of several, or else "".
 // The last matching word counts, because the name of a project may precede it.
-func kindByName(e Environ, o containerHost) (kind Kind) {
+func kindByName(env Environ, host containerHost) (kind Kind) {
 	// The names may take DNS lookups, so they are fetched on first use.
-	names, longest := sync.OnceValue(o.names), 0
-	for _, s := range serviceNames {
-		if len(e.matching(s.variables)) == 0 {
+	names, longest := sync.OnceValue(host.names), 0
+	for _, service := range serviceNames {
+		if len(env.matching(service.variables)) == 0 {
 			continue
 		}
 
-		upToWord := regexp.MustCompile(`^(.*[-_ ])?(` + s.name + `)\d*($|[-_. ])`)
+		upToWord := regexp.MustCompile(`^(.*[-_ ])?(` + service.name + `)\d*($|[-_. ])`)
 		if n := len(upToWord.FindString(strings.Join(names(), " "))); n > longest {
-			kind, longest = s.kind, n
+			kind, longest = service.kind, n
 		}
 	}
 	return kind

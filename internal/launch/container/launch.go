@@ -55,11 +55,11 @@ func (c *container) launch() error {
 		return err
 	}
 
-	s := Options{Signals: c.signals}
-	s.Levels, _ = levels(c.env) // configure reports invalid entries
+	opts := Options{Signals: c.signals}
+	opts.Levels, _ = levels(c.env) // configure reports invalid entries
 	ending := make(chan struct{})
 	defer close(ending)
-	s.Started = func() {
+	opts.Started = func() {
 		c.info(c.ready())
 		if len(topics) > 0 && c.kind != ZooKeeperReplacement {
 			go c.runCreateTopics(topics, ending)
@@ -67,7 +67,7 @@ func (c *container) launch() error {
 	}
 	if c.kind == ZooKeeperReplacement {
 		// The listener is found by the text of its port, which zooKeeperProperties has written without leading zeros.
-		s.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
+		opts.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
 
 	c.println("===> Launching kafka ... ")
@@ -78,7 +78,7 @@ func (c *container) launch() error {
 	if file := c.env["BROLGA_APPLY"]; file != "" {
 		args = append(args, "--apply", file)
 	}
-	c.code = c.Server(args, s, c.Stdout, c.Stderr)
+	c.code = c.Server(args, opts, c.Stdout, c.Stderr)
 	return nil
 }
 

@@ -25,26 +25,26 @@ func (c *container) localClient() (bootstrap, file string, err error) {
 
 // localListener returns the lower-case name and the address of the inter-broker listener, or else of the first one that is not a
 // controller listener.
-func localListener(p map[string]string) (name, address string) {
-	list := p["advertised.listeners"]
+func localListener(props map[string]string) (name, address string) {
+	list := props["advertised.listeners"]
 	if list == "" {
-		list = p["listeners"]
+		list = props["listeners"]
 	}
 	protocols := map[string]string{}
-	for _, l := range protocolsOf(p) {
+	for _, l := range protocolsOf(props) {
 		protocols[l.name] = l.protocol
 	}
 
 	for _, l := range config.SplitList(list) {
-		n, at, _ := strings.Cut(strings.TrimSpace(l), "://")
-		n = strings.ToLower(n)
-		if isOneOf(n, p["controller.listener.names"]) {
+		candidate, candidateAddress, _ := strings.Cut(strings.TrimSpace(l), "://")
+		candidate = strings.ToLower(candidate)
+		if isOneOf(candidate, props["controller.listener.names"]) {
 			continue
 		}
-		interBroker := strings.EqualFold(n, p["inter.broker.listener.name"]) ||
-			(p["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[n], p["security.inter.broker.protocol"]))
+		interBroker := strings.EqualFold(candidate, props["inter.broker.listener.name"]) ||
+			(props["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[candidate], props["security.inter.broker.protocol"]))
 		if address == "" || interBroker {
-			name, address = n, at
+			name, address = candidate, candidateAddress
 		}
 	}
 
@@ -55,11 +55,11 @@ func localListener(p map[string]string) (name, address string) {
 }
 
 // clientOf returns the settings of a client that connects to a listener as this broker.
-func clientOf(p map[string]string, listener string) map[string]string {
+func clientOf(props map[string]string, listener string) map[string]string {
 	client := map[string]string{}
 	prefix := "listener.name." + listener + "."
 	// The listener's own ssl.* keys override the general ones, in whichever order the map yields them.
-	for key, value := range p {
+	for key, value := range props {
 		if (strings.HasPrefix(key, "ssl.") && client[key] == "") || strings.HasPrefix(key, "config.providers") {
 			client[key] = value
 		}
@@ -71,15 +71,15 @@ func clientOf(p map[string]string, listener string) map[string]string {
 	// The certificate may not cover the host name that is used here.
 	client["ssl.endpoint.identification.algorithm"] = ""
 
-	for _, l := range protocolsOf(p) {
+	for _, l := range protocolsOf(props) {
 		if l.name == listener {
 			client["security.protocol"] = l.protocol
 		}
 	}
 	if strings.HasPrefix(client["security.protocol"], "SASL_") {
-		mechanism := p["sasl.mechanism.inter.broker.protocol"]
+		mechanism := props["sasl.mechanism.inter.broker.protocol"]
 		client["sasl.mechanism"] = mechanism
-		client["sasl.jaas.config"] = p[prefix+strings.ToLower(mechanism)+".sasl.jaas.config"]
+		client["sasl.jaas.config"] = props[prefix+strings.ToLower(mechanism)+".sasl.jaas.config"]
 	}
 	return client
 }

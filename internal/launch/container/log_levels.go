@@ -27,7 +27,7 @@ var log4jLevels = map[string]string{
 
 // levels returns the log levels from the environment, and the invalid entries. As in Confluent's template, the root
 // level does not apply to the loggers under "kafka", so that the line that scripts wait for always appears.
-func levels(e Environ) (levels map[string]string, invalid []string) {
+func levels(env Environ) (levels map[string]string, invalid []string) {
 	levels = map[string]string{}
 	put := func(entry, name, level string) {
 		if known := log4jLevels[strings.ToUpper(strings.TrimSpace(level))]; known != "" && name != "" {
@@ -37,13 +37,13 @@ func levels(e Environ) (levels map[string]string, invalid []string) {
 		invalid = append(invalid, entry)
 	}
 
-	if root := e[rootLevelVariable]; root != "" {
+	if root := env[rootLevelVariable]; root != "" {
 		levels["kafka"] = "INFO"
 		put(rootLevelVariable+"="+root, "root", root)
 	}
 
 	named := map[string]string{}
-	for entry := range strings.SplitSeq(e[loggersVariable], ",") {
+	for entry := range strings.SplitSeq(env[loggersVariable], ",") {
 		if name, level, ok := strings.Cut(strings.TrimSpace(entry), "="); ok {
 			named[strings.TrimSpace(name)] = level
 		} else if entry = strings.TrimSpace(entry); entry != "" {

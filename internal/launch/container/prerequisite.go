@@ -29,14 +29,14 @@ const prerequisiteUsage = `USAGE: cub|dub|ub COMMAND
 var errUsage = errors.New(prerequisiteUsage)
 
 // prerequisite implements the cub, dub and ub scripts of other images.
-func prerequisite(h Host, name string, args []string) int {
+func prerequisite(host Host, name string, args []string) int {
 	command := ""
 	if len(args) > 0 {
 		command, args = args[0], args[1:]
 	}
 
 	err := errUsage // remains if no case matches
-	env := ParseEnviron(h.Environ)
+	env := ParseEnviron(host.Environ)
 	switch {
 	case command == "ensure" && len(args) > 0:
 		err = ensureAll(env, args)
@@ -47,7 +47,7 @@ func prerequisite(h Host, name string, args []string) int {
 	case command == "wait" && len(args) == 3:
 		err = withTimeout(args[2], func(ctx context.Context) error { return waitFor(ctx, net.JoinHostPort(args[0], args[1])) })
 	case command == "listeners" && len(args) == 1:
-		fmt.Fprintln(h.Stdout, listenersOf(args[0]))
+		fmt.Fprintln(host.Stdout, listenersOf(args[0]))
 		return 0
 	case command == "zk-ready" && len(args) >= 2:
 		err = withTimeout(args[1], func(ctx context.Context) error {
@@ -62,7 +62,7 @@ func prerequisite(h Host, name string, args []string) int {
 	}
 
 	if err != nil {
-		fmt.Fprintln(h.Stderr, err)
+		fmt.Fprintln(host.Stderr, err)
 		return 1
 	}
 	return 0
@@ -202,8 +202,8 @@ func kafkaReady(args []string) error {
 // brokersReady waits until a cluster has at least the requested number of brokers.
 func brokersReady(ctx context.Context, want, servers string) error {
 	minBrokers, err := strconv.Atoi(want)
-	addresses, err2 := ensembleAddresses(servers)
-	if err != nil || err2 != nil {
+	addresses, addressErr := ensembleAddresses(servers)
+	if err != nil || addressErr != nil {
 		return errUsage
 	}
 
@@ -231,7 +231,7 @@ func brokersReady(ctx context.Context, want, servers string) error {
 
 // netcat implements the part of nc that health checks use: with -z it checks whether a port is
 // open, otherwise it sends the input and prints the response.
-func netcat(h Host, args []string) int {
+func netcat(host Host, args []string) int {
 	scanOnly, timeout := false, 10*time.Second
 	// Other options are skipped, and so is an invalid timeout.
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
@@ -251,37 +251,37 @@ func netcat(h Host, args []string) int {
 	}
 
 	if len(args) != 2 {
-		fmt.Fprintln(h.Stderr, "USAGE: nc [-z] [-w seconds] host port")
+		fmt.Fprintln(host.Stderr, "USAGE: nc [-z] [-w seconds] host port")
 		return 1
 	}
 
-	c, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), timeout)
+	conn, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), timeout)
 	if err == nil && scanOnly {
-		err = checkNotReset(c)
+		err = checkNotReset(conn)
 	} else if err == nil {
-		err = exchange(c, h.Stdin, h.Stdout)
+		err = exchange(conn, host.Stdin, host.Stdout)
 	}
 
 	if err != nil {
-		fmt.Fprintln(h.Stderr, err)
+		fmt.Fprintln(host.Stderr, err)
 		return 1
 	}
-	c.Close()
+	conn.Close()
 	return 0
 }
 
 // exchange sends the input and prints the response.
-func exchange(c net.Conn, in io.Reader, out io.Writer) error {
+func exchange(conn net.Conn, in io.Reader, out io.Writer) error {
 	const limit = 1 << 20
 	input, err := io.ReadAll(io.LimitReader(in, limit))
 	if err == nil {
-		_, err = c.Write(input)
+		_, err = conn.Write(input)
 	}
-	if tcp, ok := c.(*net.TCPConn); ok && err == nil {
+	if tcp, ok := conn.(*net.TCPConn); ok && err == nil {
 		err = tcp.CloseWrite()
 	}
 	if err == nil {
-		_, err = io.Copy(out, c)
+		_, err = io.Copy(out, conn)
 	}
 	return err
 }

@@ -31,55 +31,55 @@ type nodeContext struct {
 }
 
 // properties returns the properties for a container's server.
-func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error) {
+func properties(env Environ, kind Kind, node nodeContext) (map[string]string, error) {
 	if kind == ZooKeeperReplacement {
-		return zooKeeperProperties(e, at)
+		return zooKeeperProperties(env, node)
 	}
 
-	p := propertiesOf(e)
+	props := propertiesOf(env)
 	put := func(key, value string) { // sets the key unless the environment already does
-		if p[key] == "" {
-			p[key] = value
+		if props[key] == "" {
+			props[key] = value
 		}
 	}
 
-	if p["listeners"] == "" && p["advertised.listeners"] != "" {
-		p["listeners"] = listenersOf(p["advertised.listeners"])
+	if props["listeners"] == "" && props["advertised.listeners"] != "" {
+		props["listeners"] = listenersOf(props["advertised.listeners"])
 	}
-	if p["log.dirs"] == "" && p["log.dir"] == "" {
-		p["log.dirs"] = at.dataDir
+	if props["log.dirs"] == "" && props["log.dir"] == "" {
+		props["log.dirs"] = node.dataDir
 	}
 
-	delete(p, "zookeeper.connect")
+	delete(props, "zookeeper.connect")
 	switch kind {
 	case ZooKeeperBroker:
-		if err := zooKeeperBrokerProperties(e, p, at); err != nil {
+		if err := zooKeeperBrokerProperties(env, props, node); err != nil {
 			return nil, err
 		}
 	case Single:
-		if at.formatted && p["broker.id"] == "" { // the default differs between images
-			put("node.id", strconv.Itoa(at.storedID))
+		if node.formatted && props["broker.id"] == "" { // the default differs between images
+			put("node.id", strconv.Itoa(node.storedID))
 		}
-		singleProperties(p)
+		singleProperties(props)
 	}
 
-	if kind == KRaft && !isBroker(e) {
+	if kind == KRaft && !isBroker(env) {
 		put("console.listener", "none")
 	}
-	if !slices.ContainsFunc(config.SplitList(p["listeners"]), isRemote) { // the console must not expose a broker that is private
+	if !slices.ContainsFunc(config.SplitList(props["listeners"]), isRemote) { // the console must not expose a broker that is private
 		put("console.listener", "http://127.0.0.1:8080")
 	}
 	put("console.listener", consoleListen)
 	put("metrics.listener", metricsListen)
-	if p["tables.url"] != "" {
+	if props["tables.url"] != "" {
 		put("tables.listener", "http://0.0.0.0:8181")
 	}
 
-	ui, _ := e.kafkaUI() // checkServices reports the error
-	if ui.Audits() && ui.NamesClusters() && p["console.listener"] != "none" {
+	ui, _ := env.kafkaUI() // checkServices reports the error
+	if ui.Audits() && ui.NamesClusters() && props["console.listener"] != "none" {
 		put("audit.log.file", "/dev/stdout")
 	}
-	return p, nil
+	return props, nil
 }
 
 // isSecured reports whether a node has an authorizer, or a listener that authenticates.
@@ -112,86 +112,86 @@ var internalReplicas = []string{
 }
 
 // singleProperties adds the properties of a single-node cluster.
-func singleProperties(p map[string]string) {
-	if p["listeners"] == "" {
-		p["listeners"] = "PLAINTEXT://0.0.0.0:9092"
-		p["advertised.listeners"] = "PLAINTEXT://localhost:9092"
+func singleProperties(props map[string]string) {
+	if props["listeners"] == "" {
+		props["listeners"] = "PLAINTEXT://0.0.0.0:9092"
+		props["advertised.listeners"] = "PLAINTEXT://localhost:9092"
 	}
-	p["process.roles"] = "broker,controller"
-	if p["node.id"] == "" && p["broker.id"] == "" {
-		p["node.id"] = "1"
+	props["process.roles"] = "broker,controller"
+	if props["node.id"] == "" && props["broker.id"] == "" {
+		props["node.id"] = "1"
 	}
 	for _, key := range internalReplicas {
-		if p[key] == "" {
-			p[key] = "1"
+		if props[key] == "" {
+			props[key] = "1"
 		}
 	}
 }
 
 // zooKeeperBrokerProperties adds the properties of a broker whose controllers replace ZooKeeper.
-func zooKeeperBrokerProperties(e Environ, p map[string]string, at nodeContext) error {
-	addresses, err := ensembleAddresses(e[zooKeeperConnect])
+func zooKeeperBrokerProperties(env Environ, props map[string]string, node nodeContext) error {
+	addresses, err := ensembleAddresses(env[zooKeeperConnect])
 	if err != nil {
 		return err
 	}
 
-	p["process.roles"] = "broker"
-	delete(p, "controller.quorum.voters") // Kafka ignores it in ZooKeeper mode
+	props["process.roles"] = "broker"
+	delete(props, "controller.quorum.voters") // Kafka ignores it in ZooKeeper mode
 	// Kafka ignores these too, and a broker must not trust its session for longer than the controller does.
-	delete(p, "broker.session.timeout.ms")
-	delete(p, "broker.heartbeat.interval.ms")
-	p[config.ReplacesZooKeeperKey] = "true"
-	p["controller.quorum.bootstrap.servers"] = strings.Join(addresses, ",")
-	p["controller.listener.names"] = controllers
+	delete(props, "broker.session.timeout.ms")
+	delete(props, "broker.heartbeat.interval.ms")
+	props[config.ReplacesZooKeeperKey] = "true"
+	props["controller.quorum.bootstrap.servers"] = strings.Join(addresses, ",")
+	props["controller.listener.names"] = controllers
 
-	if p["listener.security.protocol.map"] == "" { // Kafka's default
-		p["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL"
+	if props["listener.security.protocol.map"] == "" { // Kafka's default
+		props["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL"
 	}
-	p["listener.security.protocol.map"] += "," + controllers + ":PLAINTEXT"
+	props["listener.security.protocol.map"] += "," + controllers + ":PLAINTEXT"
 
-	if p["broker.id"] == "-1" {
-		delete(p, "broker.id")
+	if props["broker.id"] == "-1" {
+		delete(props, "broker.id")
 	}
-	if p["node.id"] == "" && p["broker.id"] == "" {
+	if props["node.id"] == "" && props["broker.id"] == "" {
 		const first = 1001 // the first broker ID that Kafka generates in ZooKeeper mode
 		// A formatted directory keeps an ID that was generated for it.
-		p["node.id"] = strconv.Itoa(max(at.storedID, first))
+		props["node.id"] = strconv.Itoa(max(node.storedID, first))
 	}
 	return nil
 }
 
 // zooKeeperProperties returns the properties of a dedicated controller.
-func zooKeeperProperties(e Environ, at nodeContext) (map[string]string, error) {
-	self, all, err := ensembleMembers(e, at.hostname)
+func zooKeeperProperties(env Environ, node nodeContext) (map[string]string, error) {
+	self, members, err := ensembleMembers(env, node.hostname)
 	if err != nil {
 		return nil, err
 	}
 
-	client, err := strconv.ParseUint(e["ZOOKEEPER_CLIENT_PORT"], 10, 16)
-	if err != nil || client == 0 || int(client) == self.port {
+	port, err := strconv.ParseUint(env["ZOOKEEPER_CLIENT_PORT"], 10, 16)
+	if err != nil || port == 0 || int(port) == self.port {
 		return nil, fmt.Errorf("Invalid port in ZOOKEEPER_CLIENT_PORT: %s; it must be from 1 to 65535 and differ from the peer "+
-			"port", e["ZOOKEEPER_CLIENT_PORT"])
+			"port", env["ZOOKEEPER_CLIENT_PORT"])
 	}
 
-	p := map[string]string{
+	props := map[string]string{
 		"process.roles":                  "controller",
 		config.ReplacesZooKeeperKey:      "true",
 		"node.id":                        strconv.Itoa(zooKeeperIDBase + self.id),
-		"controller.quorum.voters":       voters(all),
+		"controller.quorum.voters":       voters(members),
 		"controller.listener.names":      controllers + "," + zooKeeperClients,
-		"listeners":                      fmt.Sprintf("%s://0.0.0.0:%d,%s://0.0.0.0:%d", controllers, self.port, zooKeeperClients, client),
+		"listeners":                      fmt.Sprintf("%s://0.0.0.0:%d,%s://0.0.0.0:%d", controllers, self.port, zooKeeperClients, port),
 		"listener.security.protocol.map": controllers + ":PLAINTEXT," + zooKeeperClients + ":PLAINTEXT",
-		"log.dirs":                       at.zooKeeperDir,
+		"log.dirs":                       node.zooKeeperDir,
 		"console.listener":               "none",
 		"metrics.listener":               metricsListen,
 	}
 
 	for _, own := range []string{"metrics.listener", "log.format"} {
-		if v := propertiesOf(e)[own]; v != "" {
-			p[own] = v
+		if v := propertiesOf(env)[own]; v != "" {
+			props[own] = v
 		}
 	}
-	return p, nil
+	return props, nil
 }
 
 // listenersOf derives the listeners from the advertised listeners, using the same names and ports on all interfaces.

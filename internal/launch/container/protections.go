@@ -29,16 +29,16 @@ const (
 
 // nodeRules returns the rules for a node, which docs/reference/containers.md lists. The server itself checks Kafka's security keys.
 func nodeRules(kind Kind) []unappliedRule {
-	standIn := kind == ZooKeeperReplacement
+	replacement := kind == ZooKeeperReplacement
 	return []unappliedRule{
-		{standIn, true, standInOpen + ", and listens on all interfaces. " + useKRaft, []string{
+		{replacement, true, standInOpen + ", and listens on all interfaces. " + useKRaft, []string{
 			"ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE", "!ALLOW_ANONYMOUS_LOGIN",
 			"(zookeeper.)?requireClientAuthScheme", "zookeeper.sessionRequireClientSASLAuth",
 			"zookeeper.enforce.auth.enabled", "zookeeper.secureClientPort", "zookeeper.sslQuorum", "zookeeper.clientPortAddress",
 			"(zookeeper.)?quorum.auth.(server|learner)RequireSasl",
 		}},
 		// With only these, ZooKeeper also accepts anonymous clients.
-		{standIn, false, standInOpen, []string{
+		{replacement, false, standInOpen, []string{
 			"java.security.auth.login.config", `zookeeper.authProvider.\w+`,
 			"!zookeeper.allowSaslFailedClients", "zookeeper.client.portUnification", "zookeeper.quorum.auth.enableSasl", "ZOO_SERVER_USERS",
 		}},
@@ -51,16 +51,16 @@ func nodeRules(kind Kind) []unappliedRule {
 			"KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS", "KAFKA_UNCLEAN_LEADER_ELECTION_INTERVAL_MS", "KAFKA_BROKER_SESSION_TIMEOUT_MS",
 			"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", `KAFKA_CONTROLLER_QUOTA_\w+`, `KAFKA_BALANCER_\w+`,
 		}},
-		{!standIn, false, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
-		{!standIn, false, "its port is not opened", []string{`KAFKA_(CONFLUENT_(METADATA|HTTP)_SERVER|KAFKA_REST)_\w+`}},
-		{!standIn, true, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
-		{!standIn, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
-		{!standIn, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
-		{!standIn, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
+		{!replacement, false, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
+		{!replacement, false, "its port is not opened", []string{`KAFKA_(CONFLUENT_(METADATA|HTTP)_SERVER|KAFKA_REST)_\w+`}},
+		{!replacement, true, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
+		{!replacement, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
+		{!replacement, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
+		{!replacement, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
 			"KAFKA_ENABLE_FIPS", "com.sun.net.ssl.checkRevocation", "java.security.properties", "jdk.tls.server.protocols",
 			"jdk.tls.server.cipherSuites",
 		}},
-		{!standIn, true, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
+		{!replacement, true, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
 			"KAFKA_CONFLUENT_LOG_PLACEMENT_CONSTRAINTS",
 		}},
 		{true, false, "brolga uses ssl.truststore.location and SSL_CERT_FILE instead", []string{"javax.net.ssl.trustStore"}},
@@ -136,11 +136,11 @@ func (c *container) settings() ([]setting, error) {
 		return all, nil
 	}
 	for _, path := range append(existing(zooKeeperFiles), c.arguments...) {
-		p, err := config.ParseFile(path)
+		props, err := config.ParseFile(path)
 		if err != nil {
 			return nil, err
 		}
-		for key, value := range p {
+		for key, value := range props {
 			all = append(all, settingsIn(key+"="+value, path)...)
 		}
 	}

@@ -42,7 +42,7 @@ func describeControllers() *wire.DescribeClusterRequest {
 
 // fetchClusterID requests the cluster ID from each controller in turn, until one responds or ctx is done.
 func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
-	var last error
+	var lastErr error
 	roundTrip := newRoundTrip()
 	for {
 		for _, address := range addresses {
@@ -51,15 +51,15 @@ func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 			if err == nil && resp.ErrorCode == wire.None && resp.ClusterId != "" {
 				return resp.ClusterId, nil
 			}
-			last = err
+			lastErr = err
 			if err == nil {
-				last = resp.ErrorCode
+				lastErr = resp.ErrorCode
 			}
 		}
 
 		if sched.Sleep(ctx, retryBackoff) != nil {
 			return "", fmt.Errorf("No controller is responding at %s, the address in KAFKA_ZOOKEEPER_CONNECT (%w). The ZooKeeper service must "+
-				"also use the brolga/brolga image, which runs a controller instead of ZooKeeper", strings.Join(addresses, ","), last)
+				"also use the brolga/brolga image, which runs a controller instead of ZooKeeper", strings.Join(addresses, ","), lastErr)
 		}
 	}
 }

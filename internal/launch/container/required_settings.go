@@ -13,21 +13,21 @@ func missing(variable string) error {
 }
 
 // check validates the environment. Errors use the wording of Confluent's image where it has one.
-func check(e Environ, kind Kind) error {
+func check(env Environ, kind Kind) error {
 	if kind == ZooKeeperReplacement || kind.isClient() {
 		return nil
 	}
-	if err := rejectQuotes(e); err != nil {
+	if err := rejectQuotes(env); err != nil {
 		return err
 	}
 
-	controllerOnly := kind == KRaft && !isBroker(e)
+	controllerOnly := kind == KRaft && !isBroker(env)
 	switch {
-	case controllerOnly && e.has("KAFKA_ADVERTISED_LISTENERS"):
+	case controllerOnly && env.has("KAFKA_ADVERTISED_LISTENERS"):
 		return fmt.Errorf("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller.")
-	case controllerOnly && !e.has("KAFKA_LISTENERS"):
+	case controllerOnly && !env.has("KAFKA_LISTENERS"):
 		return missing("KAFKA_LISTENERS")
-	case !controllerOnly && kind != Single && !e.has("KAFKA_ADVERTISED_LISTENERS") && !e.has("KAFKA_LISTENERS"):
+	case !controllerOnly && kind != Single && !env.has("KAFKA_ADVERTISED_LISTENERS") && !env.has("KAFKA_LISTENERS"):
 		return missing("KAFKA_ADVERTISED_LISTENERS")
 	}
 	return nil
@@ -35,15 +35,15 @@ func check(e Environ, kind Kind) error {
 
 // rejectQuotes rejects quoted values. Environment lists in Compose files and `docker run --env-file` preserve the
 // quotes, and Kafka's resulting error would be misleading.
-func rejectQuotes(e Environ) error {
-	for _, name := range e.names() {
+func rejectQuotes(env Environ) error {
+	for _, name := range env.names() {
 		key, ok := propertyOf(name)
 		// A password may really begin and end with a quote, and the error would print it.
 		if d, known := config.Broker(key); !ok || (!known && name != zooKeeperConnect) || d.Sensitive() {
 			continue
 		}
 
-		value := strings.TrimSpace(e[name])
+		value := strings.TrimSpace(env[name])
 		if n := len(value) - 1; n > 0 && value[0] == value[n] && strings.ContainsRune(`"'`, rune(value[0])) {
 			return fmt.Errorf("%s=%s contains literal quotes; use %s=%s", name, value, name, value[1:n])
 		}
@@ -59,28 +59,28 @@ const secretsDir = "/etc/kafka/secrets/"
 
 // readSecrets converts the store and password file names that both images use (KAFKA_SSL_KEYSTORE_FILENAME and so on)
 // into broker properties.
-func readSecrets(p map[string]string, read func(path string) ([]byte, error)) error {
+func readSecrets(props map[string]string, read func(path string) ([]byte, error)) error {
 	for name, key := range map[string]string{
 		"ssl.keystore.filename": "ssl.keystore.location", "ssl.truststore.filename": "ssl.truststore.location",
 	} {
-		if file := p[name]; file != "" {
-			p[key] = secretsDir + file
+		if file := props[name]; file != "" {
+			props[key] = secretsDir + file
 		}
-		delete(p, name)
+		delete(props, name)
 	}
 
 	for name, key := range map[string]string{
 		"ssl.keystore.credentials": "ssl.keystore.password", "ssl.key.credentials": "ssl.key.password",
 		"ssl.truststore.credentials": "ssl.truststore.password",
 	} {
-		if file := p[name]; file != "" {
+		if file := props[name]; file != "" {
 			secret, err := read(secretsDir + file)
 			if err != nil {
 				return fmt.Errorf("%s: %w", variableOf(name), err)
 			}
-			p[key] = strings.TrimRight(string(secret), "\n")
+			props[key] = strings.TrimRight(string(secret), "\n")
 		}
-		delete(p, name)
+		delete(props, name)
 	}
 	return nil
 }

@@ -40,29 +40,29 @@ type Options struct {
 }
 
 // Run is `brolga container`; it returns the exit code.
-func Run(args []string, h Host) int {
+func Run(args []string, host Host) int {
 	command := ""
 	if len(args) > 0 {
 		command, args = args[0], args[1:]
 	}
 
-	do, create := (*container).run, newContainer
+	step, create := (*container).run, newContainer
 	switch command {
 	case "run":
 	case "zookeeper-server-start":
 		create = newEnsembleMember
 	case "configure":
-		do = (*container).configure
+		step = (*container).configure
 	case "ensure":
-		do = (*container).prepare
+		step = (*container).prepare
 	case "launch":
-		do = (*container).launch
+		step = (*container).launch
 	case "cub", "dub", "ub":
-		return prerequisite(h, command, args)
+		return prerequisite(host, command, args)
 	case "nc":
-		return netcat(h, args)
+		return netcat(host, args)
 	default:
-		fmt.Fprintln(h.Stderr, "Unknown command", command)
+		fmt.Fprintln(host.Stderr, "Unknown command", command)
 		return 1
 	}
 
@@ -71,12 +71,12 @@ func Run(args []string, h Host) int {
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 
-	c, err := create(args, h, signals)
+	c, err := create(args, host, signals)
 	if err == nil {
-		err = do(c)
+		err = step(c)
 	}
 	if err != nil {
-		fmt.Fprintln(h.Stderr, err)
+		fmt.Fprintln(host.Stderr, err)
 		return 1
 	}
 	return c.code

@@ -53,37 +53,39 @@ func (c *container) checkServices() error {
 
 	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
 	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|\w*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)\w*`
-	is, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
+	kindReason, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
 	return c.enforce([]unappliedRule{
-		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), true, is + ", whose logins its registry uses", []string{registryPrefix + protections}},
-		{opens("KAFKA_HTTP_PROXY_LISTENER"), true, is + ", whose logins its proxy uses", []string{"(KAFKA_)+REST_" + protections}},
-		{c.kind == ConsoleOnly, true, is + ". Use a TLS proxy, or brolga console --certificate", []string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
-		{registry, true, is + ". Use SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`}},
-		{proxy, true, is + ". Use KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`}},
+		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), true, kindReason + ", whose logins its registry uses", []string{registryPrefix + protections}},
+		{opens("KAFKA_HTTP_PROXY_LISTENER"), true, kindReason + ", whose logins its proxy uses", []string{"(KAFKA_)+REST_" + protections}},
+		{c.kind == ConsoleOnly, true, kindReason + ". Use a TLS proxy, or brolga console --certificate",
+			[]string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
+		{registry, true, kindReason + ". Use SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`}},
+		{proxy, true, kindReason + ". Use KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`}},
 		{registry || proxy, true, "templates are not rendered. Use variables", []string{"[^=]+-(registry|rest).properties.template"}},
-		{!registry, false, is, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
-		{!proxy, false, is, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
-		{registry || proxy, false, is, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},
-		{c.kind.isClient(), false, is, []string{`KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER)_\w+`, "KAFKA_CONSOLE_ALLOW_ANONYMOUS"}},
+		{!registry, false, kindReason, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
+		{!proxy, false, kindReason, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
+		{registry || proxy, false, kindReason, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},
+		{c.kind.isClient(), false, kindReason,
+			[]string{`KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER)_\w+`, "KAFKA_CONSOLE_ALLOW_ANONYMOUS"}},
 	})
 }
 
 // serviceArguments returns the command line of a container that only runs the schema registry or the HTTP proxy. The variables with
 // the prefix become properties in the same way as the broker's.
 // The JVM's trust store is the default for the clients whose properties start with one of clients.
-func serviceArguments(e Environ, prefix, port string, clients ...string) []string {
-	if _, err := strconv.ParseUint(e[prefix+"PORT"], 10, 16); err == nil {
-		port = e[prefix+"PORT"]
+func serviceArguments(env Environ, prefix, port string, clients ...string) []string {
+	if _, err := strconv.ParseUint(env[prefix+"PORT"], 10, 16); err == nil {
+		port = env[prefix+"PORT"]
 	}
-	args := []string{"--listener", e.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
+	args := []string{"--listener", env.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
 
-	if file := e["KAFKA_AUDIT_LOG_FILE"]; file != "" {
+	if file := env["KAFKA_AUDIT_LOG_FILE"]; file != "" {
 		args = append(args, "--override", "audit.log.file="+file)
 	}
 
-	jvm := kafkaui.SystemProperties("", e["JAVA_TOOL_OPTIONS"]+" "+e["KAFKAREST_OPTS"]+" "+e[prefix+"OPTS"])
+	jvm := kafkaui.SystemProperties("", env["JAVA_TOOL_OPTIONS"]+" "+env["KAFKAREST_OPTS"]+" "+env[prefix+"OPTS"])
 	for _, client := range clients {
-		own := e.matching("(?i)" + prefix + client + "ssl.truststore")
+		own := env.matching("(?i)" + prefix + client + "ssl.truststore")
 		for suffix, key := range map[string]string{"": "location", "Password": "password", "Type": "type"} {
 			if value := jvm.Get("javax.net.ssl.trustStore" + suffix); value != "" && len(own) == 0 {
 				args = append(args, "--override", client+"ssl.truststore."+key+"="+value)
@@ -91,10 +93,10 @@ func serviceArguments(e Environ, prefix, port string, clients ...string) []strin
 		}
 	}
 
-	for _, variable := range e.names() {
+	for _, variable := range env.names() {
 		if name, ok := strings.CutPrefix(variable, prefix); ok && name != "LISTENERS" && name != "PORT" {
 			key := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(name))
-			args = append(args, "--override", key+"="+e[variable])
+			args = append(args, "--override", key+"="+env[variable])
 		}
 	}
 	return args
@@ -102,11 +104,11 @@ func serviceArguments(e Environ, prefix, port string, clients ...string) []strin
 
 // runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names. ownPrefix
 // starts the names of the service's variables.
-func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, own string, args []string) {
+func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, ownPrefix string, args []string) {
 	var failure strings.Builder
 	c.code = serve(args, c.signals, c.Stdout, &failure)
 	fmt.Fprint(c.Stderr, names().ReplaceAllStringFunc(failure.String(), func(key string) string {
-		for _, variable := range []string{own + strings.TrimPrefix(variableOf(key), prefix), variableOf(key)} {
+		for _, variable := range []string{ownPrefix + strings.TrimPrefix(variableOf(key), prefix), variableOf(key)} {
 			if c.env.has(variable) {
 				return key + " (" + variable + ")"
 			}

@@ -53,8 +53,8 @@ type container struct {
 }
 
 // newContainer parses the command line, which may set variables, and the environment.
-func newContainer(args []string, h Host, signals chan os.Signal) (*container, error) {
-	c := &container{Host: h, env: ParseEnviron(h.Environ), signals: signals, fromFile: map[string]string{}}
+func newContainer(args []string, host Host, signals chan os.Signal) (*container, error) {
+	c := &container{Host: host, env: ParseEnviron(host.Environ), signals: signals, fromFile: map[string]string{}}
 
 	if len(args) > 1 && args[0] == "--image" {
 		c.apache = args[1] == "apache"
@@ -70,7 +70,7 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 			return nil, fmt.Errorf("%s is not of the form NAME=VALUE", arg)
 		}
 		c.env[name] = value
-		if err := h.Setenv(name, value); err != nil {
+		if err := host.Setenv(name, value); err != nil {
 			return nil, err
 		}
 	}
@@ -90,9 +90,9 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 var system = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
 
 // translate converts the variables of other images into Confluent's.
-func (c *container) translate(o containerHost) error {
+func (c *container) translate(host containerHost) error {
 	id := c.env[clusterIDVariable]
-	t, err := translate(c.env, o)
+	t, err := translate(c.env, host)
 	if err != nil {
 		return err
 	}
@@ -124,9 +124,9 @@ func (c *container) readMounted(path string) error {
 	}
 
 	for name, value := range props {
-		if v := variableOf(name); !c.env.has(v) && !c.env.has(bitnamiPrefix+strings.TrimPrefix(v, prefix)) {
-			c.env[v] = value
-			c.fromFile[v] = name
+		if variable := variableOf(name); !c.env.has(variable) && !c.env.has(bitnamiPrefix+strings.TrimPrefix(variable, prefix)) {
+			c.env[variable] = value
+			c.fromFile[variable] = name
 		}
 	}
 	return nil
@@ -240,56 +240,56 @@ func (c *container) readProperties() error {
 	}
 
 	// The node ID of a formatted directory is an input to the properties, so the directories are determined first.
-	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
-	if at.zooKeeperDir == "" {
-		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
+	node := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
+	if node.zooKeeperDir == "" {
+		node.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
 	}
 	dirs := propertiesOf(c.env)
 	if len(dirsOf(dirs)) == 0 {
-		dirs = map[string]string{"log.dirs": at.dataDir}
+		dirs = map[string]string{"log.dirs": node.dataDir}
 	}
-	s, err := readStoredIdentity(dirs)
+	stored, err := readStoredIdentity(dirs)
 	if err != nil {
 		return err
 	}
-	at.storedID, at.formatted = s.nodeID, s.clusterID != ""
+	node.storedID, node.formatted = stored.nodeID, stored.clusterID != ""
 
-	p, err := properties(c.env, c.kind, at)
+	props, err := properties(c.env, c.kind, node)
 	if err := cmp.Or(err, c.checkProtections()); err != nil {
 		return err
 	}
 	if c.kind != ZooKeeperReplacement {
-		if err := errors.Join(readSecrets(p, os.ReadFile), c.findJAAS(p), readJAAS(c.env, p, os.ReadFile)); err != nil {
+		if err := errors.Join(readSecrets(props, os.ReadFile), c.findJAAS(props), readJAAS(c.env, props, os.ReadFile)); err != nil {
 			return err
 		}
 	}
 	if c.translation.bitnami && c.kind != ZooKeeperReplacement {
-		if c.scramUsers, err = bitnamiSecurity(c.env, p, os.ReadFile); err != nil {
+		if c.scramUsers, err = bitnamiSecurity(c.env, props, os.ReadFile); err != nil {
 			return err
 		}
 	}
 
 	// The server's own validation runs here, so that its errors can name the user's variables.
-	cfg, err := config.LoadFrom(maps.Clone(p), nil, system)
+	cfg, err := config.LoadFrom(maps.Clone(props), nil, system)
 	if err != nil {
 		return c.translation.withUserNames(err)
 	}
 	if isSecured(cfg) && propertiesOf(c.env)["metrics.listener"] == "" {
-		p["metrics.listener"] = privateMetrics
+		props["metrics.listener"] = privateMetrics
 		c.info("Metrics are on loopback because this node is secured, and they reveal topic and group names without a login. " +
 			"For Prometheus and the consoles of other nodes, set KAFKA_METRICS_LISTENER=" + metricsListen + " (metrics.listener)")
 	}
 
-	resolved, err := config.Properties(p).Resolve(system)
+	resolved, err := config.Properties(props).Resolve(system)
 	if err != nil {
 		return err
 	}
 	for _, key := range []string{"log.dirs", "log.dir"} { // prepare needs the resolved paths before the server starts
-		if _, set := p[key]; set {
-			p[key] = resolved[key]
+		if _, set := props[key]; set {
+			props[key] = resolved[key]
 		}
 	}
-	c.properties = p
+	c.properties = props
 	return nil
 }
 
@@ -311,13 +311,13 @@ func (c *container) prepare() error {
 		return c.translation.withUserNames(err)
 	}
 
-	s, err := readStoredIdentity(c.properties)
+	stored, err := readStoredIdentity(c.properties)
 	if err != nil {
 		return err
 	}
 	// The ID is checked even if nothing is left to format, so that a mismatch with the stored one is reported.
-	id, err := c.clusterID(s)
-	if err != nil || s.allFormatted || id == "" {
+	id, err := c.clusterID(stored)
+	if err != nil || stored.allFormatted || id == "" {
 		return err
 	}
 
@@ -344,13 +344,14 @@ func (c *container) checkRestore(id string) error {
 }
 
 // clusterID returns the cluster ID to format with, or "" if the server generates one.
-func (c *container) clusterID(s storedIdentity) (string, error) {
+func (c *container) clusterID(stored storedIdentity) (string, error) {
 	wanted := strings.TrimSpace(c.env[clusterIDVariable])
 	switch {
-	case s.clusterID != "" && wanted != "" && !logdir.SameClusterID(wanted, s.clusterID):
-		return "", fmt.Errorf("Invalid cluster.id in: %s. Expected %s, but read %s", strings.Join(dirsOf(c.properties), ","), wanted, s.clusterID)
-	case s.clusterID != "":
-		return s.clusterID, nil
+	case stored.clusterID != "" && wanted != "" && !logdir.SameClusterID(wanted, stored.clusterID):
+		return "", fmt.Errorf("Invalid cluster.id in: %s. Expected %s, but read %s",
+			strings.Join(dirsOf(c.properties), ","), wanted, stored.clusterID)
+	case stored.clusterID != "":
+		return stored.clusterID, nil
 	case wanted != "":
 		return wanted, nil
 	case c.kind == ZooKeeperReplacement && strings.Contains(c.properties["controller.quorum.voters"], ","):
@@ -401,14 +402,14 @@ func (c *container) format(id string) error {
 		return err
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
-	p := c.properties
+	props := c.properties
 	// A controller of a dynamic quorum is formatted as its sole voter.
-	if p["controller.quorum.voters"] == "" && p["controller.quorum.bootstrap.servers"] != "" &&
+	if props["controller.quorum.voters"] == "" && props["controller.quorum.bootstrap.servers"] != "" &&
 		isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")
 	}
 
-	if isOneOf("controller", p["process.roles"]) {
+	if isOneOf("controller", props["process.roles"]) {
 		for _, u := range c.scramUsers {
 			args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", u.mechanism, u.name, u.password))
 		}

@@ -18,33 +18,33 @@ type storedIdentity struct {
 }
 
 // readStoredIdentity reads the identity of a server's data directories.
-func readStoredIdentity(p map[string]string) (s storedIdentity, err error) {
-	all := append(dirsOf(p), config.SplitList(p["metadata.log.dir"])...)
+func readStoredIdentity(props map[string]string) (stored storedIdentity, err error) {
+	dirs := append(dirsOf(props), config.SplitList(props["metadata.log.dir"])...)
 	check := logdir.CheckNotZooKeeper // the server imports KRaft directories
-	if slices.ContainsFunc(all, func(dir string) bool { return !isFormatted(dir) }) {
+	if slices.ContainsFunc(dirs, func(dir string) bool { return !isFormatted(dir) }) {
 		check = logdir.CheckNotKafka // but nothing is formatted next to them
 	}
-	if err := check(vfs.OS, all); err != nil {
-		return s, err
+	if err := check(vfs.OS, dirs); err != nil {
+		return stored, err
 	}
 
-	s.allFormatted = true
-	for _, dir := range dirsOf(p) {
+	stored.allFormatted = true
+	for _, dir := range dirsOf(props) {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)
 		switch {
 		case errors.Is(err, logdir.ErrNotFormatted):
-			s.allFormatted = false
+			stored.allFormatted = false
 			if holds, _ := logdir.HoldsLogs(vfs.OS, dir); holds { // the server reports a directory that cannot be read
-				return s, fmt.Errorf("The data directory %s contains logs, but its meta.properties is missing; restore that file or start with "+
+				return stored, fmt.Errorf("The data directory %s contains logs, but its meta.properties is missing; restore that file or start with "+
 					"an empty directory", dir)
 			}
 		case err != nil:
-			return s, err
+			return stored, err
 		default:
-			s.clusterID, s.nodeID = meta.ClusterID, int(meta.NodeID)
+			stored.clusterID, stored.nodeID = meta.ClusterID, int(meta.NodeID)
 		}
 	}
-	return s, nil
+	return stored, nil
 }
 
 // dirsOf returns the data directories.

@@ -13,15 +13,15 @@ import (
 // parseTopics parses BROLGA_TOPICS, a comma-separated list of config.TopicSpecSyntax, or the equivalent KAFKA_CREATE_TOPICS of
 // other images. For the latter, every character in KAFKA_CREATE_TOPICS_SEPARATOR, after expanding bash escapes,
 // separates entries.
-func parseTopics(e Environ) ([]config.TopicSpec, error) {
+func parseTopics(env Environ) ([]config.TopicSpec, error) {
 	variable, separators := "BROLGA_TOPICS", ","
-	if !e.has(variable) {
+	if !env.has(variable) {
 		variable = "KAFKA_CREATE_TOPICS"
-		separators = strings.NewReplacer("$'", "", "'", "", `\n`, "\n", `\t`, "\t").Replace(e.or("KAFKA_CREATE_TOPICS_SEPARATOR", separators))
+		separators = strings.NewReplacer("$'", "", "'", "", `\n`, "\n", `\t`, "\t").Replace(env.or("KAFKA_CREATE_TOPICS_SEPARATOR", separators))
 	}
 
-	var all []config.TopicSpec
-	for entry := range strings.FieldsFuncSeq(e[variable], func(r rune) bool { return strings.ContainsRune(separators, r) }) {
+	var topics []config.TopicSpec
+	for entry := range strings.FieldsFuncSeq(env[variable], func(r rune) bool { return strings.ContainsRune(separators, r) }) {
 		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
 		}
@@ -30,9 +30,9 @@ func parseTopics(e Environ) ([]config.TopicSpec, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s has an invalid entry %s: %w", variable, entry, err)
 		}
-		all = append(all, topic)
+		topics = append(topics, topic)
 	}
-	return all, nil
+	return topics, nil
 }
 
 // createArguments returns the kafka-topics arguments that create a topic. properties is the client properties file.

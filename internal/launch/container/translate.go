@@ -45,16 +45,16 @@ type translation struct {
 
 // translate converts the variables of the Bitnami, Debezium, wurstmeister, Spotify, Landoop and ZooKeeper images.
 // Variables of Confluent's image take precedence.
-func translate(e Environ, o containerHost) (*translation, error) {
-	t := &translation{env: maps.Clone(e), written: map[string]string{}, filled: map[string]bool{}}
+func translate(env Environ, host containerHost) (*translation, error) {
+	t := &translation{env: maps.Clone(env), written: map[string]string{}, filled: map[string]bool{}}
 	// Kubernetes injects variables for each Service, such as KAFKA_PORT=tcp://…, which are not settings.
 	maps.DeleteFunc(t.env, func(name, value string) bool { return kafkaui.Injected().MatchString(name + "=" + value) })
 	t.noteLowerCase()
 
 	// A conflict matters only to a broker or a KRaft controller, so it is reported once the kind is known.
 	conflict := t.fromBitnami()
-	t.named = kindByName(t.env, o)
-	t.fromZooKeeper(o)
+	t.named = kindByName(t.env, host)
+	t.fromZooKeeper(host)
 
 	if t.kind().isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
 		return t, nil
@@ -67,11 +67,11 @@ func translate(e Environ, o containerHost) (*translation, error) {
 	if err := errors.Join(conflict, t.readVariableFiles(bitnamiKafkaFiles), t.fromBitnami()); err != nil {
 		return nil, err
 	}
-	if err := t.fromCommands(o); err != nil {
+	if err := t.fromCommands(host); err != nil {
 		return nil, err
 	}
 	t.fromUnprefixed()
-	if err := t.fromHostAndPort(o); err != nil {
+	if err := t.fromHostAndPort(host); err != nil {
 		return nil, err
 	}
 
@@ -187,26 +187,26 @@ var commandVariables = []struct{ command, variable string }{
 
 // fromCommands runs the commands of wurstmeister's and Bitnami's images.
 // _{NAME_OF_THE_COMMAND} in other variables is replaced by the output.
-func (t *translation) fromCommands(o containerHost) error {
-	for _, c := range commandVariables {
-		command := t.env[c.command]
+func (t *translation) fromCommands(host containerHost) error {
+	for _, entry := range commandVariables {
+		command := t.env[entry.command]
 		if command == "" {
 			continue
 		}
 
-		value, err := o.evaluate(command)
+		value, err := host.evaluate(command)
 		if value = strings.TrimSpace(value); err != nil || value == "" {
 			if err == nil {
 				err = fmt.Errorf("no output")
 			}
-			return fmt.Errorf("Failed to evaluate %s=%s: %w", c.command, command, err)
+			return fmt.Errorf("Failed to evaluate %s=%s: %w", entry.command, command, err)
 		}
 
 		for name, text := range t.env {
-			t.env[name] = strings.ReplaceAll(text, "_{"+c.command+"}", value)
+			t.env[name] = strings.ReplaceAll(text, "_{"+entry.command+"}", value)
 		}
-		t.set(c.variable, value, c.command)
-		delete(t.env, c.command)
+		t.set(entry.variable, value, entry.command)
+		delete(t.env, entry.command)
 	}
 	return nil
 }
@@ -253,9 +253,9 @@ func (t *translation) fromUnprefixed() {
 	}
 
 	// The order of the table matters: a common name counts only if a distinctive variable above it is set.
-	for _, d := range unprefixed {
-		if detected = detected || (d.distinctive && t.env.has(d.variable)); detected && d.is != "" {
-			t.rename(d.variable, d.is)
+	for _, entry := range unprefixed {
+		if detected = detected || (entry.distinctive && t.env.has(entry.variable)); detected && entry.is != "" {
+			t.rename(entry.variable, entry.is)
 		}
 	}
 	if !detected {

@@ -26,15 +26,15 @@ type ensembleMember struct {
 
 // ensembleMembers parses ZOOKEEPER_SERVERS, `host:peerPort:electionPort;…`. If it is not set, this container is the only
 // server. 0.0.0.0 stands for the container itself.
-func ensembleMembers(e Environ, hostname string) (self ensembleMember, all []ensembleMember, err error) {
+func ensembleMembers(env Environ, hostname string) (self ensembleMember, all []ensembleMember, err error) {
 	id := 1
-	if text := e["ZOOKEEPER_SERVER_ID"]; text != "" {
+	if text := env["ZOOKEEPER_SERVER_ID"]; text != "" {
 		if id, err = strconv.Atoi(text); err != nil || id < 1 || id > 255 {
 			return self, nil, fmt.Errorf("Invalid ZOOKEEPER_SERVER_ID %s: expected a number from 1 to 255", text)
 		}
 	}
 
-	list := e.or("ZOOKEEPER_SERVERS", "")
+	list := env.or("ZOOKEEPER_SERVERS", "")
 	if list == "" {
 		self = ensembleMember{id, hostname, peerPort}
 		return self, []ensembleMember{self}, nil
@@ -47,20 +47,20 @@ func ensembleMembers(e Environ, hostname string) (self ensembleMember, all []ens
 
 		host, rest, _ := strings.Cut(entry, ":")
 		port, _, _ := strings.Cut(rest, ":")
-		k := ensembleMember{id: len(all) + 1, host: host, port: peerPort}
+		member := ensembleMember{id: len(all) + 1, host: host, port: peerPort}
 		if port != "" {
-			k.port, err = strconv.Atoi(port)
+			member.port, err = strconv.Atoi(port)
 		}
-		if host == "" || err != nil || k.port < 1 || k.port > 65535 {
+		if host == "" || err != nil || member.port < 1 || member.port > 65535 {
 			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an invalid entry %s: expected host:peerPort:electionPort entries separated by "+
 				"semicolons",
 				entry)
 		}
 
 		if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
-			k.host = hostname
+			member.host = hostname
 		}
-		all = append(all, k)
+		all = append(all, member)
 	}
 
 	if id > len(all) {
@@ -91,7 +91,7 @@ func agreedClusterID(voters string) string {
 // slash is ignored.
 func ensembleAddresses(connect string) ([]string, error) {
 	servers, _, _ := strings.Cut(connect, "/")
-	var all []string
+	var addresses []string
 	for entry := range strings.SplitSeq(servers, ",") {
 		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
@@ -104,11 +104,11 @@ func ensembleAddresses(connect string) ([]string, error) {
 		if host == "" || strings.ContainsAny(host, " :") {
 			return nil, fmt.Errorf("Invalid KAFKA_ZOOKEEPER_CONNECT %s: expected a list of host:port", connect)
 		}
-		all = append(all, net.JoinHostPort(host, port))
+		addresses = append(addresses, net.JoinHostPort(host, port))
 	}
 
-	if len(all) == 0 {
+	if len(addresses) == 0 {
 		return nil, fmt.Errorf("Invalid KAFKA_ZOOKEEPER_CONNECT %s: expected a list of host:port", connect)
 	}
-	return all, nil
+	return addresses, nil
 }

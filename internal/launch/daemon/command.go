@@ -28,17 +28,17 @@ brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19
 brolga server --ephemeral --topic orders:3`,
 	}
 
-	f := cmd.Flags()
-	f.SortFlags = false
-	f.StringArray("override", nil, "`property=value` that overrides the file; may be repeated")
-	f.Bool("ephemeral", false, "run a disposable broker for tests: use free ports and a temporary directory, print the addresses as "+
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.StringArray("override", nil, "`property=value` that overrides the file; may be repeated")
+	flags.Bool("ephemeral", false, "run a disposable broker for tests: use free ports and a temporary directory, print the addresses as "+
 		"one line of JSON when ready, and delete the data when this process or its parent exits")
-	f.Bool("verbose", false, "with --ephemeral, log at level INFO instead of WARN (to standard error)")
-	f.StringArray("topic", nil, "with --ephemeral, create a `topic`, given as "+config.TopicSpecSyntax+"; may be repeated")
-	f.Int("nodes", 1, "with --ephemeral, run a cluster of `n` nodes")
-	f.Int("max-replication-factor", 0, "with --ephemeral, give `n` replicas to every topic that asks for more")
-	f.String("apply", "", "at startup, create the missing resources of a `file` for brolga apply")
-	f.Bool("control", false, "with --ephemeral, read commands that inject faults and stop nodes from standard input, and exit when it "+
+	flags.Bool("verbose", false, "with --ephemeral, log at level INFO instead of WARN (to standard error)")
+	flags.StringArray("topic", nil, "with --ephemeral, create a `topic`, given as "+config.TopicSpecSyntax+"; may be repeated")
+	flags.Int("nodes", 1, "with --ephemeral, run a cluster of `n` nodes")
+	flags.Int("max-replication-factor", 0, "with --ephemeral, give `n` replicas to every topic that asks for more")
+	flags.String("apply", "", "at startup, create the missing resources of a `file` for brolga apply")
+	flags.Bool("control", false, "with --ephemeral, read commands that inject faults and stop nodes from standard input, and exit when it "+
 		"is closed")
 	return native.PassThrough(cmd, func(args []string) int { return Run(args, env.Stdout, env.Stderr) })
 }

@@ -49,7 +49,7 @@ type addresses struct {
 // runEphemeral is `brolga server --ephemeral`: one or more nodes on free ports and in a temporary directory, which
 // live no longer than their parent process. Only the addresses and the replies to commands are written to stdout;
 // the log goes to stderr.
-func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
+func runEphemeral(args []string, opts Options, stdout, stderr io.Writer) int {
 	parent := os.Getppid()
 	if wasAdopted(parent) {
 		fmt.Fprintln(stderr, "Not starting an ephemeral server because its parent process has already exited")
@@ -70,7 +70,7 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 	defer remove()
 
 	if !slices.Contains(args, verboseFlag) {
-		s.Levels = map[string]string{logging.Root: "WARN"}
+		opts.Levels = map[string]string{logging.Root: "WARN"}
 	}
 	setup, err := loadEphemeralSetup(args, dir)
 	if err != nil {
@@ -78,39 +78,39 @@ func runEphemeral(args []string, s Options, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 
-	return serve(setup.cfg, s, stderr, stderr, func(o node.Options) error {
-		o.MaxReplicationFactor = setup.maxReplicas
+	return serve(setup.cfg, opts, stderr, stderr, func(nodeOpts node.Options) error {
+		nodeOpts.MaxReplicationFactor = setup.maxReplicas
 		if setup.control {
-			o.Faults = &fault.Injector{}
+			nodeOpts.Faults = &fault.Injector{}
 		}
-		return setup.run(ctx, o, stdout)
+		return setup.run(ctx, nodeOpts, stdout)
 	})
 }
 
 // printAddresses writes the addresses of running nodes. Clients get those of all nodes, and people those of the first.
 func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to io.Writer) error {
 	first := instances[0].Load()
-	a := addresses{
+	line := addresses{
 		Listeners: map[string]string{}, HTTPProxyURL: first.proxyURL, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
 		ClusterID: first.ClusterID(), DataDir: e.dir, PID: os.Getpid(), Version: version.Current().Version,
 	}
 	if first.tables != nil {
-		a.TableCatalogURL = first.tables.catalogURL
+		line.TableCatalogURL = first.tables.catalogURL
 	}
 
 	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }
 	for i := range instances {
 		n := instances[i].Load()
-		a.SchemaRegistryURL = add(a.SchemaRegistryURL, n.registryURL)
+		line.SchemaRegistryURL = add(line.SchemaRegistryURL, n.registryURL)
 		for _, l := range n.cfg.AdvertisedListeners() {
-			a.Listeners[l.Name] = add(a.Listeners[l.Name], n.advertised(l.Name))
+			line.Listeners[l.Name] = add(line.Listeners[l.Name], n.advertised(l.Name))
 		}
 	}
-	a.BootstrapServers = a.Listeners[first.cfg.AdvertisedListeners()[0].Name]
+	line.BootstrapServers = line.Listeners[first.cfg.AdvertisedListeners()[0].Name]
 
 	out := json.NewEncoder(to)
 	out.SetEscapeHTML(false) // the jar does not decode such escapes
-	return out.Encode(a)
+	return out.Encode(line)
 }
 
 // watchParent calls exited once the process has a different parent, until the returned function is called. It polls

@@ -23,7 +23,7 @@ func httpListeners() []string {
 }
 
 // run starts and seeds the nodes, and prints their addresses. It returns when ctx ends, the commands end or a node fails.
-func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writer) (err error) {
+func (e *ephemeralSetup) run(ctx context.Context, opts node.Options, stdout io.Writer) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -39,9 +39,9 @@ func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writ
 		if err != nil {
 			return err
 		}
-		set.Add(int(cfg.NodeID()), o, func(ctx context.Context, o node.Options) (*node.Node, io.Closer, error) {
-			o.Log = o.Log.With("node", cfg.NodeID())
-			n, err := startInstance(ctx, cfg, o)
+		set.Add(int(cfg.NodeID()), opts, func(ctx context.Context, opts node.Options) (*node.Node, io.Closer, error) {
+			opts.Log = opts.Log.With("node", cfg.NodeID())
+			n, err := startInstance(ctx, cfg, opts)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -62,15 +62,15 @@ func (e *ephemeralSetup) run(ctx context.Context, o node.Options, stdout io.Writ
 	}
 
 	if err := e.printAddresses(instances, stdout); err != nil {
-		o.Log.Error("Shutting down: failed to print the addresses", "err", err)
+		opts.Log.Error("Shutting down: failed to print the addresses", "err", err)
 		return nil
 	}
 
 	if e.control {
 		go func() {
 			defer cancel()
-			if err := o.Faults.Serve(ctx, os.Stdin, stdout, set); err != nil {
-				o.Log.Error("Shutting down: failed to read or answer a command", "err", err)
+			if err := opts.Faults.Serve(ctx, os.Stdin, stdout, set); err != nil {
+				opts.Log.Error("Shutting down: failed to read or answer a command", "err", err)
 			}
 		}()
 	}

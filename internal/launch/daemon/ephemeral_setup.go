@@ -45,40 +45,40 @@ type ephemeralSetup struct {
 }
 
 func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error) {
-	e := &ephemeralSetup{dir: dir, nodes: 1}
-	if e.args, err = e.takeFlags(args); err != nil {
+	setup := &ephemeralSetup{dir: dir, nodes: 1}
+	if setup.args, err = setup.takeFlags(args); err != nil {
 		return nil, err
 	}
-	e.args = slices.DeleteFunc(e.args, func(arg string) bool { return arg == ephemeralFlag || arg == verboseFlag })
+	setup.args = slices.DeleteFunc(setup.args, func(arg string) bool { return arg == ephemeralFlag || arg == verboseFlag })
 
-	e.cfg, err = e.load(e.args)
+	setup.cfg, err = setup.load(setup.args)
 	// Schemas need a registry, so one is enabled even if the configuration has turned it off.
-	if err == nil && e.plan.NeedsRegistry() && e.cfg.String(registryKey) == web.Off {
-		e.args = append(e.args, "--override", registryKey+"=http://127.0.0.1:0")
-		e.cfg, err = e.load(e.args)
+	if err == nil && setup.plan.NeedsRegistry() && setup.cfg.String(registryKey) == web.Off {
+		setup.args = append(setup.args, "--override", registryKey+"=http://127.0.0.1:0")
+		setup.cfg, err = setup.load(setup.args)
 	}
 
 	switch {
 	case err != nil:
 		return nil, err
-	case !slices.Equal(e.cfg.LogDirs(), []string{dir}) || e.cfg.MetadataLogDir() != dir || e.cfg.IsSet("log.dir"):
+	case !slices.Equal(setup.cfg.LogDirs(), []string{dir}) || setup.cfg.MetadataLogDir() != dir || setup.cfg.IsSet("log.dir"):
 		return nil, errors.New("An ephemeral server stores its data in a temporary directory and deletes it on exit. Remove log.dirs, " +
 			"log.dir and metadata.log.dir from the configuration, or run without " + ephemeralFlag + " to keep the data")
-	case !e.cfg.IsStandalone():
+	case !setup.cfg.IsStandalone():
 		return nil, errors.New("An ephemeral server cannot be part of a cluster. Remove controller.quorum.voters and " +
 			"controller.quorum.bootstrap.servers from the configuration, and use " + nodesFlag + " for a cluster of its own")
-	case e.nodes > 1 && (e.cfg.NodeID() != 1 || hasFixedPort(e.cfg)):
+	case setup.nodes > 1 && (setup.cfg.NodeID() != 1 || hasFixedPort(setup.cfg)):
 		return nil, errors.New("Several nodes cannot share an ID or a port. Remove node.id, and use port 0 in all listeners")
-	case e.nodes > 1 && deniesOwnNodes(e.cfg):
+	case setup.nodes > 1 && deniesOwnNodes(setup.cfg):
 		return nil, errors.New("The authorizer would deny the nodes' requests to each other, which they send as User:ANONYMOUS. Use one " +
 			"node, set allow.everyone.if.no.acl.found=true, or give CONTROLLER a secure protocol in listener.security.protocol.map")
 	}
 
 	// A program that controls the server does not show its warnings, so a misspelled key would go unnoticed.
-	if unknown := e.cfg.Ignored(); e.control && len(unknown) > 0 {
+	if unknown := setup.cfg.Ignored(); setup.control && len(unknown) > 0 {
 		return nil, fmt.Errorf("Invalid configuration: unknown keys %v", unknown)
 	}
-	return e, nil
+	return setup, nil
 }
 
 // hasFixedPort reports whether any Kafka or HTTP listener has a port other than 0.

@@ -52,7 +52,7 @@ func parseDiskFault(command string) (*diskFault, error) {
 		return nil, fmt.Errorf("invalid disk fault %q", command)
 	}
 
-	f := &diskFault{part: words[2], cleared: make(chan struct{})}
+	fault := &diskFault{part: words[2], cleared: make(chan struct{})}
 	for _, name := range strings.Split(words[0], ",") {
 		ops := diskOperations[name]
 		if name == "all" {
@@ -63,17 +63,17 @@ func parseDiskFault(command string) (*diskFault, error) {
 		if ops == nil {
 			return nil, fmt.Errorf("unknown file operation %q", name)
 		}
-		f.ops = append(f.ops, ops...)
+		fault.ops = append(fault.ops, ops...)
 	}
 
-	f.hang, f.err = words[1] == "hang", diskErrors[words[1]]
-	if !f.hang && f.err == nil {
+	fault.hang, fault.err = words[1] == "hang", diskErrors[words[1]]
+	if !fault.hang && fault.err == nil {
 		var err error
-		if f.slow, err = time.ParseDuration(words[1]); err != nil {
+		if fault.slow, err = time.ParseDuration(words[1]); err != nil {
 			return nil, err
 		}
 	}
-	return f, nil
+	return fault, nil
 }
 
 // inject replaces the current fault with the one that a command describes.
@@ -103,27 +103,27 @@ func (d *faultyDisk) clear() int64 {
 
 // before is a vfstest.Injector.
 func (d *faultyDisk) before(op vfstest.Op, name string) error {
-	f := d.fault.Load()
-	if f == nil || !slices.Contains(f.ops, op) ||
-		(f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic)) {
+	fault := d.fault.Load()
+	if fault == nil || !slices.Contains(fault.ops, op) ||
+		(fault.part != "all" && (fault.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic)) {
 		return nil
 	}
 
 	switch {
-	case f.hang:
-		f.hit.Add(1)
-		<-f.cleared
-	case f.err == nil:
-		f.hit.Add(1)
-		late := time.NewTimer(f.slow)
+	case fault.hang:
+		fault.hit.Add(1)
+		<-fault.cleared
+	case fault.err == nil:
+		fault.hit.Add(1)
+		late := time.NewTimer(fault.slow)
 		defer late.Stop()
 		select {
 		case <-late.C:
-		case <-f.cleared:
+		case <-fault.cleared:
 		}
-	case f.seen.Add(1)%3 == 1:
-		f.hit.Add(1)
-		return f.err
+	case fault.seen.Add(1)%3 == 1:
+		fault.hit.Add(1)
+		return fault.err
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ type faultServer struct {
 // enableFaults gives a node a clock and a file system that are controlled through the socket. If socket is empty, it does
 // nothing. A command is one line: "clock-offset" with a Go duration, or a faultyDisk command. The response is "ok" or an
 // error message.
-func enableFaults(socket string, o *node.Options) (func(), error) {
+func enableFaults(socket string, opts *node.Options) (func(), error) {
 	if socket == "" {
 		return func() {}, nil
 	}
@@ -65,10 +65,10 @@ func enableFaults(socket string, o *node.Options) (func(), error) {
 		return nil, fmt.Errorf("%s: %w", faultsVariable, err)
 	}
 
-	m := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
-	m.running.Go(m.runAccept)
-	o.Clock, o.FS, o.Machine = &m.clock, vfstest.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
-	return m.close, nil
+	server := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
+	server.running.Go(server.runAccept)
+	opts.Clock, opts.FS, opts.Machine = &server.clock, vfstest.NewErrorFS(vfs.OS, server.disk.before), vfs.MachineOf
+	return server.close, nil
 }
 
 func (m *faultServer) runAccept() {

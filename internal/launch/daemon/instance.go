@@ -34,8 +34,8 @@ type instance struct {
 }
 
 // startInstance starts a node, its schema registry, its HTTP proxy, its table writer and its console.
-func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
-	o.Preflight = func(s *security.Listeners) error {
+func startInstance(ctx context.Context, cfg *config.Static, opts node.Options) (*instance, error) {
+	opts.Preflight = func(s *security.Listeners) error {
 		return errors.Join(checkRegistry(cfg), checkProxy(cfg, s), checkTables(cfg), checkConsole(cfg, s))
 	}
 
@@ -45,33 +45,33 @@ func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*in
 	if err != nil {
 		return nil, err
 	}
-	schemas := validation.New(o.Log, time.Now)
+	schemas := validation.New(opts.Log, time.Now)
 	schemas.SetRegistry(external)
-	o.Schemas = schemas
+	opts.Schemas = schemas
 
-	started, err := node.Start(ctx, cfg, o)
+	started, err := node.Start(ctx, cfg, opts)
 	if err != nil {
 		return nil, err
 	}
-	n := &instance{Node: started, cfg: cfg, log: o.Log}
+	inst := &instance{Node: started, cfg: cfg, log: opts.Log}
 
-	if err := n.serveRegistry(); err != nil {
-		return nil, errors.Join(err, n.Close())
+	if err := inst.serveRegistry(); err != nil {
+		return nil, errors.Join(err, inst.Close())
 	}
-	if external == nil && n.registry != nil {
-		schemas.SetRegistry(validation.BuiltIn{Server: n.registry})
+	if external == nil && inst.registry != nil {
+		schemas.SetRegistry(validation.BuiltIn{Server: inst.registry})
 	}
 
-	if err := n.serveProxy(); err != nil {
-		return nil, errors.Join(err, n.Close())
+	if err := inst.serveProxy(); err != nil {
+		return nil, errors.Join(err, inst.Close())
 	}
-	if err := n.serveTables(); err != nil {
-		return nil, errors.Join(err, n.Close())
+	if err := inst.serveTables(); err != nil {
+		return nil, errors.Join(err, inst.Close())
 	}
-	if err := n.serveConsole(); err != nil {
-		return nil, errors.Join(err, n.Close())
+	if err := inst.serveConsole(); err != nil {
+		return nil, errors.Join(err, inst.Close())
 	}
-	return n, nil
+	return inst, nil
 }
 
 // Close stops the console, the table writer, the HTTP proxy, the schema registry and then the node.

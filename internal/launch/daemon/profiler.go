@@ -33,7 +33,7 @@ func startProfiler(listener string, log *slog.Logger) (*web.Server, error) {
 			listener, profilerKey)
 	}
 
-	s, err := web.Listen(address, web.Options{MaxConns: profilerMaxConns, Log: log})
+	server, err := web.Listen(address, web.Options{MaxConns: profilerMaxConns, Log: log})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", profilerKey, err)
 	}
@@ -43,7 +43,7 @@ func startProfiler(listener string, log *slog.Logger) (*web.Server, error) {
 	routes.HandleFunc("GET /debug/pprof/", pprof.Index)
 	routes.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	routes.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	s.Serve(context.Background(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server.Serve(context.Background(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A web page in a local browser can reach a loopback address, by a cross-site request or by DNS rebinding.
 		if !web.IsAllowedHost(r.Host, nil) || r.Header.Get("Sec-Fetch-Site") == "cross-site" {
 			http.Error(w, "The profiler accepts requests only from localhost.", http.StatusForbidden)
@@ -54,6 +54,6 @@ func startProfiler(listener string, log *slog.Logger) (*web.Server, error) {
 
 	runtime.SetMutexProfileFraction(mutexProfileFraction)
 	runtime.SetBlockProfileRate(int(blockProfileRate))
-	log.Info("Serving the profiler", "url", s.Address().String()+"/debug/pprof/")
-	return s, nil
+	log.Info("Serving the profiler", "url", server.Address().String()+"/debug/pprof/")
+	return server, nil
 }

@@ -62,13 +62,13 @@ type Options struct {
 }
 
 // RunWith is Run with Options.
-func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
+func RunWith(args []string, opts Options, stdout, stderr io.Writer) int {
 	if len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
 		env := process.EnvWithOutput(stdout, stderr)
 		return native.Run(env, ServerCommand(env), args[:1])
 	}
 	if slices.Contains(args, ephemeralFlag) {
-		return runEphemeral(args, s, stdout, stderr)
+		return runEphemeral(args, opts, stdout, stderr)
 	}
 
 	cfg, file, err := loadWithFile(args)
@@ -76,29 +76,34 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
-	s.file = file
+	opts.file = file
 
-	if s.Signals == nil {
-		s.Signals = make(chan os.Signal, 2)
+	if opts.Signals == nil {
+		opts.Signals = make(chan os.Signal, 2)
 	}
-	stopsignal.Notify(s.Signals)
-	defer signal.Stop(s.Signals)
-	return serve(cfg, s, stdout, stderr, func(o node.Options) error { return runOnce(cfg, o, s, func(*instance) {}) })
+	stopsignal.Notify(opts.Signals)
+	defer signal.Stop(opts.Signals)
+	return serve(cfg, opts, stdout, stderr, func(nodeOpts node.Options) error { return runOnce(cfg, nodeOpts, opts, func(*instance) {}) })
 }
 
 // serve prepares the process, calls run until no restart is required, and returns the exit code.
-func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node.Options) error) int {
-	log := logging.New(logTo, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
+func serve(cfg *config.Static, opts Options, logTo, stderr io.Writer, run func(node.Options) error) int {
+	log := logging.New(logTo, logging.Options{JSON: cfg.String("log.format") == "json", Levels: opts.Levels})
 	defer logging.Flush(log)
 	slog.SetDefault(log)
 	log.Info("Starting " + version.Banner())
 	limitMemory()
 
-	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID")), AutoFormatted: s.AutoFormatted}
-	o.SecretUsers = s.SecretUsers
-	o.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
+	nodeOpts := node.Options{
+		Log:           log,
+		Listen:        opts.Listen,
+		ClusterID:     strings.TrimSpace(os.Getenv("CLUSTER_ID")),
+		AutoFormatted: opts.AutoFormatted,
+	}
+	nodeOpts.SecretUsers = opts.SecretUsers
+	nodeOpts.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 
-	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
+	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &nodeOpts)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
@@ -115,7 +120,7 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 	}
 
 	for {
-		err := run(o)
+		err := run(nodeOpts)
 		switch {
 		case err == nil, errors.Is(err, context.Canceled):
 			return exitOK
@@ -129,42 +134,42 @@ func serve(cfg *config.Static, s Options, logTo, stderr io.Writer, run func(node
 
 // runOnce runs a node until a signal arrives, the node fails or has to restart, or the file cannot be applied. ready is called once the
 // node has started, before the file is applied.
-func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance)) error {
-	log := o.Log
+func runOnce(cfg *config.Static, nodeOpts node.Options, opts Options, ready func(*instance)) error {
+	log := nodeOpts.Log
 	var seeding atomic.Bool
-	seeding.Store(s.file != nil)
-	o.Seeding = seeding.Load
+	seeding.Store(opts.file != nil)
+	nodeOpts.Seeding = seeding.Load
 
 	progress := make(chan struct{}, 1)
-	o.OnProgress = func() { sched.Notify(progress) }
+	nodeOpts.OnProgress = func() { sched.Notify(progress) }
 	// Another signal cuts short a shutdown that a signal began, but not one that follows a failure.
 	afterFailure := shutdown{stallTimeout: stallTimeout, progress: progress}
 	afterSignal := afterFailure
-	afterSignal.signals = s.Signals
+	afterSignal.signals = opts.Signals
 
-	n, err := startUntil(cfg, o, s.Signals, afterSignal)
+	inst, err := startUntil(cfg, nodeOpts, opts.Signals, afterSignal)
 	if err != nil {
 		return err
 	}
-	ready(n)
+	ready(inst)
 
-	seedFailed, stopSeeding := n.startSeeding(s.file, func() {
+	seedFailed, stopSeeding := inst.startSeeding(opts.file, func() {
 		seeding.Store(false)
-		if s.Started != nil {
-			s.Started()
+		if opts.Started != nil {
+			opts.Started()
 		}
 	})
 	shutDown := func() error {
 		stopSeeding()
-		return n.Close()
+		return inst.Close()
 	}
 
 	select {
 	case err = <-seedFailed:
-	case got := <-s.Signals:
+	case got := <-opts.Signals:
 		logSignal(log, got)
 		return afterSignal.await(shutDown)
-	case err = <-n.Failed():
+	case err = <-inst.Failed():
 		if node.Restarts(err) {
 			log.Info("Restarting", "reason", err)
 			break
@@ -185,7 +190,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options, ready func(*instance
 
 // startUntil starts a node. A signal cancels the start, and startUntil then waits for the node to close. The error is
 // context.Canceled if it closed cleanly.
-func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, stop shutdown) (*instance, error) {
+func startUntil(cfg *config.Static, opts node.Options, signals <-chan os.Signal, stop shutdown) (*instance, error) {
 	type start struct {
 		n   *instance
 		err error
@@ -195,27 +200,27 @@ func startUntil(cfg *config.Static, o node.Options, signals <-chan os.Signal, st
 	defer cancel()
 	started := make(chan start, 1)
 	go func() {
-		n, err := startInstance(ctx, cfg, o)
+		n, err := startInstance(ctx, cfg, opts)
 		started <- start{n, err}
 	}()
 
 	select {
-	case s := <-started:
-		return s.n, s.err
+	case result := <-started:
+		return result.n, result.err
 	case got := <-signals:
-		logSignal(o.Log, got)
+		logSignal(opts.Log, got)
 		cancel()
 	}
 
 	err := stop.await(func() error {
-		s := <-started
+		result := <-started
 		switch {
-		case node.Restarts(s.err):
+		case node.Restarts(result.err):
 			return nil // the signal overrides the restart
-		case s.err != nil:
-			return s.err
+		case result.err != nil:
+			return result.err
 		}
-		return s.n.Close()
+		return result.n.Close()
 	})
 	return nil, cmp.Or(err, context.Canceled)
 }

@@ -91,27 +91,28 @@ func (s *Shop) checkout(n int) []*kgo.Record {
 // bill turns a batch of orders into invoices. During the poison-record incident, it gets stuck on the partition of the invalid order.
 func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 	var consumed, invoices []*kgo.Record
-	for _, r := range client.PollFetches(ctx).Records() {
+	for _, record := range client.PollFetches(ctx).Records() {
 		// Without an argument, PauseFetchPartitions just returns the paused partitions. The records after the poison record in this batch must
 		// not be committed.
-		if slices.Contains(client.PauseFetchPartitions(nil)[r.Topic], r.Partition) {
+		if slices.Contains(client.PauseFetchPartitions(nil)[record.Topic], record.Partition) {
 			continue
 		}
 
-		var o order
-		valid := s.decode(r, &o) && o.Currency != invalidCurrency
+		var placed order
+		valid := s.decode(record, &placed) && placed.Currency != invalidCurrency
 		switch poison := s.poison.Load(); {
-		case poison != nil && o.Currency == invalidCurrency:
-			client.PauseFetchPartitions(map[string][]int32{r.Topic: {r.Partition}})
+		case poison != nil && placed.Currency == invalidCurrency:
+			client.PauseFetchPartitions(map[string][]int32{record.Topic: {record.Partition}})
 			continue
-		case poison != nil && r.Partition == poison.Partition && r.Offset > poison.Offset:
+		case poison != nil && record.Partition == poison.Partition && record.Offset > poison.Offset:
 			s.poison.CompareAndSwap(poison, nil) // someone has skipped it
 		}
 
-		consumed = append(consumed, r)
+		consumed = append(consumed, record)
 		if valid {
-			invoices = append(invoices, s.encode("invoices", o.ID, map[string]any{
-				"order": o.ID, "email": o.Customer.Email, "amount": o.Total, "tax": cents(o.Total * 0.2), "currency": o.Currency,
+			invoices = append(invoices, s.encode("invoices", placed.ID, map[string]any{
+				"order": placed.ID, "email": placed.Customer.Email,
+				"amount": placed.Total, "tax": cents(placed.Total * 0.2), "currency": placed.Currency,
 			})...)
 		}
 	}
@@ -177,21 +178,21 @@ func (s *Shop) decode(r *kgo.Record, value any) bool {
 
 func newOrder() order {
 	type place struct{ city, country, currency string }
-	at := pick(place{"Berlin", "DE", "EUR"}, place{"Lyon", "FR", "EUR"}, place{"Porto", "PT", "EUR"}, place{"Leeds", "GB", "GBP"},
+	home := pick(place{"Berlin", "DE", "EUR"}, place{"Lyon", "FR", "EUR"}, place{"Porto", "PT", "EUR"}, place{"Leeds", "GB", "GBP"},
 		place{"Denver", "US", "USD"}, place{"Boston", "US", "USD"}, place{"Darwin", "AU", "AUD"}, place{"Halifax", "CA", "CAD"})
 	first := pick("Amara", "Ben", "Chloe", "Diego", "Elif", "Farid", "Greta", "Hana", "Ivan", "Jonas", "Keiko", "Lena", "Mateo", "Nia")
 	last := pick("Adler", "Brown", "Costa", "Dubois", "Evans", "Fischer", "Garcia", "Haddad", "Ito", "Jensen", "Khan", "Novak", "Okafor")
 
-	o := order{ID: fmt.Sprintf("order-%06X", rand.N(1<<24)), Currency: at.currency}
+	placed := order{ID: fmt.Sprintf("order-%06X", rand.N(1<<24)), Currency: home.currency}
 	email := strings.ToLower(first+"."+last) + "@example.com"
-	o.Customer = customer{Name: first + " " + last, Email: email, City: at.city, Country: at.country}
+	placed.Customer = customer{Name: first + " " + last, Email: email, City: home.city, Country: home.country}
 
 	for range 1 + rand.N(3) {
 		next := newItem()
-		o.Items = append(o.Items, next)
-		o.Total = cents(o.Total + next.Price*float64(next.Quantity))
+		placed.Items = append(placed.Items, next)
+		placed.Total = cents(placed.Total + next.Price*float64(next.Quantity))
 	}
-	return o
+	return placed
 }
 
 func newItem() item {

@@ -62,25 +62,25 @@ type format struct {
 
 // Start creates the topics and schemas that are missing and starts the applications. It retries for up to a minute, because the
 // cluster may have just started. ctx limits only the start.
-func Start(ctx context.Context, o Options) (*Shop, error) {
+func Start(ctx context.Context, opts Options) (*Shop, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	s := &Shop{o: o, formats: map[string]format{}}
-	for err := s.prepare(ctx); err != nil; err = s.prepare(ctx) {
+	shop := &Shop{o: opts, formats: map[string]format{}}
+	for err := shop.prepare(ctx); err != nil; err = shop.prepare(ctx) {
 		if !sleep(ctx, time.Second) {
 			return nil, fmt.Errorf("failed to create the demo's topics and schemas: %w", err)
 		}
 	}
 
-	s.apps = s.applications()
-	for _, a := range s.apps {
-		if err := a.start(o.Bootstrap); err != nil {
-			s.Close()
+	shop.apps = shop.applications()
+	for _, a := range shop.apps {
+		if err := a.start(opts.Bootstrap); err != nil {
+			shop.Close()
 			return nil, err
 		}
 	}
-	return s, nil
+	return shop, nil
 }
 
 // prepare creates the missing resources of shop.yaml, and loads the schemas of the topics into formats.
@@ -148,19 +148,19 @@ func (s *Shop) Parts() []view.DemoPart {
 func (s *Shop) Control(ctx context.Context, name string, run bool) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	switch a := s.application(name); {
+	switch app := s.application(name); {
 	case name == slowConsumer:
 		s.slow.Store(run)
 	case name == poisonRecord && run:
 		return s.causePoison(ctx)
 	case name == poisonRecord:
 		return s.endPoison()
-	case a == nil:
+	case app == nil:
 		return fmt.Errorf("The demo has no application or incident %s; see `brolga lab status`", name)
 	case run:
-		return a.start(s.o.Bootstrap)
+		return app.start(s.o.Bootstrap)
 	default:
-		a.stop()
+		app.stop()
 	}
 	return nil
 }

@@ -86,20 +86,20 @@ type externalAccess struct {
 
 func (p *pod) declare(cmd *cobra.Command) {
 	p.secrets.declare(cmd)
-	f := cmd.Flags()
-	f.StringVar(&p.domain, "domain", "", "DNS name of the pods' headless Service")
-	f.IntVar(&p.firstID, "first-node-id", 0, "node ID of the pod with ordinal 0")
-	f.BoolVar(&p.broker, "broker", false, "run a broker; a pod that is listed in --controllers also runs a controller")
-	f.Var(&p.controllers, "controllers", "the voters, as id@host:port,…")
-	f.StringVar(&p.rackLabel, "rack-label", "", "label of the Kubernetes node ($NODE_NAME) that is the rack, unless $POD_RACK is set")
-	f.StringVar(&p.tlsHosts, "tls-hosts", "", "additional names in a certificate issued with --ca-dir, separated by commas")
-	f.StringVar(&p.external.host, "external-host", "", "host for external clients, in which {ordinal} is replaced; "+
+	flags := cmd.Flags()
+	flags.StringVar(&p.domain, "domain", "", "DNS name of the pods' headless Service")
+	flags.IntVar(&p.firstID, "first-node-id", 0, "node ID of the pod with ordinal 0")
+	flags.BoolVar(&p.broker, "broker", false, "run a broker; a pod that is listed in --controllers also runs a controller")
+	flags.Var(&p.controllers, "controllers", "the voters, as id@host:port,…")
+	flags.StringVar(&p.rackLabel, "rack-label", "", "label of the Kubernetes node ($NODE_NAME) that is the rack, unless $POD_RACK is set")
+	flags.StringVar(&p.tlsHosts, "tls-hosts", "", "additional names in a certificate issued with --ca-dir, separated by commas")
+	flags.StringVar(&p.external.host, "external-host", "", "host for external clients, in which {ordinal} is replaced; "+
 		"defaults to the load balancer of the Service <pod>-external")
-	f.IntVar(&p.external.port, "external-port", 0, "port for external clients")
-	f.IntVar(&p.external.firstPort, "external-first-port", 0, "port for external clients, to which the ordinal is added")
-	f.StringVar(&p.registryURL, "schema-registry", "", "URL of the standalone schema registry that validates records")
-	f.StringVar(&p.registry.authDir, "schema-registry-auth-dir", "", "directory with "+registryUser+"-password")
-	f.BoolVar(&p.diagnostic, "diagnostic", false, "write the configuration and wait for a signal without starting the node")
+	flags.IntVar(&p.external.port, "external-port", 0, "port for external clients")
+	flags.IntVar(&p.external.firstPort, "external-first-port", 0, "port for external clients, to which the ordinal is added")
+	flags.StringVar(&p.registryURL, "schema-registry", "", "URL of the standalone schema registry that validates records")
+	flags.StringVar(&p.registry.authDir, "schema-registry-auth-dir", "", "directory with "+registryUser+"-password")
+	flags.BoolVar(&p.diagnostic, "diagnostic", false, "write the configuration and wait for a signal without starting the node")
 }
 
 func (p *pod) run(ctx context.Context) error {
@@ -138,12 +138,12 @@ func (p *pod) run(ctx context.Context) error {
 
 	// The server calls Started again after it has restarted its node.
 	started := sync.OnceFunc(func() { running.Go(func() { p.catchUp(ctx, ready) }) })
-	o := container.Options{Signals: p.signals, Levels: levels, Started: started}
+	opts := container.Options{Signals: p.signals, Levels: levels, Started: started}
 	if p.usesSASL() {
-		o.SecretUsers = []string{provision.AdminUser}
+		opts.SecretUsers = []string{provision.AdminUser}
 	}
 
-	if p.host.Server([]string{filepath.Join(p.runDir, serverFile)}, o, p.host.Stdout, p.host.Stderr) != 0 {
+	if p.host.Server([]string{filepath.Join(p.runDir, serverFile)}, opts, p.host.Stdout, p.host.Stderr) != 0 {
 		return errServerFailed
 	}
 	return nil
@@ -289,21 +289,21 @@ func (p *pod) findQuorum(ctx context.Context) error {
 		return nil
 	}
 
-	q, err := dialQuorum(p.secrets, p.controllers)
+	quorum, err := dialQuorum(p.secrets, p.controllers)
 	if err != nil {
 		return err
 	}
-	defer q.close()
+	defer quorum.close()
 
 	if !p.isController() {
 		return retry(ctx, p.log, "an active controller", func(ctx context.Context) error {
-			_, err := q.describe(ctx)
+			_, err := quorum.describe(ctx)
 			return err
 		})
 	}
 
 	// Without a leader, this is a first start or a restart of the whole cluster, and the configured voters apply.
-	state, err := q.describe(ctx)
+	state, err := quorum.describe(ctx)
 	p.joining = err == nil && !slices.Equal(state.voters(), p.controllers.ids())
 	return nil
 }

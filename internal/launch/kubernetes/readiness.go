@@ -80,16 +80,16 @@ func (r *readiness) serve(address web.Address) (stop func(), err error) {
 
 // catchUp waits until the started node is in sync, and then makes the pod ready.
 func (p *pod) catchUp(ctx context.Context, ready *readiness) {
-	c := &syncCheck{secrets: p.secrets, id: p.id, target: -1}
+	checker := &syncCheck{secrets: p.secrets, id: p.id, target: -1}
 	if p.isController() {
-		c.controllers = p.controllers
+		checker.controllers = p.controllers
 	}
 	if p.broker {
-		c.broker = fmt.Sprintf("%s:%d", p.fqdn(), internalPort)
+		checker.broker = fmt.Sprintf("%s:%d", p.fqdn(), internalPort)
 	}
 
 	err := retry(ctx, p.log, "the node to catch up", func(ctx context.Context) error {
-		err := c.check(ctx)
+		err := checker.check(ctx)
 		ready.set(err)
 		return err
 	})
@@ -99,7 +99,7 @@ func (p *pod) catchUp(ctx context.Context, ready *readiness) {
 
 	p.log.Info("The node is in sync, and the pod is ready")
 	if p.isController() {
-		_ = retry(ctx, p.log, "the quorum to become dynamic", c.makeDynamic) // fails only if the pod is stopping
+		_ = retry(ctx, p.log, "the quorum to become dynamic", checker.makeDynamic) // fails only if the pod is stopping
 	}
 }
 
@@ -160,12 +160,12 @@ func (c *syncCheck) checkVoter(state *quorumState) error {
 		c.target = state.HighWatermark
 	}
 
-	for _, v := range state.CurrentVoters {
-		if v.ReplicaID != c.id {
+	for _, voter := range state.CurrentVoters {
+		if voter.ReplicaID != c.id {
 			continue
 		}
-		if c.target < 0 || v.LogEndOffset < c.target {
-			return fmt.Errorf("the controller has replicated the metadata log up to offset %d of %d", v.LogEndOffset, c.target)
+		if c.target < 0 || voter.LogEndOffset < c.target {
+			return fmt.Errorf("the controller has replicated the metadata log up to offset %d of %d", voter.LogEndOffset, c.target)
 		}
 		return nil
 	}

@@ -43,29 +43,29 @@ type command interface {
 var errServerFailed = errors.New("the server failed")
 
 // Command returns `brolga kubernetes`.
-func Command(h Host) *cobra.Command {
-	env := container.ParseEnviron(h.Environ)
-	log := logging.New(h.Stdout, logging.Options{JSON: env["KAFKA_LOG_FORMAT"] == "json"}).With(logging.LoggerKey, "brolga.kubernetes")
+func Command(host Host) *cobra.Command {
+	env := container.ParseEnviron(host.Environ)
+	log := logging.New(host.Stdout, logging.Options{JSON: env["KAFKA_LOG_FORMAT"] == "json"}).With(logging.LoggerKey, "brolga.kubernetes")
 	signals := make(chan os.Signal, 2) // the buffer keeps a signal for a server that has not started yet
 
 	var commands []*cobra.Command
 	add := func(example, about string, c command) {
 		cmd := &cobra.Command{Use: strings.Fields(example)[0], Short: about, Example: "brolga kubernetes " + example, Args: cobra.NoArgs}
-		cmd.RunE = func(*cobra.Command, []string) error { return native.Exit(runUntilSignal(c, signals, h.Stderr)) }
+		cmd.RunE = func(*cobra.Command, []string) error { return native.Exit(runUntilSignal(c, signals, host.Stderr)) }
 		c.declare(cmd)
-		commands = append(commands, native.Service(process.EnvWithOutput(h.Stdout, h.Stderr), cmd))
+		commands = append(commands, native.Service(process.EnvWithOutput(host.Stdout, host.Stderr), cmd))
 	}
 
 	add("run --broker --domain brolga-headless --controllers 0@brolga-0.brolga-headless:9093", "Start the node of a StatefulSet's pod",
-		&pod{host: h, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
+		&pod{host: host, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
 	add("console --bootstrap-server brolga:9092", "Start a standalone console",
-		&service{host: h, env: env, log: log, runDir: runDir, user: consoleUser})
+		&service{host: host, env: env, log: log, runDir: runDir, user: consoleUser})
 	add("schema-registry --bootstrap-server brolga:9092", "Start a standalone schema registry",
-		&service{host: h, env: env, log: log, runDir: runDir, user: registryUser})
+		&service{host: host, env: env, log: log, runDir: runDir, user: registryUser})
 	add("http-proxy --bootstrap-server brolga:9092", "Start a standalone HTTP proxy",
-		&service{host: h, env: env, log: log, runDir: runDir, user: noUser})
+		&service{host: host, env: env, log: log, runDir: runDir, user: noUser})
 	add("table-writer --bootstrap-server brolga:9092", "Start a standalone table writer",
-		&service{host: h, env: env, log: log, runDir: runDir, user: tableWriterUser})
+		&service{host: host, env: env, log: log, runDir: runDir, user: tableWriterUser})
 	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",
 		&provisioner{log: log})
 	add("check-scale --bootstrap-server brolga:9092 --brokers 3", "Exit with 1 if a scale-down would remove replicas or voters",
@@ -74,7 +74,7 @@ func Command(h Host) *cobra.Command {
 }
 
 // runUntilSignal runs a command and returns its exit code.
-func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
+func runUntilSignal(cmd command, signals chan os.Signal, stderr io.Writer) int {
 	// The kernel discards signals that PID 1 does not handle.
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
@@ -82,14 +82,14 @@ func runUntilSignal(c command, signals chan os.Signal, stderr io.Writer) int {
 	defer stop()
 
 	done := make(chan error, 1)
-	go func() { done <- c.run(ctx) }()
+	go func() { done <- cmd.run(ctx) }()
 	var err error
 	select {
 	case err = <-done:
 	case <-ctx.Done():
 		// Only a server has to shut down. The other commands can be repeated, and may be waiting for a broker that hangs.
 		err = ctx.Err()
-		switch c.(type) {
+		switch cmd.(type) {
 		case *pod, *service:
 			err = <-done
 		}

@@ -44,19 +44,19 @@ type service struct {
 }
 
 func (s *service) declare(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
-	f.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
+	flags := cmd.Flags()
+	flags.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
+	flags.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
 	if s.user == noUser {
-		f.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
+		flags.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
 	} else {
-		f.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
+		flags.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
 	}
 	if s.user == noUser || s.user == tableWriterUser {
-		f.StringArrayVar(&s.overrides, "override", nil, "a property of the service, as `key=value`")
+		flags.StringArrayVar(&s.overrides, "override", nil, "a property of the service, as `key=value`")
 	}
 	if s.user != registryUser {
-		f.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
+		flags.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
 	}
 }
 

@@ -94,14 +94,14 @@ func (b *broker) start(ctx context.Context) error {
 	ready, ended := b.ready, b.ended
 	b.mu.Unlock()
 
-	late := time.NewTimer(startTimeout)
-	defer late.Stop()
+	timeout := time.NewTimer(startTimeout)
+	defer timeout.Stop()
 	select {
 	case <-ready:
 		return nil
 	case <-ended:
 		return fmt.Errorf("Broker %d exited: %s", b.id, b.lastError())
-	case <-late.C:
+	case <-timeout.C:
 		return fmt.Errorf("Broker %d is not ready after %s; see %s", b.id, startTimeout, filepath.Join(b.dir, "server.log"))
 	case <-ctx.Done():
 		return ctx.Err()
@@ -116,8 +116,8 @@ func (b *broker) runLocked() error {
 	}
 
 	cmd := exec.Command(b.program, "server", filepath.Join(b.dir, "server.properties"))
-	out, outW := io.Pipe()
-	cmd.Stdout = io.MultiWriter(log, outW)
+	out, outWriter := io.Pipe()
+	cmd.Stdout = io.MultiWriter(log, outWriter)
 	stderr := &lastLine{}
 	cmd.Stderr = io.MultiWriter(log, stderr)
 	if err := b.spawn(cmd); err != nil {
@@ -131,7 +131,7 @@ func (b *broker) runLocked() error {
 	b.last = ""
 	b.setLocked(view.LabStarting)
 	go b.runReader(out, cmd)
-	go b.runWaiter(cmd, b.ended, stderr, outW, log)
+	go b.runWaiter(cmd, b.ended, stderr, outWriter, log)
 	return nil
 }
 
@@ -215,12 +215,12 @@ func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 		return fmt.Errorf("Failed to stop broker %d: %w", b.id, err)
 	}
 
-	late := time.NewTimer(stopTimeout)
-	defer late.Stop()
+	timeout := time.NewTimer(stopTimeout)
+	defer timeout.Stop()
 	select {
 	case <-ended:
 		return nil
-	case <-late.C:
+	case <-timeout.C:
 		return fmt.Errorf("Broker %d did not stop within %s; use `brolga lab kill`", b.id, stopTimeout)
 	case <-ctx.Done():
 		return ctx.Err()

@@ -13,43 +13,43 @@ import (
 
 // serveConsole serves the console from the lab's own process, so that it keeps running when brokers are stopped. stop
 // is nil if no console was requested.
-func serveConsole(l *Lab) (stop func(), err error) {
-	if l.o.Console == web.Off {
+func serveConsole(lab *Lab) (stop func(), err error) {
+	if lab.o.Console == web.Off {
 		return nil, nil
 	}
 
-	own := console.ClusterOptions{Name: "lab", Source: sampler.SourceBuiltIn,
+	cluster := console.ClusterOptions{Name: "lab", Source: sampler.SourceBuiltIn,
 		Version:   "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
-		Bootstrap: l.o.bootstrap(), Properties: l.o.clientProperties()}
-	for _, b := range l.brokers {
-		own.LocalBrokers = append(own.LocalBrokers, b.id)
+		Bootstrap: lab.o.bootstrap(), Properties: lab.o.clientProperties()}
+	for _, b := range lab.brokers {
+		cluster.LocalBrokers = append(cluster.LocalBrokers, b.id)
 	}
 
-	if own.Unrestricted = l.o.secured == nil; !own.Unrestricted {
-		administrator := own
+	if cluster.Unrestricted = lab.o.secured == nil; !cluster.Unrestricted {
+		administrator := cluster
 		// The administrator needs its own map, because the credentials are removed from the other one below.
-		administrator.Properties = l.o.clientProperties()
-		own.CollectAs = &administrator
+		administrator.Properties = lab.o.clientProperties()
+		cluster.CollectAs = &administrator
 	}
 
 	const maxRegistryURLs = 3 // the controllers; the lab is unavailable without them
-	own.Registry.URLs = l.o.registry.urls()[:min(len(l.o.registry.chosen), maxRegistryURLs)]
-	own.Registry.UseLogin = l.o.secured != nil
+	cluster.Registry.URLs = lab.o.registry.urls()[:min(len(lab.o.registry.chosen), maxRegistryURLs)]
+	cluster.Registry.UseLogin = lab.o.secured != nil
 
-	delete(own.Properties, "sasl.mechanism") // users may log in with any mechanism
-	console.UseClusterLogin(&own)            // do not share the administrator's credentials
-	if l.o.secured != nil {
-		own.Authorizer, own.Mechanisms = provision.Authorizer(), provision.Mechanisms()
+	delete(cluster.Properties, "sasl.mechanism") // users may log in with any mechanism
+	console.UseClusterLogin(&cluster)            // do not share the administrator's credentials
+	if lab.o.secured != nil {
+		cluster.Authorizer, cluster.Mechanisms = provision.Authorizer(), provision.Mechanisms()
 	}
 
-	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, HistoryDir: l.o.Dir, Clusters: []console.ClusterOptions{own}}
-	if l.o.secured != nil {
-		if o.TLS, err = web.CertificateFile(l.o.secured.Certificate(1)); err != nil {
+	opts := console.Options{Log: lab.o.Log, Now: time.Now, Lab: lab, HistoryDir: lab.o.Dir, Clusters: []console.ClusterOptions{cluster}}
+	if lab.o.secured != nil {
+		if opts.TLS, err = web.CertificateFile(lab.o.secured.Certificate(1)); err != nil {
 			return nil, fmt.Errorf("failed to load the certificate: %w", err)
 		}
 	}
 
-	server, _, err := console.Listen(l.o.Console, o)
+	server, _, err := console.Listen(lab.o.Console, opts)
 	if err != nil {
 		return nil, err
 	}

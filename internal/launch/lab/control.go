@@ -40,7 +40,7 @@ type control struct {
 }
 
 // listenControl opens the socket. It fails if the lab is already running.
-func listenControl(dir string, l *Lab) (*control, error) {
+func listenControl(dir string, lab *Lab) (*control, error) {
 	path := socketPath(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
 		conn.Close()
@@ -60,7 +60,7 @@ func listenControl(dir string, l *Lab) (*control, error) {
 	}
 
 	ctx, stop := context.WithCancel(context.Background())
-	c := &control{lab: l, path: path, listener: listener, stop: stop}
+	c := &control{lab: lab, path: path, listener: listener, stop: stop}
 	c.serving.Add(1)
 	go c.runAccept(ctx)
 	return c, nil
@@ -89,11 +89,11 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 		return
 	}
 
-	var r request
+	var req request
 	resp := reply{Console: c.lab.o.Console}
-	if err := json.Unmarshal(line, &r); err != nil {
+	if err := json.Unmarshal(line, &req); err != nil {
 		resp.Error = "Malformed control request"
-	} else if err := c.perform(ctx, r); err != nil {
+	} else if err := c.perform(ctx, req); err != nil {
 		resp.Error = err.Error()
 	}
 
@@ -101,14 +101,14 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	_ = json.NewEncoder(conn).Encode(resp) // the client may have disconnected
 }
 
-func (c *control) perform(ctx context.Context, r request) error {
+func (c *control) perform(ctx context.Context, req request) error {
 	switch {
-	case r.Verb == "":
+	case req.Verb == "":
 		return nil
-	case r.Name != "":
-		return c.lab.ControlDemo(ctx, r.Name, r.Verb)
+	case req.Name != "":
+		return c.lab.ControlDemo(ctx, req.Name, req.Verb)
 	}
-	return c.lab.Control(ctx, r.Broker, r.Verb)
+	return c.lab.Control(ctx, req.Broker, req.Verb)
 }
 
 func (c *control) close() {
@@ -119,14 +119,14 @@ func (c *control) close() {
 }
 
 // send sends a request to the running lab in a directory.
-func send(dir string, r request) (reply, error) {
+func send(dir string, req request) (reply, error) {
 	conn, err := net.Dial("unix", socketPath(dir))
 	if err != nil {
 		return reply{}, fmt.Errorf("No lab is running in %s; start one with `brolga lab`", dir)
 	}
 	defer conn.Close()
 
-	if err := json.NewEncoder(conn).Encode(r); err != nil {
+	if err := json.NewEncoder(conn).Encode(req); err != nil {
 		return reply{}, err
 	}
 

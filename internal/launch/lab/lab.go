@@ -29,31 +29,31 @@ type Lab struct {
 }
 
 // Open creates the files of a lab and opens its control socket; no broker runs yet.
-func Open(o Options, notify func(broker int32, what string)) (*Lab, error) {
-	if err := o.check(); err != nil {
+func Open(opts Options, notify func(broker int32, what string)) (*Lab, error) {
+	if err := opts.check(); err != nil {
 		return nil, err
 	}
 
-	l := &Lab{o: o, spawner: newSpawner()}
-	for id := int32(1); int(id) <= o.Brokers; id++ {
-		l.brokers = append(l.brokers, &broker{
-			id: id, address: fmt.Sprintf("localhost:%d", o.Port+int(id)-1), dir: o.brokerDir(id), program: o.Program,
-			now: time.Now, spawn: l.spawner.start, state: view.LabStopped, since: time.Now(),
+	lab := &Lab{o: opts, spawner: newSpawner()}
+	for id := int32(1); int(id) <= opts.Brokers; id++ {
+		lab.brokers = append(lab.brokers, &broker{
+			id: id, address: fmt.Sprintf("localhost:%d", opts.Port+int(id)-1), dir: opts.brokerDir(id), program: opts.Program,
+			now: time.Now, spawn: lab.spawner.start, state: view.LabStopped, since: time.Now(),
 			notify: func(b *broker, what string) { notify(b.id, what) },
 		})
 	}
 
-	control, err := listenControl(o.Dir, l)
+	control, err := listenControl(opts.Dir, lab)
 	if err != nil {
-		l.spawner.close()
+		lab.spawner.close()
 		return nil, err
 	}
-	l.control = control
+	lab.control = control
 
-	if err := l.prepare(); err != nil {
-		return nil, errors.Join(err, l.Close())
+	if err := lab.prepare(); err != nil {
+		return nil, errors.Join(err, lab.Close())
 	}
-	return l, nil
+	return lab, nil
 }
 
 // prepare writes the brokers' files and formats new data directories.
@@ -61,7 +61,7 @@ func (l *Lab) prepare() error {
 	if err := l.o.checkBrokerCount(); err != nil {
 		return err
 	}
-	id, err := l.o.clusterID()
+	clusterID, err := l.o.clusterID()
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (l *Lab) prepare() error {
 			return err
 		}
 
-		format := exec.Command(l.o.Program, "kafka-storage", "format", "--cluster-id", id, "--config", file, "--ignore-formatted")
+		format := exec.Command(l.o.Program, "kafka-storage", "format", "--cluster-id", clusterID, "--config", file, "--ignore-formatted")
 		if out, err := format.CombinedOutput(); err != nil {
 			return fmt.Errorf("Failed to format the data directory of broker %d: %s", b.id, out)
 		}

@@ -46,11 +46,11 @@ func (o *Options) properties(id int32) []byte {
 	line("inter.broker.listener.name", "%s", clients)
 	line("log.dirs", "%s", filepath.Join(o.brokerDir(id), "data"))
 
-	copies, inSync := min(3, o.Brokers), min(2, o.Brokers)
-	line("offsets.topic.replication.factor", "%d", copies)
-	line("transaction.state.log.replication.factor", "%d", copies)
+	replicas, inSync := min(3, o.Brokers), min(2, o.Brokers)
+	line("offsets.topic.replication.factor", "%d", replicas)
+	line("transaction.state.log.replication.factor", "%d", replicas)
 	line("transaction.state.log.min.isr", "%d", inSync)
-	line("share.coordinator.state.topic.replication.factor", "%d", copies)
+	line("share.coordinator.state.topic.replication.factor", "%d", replicas)
 	line("share.coordinator.state.topic.min.isr", "%d", inSync)
 	line("group.initial.rebalance.delay.ms", "0")
 

@@ -27,7 +27,7 @@ import (
 
 // Command returns `brolga lab`.
 func Command(env *process.Env) *cobra.Command {
-	o := defaults()
+	opts := defaults()
 	root := &cobra.Command{
 		Use:   "lab",
 		Short: "Run a local multi-broker cluster for learning and failure testing",
@@ -38,20 +38,21 @@ You can stop, kill, pause and start brokers from a second terminal.
 With --demo, a small shop runs on the cluster. start and stop then also accept the names of its
 applications, and of the incidents poison-record and slow-consumer.`,
 		Example: "brolga lab --brokers 3\nbrolga lab --demo\n\n# In a second terminal\nbrolga lab kill 2\nbrolga lab start poison-record",
-		RunE:    func(*cobra.Command, []string) error { return runLab(o, env.Stdout) },
+		RunE:    func(*cobra.Command, []string) error { return runLab(opts, env.Stdout) },
 	}
 
-	root.Flags().StringVar(&o.Dir, "dir", o.Dir, "`directory` for the lab's configuration and data")
-	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "number of brokers")
-	root.Flags().IntVar(&o.Port, "port", o.Port, "port of the first broker")
-	root.Flags().IntVar(&o.ControllerPort, "controller-port", o.ControllerPort, "port of the first controller")
-	root.Flags().IntVar(&o.registry.first, "registry-port", o.registry.first, "port of the first broker's schema registry, or 0 for none")
-	root.Flags().IntVar(&o.proxy.first, "http-proxy-port", o.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
-	root.Flags().IntVar(&o.catalog.first, "catalog-port", o.catalog.first, "port of the first broker's table catalog, or 0 for none")
-	root.Flags().StringVar(&o.Console, "console", o.Console, "address of the web console, or none")
-	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
+	root.Flags().StringVar(&opts.Dir, "dir", opts.Dir, "`directory` for the lab's configuration and data")
+	root.Flags().IntVar(&opts.Brokers, "brokers", opts.Brokers, "number of brokers")
+	root.Flags().IntVar(&opts.Port, "port", opts.Port, "port of the first broker")
+	root.Flags().IntVar(&opts.ControllerPort, "controller-port", opts.ControllerPort, "port of the first controller")
+	root.Flags().IntVar(&opts.registry.first, "registry-port", opts.registry.first,
+		"port of the first broker's schema registry, or 0 for none")
+	root.Flags().IntVar(&opts.proxy.first, "http-proxy-port", opts.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
+	root.Flags().IntVar(&opts.catalog.first, "catalog-port", opts.catalog.first, "port of the first broker's table catalog, or 0 for none")
+	root.Flags().StringVar(&opts.Console, "console", opts.Console, "address of the web console, or none")
+	root.Flags().BoolVar(&opts.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
 		"directory")
-	root.Flags().BoolVar(&o.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")
+	root.Flags().BoolVar(&opts.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")
 
 	for _, v := range []struct {
 		verb view.LabVerb
@@ -63,13 +64,13 @@ applications, and of the incidents poison-record and slow-consumer.`,
 	} {
 		root.AddCommand(native.New(env, native.Spec{
 			Use: string(v.verb) + " BROKER", Short: v.does, Example: "brolga lab " + string(v.verb) + " 2",
-			Args: cobra.ExactArgs(1), Complete: []native.Names{o.brokerIDs},
-			Run: func(c *native.Call, args []string) error { return sendVerb(c, o.Dir, v.verb, args[0]) },
+			Args: cobra.ExactArgs(1), Complete: []native.Names{opts.brokerIDs},
+			Run: func(c *native.Call, args []string) error { return sendVerb(c, opts.Dir, v.verb, args[0]) },
 		}))
 	}
 	root.AddCommand(native.New(env, native.Spec{
 		Use: "status", Short: "Show the state of the brokers and the demo", Example: "brolga lab status",
-		Run: func(c *native.Call, _ []string) error { return sendVerb(c, o.Dir, "", "0") },
+		Run: func(c *native.Call, _ []string) error { return sendVerb(c, opts.Dir, "", "0") },
 	}))
 
 	for _, cmd := range root.Commands() {
@@ -96,11 +97,11 @@ func (o *Options) brokerIDs(context.Context, *native.Call) (ids []string, _ erro
 }
 
 // sendVerb sends a command to the running lab and prints the brokers' states.
-func sendVerb(c *native.Call, dir string, verb view.LabVerb, target string) error {
+func sendVerb(call *native.Call, dir string, verb view.LabVerb, target string) error {
 	// A target that is not a number names a part of the demo, which can be started and stopped, but not killed or paused.
-	r := request{Verb: verb, Name: target}
+	req := request{Verb: verb, Name: target}
 	if id, err := strconv.ParseInt(target, 10, 32); err == nil {
-		r = request{Verb: verb, Broker: int32(id)}
+		req = request{Verb: verb, Broker: int32(id)}
 	} else if verb != view.LabStart && verb != view.LabStop {
 		return native.Usagef("Invalid broker ID %s: expected a number such as 1, 2 or 3", target)
 	}
@@ -109,11 +110,11 @@ func sendVerb(c *native.Call, dir string, verb view.LabVerb, target string) erro
 	if err != nil {
 		return err
 	}
-	resp, err := send(dir, r)
+	resp, err := send(dir, req)
 	if err != nil {
 		return err
 	}
-	return c.Print(resp.Brokers, func() { printStatus(c.Env.Stdout, resp.Brokers, resp.Demo) })
+	return call.Print(resp.Brokers, func() { printStatus(call.Env.Stdout, resp.Brokers, resp.Demo) })
 }
 
 // printStatus prints a line for each broker and each part of the demo.
@@ -142,13 +143,13 @@ func printStatus(w io.Writer, brokers []view.LabBroker, demo []view.DemoPart) {
 }
 
 // runLab runs a lab until it is interrupted.
-func runLab(o Options, stdout io.Writer) error {
+func runLab(opts Options, stdout io.Writer) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	o.Program = program
-	o.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
+	opts.Program = program
+	opts.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 	signals := make(chan os.Signal, 2)
 	stopsignal.Notify(signals)
@@ -157,7 +158,7 @@ func runLab(o Options, stdout io.Writer) error {
 	notify := func(broker int32, what string) {
 		fmt.Fprintf(stdout, "%s  broker %d %s\n", time.Now().Format(time.TimeOnly), broker, what)
 	}
-	l, err := Open(o, notify)
+	lab, err := Open(opts, notify)
 	if err != nil {
 		return err
 	}
@@ -165,69 +166,73 @@ func runLab(o Options, stdout io.Writer) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	started := make(chan error, 1)
-	go func() { started <- l.StartAll(ctx) }()
+	go func() { started <- lab.StartAll(ctx) }()
 	select {
 	case <-signals:
 		cancel()
 		<-started //nolint:errcheck // the start was cancelled
-		return l.Close()
+		return lab.Close()
 	case err = <-started:
 	}
 	if err != nil {
-		_ = l.Close() // the first error is the one to report
+		_ = lab.Close() // the first error is the one to report
 		return err
 	}
 
 	// The lab is usable without its console.
-	page, err := serveConsole(l)
+	stopConsole, err := serveConsole(lab)
 	if err != nil {
 		fmt.Fprintln(stdout, "Failed to start the console:", err)
 	}
-	printWelcome(stdout, l, page != nil)
+	printWelcome(stdout, lab, stopConsole != nil)
 
 	<-signals
 	signal.Reset(syscall.SIGINT, syscall.SIGTERM) // a second one ends this process at once, but a terminal may repeat SIGHUP
 	fmt.Fprintln(stdout, "\nStopping the brokers …")
-	if page != nil {
-		page()
+	if stopConsole != nil {
+		stopConsole()
 	}
-	return l.Close()
+	return lab.Close()
 }
 
 // printWelcome prints the lab's endpoints and some commands to try.
-func printWelcome(w io.Writer, l *Lab, hasConsole bool) {
+func printWelcome(w io.Writer, lab *Lab, hasConsole bool) {
 	fmt.Fprintln(w)
-	printStatus(w, l.Brokers(), nil)
-	fmt.Fprintf(w, "\nBootstrap servers   %s\n", strings.Join(l.o.bootstrap(), ","))
+	printStatus(w, lab.Brokers(), nil)
+	fmt.Fprintf(w, "\nBootstrap servers   %s\n", strings.Join(lab.o.bootstrap(), ","))
 	if hasConsole {
-		fmt.Fprintf(w, "Web console         %s\n", l.o.Console)
+		fmt.Fprintf(w, "Web console         %s\n", lab.o.Console)
 	}
-	if hasConsole && l.o.secured != nil {
+	if hasConsole && lab.o.secured != nil {
 		fmt.Fprintf(w, "                    log in as %s with the password from client.properties below\n", provision.AdminUser)
 	}
 
-	l.o.registry.print(w, "Schema registry")
-	l.o.proxy.print(w, "HTTP proxy")
-	l.o.catalog.print(w, "Table catalog")
+	lab.o.registry.print(w, "Schema registry")
+	lab.o.proxy.print(w, "HTTP proxy")
+	lab.o.catalog.print(w, "Table catalog")
 
-	connection := []string{"-b", l.o.bootstrap()[0]}
-	if l.o.secured != nil {
-		clients := l.o.secured.Clients()
+	connection := []string{"-b", lab.o.bootstrap()[0]}
+	if lab.o.secured != nil {
+		clients := lab.o.secured.Clients()
 		fmt.Fprintf(w, "Client files        %s\n", clients)
 		connection = append(connection, "--command-config", filepath.Join(clients, "client.properties"))
 	}
 
-	at := manage.CommandLine(connection...)
-	broker := fmt.Sprint(min(2, l.o.Brokers))
+	flags := manage.CommandLine(connection...)
+	broker := fmt.Sprint(min(2, lab.o.Brokers))
 	try := []string{
-		fmt.Sprintf("brolga topic create testreplicated --partitions 2 --replication-factor %d %s", min(3, l.o.Brokers), at),
-		"brolga topic describe testreplicated " + at,
-		l.Command(broker, view.LabStop), l.Command(broker, view.LabStart),
+		fmt.Sprintf("brolga topic create testreplicated --partitions 2 --replication-factor %d %s", min(3, lab.o.Brokers), flags),
+		"brolga topic describe testreplicated " + flags,
+		lab.Command(broker, view.LabStop), lab.Command(broker, view.LabStart),
 	}
-	if l.o.Demo {
-		try = []string{"brolga consume orders --tail 5 " + at, l.Command("poison-record", view.LabStart), "brolga group describe billing " + at}
+	if lab.o.Demo {
+		try = []string{
+			"brolga consume orders --tail 5 " + flags,
+			lab.Command("poison-record", view.LabStart),
+			"brolga group describe billing " + flags,
+		}
 	}
 
 	fmt.Fprintf(w, "\nTry in a second terminal:\n  %s\n", strings.Join(try, "\n  "))
-	fmt.Fprintf(w, "Ctrl-C stops everything; the data is kept in %s\n", l.o.Dir)
+	fmt.Fprintf(w, "Ctrl-C stops everything; the data is kept in %s\n", lab.o.Dir)
 }

@@ -33,33 +33,33 @@ type run struct {
 // start starts the node in the background.
 func (m *member) start() {
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &run{cancel: cancel, done: make(chan struct{})}
-	m.run.Store(r)
+	current := &run{cancel: cancel, done: make(chan struct{})}
+	m.run.Store(current)
 	go func() {
-		defer close(r.done)
-		err := m.serve(ctx, r)
+		defer close(current.done)
+		err := m.serve(ctx, current)
 		for node.Restarts(err) {
-			err = m.serve(ctx, r)
+			err = m.serve(ctx, current)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {
-			r.err = fmt.Errorf("node %d failed: %w", m.id, err)
+			current.err = fmt.Errorf("node %d failed: %w", m.id, err)
 		}
 	}()
 }
 
 // serve runs a node until ctx is canceled or the node fails.
-func (m *member) serve(ctx context.Context, r *run) error {
+func (m *member) serve(ctx context.Context, current *run) error {
 	n, closer, err := m.launch(ctx, m.options)
 	if err != nil {
 		return err
 	}
 
-	r.node.Store(n)
+	current.node.Store(n)
 	select {
 	case <-ctx.Done():
 	case err = <-n.Failed():
 	}
-	r.node.Store(nil)
+	current.node.Store(nil)
 
 	if err != nil && !node.Restarts(err) {
 		m.failed()

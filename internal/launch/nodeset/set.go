@@ -273,8 +273,8 @@ func (s *Set) isReady(m *member) bool {
 			return false
 		}
 		// The registration that m sees may be from before the other node's restart.
-		if o := other.serving(); listed && o != nil {
-			if own := o.Image().Broker(int32(other.id)); own == nil || seen.Epoch != own.Epoch {
+		if otherNode := other.serving(); listed && otherNode != nil {
+			if own := otherNode.Image().Broker(int32(other.id)); own == nil || seen.Epoch != own.Epoch {
 				return false
 			}
 		}

@@ -65,9 +65,9 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		}
 	}
 
-	for _, t := range p.Topics {
-		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, t, false); err != nil {
-			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
+	for _, topic := range p.Topics {
+		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
+			return fmt.Errorf("failed to create topic %q: %w", topic.Name, err)
 		}
 	}
 	return nil
