@@ -56,15 +56,15 @@ func (t *translation) readVariableFiles(variables []string) error {
 // bitnamiSecurity adds the properties for the variables with which Bitnami's image configures TLS and SASL, such as
 // KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the SCRAM credentials to store.
 func bitnamiSecurity(env Environ, props map[string]string, read func(path string) ([]byte, error)) ([]scramUser, error) {
-	security := &bitnami{env, props, read}
+	security := &bitnami{env: env, props: props, read: read}
 	var usesTLS, usesSASL bool
 	for _, l := range protocolsOf(props) {
 		usesTLS = usesTLS || strings.HasSuffix(l.protocol, "SSL")
 		usesSASL = usesSASL || strings.HasPrefix(l.protocol, "SASL_")
 		clientAuth := "listener.name." + l.name + ".ssl.client.auth"
-		security.put(clientAuth, env["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"])
+		security.setDefault(clientAuth, env["KAFKA_TLS_"+strings.ToUpper(l.name)+"_CLIENT_AUTH"])
 		if strings.EqualFold(l.name, security.interBroker()) {
-			security.put(clientAuth, env["KAFKA_TLS_INTER_BROKER_AUTH"])
+			security.setDefault(clientAuth, env["KAFKA_TLS_INTER_BROKER_AUTH"])
 		}
 	}
 
@@ -73,7 +73,7 @@ func bitnamiSecurity(env Environ, props map[string]string, read func(path string
 	}
 
 	if usesTLS {
-		if err := security.stores(); err != nil {
+		if err := security.addStores(); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func bitnamiSecurity(env Environ, props map[string]string, read func(path string
 	if !usesSASL {
 		return nil, nil
 	}
-	return security.logins()
+	return security.addLogins()
 }
 
 // bitnami derives a node's security properties from the variables of Bitnami's image.
@@ -91,8 +91,8 @@ type bitnami struct {
 	read  func(path string) ([]byte, error)
 }
 
-// put sets a property unless it already has a value.
-func (b *bitnami) put(key, value string) {
+// setDefault sets a property unless it already has a value.
+func (b *bitnami) setDefault(key, value string) {
 	if b.props[key] == "" && value != "" {
 		b.props[key] = value
 	}
@@ -107,43 +107,45 @@ var bitnamiStoreFiles = []struct{ kind, name, store, key string }{
 	{"PEM", "kafka.truststore.pem", "ssl.truststore", "certificates"},
 }
 
-// stores finds the key store and the trust store, unless properties name them.
-func (b *bitnami) stores() error {
-	b.put("ssl.client.auth", b.env.or("KAFKA_TLS_CLIENT_AUTH", "required"))
+// addStores finds the key store and the trust store, unless properties name them.
+func (b *bitnami) addStores() error {
+	b.setDefault("ssl.client.auth", b.env.or("KAFKA_TLS_CLIENT_AUTH", "required"))
 	password := b.env["KAFKA_CERTIFICATE_PASSWORD"]
-	b.put("ssl.key.password", password)
+	b.setDefault("ssl.key.password", password)
 
 	hasKeyStore := b.props["ssl.keystore.location"] != "" || b.props["ssl.keystore.key"] != ""
-	configured := map[string]bool{
-		"ssl.keystore": hasKeyStore, "ssl.truststore": b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != "",
-	}
+	hasTrustStore := b.props["ssl.truststore.location"] != "" || b.props["ssl.truststore.certificates"] != ""
+	configured := map[string]bool{"ssl.keystore": hasKeyStore, "ssl.truststore": hasTrustStore}
+	trustStoreOptional := hasKeyStore && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE")
+	usesPEM := strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM")
 
 	for _, file := range bitnamiStoreFiles {
-		if (file.kind == "PEM") != strings.EqualFold(b.env["KAFKA_TLS_TYPE"], "PEM") {
+		if (file.kind == "PEM") != usesPEM {
 			continue
 		}
 
 		// The error is checked below, because a store may be optional.
-		path, value, err := b.find(file.name)
+		path, value, err := b.readStore(file.name)
 		if file.kind == "JKS" {
-			b.put(file.store+".password", password)
+			b.setDefault(file.store+".password", password)
 			value = []byte(path) // a JKS store is configured by its path, and a PEM store by its content
 		}
 
 		switch {
-		case configured[file.store], err != nil && hasKeyStore && !b.env.has("KAFKA_TLS_TRUSTSTORE_FILE"):
+		case configured[file.store]: // the properties take precedence
+		case err != nil && trustStoreOptional:
 		case err != nil:
 			return err
 		default:
-			b.put(file.store+".type", file.kind)
-			b.put(file.store+"."+file.key, string(value))
+			b.setDefault(file.store+".type", file.kind)
+			b.setDefault(file.store+"."+file.key, string(value))
 		}
 	}
 	return nil
 }
 
-// find returns the path and the content of a store.
-func (b *bitnami) find(name string) (string, []byte, error) {
+// readStore returns the path and the content of a store.
+func (b *bitnami) readStore(name string) (string, []byte, error) {
 	if other := b.env["KAFKA_TLS_TRUSTSTORE_FILE"]; other != "" && strings.HasPrefix(name, "kafka.truststore.") {
 		text, err := b.read(other)
 		if err != nil {
@@ -162,8 +164,8 @@ func (b *bitnami) find(name string) (string, []byte, error) {
 		lastErr = err
 	}
 
-	return "", nil, fmt.Errorf("A listener uses TLS, but %s was not found; mount it in %s "+
-		"(%w)", name, strings.Join(bitnamiCerts, " or "), lastErr)
+	return "", nil, fmt.Errorf("A listener uses TLS, but %s was not found; mount it in %s (%w)",
+		name, strings.Join(bitnamiCerts, " or "), lastErr)
 }
 
 // bitnamiMechanisms are enabled by default.
@@ -178,10 +180,10 @@ type scramUser struct {
 	mechanism string
 }
 
-// logins adds the users and this node's own credentials to each SASL listener. It returns an error where Bitnami's image would use
+// addLogins adds the users and this node's own credentials to each SASL listener. It returns an error where Bitnami's image would use
 // its default password.
-func (b *bitnami) logins() ([]scramUser, error) {
-	b.put("sasl.enabled.mechanisms", strings.Join(bitnamiMechanisms, ","))
+func (b *bitnami) addLogins() ([]scramUser, error) {
+	b.setDefault("sasl.enabled.mechanisms", strings.Join(bitnamiMechanisms, ","))
 	clients, err := b.clients()
 	if err != nil {
 		return nil, err
@@ -189,7 +191,8 @@ func (b *bitnami) logins() ([]scramUser, error) {
 
 	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env["KAFKA_INTER_BROKER_PASSWORD"]}
 	controller := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env["KAFKA_CONTROLLER_PASSWORD"]}
-	interBrokerMechanism, controllerMechanism := b.props["sasl.mechanism.inter.broker.protocol"], b.props["sasl.mechanism.controller.protocol"]
+	interBrokerMechanism := b.props["sasl.mechanism.inter.broker.protocol"]
+	controllerMechanism := b.props["sasl.mechanism.controller.protocol"]
 
 	// The kind of a listener determines which password it needs and which users it accepts.
 	for _, listener := range saslListeners(b.props) {
@@ -197,22 +200,21 @@ func (b *bitnami) logins() ([]scramUser, error) {
 		enabled := config.SplitList(cmp.Or(b.props[prefix+"sasl.enabled.mechanisms"], b.props["sasl.enabled.mechanisms"]))
 		switch {
 		case isOneOf(listener, b.props["controller.listener.names"]):
-			b.put(prefix+"sasl.enabled.mechanisms", controllerMechanism)
+			b.setDefault(prefix+"sasl.enabled.mechanisms", controllerMechanism)
 			err = b.requirePassword(listener, "KAFKA_CONTROLLER_PASSWORD", controller.password != "", controllerMechanism)
-			b.entries(prefix, []string{controllerMechanism}, controller, nil)
+			b.addJAASEntries(prefix, []string{controllerMechanism}, controller, nil)
 		case strings.EqualFold(listener, b.interBroker()):
 			err = b.requirePassword(listener, "KAFKA_INTER_BROKER_PASSWORD", interBroker.password != "", interBrokerMechanism)
-			b.entries(prefix, enabled, interBroker, clients)
+			b.addJAASEntries(prefix, enabled, interBroker, clients)
 		default:
 			err = b.requirePassword(listener, "KAFKA_CLIENT_PASSWORDS", len(clients) > 0, enabled...)
-			b.entries(prefix, enabled, bitnamiUser{}, clients)
+			b.addJAASEntries(prefix, enabled, bitnamiUser{}, clients)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
 
-	// The last line drops the entries without a password, and those of mechanisms other than SCRAM.
 	var users []scramUser
 	for _, mechanism := range config.SplitList(b.props["sasl.enabled.mechanisms"]) {
 		for _, u := range clients {
@@ -220,14 +222,17 @@ func (b *bitnami) logins() ([]scramUser, error) {
 		}
 	}
 	users = append(users, scramUser{interBroker, interBrokerMechanism}, scramUser{controller, controllerMechanism})
-	return slices.DeleteFunc(users, func(u scramUser) bool { return u.password == "" || !strings.HasPrefix(u.mechanism, "SCRAM-") }), nil
+	needsNoCredential := func(u scramUser) bool { return u.password == "" || !strings.HasPrefix(u.mechanism, "SCRAM-") }
+	return slices.DeleteFunc(users, needsNoCredential), nil
 }
 
 // requirePassword returns an error if a variable is not set and the listener has no other source of credentials for the mechanisms.
 func (b *bitnami) requirePassword(listener, variable string, set bool, mechanisms ...string) error {
-	if set || slices.ContainsFunc(mechanisms, func(m string) bool {
-		return !slices.Contains(bitnamiMechanisms, m) || b.props["listener.name."+listener+"."+strings.ToLower(m)+".sasl.jaas.config"] != ""
-	}) {
+	hasOtherSource := func(mechanism string) bool {
+		jaasKey := "listener.name." + listener + "." + strings.ToLower(mechanism) + ".sasl.jaas.config"
+		return !slices.Contains(bitnamiMechanisms, mechanism) || b.props[jaasKey] != ""
+	}
+	if set || slices.ContainsFunc(mechanisms, hasOtherSource) {
 		return nil
 	}
 	return fmt.Errorf("Listener %s uses SASL, and this image has no default passwords. Set %s or %[2]s_FILE, or mount %s/kafka_jaas.conf",
@@ -240,8 +245,9 @@ func (c *container) storeUsers() error {
 		return nil
 	}
 	for _, u := range c.scramUsers {
-		if c.Tool(io.Discard, c.Stderr, "kafka-configs", "--bootstrap-controller", c.properties["controller.quorum.bootstrap.servers"],
-			"--alter", "--user", u.name, "--add-config", u.mechanism+"=[password="+u.password+"]") != 0 {
+		code := c.Tool(io.Discard, c.Stderr, "kafka-configs", "--bootstrap-controller", c.properties["controller.quorum.bootstrap.servers"],
+			"--alter", "--user", u.name, "--add-config", u.mechanism+"=[password="+u.password+"]")
+		if code != 0 {
 			return fmt.Errorf("Failed to store the %s credential of user %s", u.mechanism, u.name)
 		}
 	}
@@ -281,8 +287,8 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	return users, nil
 }
 
-// entries adds a JAAS entry for each mechanism, with this node's own credentials if it has any and, for PLAIN, the accepted users.
-func (b *bitnami) entries(prefix string, mechanisms []string, own bitnamiUser, users []bitnamiUser) {
+// addJAASEntries adds a JAAS entry for each mechanism, with this node's own credentials if it has any and, for PLAIN, the accepted users.
+func (b *bitnami) addJAASEntries(prefix string, mechanisms []string, own bitnamiUser, users []bitnamiUser) {
 	if own.password != "" {
 		users = append(slices.Clone(users), own)
 	}
@@ -302,6 +308,6 @@ func (b *bitnami) entries(prefix string, mechanisms []string, own bitnamiUser, u
 				entry.Options["user_"+u.name] = u.password
 			}
 		}
-		b.put(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
+		b.setDefault(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
 	}
 }

@@ -46,7 +46,7 @@ func Configuration(environ []string) (properties, variables map[string]string, e
 	variables = map[string]string{}
 	for key := range c.properties {
 		variable := variableOf(key)
-		if _, mounted := c.fromFile[variable]; c.env.has(variable) && !mounted && !c.translation.filled[variable] {
+		if _, mounted := c.fromFile[variable]; c.env.has(variable) && !mounted && !c.translation.defaulted[variable] {
 			variables[key] = c.translation.nameOf(variable)
 		}
 	}

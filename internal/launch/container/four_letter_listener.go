@@ -22,18 +22,22 @@ type fourLetterListener struct {
 	net.Listener
 	respond func(word string) string
 
-	accepted chan net.Conn
-	failed   chan error // capacity 1
-	done     chan struct{}
-	silent   chan struct{} // one entry per connection that is being examined
-	running  sync.WaitGroup
-	closing  sync.Once
+	accepted  chan net.Conn
+	failed    chan error // capacity 1
+	done      chan struct{}
+	examining chan struct{} // one entry per connection that is being examined
+	running   sync.WaitGroup
+	closing   sync.Once
 }
 
 func newFourLetterListener(l net.Listener, respond func(string) string) *fourLetterListener {
 	w := &fourLetterListener{
-		Listener: l, respond: respond, accepted: make(chan net.Conn), failed: make(chan error, 1),
-		done: make(chan struct{}), silent: make(chan struct{}, maxIdleConns),
+		Listener:  l,
+		respond:   respond,
+		accepted:  make(chan net.Conn),
+		failed:    make(chan error, 1),
+		done:      make(chan struct{}),
+		examining: make(chan struct{}, maxIdleConns),
 	}
 	w.running.Go(w.runAccept)
 	return w
@@ -68,7 +72,7 @@ func (w *fourLetterListener) runAccept() {
 
 		// A connection beyond the limit is closed, because each one that is being examined occupies goroutines.
 		select {
-		case w.silent <- struct{}{}:
+		case w.examining <- struct{}{}:
 			w.running.Go(func() { w.runDispatch(conn) })
 		default:
 			conn.Close()
@@ -78,7 +82,7 @@ func (w *fourLetterListener) runAccept() {
 
 // runDispatch dispatches a connection based on its first byte.
 func (w *fourLetterListener) runDispatch(conn net.Conn) {
-	defer func() { <-w.silent }()
+	defer func() { <-w.examining }()
 
 	// Close waits for this function, so it interrupts the read with a deadline in the past.
 	ended := make(chan struct{})

@@ -66,6 +66,10 @@ func newFourLetterHandler(props map[string]string) fourLetterHandler {
 	_, port, _ := strings.Cut(props["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
 
-	return fourLetterHandler{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: newRoundTrip(),
-		voters: 1 + strings.Count(props["controller.quorum.voters"], ",")}
+	return fourLetterHandler{
+		address:   net.JoinHostPort("127.0.0.1", port),
+		self:      self,
+		voters:    1 + strings.Count(props["controller.quorum.voters"], ","),
+		roundTrip: newRoundTrip(),
+	}
 }

@@ -16,7 +16,7 @@ import (
 
 // zooVariables maps the variables of ZooKeeper's official image and of Bitnami's to
 // Confluent's.
-var zooVariables = []struct{ variable, is string }{
+var zooVariables = []struct{ variable, target string }{
 	{"ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT"},
 	{"ZOO_MY_ID", "ZOOKEEPER_SERVER_ID"},
 	{"ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"},
@@ -33,11 +33,12 @@ func (t *translation) fromZooKeeper(host containerHost) {
 	detected := len(t.env.matching(zooKeeperVariables)) > 0
 	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
 	// Unless its name has already selected ZooKeeper, a container with any sign of another kind is left alone.
-	if t.named != ZooKeeperReplacement && (t.kind() != Single || configuresBroker(t.env) || len(otherBroker) > 0) {
+	if t.kindFromName != ZooKeeperReplacement && (t.kind() != Single || configuresBroker(t.env) || len(otherBroker) > 0) {
 		return
 	}
 
-	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") && !t.env.has("BROLGA_APPLY") {
+	hasBrokerSettings := t.defaultListeners || t.env.has(clusterIDVariable) || t.env.has("BROLGA_TOPICS") || t.env.has("BROLGA_APPLY")
+	if !detected && !hasBrokerSettings {
 		detected = slices.ContainsFunc(host.names(), likeZooKeeper().MatchString)
 	}
 	if !detected {
@@ -48,7 +49,7 @@ func (t *translation) fromZooKeeper(host containerHost) {
 		t.set("ZOOKEEPER_SERVERS", zooServers(servers), "ZOO_SERVERS")
 	}
 	for _, v := range zooVariables {
-		t.rename(v.variable, v.is)
+		t.rename(v.variable, v.target)
 	}
 	t.set("ZOOKEEPER_CLIENT_PORT", zooKeeperClientPort, "")
 }
@@ -69,7 +70,7 @@ func zooServers(list string) string {
 
 	var servers []server
 	for i, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ' ' || r == ',' }) {
-		s := server{i + 1, entry}
+		s := server{id: i + 1, address: entry}
 		if match := zooServer().FindStringSubmatch(entry); match != nil {
 			s.address = match[2]
 			// An entry normally has its ID in one of the two places. Without an ID, its position counts.
@@ -108,10 +109,14 @@ func newEnsembleMember(args []string, host Host, signals chan os.Signal) (*conta
 
 	// The environment is meant for the broker, so the controller gets just a few of its variables.
 	env := ParseEnviron(host.Environ)
-	c := &container{Host: host, signals: signals, kind: ZooKeeperReplacement, arguments: args, translation: &translation{}, env: Environ{
-		"ZOOKEEPER_CLIENT_PORT": zooKeeperClientPort, clusterIDVariable: env[clusterIDVariable],
-		"KAFKA_METRICS_LISTENER": "none", "KAFKA_OPTS": env["KAFKA_OPTS"], "EXTRA_ARGS": env["EXTRA_ARGS"],
-	}}
+	controllerEnv := Environ{
+		"ZOOKEEPER_CLIENT_PORT":  zooKeeperClientPort,
+		clusterIDVariable:        env[clusterIDVariable],
+		"KAFKA_METRICS_LISTENER": "none",
+		"KAFKA_OPTS":             env["KAFKA_OPTS"],
+		"EXTRA_ARGS":             env["EXTRA_ARGS"],
+	}
+	c := &container{Host: host, env: controllerEnv, kind: ZooKeeperReplacement, signals: signals, arguments: args, translation: &translation{}}
 	if port := props["clientPort"]; port != "" {
 		c.env["ZOOKEEPER_CLIENT_PORT"] = port
 	}

@@ -95,11 +95,10 @@ func lookupPTR(conn net.Conn, ip netip.Addr) (string, error) {
 	}
 
 	response := make([]byte, 1<<10)
-	err = conn.SetDeadline(time.Now().Add(dnsTimeout))
-	if err == nil {
-		_, err = conn.Write(packet)
+	if err := conn.SetDeadline(time.Now().Add(dnsTimeout)); err != nil {
+		return "", err
 	}
-	if err != nil {
+	if _, err := conn.Write(packet); err != nil {
 		return "", err
 	}
 

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 )
@@ -34,12 +35,16 @@ func (t *translation) fromHostAndPort(docker containerHost) error {
 	}
 
 	kind := t.kind()
-	if source != "" || t.defaults || (kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS")) {
+	hasHostOrPort := source != ""
+	hasListeners := t.env.has("KAFKA_LISTENERS")
+	hasAdvertised := t.env.has("KAFKA_ADVERTISED_LISTENERS")
+	if hasHostOrPort || t.defaultListeners || (kind == ZooKeeperBroker && !hasAdvertised && !hasListeners) {
 		t.fromSample()
 	}
 
-	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || (kind == KRaft && !isBroker(t.env)) ||
-		(source == "" && kind != ZooKeeperBroker && !t.defaults) || (t.env.has("KAFKA_LISTENERS") && source == "") {
+	controllerOnly := kind == KRaft && !isBroker(t.env)
+	needsDefaultListeners := !hasListeners && (kind == ZooKeeperBroker || t.defaultListeners)
+	if hasAdvertised || controllerOnly || (!hasHostOrPort && !needsDefaultListeners) {
 		return nil
 	}
 
@@ -58,7 +63,7 @@ func (t *translation) fromHostAndPort(docker containerHost) error {
 		advertisedPort = t.published(docker, port)
 	}
 
-	host := t.env.or("KAFKA_ADVERTISED_HOST_NAME", t.env.or("KAFKA_ADVERTISED_HOST", t.env.or("KAFKA_HOST_NAME", t.env["KAFKA_HOST"])))
+	host := cmp.Or(t.env["KAFKA_ADVERTISED_HOST_NAME"], t.env["KAFKA_ADVERTISED_HOST"], t.env["KAFKA_HOST_NAME"], t.env["KAFKA_HOST"])
 	if host == "" {
 		host = docker.address()
 	}
@@ -73,12 +78,12 @@ func (t *translation) fromHostAndPort(docker containerHost) error {
 	}
 
 	listeners := outer + "://:" + port
-	// Any other name is advertised, but not bound.
+	// For any other name, the listener binds all interfaces.
 	if bind := t.env["KAFKA_HOST_NAME"]; bind == "localhost" || net.ParseIP(bind) != nil {
 		listeners = outer + "://" + net.JoinHostPort(bind, port)
 	}
-	if t.controller != "" {
-		listeners += "," + t.controller
+	if t.controllerListener != "" {
+		listeners += "," + t.controllerListener
 	}
 	t.set("KAFKA_LISTENERS", listeners, source)
 	t.set("KAFKA_ADVERTISED_LISTENERS", outer+"://"+net.JoinHostPort(host, advertisedPort), source)
@@ -98,9 +103,8 @@ func (t *translation) fromSample() {
 func (t *translation) published(host containerHost, port string) string {
 	found, err := host.published(port)
 	if err != nil {
-		t.notes = append(t.notes, fmt.Sprintf("Advertising port %s; if it is published on a different host port, set KAFKA_ADVERTISED_PORT "+
-			"(%v)",
-			port, err))
+		note := fmt.Sprintf("Advertising port %s; if it is published on a different host port, set KAFKA_ADVERTISED_PORT (%v)", port, err)
+		t.notes = append(t.notes, note)
 	}
 	if found == "" {
 		return port

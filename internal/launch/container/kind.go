@@ -98,7 +98,8 @@ var serviceNames = []struct {
 // The last matching word counts, because the name of a project may precede it.
 func kindByName(env Environ, host containerHost) (kind Kind) {
 	// The names may take DNS lookups, so they are fetched on first use.
-	names, longest := sync.OnceValue(host.names), 0
+	names := sync.OnceValue(host.names)
+	longest := 0
 	for _, service := range serviceNames {
 		if len(env.matching(service.variables)) == 0 {
 			continue

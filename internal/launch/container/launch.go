@@ -31,7 +31,7 @@ func (c *container) launch() error {
 		return c.launchProxy()
 	}
 	if c.kind == ConsoleOnly {
-		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
+		c.exitCode = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
 		return nil
 	}
 
@@ -60,7 +60,7 @@ func (c *container) launch() error {
 	ending := make(chan struct{})
 	defer close(ending)
 	opts.Started = func() {
-		c.info(c.ready())
+		c.info(c.readyMessage())
 		if len(topics) > 0 && c.kind != ZooKeeperReplacement {
 			go c.runCreateTopics(topics, ending)
 		}
@@ -78,12 +78,12 @@ func (c *container) launch() error {
 	if file := c.env["BROLGA_APPLY"]; file != "" {
 		args = append(args, "--apply", file)
 	}
-	c.code = c.Server(args, opts, c.Stdout, c.Stderr)
+	c.exitCode = c.Server(args, opts, c.Stdout, c.Stderr)
 	return nil
 }
 
-// ready returns the final log line of startup.
-func (c *container) ready() string {
+// readyMessage returns the final log line of startup.
+func (c *container) readyMessage() string {
 	advertised := c.properties["advertised.listeners"]
 	if advertised == "" {
 		advertised = c.properties["listeners"]

@@ -41,8 +41,9 @@ func localListener(props map[string]string) (name, address string) {
 		if isOneOf(candidate, props["controller.listener.names"]) {
 			continue
 		}
-		interBroker := strings.EqualFold(candidate, props["inter.broker.listener.name"]) ||
-			(props["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[candidate], props["security.inter.broker.protocol"]))
+		interBrokerName := props["inter.broker.listener.name"]
+		matchesProtocol := strings.EqualFold(protocols[candidate], props["security.inter.broker.protocol"])
+		interBroker := strings.EqualFold(candidate, interBrokerName) || (interBrokerName == "" && matchesProtocol)
 		if address == "" || interBroker {
 			name, address = candidate, candidateAddress
 		}

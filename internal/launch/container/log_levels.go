@@ -54,8 +54,9 @@ func levels(env Environ) (levels map[string]string, invalid []string) {
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		put(name+"="+named[name], name, named[name])
 		// A level for a logger's old name also applies to its new name, unless that has an entry of its own.
-		if level, ok := levels[name]; ok && renamedLoggers[name] != "" && named[renamedLoggers[name]] == "" {
-			levels[renamedLoggers[name]] = level
+		newName := renamedLoggers[name]
+		if level, ok := levels[name]; ok && newName != "" && named[newName] == "" {
+			levels[newName] = level
 		}
 	}
 	return levels, invalid

@@ -232,7 +232,8 @@ func brokersReady(ctx context.Context, want, servers string) error {
 // netcat implements the part of nc that health checks use: with -z it checks whether a port is
 // open, otherwise it sends the input and prints the response.
 func netcat(host Host, args []string) int {
-	scanOnly, timeout := false, 10*time.Second
+	scanOnly := false
+	timeout := 10 * time.Second
 	// Other options are skipped, and so is an invalid timeout.
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
 		switch args[0] {
@@ -274,14 +275,19 @@ func netcat(host Host, args []string) int {
 func exchange(conn net.Conn, in io.Reader, out io.Writer) error {
 	const limit = 1 << 20
 	input, err := io.ReadAll(io.LimitReader(in, limit))
-	if err == nil {
-		_, err = conn.Write(input)
+	if err != nil {
+		return err
 	}
-	if tcp, ok := conn.(*net.TCPConn); ok && err == nil {
-		err = tcp.CloseWrite()
+
+	if _, err := conn.Write(input); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = io.Copy(out, conn)
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		if err := tcp.CloseWrite(); err != nil {
+			return err
+		}
 	}
+
+	_, err = io.Copy(out, conn)
 	return err
 }

@@ -13,17 +13,25 @@ import (
 // unappliedRule covers settings of other images that a container cannot apply.
 type unappliedRule struct {
 	applies bool // to this container
-	refuse  bool // the setting is a protection, so a warning is not enough
+	action  ruleAction
 	reason  string
 	// names are regular expressions for variables, system properties, keys of zoo.cfg or paths, in which case, dots and underscores are
 	// ignored. They match a setting that is switched on or, with a leading "!", off.
 	names []string
 }
 
+// ruleAction is what a container does about a setting that it cannot apply.
+type ruleAction int
+
 const (
-	useKRaft    = "Use KRaft controllers instead, as in deploy/authorizer.yml in brolga's repository"
-	standInOpen = "the controller that replaces ZooKeeper has neither authentication nor TLS"
-	scriptsText = "the container does not run or render such files, which may configure security. Set KAFKA_ variables instead, and " +
+	reject ruleAction = iota // the setting is a protection, so a warning is not enough
+	warn
+)
+
+const (
+	useKRaft          = "Use KRaft controllers instead, as in deploy/authorizer.yml in brolga's repository"
+	replacementIsOpen = "the controller that replaces ZooKeeper has neither authentication nor TLS"
+	scriptsText       = "the container does not run or render such files, which may configure security. Set KAFKA_ variables instead, and " +
 		"create topics, users and ACLs with BROLGA_APPLY"
 )
 
@@ -31,40 +39,40 @@ const (
 func nodeRules(kind Kind) []unappliedRule {
 	replacement := kind == ZooKeeperReplacement
 	return []unappliedRule{
-		{replacement, true, standInOpen + ", and listens on all interfaces. " + useKRaft, []string{
+		{replacement, reject, replacementIsOpen + ", and listens on all interfaces. " + useKRaft, []string{
 			"ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE", "!ALLOW_ANONYMOUS_LOGIN",
 			"(zookeeper.)?requireClientAuthScheme", "zookeeper.sessionRequireClientSASLAuth",
 			"zookeeper.enforce.auth.enabled", "zookeeper.secureClientPort", "zookeeper.sslQuorum", "zookeeper.clientPortAddress",
 			"(zookeeper.)?quorum.auth.(server|learner)RequireSasl",
 		}},
 		// With only these, ZooKeeper also accepts anonymous clients.
-		{replacement, false, standInOpen, []string{
+		{replacement, warn, replacementIsOpen, []string{
 			"java.security.auth.login.config", `zookeeper.authProvider.\w+`,
 			"!zookeeper.allowSaslFailedClients", "zookeeper.client.portUnification", "zookeeper.quorum.auth.enableSasl", "ZOO_SERVER_USERS",
 		}},
-		{kind == ZooKeeperBroker, true, standInOpen + ". " + useKRaft, []string{
+		{kind == ZooKeeperBroker, reject, replacementIsOpen + ". " + useKRaft, []string{
 			"KAFKA_ZOOKEEPER_PROTOCOL", "KAFKA_ZOOKEEPER_SET_ACL", "KAFKA_ZOOKEEPER_SSL_CLIENT_ENABLE", "zookeeper.client.secure",
 			"KAFKA_PASSWORD_ENCODER_SECRET",
 		}},
-		{kind == ZooKeeperBroker, false, "it does not reach the controller that replaces ZooKeeper", []string{
+		{kind == ZooKeeperBroker, warn, "it does not reach the controller that replaces ZooKeeper", []string{
 			"KAFKA_DELEGATION_TOKEN_SECRET_KEY", "KAFKA_DELEGATION_TOKEN_MASTER_KEY", "KAFKA_CONTROL_PLANE_LISTENER_NAME",
 			"KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS", "KAFKA_UNCLEAN_LEADER_ELECTION_INTERVAL_MS", "KAFKA_BROKER_SESSION_TIMEOUT_MS",
 			"KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", `KAFKA_CONTROLLER_QUOTA_\w+`, `KAFKA_BALANCER_\w+`,
 		}},
-		{!replacement, false, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
-		{!replacement, false, "its port is not opened", []string{`KAFKA_(CONFLUENT_(METADATA|HTTP)_SERVER|KAFKA_REST)_\w+`}},
-		{!replacement, true, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
-		{!replacement, true, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
-		{!replacement, true, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
-		{!replacement, true, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
+		{!replacement, warn, "this container opens no ZooKeeper port", []string{`ZOO_\w*ENABLE(_AUTH)?`}},
+		{!replacement, warn, "its port is not opened", []string{`KAFKA_(CONFLUENT_(METADATA|HTTP)_SERVER|KAFKA_REST)_\w+`}},
+		{!replacement, reject, "check its spelling", []string{`KAFKA_CONSOLE_(USER_FILE|USERS|AUTH\w*|OIDC_ISSUER)`}},
+		{!replacement, reject, scriptsText, []string{"CUSTOM_INIT_SCRIPT", "/docker-entrypoint[^=]+", "[^=]+/kafka.properties.template"}},
+		{!replacement, reject, "mount the files in " + bitnamiConfig + " instead", []string{bitnamiConfigVariable}},
+		{!replacement, reject, "brolga does not use Java's TLS, and checks no revocation lists. Restrict TLS with the ssl.* keys", []string{
 			"KAFKA_ENABLE_FIPS", "com.sun.net.ssl.checkRevocation", "java.security.properties", "jdk.tls.server.protocols",
 			"jdk.tls.server.cipherSuites",
 		}},
-		{!replacement, true, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
+		{!replacement, reject, "set KAFKA_DEFAULT_REPLICATION_FACTOR and KAFKA_BROKER_RACK instead", []string{
 			"KAFKA_CONFLUENT_LOG_PLACEMENT_CONSTRAINTS",
 		}},
-		{true, false, "brolga uses ssl.truststore.location and SSL_CERT_FILE instead", []string{"javax.net.ssl.trustStore"}},
-		{true, false, "brolga opens no JMX port", []string{
+		{true, warn, "brolga uses ssl.truststore.location and SSL_CERT_FILE instead", []string{"javax.net.ssl.trustStore"}},
+		{true, warn, "brolga opens no JMX port", []string{
 			"com.sun.management.jmxremote.authenticate", "com.sun.management.jmxremote.ssl", "JMXAUTH", "JMXSSL",
 		}},
 	}
@@ -108,7 +116,7 @@ func (c *container) enforce(rules []unappliedRule) error {
 	settings, err := c.settings()
 	for _, rule := range rules {
 		for _, s := range rule.find(settings) {
-			if rule.refuse {
+			if rule.action == reject {
 				return fmt.Errorf("%s is not supported: %s", s.label, rule.reason)
 			}
 			c.log("WARN", "Ignoring "+s.label+" because "+rule.reason)
@@ -151,7 +159,8 @@ func (c *container) settings() ([]setting, error) {
 func settingsIn(text, source string) []setting {
 	var all []setting
 	// The replacer separates options from the name of a variable that they are assigned to, as in FLAGS="-Da=b", and drops quotes.
-	for word := range strings.FieldsSeq(strings.NewReplacer(`="-`, " -", "='-", " -", "=-D", " -D", `"`, "", "'", "").Replace(text)) {
+	words := strings.NewReplacer(`="-`, " -", "='-", " -", "=-D", " -D", `"`, "", "'", "").Replace(text)
+	for word := range strings.FieldsSeq(words) {
 		key, value, _ := strings.Cut(word, "=")
 		name, isOption := strings.CutPrefix(key, "-D")
 		if !isOption {

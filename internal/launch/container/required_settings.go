@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// missing returns the message of Confluent's image for a missing variable.
-func missing(variable string) error {
+// missingVariable returns the message of Confluent's image for a missing variable.
+func missingVariable(variable string) error {
 	return fmt.Errorf("%s is required.\nCommand [/usr/local/bin/dub ensure %s] FAILED !", variable, variable)
 }
 
@@ -26,9 +26,9 @@ func check(env Environ, kind Kind) error {
 	case controllerOnly && env.has("KAFKA_ADVERTISED_LISTENERS"):
 		return fmt.Errorf("KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller.")
 	case controllerOnly && !env.has("KAFKA_LISTENERS"):
-		return missing("KAFKA_LISTENERS")
+		return missingVariable("KAFKA_LISTENERS")
 	case !controllerOnly && kind != Single && !env.has("KAFKA_ADVERTISED_LISTENERS") && !env.has("KAFKA_LISTENERS"):
-		return missing("KAFKA_ADVERTISED_LISTENERS")
+		return missingVariable("KAFKA_ADVERTISED_LISTENERS")
 	}
 	return nil
 }
@@ -44,8 +44,10 @@ func rejectQuotes(env Environ) error {
 		}
 
 		value := strings.TrimSpace(env[name])
-		if n := len(value) - 1; n > 0 && value[0] == value[n] && strings.ContainsRune(`"'`, rune(value[0])) {
-			return fmt.Errorf("%s=%s contains literal quotes; use %s=%s", name, value, name, value[1:n])
+		last := len(value) - 1
+		quoted := last > 0 && value[0] == value[last] && strings.ContainsRune(`"'`, rune(value[0]))
+		if quoted {
+			return fmt.Errorf("%s=%s contains literal quotes; use %s=%s", name, value, name, value[1:last])
 		}
 	}
 	return nil

@@ -46,9 +46,10 @@ func Run(args []string, host Host) int {
 		command, args = args[0], args[1:]
 	}
 
-	step, create := (*container).run, newContainer
+	create := newContainer
+	step := (*container).run
 	switch command {
-	case "run":
+	case "run": // uses the defaults above
 	case "zookeeper-server-start":
 		create = newEnsembleMember
 	case "configure":
@@ -79,5 +80,5 @@ func Run(args []string, host Host) int {
 		fmt.Fprintln(host.Stderr, err)
 		return 1
 	}
-	return c.code
+	return c.exitCode
 }

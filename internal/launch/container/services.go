@@ -40,7 +40,8 @@ func (c *container) checkServices() error {
 	ui, unreadable := c.env.kafkaUI()
 	warnings := ui.Unused()
 	broker := c.kind == Single || c.kind == ZooKeeperBroker || (c.kind == KRaft && isBroker(c.env))
-	if c.kind == ConsoleOnly || (broker && ui.NamesClusters() && c.env["KAFKA_CONSOLE_LISTENER"] != "none") {
+	brokerWithConsole := broker && c.env["KAFKA_CONSOLE_LISTENER"] != "none"
+	if c.kind == ConsoleOnly || (brokerWithConsole && ui.NamesClusters()) {
 		var err error
 		if warnings, err = ui.Check(); unreadable != nil || err != nil {
 			return cmp.Or(unreadable, err)
@@ -53,19 +54,22 @@ func (c *container) checkServices() error {
 
 	opens := func(listener string) bool { return broker && c.env.or(listener, "none") != "none" }
 	const protections = `(AUTHENTICATION_METHOD|SSL_CLIENT_AUTH|USERS_FILE|API_ENDPOINTS|\w*(EXTENSION|INITIALIZOR)_CLASS|SSL_KEYSTORE_LOC)\w*`
-	kindReason, registry, proxy := "this container is a "+string(c.kind), c.kind == RegistryOnly, c.kind == ProxyOnly
+	kindReason := "this container is a " + string(c.kind)
+	registry, proxy := c.kind == RegistryOnly, c.kind == ProxyOnly
 	return c.enforce([]unappliedRule{
-		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), true, kindReason + ", whose logins its registry uses", []string{registryPrefix + protections}},
-		{opens("KAFKA_HTTP_PROXY_LISTENER"), true, kindReason + ", whose logins its proxy uses", []string{"(KAFKA_)+REST_" + protections}},
-		{c.kind == ConsoleOnly, true, kindReason + ". Use a TLS proxy, or brolga console --certificate",
+		{opens("KAFKA_SCHEMA_REGISTRY_LISTENER"), reject, kindReason + ", whose logins its registry uses",
+			[]string{registryPrefix + protections}},
+		{opens("KAFKA_HTTP_PROXY_LISTENER"), reject, kindReason + ", whose logins its proxy uses",
+			[]string{"(KAFKA_)+REST_" + protections}},
+		{c.kind == ConsoleOnly, reject, kindReason + ". Use a TLS proxy, or brolga console --certificate",
 			[]string{`KAFKA_LISTENER_NAME_CONSOLE_\w+`}},
-		{registry, true, kindReason + ". Use SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`}},
-		{proxy, true, kindReason + ". Use KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`}},
-		{registry || proxy, true, "templates are not rendered. Use variables", []string{"[^=]+-(registry|rest).properties.template"}},
-		{!registry, false, kindReason, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
-		{!proxy, false, kindReason, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
-		{registry || proxy, false, kindReason, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},
-		{c.kind.isClient(), false, kindReason,
+		{registry, reject, kindReason + ". Use SCHEMA_REGISTRY_SSL_*", []string{`KAFKA_LISTENER_NAME_SCHEMA\w+`}},
+		{proxy, reject, kindReason + ". Use KAFKA_REST_SSL_*", []string{`KAFKA_LISTENER_NAME_HTTP\w+`}},
+		{registry || proxy, reject, "templates are not rendered. Use variables", []string{"[^=]+-(registry|rest).properties.template"}},
+		{!registry, warn, kindReason, []string{registryPrefix + `(KAFKASTORE_\w+|LISTENERS)`, registryPrefix + protections}},
+		{!proxy, warn, kindReason, []string{proxyPrefix + "(BOOTSTRAP_SERVERS|LISTENERS)", proxyPrefix + protections}},
+		{registry || proxy, warn, kindReason, []string{`KAFKA_(CONSOLE|HTTP_PROXY)_\w+`}},
+		{c.kind.isClient(), warn, kindReason,
 			[]string{`KAFKA_(SSL|SASL|SECURITY|ZOOKEEPER|SUPER|LISTENER)_\w+`, "KAFKA_CONSOLE_ALLOW_ANONYMOUS"}},
 	})
 }
@@ -106,8 +110,8 @@ func serviceArguments(env Environ, prefix, port string, clients ...string) []str
 // starts the names of the service's variables.
 func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, ownPrefix string, args []string) {
 	var failure strings.Builder
-	c.code = serve(args, c.signals, c.Stdout, &failure)
-	fmt.Fprint(c.Stderr, names().ReplaceAllStringFunc(failure.String(), func(key string) string {
+	c.exitCode = serve(args, c.signals, c.Stdout, &failure)
+	fmt.Fprint(c.Stderr, settingNames().ReplaceAllStringFunc(failure.String(), func(key string) string {
 		for _, variable := range []string{ownPrefix + strings.TrimPrefix(variableOf(key), prefix), variableOf(key)} {
 			if c.env.has(variable) {
 				return key + " (" + variable + ")"

@@ -32,11 +32,11 @@ const apacheClusterID = "5L6g3nShT-eMCtK--X86sw"
 // container holds the state of a starting container.
 type container struct {
 	Host
-	env     Environ
-	kind    Kind
-	apache  bool // started like Apache's image
-	signals chan os.Signal
-	code    int // exit code of the server or console
+	env      Environ
+	kind     Kind
+	apache   bool // started like Apache's image
+	signals  chan os.Signal
+	exitCode int // of the server or service that launch has run
 
 	hostname     string
 	mounts       mounts
@@ -83,7 +83,7 @@ func newContainer(args []string, host Host, signals chan os.Signal) (*container,
 	if err := c.readFiles(existing(mountedFiles)); err != nil {
 		return nil, err
 	}
-	return c, c.translate(dockerHost{c.hostname, "/etc/resolv.conf", engineSocket})
+	return c, c.translate(dockerHost{hostname: c.hostname, resolvConf: "/etc/resolv.conf", socket: engineSocket})
 }
 
 // system gives config providers access to the process environment and the file system.
@@ -97,8 +97,10 @@ func (c *container) translate(host containerHost) error {
 		return err
 	}
 
-	maps.Copy(t.written, c.fromFile)
-	c.translation, c.env, c.kind = t, t.env, t.kind()
+	maps.Copy(t.originalNames, c.fromFile)
+	c.translation = t
+	c.env = t.env
+	c.kind = t.kind()
 	if c.env[clusterIDVariable] != id { // the server reads it from the process environment
 		return c.Setenv(clusterIDVariable, c.env[clusterIDVariable])
 	}
@@ -124,7 +126,9 @@ func (c *container) readMounted(path string) error {
 	}
 
 	for name, value := range props {
-		if variable := variableOf(name); !c.env.has(variable) && !c.env.has(bitnamiPrefix+strings.TrimPrefix(variable, prefix)) {
+		variable := variableOf(name)
+		bitnamiVariable := bitnamiPrefix + strings.TrimPrefix(variable, prefix)
+		if !c.env.has(variable) && !c.env.has(bitnamiVariable) {
 			c.env[variable] = value
 			c.fromFile[variable] = name
 		}
@@ -252,7 +256,8 @@ func (c *container) readProperties() error {
 	if err != nil {
 		return err
 	}
-	node.storedID, node.formatted = stored.nodeID, stored.clusterID != ""
+	node.storedID = stored.nodeID
+	node.formatted = stored.clusterID != ""
 
 	props, err := properties(c.env, c.kind, node)
 	if err := cmp.Or(err, c.checkProtections()); err != nil {
@@ -368,13 +373,15 @@ func (c *container) clusterID(stored storedIdentity) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if v := cfg.Voters(); cfg.IsStandalone() || (len(v) == 1 && v[0].ID == cfg.NodeID()) {
+	quorum := cfg.Voters()
+	soleVoter := len(quorum) == 1 && quorum[0].ID == cfg.NodeID()
+	if cfg.IsStandalone() || soleVoter {
 		if c.scramUsers != nil {
 			return bootstrap.NewUUID().String(), nil // only kafka-storage can add users
 		}
 		return "", nil
 	}
-	return "", missing(c.translation.nameOf(clusterIDVariable))
+	return "", missingVariable(c.translation.nameOf(clusterIDVariable))
 }
 
 // controllerClusterID fetches the cluster ID from the controllers that replace ZooKeeper.
@@ -404,8 +411,8 @@ func (c *container) format(id string) error {
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
 	props := c.properties
 	// A controller of a dynamic quorum is formatted as its sole voter.
-	if props["controller.quorum.voters"] == "" && props["controller.quorum.bootstrap.servers"] != "" &&
-		isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
+	dynamicQuorum := props["controller.quorum.voters"] == "" && props["controller.quorum.bootstrap.servers"] != ""
+	if dynamicQuorum && isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")
 	}
 

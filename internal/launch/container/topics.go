@@ -17,7 +17,8 @@ func parseTopics(env Environ) ([]config.TopicSpec, error) {
 	variable, separators := "BROLGA_TOPICS", ","
 	if !env.has(variable) {
 		variable = "KAFKA_CREATE_TOPICS"
-		separators = strings.NewReplacer("$'", "", "'", "", `\n`, "\n", `\t`, "\t").Replace(env.or("KAFKA_CREATE_TOPICS_SEPARATOR", separators))
+		unescape := strings.NewReplacer("$'", "", "'", "", `\n`, "\n", `\t`, "\t")
+		separators = unescape.Replace(env.or("KAFKA_CREATE_TOPICS_SEPARATOR", separators))
 	}
 
 	var topics []config.TopicSpec

@@ -31,29 +31,29 @@ type containerHost interface {
 // translation converts the variables of other images into Confluent's, which all later steps use. It remembers the
 // original variables, so that error messages can name them.
 type translation struct {
-	env     Environ
-	written map[string]string // variable → the original variable that set it
-	filled  map[string]bool   // variables that have an image's default value
-	named   Kind              // the result of kindByName
-	bitnami bool              // the variables are those of Bitnami's image
-	// defaults is set if the image needs no configured listeners. controller is the controller's
-	// listener in that case.
-	defaults   bool
-	controller string
-	notes      []string // messages to log
+	env           Environ
+	originalNames map[string]string // variable → the original variable that set it
+	defaulted     map[string]bool   // variables that have an image's default value
+	kindFromName  Kind              // the result of kindByName
+	bitnami       bool              // the variables are those of Bitnami's image
+	// defaultListeners is set if the image needs no configured listeners. Such an image also has the defaults of fromSample.
+	defaultListeners bool
+	// controllerListener is the controller listener that an image without prefixes adds to its default listeners, or "".
+	controllerListener string
+	notes              []string // messages to log
 }
 
 // translate converts the variables of the Bitnami, Debezium, wurstmeister, Spotify, Landoop and ZooKeeper images.
 // Variables of Confluent's image take precedence.
 func translate(env Environ, host containerHost) (*translation, error) {
-	t := &translation{env: maps.Clone(env), written: map[string]string{}, filled: map[string]bool{}}
+	t := &translation{env: maps.Clone(env), originalNames: map[string]string{}, defaulted: map[string]bool{}}
 	// Kubernetes injects variables for each Service, such as KAFKA_PORT=tcp://…, which are not settings.
 	maps.DeleteFunc(t.env, func(name, value string) bool { return kafkaui.Injected().MatchString(name + "=" + value) })
 	t.noteLowerCase()
 
 	// A conflict matters only to a broker or a KRaft controller, so it is reported once the kind is known.
 	conflict := t.fromBitnami()
-	t.named = kindByName(t.env, host)
+	t.kindFromName = kindByName(t.env, host)
 	t.fromZooKeeper(host)
 
 	if t.kind().isClient() { // names such as NODE_ID and KAFKA_PORT are too common to turn it into a broker
@@ -83,7 +83,7 @@ func translate(env Environ, host containerHost) (*translation, error) {
 	return t, nil
 }
 
-func (t *translation) kind() Kind { return cmp.Or(t.named, KindOf(t.env)) }
+func (t *translation) kind() Kind { return cmp.Or(t.kindFromName, KindOf(t.env)) }
 
 // noteLowerCase adds a note for each variable that would be a property if it were in upper case. No image reads such
 // variables.
@@ -104,9 +104,9 @@ func (t *translation) set(variable, value, from string) {
 	}
 
 	t.env[variable] = value
-	t.filled[variable] = from == ""
+	t.defaulted[variable] = from == ""
 	if from != "" && from != variable {
-		t.written[variable] = t.nameOf(from)
+		t.originalNames[variable] = t.nameOf(from)
 	}
 }
 
@@ -120,7 +120,7 @@ func (t *translation) rename(from, to string) {
 
 // nameOf returns the original name of a variable in the user's file.
 func (t *translation) nameOf(variable string) string {
-	if name := t.written[variable]; name != "" {
+	if name := t.originalNames[variable]; name != "" {
 		return name
 	}
 	if t.bitnami && variable == clusterIDVariable {
@@ -148,20 +148,21 @@ func (t *translation) fromBitnami() (conflict error) {
 		case strings.HasPrefix(name, bitnamiPrefix):
 			t.bitnami = true
 			// Bitnami's image cannot express an underscore in a key, except in these listener names.
-			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_",
-				"_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
+			escape := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_", "_SASL__PLAINTEXT_")
+			variable := prefix + escape.Replace(strings.TrimPrefix(name, bitnamiPrefix))
 
-			key, _ := propertyOf(prefix + rest)
+			key, _ := propertyOf(variable)
 			_, _, key = config.SplitListenerPrefix(key)
-			value, other := t.env[name], t.env[prefix+rest]
-			if value != "" && other != "" && value != other && (config.IsSecurityKey(key) || slices.Contains(dataKeys, key)) {
-				conflict = fmt.Errorf("%s and %s have different values; remove one of them", name, t.nameOf(prefix+rest))
+			value, other := t.env[name], t.env[variable]
+			differs := value != "" && other != "" && value != other
+			if differs && (config.IsSecurityKey(key) || slices.Contains(dataKeys, key)) {
+				conflict = fmt.Errorf("%s and %s have different values; remove one of them", name, t.nameOf(variable))
 			}
 
 			if key == "ssl.endpoint.identification.algorithm" { // an empty value has a meaning
-				t.env[prefix+rest] = other
+				t.env[variable] = other
 			}
-			t.rename(name, prefix+rest)
+			t.rename(name, variable)
 		case name == bitnamiConfigVariable && filepath.Clean(t.env[name]) == bitnamiConfig:
 			delete(t.env, name)
 		case name == "KAFKA_KRAFT_CLUSTER_ID", name == "KAFKA_CLUSTER_ID":
@@ -170,7 +171,7 @@ func (t *translation) fromBitnami() (conflict error) {
 			t.bitnami = true
 		}
 	}
-	t.defaults = t.bitnami
+	t.defaultListeners = t.bitnami
 	return conflict
 }
 
@@ -195,10 +196,11 @@ func (t *translation) fromCommands(host containerHost) error {
 		}
 
 		value, err := host.evaluate(command)
-		if value = strings.TrimSpace(value); err != nil || value == "" {
-			if err == nil {
-				err = fmt.Errorf("no output")
-			}
+		value = strings.TrimSpace(value)
+		if err == nil && value == "" {
+			err = errors.New("no output")
+		}
+		if err != nil {
 			return fmt.Errorf("Failed to evaluate %s=%s: %w", entry.command, command, err)
 		}
 
@@ -214,8 +216,8 @@ func (t *translation) fromCommands(host containerHost) error {
 // unprefixed maps the variables of the Debezium, Spotify and Landoop images to Confluent's. Only distinctive variables
 // identify such an image; the other names are too common.
 var unprefixed = []struct {
-	variable, is string
-	distinctive  bool
+	variable, target string
+	distinctive      bool
 }{
 	{"ZOOKEEPER_CONNECT", zooKeeperConnect, true},
 	{"NODE_ID", "KAFKA_BROKER_ID", true},
@@ -254,8 +256,11 @@ func (t *translation) fromUnprefixed() {
 
 	// The order of the table matters: a common name counts only if a distinctive variable above it is set.
 	for _, entry := range unprefixed {
-		if detected = detected || (entry.distinctive && t.env.has(entry.variable)); detected && entry.is != "" {
-			t.rename(entry.variable, entry.is)
+		if entry.distinctive && t.env.has(entry.variable) {
+			detected = true
+		}
+		if detected && entry.target != "" {
+			t.rename(entry.variable, entry.target)
 		}
 	}
 	if !detected {
@@ -265,7 +270,7 @@ func (t *translation) fromUnprefixed() {
 	if !t.env.has("KAFKA_NODE_ID") {
 		t.set("KAFKA_BROKER_ID", "1", "")
 	}
-	t.defaults = true
+	t.defaultListeners = true
 
 	// A cluster ID without ZooKeeper selects KRaft, with the roles that NODE_ROLE names.
 	if !t.env.has(clusterIDVariable) || t.env.has(zooKeeperConnect) {
@@ -278,11 +283,11 @@ func (t *translation) fromUnprefixed() {
 	}
 
 	port := t.env.or("CONTROLLER_PORT", "9093")
-	t.controller = controllers + "://:" + port
+	t.controllerListener = controllers + "://:" + port
 	t.set("KAFKA_CONTROLLER_QUORUM_VOTERS", t.env.or("KAFKA_NODE_ID", t.env["KAFKA_BROKER_ID"])+"@localhost:"+port, "")
 	if role := t.env["NODE_ROLE"]; role == "controller" {
 		t.set("KAFKA_PROCESS_ROLES", role, "NODE_ROLE")
-		t.set("KAFKA_LISTENERS", t.controller, "CONTROLLER_PORT")
+		t.set("KAFKA_LISTENERS", t.controllerListener, "CONTROLLER_PORT")
 	}
 	t.set("KAFKA_PROCESS_ROLES", "broker,controller", "") // has no effect if the role has just been set
 }
@@ -302,7 +307,7 @@ func (t *translation) portOf(variable string) (string, error) {
 // withUserNames replaces properties and Confluent's variables in an error with the variable names that the user set.
 // Properties of a mounted file keep their names.
 func (t *translation) withUserNames(err error) error {
-	return errors.New(names().ReplaceAllStringFunc(err.Error(), func(name string) string {
+	return errors.New(settingNames().ReplaceAllStringFunc(err.Error(), func(name string) string {
 		if strings.ToUpper(name) == name {
 			return t.nameOf(name)
 		}
@@ -313,7 +318,7 @@ func (t *translation) withUserNames(err error) error {
 	}))
 }
 
-// names matches variable and property names. Single-word properties are excluded, because they could be ordinary words.
-var names = sync.OnceValue(func() *regexp.Regexp {
+// settingNames matches variable and property names. Single-word properties are excluded, because they could be ordinary words.
+var settingNames = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\bKAFKA_[A-Z0-9_]+\b|\b[a-z][a-z0-9]*(\.[a-z0-9]+)+\b`)
 })

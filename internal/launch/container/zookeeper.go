@@ -34,9 +34,9 @@ func ensembleMembers(env Environ, hostname string) (self ensembleMember, all []e
 		}
 	}
 
-	list := env.or("ZOOKEEPER_SERVERS", "")
+	list := env["ZOOKEEPER_SERVERS"]
 	if list == "" {
-		self = ensembleMember{id, hostname, peerPort}
+		self = ensembleMember{id: id, host: hostname, port: peerPort}
 		return self, []ensembleMember{self}, nil
 	}
 
@@ -52,9 +52,8 @@ func ensembleMembers(env Environ, hostname string) (self ensembleMember, all []e
 			member.port, err = strconv.Atoi(port)
 		}
 		if host == "" || err != nil || member.port < 1 || member.port > 65535 {
-			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an invalid entry %s: expected host:peerPort:electionPort entries separated by "+
-				"semicolons",
-				entry)
+			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an invalid entry %s: "+
+				"expected host:peerPort:electionPort entries separated by semicolons", entry)
 		}
 
 		if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {

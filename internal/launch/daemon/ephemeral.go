@@ -91,8 +91,14 @@ func runEphemeral(args []string, opts Options, stdout, stderr io.Writer) int {
 func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to io.Writer) error {
 	first := instances[0].Load()
 	line := addresses{
-		Listeners: map[string]string{}, HTTPProxyURL: first.proxyURL, ConsoleURL: first.consoleURL, MetricsURL: first.MetricsURL(),
-		ClusterID: first.ClusterID(), DataDir: e.dir, PID: os.Getpid(), Version: version.Current().Version,
+		Listeners:    map[string]string{},
+		HTTPProxyURL: first.proxyURL,
+		ConsoleURL:   first.consoleURL,
+		MetricsURL:   first.MetricsURL(),
+		ClusterID:    first.ClusterID(),
+		DataDir:      e.dir,
+		PID:          os.Getpid(),
+		Version:      version.Current().Version,
 	}
 	if first.tables != nil {
 		line.TableCatalogURL = first.tables.catalogURL
@@ -155,7 +161,8 @@ func temporaryDir() (dir string, remove func(), err error) {
 	}
 
 	cleaner := exec.Command("/bin/sh", "-c", `read -r line; rm -rf -- "$0"`, dir)
-	cleaner.Env, cleaner.SysProcAttr = []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH")}, &syscall.SysProcAttr{Setsid: true}
+	cleaner.Env = []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH")}
+	cleaner.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	alive, err := cleaner.StdinPipe()
 	started := err == nil && cleaner.Start() == nil
 

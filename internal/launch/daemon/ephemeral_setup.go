@@ -136,8 +136,10 @@ func positive(flag string, to *int) func(string) error {
 // takeFlags reads the flags above and returns the other arguments.
 func (e *ephemeralSetup) takeFlags(args []string) (rest []string, _ error) {
 	setters := map[string]func(string) error{
-		topicFlag: e.addTopic, applyFlag: e.loadFile,
-		nodesFlag: positive(nodesFlag, &e.nodes), maxReplicasFlag: positive(maxReplicasFlag, &e.maxReplicas),
+		topicFlag:       e.addTopic,
+		applyFlag:       e.loadFile,
+		nodesFlag:       positive(nodesFlag, &e.nodes),
+		maxReplicasFlag: positive(maxReplicasFlag, &e.maxReplicas),
 	}
 	for i := 0; i < len(args); i++ {
 		flag, value, inline := strings.Cut(args[i], "=")

@@ -66,7 +66,8 @@ func parseDiskFault(command string) (*diskFault, error) {
 		fault.ops = append(fault.ops, ops...)
 	}
 
-	fault.hang, fault.err = words[1] == "hang", diskErrors[words[1]]
+	fault.hang = words[1] == "hang"
+	fault.err = diskErrors[words[1]]
 	if !fault.hang && fault.err == nil {
 		var err error
 		if fault.slow, err = time.ParseDuration(words[1]); err != nil {
@@ -104,8 +105,11 @@ func (d *faultyDisk) clear() int64 {
 // before is a vfstest.Injector.
 func (d *faultyDisk) before(op vfstest.Op, name string) error {
 	fault := d.fault.Load()
-	if fault == nil || !slices.Contains(fault.ops, op) ||
-		(fault.part != "all" && (fault.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic)) {
+	if fault == nil || !slices.Contains(fault.ops, op) {
+		return nil
+	}
+	isMetadata := strings.Contains(name, metadata.ClusterMetadataTopic)
+	if fault.part != "all" && (fault.part == "metadata") != isMetadata {
 		return nil
 	}
 

@@ -67,7 +67,9 @@ func enableFaults(socket string, opts *node.Options) (func(), error) {
 
 	server := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
 	server.running.Go(server.runAccept)
-	opts.Clock, opts.FS, opts.Machine = &server.clock, vfstest.NewErrorFS(vfs.OS, server.disk.before), vfs.MachineOf
+	opts.Clock = &server.clock
+	opts.FS = vfstest.NewErrorFS(vfs.OS, server.disk.before)
+	opts.Machine = vfs.MachineOf
 	return server.close, nil
 }
 

@@ -99,8 +99,8 @@ func serve(cfg *config.Static, opts Options, logTo, stderr io.Writer, run func(n
 		Listen:        opts.Listen,
 		ClusterID:     strings.TrimSpace(os.Getenv("CLUSTER_ID")),
 		AutoFormatted: opts.AutoFormatted,
+		SecretUsers:   opts.SecretUsers,
 	}
-	nodeOpts.SecretUsers = opts.SecretUsers
 	nodeOpts.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 
 	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &nodeOpts)

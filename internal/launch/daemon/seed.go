@@ -74,7 +74,8 @@ func (n *instance) startSeeding(file *apply.File, done func()) (failed <-chan er
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
-	failure, ended := make(chan error, 1), make(chan struct{})
+	failure := make(chan error, 1)
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		if err := n.applyFile(ctx, file); err != nil {

@@ -64,8 +64,8 @@ func groupOptions(group string, topics ...string) []kgo.Opt {
 		kgo.FetchMaxPartitionBytes(2 << 10)} // so that a slow consumer takes turns among its partitions, and commits in all of them
 }
 
-// finish writes the results of the consumed records, and then lets the client commit those records.
-func finish(ctx context.Context, client *kgo.Client, consumed, results []*kgo.Record) {
+// produceAndMark writes the results of the consumed records, and then lets the client commit those records.
+func produceAndMark(ctx context.Context, client *kgo.Client, consumed, results []*kgo.Record) {
 	_ = client.ProduceSync(ctx, results...) // the client retries until it is stopped, unless a user has deleted the topic
 	if ctx.Err() == nil {
 		client.MarkCommitRecords(consumed...)

@@ -38,8 +38,8 @@ type item struct {
 
 func (s *Shop) applications() []*application {
 	return []*application{
-		{name: "storefront", description: "Writes page-views as plain JSON.", step: every(s.browse)},
-		{name: "checkout", description: "Writes orders in Avro.", step: every(s.checkout)},
+		{name: "storefront", description: "Writes page-views as plain JSON.", step: producerStep(s.browse)},
+		{name: "checkout", description: "Writes orders in Avro.", step: producerStep(s.checkout)},
 		{name: "billing", description: "Turns orders into invoices, in Protobuf.", options: groupOptions("billing", "orders"), step: s.bill},
 		{name: "shipping", description: "Turns orders into shipments, with a JSON Schema.", options: groupOptions("shipping", "orders"),
 			step: s.ship},
@@ -52,8 +52,8 @@ func (s *Shop) applications() []*application {
 	}
 }
 
-// every returns the step of a producer that calls next about eight times per second, in waves of five minutes. n counts the calls.
-func every(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
+// producerStep returns the step of a producer that calls next about eight times per second, in waves of five minutes. n counts the calls.
+func producerStep(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
 	n := 0
 	return func(ctx context.Context, client *kgo.Client) {
 		wave := math.Sin(2 * math.Pi * float64(time.Now().Unix()) / 300)
@@ -62,7 +62,7 @@ func every(next func(n int) []*kgo.Record) func(context.Context, *kgo.Client) {
 			n++
 			records = append(records, next(n)...)
 		}
-		finish(ctx, client, nil, records)
+		produceAndMark(ctx, client, nil, records)
 		sleep(ctx, 500*time.Millisecond)
 	}
 }
@@ -92,7 +92,7 @@ func (s *Shop) checkout(n int) []*kgo.Record {
 func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 	var consumed, invoices []*kgo.Record
 	for _, record := range client.PollFetches(ctx).Records() {
-		// Without an argument, PauseFetchPartitions just returns the paused partitions. The records after the poison record in this batch must
+		// Given nil, PauseFetchPartitions just returns the paused partitions. The records after the poison record in this batch must
 		// not be committed.
 		if slices.Contains(client.PauseFetchPartitions(nil)[record.Topic], record.Partition) {
 			continue
@@ -116,7 +116,7 @@ func (s *Shop) bill(ctx context.Context, client *kgo.Client) {
 			})...)
 		}
 	}
-	finish(ctx, client, consumed, invoices)
+	produceAndMark(ctx, client, consumed, invoices)
 }
 
 // ship turns a batch of orders into shipments. During the slow-consumer incident, it handles about three orders per second.
@@ -136,7 +136,7 @@ func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
 			})...)
 		}
 	}
-	finish(ctx, client, consumed, shipments)
+	produceAndMark(ctx, client, consumed, shipments)
 }
 
 // mail accepts the invoices with a valid email address, and rejects the others.
@@ -160,8 +160,12 @@ func (s *Shop) encode(topic, key string, value any) []*kgo.Record {
 		return nil
 	}
 
-	return []*kgo.Record{{Topic: topic, Key: []byte(key), Value: append(f.schema.Type().AppendID(nil, f.id, nil), payload...),
-		Headers: []kgo.RecordHeader{{Key: "trace", Value: fmt.Appendf(nil, "%016x", rand.Uint64())}}}}
+	return []*kgo.Record{{
+		Topic:   topic,
+		Key:     []byte(key),
+		Value:   append(f.schema.Type().AppendID(nil, f.id, nil), payload...),
+		Headers: []kgo.RecordHeader{{Key: "trace", Value: fmt.Appendf(nil, "%016x", rand.Uint64())}},
+	}}
 }
 
 // decode reports whether r is in its topic's format. Users can write anything to the topics.

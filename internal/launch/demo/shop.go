@@ -45,7 +45,7 @@ type Options struct {
 
 // Shop is a running demo. It is safe for concurrent use.
 type Shop struct {
-	o       Options
+	opts    Options
 	formats map[string]format // by topic
 	apps    []*application
 	slow    atomic.Bool
@@ -66,7 +66,7 @@ func Start(ctx context.Context, opts Options) (*Shop, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	shop := &Shop{o: opts, formats: map[string]format{}}
+	shop := &Shop{opts: opts, formats: map[string]format{}}
 	for err := shop.prepare(ctx); err != nil; err = shop.prepare(ctx) {
 		if !sleep(ctx, time.Second) {
 			return nil, fmt.Errorf("failed to create the demo's topics and schemas: %w", err)
@@ -85,18 +85,18 @@ func Start(ctx context.Context, opts Options) (*Shop, error) {
 
 // prepare creates the missing resources of shop.yaml, and loads the schemas of the topics into formats.
 func (s *Shop) prepare(ctx context.Context) error {
-	loader := apply.Loader{Stdin: strings.NewReader(resources), Variables: map[string]string{"REPLICAS": strconv.Itoa(s.o.Replicas)}}
+	loader := apply.Loader{Stdin: strings.NewReader(resources), Variables: map[string]string{"REPLICAS": strconv.Itoa(s.opts.Replicas)}}
 	file, err := loader.Load("-")
 	if err != nil {
 		return err
 	}
 
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.o.Bootstrap...), kgo.ClientID("brolga-seed"))
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.opts.Bootstrap...), kgo.ClientID("brolga-seed"))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	registry, err := schemaclient.New(schemaclient.Options{URLs: s.o.Registry, Timeout: 10 * time.Second, Now: time.Now})
+	registry, err := schemaclient.New(schemaclient.Options{URLs: s.opts.Registry, Timeout: 10 * time.Second, Now: time.Now})
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (s *Shop) Control(ctx context.Context, name string, run bool) error {
 	case app == nil:
 		return fmt.Errorf("The demo has no application or incident %s; see `brolga lab status`", name)
 	case run:
-		return app.start(s.o.Bootstrap)
+		return app.start(s.opts.Bootstrap)
 	default:
 		app.stop()
 	}
@@ -176,7 +176,7 @@ func (s *Shop) application(name string) *application {
 
 // causePoison writes an order with an invalid currency, unless the incident is already running.
 func (s *Shop) causePoison(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.o.Bootstrap...), kgo.ClientID("checkout"), kgo.DisableIdempotentWrite())
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.opts.Bootstrap...), kgo.ClientID("checkout"), kgo.DisableIdempotentWrite())
 	if err != nil {
 		return err
 	}
@@ -207,5 +207,5 @@ func (s *Shop) endPoison() error {
 		return nil
 	}
 	billing.stop()
-	return billing.start(s.o.Bootstrap)
+	return billing.start(s.opts.Bootstrap)
 }

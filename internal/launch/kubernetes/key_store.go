@@ -52,7 +52,8 @@ func (k *keyStore) refresh(now time.Time) (bool, error) {
 	}
 
 	source := slices.Concat(key, []byte("\n"), cert)
-	if bytes.Equal(source, k.source) && (k.tlsDir != "" || now.Sub(k.issued) < renewalAge) {
+	dueForRenewal := k.tlsDir == "" && now.Sub(k.issued) >= renewalAge
+	if bytes.Equal(source, k.source) && !dueForRenewal {
 		return false, nil
 	}
 

@@ -161,7 +161,8 @@ func (p *pod) identify() (err error) {
 	if err != nil {
 		return fmt.Errorf("invalid pod name %q: expected the name of a StatefulSet's pod, such as brolga-0, in POD_NAME", p.name)
 	}
-	p.ordinal, p.id = int(ordinal), int32(p.firstID+int(ordinal))
+	p.ordinal = int(ordinal)
+	p.id = int32(p.firstID + p.ordinal)
 
 	switch {
 	case p.domain == "" || len(p.controllers) == 0:

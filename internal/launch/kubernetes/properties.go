@@ -97,7 +97,8 @@ func (p *pod) listenerProperties() config.Properties {
 
 	own := config.Properties{"controller.listener.names": "CONTROLLER"}
 	if p.broker {
-		roles, own["inter.broker.listener.name"] = append(roles, "broker"), "INTERNAL"
+		roles = append(roles, "broker")
+		own["inter.broker.listener.name"] = "INTERNAL"
 		add("CLIENT", clientPort, "")
 		add("INTERNAL", internalPort, "")
 	}
@@ -110,7 +111,8 @@ func (p *pod) listenerProperties() config.Properties {
 	}
 
 	own["process.roles"] = strings.Join(roles, ",")
-	own["listeners"], own["advertised.listeners"] = strings.Join(listeners, ","), strings.Join(advertised, ",")
+	own["listeners"] = strings.Join(listeners, ",")
+	own["advertised.listeners"] = strings.Join(advertised, ",")
 	own["listener.security.protocol.map"] = fmt.Sprintf("CLIENT:%s,INTERNAL:%[1]s,EXTERNAL:%[1]s,CONTROLLER:%[1]s", p.protocol())
 	return own
 }

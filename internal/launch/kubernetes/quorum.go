@@ -101,7 +101,8 @@ func (q quorumClient) describe(ctx context.Context) (*quorumState, error) {
 	defer cancel()
 
 	controllers := q.client.SeedBrokers()
-	states, errs := make([]*quorumState, len(controllers)), make([]error, len(controllers))
+	states := make([]*quorumState, len(controllers))
+	errs := make([]error, len(controllers))
 	var running sync.WaitGroup
 	for i, c := range controllers {
 		running.Go(func() {

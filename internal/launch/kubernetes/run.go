@@ -63,7 +63,7 @@ func Command(host Host) *cobra.Command {
 	add("schema-registry --bootstrap-server brolga:9092", "Start a standalone schema registry",
 		&service{host: host, env: env, log: log, runDir: runDir, user: registryUser})
 	add("http-proxy --bootstrap-server brolga:9092", "Start a standalone HTTP proxy",
-		&service{host: host, env: env, log: log, runDir: runDir, user: noUser})
+		&service{host: host, env: env, log: log, runDir: runDir, user: proxyUser})
 	add("table-writer --bootstrap-server brolga:9092", "Start a standalone table writer",
 		&service{host: host, env: env, log: log, runDir: runDir, user: tableWriterUser})
 	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",

@@ -21,7 +21,7 @@ const (
 	consoleUser      = "brolga-console"
 	registryUser     = "brolga-schema-registry"
 	tableWriterUser  = "brolga-table-writer"
-	noUser           = "" // the HTTP proxy connects only as its callers
+	proxyUser        = "" // the HTTP proxy has no user of its own: it connects as its callers
 	consolePort      = 8080
 	registryPort     = 8081
 	proxyPort        = 8082
@@ -36,7 +36,7 @@ type service struct {
 	env    container.Environ
 	log    *slog.Logger
 	runDir string
-	user   string // one of the users above
+	user   string // one of the users above, which also selects the service
 
 	secrets
 	bootstrap, registryURL string
@@ -47,12 +47,12 @@ func (s *service) declare(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
 	flags.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
-	if s.user == noUser {
+	if s.user == proxyUser {
 		flags.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
 	} else {
 		flags.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
 	}
-	if s.user == noUser || s.user == tableWriterUser {
+	if s.user == proxyUser || s.user == tableWriterUser {
 		flags.StringArrayVar(&s.overrides, "override", nil, "a property of the service, as `key=value`")
 	}
 	if s.user != registryUser {
@@ -81,7 +81,7 @@ func (s *service) run(ctx context.Context) error {
 	switch s.user {
 	case consoleUser:
 		arguments, serve = s.consoleArguments, s.host.Console
-	case noUser:
+	case proxyUser:
 		arguments, serve = s.proxyArguments, s.host.Proxy
 	case tableWriterUser:
 		arguments, serve = s.tableWriterArguments, s.host.TableWriter

@@ -15,7 +15,7 @@ func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
 			"--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
 		},
 		registryUser:    {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
-		noUser:          {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
+		proxyUser:       {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
 		tableWriterUser: {"--listener=https://0.0.0.0:8181", "--override=schema.registry.url=https://r"},
 	} {
 		var got []string

@@ -46,8 +46,8 @@ type broker struct {
 	cmd   *exec.Cmd     // nil while there is no process
 	ready chan struct{} // closed when the process is ready
 	ended chan struct{} // closed when the process has exited
-	// last is the last line that the process wrote to standard error.
-	last string
+	// lastStderr is the last line that the process wrote to standard error.
+	lastStderr string
 }
 
 func (b *broker) view() view.LabBroker {
@@ -64,8 +64,8 @@ func (b *broker) setLocked(s view.LabState) {
 	b.state, b.since = s, b.now()
 }
 
-// begin starts the process without waiting, for a broker that cannot become ready until others run.
-func (b *broker) begin() error {
+// startWithoutWaiting starts the process of a broker that cannot become ready until others run.
+func (b *broker) startWithoutWaiting() error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
 	return b.launch()
@@ -128,7 +128,7 @@ func (b *broker) runLocked() error {
 	b.cmd = cmd
 	b.ready = make(chan struct{})
 	b.ended = make(chan struct{})
-	b.last = ""
+	b.lastStderr = ""
 	b.setLocked(view.LabStarting)
 	go b.runReader(out, cmd)
 	go b.runWaiter(cmd, b.ended, stderr, outWriter, log)
@@ -171,15 +171,15 @@ func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, stderr *lastLine,
 
 	b.mu.Lock()
 	wanted := b.state == view.LabStopping
-	b.cmd, b.last = nil, stderr.String()
+	b.cmd = nil
+	b.lastStderr = stderr.String()
 	b.setLocked(view.LabStopped)
 	b.mu.Unlock()
 	close(ended)
 
-	switch {
-	case wanted || err == nil:
+	if wanted || err == nil {
 		b.notify(b, "stopped")
-	default:
+	} else {
 		b.notify(b, fmt.Sprintf("exited: %v %s", err, b.lastError()))
 	}
 }
@@ -188,10 +188,10 @@ func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, stderr *lastLine,
 func (b *broker) lastError() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.last == "" {
+	if b.lastStderr == "" {
 		return "see " + filepath.Join(b.dir, "server.log")
 	}
-	return b.last
+	return b.lastStderr
 }
 
 // stop sends a terminating signal and waits for the process to exit.
@@ -227,8 +227,8 @@ func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	}
 }
 
-// freeze pauses or resumes the process with a signal. It fails unless the broker is in the state from.
-func (b *broker) freeze(from, to view.LabState, signal syscall.Signal) error {
+// pauseOrResume pauses or resumes the process with a signal. It fails unless the broker is in the state from.
+func (b *broker) pauseOrResume(from, to view.LabState, signal syscall.Signal) error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
 	b.mu.Lock()

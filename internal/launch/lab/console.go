@@ -18,14 +18,20 @@ func serveConsole(lab *Lab) (stop func(), err error) {
 		return nil, nil
 	}
 
-	cluster := console.ClusterOptions{Name: "lab", Source: sampler.SourceBuiltIn,
-		Version:   "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
-		Bootstrap: lab.o.bootstrap(), Properties: lab.o.clientProperties()}
+	cluster := console.ClusterOptions{
+		Name:       "lab",
+		Source:     sampler.SourceBuiltIn,
+		Version:    "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka,
+		Bootstrap:  lab.o.bootstrap(),
+		Properties: lab.o.clientProperties(),
+	}
 	for _, b := range lab.brokers {
 		cluster.LocalBrokers = append(cluster.LocalBrokers, b.id)
 	}
 
-	if cluster.Unrestricted = lab.o.secured == nil; !cluster.Unrestricted {
+	secured := lab.o.secured != nil
+	cluster.Unrestricted = !secured
+	if secured {
 		administrator := cluster
 		// The administrator needs its own map, because the credentials are removed from the other one below.
 		administrator.Properties = lab.o.clientProperties()
@@ -34,16 +40,16 @@ func serveConsole(lab *Lab) (stop func(), err error) {
 
 	const maxRegistryURLs = 3 // the controllers; the lab is unavailable without them
 	cluster.Registry.URLs = lab.o.registry.urls()[:min(len(lab.o.registry.chosen), maxRegistryURLs)]
-	cluster.Registry.UseLogin = lab.o.secured != nil
+	cluster.Registry.UseLogin = secured
 
 	delete(cluster.Properties, "sasl.mechanism") // users may log in with any mechanism
 	console.UseClusterLogin(&cluster)            // do not share the administrator's credentials
-	if lab.o.secured != nil {
+	if secured {
 		cluster.Authorizer, cluster.Mechanisms = provision.Authorizer(), provision.Mechanisms()
 	}
 
 	opts := console.Options{Log: lab.o.Log, Now: time.Now, Lab: lab, HistoryDir: lab.o.Dir, Clusters: []console.ClusterOptions{cluster}}
-	if lab.o.secured != nil {
+	if secured {
 		if opts.TLS, err = web.CertificateFile(lab.o.secured.Certificate(1)); err != nil {
 			return nil, fmt.Errorf("failed to load the certificate: %w", err)
 		}

@@ -22,8 +22,8 @@ type request struct {
 	Name   string       `json:"name,omitempty"` // a part of the demo, instead of Broker
 }
 
-// reply is the response to a request.
-type reply struct {
+// response is the result of a request.
+type response struct {
 	Error   string           `json:"error,omitempty"`
 	Brokers []view.LabBroker `json:"brokers"`
 	Demo    []view.DemoPart  `json:"demo,omitempty"`
@@ -90,7 +90,7 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	}
 
 	var req request
-	resp := reply{Console: c.lab.o.Console}
+	resp := response{Console: c.lab.o.Console}
 	if err := json.Unmarshal(line, &req); err != nil {
 		resp.Error = "Malformed control request"
 	} else if err := c.perform(ctx, req); err != nil {
@@ -119,20 +119,20 @@ func (c *control) close() {
 }
 
 // send sends a request to the running lab in a directory.
-func send(dir string, req request) (reply, error) {
+func send(dir string, req request) (response, error) {
 	conn, err := net.Dial("unix", socketPath(dir))
 	if err != nil {
-		return reply{}, fmt.Errorf("No lab is running in %s; start one with `brolga lab`", dir)
+		return response{}, fmt.Errorf("No lab is running in %s; start one with `brolga lab`", dir)
 	}
 	defer conn.Close()
 
 	if err := json.NewEncoder(conn).Encode(req); err != nil {
-		return reply{}, err
+		return response{}, err
 	}
 
-	var resp reply
+	var resp response
 	if err := json.NewDecoder(conn).Decode(&resp); err != nil {
-		return reply{}, errors.New("The lab closed the connection without responding")
+		return response{}, errors.New("The lab closed the connection without responding")
 	}
 	if resp.Error != "" {
 		return resp, errors.New(resp.Error)

@@ -37,9 +37,15 @@ func Open(opts Options, notify func(broker int32, what string)) (*Lab, error) {
 	lab := &Lab{o: opts, spawner: newSpawner()}
 	for id := int32(1); int(id) <= opts.Brokers; id++ {
 		lab.brokers = append(lab.brokers, &broker{
-			id: id, address: fmt.Sprintf("localhost:%d", opts.Port+int(id)-1), dir: opts.brokerDir(id), program: opts.Program,
-			now: time.Now, spawn: lab.spawner.start, state: view.LabStopped, since: time.Now(),
-			notify: func(b *broker, what string) { notify(b.id, what) },
+			id:      id,
+			address: fmt.Sprintf("localhost:%d", opts.Port+int(id)-1),
+			dir:     opts.brokerDir(id),
+			program: opts.Program,
+			now:     time.Now,
+			spawn:   lab.spawner.start,
+			state:   view.LabStopped,
+			since:   time.Now(),
+			notify:  func(b *broker, what string) { notify(b.id, what) },
 		})
 	}
 
@@ -72,7 +78,8 @@ func (l *Lab) prepare() error {
 		}
 	}
 
-	if err := errors.Join(l.o.registry.choose(l.o.Brokers), l.o.proxy.choose(l.o.Brokers), l.o.catalog.choose(l.o.Brokers)); err != nil {
+	brokers := l.o.Brokers
+	if err := errors.Join(l.o.registry.choose(brokers), l.o.proxy.choose(brokers), l.o.catalog.choose(brokers)); err != nil {
 		return err
 	}
 	if l.o.Console != web.Off {
@@ -134,7 +141,11 @@ func (l *Lab) StartAll(ctx context.Context) error {
 		return err
 	}
 
-	shop, err := demo.Start(ctx, demo.Options{Bootstrap: l.o.bootstrap(), Registry: l.o.registry.urls(), Replicas: min(3, l.o.Brokers)})
+	shop, err := demo.Start(ctx, demo.Options{
+		Bootstrap: l.o.bootstrap(),
+		Registry:  l.o.registry.urls(),
+		Replicas:  min(3, l.o.Brokers),
+	})
 	l.shop.Store(shop)
 	return err
 }
@@ -193,7 +204,7 @@ func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	switch verb {
 	case view.LabStart:
 		if !l.hasQuorumWith(id) {
-			return b.begin()
+			return b.startWithoutWaiting()
 		}
 		return b.start(ctx)
 	case view.LabStop:
@@ -201,9 +212,9 @@ func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	case view.LabKill:
 		return b.stop(ctx, syscall.SIGKILL)
 	case view.LabPause:
-		return b.freeze(view.LabRunning, view.LabPaused, syscall.SIGSTOP)
+		return b.pauseOrResume(view.LabRunning, view.LabPaused, syscall.SIGSTOP)
 	case view.LabResume:
-		return b.freeze(view.LabPaused, view.LabRunning, syscall.SIGCONT)
+		return b.pauseOrResume(view.LabPaused, view.LabRunning, syscall.SIGCONT)
 	}
 	return fmt.Errorf("Unknown broker command: %s", verb)
 }

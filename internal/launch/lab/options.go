@@ -62,12 +62,14 @@ func defaults() Options {
 
 // check validates the options and creates the lab's directory.
 func (o *Options) check() error {
+	// The other brokers' ports follow the first one's, and must be valid too.
+	nodePortsFit := func(first int) bool { return first >= 1 && first+o.Brokers <= 1<<16 }
+	servicePortsFit := func(s servicePorts) bool { return s.first >= 0 && s.wanted(o.Brokers-1) < 1<<16 }
 	switch {
 	case o.Brokers < 1 || o.Brokers > maxBrokers:
 		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
-	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16,
-		o.catalog.first < 0 || o.catalog.wanted(o.Brokers-1) >= 1<<16 ||
-			min(o.registry.first, o.proxy.first) < 0 || max(o.registry.wanted(o.Brokers-1), o.proxy.wanted(o.Brokers-1)) >= 1<<16:
+	case !nodePortsFit(o.Port), !nodePortsFit(o.ControllerPort),
+		!servicePortsFit(o.catalog), !servicePortsFit(o.registry), !servicePortsFit(o.proxy):
 		return errors.New("Ports must be in the range 1 to 65535")
 	case o.Demo && o.Secure:
 		return errors.New("The demo does not support --secure; omit one of the two flags")

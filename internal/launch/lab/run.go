@@ -50,8 +50,8 @@ applications, and of the incidents poison-record and slow-consumer.`,
 	root.Flags().IntVar(&opts.proxy.first, "http-proxy-port", opts.proxy.first, "port of the first broker's HTTP proxy, or 0 for none")
 	root.Flags().IntVar(&opts.catalog.first, "catalog-port", opts.catalog.first, "port of the first broker's table catalog, or 0 for none")
 	root.Flags().StringVar(&opts.Console, "console", opts.Console, "address of the web console, or none")
-	root.Flags().BoolVar(&opts.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
-		"directory")
+	root.Flags().BoolVar(&opts.Secure, "secure", false,
+		"enable TLS, authentication and ACLs; client files are written to the lab's directory")
 	root.Flags().BoolVar(&opts.Demo, "demo", false, "run a small shop with schemas, several applications, a queue and dead letters")
 
 	for _, v := range []struct {
@@ -133,7 +133,11 @@ func printStatus(w io.Writer, brokers []view.LabBroker, demo []view.DemoPart) {
 		fmt.Fprintln(table, "\nDEMO\tSTATE")
 	}
 	for _, p := range demo {
-		fmt.Fprintf(table, "%s\t%s\n", p.Name, map[bool]view.LabState{true: view.LabRunning, false: view.LabStopped}[p.Running])
+		state := view.LabStopped
+		if p.Running {
+			state = view.LabRunning
+		}
+		fmt.Fprintf(table, "%s\t%s\n", p.Name, state)
 	}
 	_ = table.Flush() // the terminal may be closed
 

@@ -57,7 +57,8 @@ func New(size int, failed func()) (*Set, error) {
 	}
 
 	s := &Set{clusterID: bootstrap.NewUUID().String(), failed: failed}
-	for size > 1 && len(s.quorum) < min(size-1+size%2, maxControllers) {
+	largestOdd := size - 1 + size%2
+	for size > 1 && len(s.quorum) < min(largestOdd, maxControllers) {
 		address, err := s.Reserve("127.0.0.1:0")
 		if err != nil {
 			return nil, errors.Join(err, s.Close())
@@ -132,8 +133,8 @@ func (s *Set) isStopped(id int32) bool {
 	return !slices.ContainsFunc(s.members, func(m *member) bool { return m.id == int(id) && m.isStarted() })
 }
 
-// with calls f with the members that have the given IDs, or with all members, while no other node starts or stops.
-func (s *Set) with(ids []int, f func([]*member) error) error {
+// withMembers calls f with the members that have the given IDs, or with all members, while no other node starts or stops.
+func (s *Set) withMembers(ids []int, f func([]*member) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.Closed() {
@@ -145,13 +146,17 @@ func (s *Set) with(ids []int, f func([]*member) error) error {
 		return fmt.Errorf("invalid node %d: the nodes are %d to %d", ids[i], first, last)
 	}
 
-	return f(slices.DeleteFunc(slices.Clone(s.members), func(m *member) bool { return len(ids) > 0 && !slices.Contains(ids, m.id) }))
+	selected := slices.Clone(s.members)
+	if len(ids) > 0 {
+		selected = slices.DeleteFunc(selected, func(m *member) bool { return !slices.Contains(ids, m.id) })
+	}
+	return f(selected)
 }
 
 // Stop gracefully shuts down the nodes with the given IDs, or all nodes, at the same time, and returns the errors of those that had
 // failed. It returns ErrStopped if none of them is running.
 func (s *Set) Stop(ids ...int) error {
-	return s.with(ids, func(members []*member) error {
+	return s.withMembers(ids, func(members []*member) error {
 		if !slices.ContainsFunc(members, (*member).isStarted) {
 			return fmt.Errorf("node %d is %w", members[0].id, ErrStopped)
 		}
@@ -162,12 +167,12 @@ func (s *Set) Stop(ids ...int) error {
 // Start starts those of the nodes with the given IDs, or of all nodes, that are stopped, and waits until the cluster is ready, unless
 // most voters are stopped. If ctx ends or two minutes pass first, it stops them again.
 func (s *Set) Start(ctx context.Context, ids ...int) error {
-	return s.with(ids, func(members []*member) error { return s.start(ctx, members) })
+	return s.withMembers(ids, func(members []*member) error { return s.start(ctx, members) })
 }
 
 // Restart is Stop followed by Start, and also accepts stopped nodes.
 func (s *Set) Restart(ctx context.Context, ids ...int) error {
-	return s.with(ids, func(members []*member) error {
+	return s.withMembers(ids, func(members []*member) error {
 		if err := stop(members); err != nil {
 			return err
 		}

@@ -22,7 +22,8 @@ type Ports struct {
 // Reserve reserves n consecutive free ports and returns the first.
 func (p *Ports) Reserve(n int) (int, error) {
 	for range 1000 {
-		first, reserved := firstPort+rand.IntN(portCount-n), 0
+		first := firstPort + rand.IntN(portCount-n)
+		reserved := 0
 		for reserved < n && p.reserve(first+reserved) {
 			reserved++
 		}

@@ -51,8 +51,10 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 	// The transport calls the registry in this process, so the URL is a placeholder.
 	if schemas != nil {
 		cluster.Registry, err = schemaclient.New(schemaclient.Options{
-			URLs: []string{"http://localhost"}, Transport: schemas.Transport(principal, netip.AddrFrom4([4]byte{127, 0, 0, 1})),
-			Timeout: timeout, Now: time.Now,
+			URLs:      []string{"http://localhost"},
+			Transport: schemas.Transport(principal, netip.AddrFrom4([4]byte{127, 0, 0, 1})),
+			Timeout:   timeout,
+			Now:       time.Now,
 		})
 		if err != nil {
 			return err
