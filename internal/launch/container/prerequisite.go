@@ -60,7 +60,6 @@ func prerequisite(host Host, name string, args []string) int {
 	case command == "kafka-ready":
 		err = kafkaReady(args)
 	}
-
 	if err != nil {
 		fmt.Fprintln(host.Stderr, err)
 		return 1
@@ -262,7 +261,6 @@ func netcat(host Host, args []string) int {
 	} else if err == nil {
 		err = exchange(conn, host.Stdin, host.Stdout)
 	}
-
 	if err != nil {
 		fmt.Fprintln(host.Stderr, err)
 		return 1

@@ -46,16 +46,19 @@ type userACLs struct {
 	byHost bool
 }
 
+// acls returns the summary for the current metadata. It is computed again only when the ACL index has changed.
 func (v *userDialer) acls() userACLs {
 	if v.authorizer == nil || v.authorizer.IsSuper(v.principal) {
 		return userACLs{}
 	}
+
 	image := v.image()
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if image.ACLIndex() == v.index {
 		return v.latest
 	}
+
 	v.index, v.latest = image.ACLIndex(), userACLs{}
 	digest, principals := sha256.New(), v.index.ACLPrincipals(v.principal)
 	for record := range image.ACLs() {
@@ -99,9 +102,11 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 		}
 		return v.route.handshake(ctx, address, nc)
 	}
+
 	if nc, err = connpool.DialFrom(ctx, v.from, network, address); err != nil {
 		return nil, err
 	}
+	// Unless the connection comes from the user's own loopback address, the broker sees this node's address.
 	if local, ok := nc.LocalAddr().(*net.TCPAddr); !ok || !v.from.IsLoopback() || local.AddrPort().Addr().Unmap() != v.from {
 		if err := v.checkHostACLs("dial"); err != nil {
 			nc.Close()
@@ -112,6 +117,7 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 	return v.route.handshake(ctx, address, nc)
 }
 
+// checkHostACLs returns an error for the network operation op if the user's ACLs depend on the client host.
 func (v *userDialer) checkHostACLs(op string) error {
 	if !v.acls().byHost {
 		return nil
@@ -145,6 +151,8 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	for c := range image.Controllers() {
 		endpoints = append(endpoints, c.Endpoints...)
 	}
+
+	// A host is a candidate if it listens on the same port.
 	var hosts []string
 	for _, e := range endpoints {
 		if int(e.Port) == int(to.Port()) {
@@ -156,6 +164,7 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 			hosts = append(hosts, "localhost")
 		}
 	}
+
 	return slices.ContainsFunc(hosts, func(host string) bool {
 		addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the console cannot reach a host that it cannot resolve
 		return slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == to.Addr() || (isLocal(a) && isLocal(to.Addr())) })
@@ -167,6 +176,7 @@ func isLocal(addr netip.Addr) bool {
 	if addr = addr.Unmap(); addr.IsLoopback() || addr.IsUnspecified() {
 		return true
 	}
+
 	own, err := net.InterfaceAddrs()
 	return err != nil || slices.ContainsFunc(own, func(a net.Addr) bool {
 		prefix, ok := a.(*net.IPNet)

@@ -8,8 +8,8 @@
 //
 // # Invariants
 //
-// A process has at most one node at a time. After a signal it syncs its logs for as long as that makes progress. If a
-// disk hangs or a second signal arrives, it exits with code 1. A configuration error is reported on standard
+// Except with --ephemeral, a process has at most one node at a time. After a signal it syncs its logs for as long as that makes
+// progress. If a disk hangs or a second signal arrives, it exits with code 1. A configuration error is reported on standard
 // error without a stack trace, also with exit code 1.
 //
 // # Concurrency

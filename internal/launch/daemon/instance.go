@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/service/registry/validation"
 )
 
-// instance is a running node with its console. A process has one at a time.
+// instance is a running node with its services.
 type instance struct {
 	*node.Node
 	cfg     *config.Static
