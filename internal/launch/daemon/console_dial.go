@@ -59,8 +59,10 @@ func (v *userDialer) acls() userACLs {
 		return v.latest
 	}
 
-	v.index, v.latest = image.ACLIndex(), userACLs{}
-	digest, principals := sha256.New(), v.index.ACLPrincipals(v.principal)
+	v.index = image.ACLIndex()
+	v.latest = userACLs{}
+	digest := sha256.New()
+	principals := v.index.ACLPrincipals(v.principal)
 	for record := range image.ACLs() {
 		acl := record.Entry()
 		applies := principals[acl.Principal]
@@ -107,7 +109,9 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 		return nil, err
 	}
 	// Unless the connection comes from the user's own loopback address, the broker sees this node's address.
-	if local, ok := nc.LocalAddr().(*net.TCPAddr); !ok || !v.from.IsLoopback() || local.AddrPort().Addr().Unmap() != v.from {
+	local, ok := nc.LocalAddr().(*net.TCPAddr)
+	hasUsersAddress := ok && v.from.IsLoopback() && local.AddrPort().Addr().Unmap() == v.from
+	if !hasUsersAddress {
 		if err := v.checkHostACLs("dial"); err != nil {
 			nc.Close()
 			return nil, err
