@@ -133,7 +133,7 @@ func (b *bitnami) addStores() error {
 
 		switch {
 		case configured[file.store]: // the properties take precedence
-		case err != nil && trustStoreOptional:
+		case err != nil && trustStoreOptional: // this is the trust store, because the key store is configured
 		case err != nil:
 			return err
 		default:

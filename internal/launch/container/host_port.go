@@ -78,7 +78,7 @@ func (t *translation) fromHostAndPort(docker containerHost) error {
 	}
 
 	listeners := outer + "://:" + port
-	// For any other name, the listener binds all interfaces.
+	// Unless KAFKA_HOST_NAME is localhost or an IP address, the listener binds all interfaces.
 	if bind := t.env["KAFKA_HOST_NAME"]; bind == "localhost" || net.ParseIP(bind) != nil {
 		listeners = outer + "://" + net.JoinHostPort(bind, port)
 	}

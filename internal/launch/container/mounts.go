@@ -142,7 +142,7 @@ func (c *container) readFiles(paths []string) error {
 		}
 	}
 
-	// Appended lines override the variables, whereas the user's own file only supplements them.
+	// Appended lines override the variables. The user's own file does not, except that Bitnami's discards the KAFKA_CFG_ variables.
 	added, err := config.Parse(strings.NewReader(c.additions))
 	for key, value := range added {
 		c.env[variableOf(key)] = value

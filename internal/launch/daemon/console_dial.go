@@ -121,7 +121,7 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 	return v.route.handshake(ctx, address, nc)
 }
 
-// checkHostACLs returns an error for the network operation op if the user's ACLs depend on the client host.
+// checkHostACLs returns an error for the network operation op if an ACL denies the user's address, or allows only others.
 func (v *userDialer) checkHostACLs(op string) error {
 	if !v.acls().byHost {
 		return nil

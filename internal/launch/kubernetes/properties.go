@@ -43,7 +43,7 @@ func (p *pod) complete(properties map[string]string) error {
 		if err != nil {
 			return err
 		}
-		// The password is read only so that a Secret without it fails now.
+		// The password is not needed here, but a Secret without it should fail now.
 		if _, err := p.password(provision.AdminUser); err != nil {
 			return err
 		}
