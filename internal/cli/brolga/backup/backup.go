@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// backupReadTimeout limits those that check every object of a backup or a topic.
+	// backupReadTimeout limits the operations that check every object of a backup or a topic.
 	backupReadTimeout = time.Hour
 	// coordinatorTimeout is how long a command waits for a storage coordinator that responds.
 	coordinatorTimeout = 2 * time.Minute
@@ -51,12 +51,14 @@ backup is complete.`,
 brolga backup create before-upgrade`,
 		Args: cobra.MaximumNArgs(1),
 	})
+
 	remove := b.clusterCommand(b.delete, native.Spec{
 		Use: "delete NAME", Short: "Delete a backup",
 		Long:    `Deletes a backup. Garbage collection later deletes the objects that no other backup needs.`,
 		Example: "brolga backup delete before-upgrade --dry-run",
 		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Backups}, Effect: native.Destroys,
 	})
+
 	list := b.storeCommand(b.list, native.Spec{
 		Use: "list", Short: "List the backups",
 		Long: `Lists the backups that a running cluster has registered or, with --from or --config, those in a
@@ -66,6 +68,7 @@ store. Times are in UTC.`,
 # Without a running cluster
 brolga backup list --from s3://bucket/prefix`,
 	})
+
 	verify := b.storeCommand(b.verify, native.Spec{
 		Use: "verify [NAME|TIME]", Short: "Check that a backup is intact",
 		Long: `Downloads a backup, by default the newest complete one, and checks every byte. A TIME selects the
@@ -79,6 +82,7 @@ brolga backup verify --all --quick --from s3://bucket/prefix`,
 	})
 	verify.Flags().BoolVar(&b.all, "all", false, "verify all backups; shared objects are downloaded once")
 	verify.Flags().BoolVar(&b.quick, "quick", false, "read only the manifests, and check that the other objects exist")
+
 	duplicate := b.storeCommand(b.copy, native.Spec{
 		Use: "copy [NAME|TIME] --to URL", Short: "Copy backups to another store",
 		Long: `Copies the complete backups that another store lacks, or the selected one. It verifies what it
@@ -92,6 +96,7 @@ can be restored without the original.`,
 	f.StringVar(&b.to.Endpoint, "to-endpoint", "", "`URL` of the destination's server (default: that of the source)")
 	f.StringVar(&b.to.Region, "to-region", "", "`region` of the destination's bucket")
 	f.StringVar(&b.to.ConfigFile, "to-config", "", "properties `file` with the destination's storage.* keys, such as its credentials")
+
 	return native.Family("backup", "Take, verify and copy backups", create, list, remove, verify, duplicate)
 }
 
@@ -101,6 +106,7 @@ func (b *backups) clusterCommand(run func([]string) error, spec native.Spec) *co
 		if b.view != nil {
 			b.brokers = viewBrokers{b.view}
 		}
+
 		b.meter = backupstore.NewMeter(b.env)
 		defer b.meter.Clear()
 		return run(args)
@@ -117,6 +123,7 @@ func (b *backups) storeCommand(run func([]string) error, spec native.Spec) *cobr
 		}
 		return nil
 	}
+
 	b.from.Register(cmd)
 	b.from.RegisterConfig(cmd)
 	return cmd
@@ -131,6 +138,7 @@ type backupBrokers interface {
 	delete(ctx context.Context, broker int32, name string) error
 }
 
+// viewBrokers implements backupBrokers with the Admin API.
 type viewBrokers struct{ view *nodeinfo.ClusterView }
 
 func (v viewBrokers) ids() []int32 {
@@ -169,11 +177,13 @@ func (b *backups) clusterStatus() (status *adminapi.BackupStatus, broker int32, 
 			break
 		}
 	}
+
 	if err == nil && status.Coordinator >= 0 && status.Coordinator != broker {
 		if own, err := b.brokers.status(b.ctx, status.Coordinator); err == nil {
 			status, broker = own, status.Coordinator
 		}
 	}
+
 	if err == nil {
 		b.responsive = []int32{broker}
 	}
@@ -186,11 +196,12 @@ var errPending = errors.New("pending")
 // withCoordinator calls step with the coordinator's status until it succeeds or is rejected. It retries other errors, and follows a
 // change of the coordinator, for up to coordinatorTimeout after the last errPending.
 func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error {
+	// contact is when the step last made progress. Until backups have been available once, a reason why they are not is final.
 	contact, available := b.env.Now(), false
 	for delay := minBackupPoll; ; delay = min(delay*3/2, maxBackupPoll) {
 		status, broker, err := b.clusterStatus()
 		switch {
-		case err != nil:
+		case err != nil: // handled below, like an error of step
 		case status.Unavailable != "" && !available:
 			return errors.New(status.Unavailable)
 		case status.Unavailable != "":
@@ -200,6 +211,7 @@ func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error
 		default:
 			available, err = true, step(status)
 		}
+
 		switch {
 		case err == nil || isRejection(err):
 			return err
@@ -210,6 +222,7 @@ func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error
 		default:
 			b.meter.Show("Waiting for the storage coordinator")
 		}
+
 		if err := sched.Sleep(b.ctx, delay); err != nil {
 			return err
 		}
@@ -233,6 +246,7 @@ func callCoordinator[T any](b *backups, progress, operation string, arguments an
 
 var errEmptyName = errors.New("The name of the backup is empty. Run brolga backup list to see the names.")
 
+// findBackup returns the registered backup with a name, or nil.
 func findBackup(status *adminapi.BackupStatus, name string) *adminapi.Backup {
 	if i := slices.IndexFunc(status.Backups, func(b adminapi.Backup) bool { return b.Name == name }); i >= 0 {
 		return &status.Backups[i]
@@ -256,17 +270,20 @@ func (b *backups) awaitBackup(name string) (job *adminapi.BackupJob, err error) 
 				return errPending
 			}
 		}
+
 		found := findBackup(status, name)
 		if found != nil && wasUnused {
 			// The backup may not be published yet. A new coordinator catches up on that before it runs a job.
 			registered, name = found, ""
 		}
 		wasUnused = wasUnused || found == nil
+
 		if job, err = b.brokers.create(b.ctx, status.Coordinator, name); found == nil && errors.Is(err, wire.DuplicateResource) {
 			return errors.New(err.Error()) // it was registered after the status was read, so look again
 		}
 		return cmp.Or(err, errPending)
 	})
+
 	if err == nil && registered != nil && job.Error == "" {
 		job.Backup = registered
 	}
@@ -292,11 +309,13 @@ func (b *backups) create(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	if b.cli.JSON {
 		if err := b.cli.Result(job); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case job.Backup == nil:
 		return fmt.Errorf("The backup failed: %s.", job.Error)
@@ -307,6 +326,7 @@ func (b *backups) create(args []string) error {
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),
 			wording.Count(job.Partitions, "partition"), wording.FormatBytes(job.UploadedBytes), b.env.Now().Sub(began).Round(10*time.Millisecond))
 	}
+
 	if job.Warning != "" {
 		b.env.Errln("Warning: " + job.Warning)
 	}
@@ -327,6 +347,7 @@ func (b *backups) delete(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	// The coordinator also deletes a backup that is published but not registered.
 	found := findBackup(status, name)
 	if found != nil {
@@ -341,6 +362,7 @@ func (b *backups) delete(args []string) error {
 	if proceed, err := b.cli.Confirm("Delete the backup?"); !proceed {
 		return err
 	}
+
 	uncertain := false
 	err = b.withCoordinator(func(status *adminapi.BackupStatus) error {
 		err := b.brokers.delete(b.ctx, status.Coordinator, name)
@@ -351,6 +373,7 @@ func (b *backups) delete(args []string) error {
 		return err
 	})
 	b.meter.Clear()
+
 	if err == nil {
 		b.cli.Set("changed", true)
 		b.env.Outf("Deleted backup %s.\n", name)

@@ -29,6 +29,7 @@ func (b *backups) openStore() (*backupstore.Store, []catalog.Entry, error) {
 		case status.StorageID == "":
 			return nil, nil, errors.New("The cluster has no backups. Take one with brolga backup create.")
 		}
+
 		b.from.URL, b.from.StorageID = status.URL, cmp.Or(b.from.StorageID, status.StorageID)
 		// Without the permission to describe configs, the options and the environment must name the endpoint.
 		// An Azure endpoint is never taken from the broker, because it would receive this user's token.
@@ -42,11 +43,13 @@ func (b *backups) openStore() (*backupstore.Store, []catalog.Entry, error) {
 			delete(defaults, "storage.s3.endpoint") // this host may reach the store at another address than the brokers
 		}
 	}
+
 	store, err := b.from.Open(defaults)
 	if err != nil {
 		return nil, nil, err
 	}
 	store.Env = b.env
+
 	entries, err := store.Backups(b.ctx)
 	if err != nil {
 		store.Close()
@@ -68,11 +71,13 @@ type listedBackup struct {
 	Error string `json:"error,omitempty"`
 }
 
+// cells returns the name, time and state of a backup, separated by tabs.
 func (l listedBackup) cells() string {
 	when, state := "unknown", "incomplete"
 	if l.TimeMs > 0 {
 		when = backupTime(l.TimeMs)
 	}
+
 	switch {
 	case l.Damaged:
 		state = "damaged"
@@ -90,10 +95,12 @@ func (b *backups) list([]string) error {
 	if b.from.Given() {
 		return b.listStore()
 	}
+
 	status, _, err := b.clusterStatus()
 	if err != nil {
 		return err
 	}
+
 	listed, rows := []listedBackup{}, []string{"NAME\tTIME\tSTATE"}
 	for _, backup := range status.Backups {
 		l := listedBackup{Backup: backup, StorageID: status.StorageID}
@@ -102,6 +109,7 @@ func (b *backups) list([]string) error {
 	if b.cli.JSON {
 		return b.cli.Result(listed)
 	}
+
 	b.env.Outf("Store: %s\n", cmp.Or(status.URL, "not set"))
 	if status.StorageID != "" {
 		b.env.Outf("Storage ID: %s\n", status.StorageID)
@@ -111,11 +119,13 @@ func (b *backups) list([]string) error {
 	} else {
 		b.env.Outf("Schedule: none; set backup.interval.ms\n\n")
 	}
+
 	if len(listed) > 0 {
 		native.PrintRows(b.env, rows)
 	} else if status.Unavailable == "" {
 		b.env.Outln("The cluster has no backups. Take one with brolga backup create.")
 	}
+
 	for _, job := range status.Jobs {
 		if !job.Done {
 			b.env.Outln(describeJob(&job))
@@ -127,12 +137,14 @@ func (b *backups) list([]string) error {
 	return nil
 }
 
+// listStore lists the backups in the store that the options name. It fails, after printing them, if any is unreadable.
 func (b *backups) listStore() error {
 	store, entries, err := b.openStore()
 	if err != nil {
 		return err
 	}
 	defer store.Close()
+
 	// Only the cluster knows what its checks have found to be missing.
 	status := new(adminapi.BackupStatus)
 	if b.brokers != nil {
@@ -140,6 +152,7 @@ func (b *backups) listStore() error {
 			return err
 		}
 	}
+
 	listed, problems := []listedBackup{}, []string(nil)
 	for _, e := range entries {
 		l := listedBackup{StorageID: e.StorageID.String(), ClusterID: e.ClusterID, Export: e.Export, Topics: e.Topics,
@@ -152,6 +165,7 @@ func (b *backups) listStore() error {
 		}
 		listed = append(listed, l)
 	}
+
 	switch {
 	case b.cli.JSON:
 		if err := b.cli.Result(listed); err != nil {
@@ -163,6 +177,7 @@ func (b *backups) listStore() error {
 		b.env.Outf("Store: %s\n", store.URL)
 		b.printStored(listed)
 	}
+
 	if len(problems) > 0 {
 		return errors.New(strings.Join(problems, "\n"))
 	}
@@ -218,16 +233,19 @@ func (b *backups) copy(args []string) error {
 	if !b.to.Given() {
 		return native.Usagef("--to is required, for example --to s3://bucket/prefix")
 	}
+
 	store, entries, err := b.openStore()
 	if err != nil {
 		return err
 	}
 	defer store.Close()
+
 	to, err := b.to.OpenDestination(store)
 	if err != nil {
 		return err
 	}
 	defer to.Close()
+
 	// An object with an unknown name may be a complete backup.
 	selected := slices.DeleteFunc(slices.Clone(entries), func(e catalog.Entry) bool { return !e.Complete && !e.ID.IsZero() })
 	summary := "."
@@ -244,6 +262,7 @@ func (b *backups) copy(args []string) error {
 		}
 		summary = fmt.Sprintf(", which already had %d.", complete-len(selected))
 	}
+
 	var label string
 	var copied []string
 	b.meter.ExpectBytes()
@@ -256,6 +275,7 @@ func (b *backups) copy(args []string) error {
 		}
 		return fmt.Sprintf("copied (%s in %s)", wording.FormatBytes(p.DownloadedBytes), wording.Count(p.DownloadedObjects, "new segment")), err
 	})
+
 	switch {
 	case b.ctx.Err() != nil:
 		b.env.Errln("The copy was interrupted. Run the command again to continue it.")
@@ -263,6 +283,7 @@ func (b *backups) copy(args []string) error {
 	case err != nil:
 		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
 	}
+
 	b.env.Outf("Copied %s to %s%s\n", wording.Count(len(copied), "backup"), to.URL, summary)
 	if len(args) > 0 && len(copied) > 0 {
 		b.env.Outln("Objects that the destination already had were not checked or replaced. Run brolga backup verify to check them.")

@@ -48,6 +48,7 @@ func (b *backups) verify(args []string) error {
 	if b.all && len(args) > 0 {
 		return native.Usagef("--all cannot be combined with a name or a time.")
 	}
+
 	// The registrations are read first, so that the listing has every backup that was published by then.
 	status := new(adminapi.BackupStatus)
 	if b.brokers != nil {
@@ -56,11 +57,13 @@ func (b *backups) verify(args []string) error {
 			return err
 		}
 	}
+
 	store, entries, err := b.openStore()
 	if err != nil {
 		return err
 	}
 	defer store.Close()
+
 	entries = withUnlisted(entries, status, store)
 	if !b.all || len(entries) == 0 {
 		e, err := store.SelectAmong(b.ctx, ownHistory(entries, status, firstArg(args)), firstArg(args))
@@ -69,6 +72,7 @@ func (b *backups) verify(args []string) error {
 		}
 		entries = []catalog.Entry{e}
 	}
+
 	var label string
 	verified := []verifiedBackup{}
 	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
@@ -78,6 +82,7 @@ func (b *backups) verify(args []string) error {
 		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
 			verified = append(verified, newVerifiedBackup(e, p, err))
 		}
+
 		text := "intact"
 		if b.quick {
 			text = "all objects exist"
@@ -90,15 +95,18 @@ func (b *backups) verify(args []string) error {
 		}
 		return fmt.Sprintf("%s (%s in %s)", text, wording.FormatBytes(p.Bytes), wording.Count(p.Objects, "segment")), err
 	})
+
 	if err := b.updateFlags(status, verified, v.Corrupt()); err != nil {
 		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
 	}
+
 	if b.cli.JSON {
 		ok := err == nil && failed == 0
 		if err := b.cli.Result(map[string]any{"ok": ok, "quick": b.quick, "backups": verified}); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case err != nil:
 		return fmt.Errorf("Failed to verify %w.", err)
@@ -113,11 +121,13 @@ func (b *backups) verify(args []string) error {
 
 // withUnlisted adds the registered backups that the cluster's store does not list, so that an older one is not verified in their place.
 func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store *backupstore.Store) []catalog.Entry {
-	storageID, _ := wire.ParseUUID(status.StorageID)
+	storageID, _ := wire.ParseUUID(status.StorageID) // an empty ID leaves the zero value
 	if strings.TrimRight(status.URL, "/") != strings.TrimRight(store.URL, "/") || cmp.Or(store.StorageID, storageID) != storageID {
 		return entries
 	}
+
 	saving := slices.ContainsFunc(status.Jobs, func(j adminapi.BackupJob) bool { return j.Phase == "saving" })
+	// The registrations are visited backward, so that a missing backup can be inserted before its successor, whose index is next.
 	next := len(entries)
 	for n, r := range slices.Backward(status.Backups) {
 		id, _ := wire.ParseUUID(r.ID)
@@ -125,6 +135,7 @@ func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store 
 		if i < 0 && saving && n == len(status.Backups)-1 {
 			continue // it is about to be published
 		}
+
 		if i < 0 {
 			i = next
 			entries = slices.Insert(entries, i, catalog.Entry{
@@ -132,6 +143,7 @@ func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store 
 				Err: fmt.Errorf("%w: its descriptor is missing from %s", catalog.ErrDamaged, catalog.BackupsPrefix(storageID)),
 			})
 		}
+
 		e := &entries[i]
 		if e.Err == nil && e.ListedName() != r.Name {
 			e.Err = fmt.Errorf("%w: %s has the name %s", catalog.ErrDamaged, e.Object.Name, e.ListedName())
@@ -162,13 +174,14 @@ func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verified
 	for i := range verified {
 		v := &verified[i]
 		switch at := slices.IndexFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == v.ID }); {
-		case at < 0:
+		case at < 0: // the cluster has not registered this backup
 		case v.OK && !status.Backups[at].Damaged:
 			v.Flagged = new(false)
 		default:
 			ids, byID[v.ID] = append(ids, v.ID), v
 		}
 	}
+
 	corrupt = slices.DeleteFunc(corrupt, func(name string) bool { return !strings.HasPrefix(name, status.StorageID+"/") })
 	for ids := range slices.Chunk(ids, adminapi.MaxChecked) {
 		checked, err := b.checkInCluster(ids, corrupt)
@@ -203,6 +216,7 @@ func (b *backups) checkInCluster(ids, suspects []string) ([]adminapi.CheckedBack
 	}
 }
 
+// describeCheck compares the result of this host's verification with what the cluster has found in its own store.
 func describeCheck(v *verifiedBackup, c adminapi.CheckedBackup) string {
 	switch {
 	case c.Problem != "" && v.OK:

@@ -43,6 +43,7 @@ func RestoreCommand(env *process.Env) *cobra.Command {
 retention is still suspended. The exit code is 1 if there is a problem.`,
 		Example: "brolga restore status",
 	})
+
 	finish := s.command(s.restoreFinish, native.Spec{
 		Use: "finish", Short: "Resume retention after a restore",
 		Long: `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
@@ -51,6 +52,7 @@ lists the topics that will lose records before it asks for confirmation.`,
 		Example: "brolga restore finish --dry-run",
 		Effect:  native.Destroys,
 	})
+
 	return native.Family("restore", "Restore a cluster or a topic from a backup",
 		restoreClusterCommand(env), (&backups{storage: s}).restoreTopicCommand(), status, finish)
 }
@@ -63,11 +65,13 @@ func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[
 			problems = append(problems, fmt.Sprintf("Broker %d did not report: %v", r.id, r.err))
 			continue
 		}
+
 		v := r.value
 		byBroker[r.id] = v
 		if v.Error != "" {
 			problems = append(problems, fmt.Sprintf("Broker %d: %s", r.id, v.Error))
 		}
+
 		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, v.SourceURL), max(total.BackupTimeMs, v.BackupTimeMs)
 		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, v.SuspendedTopics), max(total.Partitions, v.Partitions)
 		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+v.DownloadBytes, max(total.CopyBytes, v.CopyBytes)
@@ -97,9 +101,11 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 		s.env.Outln("No restore is in progress.")
 		return
 	}
+
 	if r.SourceURL != "" {
 		s.env.Outf("Source: %s, backup of %s; the cluster still depends on it\n", r.SourceURL, backupTime(r.BackupTimeMs))
 	}
+
 	switch {
 	case r.Lazy:
 		s.env.Outln("Download: none; this lazy cluster reads from the backup, and works only as long as that exists")
@@ -108,6 +114,7 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 	default:
 		s.env.Outln("Download: complete")
 	}
+
 	if r.CopyBytes > 0 {
 		s.env.Outf("Copy to this cluster's store: %s left\n", wording.FormatBytes(r.CopyBytes))
 	}
@@ -119,16 +126,19 @@ func (s *storage) printRestore(r adminapi.RestoreStatus) {
 	}
 }
 
+// restoreFinish shows what retention would delete, and resumes it once that is confirmed.
 func (s *storage) restoreFinish([]string) error {
 	total, byBroker, problems := s.restoreProgress()
 	if len(byBroker) == 0 {
 		return errors.New(strings.Join(problems, "\n"))
 	}
+
 	s.cli.Set("topics", total.SuspendedTopics)
 	if total.SuspendedTopics == 0 {
 		s.env.Outln("No topic's retention is suspended.")
 		return nil
 	}
+
 	s.env.Outf("This resumes retention and offset expiry for %s. Records and committed offsets that are older than\n"+
 		"their retention time will be deleted permanently.\n", wording.Count(total.SuspendedTopics, "restored topic"))
 	var reports []*adminapi.RestoreExpiry
@@ -141,6 +151,7 @@ func (s *storage) restoreFinish([]string) error {
 	}
 	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
 	s.cli.Set("expiry", reports)
+
 	brokers := slices.Concat(s.view.Cluster.IDs(), s.view.Fenced) // a broker that has never started appears only as a replica
 	topics, err := kadm.NewClient(s.view.Client.Client.Client).ListTopicsWithInternal(s.ctx)
 	topics.EachPartition(func(p kadm.PartitionDetail) { brokers = append(brokers, p.Replicas...) })
@@ -151,6 +162,7 @@ func (s *storage) restoreFinish([]string) error {
 		s.env.Outln("Warning: Wait for all brokers if you can. Without them, any retention settings that a cluster restore has turned into\n" +
 			"topic configs are kept, and ignore later changes of the defaults.")
 	}
+
 	if s.cli.DryRun {
 		s.env.Outln(dryRunResult)
 		return nil
@@ -158,6 +170,8 @@ func (s *storage) restoreFinish([]string) error {
 	if proceed, err := s.cli.Confirm("Finish the restore?"); !proceed {
 		return err
 	}
+
+	// The operation is sent to one of the brokers that have just responded.
 	broker := int32(-1)
 	for id := range byBroker {
 		broker = max(broker, id)
@@ -166,6 +180,7 @@ func (s *storage) restoreFinish([]string) error {
 	if err != nil {
 		return fmt.Errorf("Failed to finish the restore; it is safe to run the command again: %w", err)
 	}
+
 	s.cli.Set("changed", true)
 	s.env.Outf("Retention has resumed for %s.\n", wording.Count(result.Topics, "topic"))
 	return nil

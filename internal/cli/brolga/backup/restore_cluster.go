@@ -59,6 +59,7 @@ brolga restore cluster server.properties --from s3://bucket/prefix --at before-u
 		},
 	})
 	cmd.PreRunE = checkAt
+
 	f := cmd.Flags()
 	r.from.Register(cmd)
 	f.StringVar(&r.at, "at", "", "a backup's `name`, or a time that selects the last complete backup up to then (default: the newest)")
@@ -84,6 +85,7 @@ func (r *clusterRestore) run() error {
 	case r.from.URL == "":
 		return native.Usagef("--from is required, for example --from s3://bucket/prefix")
 	}
+
 	req := clusterrestore.Request{
 		Config: local.Static, FS: vfs.OS, Brokers: r.brokers, Lazy: r.lazy, NoSecurity: r.noSecurity, AllowDamaged: r.allowDamaged,
 		NewUUID: func() (id wire.UUID) {
@@ -91,7 +93,9 @@ func (r *clusterRestore) run() error {
 			return id
 		},
 	}
+
 	r.topics = slices.DeleteFunc(config.SplitPatterns(r.topics...), func(expr string) bool { return expr == "" })
+	// Each expression is also compiled alone, because an invalid one, such as "a)|(b", can be valid as part of the alternation.
 	for i, expr := range r.topics {
 		if _, err := regexp.Compile(expr); err != nil {
 			return native.Usagef("Invalid --topics: %w", err)
@@ -100,19 +104,23 @@ func (r *clusterRestore) run() error {
 			return native.Usagef("Invalid --topics: %w", err)
 		}
 	}
+
 	if err := clusterrestore.CheckEmpty(req.FS, req.Config); err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", err)
 	}
+
 	store, err := r.from.Open(local.Set())
 	if err != nil {
 		return err
 	}
 	store.Env = r.env
 	defer store.Close()
+
 	ctx, meter := objstore.WithRetries(r.env.UntilStopped()), backupstore.NewMeter(r.env)
 	if req.Entry, req.Backup, err = store.Select(ctx, r.at); err != nil {
 		return err
 	}
+
 	req.Store, req.SourceURL = store.Store, store.URL
 	req.Verify.Progress = func(p catalog.Progress) { meter.ShowBytes("Checking the backup", p) }
 	req.Approve = func(result clusterrestore.Result) error {
@@ -121,6 +129,7 @@ func (r *clusterRestore) run() error {
 	}
 	result, err := clusterrestore.Prepare(ctx, req)
 	meter.Clear()
+
 	if errors.Is(err, errDryRun) {
 		r.env.Outln("\n" + dryRunResult)
 		return nil
@@ -128,12 +137,14 @@ func (r *clusterRestore) run() error {
 	if err != nil {
 		return fmt.Errorf("Nothing was restored: %w.", backupstore.Advise(err))
 	}
+
 	r.cli.Set("changed", true)
 	r.env.Outf("\nNode %d is ready to start from backup %s.\n", req.Config.NodeID(), req.Entry.ListedName())
 	r.printNextSteps(local.Static, req.Entry, result.Brokers)
 	return nil
 }
 
+// errDryRun is how approve stops clusterrestore.Prepare in a dry run.
 var errDryRun = errors.New("this is a dry run")
 
 // approve prints the plan, and returns nil if it should be carried out.
@@ -144,6 +155,7 @@ func (r *clusterRestore) approve(req clusterrestore.Request, result clusterresto
 	})
 	var room adminapi.RestoreSpace
 	room.Bytes, room.Known = disks.InitialRoom(req.Config.LogDirs()...)
+
 	needed := result.Summary.Downloads[req.Config.NodeID()]
 	r.printSummary(req, result, adminapi.DescribeDisk(needed, room))
 	switch {
@@ -156,6 +168,7 @@ func (r *clusterRestore) approve(req clusterrestore.Request, result clusterresto
 	return nil
 }
 
+// printSummary prints the plan and its warnings, and adds them to the JSON result.
 func (r *clusterRestore) printSummary(req clusterrestore.Request, result clusterrestore.Result, disk string) {
 	s, e := result.Summary, req.Entry
 	r.env.Outf("Backup:   %s\n", e.ListedName())
@@ -169,6 +182,7 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	if len(s.Retention) > 0 {
 		r.env.Outf("Topics keep the settings that they inherited in the source: %s.\n", config.JoinSettings(s.Retention))
 	}
+
 	var warnings []string
 	if req.Backup.Defaults == nil {
 		warnings = append(warnings, "The backup does not record the defaults for retention.ms, retention.bytes and cleanup.policy in the "+
@@ -192,6 +206,7 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 		}
 	}
 	warnings = append(warnings, s.Warnings...)
+
 	r.cli.Set("plan", map[string]any{
 		"backup": e.ListedName(), "timeMs": e.TimeMs, "complete": e.Complete, "node": req.Config.NodeID(), "brokers": result.Brokers,
 		"topics": s.Topics, "partitions": s.Partitions, "bytes": s.Bytes, "acls": s.ACLs, "users": s.Users, "quotas": s.Quotas,
@@ -216,6 +231,7 @@ func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry, bro
 	} else if !cfg.IsStandalone() && len(cfg.Voters()) == 0 {
 		steps = append(steps, "Format the nodes with kafka-storage format and a new cluster ID, as for any dynamic quorum.")
 	}
+
 	steps = append(steps, start, "Restart all clients.")
 	if r.lazy {
 		steps = append(steps, "Keep the backup: the cluster reads from it, and does not prevent it from expiring.")
@@ -223,6 +239,7 @@ func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry, bro
 		steps = append(steps, "Follow the download with brolga restore status -b NEW-BROKER:PORT",
 			"Check the applications, then resume retention with brolga restore finish -b NEW-BROKER:PORT")
 	}
+
 	r.cli.Set("nextSteps", steps)
 	r.env.Outln("\nNext steps:")
 	for i, step := range steps {

@@ -30,6 +30,7 @@ interrupted, run it again.`,
 brolga restore topic orders --deleted --with-offsets`,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics}, Effect: native.Changes,
 	})
+
 	cmd.Flags().StringVar(&q.At, "at", "", "use the backup with this name, or the last complete one up to this time (`TIME|NAME`)")
 	cmd.Flags().BoolVar(&q.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
 	cmd.Flags().StringVar(&q.As, "as", "", "`name` of the new topic (default: TOPIC)")
@@ -47,6 +48,7 @@ func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, erro
 	if err != nil {
 		return nil, err
 	}
+
 	for _, fact := range plan.Facts() {
 		b.env.Outf("%-10s %s\n", fact[0]+":", fact[1])
 	}
@@ -55,6 +57,7 @@ func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, erro
 	}
 	b.env.Outln("")
 	_ = b.env.Flush() // like the rest of the output, the plan is dropped if stdout is closed
+
 	if plan.Blocked != "" {
 		return nil, errors.New(plan.Blocked)
 	}
@@ -66,11 +69,13 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 	if err != nil {
 		return err
 	}
+
 	b.cli.Set("plan", plan)
 	if b.cli.DryRun {
 		b.env.Outln(dryRunResult)
 		return nil
 	}
+
 	q.At, q.Deleted = plan.Source.Backup.Name, false // a newer backup must not replace the one in the plan
 	r, err := callCoordinator[adminapi.RestoredTopic](b, "Checking and restoring "+q.Topic, adminapi.RestoreTopicOperation, q)
 	if err != nil {
@@ -79,8 +84,10 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 		}
 		return err
 	}
+
 	b.cli.Set("changed", true)
 	b.cli.Set("restored", r)
+
 	name := q.Topic
 	if r.Topic != q.Topic {
 		name += " as " + r.Topic
@@ -94,6 +101,7 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 	case q.WithOffsets:
 		b.env.Outln("No group's offsets were restored.")
 	}
+
 	for _, warning := range r.Warnings {
 		if !slices.Contains(plan.Warnings, warning) {
 			b.env.Outln("Warning: " + warning)

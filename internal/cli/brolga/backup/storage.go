@@ -49,6 +49,7 @@ func StorageCommand(env *process.Env) *cobra.Command {
 of them share the cluster's store. The exit code is 0 only if all brokers succeed.`,
 		Example: "brolga storage check",
 	})
+
 	status := s.command(s.status, native.Spec{
 		Use: "status", Short: "Show local and remote sizes, upload lag and problems",
 		Long: `Shows the size and upload lag of each tiered topic, and any problems.
@@ -57,6 +58,7 @@ The exit code is 1 if there is a problem.`,
 brolga storage status --topic orders`,
 	})
 	status.Flags().StringVar(&s.topic, "topic", "", "list the replicas of this `topic`")
+
 	claim := s.command(s.claim, native.Spec{
 		Use: "claim", Short: "Resume garbage collection after an ownership conflict",
 		Long: `Declares this cluster the only user of its directory in the store, so that garbage collection
@@ -64,6 +66,7 @@ resumes. Objects that only a copy of this cluster refers to will be deleted.`,
 		Example: "brolga storage claim --dry-run",
 		Effect:  native.Destroys,
 	})
+
 	adopt := s.command(s.adopt, native.Spec{
 		Use: "adopt", Short: "Use a store that lacks the cluster's identity",
 		Long: `Makes the store that the brokers see the cluster's store, although it lacks the cluster's identity.
@@ -72,6 +75,7 @@ Use it after the store was lost or was restored from an older copy.`,
 		Effect:  native.Destroys,
 	})
 	adopt.Flags().BoolVar(&s.allowMissing, "allow-missing", false, "adopt the store even if it lacks the cluster's newest objects")
+
 	repair := s.command(s.reportingRepairs(s.repair), native.Spec{
 		Use: "repair [TOPIC-N...]", Short: "Find missing and corrupt objects, and repair what has a copy",
 		Long: `Reads the remote records of the given partitions, or of all tiered ones, and shows a plan for any
@@ -82,6 +86,7 @@ brolga storage repair orders-0`,
 		Args: cobra.ArbitraryArgs, Complete: []native.Names{native.Partitions}, Effect: native.Destroys,
 	})
 	repair.Flags().StringVar(&s.topic, "topic", "", "examine all partitions of this `topic`")
+
 	acceptLoss := s.command(s.reportingRepairs(s.acceptLoss), native.Spec{
 		Use: "accept-loss TOPIC-N", Short: "Abandon remote records that can no longer be read",
 		Long: `Repairs a partition, and permanently abandons the remote records of which there is no copy.
@@ -91,6 +96,7 @@ also after --dry-run.`,
 		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Partitions}, Effect: native.Destroys,
 	})
 	acceptLoss.Flags().BoolVar(&s.ignoreOffline, "ignore-offline-replicas", false, "proceed although an offline replica may have the records")
+
 	for _, cmd := range []*cobra.Command{repair, acceptLoss} {
 		cmd.Flags().BoolVar(&s.quick, "quick", false, "read only the indexes of the objects, and the records on which a consumer has failed")
 	}
@@ -110,6 +116,7 @@ func (s *storage) command(run func(args []string) error, spec native.Spec) *cobr
 				return err
 			}
 		}
+
 		s.ctx = objstore.WithRetries(c.Context())
 		err = run(args)
 		return cmp.Or(s.env.Stopped(), err)
@@ -150,6 +157,7 @@ func callBrokers[T any](s *storage, timeout time.Duration, operation string, arg
 		})
 	}
 	calls.Wait()
+
 	for _, id := range s.view.Fenced {
 		results = append(results, brokerResult[T]{id: id, err: errors.New("the broker is down or fenced")})
 	}
@@ -186,14 +194,18 @@ func (s *storage) checkBrokers() []brokerResult[adminapi.StorageCheck] {
 	if len(working) < 2 {
 		return results
 	}
+
+	// Each check replaces the broker's entry in results.
 	check := func(r *brokerResult[adminapi.StorageCheck], q adminapi.StorageCheckQuery) {
 		r.value, r.err = callBroker[adminapi.StorageCheck](s.ctx, s.view, r.id, storageTimeout, adminapi.StorageCheckOperation, q)
 	}
+
 	first := working[0]
 	check(first, adminapi.StorageCheckQuery{Leave: true})
 	if first.err != nil || first.value.Error != "" {
 		return results
 	}
+
 	var calls sync.WaitGroup
 	for _, r := range working[1:] {
 		calls.Go(func() { check(r, adminapi.StorageCheckQuery{Find: first.value.Probe}) })
@@ -204,6 +216,7 @@ func (s *storage) checkBrokers() []brokerResult[adminapi.StorageCheck] {
 }
 
 func (s *storage) check([]string) error {
+
 	results := s.checkBrokers()
 	failed, urls := 0, map[string]bool{}
 	checked := []checkedBroker{}
@@ -224,6 +237,7 @@ func (s *storage) check([]string) error {
 		}
 		checked = append(checked, c)
 	}
+
 	var err error
 	switch {
 	case failed > 0:
@@ -231,6 +245,7 @@ func (s *storage) check([]string) error {
 	case len(urls) > 1:
 		err = errors.New("The brokers have different values of storage.url. All brokers must use the same store.")
 	}
+
 	if s.cli.JSON {
 		return cmp.Or(err, s.cli.Result(map[string]any{"ok": err == nil, "brokers": checked}))
 	}
@@ -240,6 +255,7 @@ func (s *storage) check([]string) error {
 	return err
 }
 
+// statuses returns each broker's status. It waits for up to half the timeout while a broker is still testing its store.
 func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
 	testing := func(r brokerResult[adminapi.StorageStatus]) bool { return r.value != nil && r.value.Testing }
 	for began := time.Now(); ; {
@@ -264,15 +280,17 @@ func (s *storage) status([]string) error {
 		}
 		statuses, stores, byBroker[r.id] = append(statuses, r.value), append(stores, r.value.Observe(r.id, now)), r.value
 	}
+
 	for _, f := range health.Evaluate(health.Observations{Now: now, ObjectStores: health.Current(stores, now)}).Findings {
 		problems = append(problems, f.Title()+". "+f.Cause+" "+f.Remedy)
 	}
+
 	switch i := slices.IndexFunc(statuses, (*adminapi.StorageStatus).InUse); {
 	case s.cli.JSON:
 		if err := s.cli.Result(byBroker); err != nil {
 			return err
 		}
-	case len(statuses) == 0:
+	case len(statuses) == 0: // no broker has reported, as the problems say
 	case i < 0:
 		s.env.Outln("Tiered storage is not configured. To enable it, set storage.url on every broker.")
 	case s.topic != "":
@@ -280,12 +298,14 @@ func (s *storage) status([]string) error {
 	default:
 		s.printTopics(statuses[i], statuses, len(problems) == 0)
 	}
+
 	if len(problems) > 0 {
 		return errors.New(strings.Join(problems, "\n"))
 	}
 	return nil
 }
 
+// sizeCells returns the local size, the remote size and the upload lag, separated by tabs.
 func sizeCells(t adminapi.TieredSizes) string {
 	lag := "none"
 	if t.LagBytes > 0 {
@@ -304,6 +324,7 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 			s.env.Outf("Last garbage collection: %s ago\n", wording.FormatDuration(s.env.Now().Sub(time.UnixMilli(c.CompletedMs))))
 		}
 	}
+
 	topics := adminapi.SumTopics(statuses)
 	s.env.Outln("")
 	if len(topics) == 0 {
@@ -312,6 +333,7 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 		}
 		return
 	}
+
 	rows := []string{"TOPIC\tPARTITIONS\tLOCAL\tREMOTE\tUPLOAD LAG"}
 	for _, t := range topics {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", t.Topic, t.Partitions, sizeCells(t.TieredSizes)))
@@ -319,6 +341,7 @@ func (s *storage) printTopics(first *adminapi.StorageStatus, statuses []*adminap
 	native.PrintRows(s.env, rows)
 }
 
+// printReplicas prints a row for each replica of --topic, ordered by partition and then by broker.
 func (s *storage) printReplicas(results []brokerResult[adminapi.StorageStatus]) {
 	type row struct {
 		partition int32
@@ -338,10 +361,12 @@ func (s *storage) printReplicas(results []brokerResult[adminapi.StorageStatus]) 
 				p.StartOffset, p.LocalStartOffset, p.RemoteEndOffset, p.EndOffset, sizeCells(p.TieredSizes))})
 		}
 	}
+
 	if len(all) == 0 {
 		s.env.Outf("Topic %s does not exist or is not tiered.\n", s.topic)
 		return
 	}
+
 	slices.SortStableFunc(all, func(a, b row) int { return cmp.Compare(a.partition, b.partition) })
 	rows := []string{"PARTITION\tBROKER\tROLE\tSTART\tLOCAL START\tREMOTE END\tEND\tLOCAL\tREMOTE\tUPLOAD LAG"}
 	for _, r := range all {
@@ -361,19 +386,23 @@ func (s *storage) claim([]string) error {
 		}
 		return errors.New("The cluster does not use tiered storage.")
 	}
+
 	s.cli.Set("contested", results[i].value.Collection.Contested)
 	if !results[i].value.Collection.Contested {
 		s.env.Outln("There is no ownership conflict. Nothing was changed.")
 		return nil
 	}
+
 	s.env.Outf("Another cluster has written to %s under the storage ID %s.\n", results[i].value.URL, results[i].value.StorageID)
 	s.env.Outln("If this cluster claims the store, the objects that only the other cluster refers to will be deleted.")
 	if proceed, err := s.cli.Confirm("Claim the store?"); !proceed {
 		return err
 	}
+
 	if _, err := callBroker[struct{}](s.ctx, s.view, results[i].id, storageTimeout, adminapi.StorageClaimOperation, nil); err != nil {
 		return err
 	}
+
 	s.cli.Set("changed", true)
 	s.env.Outln("Claimed the store. Garbage collection resumes with its next run.")
 	return nil

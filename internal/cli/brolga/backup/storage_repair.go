@@ -55,6 +55,7 @@ func (s *storage) findPartition(name string) (*tieredPartition, error) {
 	if cut < 1 || err != nil {
 		return nil, native.Usagef("Invalid partition %q: use TOPIC-N, such as orders-0.", name)
 	}
+
 	for _, p := range s.partitionsOf(name[:cut]) {
 		if p.number == int32(number) {
 			return p, nil
@@ -72,6 +73,7 @@ func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ er
 		}
 		all = append(all, p)
 	}
+
 	if s.topic != "" {
 		found := s.partitionsOf(s.topic)
 		if len(found) == 0 {
@@ -81,6 +83,7 @@ func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ er
 	} else if len(names) > 0 {
 		return all, nil
 	}
+
 	topics := map[string]bool{}
 	for _, r := range s.statuses() {
 		if r.err != nil {
@@ -94,6 +97,7 @@ func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ er
 			topics[p.Topic] = true
 		}
 	}
+
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		all = append(all, s.partitionsOf(topic)...)
 	}
@@ -123,6 +127,7 @@ func (s *storage) repair(names []string) error {
 	if err != nil {
 		return err
 	}
+
 	var failures []error
 	intact := 0
 	for _, p := range partitions {
@@ -138,6 +143,7 @@ func (s *storage) repair(names []string) error {
 			return s.ctx.Err()
 		}
 	}
+
 	if intact > 0 {
 		s.env.Outf("Found no damage in %s.%s\n", wording.Count(intact, "partition"), s.quickNote())
 	}
@@ -174,10 +180,12 @@ func (s *storage) acceptLoss(args []string) error {
 	if err := s.requireSharedStore(); err != nil {
 		return err
 	}
+
 	r := &repair{storage: s, p: p}
 	if err := r.examine(); err != nil {
 		return err
 	}
+
 	switch {
 	case r.plan.Intact() && s.quick:
 		s.env.Outf("Found no damage in %v.%s Nothing was changed.\n", p, s.quickNote())
@@ -188,6 +196,7 @@ func (s *storage) acceptLoss(args []string) error {
 	case len(r.plan.Lost) == 0:
 		return r.repair()
 	}
+
 	r.printPlan()
 	if len(r.offlineReplicas()) > 0 && !s.ignoreOffline {
 		return errors.New("Nothing was changed. Start those brokers or, if they are lost, add --ignore-offline-replicas.")
@@ -199,15 +208,19 @@ func (s *storage) acceptLoss(args []string) error {
 	if proceed, err := s.cli.Confirm("Abandon the lost records?"); !proceed {
 		return err
 	}
+
 	accepted := r.plan.Lost
 	if err := r.apply(accepted); err != nil {
 		return err
 	}
+
+	// apply has replaced r.plan with the broker's result.
 	for _, l := range r.plan.Lost {
 		if !slices.ContainsFunc(accepted, func(a adminapi.OffsetRange) bool { return a.From <= l.From && a.To >= l.To }) {
 			return fmt.Errorf("The repair has found more damage, at %v. Run the command again.", l)
 		}
 	}
+
 	if len(r.plan.Lost) == 0 {
 		s.env.Outf("Repaired %v. No records were lost.\n", p)
 	} else {
@@ -224,16 +237,19 @@ type repair struct {
 	report *examinedPartition
 }
 
+// call sends a request to the partition's leader, and replaces r.plan with its response.
 func (r *repair) call(q adminapi.RepairRequest) (err error) {
 	q.Topic, q.Partition = r.p.topic, r.p.number
 	r.plan, err = callBroker[adminapi.RepairPlan](r.ctx, r.view, r.p.leader, adminapi.RepairTimeout, adminapi.StorageRepairOperation, q)
 	return err
 }
 
+// examine has the leader look for damage without changing anything. It sets r.plan, and adds the partition to the JSON output.
 func (r *repair) examine() error {
 	if r.p.leader < 0 {
 		return errors.Join(fmt.Errorf("Partition %v has no leader.", r.p), r.unreachable)
 	}
+
 	var q adminapi.RepairRequest
 	if !r.quick {
 		q.Scrub = []adminapi.OffsetRange{{To: math.MaxInt64}}
@@ -241,16 +257,19 @@ func (r *repair) examine() error {
 	if err := r.call(q); err != nil {
 		return fmt.Errorf("Failed to examine %v on broker %d: %w", r.p, r.p.leader, err)
 	}
+
 	r.report = &examinedPartition{Topic: r.p.topic, Partition: r.p.number, Intact: r.plan.Intact(), Plan: r.plan}
 	r.examined = append(r.examined, r.report)
 	return nil
 }
 
+// repair prints the plan and, once that is confirmed, recovers what has a copy. It returns an error if damage remains.
 func (r *repair) repair() error {
 	r.printPlan()
 	if r.cli.DryRun {
 		return errors.New("The partition needs a repair. Nothing was changed, because of --dry-run.")
 	}
+
 	if len(r.plan.Found)+len(r.plan.Rebuilt)+len(r.followerCopies()) > 0 {
 		if proceed, err := r.cli.Confirm("Repair the partition? No records are deleted."); !proceed {
 			return err
@@ -259,6 +278,7 @@ func (r *repair) repair() error {
 			return err
 		}
 	}
+
 	if len(r.plan.Lost) > 0 {
 		return fmt.Errorf("There is no copy of %s, so the partition is still damaged. Restore the objects and repair again, or "+
 			"abandon those records with: brolga storage accept-loss %v %s", formatRanges(r.plan.Lost), r.p, r.cli.ConnectionFlags())
@@ -273,6 +293,7 @@ type followerCopy struct {
 	adminapi.OffsetRange
 }
 
+// followerCopies returns the parts of the lost ranges that lie within a follower's local log.
 func (r *repair) followerCopies() (copies []followerCopy) {
 	for _, id := range slices.Sorted(maps.Keys(r.p.followers)) {
 		f := r.p.followers[id]
@@ -285,6 +306,8 @@ func (r *repair) followerCopies() (copies []followerCopy) {
 	return copies
 }
 
+// apply has the followers upload their copies, and then has the leader repair the partition. accept lists the ranges that the leader
+// may abandon.
 func (r *repair) apply(accept []adminapi.OffsetRange) error {
 	q := adminapi.RepairRequest{Apply: true, Scrub: r.plan.Damaged, Accept: accept}
 	for _, c := range r.followerCopies() {
@@ -295,6 +318,7 @@ func (r *repair) apply(accept []adminapi.OffsetRange) error {
 		}
 		q.Copies = append(q.Copies, *copied)
 	}
+
 	err := r.call(q)
 	r.report.Result = r.plan
 	return err
@@ -313,6 +337,7 @@ func (r *repair) printPlan() {
 			out("  %s %s\n", step.text, formatRanges(step.ranges))
 		}
 	}
+
 	for _, c := range r.followerCopies() {
 		out("  The follower on broker %d still has %v. They are recovered unless its log has diverged.\n", c.broker, c.OffsetRange)
 	}
@@ -320,6 +345,7 @@ func (r *repair) printPlan() {
 		out("  The outcome of the transaction of producer %d from offset %d is lost. Accepting the loss aborts it.\n",
 			t.ProducerID, t.FirstOffset)
 	}
+
 	if plan.Forked {
 		out("  Warning: a copy of this cluster has uploaded other records at the same offsets. Neither version is used.\n")
 	}
@@ -332,6 +358,7 @@ func (r *repair) printPlan() {
 	}
 }
 
+// offlineReplicas returns the brokers that have a replica of the partition, but have not reported it.
 func (r *repair) offlineReplicas() []int32 {
 	return slices.DeleteFunc(slices.Clone(r.plan.Replicas), func(id int32) bool {
 		_, reported := r.p.followers[id]
@@ -352,7 +379,7 @@ func (s *storage) adopt([]string) error {
 	var current, others []brokerResult[adminapi.StoreContents]
 	for _, r := range results {
 		switch {
-		case slices.Contains(s.view.Fenced, r.id):
+		case slices.Contains(s.view.Fenced, r.id): // a fenced broker's error does not prevent the adoption
 		case r.err != nil:
 			return fmt.Errorf("Nothing was changed. Broker %d: %w", r.id, r.err)
 		case r.value.Current:
@@ -361,6 +388,7 @@ func (s *storage) adopt([]string) error {
 			others = append(others, r)
 		}
 	}
+
 	s.cli.Set("needed", len(others) > 0)
 	if len(others) == 0 {
 		s.env.Outln("The brokers already use the cluster's store. Nothing was changed.")
@@ -369,11 +397,13 @@ func (s *storage) adopt([]string) error {
 		return fmt.Errorf("Nothing was changed, because broker %d still sees the cluster's store at %s, and broker %d does not. "+
 			"Give all brokers the same store first.", current[0].id, current[0].value.URL, others[0].id)
 	}
+
 	best := slices.MinFunc(others, func(a, b brokerResult[adminapi.StoreContents]) int { return a.value.Missing - b.value.Missing })
 	c := best.value
 	s.cli.Set("store", c)
 	s.env.Outf("On broker %d, %s has the newest objects of %d of the cluster's %d tiered partitions and backups.\n",
 		best.id, c.URL, c.Expected-c.Missing, c.Expected)
+
 	if c.Missing > 0 && !s.allowMissing {
 		return errors.New("Nothing was changed, because objects are missing. Mount the store, correct storage.url or finish copying it. " +
 			"Only if the objects are permanently lost, add --allow-missing.")
@@ -381,11 +411,13 @@ func (s *storage) adopt([]string) error {
 	if proceed, err := s.cli.Confirm("Use this store from now on?"); !proceed {
 		return err
 	}
+
 	q := adminapi.AdoptStore{Apply: true, AllowedMissing: c.Missing}
 	_, err := callBroker[adminapi.StoreContents](s.ctx, s.view, best.id, adminapi.RepairTimeout, adminapi.StorageAdoptOperation, q)
 	if err != nil {
 		return err
 	}
+
 	s.cli.Set("changed", true)
 	s.env.Outln("Adopted the store. Check its contents with brolga storage repair and brolga backup verify.")
 	return nil

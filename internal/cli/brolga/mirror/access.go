@@ -53,6 +53,7 @@ func (c *cluster) acls() ([]acl, error) {
 	return slices.DeleteFunc(all, acl.onCluster), err
 }
 
+// allACLs returns the ACLs of all resources, sorted by their text.
 func (c *cluster) allACLs() (all []acl, _ error) {
 	found, err := call(c, "list the ACLs", c.manager.ACLs)
 	for _, a := range found {
@@ -61,6 +62,7 @@ func (c *cluster) allACLs() (all []acl, _ error) {
 			Resource: kmsg.ACLResourceType(a.ResourceType), Pattern: kmsg.ACLResourcePatternType(a.PatternType), Name: a.ResourceName,
 		})
 	}
+
 	slices.SortFunc(all, func(a, b acl) int { return strings.Compare(a.String(), b.String()) })
 	return all, err
 }
@@ -79,11 +81,13 @@ func without[T comparable](a, b []T) []T {
 	return where(a, func(entry T) bool { return !excluded[entry] })
 }
 
+// alterACLs creates the entries, or deletes them if remove is set.
 func (c *cluster) alterACLs(entries []acl, remove bool) error {
 	action, send := "create ACLs", c.manager.CreateACLs
 	if remove {
 		action, send = "delete ACLs", c.manager.DeleteACLs
 	}
+
 	var acls []auth.ACL
 	for _, a := range entries {
 		acls = append(acls, auth.ACL{
@@ -91,6 +95,7 @@ func (c *cluster) alterACLs(entries []acl, remove bool) error {
 			ResourceType: auth.ResourceType(a.Resource), PatternType: auth.PatternType(a.Pattern), ResourceName: a.Name,
 		})
 	}
+
 	_, err := call(c, action, func(ctx context.Context) ([]auth.ACL, error) { return send(ctx, acls) })
 	return err
 }
@@ -104,12 +109,14 @@ func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, d
 	summary := key + " is " + contrast(there, here)
 	const remedy = "Where it is true, applications may use resources that have no ACLs. Give those applications ACLs in the destination, " +
 		"or set it to true there. Set it to false only once every application has ACLs."
+
 	switch {
 	case !isKnown(there) || !isKnown(here):
 		f.add(ifUnknown, "access", "It is unknown whether resources without ACLs are equally open: "+summary, remedy)
 	case there != here:
 		f.add(ifDifferent, "access", summary, remedy)
 	}
+
 	if source.value("super.users") != notSet || destination.value("super.users") != notSet {
 		f.add(note, "access", "It is unknown whether super.users is equal, because brokers hide it. It is not copied.",
 			"Compare the brokers' files. An application that is a super user only in the source needs ACLs in the destination.")
@@ -126,6 +133,7 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 			{Resource: kmsg.ACLResourceTypeGroup, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
 		}
 	}
+
 	needs := map[kmsg.ACLResourceType]string{
 		kmsg.ACLResourceTypeTopic: "--operation Read --operation DescribeConfigs",
 		kmsg.ACLResourceTypeGroup: "--operation Describe --operation DescribeConfigs",
@@ -138,6 +146,7 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 			resources[options] += resource
 		}
 	}
+
 	for _, options := range sortedKeys(resources) {
 		a.add(note, "mirror's user", "This command lets it read, and takes no permission from other applications:",
 			fmt.Sprintf("kafka-acls --bootstrap-server %s --command-config %s --add --allow-principal User:mirror %s%s",
@@ -167,6 +176,7 @@ func (c *cluster) quotas() (map[string]quota, error) {
 	described, err := call(c, "list the quotas", func(ctx context.Context) (kadm.DescribedClientQuotas, error) {
 		return c.admin.DescribeClientQuotas(ctx, false, nil)
 	})
+
 	all := map[string]quota{}
 	for _, d := range described {
 		var parts []string
@@ -179,6 +189,7 @@ func (c *cluster) quotas() (map[string]quota, error) {
 		}
 		slices.Sort(parts)
 		entity := strings.Join(parts, ",")
+
 		for _, v := range d.Values {
 			all[entity+" "+v.Key] = quota{Entity: entity, Key: v.Key, Value: v.Value, entity: d.Entity}
 		}
@@ -186,6 +197,7 @@ func (c *cluster) quotas() (map[string]quota, error) {
 	return all, err
 }
 
+// alterQuotas sets the quotas one at a time, or removes them if remove is set. It stops at the first failure.
 func (c *cluster) alterQuotas(quotas []quota, remove bool) error {
 	for _, q := range quotas {
 		entry := kadm.AlterClientQuotaEntry{Entity: q.entity, Ops: []kadm.AlterClientQuotaOp{{Key: q.Key, Value: q.Value, Remove: remove}}}

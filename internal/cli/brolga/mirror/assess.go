@@ -52,6 +52,7 @@ const useMirrorMaker = "Exclude the topic and copy it with MirrorMaker, or wait 
 
 const howToGrant = "A wildcard ACL can lock other applications out; assess prints safe commands if an administrator runs it."
 
+// assess reports what would block or endanger a migration from the source that the file args[0] describes.
 func (t *tool) assess(args []string) error {
 	a := &assessment{tool: t, selected: []*assessedTopic{}}
 	wanted := t.selectedTopics().permit(t.source, adminapi.MirrorTopicsKey)
@@ -59,21 +60,25 @@ func (t *tool) assess(args []string) error {
 	if err := cmp.Or(wanted.err, t.permittedGroups().err, err); err != nil {
 		return err
 	}
+
 	for _, topic := range wanted.matchingTopics(all) {
 		a.selected = append(a.selected, &assessedTopic{Topic: topic.Topic, Partitions: len(topic.Partitions), detail: topic})
 	}
+
 	a.add(warning, "source", "Kafka omits the topics and groups that the principal may not describe.",
 		"Check that this report has everything that you expect.")
 	a.addList(warning, "--topics", "No topic matches ", t.unmatchedTopics(all.Names()), "")
 	if len(a.selected) == 0 {
 		a.add(warning, "source", "No topic is visible and selected.", "Check --topics and mirror.topics. "+howToGrant)
 	}
+
 	a.checkConnection()
 	a.measure()
 	inParallel(a.selected, func(topic *assessedTopic) {
 		a.require("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic. "+howToGrant)
 		a.require("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic. "+howToGrant)
 	})
+
 	a.require("groups", a.checkGroups(), "Grant DESCRIBE on the groups. "+howToGrant)
 	a.unchecked("settings", a.checkSettings())
 	a.checkUsers()
@@ -81,6 +86,7 @@ func (t *tool) assess(args []string) error {
 	if quotas, err := a.source.quotas(); len(quotas) > 0 || err != nil {
 		a.add(note, "quotas", "A mirror does not copy any that the source has.", "Run brolga mirror copy-access.")
 	}
+
 	if t.destination != nil {
 		a.checkDestination()
 	} else {
@@ -119,20 +125,23 @@ func (a *assessment) unchecked(subject string, err error) {
 // oldestMetadataVersion is the version of the Metadata request that Kafka 2.4 introduced.
 const oldestMetadataVersion = 9
 
+// checkConnection examines the source's file, and checks that each broker of the source is reachable and recent enough.
 func (a *assessment) checkConnection() {
 	props := a.source.props
 	if !strings.HasSuffix(props.Protocol(), "SSL") {
 		a.add(warning, "source", "The connection is not encrypted.", "Use a listener with security.protocol=SASL_SSL or SSL.")
 	}
+
 	for _, key := range []string{adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey} {
 		if _, ok := props[key]; !ok {
 			a.add(note, "file", "It does not list what a mirror may copy in "+key+".", "Add "+key+"=REGEX before you install it on the brokers.")
 		}
 	}
+
 	inParallel(a.source.brokers, func(id int32) {
 		subject := fmt.Sprint("broker ", id)
 		resp, err := call(a.source, "reach the broker", func(ctx context.Context) (*kmsg.MetadataResponse, error) {
-			req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+			req := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // an empty list selects no topics, whereas null selects all
 			return req.RequestWith(ctx, a.source.conn.Broker(int(id)))
 		})
 		switch {
@@ -142,6 +151,7 @@ func (a *assessment) checkConnection() {
 			a.add(blocker, subject, "It runs a release before Kafka 2.4.", "Upgrade it, or migrate with MirrorMaker.")
 		}
 	})
+
 	if slices.ContainsFunc(a.selected, func(topic *assessedTopic) bool { return topic.detail.ID == kadm.TopicID{} }) {
 		a.add(warning, "source", "It has no topic IDs (Kafka 2.8), so a topic fails if its last copied records expire during an outage.",
 			"Keep outages shorter than the retention.")
@@ -165,6 +175,7 @@ func (a *assessment) measure() {
 		a.unchecked("sizes", err)
 		return
 	}
+
 	for _, topic := range a.selected {
 		topic.Bytes = new(int64)
 		for p := range topic.detail.Partitions {
@@ -177,17 +188,20 @@ func (a *assessment) measure() {
 
 var oldFormatVersion = regexp.MustCompile(`^0\.(8|9|10)\b`)
 
+// checkConfigs reports the configs of a topic that would block its copy, or that the copy would not have.
 func (a *assessment) checkConfigs(topic string) error {
 	configs, err := a.source.configs(topic)
 	if err != nil {
 		return err
 	}
+
 	subject := "topic " + topic
 	copied := maps.Clone(configs.values)
 	maps.DeleteFunc(copied, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
 	if err := config.ValidateTopic(copied, func(string) (string, bool) { return "", false }); err != nil {
 		a.add(blocker, subject, "brolga does not support its configuration: "+err.Error(), "Change the value in the source with kafka-configs.")
 	}
+
 	for _, key := range configs.overrides {
 		setting := key + "=" + configs.values[key]
 		switch _, known := config.Topic(key); {
@@ -197,6 +211,7 @@ func (a *assessment) checkConfigs(topic string) error {
 			a.add(warning, subject, setting+" is not copied.", "If you need it, set it on the copy, or pass it to create with --config.")
 		}
 	}
+
 	if format := configs.values["message.format.version"]; oldFormatVersion.MatchString(format) {
 		a.add(blocker, subject, "It uses the message format of Kafka "+format+".", useMirrorMaker)
 	}
@@ -222,7 +237,7 @@ func checkFormat(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPart
 			return kgo.FetchPartition{Err: errOldFormat}, o.Offset
 		}
 		b = b[min(int64(len(b)), lengthEnd+int64(binary.BigEndian.Uint32(b[lengthAt:]))):]
-		next++
+		next++ // the offset only has to show that a batch was seen
 	}
 	return kgo.FetchPartition{}, next
 }
@@ -238,6 +253,7 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 	if err != nil {
 		return err
 	}
+
 	topic.Offsets = new(int64)
 	var oldest, newest []rangeread.Position
 	for p, b := range all {
@@ -245,6 +261,7 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 		oldest = append(oldest, rangeread.Position{Partition: p, Offset: b.start})
 		newest = append(newest, rangeread.Position{Partition: p, Offset: max(b.start, b.end-1)})
 	}
+
 	reader := a.source.reader(topic.detail)
 	reader.Decode, reader.MaxBytes, reader.MaxWait = checkFormat, 64<<10, 10*time.Millisecond
 	for _, positions := range [][]rangeread.Position{oldest, newest} {
@@ -258,6 +275,7 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 			}
 		}
 	}
+
 	return a.checkTransactions(topic.detail, all)
 }
 
@@ -276,15 +294,18 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		}
 		open = where(open, func(p int32) bool { return after[p].stable == before[p].stable })
 	}
+
 	for _, p := range open {
 		log := partitionLog{a.source, topic, p}
 		records := log.read(before[p].stable, before[p].end, everything)
 		first := records.next()
 		hanging := first != nil && a.isHanging(first)
+		// The transaction may have ended while it was being examined, so the last stable offset is read again.
 		after, err := log.bounds()
 		if err := cmp.Or(records.err, err); err != nil {
 			return err
 		}
+
 		if first == nil || after.stable != before[p].stable {
 			continue
 		}
@@ -312,11 +333,14 @@ func (a *assessment) isHanging(first *kgo.Record) bool {
 	return slices.Contains([]string{"Empty", "CompleteCommit", "CompleteAbort"}, listed.Sorted()[0].State)
 }
 
+// checkGroups counts the groups that a mirror may copy, and checks that the principal can read their offsets. Share groups get a
+// warning instead.
 func (a *assessment) checkGroups() error {
 	listed, err := a.source.groups()
 	if err != nil {
 		return err
 	}
+
 	permitted := a.permittedGroups()
 	groups := where(listed.Sorted(), func(g kadm.ListedGroup) bool { return permitted.matches(g.Group) })
 	a.groups = len(groups)
@@ -329,6 +353,7 @@ func (a *assessment) checkGroups() error {
 		_, err := a.source.committed(g.Group, false)
 		a.require("group "+g.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
 	})
+
 	a.unchecked("group configs", a.checkGroupConfigs(listed))
 	return nil
 }
@@ -342,11 +367,13 @@ func (a *assessment) checkUsers() {
 	if a.destination != nil {
 		local, _ = call(a.destination, "list the SCRAM users", a.destination.manager.Users) // after a failure, all count as missing
 	}
+
 	if errors.Is(err, errors.ErrUnsupported) {
 		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
 		return
 	}
 	a.unchecked("users", err)
+
 	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
 		missing := where(sortedKeys(users), func(user string) bool { return users[user][m] > 0 && local[user][m] == 0 })
 		a.addList(warning, "users", "SCRAM credentials are not copied, so these users cannot log in here with "+m.String()+": ",
@@ -354,6 +381,7 @@ func (a *assessment) checkUsers() {
 	}
 }
 
+// checkACLs reports what to do about the source's ACLs, if it has an authorizer. It uses the settings that checkSettings has read.
 func (a *assessment) checkACLs(file string) error {
 	entries, err := a.source.allACLs()
 	if errors.Is(err, kerr.SecurityDisabled) {
@@ -362,6 +390,7 @@ func (a *assessment) checkACLs(file string) error {
 	if err != nil {
 		return err
 	}
+
 	principals := map[string]bool{}
 	for _, entry := range entries {
 		principals[entry.Principal] = true
@@ -370,6 +399,7 @@ func (a *assessment) checkACLs(file string) error {
 		"Give these principals the same names in the destination, and run brolga mirror copy-access.")
 	a.addList(warning, "ACLs", "Those of the cluster resource are not copied: ", describeEach("", where(entries, acl.onCluster)),
 		"Create the ones that applications need in the destination, such as CREATE and IDEMPOTENT_WRITE.")
+
 	a.adviseGrants(entries, file)
 	a.add(note, "mirror's user", "It cannot see a topic or group that it may not describe, and neither status nor a failover names one.",
 		"Unless it has ACLs for '*', run assess again after you add ACLs for other names.")
@@ -384,6 +414,7 @@ func bytesText(n *int64) string {
 	return wording.FormatBytes(*n)
 }
 
+// conclude prints the report. Unless that fails, it returns an ExitError, whose code is 0 if there are no blockers.
 func (a *assessment) conclude() error {
 	blockers := a.count(blocker)
 	exit := &process.ExitError{Code: min(blockers, 1)}
@@ -392,8 +423,10 @@ func (a *assessment) conclude() error {
 			"clusterId": a.source.id, "brokers": len(a.source.brokers), "topics": a.selected, "groups": a.groups, "findings": a.sorted(),
 		}), exit)
 	}
+
 	a.env.Outf("Cluster %s has %s. A mirror would copy %s and %s.\n\n", printable(a.source.id),
 		wording.Count(len(a.source.brokers), "broker"), wording.Count(len(a.selected), "topic"), wording.Count(a.groups, "group"))
+
 	rows := []string{"TOPIC\tPARTITIONS\tOFFSETS\tSIZE"}
 	var total int64
 	for _, topic := range a.selected {
@@ -407,6 +440,7 @@ func (a *assessment) conclude() error {
 	if total > 0 {
 		a.env.Outf("Total: %s before replication\n", wording.FormatBytes(total))
 	}
+
 	a.env.Outln("")
 	a.print(a.env)
 	a.env.Outf("\nFound %s and %s.\n", wording.Count(blockers, "blocker"), wording.Count(a.count(warning), "warning"))

@@ -25,17 +25,21 @@ func (a *assessment) checkDestination() {
 		a.add(blocker, subject, "It does not support mirroring.", "Check --bootstrap-server, or upgrade brolga.")
 		return
 	}
+
 	existing, topicsErr := a.destination.topics()
 	if errors.Is(err, errNoMirror) {
-		err = nil
+		err = nil // the first mirror may not have been created yet
 	}
 	if err := cmp.Or(err, topicsErr, a.checkFeatureLevel()); err != nil {
 		a.require(subject, err, "Run assess as an administrator of the destination.")
 		return
 	}
+
+	// A topic whose mirror has been deleted is an ordinary topic of the destination, and can conflict like any other.
 	for _, topic := range status.Detached {
 		delete(mirrored, topic.Topic)
 	}
+
 	taken := map[string]string{} // names that differ only in periods and underscores also collide
 	for name := range existing {
 		taken[strings.ReplaceAll(name, ".", "_")] = name
@@ -47,12 +51,14 @@ func (a *assessment) checkDestination() {
 				"Exclude this topic. To replace that one, stop its clients, save its records and group offsets, and delete it.")
 		}
 	}
+
 	for name, topic := range mirrored {
 		if topic.State == adminapi.MirrorStopped {
 			a.add(warning, "topic "+name, "It has already been promoted or failed over, and is no longer copied.",
 				"If the migration was rolled back, "+adminapi.SecondAttemptAdvice+".")
 		}
 	}
+
 	a.unchecked("capacity", a.checkCapacity(uncopied))
 	a.unchecked("access", a.checkAccess())
 }
@@ -67,6 +73,7 @@ func (a *assessment) checkFeatureLevel() error {
 	return err
 }
 
+// checkCapacity compares the replicas of the topics that have yet to be copied with the destination's brokers and free space.
 func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	const subject = "capacity"
 	brokers, mostReplicas := len(a.destination.brokers), 0
@@ -80,15 +87,18 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 		mostReplicas = max(mostReplicas, replicas)
 		needed += *topic.Bytes * int64(min(replicas, brokers))
 	}
+
 	if mostReplicas > brokers {
 		a.add(warning, subject, fmt.Sprintf("Topics have up to %d replicas, but the destination has %s.", mostReplicas,
 			wording.Count(brokers, "broker")), "Add brokers to keep the same durability.")
 	}
+
 	dirs, err := a.destination.logDirs()
 	if err != nil {
 		return err
 	}
 	dirs.Each(func(d kadm.DescribedLogDir) { free += max(0, d.UsableBytes) })
+
 	summary := fmt.Sprintf("The replicas need %s, and the destination has %s free.", wording.FormatBytes(needed), wording.FormatBytes(free))
 	const remedy = "Add disks or brokers, or create the mirror with --config remote.storage.enable=true."
 	switch {
@@ -102,6 +112,7 @@ func (a *assessment) checkCapacity(topics []*assessedTopic) error {
 	return nil
 }
 
+// checkAccess warns where the destination would protect the selected topics differently from the source.
 func (a *assessment) checkAccess() error {
 	const subject = "access"
 	originals, sourceErr := a.source.acls()
@@ -119,6 +130,7 @@ func (a *assessment) checkAccess() error {
 	case err != nil || sourceErr != nil:
 		return cmp.Or(err, sourceErr)
 	}
+
 	var names []string
 	for _, topic := range a.selected {
 		names = append(names, topic.Topic)
@@ -130,6 +142,7 @@ func (a *assessment) checkAccess() error {
 	for _, entry := range where(without(where(originals, acl.denies), copies), applies) {
 		a.add(warning, subject, "The destination lacks the ACL "+entry.String()+".", "Run brolga mirror copy-access before create.")
 	}
+
 	_, err = a.compareRoles(warning, a.source, a.destination, originals)
 	return err
 }

@@ -31,6 +31,7 @@ func (c *cluster) settings() (settings, error) {
 	for _, def := range config.BrokerDefs() {
 		byName = append(byName, def.Name)
 	}
+
 	all := settings{}
 	for _, broker := range c.brokers {
 		values := map[string]string{}
@@ -40,6 +41,7 @@ func (c *cluster) settings() (settings, error) {
 			}
 		}
 		values[nodeinfo.AllowEveryoneKey] = cmp.Or(values[nodeinfo.AllowEveryoneKey], "false") // Kafka lists it only if it is set
+
 		for name, value := range values {
 			all[name] = slices.Compact(slices.Sorted(slices.Values(append(all[name], value))))
 		}
@@ -58,10 +60,11 @@ func (c *cluster) describeBroker(broker int32, names []string, values map[string
 		if err != nil || len(resp.Resources) == 0 {
 			return cmp.Or(err, errors.New("the response is empty"))
 		}
+
 		for _, entry := range resp.Resources[0].Configs {
 			_, known := config.Broker(entry.Name)
 			switch isDefault := entry.Source == kmsg.ConfigSourceDefaultConfig && !config.IsAuthorizerKey(entry.Name); {
-			case isDefault && !known:
+			case isDefault && !known: // omitted, as settings describes
 			case entry.Value != nil:
 				values[entry.Name] = cmp.Or(*entry.Value, notSet)
 			case entry.IsSensitive && !isDefault:
@@ -89,6 +92,7 @@ func (s settings) value(name string) string {
 // isKnown reports whether a result of settings.value can be compared.
 func isKnown(value string) bool { return value != unknown && !strings.Contains(value, hidden) }
 
+// contrast ends a sentence with the values that a setting has in the two clusters.
 func contrast(there, here string) string {
 	return there + " in the source and " + here + " in the destination."
 }
@@ -108,6 +112,7 @@ func (a *assessment) checkSettings() (err error) {
 	if err := cmp.Or(err, localErr); err != nil {
 		return err
 	}
+
 	names := sortedKeys(a.sourceSettings)
 	names = append(names, without(sortedKeys(a.localSettings), names)...)
 	var unread, foreign []string
@@ -129,6 +134,7 @@ func (a *assessment) checkSettings() (err error) {
 				"If an application depends on it, set it in the destination. Check the file with brolga doctor before you restart.")
 		}
 	}
+
 	a.addList(note, "settings", "brolga does not have these settings of the source: ", foreign, "Check that no application depends on them.")
 	a.addList(note, "settings", "These are unknown, because a broker hides or lacks them: ", unread, "Compare the brokers' files.")
 	return nil
@@ -141,6 +147,7 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		a.unchecked("configs of unused groups", err)
 	}
 	groups := where(append(existing.Groups(), without(configured, existing.Groups())...), a.permittedGroups().matches)
+
 	describe := func(c *cluster) (map[string]resources.Configs, error) {
 		return call(c, "describe the group configs", func(ctx context.Context) (map[string]resources.Configs, error) {
 			return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
@@ -151,15 +158,18 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		copies, err = describe(a.destination)
 		a.unchecked("group configs", err)
 	}
+
 	for _, group := range groups {
 		if isShareGroup(existing[group]) && copies[group].Effective[adminapi.ShareResetKey] != "earliest" {
 			a.add(warning, "group "+group, adminapi.ShareGroupLoss(group), "")
 		}
 	}
+
 	originals, err := describe(a.source)
 	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
 		return nil
 	}
+
 	for group, original := range originals {
 		local := copies[group]
 		maps.Copy(original.Dynamic, local.Dynamic) // only the keys matter

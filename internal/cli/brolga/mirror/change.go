@@ -42,6 +42,7 @@ func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, 
 // timeoutMs is never 0, which would select the default.
 func (t *tool) timeoutMs() int64 { return max(1, t.timeout.Milliseconds()) }
 
+// selection returns the arguments of an operation on the topics of a mirror that --topics selects.
 func (t *tool) selection(name string) adminapi.MirrorChange {
 	return adminapi.MirrorChange{Name: name, Topics: t.topics, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
 }
@@ -54,10 +55,12 @@ func (t *tool) report(r *adminapi.MirrorResult, did, do, object string) error {
 		}
 		return native.Exit(native.ExitFailure)
 	}
+
 	t.printLines(describeEach("Warning: ", r.Warnings))
 	for _, o := range r.Offsets {
 		t.env.Outf("%s-%d: offset %d\n", o.Topic, o.Partition, o.Offset)
 	}
+
 	switch {
 	case !r.Done:
 		outcome := "Nothing was changed. Run the command again once the obstacles are gone."
@@ -88,6 +91,7 @@ func listTopics(names []string) string {
 	return fmt.Sprintf("%s (%s)", count, listNames(names))
 }
 
+// listNames joins the first names, and counts the rest.
 func listNames(names []string) string {
 	const limit = 20
 	if len(names) > limit {
@@ -125,6 +129,7 @@ func (t *tool) create(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	object := "mirror " + args[0]
 	if r.Done {
 		object += fmt.Sprintf(" for %s of cluster %s", listTopics(r.Topics), printable(r.SourceClusterID))
@@ -138,6 +143,7 @@ func (t *tool) update(args []string) error {
 		s.ReplicationFactor == nil {
 		return native.Usagef("Specify a setting to change, for example --throttle 50MiB.")
 	}
+
 	r, err := t.define(adminapi.MirrorUpdateOperation, args[0])
 	if err != nil {
 		return err
@@ -150,11 +156,13 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 	if err := t.parseSettings(); err != nil {
 		return nil, err
 	}
+
 	arguments := adminapi.DefineMirror{Name: name, Settings: t.settings, Reverse: t.reverse, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
 	r, err := t.change(operation, arguments)
 	if err != nil || len(r.Confirm) == 0 {
 		return r, err
 	}
+
 	for _, reason := range r.Confirm {
 		t.env.Errln("Warning: " + printable(reason))
 	}
@@ -163,6 +171,7 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 			return nil, err
 		}
 	}
+
 	arguments.Confirmed = true
 	return t.change(operation, arguments)
 }
@@ -173,8 +182,9 @@ func (t *tool) parseSettings() error {
 	for _, list := range []*[]string{&s.Topics, &s.ExcludeTopics, &s.Groups, &s.ExcludeGroups} {
 		*list = slices.DeleteFunc(config.SplitPatterns(*list...), func(value string) bool { return value == "" })
 	}
+
 	if t.configs != nil {
-		s.Configs = map[string]string{}
+		s.Configs = map[string]string{} // an empty --config adds no pair, but leaves the map non-nil
 	}
 	for _, pair := range without(t.configs, []string{""}) {
 		key, value, ok := strings.Cut(pair, "=")
@@ -183,6 +193,7 @@ func (t *tool) parseSettings() error {
 		}
 		s.Configs[key] = value
 	}
+
 	switch t.throttle {
 	case "":
 	case "none":
@@ -231,6 +242,7 @@ func (t *tool) failover(args []string) error {
 			return err
 		}
 	}
+
 	return t.simple(adminapi.MirrorFailoverOperation, "Failed over", "fail over")(args)
 }
 

@@ -53,16 +53,19 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 	if _, err := connection.SecurityOptions(props, nil); err != nil {
 		return nil, fmt.Errorf("Invalid security settings in %s: %w", file, err)
 	}
+
 	found, err := nodeinfo.Reachable(servers, props)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to connect to the source in %s. %w", file, err)
 	}
+
 	quiet := *env
 	quiet.Stderr = io.Discard // errors report the outcome instead of each attempt
 	props.OrDefault("client.id", "brolga-mirror-tool")
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(wire.APIKeyAdmin, 0)
 	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12) // later versions need topic IDs, which a broker may offer without having them
+
 	servers = strings.Join(found.Servers, ",")
 	conn, err := adminclient.New(&quiet, props, servers, append(adminapi.ClientOptions(), kgo.MaxVersions(versions))...)
 	if err != nil {
@@ -80,6 +83,7 @@ func newCluster(role string, conn *adminclient.Client, props connection.Props) (
 		conn.Close()
 		return nil, err
 	}
+
 	c.id, c.brokers = described.Cluster, described.Brokers.NodeIDs()
 	return c, nil
 }
@@ -89,7 +93,7 @@ func call[T any](c *cluster, action string, try func(context.Context) (T, error)
 	var result T
 	var last error
 	err := c.conn.Retry(action, func(ctx context.Context) error {
-		result, last = try(ctx)
+		result, last = try(ctx) // Retry's own error is not returned, so the library's is kept
 		if last != nil && failure.BrokerLost(last) {
 			return kerr.NetworkException
 		}
@@ -98,6 +102,7 @@ func call[T any](c *cluster, action string, try func(context.Context) (T, error)
 	if err == nil {
 		return result, nil
 	}
+
 	if adminclient.IsUnsupported(err) {
 		last = errors.ErrUnsupported
 	}
@@ -134,6 +139,7 @@ func (c *cluster) bounds(topic string) (map[int32]bounds, error) {
 		if err := cmp.Or(startErr, stableErr, endErr, starts.Error(), stable.Error(), ends.Error()); err != nil {
 			return nil, err
 		}
+
 		all := map[int32]bounds{}
 		for p, start := range starts[topic] {
 			all[p] = bounds{start: start.Offset, stable: stable[topic][p].Offset, end: ends[topic][p].Offset}
@@ -149,6 +155,7 @@ func (c *cluster) fullBounds(topic string) (map[int32]bounds, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := c.bounds(topic)
 	for p, b := range all {
 		b.logEnd = max(b.end, logEnds[p])
@@ -167,6 +174,7 @@ func (c *cluster) logEnds(topic string) (map[int32]int64, error) {
 		if err := cmp.Or(err, described.Topics.Error()); err != nil {
 			return nil, err
 		}
+
 		partitions := described.Topics[topic].Partitions
 		byLeader := map[int32][]kmsg.ListOffsetsRequestTopicPartition{}
 		for _, p := range partitions {
@@ -176,6 +184,7 @@ func (c *cluster) logEnds(topic string) (map[int32]int64, error) {
 			byLeader[p.Leader] = append(byLeader[p.Leader],
 				kmsg.ListOffsetsRequestTopicPartition{Partition: p.Partition, CurrentLeaderEpoch: p.LeaderEpoch, Timestamp: adminclient.LatestOffset})
 		}
+
 		ends := map[int32]int64{}
 		for leader, queries := range byLeader {
 			req := kmsg.NewPtrListOffsetsRequest()
@@ -193,6 +202,7 @@ func (c *cluster) logEnds(topic string) (map[int32]int64, error) {
 				}
 			}
 		}
+
 		if len(ends) != len(partitions) {
 			return nil, errors.New("the response omits a partition")
 		}
@@ -227,6 +237,7 @@ func (t topicConfigs) number(key string) int64 {
 	return n
 }
 
+// groups lists the groups. It describes those for which the listing has no state.
 func (c *cluster) groups() (kadm.ListedGroups, error) {
 	return call(c, "list the groups", func(ctx context.Context) (kadm.ListedGroups, error) {
 		listed, err := c.admin.ListGroups(ctx)
@@ -256,10 +267,13 @@ func (c *cluster) subscriptions(g kadm.ListedGroup) ([]string, error) {
 			described, err := c.admin.DescribeShareGroups(ctx, g.Group)
 			return described.SubscribedTopics(), cmp.Or(err, described.Error())
 		}
+
 		classic, err := c.admin.DescribeGroups(ctx, g.Group)
 		if err != nil || !hasMembers(g) || (classic.Error() == nil && classic[g.Group].State != "Dead") {
 			return classic.JoinTopics(), err
 		}
+
+		// The group has members, yet DescribeGroups does not know it as a classic group.
 		described, err := c.admin.DescribeConsumerGroups(ctx, g.Group)
 		return described.AssignedPartitions().Topics(), err
 	})
@@ -275,8 +289,9 @@ func (c *cluster) committed(group string, stable bool) (kadm.Offsets, error) {
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			return nil, nil
 		}
+
 		offsets := fetched.Offsets()
-		offsets.DeleteFunc(func(o kadm.Offset) bool { return o.At < 0 })
+		offsets.DeleteFunc(func(o kadm.Offset) bool { return o.At < 0 }) // the partition has no committed offset
 		return offsets, cmp.Or(err, fetched.Error())
 	})
 }

@@ -49,6 +49,7 @@ func Command(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// definingCommands returns the subcommands that create, update and delete a mirror.
 func (t *tool) definingCommands() []*cobra.Command {
 	create := t.command(t.create, native.Spec{
 		Use: "create NAME", Short: "Start mirroring a cluster",
@@ -59,12 +60,14 @@ func (t *tool) definingCommands() []*cobra.Command {
 	})
 	create.Flags().BoolVar(&t.reverse, "reverse", false, "reuse the local topics that the source once mirrored from this cluster")
 	t.timeoutFlag(create, "local transactions to end when reversing")
+
 	update := t.command(t.update, native.Spec{
 		Use: "update NAME", Short: "Change a mirror's filters or throttle",
 		Long:    "Replaces the settings that you give, and keeps the others. An empty value clears a list.",
 		Example: "brolga mirror update old --throttle 50MiB",
 		Effect:  native.Destroys,
 	})
+
 	for _, cmd := range []*cobra.Command{create, update} {
 		f := cmd.Flags()
 		f.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches these comma-separated `regexes`")
@@ -75,12 +78,14 @@ func (t *tool) definingCommands() []*cobra.Command {
 		f.StringArrayVar(&t.configs, "config", nil, "local `key=value` for new topics, such as remote.storage.enable=true; repeatable")
 		f.Int16Var(&t.replicas, "replication-factor", 0, "`replicas` of new topics; 0 derives the number from the source")
 		cmd.Flag("yes").Usage = "proceed without asking if there is a warning about who can read the copies"
+		// An explicit 0 must be told apart from an absent flag, which leaves the setting nil.
 		cmd.PreRun = func(*cobra.Command, []string) {
 			if f.Changed("replication-factor") {
 				t.settings.ReplicationFactor = &t.replicas
 			}
 		}
 	}
+
 	return []*cobra.Command{create, update, t.command(t.delete, native.Spec{
 		Use: "delete NAME", Short: "Delete a mirror whose topics have stopped",
 		Long:    "Deletes a mirror, but no records. Its topics must have stopped or been deleted.",
@@ -89,24 +94,28 @@ func (t *tool) definingCommands() []*cobra.Command {
 	})}
 }
 
+// operatingCommands returns the subcommands that show and control an existing mirror.
 func (t *tool) operatingCommands() []*cobra.Command {
 	list := t.command(t.list, native.Spec{
 		Use: "list", Short: "List the mirrors",
 		Long:    "Lists the mirrors with their state and lag.",
 		Example: "brolga mirror list",
 	})
+
 	status := t.command(t.status, native.Spec{
 		Use: "status NAME", Short: "Show a mirror's progress",
 		Long:    "Shows the state and lag of each topic, the age of the group offsets, and what would delay a promotion.",
 		Example: "brolga mirror status old --partitions",
 	})
 	status.Flags().BoolVar(&t.partitions, "partitions", false, "also show each partition")
+
 	pause := t.command(t.simple(adminapi.MirrorPauseOperation, "Paused", "pause"), native.Spec{
 		Use: "pause NAME", Short: "Pause a mirror or some of its topics",
 		Long:    "Stops copying until resume. The topics stay read-only, and no longer delay the group offsets of other topics.",
 		Example: "brolga mirror pause old --topics orders",
 		Effect:  native.Changes,
 	})
+
 	resume := t.command(t.simple(adminapi.MirrorResumeOperation, "Resumed", "resume"), native.Spec{
 		Use: "resume NAME", Short: "Resume a mirror or some of its topics",
 		Long: "Continues copying after pause. A topic that was promoted or failed over, and then deleted, is copied again\n" +
@@ -114,6 +123,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Example: "brolga mirror resume old",
 		Effect:  native.Changes,
 	})
+
 	syncGroup := t.command(t.syncGroup, native.Spec{
 		Use: "sync-group NAME GROUP", Short: "Copy the final offsets of a stopped group",
 		Long:    "Returns once the destination has the group's final offsets. Stop its consumers first.\n" + shareRisk,
@@ -121,6 +131,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Effect:  native.Changes,
 	})
 	t.timeoutFlag(syncGroup, "the offsets")
+
 	promote := t.command(t.promote, native.Spec{
 		Use: "promote NAME", Short: "Make topics writable without losing records",
 		Long: "Shows each topic with its last write and its groups, and asks. It then waits until the source is idle and\n" +
@@ -134,6 +145,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 	native.CompleteFlag(t.env, promote, "group", native.Groups)
 	native.CompleteFlag(t.env, promote, "source", native.Files)
 	t.timeoutFlag(promote, "obstacles to disappear")
+
 	failover := t.command(t.failover, native.Spec{
 		Use: "failover NAME", Short: "Make topics writable without the source",
 		Long:    "Makes the topics writable in any state, without contacting the source.\n" + failoverRisks,
@@ -141,10 +153,12 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Effect:  native.Destroys,
 	})
 	t.timeoutFlag(failover, "the partitions to become writable")
+
 	t.topicsFlag(status, pause, resume, promote, failover)
 	return []*cobra.Command{list, status, pause, resume, syncGroup, promote, failover}
 }
 
+// clientCommands returns the subcommands that are Kafka clients of both clusters.
 func (t *tool) clientCommands() []*cobra.Command {
 	assess := t.command(t.assess, native.Spec{
 		Use: "assess FILE", Short: "Report what would block a migration",
@@ -152,6 +166,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 			"that, and compares settings and permissions. It changes nothing, and exits with 1 if it finds a blocker.",
 		Example: "brolga mirror assess source.properties",
 	})
+
 	verify := t.command(t.verify, native.Spec{
 		Use: "verify FILE", Short: "Compare the copy with its source",
 		Long: "Compares records up to the current end offsets, configs, group offsets, ACLs and roles. Producers may keep running.\n" +
@@ -162,6 +177,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 	verify.Flags().BoolVar(&t.skipACLs, "skip-acls", false, "do not compare ACLs, roles and authorizer settings")
 	verify.Flags().BoolVar(&t.acceptDeleted, "accept-deleted", false, "pass unverified topics whose oldest records the source has deleted")
 	t.timeoutFlag(verify, "the mirror to catch up")
+
 	copyAccess := t.command(t.copyAccess, native.Spec{
 		Use: "copy-access FILE", Short: "Copy ACLs and quotas from the source",
 		Long: "Shows the ACLs and quotas that the destination lacks, and creates them once you confirm. It omits cluster ACLs.\n" +
@@ -170,6 +186,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 		Effect:  native.Destroys,
 	})
 	copyAccess.Flags().BoolVar(&t.prune, "prune", false, "also delete the ACLs and quotas that only the destination has")
+
 	copyBack := t.command(t.copyBack, native.Spec{
 		Use: "copy-back FILE", Short: "Copy new records of promoted topics back to the source",
 		Long: "Produces the records that were committed since the promotion to the source, and translates group offsets.\n" +
@@ -178,6 +195,7 @@ func (t *tool) clientCommands() []*cobra.Command {
 		Effect:  native.Destroys,
 	})
 	copyBack.Flag("yes").Usage = "proceed without asking if the destination has deleted some of the new records"
+
 	t.topicsFlag(assess, verify, copyBack)
 	return []*cobra.Command{assess, verify, copyAccess, copyBack}
 }
@@ -192,6 +210,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 	if len(words) > 1 {
 		spec.Args = cobra.ExactArgs(len(words) - 1)
 	}
+
 	spec.Connect = native.Cluster
 	spec.Run = func(c *native.Call, args []string) error {
 		t.cli, t.env = c, c.Env
@@ -199,6 +218,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 			return native.Usagef("Use a --timeout that is not negative.")
 		}
 		t.topics = config.SplitPatterns(t.topics...)
+
 		if words[0] != "assess" || !c.Defaulted { // a source can be assessed before the destination exists
 			if err := t.connectToDestination(); err != nil {
 				return err
@@ -210,6 +230,7 @@ func (t *tool) command(run func(args []string) error, spec native.Spec) *cobra.C
 			}
 			defer t.source.conn.Close()
 		}
+
 		return run(args)
 	}
 	return native.New(t.env, spec)
@@ -231,12 +252,14 @@ func (t *tool) connectToDestination() error {
 	if err != nil {
 		return err
 	}
+
 	t.view = view
 	view.Timeout = t.cli.Timeout // by default, it outlasts the failure of a broker
 	t.destination, err = newCluster("destination", view.Client, view.Props)
 	return err
 }
 
+// connectToSource sets t.source. It rejects a source that has the destination's cluster ID.
 func (t *tool) connectToSource(file string) (err error) {
 	t.source, err = openSource(t.env, file)
 	if err == nil && t.destination != nil && t.source.id == t.destination.id {

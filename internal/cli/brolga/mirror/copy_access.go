@@ -32,6 +32,7 @@ func (t *tool) copyAccess([]string) error {
 	if err := plan.compareQuotas(t.source, t.destination); err != nil {
 		return err
 	}
+
 	if !t.prune && len(plan.DeleteACLs)+len(plan.DeleteQuotas) > 0 {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("Keeping %s and %s that only the destination has. To delete them, add --prune.",
 			wording.Count(len(plan.DeleteACLs), "ACL"), wording.Count(len(plan.DeleteQuotas), "quota")))
@@ -41,6 +42,7 @@ func (t *tool) copyAccess([]string) error {
 		plan.Notes = append(plan.Notes, "Warning: applications that have already moved may need the deleted ACLs. With "+
 			nodeinfo.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
 	}
+
 	if err := t.applyAccess(plan); err != nil {
 		return err
 	}
@@ -60,9 +62,11 @@ func (t *tool) applyAccess(plan *accessPlan) error {
 		t.env.Outln(dryRunText)
 		return nil
 	}
+
 	if proceed, err := t.cli.Confirm("Apply these changes to the destination?"); !proceed {
 		return err
 	}
+
 	if err := plan.apply(t.destination); err != nil {
 		return fmt.Errorf("%w\nSome changes may have been applied. Fix the cause and run the command again.", err)
 	}
@@ -70,6 +74,7 @@ func (t *tool) applyAccess(plan *accessPlan) error {
 	return nil
 }
 
+// describeEach returns a printable line for each item, after a prefix.
 func describeEach[T fmt.Stringer](prefix string, items []T) (lines []string) {
 	for _, item := range items {
 		lines = append(lines, prefix+printable(item.String()))
@@ -77,6 +82,7 @@ func describeEach[T fmt.Stringer](prefix string, items []T) (lines []string) {
 	return lines
 }
 
+// compareACLs plans the ACLs to create and to delete. It fails if users would escape a DENY in the destination.
 func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	wanted, err := source.acls()
 	if errors.Is(err, kerr.SecurityDisabled) {
@@ -86,6 +92,7 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	if err != nil {
 		return err
 	}
+
 	existing, err := destination.acls()
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first. " +
@@ -95,9 +102,12 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	if err != nil {
 		return err
 	}
+
+	// If the settings cannot be read, the value is unknown, and the warning is given.
 	if here, _ := destination.settings(); len(p.CreateACLs) > 0 && here.value(nodeinfo.AllowEveryoneKey) != "false" {
 		p.Notes = append(p.Notes, "Warning: with "+nodeinfo.AllowEveryoneKey+"=true, a resource's first ACL closes it to all other users.")
 	}
+
 	var roles findings
 	escaped, err := roles.compareRoles(warning, source, destination, wanted)
 	for _, f := range roles.all {
@@ -121,6 +131,7 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 	if len(denies) == 0 {
 		return false, nil
 	}
+
 	there, sourceErr := source.roleMembers()
 	if adminapi.IsUnsupported(sourceErr) {
 		sourceErr = nil
@@ -130,6 +141,7 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
 	}
+
 	for _, role := range sortedKeys(denies) {
 		missing, extra := without(there[role], here[role]), without(here[role], there[role])
 		name := strings.TrimPrefix(role, "Role:")
@@ -156,6 +168,7 @@ func (c *cluster) roleMembers() (map[string][]string, error) {
 	})
 }
 
+// compareQuotas plans the quotas to set and to delete.
 func (p *accessPlan) compareQuotas(source, destination *cluster) error {
 	wanted, err := source.quotas()
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -165,10 +178,12 @@ func (p *accessPlan) compareQuotas(source, destination *cluster) error {
 	if err != nil {
 		return err
 	}
+
 	existing, err := destination.quotas()
 	if err != nil {
 		return err
 	}
+
 	for _, name := range sortedKeys(wanted) {
 		q := wanted[name]
 		old, exists := existing[name]
@@ -180,6 +195,7 @@ func (p *accessPlan) compareQuotas(source, destination *cluster) error {
 		}
 		delete(existing, name)
 	}
+
 	for _, name := range sortedKeys(existing) {
 		p.DeleteQuotas = append(p.DeleteQuotas, existing[name])
 	}
@@ -204,6 +220,7 @@ func (p *accessPlan) apply(c *cluster) error {
 			}
 		}
 	}
+
 	if err := c.alterQuotas(p.SetQuotas, false); err != nil {
 		return err
 	}

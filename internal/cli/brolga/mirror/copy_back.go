@@ -38,11 +38,13 @@ type returningTopic struct {
 	result         returnedTopic
 }
 
+// copyBack copies the records that were committed in the destination since the promotion to the source, and moves the groups' offsets.
 func (t *tool) copyBack([]string) error {
 	topics, err := t.returningTopics()
 	if err != nil {
 		return err
 	}
+
 	// Every topic is checked before any is written, because an application's topics belong together.
 	var rejected []error
 	for _, r := range topics {
@@ -51,6 +53,7 @@ func (t *tool) copyBack([]string) error {
 	if err := errors.Join(rejected...); err != nil {
 		return fmt.Errorf("%w\nNothing was copied.", err)
 	}
+
 	if !t.cli.DryRun {
 		if err := t.confirmLosses(topics); err != nil {
 			return err
@@ -59,6 +62,7 @@ func (t *tool) copyBack([]string) error {
 			return fmt.Errorf("%w\nThe copy is incomplete; keep the applications stopped. If you repeat the command, it continues.", err)
 		}
 	}
+
 	var results []returnedTopic
 	for _, r := range topics {
 		if r.result.LostOffsets > 0 {
@@ -69,6 +73,7 @@ func (t *tool) copyBack([]string) error {
 	if t.cli.JSON {
 		return t.cli.Result(results)
 	}
+
 	rows := []string{"TOPIC\tRECORDS\tGROUPS"}
 	var notes []string
 	for _, r := range results {
@@ -77,6 +82,7 @@ func (t *tool) copyBack([]string) error {
 	}
 	native.PrintRows(t.env, rows)
 	t.printLines(notes)
+
 	if t.cli.DryRun {
 		t.env.Outln(dryRunText)
 	} else {
@@ -98,6 +104,7 @@ func (t *tool) confirmLosses(topics []*returningTopic) error {
 	if len(topics) == 0 || t.cli.Yes {
 		return nil
 	}
+
 	for _, r := range topics {
 		t.env.Errln(r.lossText())
 	}
@@ -112,6 +119,7 @@ func (t *tool) copyTopics(topics []*returningTopic) error {
 			return err
 		}
 	}
+
 	again, err := t.returningTopics()
 	if err != nil {
 		return err
@@ -119,6 +127,8 @@ func (t *tool) copyTopics(topics []*returningTopic) error {
 	if !slices.EqualFunc(topics, again, func(a, b *returningTopic) bool { return maps.EqualFunc(a.groups, b.groups, maps.Equal) }) {
 		return errors.New("A consumer is still committing offsets in the destination. Stop it and run the command again.")
 	}
+
+	// Opening a topic checks both logs for new records, so nothing else needs to be done with it.
 	for _, r := range topics {
 		if err := r.open(func(*transactionWriter, []*returningPartition) error { return nil }); err != nil {
 			return err
@@ -132,10 +142,12 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	if len(t.topics) == 0 {
 		return nil, errors.New("--topics is required. To select all topics, use --topics '.*'.")
 	}
+
 	_, mirrored, err := t.copies()
 	if err != nil {
 		return nil, err
 	}
+
 	originals, sourceErr := t.source.topics()
 	copies, localErr := t.destination.topics()
 	if err := cmp.Or(sourceErr, localErr); err != nil {
@@ -144,6 +156,7 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	if unmatched := t.unmatchedTopics(copies.Names()); len(unmatched) > 0 {
 		return nil, fmt.Errorf("No topic in the destination matches %q. Check --topics.", unmatched[0])
 	}
+
 	var topics []*returningTopic
 	var rejected []error
 	for _, local := range t.selectedTopics().matchingTopics(copies) {
@@ -155,9 +168,11 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	if err := errors.Join(rejected...); err != nil {
 		return nil, err
 	}
+
 	return topics, t.findGroups(topics)
 }
 
+// checkIdentity returns an error unless the topic has stopped, and the source still has its original with as many partitions.
 func (r *returningTopic) checkIdentity() error {
 	switch name, partitions := r.copy.Topic, len(r.copy.Partitions); {
 	case r.mirrored.Topic == "":
@@ -176,21 +191,24 @@ func (r *returningTopic) checkIdentity() error {
 	return nil
 }
 
-// findGroups assigns the destination's committed offsets to the topics.
+// findGroups assigns the destination's committed offsets to the topics. It fails if such a group has members in either cluster.
 func (t *tool) findGroups(topics []*returningTopic) error {
 	local, localErr := t.destination.groups()
 	remote, sourceErr := t.source.groups()
 	if err := cmp.Or(localErr, sourceErr); err != nil {
 		return err
 	}
+
 	for _, g := range local.Sorted() {
 		if isShareGroup(g) || strings.HasPrefix(g.Group, adminapi.CopyBackGroupPrefix) {
 			continue
 		}
+
 		offsets, err := t.destination.committed(g.Group, !hasMembers(g))
 		if err != nil {
 			return err
 		}
+
 		for _, r := range where(topics, func(r *returningTopic) bool { return len(offsets[r.copy.Topic]) > 0 }) {
 			for c, listed := range map[*cluster]kadm.ListedGroups{t.destination: local, t.source: remote} {
 				if hasMembers(listed[g.Group]) {
@@ -213,6 +231,7 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		return err
 	}
 	r.compacted = configs.hasPolicy("compact")
+
 	var w *transactionWriter
 	if !r.cli.DryRun {
 		if w, err = newTransactionWriter(r.source, name, configs.number("max.message.bytes")); err != nil {
@@ -220,6 +239,7 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		}
 		defer w.close()
 	}
+
 	stored, storedErr := r.source.committed(name, !r.cli.DryRun)
 	there, sourceErr := r.source.fullBounds(r.copy.Topic)
 	here, localErr := r.destination.fullBounds(r.copy.Topic)
@@ -229,11 +249,13 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 	if r.ends == nil {
 		r.ends = here
 	}
+
 	var partitions []*returningPartition
 	for _, id := range sortedKeys(here) {
 		p := &returningPartition{
 			source: partitionLog{r.source, r.original, id}, destination: partitionLog{r.destination, r.copy, id}, span: here[id],
 		}
+
 		if p.span.stable < p.span.end {
 			return fmt.Errorf("%s has an open transaction in the destination. Stop its producer and wait until it ends.", p.destination)
 		}
@@ -243,6 +265,7 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		if err := cmp.Or(p.destination.checkReplicated(here[id]), p.source.checkReplicated(there[id])); err != nil {
 			return fmt.Errorf("%s: %w Stop its producers, and bring its followers back in sync.", p.destination, err)
 		}
+
 		for _, offsets := range r.groups {
 			if o, ok := offsets[id]; ok {
 				p.groupOffsets = append(p.groupOffsets, o.At)
@@ -251,6 +274,7 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		if p.stop, err = stopOffset(r.mirrored, id); err != nil {
 			return err
 		}
+
 		if err := p.resume(stored); err != nil {
 			return err
 		}
@@ -259,6 +283,7 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 		}
 		partitions = append(partitions, p)
 	}
+
 	return use(w, partitions)
 }
 
@@ -273,6 +298,7 @@ func (r *returningTopic) preview(_ *transactionWriter, partitions []*returningPa
 			return err
 		}
 		r.result.LostOffsets += p.lost()
+
 		if !r.cli.DryRun {
 			continue
 		}
@@ -291,6 +317,7 @@ func (r *returningTopic) capOffsets(group string, partitions []*returningPartiti
 	if err != nil {
 		return err
 	}
+
 	var capped kadm.Offsets
 	for _, p := range partitions {
 		if current[r.copy.Topic][p.source.partition].At > p.sourceEnd {
@@ -300,12 +327,15 @@ func (r *returningTopic) capOffsets(group string, partitions []*returningPartiti
 	return r.commit(group, capped)
 }
 
+// run copies the records of a topic, and then commits the translated offsets of its groups in the source.
 func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartition) error {
 	for _, group := range r.result.Groups {
 		if err := r.capOffsets(group, partitions); err != nil {
 			return err
 		}
 	}
+
+	// The losses that preview has found are counted again, because the destination may have deleted more records since.
 	r.result.LostOffsets = 0
 	for _, p := range partitions {
 		n, err := p.copyRecords(w)
@@ -318,11 +348,13 @@ func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartit
 	if err := r.checkUnchanged(partitions); err != nil {
 		return err
 	}
+
 	if r.compacted {
 		if err := r.restoreTombstones(w, partitions); err != nil {
 			return err
 		}
 	}
+
 	var failed []error
 	for _, group := range r.result.Groups {
 		failed = append(failed, r.moveGroup(group, partitions))
@@ -330,6 +362,7 @@ func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartit
 	return errors.Join(failed...)
 }
 
+// restoreTombstones restores the tombstones of each partition, and notes how many it has written.
 func (r *returningTopic) restoreTombstones(w *transactionWriter, partitions []*returningPartition) error {
 	for _, p := range partitions {
 		n, err := p.restoreTombstones(w)
@@ -349,7 +382,7 @@ func (r *returningTopic) checkUnchanged(partitions []*returningPartition) error 
 		all, err := r.source.bounds(r.copy.Topic)
 		open := func(p *returningPartition) bool { return all[p.source.partition].stable < p.sourceEnd }
 		if err == nil && slices.ContainsFunc(partitions, open) {
-			err = kerr.RequestTimedOut
+			err = kerr.RequestTimedOut // makes call try again
 		}
 		return all, err
 	})
@@ -357,6 +390,7 @@ func (r *returningTopic) checkUnchanged(partitions []*returningPartition) error 
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
+
 	for _, p := range partitions {
 		if err := p.checkSource(there[p.source.partition]); err != nil {
 			return err
@@ -374,12 +408,14 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 	if err != nil {
 		return err
 	}
+
 	var offsets kadm.Offsets
 	for _, p := range partitions {
 		o, ok := r.groups[group][p.source.partition]
 		if !ok {
 			continue
 		}
+
 		at, err := p.translate(o.At)
 		if errors.Is(err, errUntranslatable) {
 			at = p.translateDown(o.At)
@@ -387,6 +423,7 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 		} else if err != nil {
 			return err
 		}
+
 		switch old := current[o.Topic][o.Partition].At; {
 		case old > max(at, p.stop):
 			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", p.source, printable(group), old, at)
@@ -399,6 +436,7 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 	return r.commit(group, offsets)
 }
 
+// commit commits a group's offsets in the source.
 func (r *returningTopic) commit(group string, offsets kadm.Offsets) error {
 	if len(offsets) == 0 {
 		return nil

@@ -31,6 +31,7 @@ const byHand = "Compare both topics, and copy the records that the source lacks 
 // maxStoredTranslations keeps a progress below the default of offset.metadata.max.bytes.
 const maxStoredTranslations = 90
 
+// encode returns the progress as JSON. It keeps only the maxStoredTranslations lowest translations.
 func (p progress) encode() (string, error) {
 	stored := progress{Next: p.Next, Lost: p.Lost, Translated: map[int64]int64{}}
 	for _, offset := range sortedKeys(p.Translated)[:min(len(p.Translated), maxStoredTranslations)] {
@@ -59,11 +60,13 @@ func (p *returningPartition) resume(stored kadm.Offsets) error {
 	if !ok {
 		return nil
 	}
-	earlier := progress{Next: -1}
+
+	earlier := progress{Next: -1} // metadata without this field then fails the check below
 	err := json.Unmarshal([]byte(offset.Metadata), &earlier)
 	if err != nil || earlier.Next < p.stop || earlier.Next > p.span.end || offset.At < p.stop {
 		return fmt.Errorf("The progress that an earlier copy-back stored for %s does not match the destination's log. %s", p.source, byHand)
 	}
+
 	p.Next, p.Lost = earlier.Next, earlier.Lost
 	p.begun, p.sourceEnd = true, offset.At
 	for _, at := range p.groupOffsets {
@@ -74,6 +77,7 @@ func (p *returningPartition) resume(stored kadm.Offsets) error {
 	return nil
 }
 
+// foreignWrite returns the error for a record that another producer has written to the source.
 func (p *returningPartition) foreignWrite(offset int64) error {
 	return fmt.Errorf("Another producer has written to %s in the source, at offset %d; the mirror stopped at offset %d. "+
 		"The two histories cannot be merged automatically. %s", p.source, offset, p.stop, byHand)
@@ -89,6 +93,7 @@ func (p *returningPartition) checkSource(current bounds) error {
 		return fmt.Errorf("%s has an open transaction in the source at offset %d. Stop its producer and wait until it ends.",
 			p.source, current.stable)
 	}
+
 	records := p.source.read(p.sourceEnd, current.end, committedAndMarkers)
 	err := records.each(func(r *kgo.Record) error {
 		// A commit marker alone belongs to a transaction that a failover aborted in the destination.
@@ -97,6 +102,8 @@ func (p *returningPartition) checkSource(current bounds) error {
 		}
 		return nil
 	})
+
+	// Offsets that the source has deleted could not be examined, and may have held another producer's records.
 	known := p.sourceEnd
 	if p.begun {
 		known++ // the marker of the last transaction
@@ -140,7 +147,8 @@ func (p *returningPartition) copyRecords(w *transactionWriter) (int, error) {
 		pending, size = nil, 0
 		return p.write(w, full)
 	})
-	p.span.start = max(p.span.start, records.floor)
+
+	p.span.start = max(p.span.start, records.floor) // so that lost counts what was deleted after the last record
 	if err != nil || len(pending) == 0 {
 		return count, err
 	}
@@ -153,12 +161,14 @@ func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) 
 	if err != nil {
 		return err
 	}
+
 	for i, r := range records {
 		if offsets[i] != p.sourceEnd {
 			if err := p.checkGap(offsets[i]); err != nil {
 				return err
 			}
 		}
+		// A group that is at this record, or in the gap before it, continues at the record's copy.
 		for _, at := range p.groupOffsets {
 			if p.Next <= at && at <= r.Offset {
 				p.Translated[at] = offsets[i]
@@ -166,6 +176,7 @@ func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) 
 		}
 		p.Next, p.sourceEnd = max(p.Next, r.Offset+1), offsets[i]+1
 	}
+
 	text, err := p.encode()
 	if err != nil {
 		return err
@@ -192,9 +203,10 @@ func (p *returningPartition) checkGap(offset int64) error {
 func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int, err error) {
 	err = inShares(func(share keyShare) error {
 		stale := map[keyDigest]int64{} // the offset of each key's value in the source
+
 		err := p.source.read(0, p.sourceEnd, committedData).each(func(r *kgo.Record) error {
 			switch key, ok := share.digest(r); {
-			case !ok:
+			case !ok: // the key is null or belongs to another share
 			case r.Value == nil:
 				delete(stale, key)
 			case len(stale) >= maxKeys:
@@ -207,6 +219,7 @@ func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int,
 		if err != nil {
 			return err
 		}
+
 		kept := p.destination.read(0, p.span.end, committedData)
 		err = kept.each(func(r *kgo.Record) error {
 			if key, ok := share.digest(r); ok {
@@ -214,11 +227,13 @@ func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int,
 			}
 			return nil
 		})
+
 		// The destination's retention may have removed these values, which is no reason to delete them from the source.
 		maps.DeleteFunc(stale, func(_ keyDigest, offset int64) bool { return min(offset, p.stop) < kept.floor })
 		if err != nil || len(stale) == 0 {
 			return err
 		}
+
 		count += len(stale)
 		return p.deleteKeys(w, slices.Sorted(maps.Values(stale)))
 	})
@@ -235,6 +250,7 @@ func (p *returningPartition) deleteKeys(w *transactionWriter, offsets []int64) e
 	if current.end != p.span.end {
 		return p.stillWritten()
 	}
+
 	for part := range slices.Chunk(offsets, transactionRecords) {
 		var tombstones []*kgo.Record
 		err := p.source.read(part[0], part[len(part)-1]+1, committedData).each(func(r *kgo.Record) error {
@@ -243,6 +259,7 @@ func (p *returningPartition) deleteKeys(w *transactionWriter, offsets []int64) e
 			}
 			return nil
 		})
+
 		if err == nil && len(tombstones) > 0 {
 			err = p.write(w, tombstones)
 		}
@@ -253,6 +270,7 @@ func (p *returningPartition) deleteKeys(w *transactionWriter, offsets []int64) e
 	return nil
 }
 
+// stillWritten returns the error for a partition whose end has moved in the destination.
 func (p *returningPartition) stillWritten() error {
 	return fmt.Errorf("A producer is still writing to %s in the destination. Stop it and run the command again.", p.destination)
 }
@@ -280,10 +298,13 @@ func (p *returningPartition) countBack(offset int64) (int64, error) {
 	if err := cmp.Or(unreadErr, copiedErr); err != nil {
 		return 0, err
 	}
+
+	// The copies of the records that the group has already consumed are skipped. The rest must match the originals one by one.
 	copies := copied()
 	for range total - wanted {
 		copies.next()
 	}
+
 	first := p.sourceEnd
 	err := unread().each(func(original *kgo.Record) error {
 		r := copies.next()

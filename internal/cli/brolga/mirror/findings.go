@@ -52,6 +52,7 @@ func (f *findings) addList(s severity, subject, intro string, names []string, re
 func (f *findings) sorted() []finding {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	order := []severity{blocker, difference, warning, incomplete, note}
 	all := append([]finding{}, f.all...)
 	slices.SortStableFunc(all, func(a, b finding) int {

@@ -26,46 +26,56 @@ func (t *tool) promote(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := t.showPlan(q.Name, plan); err != nil {
 		return err
 	}
 	if t.cli.DryRun || !plan.Done {
 		return t.report(plan, "Promoted", "promote", scope(q.Name, plan))
 	}
+
 	t.printLines(describeEach("Warning: ", plan.Warnings))
 	if proceed, err := t.cli.Confirm("Promote " + scope(q.Name, plan) + "? Later writes to the source will not be copied."); !proceed {
 		return err
 	}
+
 	q.PlanID = plan.PlanID
 	r, err := t.slowChange(q.Name, adminapi.MirrorPromoteOperation, q)
 	if err != nil {
 		return err
 	}
+
 	r.Plan = plan.Plan
 	r.Warnings = without(r.Warnings, plan.Warnings)
 	if t.cli.JSON { // the result must be complete without the plan
 		r.Warnings = append(plan.Warnings, r.Warnings...)
 	}
+
+	// The verb is replaced if all topics had already stopped when the plan was made.
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State != adminapi.MirrorStopped }) {
 		return t.report(r, "Nothing was changed, because an earlier command has already stopped", "promote", scope(q.Name, plan))
 	}
 	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
 }
 
+// showPlan prints the topics of a plan. With --source, it can also add warnings and obstacles to the plan.
 func (t *tool) showPlan(mirror string, r *adminapi.MirrorResult) error {
 	if len(r.Plan) == 0 {
 		return nil
 	}
+
 	writers, note, err := t.inspectSource(mirror, r)
 	if err != nil {
 		return err
 	}
+
 	rows := []string{"TOPIC\tSTATE\tLAST WRITE\tGROUPS\tWRITERS"}
 	for _, topic := range r.Plan {
 		groups := printable(cmp.Or(listNames(topic.Groups), "-"))
 		rows = append(rows, strings.Join([]string{topic.Topic, topic.State, t.lastWriteText(topic), groups, writers(topic.Topic)}, "\t"))
 	}
 	native.PrintRows(t.env, rows)
+
 	if !slices.ContainsFunc(r.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
 		return nil // no offsets will be stored
 	}
@@ -76,6 +86,7 @@ func (t *tool) showPlan(mirror string, r *adminapi.MirrorResult) error {
 	return nil
 }
 
+// lastWriteText returns the cell for a topic's last write.
 func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 	switch {
 	case topic.LastWriteMs == nil:
@@ -83,6 +94,7 @@ func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 	case *topic.LastWriteMs == 0:
 		return "no records"
 	}
+
 	at := time.UnixMilli(*topic.LastWriteMs)
 	return fmt.Sprintf("%s (%s ago)", at.UTC().Format(time.RFC3339), max(0, t.env.Now().Sub(at)).Round(time.Second))
 }
@@ -92,6 +104,7 @@ func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers f
 	if t.file == "" {
 		return func(string) string { return unknown }, "To find writers, and names hidden from the mirror, add --source FILE.", nil
 	}
+
 	source, err := openSource(t.env, t.file)
 	if err != nil {
 		return nil, "", err
@@ -101,6 +114,7 @@ func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers f
 		return nil, "", fmt.Errorf("%s leads to cluster %s, but the mirror copies %s. Check its bootstrap.servers.",
 			t.file, printable(source.id), printable(r.SourceClusterID))
 	}
+
 	switch acls, err := source.acls(); {
 	case errors.Is(err, kerr.SecurityDisabled): // nothing is hidden either
 		return func(string) string { return "everyone" }, "The source has no authorizer.", nil
@@ -118,6 +132,7 @@ func writersOf(acls []acl, topic string) string {
 	if len(acls) == 0 {
 		return "everyone, if " + nodeinfo.AllowEveryoneKey + "=true"
 	}
+
 	acls = where(acls, func(a acl) bool { return a.Operation == kmsg.ACLOperationWrite || a.Operation == kmsg.ACLOperationAll })
 	principals := map[string]bool{}
 	for _, allowed := range where(acls, acl.allows) {
@@ -143,6 +158,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 	if err := cmp.Or(topicsErr, groupsErr, filterErr, err); err != nil {
 		return err
 	}
+
 	var missing, denied []string
 	for _, topic := range new(filter).matchingTopics(topics) {
 		copied := slices.ContainsFunc(status.Mirrors[0].Topics, func(c adminapi.MirrorTopic) bool { return c.Topic == topic.Topic })
@@ -155,6 +171,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 		reason := "the source has topics that the mirror's status lacks: " + listNames(missing) + "; unless they are new, " + hiddenAdvice
 		plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Reason: reason})
 	}
+
 	for _, g := range groups.Sorted() {
 		subscribed, membersErr := source.subscriptions(g)
 		offsets, err := source.committed(g.Group, false)
@@ -165,6 +182,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 		case err != nil:
 			return err
 		}
+
 		omits := func(p adminapi.PlannedTopic) bool {
 			uses := slices.Contains(subscribed, p.Topic) || (len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group))
 			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, g.Group)
@@ -174,6 +192,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 			plan.Obstacles = append(plan.Obstacles, adminapi.MirrorIssue{Group: g.Group, Reason: "the plan lacks it; " + hiddenAdvice})
 		}
 	}
+
 	if len(denied) > 0 {
 		reason := "these groups were not checked, because the principal of --source may not describe them: " + listNames(denied)
 		plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Reason: reason})

@@ -58,6 +58,7 @@ func (d *limitedDecompressor) Decompress(src []byte, codec kgo.CompressionCodecT
 	if d.left <= 0 {
 		return nil, errors.New("the response is too large after decompression")
 	}
+
 	const maxBatchBytes = 1 << 30
 	out, err := batch.Decompress(batch.Codec(codec), src, maxBatchBytes)
 	d.left -= len(out)
@@ -138,6 +139,7 @@ func (c *cursor) next() *kgo.Record {
 		if c.err != nil || c.at.Offset >= c.at.End {
 			return nil
 		}
+
 		got := c.reader.Read(context.Background(), []rangeread.Position{c.at})[c.at.Partition]
 		switch {
 		case errors.Is(got.Err, rangeread.ErrDeleted):
@@ -148,6 +150,7 @@ func (c *cursor) next() *kgo.Record {
 		}
 		c.buffered, c.at.Offset = got.Records, got.Next
 	}
+
 	r := c.buffered[0]
 	c.buffered = c.buffered[1:]
 	return r

@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// query returns the status of the destination's mirrors. An error that a broker has responded with is returned without call's prefix.
 func (t *tool) query(q adminapi.MirrorQuery) (*adminapi.MirrorStatus, error) {
 	status, err := call(t.destination, "describe the mirrors", func(ctx context.Context) (*adminapi.MirrorStatus, error) {
 		return adminapi.Call[adminapi.MirrorStatus](ctx, t.destination.conn, adminapi.MirrorStatusOperation, q)
@@ -34,17 +35,20 @@ func (t *tool) copies() (*adminapi.MirrorStatus, map[string]adminapi.MirrorTopic
 	if err := cmp.Or(selected.err, err); err != nil {
 		return nil, nil, err
 	}
+
 	status.Mirrors = where(status.Mirrors, func(m adminapi.Mirror) bool { return m.SourceClusterID == t.source.id })
 	all := where(status.Detached, func(topic adminapi.MirrorTopic) bool { return topic.SourceClusterID == t.source.id })
 	for _, m := range status.Mirrors {
 		all = append(all, m.Topics...)
 	}
+
 	topics := map[string]adminapi.MirrorTopic{}
 	for _, topic := range all {
 		if topic.SourceClusterID == t.source.id && selected.matches(topic.Topic) {
 			topics[topic.Topic] = topic
 		}
 	}
+
 	if len(status.Mirrors)+len(all) == 0 {
 		return status, topics, fmt.Errorf("%w of cluster %s. Check that the file describes the right source.", errNoMirror, t.source.id)
 	}
@@ -130,6 +134,7 @@ func (t *tool) list([]string) error {
 		t.env.Outln("There are no mirrors.")
 		return nil
 	}
+
 	rows := []string{"NAME\tSTATE\tSOURCE CLUSTER\tTOPICS\tLAG\tBEHIND\tOFFSET AGE\tTHROTTLE"}
 	for _, m := range status.Mirrors {
 		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", m.Name, stateText(m), printable(m.SourceClusterID), len(m.Topics),
@@ -149,6 +154,7 @@ func (t *tool) status(args []string) error {
 	case t.cli.JSON:
 		return t.cli.Result(status.Mirrors[0])
 	}
+
 	m := status.Mirrors[0]
 	native.PrintRows(t.env, []string{
 		"State:\t" + stateText(m),
@@ -158,6 +164,7 @@ func (t *tool) status(args []string) error {
 		"Throttle:\t" + throttleText(m.Settings.Throttle),
 		"Group offset age:\t" + secondsText(m.OffsetAgeSeconds),
 	})
+
 	topics := []string{"\nTOPIC\tSTATE\tPARTITIONS\tLAG\tBEHIND\tREADY TO PROMOTE"}
 	partitions := []string{"\nPARTITION\tLEADER\tEND\tSOURCE END\tLAG\tBEHIND\tSTOP OFFSET"}
 	for _, topic := range m.Topics {
@@ -176,6 +183,7 @@ func (t *tool) status(args []string) error {
 	if t.partitions {
 		native.PrintRows(t.env, partitions)
 	}
+
 	if lines := remarks(m); len(lines) > 0 {
 		t.env.Outln("")
 		t.printLines(lines)
@@ -183,6 +191,7 @@ func (t *tool) status(args []string) error {
 	return nil
 }
 
+// filterText describes the patterns that select a mirror's topics or groups.
 func filterText(included, excluded []string) string {
 	text := cmp.Or(strings.Join(included, ", "), "none")
 	if len(excluded) > 0 {
@@ -191,6 +200,7 @@ func filterText(included, excluded []string) string {
 	return text
 }
 
+// readiness returns the cell that says whether a topic is ready to be promoted.
 func readiness(topic adminapi.MirrorTopic) string {
 	switch {
 	case topic.State == adminapi.MirrorStopped:
@@ -213,12 +223,14 @@ func remarks(m adminapi.Mirror) []string {
 				lines = append(lines, fmt.Sprintf("%s: topic %s: %s", label, topic.Topic, printable(reason)))
 			}
 		}
+
 		add("Failed", topic.Cause)
 		add("Retrying", topic.Error)
 		add("Unverified", topic.Unverified)
 		if age, limit := topic.TombstoneAgeSeconds, topic.TombstoneLimitSeconds; age != nil && limit != nil && *age > *limit/2 {
 			add("At risk", fmt.Sprintf("uncopied tombstones may be %s old, and the source keeps them for %s", secondsText(age), secondsText(limit)))
 		}
+
 		for _, p := range topic.Partitions {
 			if p.SkippedTo > p.SkippedFrom {
 				add("Skipped", fmt.Sprintf("the source deleted offsets %d to %d of partition %d before they were copied",
@@ -229,6 +241,7 @@ func remarks(m adminapi.Mirror) []string {
 			lines = append(lines, describeEach("Not ready: ", topic.Obstacles)...)
 		}
 	}
+
 	return slices.Concat(lines, describeEach("Not copied: ", adminapi.GrowthWarnings(m.Topics)), describeEach("Not copied: ", m.Conflicts),
 		describeEach("Offsets delayed: ", m.OffsetObstacles), describeEach("Offsets skipped: ", m.SkippedGroups),
 		describeEach("Warning: ", m.Warnings))

@@ -42,6 +42,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := newCluster(source.role, conn, source.props)
 	if err != nil {
 		return nil, err
@@ -50,6 +51,8 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		conn.Close()
 		return nil, fmt.Errorf("The source's bootstrap.servers lead to two clusters, %s and %s. Check bootstrap.servers.", source.id, c.id)
 	}
+
+	// Obtaining the producer ID is what fences the earlier writer.
 	err = c.do("use the transactional ID "+name, func(ctx context.Context) error {
 		_, _, err := conn.ProducerID(ctx)
 		return err
@@ -58,6 +61,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		conn.Close()
 		return nil, err
 	}
+
 	return &transactionWriter{c, name, minTransactionBytes}, nil
 }
 
@@ -66,20 +70,25 @@ func (w *transactionWriter) begin(to partitionLog, records []*kgo.Record) ([]int
 	if err := w.conn.BeginTransaction(); err != nil {
 		return nil, fmt.Errorf("Failed to begin a transaction in the source: %w", err)
 	}
+
 	copies := make([]*kgo.Record, len(records))
 	for i, r := range records {
 		copies[i] = &kgo.Record{
 			Topic: to.topic.Topic, Partition: to.partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp,
 		}
 	}
+
 	// A context does not end the retries of a batch whose outcome is unknown, but closing the client does.
 	deadline := time.AfterFunc(w.conn.Timeout, w.conn.Close)
 	began := time.Now()
 	err := w.conn.ProduceSync(context.Background(), copies...).FirstErr()
+
+	// Transactions grow while the source is fast, and return to the minimum size after a slow one.
 	w.maxBytes = min(w.maxBytes+minTransactionBytes, maxTransactionBytes)
 	if time.Since(began) > 2*time.Second {
 		w.maxBytes = minTransactionBytes
 	}
+
 	switch {
 	case !deadline.Stop():
 		return nil, fmt.Errorf("The source did not acknowledge the records for %s within %s. Run the command again.", to, w.conn.Timeout)
@@ -90,6 +99,7 @@ func (w *transactionWriter) begin(to partitionLog, records []*kgo.Record) ([]int
 	case err != nil:
 		return nil, fmt.Errorf("Failed to write to %s in the source: %w", to, err)
 	}
+
 	offsets := make([]int64, len(copies))
 	for i, r := range copies {
 		offsets[i] = r.Offset
@@ -104,6 +114,7 @@ func (w *transactionWriter) commit(to partitionLog, offset int64, text string) e
 		if err != nil {
 			return err
 		}
+
 		add := kmsg.AddOffsetsToTxnRequest{TransactionalID: w.name, Group: w.name, ProducerID: id, ProducerEpoch: epoch}
 		added, err := add.RequestWith(ctx, w.conn)
 		if err != nil {
@@ -112,6 +123,7 @@ func (w *transactionWriter) commit(to partitionLog, offset int64, text string) e
 		if err := kerr.ErrorForCode(added.ErrorCode); err != nil {
 			return err
 		}
+
 		req := kmsg.NewPtrTxnOffsetCommitRequest()
 		req.TransactionalID, req.Group = w.name, w.name
 		req.ProducerID, req.ProducerEpoch = id, epoch
@@ -130,6 +142,7 @@ func (w *transactionWriter) commit(to partitionLog, offset int64, text string) e
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), w.conn.Timeout)
 	defer cancel()
 	if err := w.conn.EndTransaction(ctx, kgo.TryCommit); err != nil {

@@ -50,6 +50,7 @@ type copiedTopic struct {
 
 func (c *copiedTopic) mirroring() bool { return c.State == adminapi.MirrorMirroring }
 
+// behind reports whether a partition of the copy has yet to reach the fixed ends of the source.
 func (c *copiedTopic) behind() bool {
 	for p, wanted := range c.source {
 		if got, ok := c.local[p]; ok && (got.end < wanted.logEnd || got.stable < wanted.stable) {
@@ -59,6 +60,7 @@ func (c *copiedTopic) behind() bool {
 	return false
 }
 
+// verify compares the destination's copies with the source, and marks the unverified topics whose records are equal as verified.
 func (t *tool) verify([]string) error {
 	v := &verification{tool: t}
 	if err := v.settle(v.compareTopics); err != nil {
@@ -67,6 +69,7 @@ func (t *tool) verify([]string) error {
 	if len(v.copied) == 0 && len(v.all) == 0 {
 		return errors.New("The mirror has no topics, so nothing was compared. Run brolga mirror status.")
 	}
+
 	v.compareRecords()
 	v.addError("group offsets", v.compareGroups())
 	if !t.skipACLs {
@@ -83,6 +86,7 @@ func (v *verification) settle(compare func(*findings) (pending bool, err error))
 	defer cancel()
 	notice := time.AfterFunc(8*time.Second, func() { v.env.Errf("Waiting for up to %s for the mirror to catch up.\n", v.timeout) })
 	defer notice.Stop()
+
 	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: 2 * time.Second}
 	for {
 		var found findings
@@ -110,12 +114,14 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	if err != nil {
 		return false, err
 	}
+
 	originals, sourceErr := v.source.topics()
 	copies, localErr := v.destination.topics()
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
 	}
 	found.addList(incomplete, "--topics", "No topic of the mirror matches ", v.unmatchedTopics(sortedKeys(mirrored)), "")
+
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
 	for _, m := range status.Mirrors {
 		var absent []string
@@ -128,6 +134,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		if err != nil {
 			return false, err
 		}
+
 		for _, name := range without(absent, unselected.Topics) {
 			if i := slices.IndexFunc(m.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name }); i >= 0 &&
 				m.Conflicts[i].Reason != adminapi.MirrorNotCreated {
@@ -139,6 +146,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 			pending = pending || m.State == adminapi.MirrorMirroring
 		}
 	}
+
 	for name, topic := range mirrored {
 		c := &copiedTopic{MirrorTopic: topic, original: originals[name], copy: copies[name]}
 		before := len(found.all)
@@ -178,6 +186,7 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 	case wasRecreated(c.original, c.MirrorTopic):
 		return mismatch("It was deleted and re-created in the source.")
 	}
+
 	subject := "topic " + c.Topic
 	if c.Cause != "" && c.State != adminapi.MirrorStopped {
 		found.add(incomplete, subject, "Mirroring has failed: "+c.Cause, "")
@@ -188,11 +197,13 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 	if there, here := len(c.original.Partitions), len(c.copy.Partitions); there != here {
 		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", wording.Count(there, "partition"), here))
 	}
+
 	original, sourceErr := v.source.configs(c.Topic)
 	local, localErr := v.destination.configs(c.Topic)
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
+
 	c.configs = original
 	mirrored := config.MirroredValues(original.values)
 	for _, key := range sortedKeys(mirrored) {
@@ -211,6 +222,7 @@ func (v *verification) compareRecords() {
 		c.source, err = v.source.fullBounds(c.Topic)
 		v.addError("topic "+c.Topic, err)
 	})
+
 	awaited := func(c *copiedTopic) bool { return c.mirroring() && c.behind() }
 	v.addError("records", v.settle(func(found *findings) (bool, error) {
 		inParallel(where(topics, func(c *copiedTopic) bool { return c.local == nil || awaited(c) }), func(c *copiedTopic) {
@@ -220,6 +232,7 @@ func (v *verification) compareRecords() {
 		})
 		return slices.ContainsFunc(topics, awaited), nil
 	}))
+
 	var partitions []clusterinfo.TopicPartition
 	for _, c := range topics {
 		for p := range c.source {
@@ -228,6 +241,7 @@ func (v *verification) compareRecords() {
 			}
 		}
 	}
+
 	inParallel(partitions, func(p clusterinfo.TopicPartition) {
 		err := v.comparePartition(v.copied[p.Topic], p.Partition)
 		if err == nil {
@@ -237,6 +251,8 @@ func (v *verification) compareRecords() {
 	})
 }
 
+// comparePartition compares the records that both logs have. It returns nil if they are equal and the copy has caught up. A source
+// that has grown beyond a stopped copy is added to the findings instead of being returned.
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
 	source, local := topic.source[partition], topic.local[partition]
 	c := comparison{
@@ -244,20 +260,23 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 		configs: topic.configs, now: v.env.Now, maxKeys: maxKeys,
 	}
 	subject := "partition " + c.source.String()
+
 	stopped := topic.State == adminapi.MirrorStopped || topic.State == adminapi.MirrorStopping
 	if stopped {
 		stop, err := stopOffset(topic.MirrorTopic, partition)
 		if err != nil {
 			return err
 		}
-		local.end, local.stable = stop, stop
+		local.end, local.stable = stop, stop // later records were written in the destination
 		if source.logEnd > stop {
 			v.addError(subject, mismatchf("The source has offsets %d to %d, which come after the mirror stopped.", stop, source.logEnd-1))
 		}
 	}
+
 	c.span = bounds{start: source.start, stable: min(source.stable, local.stable), end: min(source.logEnd, local.end)}
 	err := c.run()
 	v.records.Add(c.compared)
+
 	uncompared := local.start < min(c.span.start, local.end)
 	if uncompared && (stopped || topic.Unverified != "") {
 		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", c.span.start), "")
@@ -265,6 +284,7 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	if c.expired {
 		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -277,6 +297,8 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	case source.stable < source.end && local.stable < source.end:
 		v.add(note, subject, fmt.Sprintf("A transaction is open, so committed records were compared up to offset %d.", source.stable), "")
 	}
+
+	// The source may have grown since its ends were fixed, so the copy is too long only if it also exceeds the current end.
 	if local.end <= source.end {
 		return nil
 	}
@@ -291,7 +313,7 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 func explainLag(log partitionLog, source, local bounds, state string) error {
 	all, err := log.cluster.fullBounds(log.topic.Topic)
 	switch current := all[log.partition]; {
-	case err != nil:
+	case err != nil: // the lag is reported without a cause
 	case current.logEnd < source.logEnd:
 		return fmt.Errorf("The source has lost the offsets %d to %d during the comparison. Run verify again.", current.logEnd, source.logEnd-1)
 	case current.end < source.logEnd:
@@ -307,12 +329,14 @@ func (v *verification) compareGroups() error {
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
+
 	if slices.ContainsFunc(v.mirrors.Detached, func(t adminapi.MirrorTopic) bool { return v.copied[t.Topic] != nil }) {
 		v.add(note, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
 	}
 	for _, group := range where(local.Groups(), func(name string) bool { return isShareGroup(local[name]) && isShareGroup(listed[name]) }) {
 		v.addError("group "+group, v.checkSharePositions(group))
 	}
+
 	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
 	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
 	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
@@ -331,17 +355,20 @@ func (v *verification) compareGroups() error {
 			}
 		}
 	}
+
 	v.groups = sortedKeys(awaited)
 	for _, group := range where(v.groups, func(group string) bool { return hasMembers(local[group]) }) {
 		v.add(note, "group "+group, "It has members in the destination, so its offsets were not compared.", "")
 		delete(awaited, group)
 	}
+
 	return v.settle(func(found *findings) (pending bool, err error) {
 		for group, offsets := range awaited {
 			found.addError("group "+group, v.compareGroup(group, offsets, found))
 			if len(offsets) == 0 {
 				delete(awaited, group)
 			}
+			// What is left in offsets has not been copied. It is waited for only if its topic is mirroring and has caught up.
 			offsets.Each(func(o kadm.Offset) {
 				pending = pending || (v.copied[o.Topic].mirroring() && !v.copied[o.Topic].behind())
 			})
@@ -378,10 +405,12 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 	if err := cmp.Or(localErr, sourceErr); err != nil {
 		return err
 	}
+
 	for _, first := range awaited.Sorted() {
 		topic := v.copied[first.Topic]
 		last, remains := current.Lookup(first.Topic, first.Partition)
 		got, exists := copied.Lookup(first.Topic, first.Partition)
+
 		lowest := min(first.At, last.At)
 		if exists && got.At < lowest && got.At >= topic.source[first.Partition].end { // the mirror caps offsets beyond the end
 			ends, err := v.source.bounds(first.Topic)
@@ -390,6 +419,7 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			}
 			lowest = min(lowest, ends[first.Partition].end)
 		}
+
 		if exists && first == last && got.At == last.At && got.Metadata != last.Metadata {
 			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", first.Topic, first.Partition))
 			continue
@@ -398,10 +428,12 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			awaited.Delete(first.Topic, first.Partition)
 			continue
 		}
+
 		kind, here := difference, "missing"
 		if exists {
 			here = fmt.Sprint(got.At)
 		}
+		// An offset that lags is inconclusive while the group is moving or the mirror is catching up.
 		if topic.mirroring() && (first.At != last.At || topic.behind()) && got.At <= lowest {
 			kind = incomplete
 		}
@@ -432,6 +464,7 @@ func (v *verification) compareACLs() {
 		v.add(incomplete, subject, cmp.Or(sourceErr, localErr).Error(), "Run verify as an administrator, or add --skip-acls.")
 		return
 	}
+
 	topics := sortedKeys(v.copied)
 	applies := func(a acl) bool {
 		return a.covers(kmsg.ACLResourceTypeTopic, topics) || a.covers(kmsg.ACLResourceTypeGroup, v.groups)
@@ -441,11 +474,13 @@ func (v *verification) compareACLs() {
 		v.add(difference, subject, "Only the source has "+a.String()+".",
 			"Unless it only keeps moved clients away from the source, run brolga mirror copy-access.")
 	}
+
 	_, err := v.compareRoles(difference, v.source, v.destination, wanted)
 	v.addError("roles", err)
 	there, _ := v.source.settings() // after a failure, the values are reported as unknown
 	here, _ := v.destination.settings()
 	v.compareAuthorizers(difference, note, there, here)
+
 	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
 	for _, a := range where(without(copies, originals), applies) {
 		if a.allows() && a.Operation == kmsg.ACLOperationWrite && a.covers(kmsg.ACLResourceTypeTopic, stopped) {
@@ -491,6 +526,7 @@ func (v *verification) markVerified() {
 			if c == nil || c.Unverified == "" || c.State == adminapi.MirrorStopped || int(c.equal.Load()) != len(c.copy.Partitions) {
 				continue
 			}
+
 			r, err := v.change(adminapi.MirrorVerifiedOperation,
 				adminapi.VerifiedMirror{Name: m.Name, Topics: []string{c.Topic}, StartedAt: v.mirrors.MetadataOffset})
 			if err == nil && !r.Done {
@@ -506,6 +542,7 @@ func (v *verification) markVerified() {
 	}
 }
 
+// conclude prints the report. Unless that fails, it returns an ExitError, whose code is 0 if the clusters are equal.
 func (v *verification) conclude() error {
 	result, text, code := "equal", "No differences were found.", 0
 	if n := v.count(warning); n > 0 {
@@ -517,6 +554,7 @@ func (v *verification) conclude() error {
 	if n := v.count(difference); n > 0 {
 		result, text, code = "different", "Found "+wording.Count(n, "difference")+".", exitDifferent
 	}
+
 	if v.cli.JSON {
 		err := v.cli.Result(map[string]any{
 			"result": result, "topics": len(v.copied), "records": v.records.Load(), "groups": len(v.groups), "findings": v.sorted(),

@@ -45,11 +45,13 @@ func (c *comparison) run() error {
 	return c.compareRecords(c.span.stable, committedData)
 }
 
+// compareRecords compares the records up to end, and treats one that only one side has as a difference.
 func (c *comparison) compareRecords(end int64, v visibility) error {
 	level := "read_uncommitted"
 	if v == committedData {
 		level = "read_committed"
 	}
+
 	return c.walk(end, v, func(original, copied *kgo.Record) error {
 		switch {
 		case copied == nil:
@@ -77,13 +79,14 @@ func (c *comparison) walk(end int64, v visibility, visit func(original, copied *
 			checkedFloor, c.span.start = copies.floor, current.start
 		}
 		c.span.start = max(c.span.start, originals.floor)
+
 		switch {
 		case original != nil && copied != nil:
 			if part := recordDifference(original, copied); part != "" {
 				return mismatchf("The records at offset %d have different %s.", original.Offset, part)
 			}
 		case cmp.Or(original, copied).Offset < c.span.start:
-			return nil
+			return nil // the source has deleted the offset
 		case copied == nil && original.Offset < copies.floor && c.configs.hasPolicy("delete"):
 			// The clusters apply retention at different times, because their segments differ.
 			full, err := isFull()
@@ -103,6 +106,7 @@ func (c *comparison) copyIsFull() (bool, error) {
 	if missing < 0 {
 		return false, nil
 	}
+
 	current, err := c.copy.bounds()
 	records := c.copy.read(current.start, current.end, everything)
 	for r := records.next(); r != nil && missing > 0; r = records.next() {
@@ -132,6 +136,7 @@ type valueOffset struct {
 	live   bool
 }
 
+// apply makes a record the key's last one. A nil record, which this side lacks, changes nothing.
 func (v *valueOffset) apply(r *kgo.Record) {
 	switch {
 	case r == nil:
@@ -168,11 +173,13 @@ func (c *comparison) compareKeys(share keyShare) error {
 	if err != nil {
 		return err
 	}
+
 	c.compared += int64(len(keys))
 	maps.DeleteFunc(keys, func(_ keyDigest, v values) bool { return v.original == v.copied })
 	if len(keys) == 0 {
 		return nil
 	}
+
 	// A later record of a key allows either side to remove the compared one.
 	for _, side := range []partitionLog{c.source, c.copy} {
 		current, err := side.bounds()
@@ -189,6 +196,7 @@ func (c *comparison) compareKeys(share keyShare) error {
 			return err
 		}
 	}
+
 	first := slices.MinFunc(slices.Collect(maps.Values(keys)), func(a, b values) int {
 		return cmp.Compare(max(a.original.offset, a.copied.offset), max(b.original.offset, b.copied.offset))
 	})
