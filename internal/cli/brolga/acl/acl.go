@@ -45,9 +45,11 @@ type aclFlags struct {
 	cluster, prefixed, deny, producer, consumer bool
 }
 
+// register adds the flags that list, create and delete share.
 func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Var(&flagtype.ParsedFlag{Parse: f.setPrincipal}, "principal", "user `name`, or a principal such as User:alice or Role:billing")
+
 	f.names = map[manage.ACLResource][]string{}
 	for _, r := range aclResourceFlags {
 		flags.Var(&flagtype.ParsedFlag{Parse: func(name string) error {
@@ -59,10 +61,12 @@ func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
 			return nil
 		}}, r.flag, "`name` of a "+r.noun+", or * for the wildcard; can be repeated")
 	}
+
 	flags.BoolVar(&f.cluster, "cluster", false, "the cluster itself")
 	flags.Var(&flagtype.ParsedFlag{Parse: f.addOperations}, "operation", "comma-separated `operations`, such as read,describe")
 	flags.StringVar(&f.host, "host", "", "IP `address` of the client")
 	flags.BoolVar(&f.deny, "deny", false, "rules that deny access")
+
 	native.CompleteFlag(env, cmd, "principal", native.Users)
 	native.CompleteFlag(env, cmd, "topic", native.Topics)
 	native.CompleteFlag(env, cmd, "group", native.Groups)
@@ -70,6 +74,7 @@ func (f *aclFlags) register(env *process.Env, cmd *cobra.Command) {
 	native.CompleteFlag(env, cmd, "operation", native.OneOf(strings.Fields(operations)...))
 }
 
+// registerForChange adds the flags of create and delete.
 func (f *aclFlags) registerForChange(env *process.Env, cmd *cobra.Command) {
 	f.register(env, cmd)
 	cmd.Flags().BoolVar(&f.prefixed, "prefixed", false, "the names are prefixes")
@@ -77,6 +82,7 @@ func (f *aclFlags) registerForChange(env *process.Env, cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.consumer, "consumer", false, "what a consumer needs: read and describe on the topics, and read on the group")
 }
 
+// setPrincipal parses --principal. A name without a type is that of a user.
 func (f *aclFlags) setPrincipal(text string) error {
 	kind, _, qualified := strings.Cut(text, ":")
 	switch {
@@ -118,6 +124,7 @@ func (f *aclFlags) permission() manage.ACLPermission {
 
 func (f *aclFlags) isPreset() bool { return f.producer || f.consumer }
 
+// checkPreset returns a usage error if --producer or --consumer lacks a flag that it needs, or has one that it excludes.
 func (f *aclFlags) checkPreset(c *native.Call) error {
 	switch {
 	case !f.isPreset():
@@ -127,6 +134,7 @@ func (f *aclFlags) checkPreset(c *native.Call) error {
 	case f.consumer && len(f.names["GROUP"]) == 0:
 		return native.Usagef("--consumer requires --group")
 	}
+
 	preset := action.Given(c, "producer", "consumer")[0]
 	return cmp.Or(action.AtLeastOne("principal")(c), action.AtLeastOne("topic")(c),
 		action.Excludes(preset, "operation", "deny", "cluster", "delegation-token", "token-owner")(c))
@@ -140,10 +148,12 @@ func (f *aclFlags) described(c action.Call) (acls []manage.ACL, _ error) {
 			Topics: f.names["TOPIC"], Group: cmp.Or(f.names["GROUP"]...), TransactionalID: cmp.Or(f.names["TRANSACTIONAL_ID"]...),
 		})
 	}
+
 	names := maps.Clone(f.names)
 	if f.cluster {
 		names["CLUSTER"] = []string{auth.ClusterName}
 	}
+
 	for _, resource := range slices.Sorted(maps.Keys(names)) {
 		kind, err := kmsg.ParseACLResourceType(string(resource))
 		if err != nil {
@@ -182,26 +192,31 @@ var impliedBy = map[manage.ACLOperation][]manage.ACLOperation{
 
 // covers is like selects, but also accepts an ACL whose wildcards or prefix include those values.
 func (f *aclFlags) covers(a manage.ACL) bool {
+	// In this copy of the ACL, each field that includes a flag's value is narrowed to that value, so that selects can compare them.
 	for _, name := range f.names[a.Resource] {
 		prefixed := a.Pattern == manage.PatternPrefixed
 		if (prefixed && strings.HasPrefix(name, a.Name)) || (!prefixed && a.Name == auth.Wildcard) {
 			a.Name, a.Pattern = name, manage.PatternLiteral
 		}
 	}
+
 	if a.Principal == "User:"+auth.Wildcard {
 		a.Principal = f.principal
 	}
+
 	network, _ := netip.ParsePrefix(a.Host) // an invalid prefix contains nothing
 	address, _ := netip.ParseAddr(f.host)
 	if a.Host == auth.Wildcard || network.Contains(address) {
 		a.Host = f.host
 	}
+
 	for _, wanted := range f.operations {
 		implied := a.Permission == manage.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
 		if implied || a.Operation == "ALL" {
 			a.Operation = wanted
 		}
 	}
+
 	return f.selects(a)
 }
 
@@ -224,6 +239,7 @@ func aclList(env *process.Env) *cobra.Command {
 				return err
 			}
 			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.covers(a) || (f.deny && a.Permission != manage.PermissionDeny) })
+
 			var rows [][]string
 			for _, a := range acls {
 				rows = append(rows, action.Row(aclCells(a)...))
@@ -254,10 +270,12 @@ func aclCreate(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			result, err := c.Cluster.CreateACLs(acls)
 			if err != nil {
 				return err
 			}
+
 			ch := action.ChangeOf(result.Done, aclHeader...)
 			for _, a := range result.ACLs {
 				ch.Changed = ch.Changed || !a.Exists
@@ -275,6 +293,7 @@ func aclCreate(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// resourceFlags returns the names of the flags that select a resource.
 func resourceFlags() (flags []string) {
 	for _, r := range aclResourceFlags {
 		flags = append(flags, r.flag)
@@ -305,6 +324,7 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 		return err
 	}
 	acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.selects(a) || a.Permission != f.permission() })
+
 	if f.isPreset() {
 		preset, err := f.described(c)
 		if err != nil {
@@ -315,17 +335,20 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 			return !slices.Contains(preset, a)
 		})
 	}
+
 	switch {
 	case len(acls) == 0 && ifExists:
 		return c.Report(&action.Change{Message: "There is nothing to delete."})
 	case len(acls) == 0:
 		return errors.New("no ACL matches. Rules for a prefix need --prefixed, and rules that deny access need --deny")
 	}
+
 	return c.Execute("Delete "+wording.Count(len(acls), "ACL")+"?", func(dryRun bool) (*action.Change, error) {
 		n, err := c.Cluster.DeleteACLs(acls)
 		if err != nil && n > 0 {
 			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
 		}
+
 		message := wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
 		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader, Warnings: manage.ACLDeletionRisks(acls)}
 		for _, a := range acls {

@@ -72,11 +72,13 @@ something would. The cluster validates each change, which requires the same perm
 	})
 }
 
+// command completes a spec with the arguments and flags that apply and diff share.
 func (f *planFlags) command(env *process.Env, spec native.Spec) *cobra.Command {
 	spec.Args = cobra.ArbitraryArgs
 	spec.Complete = []native.Names{native.Files}
 	spec.Connect = native.ClusterAndRegistry
 	cmd := native.New(env, spec)
+
 	flags := cmd.Flags()
 	flags.StringArrayVarP(&f.files, "file", "f", nil, "a `file` or directory, as an alternative to an argument")
 	flags.StringArrayVar(&f.allowedDirs, "allow-dir", nil, "also read schemas and passwords from the tree of this `directory`")
@@ -95,6 +97,7 @@ func kindNames() []string {
 	return names
 }
 
+// prunable returns the kinds that --prune accepts.
 func prunable() []string {
 	return slices.DeleteFunc(kindNames(), func(name string) bool { return name == string(apply.Schemas) })
 }
@@ -110,6 +113,7 @@ func parseKinds(flag string, names, valid []string) ([]apply.Kind, error) {
 	return kinds, nil
 }
 
+// loader returns a loader that has the variables of --env.
 func (f *planFlags) loader(c *native.Call) (*apply.Loader, error) {
 	variables := map[string]string{}
 	for _, text := range f.variables {
@@ -122,6 +126,7 @@ func (f *planFlags) loader(c *native.Call) (*apply.Loader, error) {
 		}
 		variables[name] = value
 	}
+
 	return &apply.Loader{
 		Stdin: c.Env.Stdin, AllowedDirs: f.allowedDirs, Variables: variables,
 		LookupEnv: func(name string) (string, bool) { return c.Getenv(name), c.Getenv(name) != "" },
@@ -139,6 +144,7 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	if err != nil {
 		return nil, err
 	}
+
 	loader, err := f.loader(c)
 	if err != nil {
 		return nil, err
@@ -147,6 +153,7 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	if err != nil {
 		return nil, unchanged(err)
 	}
+
 	cluster := apply.Target{Timeout: c.Timeout}
 	cluster.Kafka, err = c.Kafka()
 	if err == nil && file.HasSchemas() {
@@ -155,10 +162,12 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	if err != nil {
 		return nil, err
 	}
+
 	plan, err := apply.NewPlan(c.Context(), file, cluster, f.options)
 	if err != nil {
 		return nil, unchanged(err)
 	}
+
 	if !c.JSON || c.Env.Console { // a prompt needs the plan, which then goes to standard error
 		printPlan(c.Env, plan)
 	}
@@ -189,7 +198,9 @@ func (f *planFlags) apply(c *native.Call, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	proceed := len(plan.Changes) > 0
+	// In a dry run, Confirm returns false without asking.
 	if risky := len(plan.Risky()); risky > 0 || c.DryRun {
 		proceed, err = c.Confirm(fmt.Sprintf("Apply %s, including %d marked as destructive?", changes(len(plan.Changes)), risky))
 	}
@@ -202,6 +213,7 @@ func (f *planFlags) apply(c *native.Call, args []string) error {
 			c.Env.Outf("Applied %s.\n", changes(applied))
 		}
 	}
+
 	return cmp.Or(c.Result(resultOf(plan, c.DryRun)), err)
 }
 
@@ -223,17 +235,19 @@ func printPlan(env *process.Env, plan *apply.Plan) {
 			env.Outf("    DESTRUCTIVE: %s\n", change.Risk)
 		}
 	}
+
 	if len(plan.Changes) == 0 {
 		env.Outln("No changes.")
 	}
 	for _, note := range plan.Notes {
 		env.Outln("Note: " + native.Escape(note))
 	}
+
 	for _, kind := range apply.Kinds() {
 		const shown = 3
 		names := plan.Unlisted[kind]
 		if len(names) > shown {
-			names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown))
+			names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown)) // does not overwrite the plan
 		}
 		if len(names) > 0 {
 			env.Outf("These are not in the file. To remove them, add --prune %s: %s\n", kind, native.Escape(strings.Join(names, "; ")))

@@ -36,6 +36,7 @@ func export(c *native.Call, only []string) error {
 	if len(kinds) == 0 {
 		kinds = apply.Kinds()
 	}
+
 	cluster := apply.Target{Timeout: c.Timeout}
 	cluster.Kafka, err = c.Kafka()
 	if err == nil && slices.Contains(kinds, apply.Schemas) {
@@ -47,6 +48,7 @@ func export(c *native.Call, only []string) error {
 	} else if err != nil {
 		return err
 	}
+
 	text, warnings, err := apply.Export(c.Context(), cluster, kinds)
 	if err != nil {
 		return errors.Join(err, errors.New("use --only to export the other kinds of resources"))
@@ -54,10 +56,12 @@ func export(c *native.Call, only []string) error {
 	for _, warning := range warnings {
 		c.Env.Errln("Warning: " + native.Escape(warning))
 	}
+
 	if !c.JSON {
 		_, err = c.Stdout.Write(text)
 		return err
 	}
+
 	var document map[string]any
 	if err := yaml.Unmarshal(text, &document); err != nil {
 		return err

@@ -51,6 +51,7 @@ of their share is left as it is.`,
 		Example: `brolga cluster rebalance --dry-run
 brolga cluster rebalance --throttle 100M`,
 	})
+
 	factor := b.operation(adminapi.ReplicationFactor, native.Spec{
 		Use: "replication-factor N (--topic NAME... | --all-topics)", Short: "Change the number of replicas of topics",
 		Long: `Adds or removes replicas until each partition of the topics has N, and spreads their leaders.
@@ -60,12 +61,14 @@ The topics stay available.`,
 	factor.Flags().StringSliceVar(&b.topics, "topic", nil, "`name` of a topic; repeat the option or separate names with commas")
 	native.CompleteFlag(env, factor, "topic", native.Topics)
 	factor.Flags().BoolVar(&b.allTopics, "all-topics", false, "raise all topics with fewer replicas, including internal ones")
+
 	decommission := b.operation(adminapi.Decommission, native.Spec{
 		Use: "decommission ID...", Short: "Move all replicas off a broker and remove its vote",
 		Long: `Moves all replicas off the brokers, and removes the nodes from the controller quorum
 if they are voters. Afterwards, you can shut them down permanently.`,
 		Example: "brolga cluster decommission 4 --dry-run",
 	})
+
 	maintenance := b.operation(adminapi.Maintenance, native.Spec{
 		Use: "maintenance ID...", Short: "Move leadership off a broker, or back with --end",
 		Long: `Moves leadership off the brokers and keeps it away, so that you can stop them without
@@ -75,6 +78,7 @@ brolga cluster maintenance 2 --end`,
 	})
 	maintenance.Flags().BoolVar(&b.end, "end", false, "end the maintenance and move leadership back")
 	maintenance.Flags().BoolVar(&b.force, "force", false, "proceed even if stopping the broker violates min.insync.replicas or the quorum")
+
 	recommission := b.operation(adminapi.Recommission, native.Spec{
 		Use: "recommission ID...", Short: "Return a decommissioned broker to service",
 		Long:    `Allows new replicas on decommissioned brokers again.`,
@@ -89,18 +93,21 @@ brolga cluster status --wait`,
 	})
 	status.Flags().BoolVar(&b.wait, "wait", false, "show the progress until the running operation ends")
 	native.AddWideFlag(status, "the cluster ID, the active controller and the addresses")
+
 	throttle := b.command(b.changeThrottle, native.Spec{
 		Use: "throttle RATE", Short: "Change the throttle of the running operation",
 		Long:    "Changes the throttle of the running operation, in bytes per second and broker.",
 		Example: "brolga cluster throttle 100M",
 		Args:    cobra.ExactArgs(1),
 	})
+
 	cancel := b.command(b.cancel, native.Spec{
 		Use: "cancel", Short: "Cancel the running operation",
 		Long:    "Cancels the running operation. Moves in progress are reverted, and completed ones stay.",
 		Example: "brolga cluster cancel",
 		Effect:  native.Changes,
 	})
+
 	return native.Family("cluster", "Balance the cluster, and remove or service brokers",
 		status, rebalance, decommission, maintenance, factor, recommission, throttle, cancel)
 }
@@ -124,6 +131,7 @@ func (b *balancing) operation(kind adminapi.BalanceKind, spec native.Spec) *cobr
 	if kind.TakesBrokers() {
 		spec.Complete = []native.Names{native.Brokers}
 	}
+
 	cmd := b.command(func(args []string) error { return b.operate(kind, args) }, spec)
 	f := cmd.Flags()
 	if kind.IsJob() {
@@ -134,14 +142,17 @@ func (b *balancing) operation(kind adminapi.BalanceKind, spec native.Spec) *cobr
 	return cmd
 }
 
+// connect opens the connection to the cluster, unless it is already open.
 func (b *balancing) connect() error {
 	if b.admin != nil {
 		return nil
 	}
+
 	view, err := b.cli.Open()
 	if err != nil {
 		return err
 	}
+
 	b.ctx, b.admin = b.env.UntilStopped(), view.Client
 	b.cluster = view.Cluster
 	b.seeds.admin = view.Client
@@ -170,7 +181,7 @@ func (s *seedsFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 // patience is how long a command retries while the cluster is unreachable or has no active controller.
 const patience = 2 * time.Minute
 
-// retry repeats a request until the balancer answers it.
+// retry repeats a request until the balancer responds to it.
 func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, error) {
 	patience := b.cli.TimeoutOr(patience)
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
@@ -181,6 +192,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 		if err == nil || (errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut) {
 			return result, err
 		}
+
 		if sched.Sleep(ctx, 250*time.Millisecond) != nil {
 			if stopped := b.env.Stopped(); stopped != nil {
 				return nil, stopped
@@ -190,17 +202,20 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 	}
 }
 
+// options parses the arguments and flags of an operation.
 func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminapi.PlanOptions, err error) {
 	o.Kind, o.Force = kind, b.force
 	if b.end {
 		o.Kind = adminapi.EndMaintenance
 	}
+
 	if kind == adminapi.ReplicationFactor {
 		if o.FactorChange, err = b.factorChange(args); err != nil {
 			return o, err
 		}
-		args = nil
+		args = nil // the argument was the factor, not a broker ID
 	}
+
 	for _, arg := range args {
 		id, err := strconv.ParseInt(arg, 10, 32)
 		if err != nil || id < 0 {
@@ -210,6 +225,7 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	}
 	slices.Sort(o.Targets)
 	o.Targets = slices.Compact(o.Targets)
+
 	switch {
 	case kind.TakesBrokers() && len(args) == 0:
 		return o, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
@@ -219,6 +235,7 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	return o, err
 }
 
+// factorChange parses the arguments of replication-factor.
 func (b *balancing) factorChange(args []string) (c adminapi.FactorChange, err error) {
 	if len(args) != 1 || b.allTopics == (len(b.topics) > 0) {
 		return c, errors.New("Specify a number and either --topic or --all-topics, for example: brolga cluster replication-factor 3 --all-topics")
@@ -230,14 +247,17 @@ func (b *balancing) factorChange(args []string) (c adminapi.FactorChange, err er
 	return c, nil
 }
 
+// operate plans an operation, starts it once the plan is confirmed, and follows it if it is a job.
 func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 	o, err := b.options(kind, args)
 	if err != nil {
 		return native.Usagef("%w", err)
 	}
+
 	if err := b.connect(); err != nil {
 		return err
 	}
+
 	// With --yes, a plan that has become stale is replaced, because nobody has reviewed it.
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
@@ -250,6 +270,7 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 		case b.cli.JSON && b.cli.DryRun:
 			return b.cli.Result(plan)
 		}
+
 		b.printPlan(plan)
 		if plan.ID == "" && b.cli.JSON {
 			return b.status(nil)
@@ -257,9 +278,11 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 		if plan.ID == "" || b.cli.DryRun {
 			return nil
 		}
+
 		if proceed, err := b.cli.Confirm("Execute this plan?"); !proceed {
 			return err
 		}
+
 		status, err := retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Start(ctx, plan.ID) })
 		switch {
 		case errors.Is(err, adminapi.StalePlan) && (!b.cli.Yes || attempt < attempts):
@@ -283,10 +306,12 @@ func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
 	if err != nil {
 		return err
 	}
+
 	j := status.Job
 	if j == nil || j.Kind != o.Kind || !slices.Equal(j.Targets, o.Targets) || j.Factor != o.Factor || !slices.Equal(j.Topics, o.Topics) {
 		return busy
 	}
+
 	b.env.Outf("The %s has already started.\n", status.Job.Title())
 	if o.Throttle != 0 && o.Throttle != status.Job.Throttle {
 		b.env.Outf("Its throttle stays at %s/s. To change it, run: brolga cluster throttle RATE %s\n",
@@ -308,16 +333,18 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		b.env.Outf("To follow it: %s --wait %s\n", adminclient.BrolgaCommand("cluster status"), b.cli.ConnectionFlags())
 		return b.cli.Result(status)
 	}
+
 	var printed time.Time
 	for job.State == adminapi.Running {
 		switch {
-		case b.cli.JSON:
+		case b.cli.JSON: // only the result is printed
 		case b.env.Console:
 			fmt.Fprintf(out, "\r\x1b[K\x1b[?7l%s\x1b[?7h", progressText(job)) // redraws the line without wrapping it
 		case b.env.Now().Sub(printed) >= logInterval:
 			printed = b.env.Now()
 			fmt.Fprintln(out, progressText(job))
 		}
+
 		_ = sched.Sleep(b.ctx, pollInterval) // retry notices a signal
 		next, err := retry(b, b.client.Status)
 		if err != nil {
@@ -328,8 +355,10 @@ func (b *balancing) follow(status *adminapi.BalanceStatus) error {
 		if next.Job == nil || next.Job.ID != job.ID {
 			return fmt.Errorf("The %s has ended, and another operation has started. See brolga cluster status.", job.Title())
 		}
+
 		status, job = next, next.Job
 	}
+
 	var err error
 	if b.cli.JSON {
 		err = b.cli.Result(status)
@@ -360,6 +389,7 @@ func (b *balancing) status([]string) error {
 	case b.wait && running(status):
 		return b.follow(status)
 	}
+
 	result := clusterStatus{BalanceStatus: status}
 	if b.cli.Wide() || b.cli.Cmd.CalledAs() == "info" {
 		if !b.seeds.failed {
@@ -370,6 +400,7 @@ func (b *balancing) status([]string) error {
 		if err != nil {
 			return fmt.Errorf("failed to find the active controller: %w", err)
 		}
+
 		result.Controller = &quorum.LeaderID
 		result.ClusterID = b.cluster.ID
 		result.Addresses = map[int32]string{}
@@ -377,6 +408,7 @@ func (b *balancing) status([]string) error {
 			result.Addresses[node.ID] = net.JoinHostPort(node.Host, strconv.Itoa(int(node.Port)))
 		}
 	}
+
 	return b.cli.Print(result, func() { b.printStatus(result) })
 }
 
@@ -396,6 +428,7 @@ func (b *balancing) cancel([]string) error {
 	if err != nil {
 		return err
 	}
+
 	b.cli.Set("job", status.Job)
 	if !running(status) {
 		b.env.Outln("No operation is running.")
@@ -411,10 +444,12 @@ func (b *balancing) cancel([]string) error {
 		b.env.Outf("Would cancel the %s. Nothing was changed, because of --dry-run.\n", status.Job.Title())
 		return nil
 	}
+
 	id := status.Job.ID
 	if status, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) { return b.client.Cancel(ctx, id) }); err != nil {
 		return err
 	}
+
 	b.cli.Set("changed", true)
 	b.cli.Set("job", status.Job)
 	b.env.Outln(outcomeText(status.Job))
@@ -426,6 +461,7 @@ func (b *balancing) changeThrottle(args []string) error {
 	if err != nil {
 		return native.Usagef("%w", err)
 	}
+
 	status, err := b.currentStatus()
 	switch {
 	case err != nil:
@@ -433,6 +469,7 @@ func (b *balancing) changeThrottle(args []string) error {
 	case !running(status):
 		return errors.New("No operation is running. The default throttle is the setting balancer.throttle.bytes.per.second.")
 	}
+
 	job := status.Job
 	status, err = retry(b, func(ctx context.Context) (*adminapi.BalanceStatus, error) {
 		return b.client.SetThrottle(ctx, job.ID, rate)
@@ -440,6 +477,7 @@ func (b *balancing) changeThrottle(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	b.env.Outf("The %s is now throttled to %s/s per broker.\n", job.Title(), wording.FormatBytes(rate))
 	return b.cli.Result(status)
 }

@@ -29,10 +29,12 @@ func listClientErrors(c *native.Call, _ []string) error {
 	if err != nil {
 		return err
 	}
+
 	brokers := map[int32]kmsg.Requestor{}
 	for _, id := range append(t.Cluster.IDs(), t.Fenced...) {
 		brokers[id] = t.Broker(int(id))
 	}
+
 	collector := adminapi.ClientErrorCollector{Query: adminapi.ClientErrorsQuery{AllErrors: true, Controller: true}, Timeout: 5 * time.Second}
 	all, err := collector.Collect(context.Background(), brokers)
 	if err != nil {
@@ -41,6 +43,7 @@ func listClientErrors(c *native.Call, _ []string) error {
 	for node, problem := range collector.Missing {
 		c.Env.Errf("Warning: entries of %s are missing: %v\n", node, problem)
 	}
+
 	return c.Print(map[string]any{"errors": all, "complete": len(collector.Missing) == 0}, func() {
 		if len(all) == 0 {
 			c.Env.Outln("No recent client errors were reported.")
@@ -57,10 +60,12 @@ func printClientError(env *process.Env, d adminapi.ClientError) {
 		env.Outf("%-8s %s\n", label, native.Escape(strings.Join(words, " ")))
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
+
 	resource := "listener " + d.ResourceName
 	if d.ResourceType != 0 {
 		resource = manage.DescribeResource(auth.ResourceType(d.ResourceType), d.ResourceName, auth.Literal)
 	}
+
 	line("Error:", strings.TrimSuffix(d.Error+", "+d.PrintedAs, ", "), "on", resource)
 	line("Client:", strings.TrimSpace(d.ClientID+" "+d.Principal), "from", d.Host)
 	line("Seen:", wording.Count(int(d.Count), "time"), "from", at(d.FirstMs), "to", at(d.LastMs))

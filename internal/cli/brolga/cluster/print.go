@@ -45,6 +45,7 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 	}
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
+
 	if b.verbose && len(p.Moves) > 0 {
 		b.printMoves(p.Moves, func(m adminapi.Move) string { return wording.FormatBytes(m.Bytes) })
 		if more := p.Partitions - len(p.Moves); more > 0 {
@@ -52,6 +53,7 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 		}
 		b.env.Outln("")
 	}
+
 	b.env.Outln(strings.Join(p.Steps, "\n"))
 	for _, warning := range p.Warnings {
 		b.env.Outln("Warning: " + warning)
@@ -84,11 +86,13 @@ func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus
 	}
 }
 
+// progressText describes a running job. The percentage is of the bytes if there are any to copy, and stays below 100.
 func progressText(j *adminapi.BalanceJob) string {
 	done := float64(j.Moved+j.Skipped) / float64(max(j.Partitions, 1))
 	if j.Bytes > 0 {
 		done = float64(j.CopiedBytes) / float64(j.Bytes)
 	}
+
 	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), wording.FormatBytes(j.CopiedBytes), wording.FormatBytes(j.Bytes),
 		j.Moved+j.Skipped, wording.Count(j.Partitions, "partition"))
 	if j.RemainingSeconds >= 0 {
@@ -126,6 +130,7 @@ func (b *balancing) printStatus(s clusterStatus) {
 	}
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
+
 	switch j := s.Job; {
 	case running(s.BalanceStatus):
 		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), wording.FormatBytes(j.Throttle), progressText(j))
@@ -143,6 +148,7 @@ func (b *balancing) printStatus(s clusterStatus) {
 	default:
 		b.env.Outln("No operation is running.")
 	}
+
 	if s.Automatic {
 		b.env.Outln(strings.TrimSpace("Automatic balancing is enabled. " + s.AutomaticMessage))
 	}

@@ -16,7 +16,7 @@ import (
 type configArgs struct {
 	local   nodeinfo.LocalArgs
 	cli     *native.Call
-	broker  int32
+	broker  int32 // -1 unless --broker is given
 	changed bool
 	names   []string
 }
@@ -45,6 +45,7 @@ brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
 			return a.run(c.Env)
 		},
 	})
+
 	f := cmd.Flags()
 	a.local.Register(cmd)
 	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
@@ -60,12 +61,14 @@ func (a *configArgs) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	shown := []nodeinfo.Setting{}
 	for _, s := range settings {
 		if (!a.changed || s.Changed()) && a.matchesName(s.Name) {
 			shown = append(shown, s)
 		}
 	}
+
 	if a.cli.JSON {
 		return a.cli.Result(shown)
 	}
@@ -87,6 +90,7 @@ func (a *configArgs) settings(env *process.Env) (all []nodeinfo.Setting, about s
 		}
 		return cfg.Settings(), "Startup configuration from " + cfg.About, nil
 	}
+
 	t, err := a.cli.Open()
 	if err != nil {
 		return nil, "", err
@@ -99,6 +103,7 @@ func (a *configArgs) settings(env *process.Env) (all []nodeinfo.Setting, about s
 	if err != nil {
 		return nil, "", err
 	}
+
 	about = fmt.Sprintf("Effective configuration of broker %d", broker)
 	if started := a.startupArgs(t, broker); started != nil {
 		if cfg, err := nodeinfo.LoadLocal(env, started); err == nil && cfg.Given {
@@ -138,6 +143,7 @@ func printSettings(env *process.Env, all []nodeinfo.Setting) {
 			value = max(value, n)
 		}
 	}
+
 	for i := range all {
 		s := &all[i]
 		source := s.Source

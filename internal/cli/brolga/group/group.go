@@ -86,6 +86,7 @@ func groupList(env *process.Env) *cobra.Command {
 		Example: "brolga group list\nbrolga group list 'billing*' --state empty\nbrolga group list --topic orders --json",
 		Run:     action.Connected(func(c action.Call, args []string) error { return listGroups(c, selector, args, filter) }),
 	})
+
 	flagtype.ChoiceFlag(env, cmd, &filter.kind, "type", "only groups of this `type`", "classic", "consumer", "share", "streams")
 	flagtype.ChoiceFlag(env, cmd, &filter.state, "state", "only groups in this `state`",
 		"Empty", "Stable", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "NotReady", "Dead")
@@ -101,6 +102,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			return err
 		}
 	}
+
 	names, err := selector.Expand(c, args)
 	if err != nil {
 		return err
@@ -109,6 +111,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 	if err != nil {
 		return err
 	}
+
 	var all []groupSummary
 	var rows [][]string
 	waitsMissing := false
@@ -116,6 +119,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 		if action.HasCode(g.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
 			continue
 		}
+
 		s := summarizeGroup(g)
 		// A group whose topics or state are unknown may match.
 		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o manage.GroupOffset) bool { return o.Topic == filter.topic })
@@ -126,6 +130,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			filter.topic != "" && !mayRead:
 			continue
 		}
+
 		if s.Error != "" && !action.HasCode(g.Problem, kerr.GroupAuthorizationFailed) &&
 			!action.HasCode(g.Problem, kerr.TopicAuthorizationFailed) {
 			missing = cmp.Or(missing, "a coordinator or a partition of group "+s.Name+" is unavailable")
@@ -134,6 +139,7 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 		all = append(all, s)
 		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, formatWait(s.WaitMs), cmp.Or(s.Error, s.Finding)))
 	}
+
 	err = c.Print(all, func() {
 		c.List([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG", "WAIT", "NOTE"}, rows, "No groups were found.")
 	})
@@ -204,6 +210,7 @@ func explainWait(c action.Call, g manage.GroupState) {
 	if len(g.Report.Waits) == 0 {
 		return
 	}
+
 	w := g.Report.Longest()
 	c.Env.Outln("\n" + g.Report.Explain())
 	c.Env.Outf("View the record: brolga consume %s --partition %d --offset %d --count 1\n", w.Topic, w.Partition, w.Offset)
@@ -219,6 +226,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor, Explanation: g.Report.Explain()}
 	var offsets, members [][]string
 	for _, o := range g.Offsets {
@@ -231,6 +239,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 		d.Offsets = append(d.Offsets, v)
 		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, formatWait(v.WaitMs), v.Note))
 	}
+
 	for _, m := range g.MemberList {
 		var assigned []string
 		for _, a := range m.Assignment {
@@ -239,6 +248,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 		d.Members = append(d.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
 		members = append(members, action.Row(m.ID, m.ClientID, m.Host, cmp.Or(strings.Join(assigned, " "), "-")))
 	}
+
 	var queues, configs [][]string
 	if d.Type == "share" {
 		d.Queues, queues = queuesOf(g.Queue)
@@ -252,6 +262,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 			configs = append(configs, action.Row(key, d.Configs[key]))
 		}
 	}
+
 	if !c.JSON {
 		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
 		if d.Finding != "" {
@@ -275,6 +286,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 			c.Table([]string{"MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"}, members)
 		}
 	}
+
 	if d.Error != "" {
 		return d, errors.New(d.Error)
 	}

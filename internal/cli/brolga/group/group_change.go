@@ -41,6 +41,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 		"shift-by": manage.ResetShift, "to-group": manage.ResetGroup, "from-file": manage.ResetPlan, "skip-through": manage.ResetSkip,
 	}
 	targetFlags := slices.Sorted(maps.Keys(targets))
+
 	checkSkip := func(*native.Call) error {
 		onePartition := len(in.Scope) == 1 && len(in.Scope[0].Partitions) == 1
 		if (through != nil && !onePartition) || (through == nil && deadLetters != "") {
@@ -48,6 +49,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 		}
 		return nil
 	}
+
 	cmd := native.New(env, native.Spec{
 		Use: "reset-offsets GROUP", Aliases: []string{"reset", "seek"}, Short: "Make a group read records again, or skip them",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
@@ -70,6 +72,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			return resetGroup(c, args[0], in)
 		}, action.ExactlyOne(targetFlags...), action.AtMostOne("from-file", "topic"), checkSkip),
 	})
+
 	flags := cmd.Flags()
 	flags.Var(flagtype.TopicScope(&in.Scope), "topic", "only this `topic`, or some of its partitions as in orders:0,2; can be repeated")
 	flags.Bool("to-earliest", false, "move to the oldest records")
@@ -87,19 +90,22 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// readOffsets parses the CSV file of --from-file.
 func readOffsets(path string) (plan []manage.PlannedOffset, _ error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+
 	lines := csv.NewReader(bytes.NewReader(text))
 	lines.FieldsPerRecord, lines.TrimLeadingSpace = 3, true
 	all, err := lines.ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("invalid file %s: %w", path, err)
 	}
+
 	for _, fields := range all {
-		partition, badPartition := strconv.ParseUint(fields[1], 10, 31)
+		partition, badPartition := strconv.ParseUint(fields[1], 10, 31) // 31 and 63 bits fit the signed types
 		at, badOffset := strconv.ParseUint(fields[2], 10, 63)
 		if badPartition != nil || badOffset != nil {
 			return nil, fmt.Errorf("invalid line %q in %s: expected topic,partition,offset", strings.Join(fields, ","), path)
@@ -110,13 +116,14 @@ func readOffsets(path string) (plan []manage.PlannedOffset, _ error) {
 }
 
 func resetGroup(c action.Call, group string, in manage.Reset) error {
-	notes := map[string]string{}
+	notes := map[string]string{} // by partition; keeps the first step's notes for the second
 	return c.Execute("Reset the offsets of group "+group+"?", func(bool) (*action.Change, error) {
 		result, err := c.Cluster.ResetGroup(group, in)
 		ch := action.ChangeOf(result.Done, "TOPIC", "PARTITION", "BEFORE", "AFTER", "NOTE")
 		if result.Blocked != "" {
 			ch.Errors = []string{result.Blocked}
 		}
+
 		in = manage.Reset{To: manage.ResetPlan} // the second step commits exactly what the first has shown
 		for _, p := range result.Partitions {
 			in.Offsets = append(in.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
@@ -134,6 +141,7 @@ func resetGroup(c action.Call, group string, in manage.Reset) error {
 	})
 }
 
+// skipRecords moves a group past records of one partition, which must be the only one in scope.
 func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, in manage.Skip) error {
 	in.Topic, in.Partition = scope[0].Topic, scope[0].Partitions[0]
 	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
@@ -144,6 +152,7 @@ func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, in
 		if result.Blocked != "" {
 			ch.Errors = []string{result.Blocked}
 		}
+
 		for _, r := range result.Records {
 			if r.Skipped {
 				ch.Add(r, int64(r.Offset), cmp.Or(r.Key.Text, r.Key.Data), cmp.Or(r.Value.Text, r.Value.Data))
@@ -172,10 +181,12 @@ func deleteOffsets(c action.Call, group string, scope []manage.TopicPartitions) 
 	if err != nil {
 		return err
 	}
+
 	committed := map[string]*int64{}
 	for _, o := range g.Offsets {
 		committed[action.PartitionName(o.Topic, o.Partition)] = (*int64)(o.Committed)
 	}
+
 	return c.Execute("Delete these offsets of group "+group+"?", func(bool) (*action.Change, error) {
 		ch := action.ChangeOf(jsontype.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
 		for _, part := range scope {
@@ -183,6 +194,7 @@ func deleteOffsets(c action.Call, group string, scope []manage.TopicPartitions) 
 			if err != nil {
 				ch.Fail(part.Topic, err.Error())
 			}
+
 			ch.Say(result.Message)
 			for _, p := range result.Partitions {
 				name := action.PartitionName(p.Topic, p.Partition)

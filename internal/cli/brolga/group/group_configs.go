@@ -41,6 +41,7 @@ func groupAlter(env *process.Env) *cobra.Command {
 		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in, deadLetters) },
 			action.AtLeastOne("set", "unset", "dead-letter-topic")),
 	})
+
 	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
 	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
 	cmd.Flags().StringVar(&deadLetters, "dead-letter-topic", "",
@@ -57,16 +58,19 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters
 		in.Set[resources.DeadLetterTopicKey] = deadLetters
 		in.Set[resources.DeadLetterCopyKey] = cmp.Or(in.Set[resources.DeadLetterCopyKey], "true")
 	}
+
 	current, err := c.Cluster.GroupConfigs(group)
 	hidden := action.HasCode(err, kerr.GroupAuthorizationFailed) // the user may still be allowed to change them
 	if err != nil && !hidden {
 		return err
 	}
+
 	for _, name := range in.Unset {
 		if _, known := config.Group(name); !known && current[name] == "" { // brokers ignore this mistake
 			return fmt.Errorf("group %s has no config %s", group, name)
 		}
 	}
+
 	return c.Execute("Change the configs of group "+group+"?", func(dryRun bool) (_ *action.Change, err error) {
 		var topic jsontype.Done
 		if deadLetters != "" {
@@ -74,16 +78,19 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters
 				return nil, err
 			}
 		}
+
 		done, err := c.Cluster.ChangeGroupConfigs(group, in)
 		done.Message = strings.TrimSpace(topic.Message + " " + done.Message)
 		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
 		ch.Harmless, ch.Changed = true, topic.Message != ""
+
 		if dryRun && deadLetters == "" && !slices.Contains(in.Unset, resources.DeadLetterTopicKey) {
 			name := cmp.Or(lookUp(in.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
 			if warning := c.Cluster.DeadLetterWarning(*name, nil); warning != "" {
 				ch.Warnings = append(ch.Warnings, warning+" To set up a working topic, use --dead-letter-topic.")
 			}
 		}
+
 		for _, name := range slices.Concat(slices.Sorted(maps.Keys(in.Set)), in.Unset) {
 			v := configChange{name, lookUp(current, name), lookUp(in.Set, name)}
 			before, after := *cmp.Or(v.Before, new("(default)")), *cmp.Or(v.After, new("(default)"))
@@ -94,6 +101,7 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters
 	})
 }
 
+// lookUp returns the value of a config, or nil if it is absent.
 func lookUp(configs map[string]string, name string) *string {
 	if value, ok := configs[name]; ok {
 		return &value
@@ -115,6 +123,7 @@ type groupQueue struct {
 	Estimated bool `json:"estimated"`
 }
 
+// queuesOf returns the queues of a share group, both for the JSON output and as rows of a table.
 func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][]string) {
 	for _, p := range partitions {
 		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting),
@@ -126,6 +135,7 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 		if q.Estimated {
 			notes = append(notes, "Ready and waiting are estimates.")
 		}
+
 		queues = append(queues, q)
 		rows = append(rows, action.Row(q.Topic, q.Partition, q.Ready, q.InFlight, q.Waiting, q.DeadLettered, q.Dropped, strings.Join(notes, " ")))
 	}

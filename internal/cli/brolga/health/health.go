@@ -42,6 +42,7 @@ brolga health http://broker-2:9404`,
 			if c.Cmd.Flags().Changed("watch") && watch <= 0 {
 				return native.Usagef("--watch must be positive")
 			}
+
 			err := checkHealth(c.Env, args, watch)
 			result := map[string]any{"ready": err == nil}
 			if err != nil {
@@ -54,6 +55,8 @@ brolga health http://broker-2:9404`,
 	return cmd
 }
 
+// checkHealth returns nil if the node is ready. Without a URL, it also accepts a container that runs only another service, or that
+// only holds the tools.
 func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 	address := "http://localhost:9404"
 	if a := env.Getenv("KAFKA_METRICS_LISTENER"); a != "" {
@@ -62,6 +65,7 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 	if len(args) == 1 {
 		address = args[0]
 	}
+
 	console, _ := kafkaui.Load(os.Environ()) // with an unreadable file, no console is running
 	ownContainer := len(args) == 0 && env.ContainerConfig != nil
 
@@ -70,6 +74,7 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		err := checkReady(ctx, dialAddress(address))
+
 		noNode := len(args) == 0 && (errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, errNoProbe))
 		if noNode && checkReady(ctx, dialAddress(console.Listener())) == nil {
 			return nil // the container runs only the console
@@ -82,6 +87,7 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 		}
 		return err
 	}
+
 	check := func() error {
 		err := probe()
 		if err != nil && ownContainer && holdsOnlyTools("/proc", startMarker) {
@@ -108,6 +114,7 @@ func watchHealth(err error, watch time.Duration, check func() error) error {
 			time.Sleep(pause)
 		}
 	}
+
 	// If the file cannot be written, every health check is a single request.
 	if err == nil {
 		_ = os.WriteFile(last, []byte(this), 0o600)
@@ -154,11 +161,13 @@ var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls
 // errNoProbe is the result for the metrics listener of a standalone service.
 var errNoProbe = errors.New("it has no /readyz")
 
+// checkReady requests /readyz, and returns nil if the status is 200.
 func checkReady(ctx context.Context, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)
 	if err != nil {
 		return fmt.Errorf("Invalid address %s: expected http://host:port", address)
 	}
+
 	resp, err := healthClient.Do(req)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("The node is unreachable at %s (%w). Check that it is running and that this is its metrics.listener",
@@ -168,9 +177,11 @@ func checkReady(ctx context.Context, address string) error {
 		return fmt.Errorf("The node is unreachable: %w", err)
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode == http.StatusNotFound {
 		return fmt.Errorf("The server at %s is not a node: %w", address, errNoProbe)
 	}
+
 	const limit = 1 << 10
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, limit)) // a partial body is still useful
 	if resp.StatusCode != http.StatusOK {

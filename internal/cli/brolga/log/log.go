@@ -49,6 +49,7 @@ If the machine lost power, any partition in this directory may lack the records 
 lost, and their offsets are used again. The journal files are kept with the suffix .lost.
 `
 
+// acceptLogLoss shows what a partition's directory or a whole data directory has lost, and gives that up once it is confirmed.
 func acceptLogLoss(c *native.Call, path string, repair MetadataRepair) error {
 	env := c.Env
 	dir, err := filepath.Abs(path)
@@ -57,6 +58,7 @@ func acceptLogLoss(c *native.Call, path string, repair MetadataRepair) error {
 	}
 	c.Set("directory", dir)
 	c.Set("damaged", false)
+
 	var declined error
 	accepted := false
 	confirm := func() bool {
@@ -64,6 +66,7 @@ func acceptLogLoss(c *native.Call, path string, repair MetadataRepair) error {
 		accepted, declined = c.ConfirmAt(dir, "Accept this loss?")
 		return accepted
 	}
+
 	if logdir.IsDataDir(vfs.OS, dir) {
 		err = acceptDirLoss(c, dir, repair, confirm)
 	} else {
@@ -80,6 +83,7 @@ func acceptLogLoss(c *native.Call, path string, repair MetadataRepair) error {
 	if err != nil {
 		return err
 	}
+
 	c.Set("changed", accepted)
 	if accepted {
 		env.Outln("\nThe loss was accepted. You can start the broker.")
@@ -100,6 +104,7 @@ func acceptDirLoss(c *native.Call, dir string, repair MetadataRepair, confirm fu
 	if err != nil {
 		return err
 	}
+
 	if loss.Journal != nil {
 		env.Outf(journalLoss+"\n", dir, loss.Journal)
 	}
@@ -110,6 +115,7 @@ func acceptDirLoss(c *native.Call, dir string, repair MetadataRepair, confirm fu
 		env.Outln("")
 	}
 	c.Set("plans", plans)
+
 	metadataDamaged, err := repair(env.Stdout, dir, true)
 	switch {
 	case err != nil:
@@ -120,6 +126,7 @@ func acceptDirLoss(c *native.Call, dir string, repair MetadataRepair, confirm fu
 	case !confirm():
 		return nil
 	}
+
 	if err := stopped.AcceptLoss(loss); err != nil || !metadataDamaged {
 		return err
 	}
@@ -147,6 +154,7 @@ func printLossPlan(env *process.Env, partition string, plan *commitlog.LossPlan)
 	}
 }
 
+// lossDocument returns a plan in the form of the JSON output.
 func lossDocument(plan *commitlog.LossPlan) map[string]any {
 	var lost, aborted []map[string]any
 	for _, r := range plan.Lost {

@@ -29,7 +29,7 @@ func selectionFlags(env *process.Env, cmd *cobra.Command, in *records.Selection,
 	named.addFlags(flags)
 	flags.Var(&flagtype.ParsedFlag{Parse: func(text string) error {
 		_, err := filter.Compile(text)
-		if in.Filter != "" {
+		if in.Filter != "" { // a record must match each --filter
 			text = "(" + in.Filter + ") && (" + text + ")"
 		}
 		in.Filter = text
@@ -58,6 +58,7 @@ func offsetFlag(into **int64) pflag.Value {
 	}}
 }
 
+// reader checks the selection flags, and returns a reader for a topic.
 func reader(c action.Call, topic string, in records.Selection) (*records.Reader, error) {
 	if (in.Since != nil && in.Until != nil && *in.Since > *in.Until) ||
 		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
@@ -66,6 +67,7 @@ func reader(c action.Call, topic string, in records.Selection) (*records.Reader,
 	if err := action.Excludes("raw", "key-deserializer", "value-deserializer", "value-message")(c.Call); err != nil {
 		return nil, err
 	}
+
 	in.Topic = topic
 	if in.Warn == nil {
 		in.Warn = c.Warn
@@ -105,6 +107,7 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 		isolation: "read_committed", selector: action.Selector{List: action.MatchableTopics},
 		readerOf: map[string]*records.Reader{}, subjects: map[string]string{}, lacking: map[string]int{},
 	}
+
 	cmd := native.New(env, native.Spec{
 		Use: "consume TOPIC...", Short: "Print, search or follow the records of topics", Connect: native.ClusterAndRegistry, Stream: true,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
@@ -123,6 +126,7 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 		Run: action.Connected(s.run, checkNested, action.AtMostOne("json", "format"), action.Excludes("follow", "until", "until-offset"),
 			action.Excludes("group", "partition", "offset", "until-offset", "since", "until", "tail")),
 	})
+
 	flags := cmd.Flags()
 	flags.BoolVarP(&s.follow, "follow", "f", false, "wait for new records instead of exiting at the end")
 	flags.VarP(flagtype.Number(&s.count, 1, math.MaxInt64), "count", "n", "exit after this `number` of records")
@@ -159,11 +163,13 @@ func (s *consumer) open() (err error) {
 	if s.selection.ValueType, err = s.named.load(s.Call); err != nil {
 		return err
 	}
+
 	for _, topic := range s.topics {
 		selection := s.selection
 		if len(s.topics) > 1 {
 			selection.Warn = func(text string) { s.Warn(topic + ": " + text) }
 		}
+
 		r, err := reader(s.Call, topic, selection)
 		if err == nil && s.tail != nil {
 			err = r.KeepLast(s.Context(), *s.tail)
@@ -171,6 +177,7 @@ func (s *consumer) open() (err error) {
 		if err != nil {
 			return err
 		}
+
 		s.readers = append(s.readers, r)
 		s.readerOf[topic] = r
 	}
@@ -183,20 +190,24 @@ func (s *consumer) run(c action.Call, args []string) (err error) {
 	s.selection.KeepUndecodable = s.group != "" // print stops at them
 	s.encoder = json.NewEncoder(&s.encoded)     // PrintJSONLine would copy each record
 	s.encoder.SetEscapeHTML(false)
+
 	if s.topics, err = s.selector.ExpandInOrder(c, args); err != nil {
 		return err
 	}
+
 	if s.Env.StdoutIsTerminal && !s.JSON && s.format == nil {
 		s.table = &table{}
 		for _, topic := range s.topics {
-			if topic != args[0] || len(s.topics) > 1 {
+			if topic != args[0] || len(s.topics) > 1 { // the column is omitted for a single topic that was named literally
 				s.table.topicWidth = max(s.table.topicWidth, len(topic), len("TOPIC"))
 			}
 		}
 	}
+
 	if err := s.open(); err != nil {
 		return err
 	}
+
 	switch {
 	case s.group == "":
 		err = c.Cluster.Read(s.readers, s.follow, s.print)
@@ -205,6 +216,7 @@ func (s *consumer) run(c action.Call, args []string) (err error) {
 	default:
 		err = s.catchUpGroup()
 	}
+
 	s.summarizeLacking()
 	switch err = cmp.Or(c.Flush(), err); {
 	case errors.Is(err, syscall.EPIPE): // as in brolga consume orders | head
@@ -214,6 +226,7 @@ func (s *consumer) run(c action.Call, args []string) (err error) {
 	case s.printed == 0 && c.Env.Console:
 		c.Env.Errln("No records were found. To wait for new ones, add --follow.")
 	}
+
 	for _, r := range s.readers {
 		err = cmp.Or(err, r.Finish())
 	}
@@ -234,10 +247,12 @@ func (s *consumer) failed(d records.Decoded) bool {
 	return d.Problem != "" && !(absent && s.JSON && s.group == "")
 }
 
+// print writes a record to standard output, and reports whether --count allows more.
 func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	if err := s.Context().Err(); err != nil {
 		return false, err
 	}
+
 	key, value := records.Decoded{Text: r.Key}, records.Decoded{Text: r.Value}
 	// A table shows the keys too, but must not fail where a pipe would succeed.
 	needsKey := s.JSON || s.format != nil || (s.group != "" && s.selection.Filter+s.selection.Search != "")
@@ -250,14 +265,16 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 		key = s.readerOf[r.Topic].Decode(r, true)
 		keyLacks = s.lackedSubject(r, key, true)
 	}
+
 	if (needsKey && s.failed(key)) || s.failed(value) {
 		s.undecodable++
 		if s.group != "" {
 			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w", r.Offset, r.Partition, r.Topic, s.decodingError())
 		}
 	}
+
 	s.printed++
-	more = s.printed != flagtype.ValueOr(s.count, 0)
+	more = s.printed != flagtype.ValueOr(s.count, 0) // without --count, the limit of 0 is never reached
 	switch {
 	case s.nested:
 		return more, s.printJSON(records.NewJSONRecord(r, key, value, records.NestExact))
@@ -272,6 +289,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	default:
 		s.line = append(append(s.line[:0], orNull(value.Text)...), '\n')
 	}
+
 	if s.Env.StdoutIsTerminal { // a record must not be able to control the terminal
 		s.line = []byte(native.EscapeText(string(s.line)))
 	}

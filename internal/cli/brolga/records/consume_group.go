@@ -20,6 +20,8 @@ func (s *consumer) catchUpGroup() error {
 			return err
 		}
 	}
+
+	// What was read before an error is still committed.
 	err := s.Cluster.Read(s.readers, false, s.print)
 	for _, r := range s.readers {
 		committed := s.commit(func(ctx context.Context) error { return s.Cluster.Commit(ctx, r, s.group) })
@@ -43,12 +45,14 @@ func (s *consumer) joinGroup() error {
 	if err != nil {
 		return err
 	}
+
 	for more, warned := true, false; more; member.AllowRebalance() {
 		const maxUncommitted = 5000
 		fetches := member.PollRecords(s.Context(), maxUncommitted)
 		if err := s.Context().Err(); err != nil {
 			return err
 		}
+
 		for _, e := range fetches.Errors() {
 			switch {
 			case errors.Is(e.Err, kerr.UnknownTopicID):
@@ -60,7 +64,8 @@ func (s *consumer) joinGroup() error {
 				warned = true
 			}
 		}
-		warned = warned && fetches.NumRecords() == 0
+		warned = warned && fetches.NumRecords() == 0 // one warning per outage
+
 		s.noteResets(fetches, member.CommittedOffsets())
 		records, done := fetches.Records(), 0
 		for ; more && done < len(records); done++ {
@@ -70,6 +75,7 @@ func (s *consumer) joinGroup() error {
 				}
 			}
 		}
+
 		committed := s.commit(func(ctx context.Context) error { return member.CommitRecords(ctx, records[:done]...) })
 		if err := cmp.Or(err, committed); err != nil {
 			return err

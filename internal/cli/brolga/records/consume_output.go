@@ -30,6 +30,7 @@ func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte 
 	first := t.keyWidth == 0
 	key = native.Escape(key)
 	t.keyWidth = max(t.keyWidth, minKeyWidth, min(utf8.RuneCountInString(key), maxKeyWidth))
+
 	row := func(topic string, partition, offset any, at, key, value string) {
 		if t.topicWidth > 0 {
 			b = fmt.Appendf(b, "%-*s   ", t.topicWidth, topic)
@@ -39,6 +40,7 @@ func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte 
 	if first {
 		row("TOPIC", "PARTITION", "OFFSET", "TIME", "KEY", "VALUE")
 	}
+
 	at := "-"
 	if r.Timestamp.UnixMilli() >= 0 {
 		at = r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z07:00")
@@ -64,16 +66,19 @@ func (s *consumer) lackedSubject(r *kgo.Record, d records.Decoded, key bool) str
 	if d.Text == nil || d.Problem != "" || (deserializer != "" && deserializer != serde.Auto) {
 		return ""
 	}
+
 	subject := schema.TopicSubject(r.Topic, key)
 	// The registry may not have said which subjects a schema belongs to.
 	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") {
 		return ""
 	}
+
 	resolved := s.resolveSubject(r.Topic, subject)
 	isAlias := resolved != subject // d names just one of its schema's subjects, which need not be the alias's target
 	if resolved == "" || (d.Schema != nil && isAlias) {
 		return ""
 	}
+
 	s.lacking[subject]++
 	if s.lacking[subject] == 1 {
 		s.Warn(fmt.Sprintf("The record at offset %d of partition %d was not written with the topic's schema, %s. "+
@@ -92,12 +97,14 @@ func (s *consumer) resolveSubject(topic, subject string) string {
 		s.subjects[subject] = ""
 		return ""
 	}
+
 	registry, err := s.Cluster.Registry()
 	if err == nil {
 		ctx, cancel := context.WithTimeout(s.Context(), min(s.Timeout, process.SlowResponse))
 		defer cancel()
 		s.subjects[subject], err = registry.ResolveSubject(ctx, subject)
 	}
+
 	s.noRegistry = err != nil
 	if err != nil && !errors.Is(err, native.ErrNoRegistry) {
 		s.Warn(fmt.Sprintf("The records are not checked against the topic's schema: %v", plain(err)))

@@ -30,10 +30,12 @@ func (n *namedType) load(c action.Call) (*codec.Encoder, error) {
 	case n.subject == "":
 		return codec.ReadNamedType(n.paths, n.message)
 	}
+
 	registry, err := c.Cluster.Registry()
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := c.RequestContext()
 	defer cancel()
 	named, err := registry.NamedType(ctx, n.subject, n.message)

@@ -51,6 +51,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	p := &producer{
 		keys: serializer{part: "key"}, values: serializer{part: "value"}, options: records.ProducerOptions{Compression: "none", Acks: "all"},
 	}
+
 	cmd := native.New(env, native.Spec{
 		Use: "produce TOPIC", Short: "Write records to a topic", Connect: native.ClusterAndRegistry, Effect: native.Changes,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
@@ -70,6 +71,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			action.AtMostOne("value", "value-file", "tombstone", "key-separator"),
 			action.AtMostOne("partition", "repartition"), action.Excludes("value-schema", "proto", "proto-subject"), p.checkFlags, p.readValueFile),
 	})
+
 	literal := func(into *[]byte) pflag.Value {
 		return &flagtype.ParsedFlag{Parse: func(text string) error {
 			if *into != nil {
@@ -79,6 +81,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			return nil
 		}}
 	}
+
 	flags := cmd.Flags()
 	flags.VarP(literal(&p.key), "key", "k", "`key` of all records")
 	flags.Var(literal(&p.value), "value", "write one record with this `value` instead of reading standard input")
@@ -117,6 +120,7 @@ func (p *producer) addHeader(text string) error {
 	return nil
 }
 
+// schemaFlag parses latest, an ID, or SUBJECT[:VERSION].
 func schemaFlag(into **codec.RecordSchema) pflag.Value {
 	return &flagtype.ParsedFlag{Parse: func(text string) error {
 		colon := strings.LastIndexByte(text, ':') // the name of a subject in a context also has colons
@@ -137,6 +141,7 @@ func schemaFlag(into **codec.RecordSchema) pflag.Value {
 	}}
 }
 
+// checkFlags rejects the flags that do not apply to the input format. parseLine calls it again once it has detected the format.
 func (p *producer) checkFlags(c *native.Call) error {
 	if forLines := action.Given(c, "value", "value-file", "key-separator", "tombstone"); p.input == inputJSON && len(forLines) > 0 {
 		return native.Usagef("--%s cannot be combined with JSON records; to treat them as text, add --input lines", forLines[0])
@@ -161,17 +166,20 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 		return nameOfflineBrokers(c, err, args[0])
 	}
 	defer p.out.Close()
+
 	if len(p.out.Warnings) > 0 && !p.force {
 		return fmt.Errorf("%s To write to it anyway, add --force.", strings.Join(p.out.Warnings, " "))
 	}
 	if err := p.findSchemas(args[0]); err != nil {
 		return err
 	}
+
 	for _, header := range p.headers {
 		if strings.Contains(header.Key, ":") {
 			p.Warn(fmt.Sprintf("A header is named %q, because the name ends at the first equals sign.", header.Key))
 		}
 	}
+
 	var result records.Produced
 	if p.value != nil || (p.tombstone && p.key != nil) {
 		r := &kgo.Record{Value: p.value, Partition: records.AnyPartition}
@@ -181,6 +189,7 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 	} else {
 		err = p.copyInput(&result)
 	}
+
 	ch, total := &action.Change{Changed: result.Written > 0}, 0
 	for _, w := range result.Partitions {
 		ch.Add(writtenRange{w.Partition, int64(w.Count), action.Known(w.First), action.Known(w.Last)})
@@ -210,16 +219,19 @@ func (p *producer) prepare(r *parsedRecord) error {
 		r.Timestamp = p.Env.Now()
 	}
 	r.Headers = append(r.Headers, p.headers...)
+
 	kept := p.partition == nil && r.Partition != records.AnyPartition
 	if kept && int(r.Partition) >= p.out.Partitions() {
 		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", r.Partition)
 	}
+
 	if err := p.serialize(r); err != nil {
 		return err
 	}
 	if err := p.out.Prepare(r.Record); err != nil {
 		return err
 	}
+
 	if kept && !p.warnedKeys && r.Key != nil && records.PartitionOf(r.Key, p.out.Partitions()) != r.Partition {
 		p.warnedKeys = true
 		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")

@@ -38,6 +38,7 @@ func (p *producer) copyInput(result *records.Produced) error {
 	if p.Env.Console {
 		p.Env.Errln("Type one record per line. Press Ctrl-D to finish.")
 	}
+
 	ctx, cancel := context.WithCancel(p.Context())
 	defer cancel()
 	queue, memory := make(chan inputRecord, readAheadRecords), semaphore.NewWeighted(readAheadBytes)
@@ -46,6 +47,7 @@ func (p *producer) copyInput(result *records.Produced) error {
 		defer close(queue)
 		readErr = p.readInput(ctx, queue, memory)
 	}()
+
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
@@ -53,11 +55,13 @@ func (p *producer) copyInput(result *records.Produced) error {
 			if !more {
 				return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
 			}
+
 			records, lines, size := []*kgo.Record{first.Record}, []int{first.line}, first.bytes
 			for range len(queue) {
 				next := <-queue
 				records, lines, size = append(records, next.Record), append(lines, next.line), size+next.bytes
 			}
+
 			if failed, err := p.out.Write(p.Env.UntilGraceExpires(), records, result); err != nil {
 				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], err)
 			}
@@ -67,6 +71,7 @@ func (p *producer) copyInput(result *records.Produced) error {
 	return ctx.Err()
 }
 
+// readInput parses and prepares each line of standard input, and sends it to queue once it has acquired memory for it.
 func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memory *semaphore.Weighted) error {
 	lines := bufio.NewScanner(p.Env.Stdin)
 	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
@@ -75,6 +80,7 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 		if p.input == inputJSON && len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
+
 		r, err := p.parseLine(lines.Bytes())
 		if err == nil {
 			err = p.prepare(r)
@@ -82,6 +88,8 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 		if err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
 		}
+
+		// Acquire would block until ctx ends for more than the semaphore's size.
 		size := int64(min(len(lines.Bytes()), readAheadBytes))
 		if err := memory.Acquire(ctx, size); err != nil {
 			return err
@@ -92,6 +100,7 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 			return ctx.Err()
 		}
 	}
+
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
 		return fmt.Errorf("line %d is longer than %d MiB", line, maxLineBytes>>20)
@@ -101,6 +110,7 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 	return nil
 }
 
+// parseLine turns a line into a record. Without --input, the first line determines the format.
 func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
 	if p.input == "" {
 		var err error
@@ -114,10 +124,12 @@ func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
 			return nil, err
 		}
 	}
+
 	if p.input == inputJSON {
 		return fromJSON(line)
 	}
-	r := &kgo.Record{Value: append([]byte{}, line...), Partition: records.AnyPartition}
+
+	r := &kgo.Record{Value: append([]byte{}, line...), Partition: records.AnyPartition} // not nil, because an empty line is no tombstone
 	switch {
 	case p.tombstone && len(line) == 0:
 		return nil, errors.New("the key is empty")
@@ -137,6 +149,7 @@ func (p *producer) readValueFile(c *native.Call) (err error) {
 	if p.valueFile == "" {
 		return nil
 	}
+
 	in := c.Env.Stdin
 	if p.valueFile != "-" {
 		file, err := os.Open(p.valueFile)
@@ -146,6 +159,7 @@ func (p *producer) readValueFile(c *native.Call) (err error) {
 		defer file.Close()
 		in = file
 	}
+
 	p.value, err = io.ReadAll(io.LimitReader(in, records.MaxBatchBytes+1))
 	if len(p.value) > records.MaxBatchBytes {
 		return fmt.Errorf("the value is larger than %d MiB", records.MaxBatchBytes>>20)

@@ -41,6 +41,7 @@ func (p *producer) findSchemas(topic string) (err error) {
 	} else if p.values.named, err = p.named.load(p.Call); err != nil {
 		return err
 	}
+
 	selected := false
 	for _, s := range []*serializer{&p.keys, &p.values} {
 		if s.message != "" {
@@ -51,10 +52,12 @@ func (p *producer) findSchemas(topic string) (err error) {
 	if p.raw && !selected {
 		return nil
 	}
+
 	subjects := p.Subjects(topic)
 	if subjects == adminapi.NoSubjects && !selected {
 		return nil
 	}
+
 	registry, err := p.Cluster.Registry()
 	switch {
 	case err == nil:
@@ -71,6 +74,7 @@ func (p *producer) findSchemas(topic string) (err error) {
 	default:
 		return fmt.Errorf("%w\nTo write the records without checking them against a schema, add --raw.", err)
 	}
+
 	p.decoder = codec.NewDecoder(registry, topic)
 	p.decoder.Wait = p.Timeout
 	ctx, cancel := p.RequestContext()
@@ -90,6 +94,7 @@ func (p *producer) findSchemas(topic string) (err error) {
 	return nil
 }
 
+// useTopicSchema makes a serializer use the latest version of the topic's subject, if that exists.
 func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *codec.Registry) error {
 	resolved, err := registry.ResolveSubject(ctx, s.subject)
 	if resolved != "" {
@@ -120,6 +125,7 @@ func (p *producer) serialize(r *parsedRecord) error {
 	if err := p.values.serialize(r.Record, &r.Value, r.valueOriginal); err != nil {
 		return err
 	}
+
 	// If only one part has a schema here, the other keeps its ID, which may be from another registry.
 	switch {
 	case p.values.encoder != nil && p.keys.encoder == nil:
@@ -160,10 +166,12 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Origina
 		return fmt.Errorf("the %[1]s has no schema ID, but the topic has the subject %[2]s; to copy it as it is, add --raw, "+
 			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
 	}
+
 	*data, err = bytesFor(was, s.part, text)
 	if s.encoder == nil || (err == nil && s.hasTopicSchema(r, was)) {
 		return err
 	}
+
 	if *data, err = textFor(was, s.encoder, s.part, text); err != nil {
 		return err
 	}
@@ -171,6 +179,7 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Origina
 		return fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
 			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
 	}
+
 	if s.notify != nil {
 		s.notify(fmt.Sprintf("Serializing %ss with the latest version of subject %s.", s.part, s.subject))
 		s.notify = nil

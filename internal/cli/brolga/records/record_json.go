@@ -23,6 +23,7 @@ func detectInput(line []byte) (string, error) {
 	if string(bytes.TrimSpace(line)) == "{" {
 		return "", native.Usagef("each line would become a record; use jq -c to put JSON on one line, or --value-file, or --input lines")
 	}
+
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(line, &fields) // other text has no fields
 	count := func(names ...string) int {
@@ -76,10 +77,12 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	case j.Partition != nil && *j.Partition < 0:
 		return nil, errors.New("the partition is negative")
 	}
+
 	if j.Value == nil {
 		j.Value = j.Payload
 	}
 	j.Timestamp = cmp.Or(j.Timestamp, j.TS)
+
 	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(records.AnyPartition)))}
 	if j.Timestamp != nil {
 		const none, latest = -1, math.MaxInt64 / int64(time.Millisecond) // the client library counts in nanoseconds
@@ -88,6 +91,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 		}
 		r.Timestamp = time.UnixMilli(*j.Timestamp)
 	}
+
 	var err error
 	if r.Key, err = partBytes("key", j.Key, j.KeyEncoding); err != nil {
 		return nil, err
@@ -95,6 +99,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 	if r.Value, err = partBytes("value", j.Value, j.ValueEncoding); err != nil {
 		return nil, err
 	}
+
 	for _, h := range j.Headers {
 		name, badName := records.DecodeBytes(h.Name, h.NameEncoding)
 		value, badValue := records.DecodeBytes(h.Value, h.ValueEncoding)
@@ -106,6 +111,7 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(name), Value: value})
 	}
+
 	return &parsedRecord{r, j.KeyOriginal, j.ValueOriginal}, nil
 }
 
@@ -137,7 +143,7 @@ func bytesFor(o *records.Original, part string, text []byte) ([]byte, error) {
 // textFor returns the JSON to serialize in place of the original bytes. o may be nil.
 func textFor(o *records.Original, schema *codec.Encoder, part string, text []byte) ([]byte, error) {
 	switch {
-	case text == nil || !o.HasSchema() || string(o.Schema.Type) != string(schema.Type()):
+	case text == nil || !o.HasSchema() || string(o.Schema.Type) != string(schema.Type()): // the text is serialized as it is
 	case o.Schema.Message != schema.Message():
 		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message", part, o.Schema.Message, schema.Message())
 	case o.Exact != "" && o.IsText(text):

@@ -49,6 +49,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			if selection.ValueType, err = named.load(c); err != nil {
 				return err
 			}
+
 			var warnings []string
 			if to != "" {
 				if _, err := c.Cluster.Topic(to); err != nil {
@@ -56,10 +57,12 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				}
 				warnings = destinationSchemaWarnings(c, to)
 			}
+
 			letters, err := reader(c, args[0], selection)
 			if err != nil {
 				return err
 			}
+
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
 				o := records.RedriveOptions{Redrive: in, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
 				end, err := c.Cluster.Redrive(letters, o)
@@ -72,6 +75,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				if err != nil && dryRun {
 					return nil, err
 				}
+
 				ch := redriveChange(end, dryRun && !c.DryRun)
 				ch.Warnings = append(ch.Warnings, warnings...)
 				if err != nil {
@@ -81,6 +85,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			})
 		}),
 	})
+
 	selectionFlags(env, cmd, &selection, &named)
 	cmd.Flags().StringVar(&to, "to", "", "send the records to this `topic`, whatever their headers say")
 	native.CompleteFlag(env, cmd, "to", native.Topics)
@@ -100,20 +105,25 @@ func destinationSchemaWarnings(c action.Call, topic string) []string {
 		"JSON with it, pipe brolga consume --json to brolga produce instead.", topic)}
 }
 
+// mayHaveSchema reports whether a topic has a schema, or whether looking up its subject has failed. It returns false if it would have
+// to ask a registry, but cannot get a client for one.
 func mayHaveSchema(c action.Call, topic string) bool {
 	if subjects := c.Subjects(topic); subjects != "" {
 		return subjects != adminapi.NoSubjects
 	}
+
 	registry, err := c.Cluster.Registry()
 	if err != nil {
 		return false
 	}
+
 	ctx, cancel := c.RequestContext()
 	defer cancel()
 	resolved, err := registry.ResolveSubject(ctx, schema.TopicSubject(topic, false))
 	return resolved != "" || err != nil
 }
 
+// redriveProgress returns a callback that prints a line at most every five seconds.
 func redriveProgress(c action.Call) func(records.RedriveProgress) error {
 	const interval = 5 * time.Second
 	last := c.Env.Now()
@@ -126,15 +136,18 @@ func redriveProgress(c action.Call) func(records.RedriveProgress) error {
 	}
 }
 
+// redriveChange converts the outcome of a redrive into the command's report.
 func redriveChange(end records.RedriveEnd, beforeConfirmation bool) *action.Change {
 	ch := action.ChangeOf(end.Done, "RECORDS", "DESTINATION")
 	ch.Changed = end.Sent > 0
+
 	for _, t := range end.Targets {
 		ch.Add(redriveCount{Outcome: "redriven", Records: int64(t.Count), Topic: t.Name}, t.Count, t.Name)
 	}
 	if end.Before > 0 {
 		ch.Results = append(ch.Results, redriveCount{Outcome: "alreadyRedriven", Records: int64(end.Before)})
 	}
+
 	for _, r := range end.Reasons {
 		ch.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
 		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others

@@ -14,6 +14,7 @@ func nameOfflineBrokers(c action.Call, err error, names ...string) error {
 	if !action.HasCode(err, kerr.LeaderNotAvailable) {
 		return err
 	}
+
 	var brokers []int32
 	topics, _ := c.Cluster.Topics() // the original error matters more
 	for _, topic := range topics {
@@ -23,6 +24,7 @@ func nameOfflineBrokers(c action.Call, err error, names ...string) error {
 			}
 		}
 	}
+
 	slices.Sort(brokers)
 	for _, id := range slices.Compact(brokers) {
 		err = fmt.Errorf("%w Broker %d, or its disk, is offline.", err, id)

@@ -25,7 +25,7 @@ var resourceOptions = []struct {
 }
 
 func (t *tool) explainCommand() *cobra.Command {
-	q := adminapi.AccessQuery{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName}
+	q := adminapi.AccessQuery{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName} // the other resource flags replace the cluster
 	cmd := t.command(func(args []string) error { return t.explain(q, args) }, native.Spec{
 		Use: "explain [USER] --operation OPERATION --topic NAME", Short: "Explain why a user may or may not perform an operation",
 		Long: `Asks a broker whether a user may perform an operation, and why. The cluster does not store a user's
@@ -34,6 +34,7 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 		Example: "brolga role explain alice --operation Read --topic orders",
 		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Users},
 	})
+
 	f := cmd.Flags()
 	f.Func("operation", "the `operation`, such as Read, Write or DescribeConfigs", func(name string) error {
 		for op := auth.Read; op <= auth.TwoPhaseCommit; op++ {
@@ -44,6 +45,7 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 		}
 		return errors.New("expected a single operation, such as Read")
 	})
+
 	resources := []string{"cluster"}
 	for _, o := range resourceOptions {
 		resources = append(resources, o.name)
@@ -53,11 +55,13 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 		})
 	}
 	f.Bool("cluster", false, "the cluster itself")
+
 	f.Func("member-of", "a `group` in the user's token; repeat the option for several", func(name string) error {
 		q.Groups = append(q.Groups, strings.TrimPrefix(name, auth.GroupType+":"))
 		return nil
 	})
 	f.StringVar(&q.Host, "host", "", "IP `address` of the client (default: only the ACLs for all hosts apply)")
+
 	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
 	native.CompleteFlag(t.env, cmd, "group", native.Groups)
 	cmd.MarkFlagsOneRequired("operation")
@@ -73,10 +77,12 @@ func (t *tool) explain(q adminapi.AccessQuery, args []string) error {
 			q.Principal = auth.User(strings.TrimPrefix(q.Principal, auth.UserType+":")).String()
 		}
 	}
+
 	e, err := call[adminapi.Explanation](t, adminapi.ExplainOperation, q)
 	if err != nil {
 		return err
 	}
+
 	if t.cli.JSON {
 		err = t.cli.Result(e)
 	} else {
@@ -99,6 +105,7 @@ func (t *tool) printExplanation(q *adminapi.AccessQuery, e *adminapi.Explanation
 		t.env.Outf("ACL:    %s\n", aclText(e.Rule))
 	}
 	t.env.Outf("Groups: %s\nRoles:  %s\n", joined(e.Groups), joined(e.Roles))
+
 	if len(e.Conditional) > 0 {
 		t.env.Outln("With other groups (--member-of) or from another address (--host), these ACLs can change the result:")
 	}
@@ -118,6 +125,7 @@ func aclText(a *adminapi.ACL) string {
 	if a.Host != auth.Wildcard {
 		from = " from " + a.Host
 	}
+
 	resource := auth.ResourceType(a.ResourceType)
 	return fmt.Sprintf("%s %s on %s %s for %s%s", permission, auth.Operation(a.Operation), resource, name, a.Principal, from)
 }

@@ -37,24 +37,28 @@ func Command(env *process.Env) *cobra.Command {
 		Example: "brolga role list",
 		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Roles},
 	})
+
 	add := t.command(t.add, native.Spec{
 		Use: "add ROLE MEMBER...", Short: "Add users and groups to a role",
 		Long:    "Adds members, such as User:alice or Group:payments, to a role. The first member creates the role.",
 		Example: "brolga role add readers User:alice Group:payments",
 		Args:    cobra.MinimumNArgs(2), Complete: []native.Names{native.Roles, principals},
 	})
+
 	remove := t.command(t.remove, native.Spec{
 		Use: "remove ROLE MEMBER...", Short: "Remove members from a role",
 		Long:    "Removes members from a role. This also applies to their open connections.",
 		Example: "brolga role remove readers User:alice",
 		Args:    cobra.MinimumNArgs(2), Complete: []native.Names{native.Roles, principals}, Effect: native.Destroys,
 	})
+
 	deleteRole := t.command(t.remove, native.Spec{
 		Use: "delete ROLE", Short: "Remove all members of a role",
 		Long:    "Removes all members of a role. Its ACLs remain, and apply to any members that are added later.",
 		Example: "brolga role delete readers --dry-run",
 		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Roles}, Effect: native.Destroys,
 	})
+
 	cmd := native.Family("role", "Manage roles, and explain a user's access", list, add, t.explainCommand(), remove, deleteRole)
 	cmd.Long = "Manages roles: sets of users and groups that ACLs name as Role:NAME."
 	return cmd
@@ -96,12 +100,14 @@ func (t *tool) list(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	if len(args) > 0 {
 		all.Roles = slices.DeleteFunc(all.Roles, func(r adminapi.Role) bool { return r.Name != roleName(args) })
 		if len(all.Roles) == 0 {
 			return fmt.Errorf("Role %s has no members and no ACLs.", roleName(args))
 		}
 	}
+
 	switch {
 	case t.cli.JSON:
 		return t.cli.Result(all)
@@ -109,6 +115,7 @@ func (t *tool) list(args []string) error {
 		t.env.Outln("There are no roles. Create one with: brolga role add ROLE User:NAME")
 		return nil
 	}
+
 	var rows [][]string
 	for _, r := range all.Roles {
 		rows = append(rows, []string{r.Name, fmt.Sprint(r.Allows), fmt.Sprint(r.Denies), joined(r.Members)})
@@ -117,6 +124,7 @@ func (t *tool) list(args []string) error {
 	return nil
 }
 
+// joined returns a list of names that is safe to print, or "none".
 func joined(names []string) string { return cmp.Or(native.Escape(strings.Join(names, ", ")), "none") }
 
 func (t *tool) add(args []string) error {
@@ -131,6 +139,7 @@ func (t *tool) remove(args []string) error {
 			return err
 		}
 	}
+
 	members := cmp.Or(strings.Join(q.Remove, ", "), "all members")
 	question := fmt.Sprintf("Remove %s from role %s? Its ALLOW and DENY ACLs will no longer apply to them.", members, q.Role)
 	if proceed, err := t.cli.Confirm(question); !proceed {
@@ -145,10 +154,12 @@ func (t *tool) preview(q adminapi.RoleChange) error {
 	if err != nil {
 		return err
 	}
+
 	i := slices.IndexFunc(all.Roles, func(r adminapi.Role) bool { return r.Name == q.Role && len(r.Members) > 0 })
 	if i < 0 {
 		return fmt.Errorf("Role %s has no members.", q.Role)
 	}
+
 	if q.Delete {
 		q.Remove = all.Roles[i].Members
 	}
@@ -157,6 +168,7 @@ func (t *tool) preview(q adminapi.RoleChange) error {
 			return fmt.Errorf("%s is not a member of role %s.", member, q.Role)
 		}
 	}
+
 	t.setResult(q.Role, nil, q.Remove)
 	t.env.Outf("Would remove %s from role %s.\n", joined(q.Remove), q.Role)
 	return nil
@@ -181,6 +193,7 @@ func (t *tool) change(q adminapi.RoleChange) error {
 	default:
 		t.env.Outf("Role %s already has these members.\n", q.Role)
 	}
+
 	t.setResult(q.Role, changed.Added, changed.Removed)
 	return nil
 }

@@ -69,6 +69,7 @@ brolga schema check order-v2.avsc --topic orders`,
 		}
 		return t.check(args[0], args[1], f)
 	})
+
 	f.add(cmd)
 	cmd.Flags().StringVar(&f.topic, "topic", "", "check the records of this `topic`")
 	cmd.Flags().IntVar(&f.records, "records", 1000, "`number` of records to check")
@@ -90,12 +91,14 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 	if err != nil {
 		return err
 	}
+
 	inSubject := d
 	inSubject.Subject = subject // references are relative to its context
 	parsed, err := t.registry.Parse(t.ctx, inSubject)
 	if err != nil {
 		return fmt.Errorf("Invalid %s schema in %s: %w", d.Type, path, err)
 	}
+
 	result := checkResult{Subject: subject, Topic: f.topic}
 	if err := t.checkCompatibility(d, &result); err != nil {
 		return err
@@ -105,6 +108,7 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 			return err
 		}
 	}
+
 	if t.cli.JSON {
 		err = t.cli.Result(result)
 	} else {
@@ -116,6 +120,7 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 	return err
 }
 
+// checkCompatibility fills in whether the registry would accept a schema under the result's subject.
 func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) error {
 	if _, err := t.registry.SubjectVersions(t.ctx, r.Subject); err != nil {
 		r.NewSubject, r.Compatible = true, true
@@ -124,18 +129,22 @@ func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) err
 		}
 		return err
 	}
+
 	var response sr.CheckCompatibilityResult
 	path := "/compatibility" + schemaclient.SubjectPath(r.Subject) + "/versions"
 	if err := t.registry.Do(sr.WithParams(t.ctx, sr.Verbose), http.MethodPost, path, d, &response); err != nil {
 		return err
 	}
 	r.Compatible, r.Reasons = response.Is, response.Messages
+
+	// The level is only informative, so it is omitted if it cannot be read.
 	if config := t.registry.Compatibility(sr.WithParams(t.ctx, sr.DefaultToGlobal), r.Subject)[0]; config.Err == nil {
 		r.Level = config.Level.String()
 	}
 	return nil
 }
 
+// checkRecords fills in which of the topic's latest records a schema cannot read, and which groups consume the topic.
 func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult) error {
 	view, err := t.cli.Open()
 	if err != nil {
@@ -143,10 +152,12 @@ func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult)
 	}
 	cluster := view.Client
 	cluster.Timeout = t.cli.TimeoutOr(15 * time.Second)
+
 	records, err := lastRecords(t.ctx, cluster, f.topic, f.records)
 	if err != nil {
 		return fmt.Errorf("Failed to read topic %s: %w", f.topic, err)
 	}
+
 	checker := schemaclient.Checker{Client: t.registry, Reader: reader, Key: f.key}
 	for _, record := range records {
 		if err := checker.Add(t.ctx, record); err != nil {
@@ -154,6 +165,7 @@ func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult)
 		}
 	}
 	r.Records = &checker.Report
+
 	ctx, cancel := context.WithTimeout(t.ctx, cluster.Timeout)
 	defer cancel()
 	r.Groups, err = schemaclient.ConsumerGroups(ctx, kadm.NewClient(cluster.Client.Client), f.topic)
@@ -178,6 +190,7 @@ func (r *checkResult) print(env *process.Env) {
 			}
 		}
 	}
+
 	if r.Records == nil {
 		return
 	}
@@ -189,6 +202,7 @@ func (r *checkResult) print(env *process.Env) {
 	default:
 		env.Outf("It cannot read %d of the last %s of topic %s:\n", r.Records.Unreadable, checked, r.Topic)
 	}
+
 	for _, p := range r.Records.Problems {
 		written := ""
 		if p.SchemaID != "" {

@@ -32,12 +32,14 @@ func (t *tool) command(spec native.Spec, f func(args []string) error) *cobra.Com
 	spec.Connect, spec.ReportsOutages = native.ClusterAndRegistry, true
 	spec.Run = func(c *native.Call, args []string) (err error) {
 		t.cli, t.env, t.ctx = c, c.Env, context.Background()
+
 		slow := t.env.WarnIfSlow("still waiting for the schema registry. It cannot respond while the cluster has no controller quorum " +
 			"or its topic has no leader; run brolga doctor to check.")
 		defer slow.Stop()
 		if t.registry, err = c.Registry(); err != nil {
 			return err
 		}
+
 		slow.Stop() // from now on, it runs only during a request
 		t.ctx = httptrace.WithClientTrace(schemaclient.RequireCurrent(t.ctx), &httptrace.ClientTrace{
 			GetConn:              func(string) { slow.Reset(process.SlowResponse) },

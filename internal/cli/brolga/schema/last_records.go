@@ -32,12 +32,14 @@ func lastRecords(ctx context.Context, cluster *adminclient.Client, topic string,
 	if err != nil {
 		return nil, err
 	}
+
 	reader := rangeread.Reader{
 		Topic: &r, Name: topic, ID: r.detail.ID, Committed: true, MaxBytes: 1 << 20, MaxWait: 500 * time.Millisecond, Patience: 7 * time.Second,
 	}
 	newestFirst := func(a, b *kgo.Record) int {
 		return cmp.Or(b.Timestamp.Compare(a.Timestamp), cmp.Compare(b.Offset, a.Offset), cmp.Compare(a.Partition, b.Partition))
 	}
+
 	var records []*kgo.Record
 	for window := int64(n/max(len(tails), 1) + 1); len(tails) > 0; window = min(2*window, max(int64(n), 1000)) {
 		for _, tail := range tails {
@@ -50,12 +52,14 @@ func lastRecords(ctx context.Context, cluster *adminclient.Client, topic string,
 			if len(read) > 0 {
 				tail.oldest = read[0]
 			}
+
 			records = append(records, read...)
 			if len(records) > 2*n {
 				slices.SortFunc(records, newestFirst)
 				records = slices.Delete(records, n, len(records))
 			}
 		}
+
 		slices.SortFunc(records, newestFirst)
 		tails = slices.DeleteFunc(tails, func(t *partitionTail) bool {
 			return t.next <= t.start || (len(records) >= n && t.oldest != nil && newestFirst(t.oldest, records[n-1]) >= 0)
@@ -80,6 +84,7 @@ func (r *tailReader) Refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	r.detail = kadm.TopicDetail{Partitions: kadm.PartitionDetails{}}
 	for _, t := range resp.Topics {
 		if t.ErrorCode == kerr.UnknownTopicOrPartition.Code {

@@ -41,6 +41,7 @@ func (t *tool) list(subjects []string, deleted bool) (err error) {
 			return err
 		}
 	}
+
 	rows := []schemaclient.Definition{}
 	for _, subject := range subjects {
 		versions, err := t.versions(subject, deleted, latestOnly)
@@ -49,9 +50,11 @@ func (t *tool) list(subjects []string, deleted bool) (err error) {
 		}
 		rows = append(rows, versions...)
 	}
+
 	if t.cli.JSON {
 		return t.cli.Result(rows)
 	}
+
 	var table [][]string
 	for _, d := range rows {
 		note := ""
@@ -90,6 +93,7 @@ func (t *tool) versions(subject string, deleted, lastOnly bool) ([]schemaclient.
 	if err != nil {
 		return nil, err
 	}
+
 	slices.Sort(numbers)
 	if lastOnly && len(numbers) > 0 {
 		numbers = numbers[len(numbers)-1:]
@@ -97,6 +101,7 @@ func (t *tool) versions(subject string, deleted, lastOnly bool) ([]schemaclient.
 			numbers = []int{slices.Max(live)}
 		}
 	}
+
 	var versions []schemaclient.Definition
 	for _, n := range numbers {
 		d, err := t.registry.Version(ctx, subject, n)
@@ -131,6 +136,7 @@ brolga schema get --id 7`,
 		if err != nil {
 			return err
 		}
+
 		if t.cli.JSON {
 			return t.cli.Result(d)
 		}
@@ -194,12 +200,14 @@ func (t *tool) diff(subject string, sides []string) error {
 			return fmt.Errorf("Subject %s has only one version.", subject)
 		}
 		sides = []string{strconv.Itoa(versions[len(versions)-2]), "latest"}
+		// The latest version is the newer side for a version, and the older side for a file.
 	case 1:
 		sides = append(sides, "latest")
 		if _, ok := parseVersion(sides[0]); !ok {
 			slices.Reverse(sides)
 		}
 	}
+
 	var labels, texts [2]string
 	for i, side := range sides {
 		var err error
@@ -207,6 +215,7 @@ func (t *tool) diff(subject string, sides []string) error {
 			return err
 		}
 	}
+
 	diff := udiff.Unified(labels[0], labels[1], texts[0], texts[1])
 	return t.cli.Print(map[string]any{"from": labels[0], "to": labels[1], "identical": diff == "", "diff": diff}, func() {
 		t.env.Outf("%s", cmp.Or(diff, "The schemas are identical.\n"))
@@ -219,9 +228,11 @@ func (t *tool) diffSide(subject, side string) (label, text string, err error) {
 		d, err := t.version(subject, side)
 		return fmt.Sprintf("%s version %d", subject, d.Version), format(d.Schema) + referencesText(d.References), err
 	}
+
 	if text, err = t.readFile(side); err != nil {
 		return "", "", err
 	}
+
 	// The file is formatted as the registry would store it, assuming that it has the type and references of the latest version.
 	d, err := t.registry.Version(t.ctx, subject, schemaclient.Latest)
 	if err != nil {

@@ -36,11 +36,13 @@ Before it asks for confirmation, it lists the schemas that brolga cannot decode 
 		if err := t.registry.Do(t.ctx, http.MethodGet, "/brolga/status", nil, &status); err != nil {
 			return err
 		}
+
 		t.cli.Set("before", status)
 		if status.Reason == "" && status.Loss == "" {
 			t.env.Outf("The registry already accepts changes; there is nothing to take over.\n")
 			return nil
 		}
+
 		if status.Reason != "" {
 			t.env.Outf("The registry is read-only: %s.\n", status.Reason)
 		}
@@ -51,10 +53,12 @@ Before it asks for confirmation, it lists the schemas that brolga cannot decode 
 		if err := t.listUnusable(); err != nil {
 			return fmt.Errorf("Failed to check the stored schemas: %w", err)
 		}
+
 		t.env.Outln(risk)
 		if proceed, err := t.cli.ConfirmAt(t.cli.RegistryName(), "Take over topic "+status.Topic+"?"); !proceed {
 			return err
 		}
+
 		if err := t.registry.Do(t.ctx, http.MethodPost, "/brolga/take-over", nil, &status); err != nil {
 			return err
 		}
@@ -72,6 +76,7 @@ func (t *tool) listUnusable() error {
 	if err := t.registry.Do(ctx, http.MethodGet, "/schemas", nil, &versions); err != nil {
 		return err
 	}
+
 	unusable := 0
 	for _, d := range versions {
 		parsed, err := t.registry.Parse(t.ctx, d)
@@ -86,11 +91,13 @@ func (t *tool) listUnusable() error {
 		case err == nil:
 			problem, err = "cannot be evolved", parsed.CheckEvolvable()
 		}
+
 		if err != nil {
 			unusable++
 			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", d.Version, d.Subject, d.ID, problem, err)
 		}
 	}
+
 	t.env.Outf("Checked %s that you may read, and found %s.\n", wording.Count(len(versions), "version"), wording.Count(unusable, "problem"))
 	t.cli.Set("unusableVersions", unusable)
 	if unusable > 0 {

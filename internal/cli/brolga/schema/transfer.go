@@ -52,14 +52,16 @@ func (t *tool) export() error {
 	if err != nil {
 		return err
 	}
+
 	a := archive{Format: archiveFormat, Configs: map[string]config{}, Modes: map[string]string{}, Versions: []schemaclient.Definition{}}
-	scopes := []string{""}
+	scopes := []string{""} // the global config, followed by the contexts
 	for _, subject := range subjects {
 		versions, err := t.versions(subject, true, false)
 		if err != nil {
 			return fmt.Errorf("Failed to export subject %s: %w", subject, err)
 		}
 		a.Versions = append(a.Versions, versions...)
+
 		mode, err := t.ownMode(subject)
 		if err != nil {
 			return err
@@ -67,10 +69,12 @@ func (t *tool) export() error {
 		if mode != "" && mode != modeImport {
 			a.Modes[subject] = mode
 		}
+
 		if prefix, _ := schemaclient.SplitContext(subject); !slices.Contains(scopes, prefix) {
 			scopes = append(scopes, prefix)
 		}
 	}
+
 	for _, scope := range append(scopes, subjects...) {
 		var c config
 		if err := t.registry.Do(t.ctx, http.MethodGet, schemaclient.SettingPath("config", scope), nil, &c); err == nil {
@@ -79,6 +83,7 @@ func (t *tool) export() error {
 			return err
 		}
 	}
+
 	t.cli.JSON = true // the export has no other format
 	if err := t.cli.Result(a); err != nil {
 		return err
@@ -122,6 +127,7 @@ func (t *tool) importArchive(path string) error {
 	if err != nil {
 		return fmt.Errorf("%s is not a valid export: %w", path, err)
 	}
+
 	missing, err := t.missingVersions(a)
 	if err != nil {
 		return err
@@ -129,10 +135,12 @@ func (t *tool) importArchive(path string) error {
 	existing := len(a.Versions) - len(missing)
 	t.cli.Set("newVersions", len(missing))
 	t.cli.Set("existingVersions", existing)
+
 	if t.cli.DryRun {
 		t.env.Outf("No conflicts. %s would be imported; %d already exist.\n", wording.Count(len(missing), "version"), existing)
 		return nil
 	}
+
 	t.ctx = httptrace.WithClientTrace(t.env.UntilStopped(), httptrace.ContextClientTrace(t.ctx)) // restore the modes after a signal
 	if err := t.importVersions(a, missing); err != nil {
 		if t.env.Stopped() != nil {
@@ -140,6 +148,7 @@ func (t *tool) importArchive(path string) error {
 		}
 		return cmp.Or(t.env.Stopped(), err)
 	}
+
 	t.cli.Set("changed", true)
 	t.env.Outf("Imported %s; %d already existed.\n", wording.Count(len(missing), "version"), existing)
 	return nil
@@ -158,6 +167,7 @@ func parseArchive(text []byte) (a archive, err error) {
 	if a.Format != archiveFormat {
 		return a, fmt.Errorf("its format is %d, but this version of brolga reads format %d", a.Format, archiveFormat)
 	}
+
 	pending := map[versionKey]schemaclient.Definition{}
 	for _, d := range a.Versions {
 		key := versionKey{d.Subject, d.Version}
@@ -166,6 +176,7 @@ func parseArchive(text []byte) (a archive, err error) {
 		}
 		pending[key] = d
 	}
+
 	var sorted []schemaclient.Definition
 	var visit func(versionKey)
 	visit = func(key versionKey) {
@@ -188,6 +199,7 @@ func parseArchive(text []byte) (a archive, err error) {
 
 // missingVersions returns the versions that the registry lacks, or an error if any version conflicts with its contents.
 func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, err error) {
+
 	ctx := sr.WithParams(t.ctx, sr.ShowDeleted)
 	var conflicts []error
 	for _, d := range a.Versions {
@@ -201,9 +213,10 @@ func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, er
 		case !schemaclient.IsNotFound(err):
 			return nil, err
 		}
+
 		inContext := t.ctx
 		if prefix, _ := schemaclient.SplitContext(d.Subject); prefix != "" {
-			inContext = sr.InContext(inContext, prefix[1:len(prefix)-1])
+			inContext = sr.InContext(inContext, prefix[1:len(prefix)-1]) // without the enclosing colons
 		}
 		other, err = t.registry.Definition(inContext, schema.ID{Number: d.ID}, "")
 		switch {
@@ -214,6 +227,7 @@ func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, er
 		}
 		missing = append(missing, d)
 	}
+
 	if len(conflicts) > 0 {
 		return nil, fmt.Errorf("Nothing was imported because of %s:\n%w", wording.Count(len(conflicts), "conflict"),
 			errors.Join(conflicts[:min(len(conflicts), 20)]...))
@@ -229,6 +243,7 @@ func (t *tool) equal(a, b schemaclient.Definition) bool {
 	if a.Schema == b.Schema {
 		return true
 	}
+
 	b.Subject = a.Subject
 	x, errX := t.registry.Parse(t.ctx, a)
 	y, errY := t.registry.Parse(t.ctx, b)
@@ -244,6 +259,7 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 			err = errors.Join(err, t.setMode(context.WithoutCancel(t.ctx), subject, mode))
 		}
 	}()
+
 	for _, d := range a.Versions {
 		if _, done := modes[d.Subject]; done {
 			continue
@@ -261,6 +277,7 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 			return err
 		}
 	}
+
 	for _, d := range missing {
 		body := schemaclient.Definition{
 			Version: d.Version, ID: d.ID, Type: d.Type, Schema: d.Schema, References: d.References, Metadata: d.Metadata, RuleSet: d.RuleSet,
@@ -269,6 +286,7 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 			return fmt.Errorf("Failed to import version %d of subject %s: %w", d.Version, d.Subject, err)
 		}
 	}
+
 	for _, d := range slices.Backward(a.Versions) { // a version cannot be deleted while another references it
 		if !d.Deleted {
 			continue
@@ -277,6 +295,7 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 			return fmt.Errorf("Failed to mark version %d of subject %s as deleted: %w", d.Version, d.Subject, err)
 		}
 	}
+
 	for scope, c := range a.Configs {
 		if level, ok := c["compatibilityLevel"]; ok { // the request and the response use different names
 			c["compatibility"] = level

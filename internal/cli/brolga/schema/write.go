@@ -44,6 +44,7 @@ func (t *tool) readSchema(path string, f schemaFlags) (d schemaclient.Definition
 	if d.Schema, err = t.readFile(path); err != nil {
 		return d, err
 	}
+
 	switch d.Type = schema.Type(strings.ToUpper(f.schemaType)); d.Type {
 	case "":
 		d.Type = detectType(path, d.Schema)
@@ -51,6 +52,7 @@ func (t *tool) readSchema(path string, f schemaFlags) (d schemaclient.Definition
 	default:
 		return d, native.Usagef("Invalid type %s: use avro, protobuf or json", f.schemaType)
 	}
+
 	for _, text := range f.references {
 		name, rest, _ := strings.Cut(text, "=")
 		i := strings.LastIndexByte(rest, ':')
@@ -73,6 +75,7 @@ func detectType(path, text string) schema.Type {
 	case extension == ".proto", extension != ".json" && !strings.Contains(`{["`, start[:1]):
 		return schema.Protobuf
 	}
+
 	var object map[string]any
 	if json.Unmarshal([]byte(text), &object) != nil || object["fields"] != nil {
 		return schema.Avro
@@ -99,6 +102,7 @@ func (t *tool) registerCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		ctx := t.ctx
 		if normalize {
 			ctx = sr.WithParams(ctx, sr.Normalize)
@@ -145,6 +149,7 @@ With --permanent, the schemas are removed, and records that were written with th
 func (t *tool) delete(subject string, version int, permanent bool) error {
 	what := "subject " + subject
 	remove := func(how sr.DeleteHow) error { _, err := t.registry.DeleteSubject(t.ctx, subject, how); return err }
+
 	listing := t.ctx
 	if permanent {
 		listing = sr.WithParams(listing, sr.ShowDeleted)
@@ -160,9 +165,11 @@ func (t *tool) delete(subject string, version int, permanent bool) error {
 		versions, what = []int{version}, fmt.Sprintf("version %d of %s", version, what)
 		remove = func(how sr.DeleteHow) error { return t.registry.DeleteSchema(t.ctx, subject, version, how) }
 	}
+
 	t.cli.Set("subject", subject)
 	t.cli.Set("versions", versions)
 	t.cli.Set("permanent", permanent)
+
 	verb, consequence := "Soft-delete", "Consumers can still fetch its schemas by ID."
 	if permanent {
 		verb, consequence = "Permanently delete", "Records that were written with it may become unreadable."
@@ -173,6 +180,7 @@ func (t *tool) delete(subject string, version int, permanent bool) error {
 	if proceed, err := t.cli.ConfirmAt(t.cli.RegistryName(), verb+" "+what+"? "+consequence); !proceed {
 		return err
 	}
+
 	err = remove(sr.SoftDelete)
 	if permanent && (err == nil || schemaclient.IsNotFound(err)) { // it may be soft-deleted already
 		err = remove(sr.HardDelete)
@@ -180,6 +188,7 @@ func (t *tool) delete(subject string, version int, permanent bool) error {
 	if err != nil {
 		return err
 	}
+
 	t.cli.Set("changed", true)
 	t.env.Outf("%sd %s. %s\n", verb, what, consequence)
 	return nil

@@ -59,6 +59,7 @@ brolga lab --secure`,
 			return a.make(c.Env)
 		},
 	})
+
 	f := cmd.Flags()
 	f.StringVar(&a.dir, "dir", "brolga-secure", "output `directory`")
 	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
@@ -79,6 +80,7 @@ func (a *secureArgs) make(env *process.Env) error {
 			return native.Usagef("Invalid host name %q", host)
 		}
 	}
+
 	data, err := filepath.Abs(config.Standalone()["log.dirs"])
 	if err != nil {
 		return err
@@ -89,6 +91,7 @@ func (a *secureArgs) make(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	result := map[string]any{"directory": a.dir, "renewed": d.Renewed, "validUntil": d.Until}
 	if d.Renewed {
 		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\nNothing else was "+
@@ -96,6 +99,7 @@ func (a *secureArgs) make(env *process.Env) error {
 			a.dir, d.Until.Format(time.DateOnly))
 		return a.cli.Result(result)
 	}
+
 	at := func(name string) string { return filepath.Join(a.dir, name) }
 	env.Outf(`Created %s, with certificates valid until %s.
 

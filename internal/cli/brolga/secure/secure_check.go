@@ -30,6 +30,7 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	report := accessReport{OK: true}
 	for _, n := range nodes {
 		r := nodeReport{About: n.About, Endpoints: n.Endpoints(), Authorization: n.AuthorizationSummary()}
@@ -41,6 +42,7 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 		}
 		report.Nodes = append(report.Nodes, r)
 	}
+
 	if a.cli.JSON {
 		err = a.cli.Result(report)
 	} else {
@@ -52,6 +54,7 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 	return err
 }
 
+// nodes returns the access settings of each running broker if a cluster is selected, and otherwise those of the local configuration.
 func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 	if !a.cli.Target.Given() {
 		if len(a.cli.Target.Props) > 0 || a.cli.Target.CommandConfig != "" {
@@ -63,16 +66,19 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 		}
 		return []nodeinfo.NodeAccess{nodeinfo.NewLocalAccess(cfg)}, nil
 	}
+
 	t, err := a.cli.Open()
 	if err != nil {
 		return nil, err
 	}
+
 	var all []nodeinfo.NodeAccess
 	for _, broker := range t.Cluster.Nodes {
 		entries, err := t.BrokerConfigs(broker.ID)
 		if err != nil {
 			return nil, fmt.Errorf("Failed to describe the configuration of broker %d: %w", broker.ID, err)
 		}
+
 		values := map[string]string{}
 		for _, e := range entries {
 			if e.Value != nil {
@@ -103,6 +109,7 @@ func (r accessReport) print(env *process.Env) {
 		if i > 0 {
 			env.Outln("")
 		}
+
 		env.Outln(n.About + "\n")
 		rows := []string{"LISTENER\tADDRESS\tENCRYPTED\tACCESS"}
 		for _, e := range n.Endpoints {
@@ -113,6 +120,7 @@ func (r accessReport) print(env *process.Env) {
 			rows = append(rows, strings.Join([]string{e.Name, e.Address, encrypted, e.Access}, "\t"))
 		}
 		native.PrintRows(env, rows)
+
 		env.Outln("\n" + n.Authorization)
 		for _, e := range n.Endpoints {
 			if e.Open != "" {
@@ -123,6 +131,7 @@ func (r accessReport) print(env *process.Env) {
 			env.Outln("\nWARNING  " + warning)
 		}
 	}
+
 	if r.OK {
 		env.Outln("\nNo unprotected endpoints are exposed to other hosts.")
 	}
@@ -134,6 +143,7 @@ func certificateWarning(n *nodeinfo.NodeAccess, e nodeinfo.Endpoint, now time.Ti
 	if !e.Encrypted || e.Foreign {
 		return ""
 	}
+
 	c, err := n.Certificate(e.Name, e.HostPort)
 	const soon = 30 * 24 * time.Hour
 	switch {

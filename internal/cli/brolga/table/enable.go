@@ -19,6 +19,7 @@ import (
 
 const enableKey = "table.enable"
 
+// isEnabled reports whether the brokers have a table that has not been stopped. t may be nil.
 func isEnabled(t *adminapi.Table) bool {
 	return t != nil && t.State != adminapi.TableStopped && t.State != stateUnknown
 }
@@ -55,6 +56,7 @@ func create(c action.Call, topic string) error {
 	if d.Refusal != "" {
 		return errors.New(d.Refusal)
 	}
+
 	ch := &action.Change{DryRun: c.DryRun, Changed: !isEnabled(d.Table)}
 	c.Cluster.DryRun = c.DryRun
 	if _, err := c.Cluster.ChangeTopicConfigs(topic, manage.ConfigChange{Set: map[string]string{enableKey: "true"}}); err != nil {
@@ -64,6 +66,7 @@ func create(c action.Call, topic string) error {
 		ch.Say("Topic " + topic + " will be copied to a table in " + d.Settings.Configs["tables.url"] + ".")
 		return c.Report(ch)
 	}
+
 	d, err = await(c, topic, func(t *adminapi.Table) bool {
 		return t != nil && (t.State == adminapi.TableCurrent || t.State == adminapi.TableBlocked)
 	})
@@ -77,10 +80,12 @@ func create(c action.Call, topic string) error {
 	default:
 		ch.Say("Table " + topic + " is still being filled. Follow its progress with brolga table list.")
 	}
+
 	ch.Warnings = d.Warnings()
 	if t := d.Table; t != nil && t.ErrorRows > 0 {
 		ch.Warnings = append(ch.Warnings, wording.Count(int(t.ErrorRows), "record")+" could not be converted; see the column kafka_error.")
 	}
+
 	queries := d.Queries()
 	ch.Add(description{d.Table, queries, d.Views()})
 	if err = c.Report(ch); err == nil && !c.JSON && len(queries) > 0 {
@@ -106,6 +111,7 @@ func stop(c action.Call, topic string) error {
 	if !isEnabled(d.Table) {
 		return c.Report(&action.Change{DryRun: c.DryRun, Message: "The brokers are not copying " + topic + " to a table."})
 	}
+
 	c.Cluster.DryRun = c.DryRun
 	if err := disable(c, topic); err != nil {
 		return err
@@ -120,6 +126,7 @@ func disable(c action.Call, topic string) error {
 	if err != nil || c.Cluster.DryRun {
 		return err
 	}
+
 	d, err := await(c, topic, func(t *adminapi.Table) bool { return !isEnabled(t) })
 	if err == nil && isEnabled(d.Table) {
 		return errors.New("table.enable was removed, but the table's broker has not noticed yet; try again")

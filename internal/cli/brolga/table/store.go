@@ -43,6 +43,7 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 	if file == "" || (err != nil && !adminapi.IsUnsupported(err)) {
 		return d, d.Settings.Configs, err
 	}
+
 	own, err := readSettings(file)
 	if err != nil {
 		return d, nil, fmt.Errorf("failed to read %s: %w", file, err)
@@ -50,6 +51,8 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer && servers != c.Target.Servers {
 		return d, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
 	}
+
+	// A file that names no store only adds to the brokers' settings, as one with credentials does.
 	if own["tables.url"] == "" {
 		settings = map[string]string{}
 		maps.Copy(settings, d.Settings.Configs)
@@ -60,6 +63,8 @@ func locate(c action.Call, topic string) (d manage.TableDescription, settings ma
 	if identify(own) == identify(d.Settings.Configs) {
 		return d, own, nil
 	}
+
+	// The file names another table than the brokers', so it is described from its store.
 	d = manage.TableDescription{}
 	d.Settings = adminapi.TableSettings{Configs: own, CatalogURL: own["tables.catalog.url"]}
 	warehouse, err := tables.OpenSettings(own)
@@ -101,15 +106,18 @@ func open(c action.Call, topic string) (d manage.TableDescription, _ *tables.War
 	if url == "" {
 		return d, nil, errors.New("the brokers have no tables.url; pass the properties of the table's writer with --config")
 	}
+
 	if info, err := os.Stat(strings.TrimPrefix(url, "file://") + "/" + tables.Namespace(settings)); err == nil && os.Geteuid() == 0 {
 		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {
 			return d, nil, fmt.Errorf("the writer could not read files that root creates in %s; use sudo -u '#%d'", url, owner)
 		}
 	}
+
 	warehouse, err := tables.OpenSettings(settings)
 	if err != nil {
 		return d, nil, err
 	}
+
 	var known string
 	if d.Table != nil {
 		known = d.Table.UUID
@@ -146,6 +154,7 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 		}
 		offsets[int32(partition)] = offset
 	}
+
 	_, warehouse, err := open(c, topic)
 	if err != nil {
 		return err
@@ -154,6 +163,7 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 	if err != nil {
 		return err
 	}
+
 	return c.Execute("Reset table "+topic+"?", func(dryRun bool) (*action.Change, error) {
 		ch := &action.Change{DryRun: dryRun, Changed: true, Header: []string{"PARTITION", "BEFORE", "AFTER", "LOG START", "LOG END"}}
 		ch.Say(fmt.Sprintf("The offsets of table %s %s set.", topic, action.Tense(dryRun, "will be", "were")))
@@ -161,6 +171,7 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 		for _, p := range plan.Partitions {
 			ch.Add(p, p.Partition, p.From, p.To, p.Start, p.End)
 		}
+
 		if dryRun {
 			return ch, nil
 		}
@@ -188,6 +199,7 @@ func remove(c action.Call, topic string, force bool) error {
 	if err != nil {
 		return err
 	}
+
 	what := "Any files of table " + topic // it is damaged, or an earlier deletion was interrupted
 	if d.Table != nil && d.Table.UUID != "" {
 		cluster, err := kadm.NewClient(c.Cluster.Kafka()).BrokerMetadata(c.Context())
@@ -199,9 +211,11 @@ func remove(c action.Call, topic string, force bool) error {
 		}
 		what = fmt.Sprintf("Table %s and its %s in %s", topic, wording.Count(int(d.Table.Rows), "row"), d.Table.Location)
 	}
+
 	return c.Execute("Delete table "+topic+"?", func(dryRun bool) (*action.Change, error) {
 		ch := &action.Change{DryRun: dryRun, Changed: true}
 		ch.Say(what + action.Tense(dryRun, " will be deleted.", " were deleted."))
+
 		if isEnabled(d.Table) && !dryRun { // so that a deletion without permission does not stop the table
 			if err := warehouse.Probe(c.Context()); err != nil {
 				return nil, err
@@ -212,10 +226,12 @@ func remove(c action.Call, topic string, force bool) error {
 				return nil, err
 			}
 		}
+
 		if dryRun {
 			ch.Warnings = []string{"Rows whose records have left the topic cannot be copied again."}
 			return ch, nil
 		}
+
 		if err := warehouse.Delete(c.Context(), topic); errors.Is(err, iceberg.ErrNoTable) {
 			return nil, errNoTable(topic)
 		} else if err != nil {

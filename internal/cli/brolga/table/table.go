@@ -35,6 +35,7 @@ func topicCommand(env *process.Env, s native.Spec, run func(action.Call, string)
 	return native.New(env, s)
 }
 
+// explainUnsupported replaces the error of brokers that cannot write tables with advice.
 func explainUnsupported(err error) error {
 	if adminapi.IsUnsupported(err) {
 		return errors.New("these brokers cannot write tables; run brolga table-writer, and pass its properties to describe, view, reset " +
@@ -73,10 +74,12 @@ func printTables(c action.Call, all ...adminapi.Table) {
 		if t.UUID != "" {
 			row = action.Row(t.Topic, t.State, t.Rows, t.ErrorRows, wording.FormatBytes(t.Bytes))
 		}
+
 		asOf := "-"
 		if t.CurrentAsOfMs > 0 {
 			asOf = time.Duration(t.StaleMs*int64(time.Millisecond)).Round(time.Second).String() + " ago"
 		}
+
 		var notes []string
 		note := func(applies bool, text string) {
 			if applies {
@@ -90,6 +93,7 @@ func printTables(c action.Call, all ...adminapi.Table) {
 		note(t.MaintenanceProblem != "", "maintenance is failing")
 		note(t.State == adminapi.TableStopped && t.Problem != "", "it belongs to another cluster")
 		note(t.TopicDeleted, "the topic was deleted")
+
 		rows = append(rows, append(row, asOf, strings.Join(notes, ", ")))
 	}
 	c.List([]string{"TABLE", "STATE", "ROWS", "ERRORS", "SIZE", "CAUGHT UP", "NOTE"}, rows,
@@ -103,6 +107,7 @@ func describeCommand(env *process.Env) *cobra.Command {
 	}, describe))
 }
 
+// locateExisting is like locate, but fails if there is no table.
 func locateExisting(c action.Call, topic string) (manage.TableDescription, error) {
 	d, _, err := locate(c, topic)
 	switch {
@@ -122,6 +127,7 @@ func describe(c action.Call, topic string) error {
 	for _, warning := range d.Warnings() {
 		c.Warn(warning)
 	}
+
 	t := d.Table
 	return c.Print(description{t, d.Queries(), d.Views()}, func() {
 		printTables(c, *t)
@@ -131,6 +137,7 @@ func describe(c action.Call, topic string) error {
 		if t.LastError != "" {
 			c.Env.Outf("Last error row: %s\n", native.Escape(t.LastError))
 		}
+
 		var columns [][]string
 		for _, column := range t.Columns {
 			columns = append(columns, []string{column.Name, column.Type})
@@ -139,6 +146,7 @@ func describe(c action.Call, topic string) error {
 			c.Env.Outln("")
 			c.Table([]string{"COLUMN", "TYPE"}, columns)
 		}
+
 		for _, q := range d.Queries() {
 			printQuery(c, q)
 		}
@@ -180,11 +188,13 @@ func printView(c action.Call, topic, engine string) error {
 	case len(views) == 0:
 		return errors.New(strings.Join(d.Table.View.Warnings, " "))
 	}
+
 	if !c.Env.StdoutIsTerminal { // nobody sees the comments
 		for _, warning := range d.ViewWarnings() {
 			c.Warn(warning)
 		}
 	}
+
 	view := views[slices.IndexFunc(views, func(q manage.TableQuery) bool { return strings.EqualFold(q.Engine, engine) })]
 	result := map[string]any{"engine": view.Engine, "text": view.Text, "warnings": d.ViewWarnings()}
 	return c.Print(result, func() { c.Env.Outln(native.EscapeText(view.Text)) })

@@ -69,10 +69,12 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 	if err != nil {
 		return err
 	}
+
 	ifEmpty := "No topics match" + selector.RegexHint(args...) + "."
 	if len(args) == 0 {
 		ifEmpty = "No topics were found. Create one with brolga topic create."
 	}
+
 	header := []string{"TOPIC", "PARTITIONS", "REPLICAS"}
 	var usage map[string]manage.TopicUsage
 	if c.Wide() {
@@ -83,6 +85,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 			c.Warn("The sizes are not shown, because the cluster hides them from this user or replicas are out of sync.")
 		}
 	}
+
 	var all []topicSummary
 	var rows [][]string
 	for _, t := range topics {
@@ -98,6 +101,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 		case t.UnderReplicated > 0:
 			note = wording.Count(t.UnderReplicated, "under-replicated partition")
 		}
+
 		used := usage[t.Name]
 		all = append(all, topicSummary{t.Name, t.IsInternal(), len(t.Partitions), t.ReplicationFactor, t.UnderReplicated, t.Offline, used})
 		row := action.Row(t.Name, len(t.Partitions), t.ReplicationFactor)
@@ -146,11 +150,14 @@ func topicDescribe(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// describeTopic prints a topic, unless the output is JSON, and returns its details. If only a part of them is unknown, it returns them
+// together with an error.
 func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	t, err := c.Cluster.Topic(name)
 	if err != nil {
 		return nil, err
 	}
+
 	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, manage.TopicUsage{}}
 	d := topicDetails{ID: t.ID, topicSummary: summary}
 	var incomplete error
@@ -159,6 +166,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 		usage, incomplete = c.Cluster.TopicUsage(name)
 		d.TopicUsage = usage[name]
 	}
+
 	var partitionRows, configRows [][]string
 	for _, p := range t.PartitionList {
 		v := partitionDetails{Partition: p.Partition, Leader: action.Known(jsontype.Int64(p.Leader)), Error: p.Problem}
@@ -175,6 +183,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 		d.Partitions = append(d.Partitions, v)
 		partitionRows = append(partitionRows, action.Row(v.Partition, v.Leader, v.Replicas, v.ISR, v.Start, v.End, v.Error))
 	}
+
 	list, err := c.Cluster.TopicConfigs(name)
 	configs := map[string]*string{}
 	switch {
@@ -192,6 +201,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 			configRows = append(configRows, action.Row(entry.Name, *cmp.Or(entry.Value, new("-")), entry.Source))
 		}
 	}
+
 	if !c.JSON {
 		c.Env.Outf("Topic %s has %s with %s each.\n\n", name, wording.Count(t.Partitions, "partition"),
 			wording.Count(t.ReplicationFactor, "replica"))

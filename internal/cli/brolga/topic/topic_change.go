@@ -33,9 +33,12 @@ func topicCreate(env *process.Env) *cobra.Command {
 		Run: action.Connected(func(c action.Call, args []string) error {
 			ch := &action.Change{}
 			for _, name := range args {
+				// -1 selects the brokers' setting.
 				done, err := c.Cluster.CreateTopic(resources.NewTopic{
-					Name: name, Partitions: int32(flagtype.ValueOr(partitions, -1)), ReplicationFactor: int16(flagtype.ValueOr(replicas,
-						-1)), Configs: configs,
+					Name:              name,
+					Partitions:        int32(flagtype.ValueOr(partitions, -1)),
+					ReplicationFactor: int16(flagtype.ValueOr(replicas, -1)),
+					Configs:           configs,
 				})
 				result := action.NamedResult{Name: name}
 				if ifNotExists && action.HasCode(err, kerr.TopicAlreadyExists) {
@@ -43,6 +46,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 				} else if err != nil {
 					result.Error = err.Error()
 				}
+
 				ch.Changed = ch.Changed || err == nil
 				ch.Add(result)
 				ch.Fail(name, result.Error)
@@ -52,6 +56,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 			return c.Report(ch)
 		}),
 	})
+
 	flags := cmd.Flags()
 	flags.VarP(flagtype.Number(&partitions, 1, math.MaxInt32), "partitions", "p", "`number` of partitions (default: the brokers' setting)")
 	flags.VarP(flagtype.Number(&replicas, 1, math.MaxInt16), "replication-factor", "r", "`number` of replicas (default: the brokers' setting)")
@@ -101,6 +106,7 @@ func alterTopic(c action.Call, topic string, in manage.ConfigChange) error {
 	if err != nil && !hidden {
 		return err
 	}
+
 	byName, before := map[string]manage.Config{}, map[string]string{}
 	for _, entry := range current.Configs {
 		byName[entry.Name] = entry
@@ -113,6 +119,7 @@ func alterTopic(c action.Call, topic string, in manage.ConfigChange) error {
 			return fmt.Errorf("topic %s has no config %s", topic, name)
 		}
 	}
+
 	return c.Execute("Change the configs of topic "+topic+"?", func(bool) (*action.Change, error) {
 		done, err := c.Cluster.ChangeTopicConfigs(topic, in)
 		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
@@ -194,9 +201,11 @@ func deleteRecords(c action.Call, topic string, in manage.DeleteRecords, before 
 			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
 		}
 	}
+
 	return c.Execute("Delete these records from topic "+topic+"?", func(bool) (*action.Change, error) {
 		result, err := c.Cluster.DeleteRecords(topic, in)
 		ch := action.ChangeOf(result.Done, "PARTITION", "START", "NEW-START")
+
 		in = manage.DeleteRecords{} // the second step deletes exactly what the first has shown
 		for _, p := range result.Partitions {
 			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p.Partition, Offset: p.To})

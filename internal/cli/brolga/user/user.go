@@ -39,6 +39,7 @@ func userList(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var rows [][]string
 			for _, u := range list.Users {
 				rows = append(rows, action.Row(u.Name, mechanismsOf(u.Credentials)))
@@ -92,6 +93,7 @@ func userCreate(env *process.Env) *cobra.Command {
 			case exists:
 				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
 			}
+
 			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
 			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
 			return setPassword(c, user, f.file, []manage.ScramCredential{{Mechanism: mechanism}}, message)
@@ -114,6 +116,7 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			credentials := credentialsOf(list, args[0])
 			if credentials == nil {
 				return c.Cluster.AdviseOnUser(args[0], "does not exist; use brolga user create")
@@ -121,6 +124,7 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
 				credentials = append(credentials, manage.ScramCredential{Mechanism: f.mechanism})
 			}
+
 			message := fmt.Sprintf("The password of %s %s set for %s.", args[0], action.Tense(c.DryRun, "will be", "was"), mechanismsOf(credentials))
 			return setPassword(c, args[0], f.file, credentials, message)
 		}),
@@ -129,11 +133,13 @@ func userSetPassword(env *process.Env) *cobra.Command {
 	return cmd
 }
 
+// setPassword obtains a new password, sets it for each of the credentials, and reports message.
 func setPassword(c action.Call, user, file string, credentials []manage.ScramCredential, message string) error {
 	password, err := newPassword(c, user, file)
 	if err != nil {
 		return err
 	}
+
 	ch := &action.Change{Message: message, Changed: true}
 	ch.Add(action.NamedResult{Name: user})
 	for i, credential := range credentials { // Kafka rejects two changes to a user in one request
@@ -155,6 +161,7 @@ func newPassword(c action.Call, user, file string) (string, error) {
 	if err != nil || file != "" || c.Getenv(passwordVariable) != "" {
 		return password, err
 	}
+
 	repeated, err := c.Secret("", passwordVariable, "Repeat the password")
 	if err == nil && repeated != password {
 		err = errors.New("the passwords differ")
