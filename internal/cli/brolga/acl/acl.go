@@ -191,33 +191,33 @@ var impliedBy = map[manage.ACLOperation][]manage.ACLOperation{
 }
 
 // covers is like selects, but also accepts an ACL whose wildcards or prefix include those values.
-func (f *aclFlags) covers(a manage.ACL) bool {
+func (f *aclFlags) covers(entry manage.ACL) bool {
 	// In this copy of the ACL, each field that includes a flag's value is narrowed to that value, so that selects can compare them.
-	for _, name := range f.names[a.Resource] {
-		prefixed := a.Pattern == manage.PatternPrefixed
-		if (prefixed && strings.HasPrefix(name, a.Name)) || (!prefixed && a.Name == auth.Wildcard) {
-			a.Name, a.Pattern = name, manage.PatternLiteral
+	for _, name := range f.names[entry.Resource] {
+		prefixed := entry.Pattern == manage.PatternPrefixed
+		if (prefixed && strings.HasPrefix(name, entry.Name)) || (!prefixed && entry.Name == auth.Wildcard) {
+			entry.Name, entry.Pattern = name, manage.PatternLiteral
 		}
 	}
 
-	if a.Principal == "User:"+auth.Wildcard {
-		a.Principal = f.principal
+	if entry.Principal == "User:"+auth.Wildcard {
+		entry.Principal = f.principal
 	}
 
-	network, _ := netip.ParsePrefix(a.Host) // an invalid prefix contains nothing
+	network, _ := netip.ParsePrefix(entry.Host) // an invalid prefix contains nothing
 	address, _ := netip.ParseAddr(f.host)
-	if a.Host == auth.Wildcard || network.Contains(address) {
-		a.Host = f.host
+	if entry.Host == auth.Wildcard || network.Contains(address) {
+		entry.Host = f.host
 	}
 
 	for _, wanted := range f.operations {
-		implied := a.Permission == manage.PermissionAllow && slices.Contains(impliedBy[wanted], a.Operation)
-		if implied || a.Operation == "ALL" {
-			a.Operation = wanted
+		implied := entry.Permission == manage.PermissionAllow && slices.Contains(impliedBy[wanted], entry.Operation)
+		if implied || entry.Operation == "ALL" {
+			entry.Operation = wanted
 		}
 	}
 
-	return f.selects(a)
+	return f.selects(entry)
 }
 
 var aclHeader = []string{"PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"}
@@ -227,7 +227,7 @@ func aclCells(a manage.ACL) []any {
 }
 
 func aclList(env *process.Env) *cobra.Command {
-	var f aclFlags
+	var flags aclFlags
 	cmd := native.New(env, native.Spec{
 		Use: "list", Aliases: []string{"ls"}, Short: "List ACLs", Connect: native.Cluster,
 		Long: "List all ACLs, or those that match the flags, including through a prefix or a wildcard. The ACLs of a user's roles " +
@@ -238,7 +238,9 @@ func aclList(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.covers(a) || (f.deny && a.Permission != manage.PermissionDeny) })
+			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool {
+				return !flags.covers(a) || (flags.deny && a.Permission != manage.PermissionDeny)
+			})
 
 			var rows [][]string
 			for _, a := range acls {
@@ -247,7 +249,7 @@ func aclList(env *process.Env) *cobra.Command {
 			return c.Print(acls, func() { c.List(aclHeader, rows, "No ACLs were found.") })
 		}),
 	})
-	f.register(env, cmd)
+	flags.register(env, cmd)
 	return cmd
 }
 
@@ -257,7 +259,7 @@ type createdACL struct {
 }
 
 func aclCreate(env *process.Env) *cobra.Command {
-	var f aclFlags
+	var flags aclFlags
 	cmd := native.New(env, native.Spec{
 		Use: "create", Short: "Allow or deny access", Connect: native.Cluster, Effect: native.Changes,
 		Long: "Create the ACLs that a producer or a consumer needs, or one ACL for each given operation and resource. They allow " +
@@ -266,7 +268,7 @@ func aclCreate(env *process.Env) *cobra.Command {
 			"brolga acl create --principal billing --consumer --topic orders --group billing\n" +
 			"brolga acl create --principal alice --operation read,describe-configs --topic sales. --prefixed",
 		Run: action.Connected(func(c action.Call, _ []string) error {
-			acls, err := f.described(c)
+			acls, err := flags.described(c)
 			if err != nil {
 				return err
 			}
@@ -276,20 +278,20 @@ func aclCreate(env *process.Env) *cobra.Command {
 				return err
 			}
 
-			ch := action.ChangeOf(result.Done, aclHeader...)
+			change := action.ChangeOf(result.Done, aclHeader...)
 			for _, a := range result.ACLs {
-				ch.Changed = ch.Changed || !a.Exists
-				ch.Add(createdACL{a.ACL, a.Exists}, aclCells(a.ACL)...)
+				change.Changed = change.Changed || !a.Exists
+				change.Add(createdACL{a.ACL, a.Exists}, aclCells(a.ACL)...)
 			}
-			return c.Report(ch)
+			return c.Report(change)
 		},
 			action.AtLeastOne("principal"),
 			action.AtLeastOne("producer", "consumer", "operation"),
-			f.checkPreset,
+			flags.checkPreset,
 			action.AtLeastOne(resourceFlags()...),
 		),
 	})
-	f.registerForChange(env, cmd)
+	flags.registerForChange(env, cmd)
 	return cmd
 }
 
@@ -302,7 +304,7 @@ func resourceFlags() (flags []string) {
 }
 
 func aclDelete(env *process.Env) *cobra.Command {
-	var f aclFlags
+	var flags aclFlags
 	var ifExists bool
 	cmd := native.New(env, native.Spec{
 		Use: "delete", Short: "Delete ACLs", Connect: native.Cluster, Effect: native.Destroys,
@@ -310,23 +312,23 @@ func aclDelete(env *process.Env) *cobra.Command {
 			"that deny access are deleted only with --deny. Without --host, the rules for all hosts are deleted.",
 		Example: "brolga acl delete --principal shop --producer --topic orders\n\n# Everything that a user has been allowed\n" +
 			"brolga acl delete --principal alice --dry-run",
-		Run: action.Connected(func(c action.Call, _ []string) error { return deleteACLs(c, &f, ifExists) },
-			action.AtLeastOne(append(resourceFlags(), "principal")...), f.checkPreset),
+		Run: action.Connected(func(c action.Call, _ []string) error { return deleteACLs(c, &flags, ifExists) },
+			action.AtLeastOne(append(resourceFlags(), "principal")...), flags.checkPreset),
 	})
-	f.registerForChange(env, cmd)
+	flags.registerForChange(env, cmd)
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if no ACL matches")
 	return cmd
 }
 
-func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
+func deleteACLs(c action.Call, flags *aclFlags, ifExists bool) error {
 	acls, err := c.Cluster.ACLs()
 	if err != nil {
 		return err
 	}
-	acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.selects(a) || a.Permission != f.permission() })
+	acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !flags.selects(a) || a.Permission != flags.permission() })
 
-	if f.isPreset() {
-		preset, err := f.described(c)
+	if flags.isPreset() {
+		preset, err := flags.described(c)
 		if err != nil {
 			return err
 		}
@@ -344,16 +346,16 @@ func deleteACLs(c action.Call, f *aclFlags, ifExists bool) error {
 	}
 
 	return c.Execute("Delete "+wording.Count(len(acls), "ACL")+"?", func(dryRun bool) (*action.Change, error) {
-		n, err := c.Cluster.DeleteACLs(acls)
-		if err != nil && n > 0 {
-			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", n, len(acls), err)
+		deleted, err := c.Cluster.DeleteACLs(acls)
+		if err != nil && deleted > 0 {
+			err = fmt.Errorf("only %d of %d ACLs were deleted: %w", deleted, len(acls), err)
 		}
 
-		message := wording.Count(n, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
-		ch := &action.Change{Message: message, Changed: n > 0, Header: aclHeader, Warnings: manage.ACLDeletionRisks(acls)}
+		message := wording.Count(deleted, "ACL") + action.Tense(dryRun, " will be deleted.", " deleted.")
+		change := &action.Change{Message: message, Changed: deleted > 0, Header: aclHeader, Warnings: manage.ACLDeletionRisks(acls)}
 		for _, a := range acls {
-			ch.Add(a, aclCells(a)...)
+			change.Add(a, aclCells(a)...)
 		}
-		return ch, err
+		return change, err
 	})
 }

@@ -196,28 +196,28 @@ var errPending = errors.New("pending")
 // withCoordinator calls step with the coordinator's status until it succeeds or is rejected. It retries other errors, and follows a
 // change of the coordinator, for up to coordinatorTimeout after the last errPending.
 func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error {
-	// contact is when the step last made progress. Until backups have been available once, a reason why they are not is final.
-	contact, available := b.env.Now(), false
+	// Until backups have been available once, a reason why they are not is final.
+	lastProgress, wasAvailable := b.env.Now(), false
 	for delay := minBackupPoll; ; delay = min(delay*3/2, maxBackupPoll) {
 		status, broker, err := b.clusterStatus()
 		switch {
 		case err != nil: // handled below, like an error of step
-		case status.Unavailable != "" && !available:
+		case status.Unavailable != "" && !wasAvailable:
 			return errors.New(status.Unavailable)
 		case status.Unavailable != "":
 			err = errors.New(status.Unavailable) // all brokers may be fenced for a moment
 		case status.Coordinator != broker:
-			available, err = true, fmt.Errorf("broker %d does not respond", status.Coordinator)
+			wasAvailable, err = true, fmt.Errorf("broker %d does not respond", status.Coordinator)
 		default:
-			available, err = true, step(status)
+			wasAvailable, err = true, step(status)
 		}
 
 		switch {
 		case err == nil || isRejection(err):
 			return err
 		case errors.Is(err, errPending):
-			contact = b.env.Now()
-		case b.env.Now().Sub(contact) > coordinatorTimeout:
+			lastProgress = b.env.Now()
+		case b.env.Now().Sub(lastProgress) > coordinatorTimeout:
 			return fmt.Errorf("Failed to reach the storage coordinator: %w", err)
 		default:
 			b.meter.Show("Waiting for the storage coordinator")

@@ -154,16 +154,20 @@ func (b *backups) listStore() error {
 	}
 
 	listed, problems := []listedBackup{}, []string(nil)
-	for _, e := range entries {
-		l := listedBackup{StorageID: e.StorageID.String(), ClusterID: e.ClusterID, Export: e.Export, Topics: e.Topics,
-			Partitions: e.Partitions, Bytes: e.Bytes,
-			Backup: adminapi.Backup{ID: e.ID.String(), Name: e.ListedName(), Named: e.Name != "", TimeMs: e.TimeMs, Complete: e.Complete}}
-		l.Damaged = errors.Is(e.Err, catalog.ErrDamaged) || (strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
-			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == l.ID && r.Damaged }))
-		if e.Err != nil {
-			l.Error, problems = e.Err.Error(), append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", l.Name, e.Err))
+	for _, entry := range entries {
+		backup := listedBackup{
+			StorageID: entry.StorageID.String(), ClusterID: entry.ClusterID, Export: entry.Export, Topics: entry.Topics,
+			Partitions: entry.Partitions, Bytes: entry.Bytes,
+			Backup: adminapi.Backup{
+				ID: entry.ID.String(), Name: entry.ListedName(), Named: entry.Name != "", TimeMs: entry.TimeMs, Complete: entry.Complete,
+			},
 		}
-		listed = append(listed, l)
+		backup.Damaged = errors.Is(entry.Err, catalog.ErrDamaged) || (strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
+			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == backup.ID && r.Damaged }))
+		if entry.Err != nil {
+			backup.Error, problems = entry.Err.Error(), append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", backup.Name, entry.Err))
+		}
+		listed = append(listed, backup)
 	}
 
 	switch {
@@ -203,26 +207,26 @@ func (b *backups) printStored(listed []listedBackup) {
 // eachBackup calls process for the entries, newest first, and prints the text that it returns. It continues after a damaged
 // backup, and returns the number of them. If skipExpired is set, a backup that has disappeared is not an error.
 func (b *backups) eachBackup(entries []catalog.Entry, skipExpired bool, process func(catalog.Entry) (string, error)) (failed int, _ error) {
-	for _, e := range slices.Backward(entries) {
-		text, err := process(e)
+	for _, entry := range slices.Backward(entries) {
+		text, err := process(entry)
 		b.meter.Clear()
 		damage, hasProblems := errors.AsType[*catalog.DamageError](err)
 		switch {
 		case err == nil:
-			b.env.Outf("%s: %s\n", e.ListedName(), text)
+			b.env.Outf("%s: %s\n", entry.ListedName(), text)
 		case errors.Is(err, catalog.ErrNotFound) && skipExpired:
-			b.env.Outf("%s: skipped, because it has just expired or been deleted\n", e.ListedName())
+			b.env.Outf("%s: skipped, because it has just expired or been deleted\n", entry.ListedName())
 		case hasProblems:
 			failed++
-			b.env.Outf("%s: DAMAGED\n", e.ListedName())
+			b.env.Outf("%s: DAMAGED\n", entry.ListedName())
 			for _, p := range damage.Problems {
 				b.env.Outf("  %v\n", p)
 			}
 		case errors.Is(err, catalog.ErrDamaged), errors.Is(err, catalog.ErrNewerFormat):
 			failed++
-			b.env.Outf("%s: UNREADABLE: %v\n", e.ListedName(), err)
+			b.env.Outf("%s: UNREADABLE: %v\n", entry.ListedName(), err)
 		default:
-			return failed, fmt.Errorf("backup %s: %w", e.ListedName(), backupstore.Advise(err))
+			return failed, fmt.Errorf("backup %s: %w", entry.ListedName(), backupstore.Advise(err))
 		}
 		_ = b.env.Flush() // like the rest of the output, the line is dropped if stdout is closed
 	}
@@ -247,14 +251,14 @@ func (b *backups) copy(args []string) error {
 	defer to.Close()
 
 	// An object with an unknown name may be a complete backup.
-	selected := slices.DeleteFunc(slices.Clone(entries), func(e catalog.Entry) bool { return !e.Complete && !e.ID.IsZero() })
+	selected := slices.DeleteFunc(slices.Clone(entries), func(entry catalog.Entry) bool { return !entry.Complete && !entry.ID.IsZero() })
 	summary := "."
 	if len(args) > 0 || len(selected) == 0 {
-		e, err := store.SelectAmong(b.ctx, entries, firstArg(args))
+		entry, err := store.SelectAmong(b.ctx, entries, firstArg(args))
 		if err != nil {
 			return err
 		}
-		selected = []catalog.Entry{e}
+		selected = []catalog.Entry{entry}
 	} else {
 		complete := len(selected)
 		if selected, err = b.missingFrom(to, selected); err != nil {
@@ -266,12 +270,12 @@ func (b *backups) copy(args []string) error {
 	var label string
 	var copied []string
 	b.meter.ExpectBytes()
-	c := catalog.NewCopier(store.Store, to.Store, catalog.Options{Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
-	failed, err := b.eachBackup(selected, len(args) == 0, func(e catalog.Entry) (string, error) {
-		label = "Copying " + e.ListedName()
-		p, err := c.Copy(b.ctx, e)
+	copier := catalog.NewCopier(store.Store, to.Store, catalog.Options{Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
+	failed, err := b.eachBackup(selected, len(args) == 0, func(entry catalog.Entry) (string, error) {
+		label = "Copying " + entry.ListedName()
+		p, err := copier.Copy(b.ctx, entry)
 		if err == nil {
-			copied = append(copied, e.ListedName())
+			copied = append(copied, entry.ListedName())
 		}
 		return fmt.Sprintf("copied (%s in %s)", wording.FormatBytes(p.DownloadedBytes), wording.Count(p.DownloadedObjects, "new segment")), err
 	})

@@ -66,21 +66,24 @@ func (b *backups) verify(args []string) error {
 
 	entries = withUnlisted(entries, status, store)
 	if !b.all || len(entries) == 0 {
-		e, err := store.SelectAmong(b.ctx, ownHistory(entries, status, firstArg(args)), firstArg(args))
-		if err != nil && (b.brokers == nil || e.Err == nil) { // the cluster must learn of an unreadable backup
+		entry, err := store.SelectAmong(b.ctx, ownHistory(entries, status, firstArg(args)), firstArg(args))
+		if err != nil && (b.brokers == nil || entry.Err == nil) { // the cluster must learn of an unreadable backup
 			return err
 		}
-		entries = []catalog.Entry{e}
+		entries = []catalog.Entry{entry}
 	}
 
 	var label string
 	verified := []verifiedBackup{}
-	v := catalog.NewVerifier(store.Store, catalog.Options{Quick: b.quick, Progress: func(p catalog.Progress) { b.meter.ShowBytes(label, p) }})
-	failed, err := b.eachBackup(entries, b.all, func(e catalog.Entry) (string, error) {
-		label = "Verifying " + e.ListedName()
-		p, err := v.Verify(b.ctx, e)
+	verifier := catalog.NewVerifier(store.Store, catalog.Options{
+		Quick:    b.quick,
+		Progress: func(progress catalog.Progress) { b.meter.ShowBytes(label, progress) },
+	})
+	failed, err := b.eachBackup(entries, b.all, func(entry catalog.Entry) (string, error) {
+		label = "Verifying " + entry.ListedName()
+		progress, err := verifier.Verify(b.ctx, entry)
 		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
-			verified = append(verified, newVerifiedBackup(e, p, err))
+			verified = append(verified, newVerifiedBackup(entry, progress, err))
 		}
 
 		text := "intact"
@@ -88,15 +91,15 @@ func (b *backups) verify(args []string) error {
 			text = "all objects exist"
 		}
 		switch {
-		case e.Export:
+		case entry.Export:
 			text += ", but it is only a metadata export"
-		case !e.Complete:
+		case !entry.Complete:
 			text += ", but the backup is incomplete"
 		}
-		return fmt.Sprintf("%s (%s in %s)", text, wording.FormatBytes(p.Bytes), wording.Count(p.Objects, "segment")), err
+		return fmt.Sprintf("%s (%s in %s)", text, wording.FormatBytes(progress.Bytes), wording.Count(progress.Objects, "segment")), err
 	})
 
-	if err := b.updateFlags(status, verified, v.Corrupt()); err != nil {
+	if err := b.updateFlags(status, verified, verifier.Corrupt()); err != nil {
 		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
 	}
 
@@ -129,8 +132,8 @@ func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store 
 	saving := slices.ContainsFunc(status.Jobs, func(j adminapi.BackupJob) bool { return j.Phase == "saving" })
 	// The registrations are visited backward, so that a missing backup can be inserted before its successor, whose index is next.
 	next := len(entries)
-	for n, r := range slices.Backward(status.Backups) {
-		id, _ := wire.ParseUUID(r.ID)
+	for n, registered := range slices.Backward(status.Backups) {
+		id, _ := wire.ParseUUID(registered.ID)
 		i := slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.ID == id })
 		if i < 0 && saving && n == len(status.Backups)-1 {
 			continue // it is about to be published
@@ -139,17 +142,17 @@ func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store 
 		if i < 0 {
 			i = next
 			entries = slices.Insert(entries, i, catalog.Entry{
-				Backup: metadata.Backup{ID: id, TimeMs: r.TimeMs, Complete: r.Complete}, StorageID: storageID,
+				Backup: metadata.Backup{ID: id, TimeMs: registered.TimeMs, Complete: registered.Complete}, StorageID: storageID,
 				Err: fmt.Errorf("%w: its descriptor is missing from %s", catalog.ErrDamaged, catalog.BackupsPrefix(storageID)),
 			})
 		}
 
 		e := &entries[i]
-		if e.Err == nil && e.ListedName() != r.Name {
+		if e.Err == nil && e.ListedName() != registered.Name {
 			e.Err = fmt.Errorf("%w: %s has the name %s", catalog.ErrDamaged, e.Object.Name, e.ListedName())
 		}
 		if e.Err != nil {
-			e.Name = r.Name
+			e.Name = registered.Name
 		}
 		next = i
 	}
@@ -172,13 +175,13 @@ func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verified
 	var ids []string
 	byID := map[string]*verifiedBackup{}
 	for i := range verified {
-		v := &verified[i]
-		switch at := slices.IndexFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == v.ID }); {
+		backup := &verified[i]
+		switch at := slices.IndexFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == backup.ID }); {
 		case at < 0: // the cluster has not registered this backup
-		case v.OK && !status.Backups[at].Damaged:
-			v.Flagged = new(false)
+		case backup.OK && !status.Backups[at].Damaged:
+			backup.Flagged = new(false)
 		default:
-			ids, byID[v.ID] = append(ids, v.ID), v
+			ids, byID[backup.ID] = append(ids, backup.ID), backup
 		}
 	}
 
@@ -188,11 +191,11 @@ func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verified
 		if err != nil {
 			return err
 		}
-		for _, c := range checked {
-			if v := byID[c.ID]; v != nil {
-				v.Flagged = new(c.Problem != "")
+		for _, check := range checked {
+			if backup := byID[check.ID]; backup != nil {
+				backup.Flagged = new(check.Problem != "")
 				if !b.cli.JSON {
-					b.env.Outln(describeCheck(v, c))
+					b.env.Outln(describeCheck(backup, check))
 				}
 			}
 		}
@@ -217,18 +220,18 @@ func (b *backups) checkInCluster(ids, suspects []string) ([]adminapi.CheckedBack
 }
 
 // describeCheck compares the result of this host's verification with what the cluster has found in its own store.
-func describeCheck(v *verifiedBackup, c adminapi.CheckedBackup) string {
+func describeCheck(backup *verifiedBackup, check adminapi.CheckedBackup) string {
 	switch {
-	case c.Problem != "" && v.OK:
-		return fmt.Sprintf("The cluster still flags %s, because in its own store %s.", v.Name, c.Problem)
-	case c.Problem != "":
+	case check.Problem != "" && backup.OK:
+		return fmt.Sprintf("The cluster still flags %s, because in its own store %s.", backup.Name, check.Problem)
+	case check.Problem != "":
 		return fmt.Sprintf("The cluster has flagged %s as damaged. Take a new backup with brolga backup create. "+
-			"If a tiered topic is affected, run brolga storage repair first.", v.Name)
-	case v.OK:
-		return fmt.Sprintf("The cluster has cleared the damage flag of %s.", v.Name)
-	case c.Repaired:
-		return fmt.Sprintf("The cluster has repaired the descriptor of %s from its second copy. Run brolga backup verify again.", v.Name)
+			"If a tiered topic is affected, run brolga storage repair first.", backup.Name)
+	case backup.OK:
+		return fmt.Sprintf("The cluster has cleared the damage flag of %s.", backup.Name)
+	case check.Repaired:
+		return fmt.Sprintf("The cluster has repaired the descriptor of %s from its second copy. Run brolga backup verify again.", backup.Name)
 	}
 	return fmt.Sprintf("The cluster finds no damage to %s in its own store. Check that this host sees the same store, and run brolga "+
-		"backup verify again.", v.Name)
+		"backup verify again.", backup.Name)
 }

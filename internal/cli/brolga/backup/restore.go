@@ -60,22 +60,22 @@ lists the topics that will lose records before it asks for confirmation.`,
 // restoreProgress combines the brokers' views. Of the values that every broker reports, it takes the least advanced.
 func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[int32]*adminapi.RestoreStatus, problems []string) {
 	byBroker = map[int32]*adminapi.RestoreStatus{}
-	for _, r := range callBrokers[adminapi.RestoreStatus](s, s.cli.TimeoutOr(restoreTimeout), adminapi.RestoreStatusOperation, nil) {
-		if r.err != nil {
-			problems = append(problems, fmt.Sprintf("Broker %d did not report: %v", r.id, r.err))
+	for _, result := range callBrokers[adminapi.RestoreStatus](s, s.cli.TimeoutOr(restoreTimeout), adminapi.RestoreStatusOperation, nil) {
+		if result.err != nil {
+			problems = append(problems, fmt.Sprintf("Broker %d did not report: %v", result.id, result.err))
 			continue
 		}
 
-		v := r.value
-		byBroker[r.id] = v
-		if v.Error != "" {
-			problems = append(problems, fmt.Sprintf("Broker %d: %s", r.id, v.Error))
+		status := result.value
+		byBroker[result.id] = status
+		if status.Error != "" {
+			problems = append(problems, fmt.Sprintf("Broker %d: %s", result.id, status.Error))
 		}
 
-		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, v.SourceURL), max(total.BackupTimeMs, v.BackupTimeMs)
-		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, v.SuspendedTopics), max(total.Partitions, v.Partitions)
-		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+v.DownloadBytes, max(total.CopyBytes, v.CopyBytes)
-		total.Lazy = total.Lazy || v.Lazy
+		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, status.SourceURL), max(total.BackupTimeMs, status.BackupTimeMs)
+		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, status.SuspendedTopics), max(total.Partitions, status.Partitions)
+		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+status.DownloadBytes, max(total.CopyBytes, status.CopyBytes)
+		total.Lazy = total.Lazy || status.Lazy
 	}
 	return total, byBroker, problems
 }
@@ -96,31 +96,31 @@ func (s *storage) restoreStatus([]string) error {
 	return nil
 }
 
-func (s *storage) printRestore(r adminapi.RestoreStatus) {
-	if r.SourceURL == "" && r.Partitions == 0 && r.SuspendedTopics == 0 {
+func (s *storage) printRestore(status adminapi.RestoreStatus) {
+	if status.SourceURL == "" && status.Partitions == 0 && status.SuspendedTopics == 0 {
 		s.env.Outln("No restore is in progress.")
 		return
 	}
 
-	if r.SourceURL != "" {
-		s.env.Outf("Source: %s, backup of %s; the cluster still depends on it\n", r.SourceURL, backupTime(r.BackupTimeMs))
+	if status.SourceURL != "" {
+		s.env.Outf("Source: %s, backup of %s; the cluster still depends on it\n", status.SourceURL, backupTime(status.BackupTimeMs))
 	}
 
 	switch {
-	case r.Lazy:
+	case status.Lazy:
 		s.env.Outln("Download: none; this lazy cluster reads from the backup, and works only as long as that exists")
-	case r.Partitions > 0:
-		s.env.Outf("Download: %s left, in %s\n", wording.FormatBytes(r.DownloadBytes), wording.Count(r.Partitions, "partition"))
+	case status.Partitions > 0:
+		s.env.Outf("Download: %s left, in %s\n", wording.FormatBytes(status.DownloadBytes), wording.Count(status.Partitions, "partition"))
 	default:
 		s.env.Outln("Download: complete")
 	}
 
-	if r.CopyBytes > 0 {
-		s.env.Outf("Copy to this cluster's store: %s left\n", wording.FormatBytes(r.CopyBytes))
+	if status.CopyBytes > 0 {
+		s.env.Outf("Copy to this cluster's store: %s left\n", wording.FormatBytes(status.CopyBytes))
 	}
-	if r.SuspendedTopics > 0 {
+	if status.SuspendedTopics > 0 {
 		s.env.Outf("Retention: suspended for %s until you run brolga restore finish %s\n",
-			wording.Count(r.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
+			wording.Count(status.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
 	} else {
 		s.env.Outln("Retention: active")
 	}

@@ -60,17 +60,18 @@ brolga restore cluster server.properties --from s3://bucket/prefix --at before-u
 	})
 	cmd.PreRunE = checkAt
 
-	f := cmd.Flags()
+	flags := cmd.Flags()
 	r.from.Register(cmd)
-	f.StringVar(&r.at, "at", "", "a backup's `name`, or a time that selects the last complete backup up to then (default: the newest)")
-	f.Int32SliceVar(&r.brokers, "brokers", nil, "comma-separated `IDs` of the new brokers (default: the voters if they are also brokers, "+
+	flags.StringVar(&r.at, "at", "", "a backup's `name`, or a time that selects the last complete backup up to then (default: the newest)")
+	flags.Int32SliceVar(&r.brokers, "brokers", nil, "comma-separated `IDs` of the new brokers (default: the voters if they are also brokers, "+
 		"otherwise the IDs in the backup)")
-	f.Lookup("brokers").DefValue = "" // keeps "(default [])" out of the help
-	f.StringArrayVar(&r.topics, "topics", nil, "restore only the internal topics and whole names that match these comma-separated `regexes`")
-	f.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
-	f.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs, roles and SCRAM users")
-	f.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
-	f.BoolVar(&r.allowDamaged, "allow-damaged", false, allowDamagedUsage)
+	flags.Lookup("brokers").DefValue = "" // keeps "(default [])" out of the help
+	flags.StringArrayVar(&r.topics, "topics", nil,
+		"restore only the internal topics and whole names that match these comma-separated `regexes`")
+	flags.BoolVar(&r.lazy, "lazy", false, "create a test cluster that reads from the backup on demand and never writes to the store")
+	flags.BoolVar(&r.noSecurity, "no-security", false, "omit ACLs, roles and SCRAM users")
+	flags.BoolVar(&r.skipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
+	flags.BoolVar(&r.allowDamaged, "allow-damaged", false, allowDamagedUsage)
 	r.local.Register(cmd)
 	return cmd
 }
@@ -170,17 +171,17 @@ func (r *clusterRestore) approve(req clusterrestore.Request, result clusterresto
 
 // printSummary prints the plan and its warnings, and adds them to the JSON result.
 func (r *clusterRestore) printSummary(req clusterrestore.Request, result clusterrestore.Result, disk string) {
-	s, e := result.Summary, req.Entry
-	r.env.Outf("Backup:   %s\n", e.ListedName())
-	r.env.Outf("Taken:    %s\n", backupTime(e.TimeMs))
+	summary, entry := result.Summary, req.Entry
+	r.env.Outf("Backup:   %s\n", entry.ListedName())
+	r.env.Outf("Taken:    %s\n", backupTime(entry.TimeMs))
 	r.env.Outf("Data:     %s, %s, %s\n",
-		wording.Count(s.Topics, "topic"), wording.Count(s.Partitions, "partition"), wording.FormatBytes(s.Bytes))
+		wording.Count(summary.Topics, "topic"), wording.Count(summary.Partitions, "partition"), wording.FormatBytes(summary.Bytes))
 	r.env.Outf("Security: %s, %s, %s\n",
-		wording.Count(s.ACLs, "ACL"), wording.Count(s.Users, "SCRAM user"), wording.Count(s.Quotas, "quota"))
+		wording.Count(summary.ACLs, "ACL"), wording.Count(summary.Users, "SCRAM user"), wording.Count(summary.Quotas, "quota"))
 	r.env.Outf("Brokers:  %s\n", clusterrestore.JoinIDs(result.Brokers))
 	r.env.Outf("Disk:     %s\n", disk)
-	if len(s.Retention) > 0 {
-		r.env.Outf("Topics keep the settings that they inherited in the source: %s.\n", config.JoinSettings(s.Retention))
+	if len(summary.Retention) > 0 {
+		r.env.Outf("Topics keep the settings that they inherited in the source: %s.\n", config.JoinSettings(summary.Retention))
 	}
 
 	var warnings []string
@@ -194,22 +195,23 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 			warnings = append(warnings, fmt.Sprintf("No topic of the backup matches %q.", expr))
 		}
 	}
-	if !e.Complete {
+	if !entry.Complete {
 		warnings = append(warnings, "The backup is incomplete. Transactions and committed offsets may not match the records.")
 	}
-	if len(s.Incomplete) > 0 {
-		warnings = append(warnings, "Records may be missing from these partitions: "+clusterrestore.Abbreviate(s.Incomplete)+".")
+	if len(summary.Incomplete) > 0 {
+		warnings = append(warnings, "Records may be missing from these partitions: "+clusterrestore.Abbreviate(summary.Incomplete)+".")
 	}
 	for _, o := range [][2]string{{"storage.s3.endpoint", r.from.Endpoint}, {"storage.s3.region", r.from.Region}} {
 		if o[1] != "" && o[1] != req.Config.String(o[0]) && req.Config.HasRole(config.RoleBroker) {
 			warnings = append(warnings, fmt.Sprintf("The broker reads the backup with its own settings. It may need %s=%s.", o[0], o[1]))
 		}
 	}
-	warnings = append(warnings, s.Warnings...)
+	warnings = append(warnings, summary.Warnings...)
 
 	r.cli.Set("plan", map[string]any{
-		"backup": e.ListedName(), "timeMs": e.TimeMs, "complete": e.Complete, "node": req.Config.NodeID(), "brokers": result.Brokers,
-		"topics": s.Topics, "partitions": s.Partitions, "bytes": s.Bytes, "acls": s.ACLs, "users": s.Users, "quotas": s.Quotas,
+		"backup": entry.ListedName(), "timeMs": entry.TimeMs, "complete": entry.Complete, "node": req.Config.NodeID(), "brokers": result.Brokers,
+		"topics": summary.Topics, "partitions": summary.Partitions, "bytes": summary.Bytes,
+		"acls": summary.ACLs, "users": summary.Users, "quotas": summary.Quotas,
 		"warnings": warnings,
 	})
 	if len(warnings) > 0 {
@@ -217,13 +219,13 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	}
 }
 
-func (r *clusterRestore) printNextSteps(cfg *config.Static, e catalog.Entry, brokers []int32) {
+func (r *clusterRestore) printNextSteps(cfg *config.Static, entry catalog.Entry, brokers []int32) {
 	var steps []string
 	command := strings.Join(append([]string{"brolga server"}, r.local.ServerArgs()...), " ")
 	start := "Start the node: " + command
 	isOther := func(id int32) bool { return id != cfg.NodeID() }
 	if voters := cfg.Voters(); !cfg.IsStandalone() && (len(voters) != 1 || isOther(voters[0].ID) || slices.ContainsFunc(brokers, isOther)) {
-		steps = append(steps, "Run the same command for every other node, with --at "+e.ListedName()+".")
+		steps = append(steps, "Run the same command for every other node, with --at "+entry.ListedName()+".")
 		start = "Start the nodes, in any order: " + command
 	}
 	if r.local.File == "" && r.env.ContainerConfig != nil { // the image's entry point formats the directories

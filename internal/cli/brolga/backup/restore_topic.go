@@ -13,10 +13,10 @@ import (
 )
 
 func (b *backups) restoreTopicCommand() *cobra.Command {
-	var q adminapi.RestoreTopic
+	var req adminapi.RestoreTopic
 	run := func(args []string) error {
-		q.Topic = args[0]
-		return b.restoreTopic(q)
+		req.Topic = args[0]
+		return b.restoreTopic(req)
 	}
 	cmd := b.clusterCommand(run, native.Spec{
 		Use: "topic TOPIC", Short: "Restore one topic into the running cluster",
@@ -31,20 +31,20 @@ brolga restore topic orders --deleted --with-offsets`,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics}, Effect: native.Changes,
 	})
 
-	cmd.Flags().StringVar(&q.At, "at", "", "use the backup with this name, or the last complete one up to this time (`TIME|NAME`)")
-	cmd.Flags().BoolVar(&q.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
-	cmd.Flags().StringVar(&q.As, "as", "", "`name` of the new topic (default: TOPIC)")
-	cmd.Flags().BoolVar(&q.WithOffsets, "with-offsets", false, "also restore the committed offsets of groups that have no members")
-	cmd.Flags().BoolVar(&q.SkipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
-	cmd.Flags().BoolVar(&q.AllowDamaged, "allow-damaged", false, allowDamagedUsage)
+	cmd.Flags().StringVar(&req.At, "at", "", "use the backup with this name, or the last complete one up to this time (`TIME|NAME`)")
+	cmd.Flags().BoolVar(&req.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
+	cmd.Flags().StringVar(&req.As, "as", "", "`name` of the new topic (default: TOPIC)")
+	cmd.Flags().BoolVar(&req.WithOffsets, "with-offsets", false, "also restore the committed offsets of groups that have no members")
+	cmd.Flags().BoolVar(&req.SkipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
+	cmd.Flags().BoolVar(&req.AllowDamaged, "allow-damaged", false, allowDamagedUsage)
 	native.CompleteFlag(b.env, cmd, "at", native.Backups)
 	cmd.PreRunE = checkAt
 	return cmd
 }
 
 // showPlan prints the plan of a restore, and returns an error if it cannot be carried out.
-func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, error) {
-	plan, err := callCoordinator[adminapi.RestorePlan](b, "Reading the backups", adminapi.RestorePlanOperation, q)
+func (b *backups) showPlan(req adminapi.RestoreTopic) (*adminapi.RestorePlan, error) {
+	plan, err := callCoordinator[adminapi.RestorePlan](b, "Reading the backups", adminapi.RestorePlanOperation, req)
 	if err != nil {
 		return nil, err
 	}
@@ -64,8 +64,8 @@ func (b *backups) showPlan(q adminapi.RestoreTopic) (*adminapi.RestorePlan, erro
 	return plan, nil
 }
 
-func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
-	plan, err := b.showPlan(q)
+func (b *backups) restoreTopic(req adminapi.RestoreTopic) error {
+	plan, err := b.showPlan(req)
 	if err != nil {
 		return err
 	}
@@ -76,8 +76,8 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 		return nil
 	}
 
-	q.At, q.Deleted = plan.Source.Backup.Name, false // a newer backup must not replace the one in the plan
-	r, err := callCoordinator[adminapi.RestoredTopic](b, "Checking and restoring "+q.Topic, adminapi.RestoreTopicOperation, q)
+	req.At, req.Deleted = plan.Source.Backup.Name, false // a newer backup must not replace the one in the plan
+	restored, err := callCoordinator[adminapi.RestoredTopic](b, "Checking and restoring "+req.Topic, adminapi.RestoreTopicOperation, req)
 	if err != nil {
 		if !isRejection(err) {
 			b.env.Errln("The cluster may still restore the topic. Run the command again to see the result.")
@@ -86,27 +86,27 @@ func (b *backups) restoreTopic(q adminapi.RestoreTopic) error {
 	}
 
 	b.cli.Set("changed", true)
-	b.cli.Set("restored", r)
+	b.cli.Set("restored", restored)
 
-	name := q.Topic
-	if r.Topic != q.Topic {
-		name += " as " + r.Topic
+	name := req.Topic
+	if restored.Topic != req.Topic {
+		name += " as " + restored.Topic
 	}
-	b.env.Outf("Restored topic %s from backup %s (%s, %s).\n", name, r.Backup.Name, wording.Count(r.Partitions, "partition"),
-		wording.FormatBytes(r.Bytes))
-	b.env.Outf("Records that were written after %s are not recovered.\n", backupTime(r.Backup.TimeMs))
+	b.env.Outf("Restored topic %s from backup %s (%s, %s).\n", name, restored.Backup.Name, wording.Count(restored.Partitions, "partition"),
+		wording.FormatBytes(restored.Bytes))
+	b.env.Outf("Records that were written after %s are not recovered.\n", backupTime(restored.Backup.TimeMs))
 	switch {
-	case len(r.Groups) > 0:
-		b.env.Outf("Restored the offsets of %s: %s\n", wording.Count(len(r.Groups), "group"), strings.Join(r.Groups, ", "))
-	case q.WithOffsets:
+	case len(restored.Groups) > 0:
+		b.env.Outf("Restored the offsets of %s: %s\n", wording.Count(len(restored.Groups), "group"), strings.Join(restored.Groups, ", "))
+	case req.WithOffsets:
 		b.env.Outln("No group's offsets were restored.")
 	}
 
-	for _, warning := range r.Warnings {
+	for _, warning := range restored.Warnings {
 		if !slices.Contains(plan.Warnings, warning) {
 			b.env.Outln("Warning: " + warning)
 		}
 	}
-	b.env.Outf("Retention is suspended for %s until you run brolga restore finish %s\n", r.Topic, b.cli.ConnectionFlags())
+	b.env.Outf("Retention is suspended for %s until you run brolga restore finish %s\n", restored.Topic, b.cli.ConnectionFlags())
 	return nil
 }

@@ -220,22 +220,22 @@ func (s *storage) check([]string) error {
 	results := s.checkBrokers()
 	failed, urls := 0, map[string]bool{}
 	checked := []checkedBroker{}
-	for _, r := range results {
-		c := checkedBroker{Broker: r.id}
+	for _, result := range results {
+		broker := checkedBroker{Broker: result.id}
 		switch {
-		case r.err != nil:
-			c.Error = r.err.Error()
-		case r.value.URL == "":
-			c.Error = "storage.url is not set"
+		case result.err != nil:
+			broker.Error = result.err.Error()
+		case result.value.URL == "":
+			broker.Error = "storage.url is not set"
 		default:
-			c.StorageCheck, c.OK = *r.value, r.value.Error == ""
+			broker.StorageCheck, broker.OK = *result.value, result.value.Error == ""
 		}
-		if c.OK {
-			urls[strings.TrimRight(c.URL, "/")] = true
+		if broker.OK {
+			urls[strings.TrimRight(broker.URL, "/")] = true
 		} else {
 			failed++
 		}
-		checked = append(checked, c)
+		checked = append(checked, broker)
 	}
 
 	var err error
@@ -249,8 +249,8 @@ func (s *storage) check([]string) error {
 	if s.cli.JSON {
 		return cmp.Or(err, s.cli.Result(map[string]any{"ok": err == nil, "brokers": checked}))
 	}
-	for _, c := range checked {
-		s.env.Outln(c.String())
+	for _, broker := range checked {
+		s.env.Outln(broker.String())
 	}
 	return err
 }

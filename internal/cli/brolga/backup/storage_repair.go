@@ -130,14 +130,14 @@ func (s *storage) repair(names []string) error {
 
 	var failures []error
 	intact := 0
-	for _, p := range partitions {
-		r := &repair{storage: s, p: p}
-		if err := r.examine(); err != nil {
+	for _, partition := range partitions {
+		job := &repair{storage: s, p: partition}
+		if err := job.examine(); err != nil {
 			failures = append(failures, err)
-		} else if r.plan.Intact() {
+		} else if job.plan.Intact() {
 			intact++
-		} else if err := r.repair(); err != nil {
-			failures = append(failures, fmt.Errorf("%v: %w", p, err))
+		} else if err := job.repair(); err != nil {
+			failures = append(failures, fmt.Errorf("%v: %w", partition, err))
 		}
 		if s.ctx.Err() != nil {
 			return s.ctx.Err()
@@ -173,7 +173,7 @@ func (s *storage) requireSharedStore() error {
 }
 
 func (s *storage) acceptLoss(args []string) error {
-	p, err := s.findPartition(args[0])
+	partition, err := s.findPartition(args[0])
 	if err != nil {
 		return err
 	}
@@ -181,24 +181,24 @@ func (s *storage) acceptLoss(args []string) error {
 		return err
 	}
 
-	r := &repair{storage: s, p: p}
-	if err := r.examine(); err != nil {
+	job := &repair{storage: s, p: partition}
+	if err := job.examine(); err != nil {
 		return err
 	}
 
 	switch {
-	case r.plan.Intact() && s.quick:
-		s.env.Outf("Found no damage in %v.%s Nothing was changed.\n", p, s.quickNote())
+	case job.plan.Intact() && s.quick:
+		s.env.Outf("Found no damage in %v.%s Nothing was changed.\n", partition, s.quickNote())
 		return nil
-	case r.plan.Intact():
-		s.env.Outf("All records of %v are readable. Nothing was changed.\n", p)
+	case job.plan.Intact():
+		s.env.Outf("All records of %v are readable. Nothing was changed.\n", partition)
 		return nil
-	case len(r.plan.Lost) == 0:
-		return r.repair()
+	case len(job.plan.Lost) == 0:
+		return job.repair()
 	}
 
-	r.printPlan()
-	if len(r.offlineReplicas()) > 0 && !s.ignoreOffline {
+	job.printPlan()
+	if len(job.offlineReplicas()) > 0 && !s.ignoreOffline {
 		return errors.New("Nothing was changed. Start those brokers or, if they are lost, add --ignore-offline-replicas.")
 	}
 	s.env.Outln("Accepting the loss is permanent. Consumers will skip the lost offsets; all other records are kept.")
@@ -209,22 +209,22 @@ func (s *storage) acceptLoss(args []string) error {
 		return err
 	}
 
-	accepted := r.plan.Lost
-	if err := r.apply(accepted); err != nil {
+	accepted := job.plan.Lost
+	if err := job.apply(accepted); err != nil {
 		return err
 	}
 
-	// apply has replaced r.plan with the broker's result.
-	for _, l := range r.plan.Lost {
-		if !slices.ContainsFunc(accepted, func(a adminapi.OffsetRange) bool { return a.From <= l.From && a.To >= l.To }) {
-			return fmt.Errorf("The repair has found more damage, at %v. Run the command again.", l)
+	// apply has replaced job.plan with the broker's result.
+	for _, lost := range job.plan.Lost {
+		if !slices.ContainsFunc(accepted, func(a adminapi.OffsetRange) bool { return a.From <= lost.From && a.To >= lost.To }) {
+			return fmt.Errorf("The repair has found more damage, at %v. Run the command again.", lost)
 		}
 	}
 
-	if len(r.plan.Lost) == 0 {
-		s.env.Outf("Repaired %v. No records were lost.\n", p)
+	if len(job.plan.Lost) == 0 {
+		s.env.Outf("Repaired %v. No records were lost.\n", partition)
 	} else {
-		s.env.Outf("Repaired %v. Abandoned %s.\n", p, formatRanges(r.plan.Lost))
+		s.env.Outf("Repaired %v. Abandoned %s.\n", partition, formatRanges(job.plan.Lost))
 	}
 	return nil
 }
@@ -309,17 +309,18 @@ func (r *repair) followerCopies() (copies []followerCopy) {
 // apply has the followers upload their copies, and then has the leader repair the partition. accept lists the ranges that the leader
 // may abandon.
 func (r *repair) apply(accept []adminapi.OffsetRange) error {
-	q := adminapi.RepairRequest{Apply: true, Scrub: r.plan.Damaged, Accept: accept}
-	for _, c := range r.followerCopies() {
-		args := adminapi.CopyReplica{Topic: r.p.topic, Partition: r.p.number, OffsetRange: c.OffsetRange}
-		copied, err := callBroker[adminapi.ReplicaCopy](r.ctx, r.view, c.broker, adminapi.RepairTimeout, adminapi.StorageCopyOperation, args)
+	req := adminapi.RepairRequest{Apply: true, Scrub: r.plan.Damaged, Accept: accept}
+	for _, follower := range r.followerCopies() {
+		args := adminapi.CopyReplica{Topic: r.p.topic, Partition: r.p.number, OffsetRange: follower.OffsetRange}
+		copied, err := callBroker[adminapi.ReplicaCopy](r.ctx, r.view, follower.broker, adminapi.RepairTimeout,
+			adminapi.StorageCopyOperation, args)
 		if err != nil {
-			return fmt.Errorf("Nothing was changed, because broker %d failed to upload %v: %w", c.broker, c.OffsetRange, err)
+			return fmt.Errorf("Nothing was changed, because broker %d failed to upload %v: %w", follower.broker, follower.OffsetRange, err)
 		}
-		q.Copies = append(q.Copies, *copied)
+		req.Copies = append(req.Copies, *copied)
 	}
 
-	err := r.call(q)
+	err := r.call(req)
 	r.report.Result = r.plan
 	return err
 }
@@ -399,12 +400,12 @@ func (s *storage) adopt([]string) error {
 	}
 
 	best := slices.MinFunc(others, func(a, b brokerResult[adminapi.StoreContents]) int { return a.value.Missing - b.value.Missing })
-	c := best.value
-	s.cli.Set("store", c)
+	contents := best.value
+	s.cli.Set("store", contents)
 	s.env.Outf("On broker %d, %s has the newest objects of %d of the cluster's %d tiered partitions and backups.\n",
-		best.id, c.URL, c.Expected-c.Missing, c.Expected)
+		best.id, contents.URL, contents.Expected-contents.Missing, contents.Expected)
 
-	if c.Missing > 0 && !s.allowMissing {
+	if contents.Missing > 0 && !s.allowMissing {
 		return errors.New("Nothing was changed, because objects are missing. Mount the store, correct storage.url or finish copying it. " +
 			"Only if the objects are permanently lost, add --allow-missing.")
 	}
@@ -412,8 +413,8 @@ func (s *storage) adopt([]string) error {
 		return err
 	}
 
-	q := adminapi.AdoptStore{Apply: true, AllowedMissing: c.Missing}
-	_, err := callBroker[adminapi.StoreContents](s.ctx, s.view, best.id, adminapi.RepairTimeout, adminapi.StorageAdoptOperation, q)
+	req := adminapi.AdoptStore{Apply: true, AllowedMissing: contents.Missing}
+	_, err := callBroker[adminapi.StoreContents](s.ctx, s.view, best.id, adminapi.RepairTimeout, adminapi.StorageAdoptOperation, req)
 	if err != nil {
 		return err
 	}

@@ -203,15 +203,15 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 }
 
 // options parses the arguments and flags of an operation.
-func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminapi.PlanOptions, err error) {
-	o.Kind, o.Force = kind, b.force
+func (b *balancing) options(kind adminapi.BalanceKind, args []string) (opts adminapi.PlanOptions, err error) {
+	opts.Kind, opts.Force = kind, b.force
 	if b.end {
-		o.Kind = adminapi.EndMaintenance
+		opts.Kind = adminapi.EndMaintenance
 	}
 
 	if kind == adminapi.ReplicationFactor {
-		if o.FactorChange, err = b.factorChange(args); err != nil {
-			return o, err
+		if opts.FactorChange, err = b.factorChange(args); err != nil {
+			return opts, err
 		}
 		args = nil // the argument was the factor, not a broker ID
 	}
@@ -219,20 +219,20 @@ func (b *balancing) options(kind adminapi.BalanceKind, args []string) (o adminap
 	for _, arg := range args {
 		id, err := strconv.ParseInt(arg, 10, 32)
 		if err != nil || id < 0 {
-			return o, fmt.Errorf("Invalid broker ID %q.", arg)
+			return opts, fmt.Errorf("Invalid broker ID %q.", arg)
 		}
-		o.Targets = append(o.Targets, int32(id))
+		opts.Targets = append(opts.Targets, int32(id))
 	}
-	slices.Sort(o.Targets)
-	o.Targets = slices.Compact(o.Targets)
+	slices.Sort(opts.Targets)
+	opts.Targets = slices.Compact(opts.Targets)
 
 	switch {
 	case kind.TakesBrokers() && len(args) == 0:
-		return o, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
+		return opts, fmt.Errorf("Specify a broker ID, for example: brolga cluster %s 4", kind)
 	case b.throttle != "":
-		o.Throttle, err = adminclient.ParseRate(b.throttle)
+		opts.Throttle, err = adminclient.ParseRate(b.throttle)
 	}
-	return o, err
+	return opts, err
 }
 
 // factorChange parses the arguments of replication-factor.
@@ -249,7 +249,7 @@ func (b *balancing) factorChange(args []string) (c adminapi.FactorChange, err er
 
 // operate plans an operation, starts it once the plan is confirmed, and follows it if it is a job.
 func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
-	o, err := b.options(kind, args)
+	opts, err := b.options(kind, args)
 	if err != nil {
 		return native.Usagef("%w", err)
 	}
@@ -261,10 +261,10 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 	// With --yes, a plan that has become stale is replaced, because nobody has reviewed it.
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
-		plan, err := retry(b, func(ctx context.Context) (*adminapi.BalancePlan, error) { return b.client.Plan(ctx, o) })
+		plan, err := retry(b, func(ctx context.Context) (*adminapi.BalancePlan, error) { return b.client.Plan(ctx, opts) })
 		switch {
 		case errors.Is(err, wire.ReassignmentInProgress) && !b.cli.DryRun:
-			return b.rejoin(o, err)
+			return b.rejoin(opts, err)
 		case err != nil:
 			return errors.New(strings.ReplaceAll(err.Error(), "--bootstrap-server HOST:PORT", b.cli.ConnectionFlags()))
 		case b.cli.JSON && b.cli.DryRun:
@@ -289,8 +289,8 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 			b.env.Outf("\n%s Planning again.\n\n", err)
 		case err != nil:
 			return err
-		case !o.Kind.IsJob():
-			b.printModes(o, status)
+		case !opts.Kind.IsJob():
+			b.printModes(opts, status)
 			return b.cli.Result(status)
 		default:
 			b.env.Outf("\nStarted the %s. It continues in the cluster if this command exits.\n", status.Job.Title())
@@ -301,19 +301,20 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 
 // rejoin follows the running job if it is the requested operation, so that a script can repeat a command. Otherwise it
 // returns busy.
-func (b *balancing) rejoin(o adminapi.PlanOptions, busy error) error {
+func (b *balancing) rejoin(opts adminapi.PlanOptions, busy error) error {
 	status, err := retry(b, b.client.Status)
 	if err != nil {
 		return err
 	}
 
-	j := status.Job
-	if j == nil || j.Kind != o.Kind || !slices.Equal(j.Targets, o.Targets) || j.Factor != o.Factor || !slices.Equal(j.Topics, o.Topics) {
+	job := status.Job
+	if job == nil || job.Kind != opts.Kind || !slices.Equal(job.Targets, opts.Targets) ||
+		job.Factor != opts.Factor || !slices.Equal(job.Topics, opts.Topics) {
 		return busy
 	}
 
 	b.env.Outf("The %s has already started.\n", status.Job.Title())
-	if o.Throttle != 0 && o.Throttle != status.Job.Throttle {
+	if opts.Throttle != 0 && opts.Throttle != status.Job.Throttle {
 		b.env.Outf("Its throttle stays at %s/s. To change it, run: brolga cluster throttle RATE %s\n",
 			wording.FormatBytes(status.Job.Throttle), b.cli.ConnectionFlags())
 	}

@@ -25,14 +25,14 @@ func ClientErrorsCommand(env *process.Env) *cobra.Command {
 }
 
 func listClientErrors(c *native.Call, _ []string) error {
-	t, err := c.Open()
+	view, err := c.Open()
 	if err != nil {
 		return err
 	}
 
 	brokers := map[int32]kmsg.Requestor{}
-	for _, id := range append(t.Cluster.IDs(), t.Fenced...) {
-		brokers[id] = t.Broker(int(id))
+	for _, id := range append(view.Cluster.IDs(), view.Fenced...) {
+		brokers[id] = view.Broker(int(id))
 	}
 
 	collector := adminapi.ClientErrorCollector{Query: adminapi.ClientErrorsQuery{AllErrors: true, Controller: true}, Timeout: 5 * time.Second}
@@ -48,30 +48,30 @@ func listClientErrors(c *native.Call, _ []string) error {
 		if len(all) == 0 {
 			c.Env.Outln("No recent client errors were reported.")
 		}
-		for _, d := range all {
-			printClientError(c.Env, d)
+		for _, entry := range all {
+			printClientError(c.Env, entry)
 		}
 	})
 }
 
 // printClientError prints a block, because the advice is too long for a table.
-func printClientError(env *process.Env, d adminapi.ClientError) {
+func printClientError(env *process.Env, entry adminapi.ClientError) {
 	line := func(label string, words ...string) {
 		env.Outf("%-8s %s\n", label, native.Escape(strings.Join(words, " ")))
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
 
-	resource := "listener " + d.ResourceName
-	if d.ResourceType != 0 {
-		resource = manage.DescribeResource(auth.ResourceType(d.ResourceType), d.ResourceName, auth.Literal)
+	resource := "listener " + entry.ResourceName
+	if entry.ResourceType != 0 {
+		resource = manage.DescribeResource(auth.ResourceType(entry.ResourceType), entry.ResourceName, auth.Literal)
 	}
 
-	line("Error:", strings.TrimSuffix(d.Error+", "+d.PrintedAs, ", "), "on", resource)
-	line("Client:", strings.TrimSpace(d.ClientID+" "+d.Principal), "from", d.Host)
-	line("Seen:", wording.Count(int(d.Count), "time"), "from", at(d.FirstMs), "to", at(d.LastMs))
-	if d.Failing() {
+	line("Error:", strings.TrimSuffix(entry.Error+", "+entry.PrintedAs, ", "), "on", resource)
+	line("Client:", strings.TrimSpace(entry.ClientID+" "+entry.Principal), "from", entry.Host)
+	line("Seen:", wording.Count(int(entry.Count), "time"), "from", at(entry.FirstMs), "to", at(entry.LastMs))
+	if entry.Failing() {
 		line("State:", "failing")
 	}
-	line("Cause:", d.Advice)
+	line("Cause:", entry.Advice)
 	env.Outln("")
 }

@@ -30,15 +30,15 @@ func change[T comparable](before, after T) string {
 	return fmt.Sprint(before, " -> ", after)
 }
 
-func (b *balancing) printPlan(p *adminapi.BalancePlan) {
+func (b *balancing) printPlan(plan *adminapi.BalancePlan) {
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
-	if p.Kind.IsJob() {
+	if plan.Kind.IsJob() {
 		rows[0] += "\tDISK USE"
 	}
-	for _, broker := range p.Brokers {
+	for _, broker := range plan.Brokers {
 		before, after := broker.Before, broker.After
 		row := brokerCells(broker.Broker) + "\t" + change(before.Replicas, after.Replicas) + "\t" + change(before.Leaders, after.Leaders)
-		if p.Kind.IsJob() {
+		if plan.Kind.IsJob() {
 			row += "\t" + change(wording.FormatBytes(before.Bytes), wording.FormatBytes(after.Bytes))
 		}
 		rows = append(rows, row)
@@ -46,16 +46,16 @@ func (b *balancing) printPlan(p *adminapi.BalancePlan) {
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 
-	if b.verbose && len(p.Moves) > 0 {
-		b.printMoves(p.Moves, func(m adminapi.Move) string { return wording.FormatBytes(m.Bytes) })
-		if more := p.Partitions - len(p.Moves); more > 0 {
+	if b.verbose && len(plan.Moves) > 0 {
+		b.printMoves(plan.Moves, func(m adminapi.Move) string { return wording.FormatBytes(m.Bytes) })
+		if more := plan.Partitions - len(plan.Moves); more > 0 {
 			b.env.Outf("and %d more\n", more)
 		}
 		b.env.Outln("")
 	}
 
-	b.env.Outln(strings.Join(p.Steps, "\n"))
-	for _, warning := range p.Warnings {
+	b.env.Outln(strings.Join(plan.Steps, "\n"))
+	for _, warning := range plan.Warnings {
 		b.env.Outln("Warning: " + warning)
 	}
 }
@@ -70,14 +70,14 @@ func (b *balancing) printMoves(moves []adminapi.Move, size func(adminapi.Move) s
 }
 
 // printModes prints the outcome of an operation that is not a job.
-func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus) {
+func (b *balancing) printModes(opts adminapi.PlanOptions, status *adminapi.BalanceStatus) {
 	b.env.Outln("")
-	for _, id := range o.Targets {
+	for _, id := range opts.Targets {
 		leaders := 0
-		if i := slices.IndexFunc(s.Brokers, func(b adminapi.BrokerStatus) bool { return b.ID == id }); i >= 0 {
-			leaders = s.Brokers[i].Leaders
+		if i := slices.IndexFunc(status.Brokers, func(b adminapi.BrokerStatus) bool { return b.ID == id }); i >= 0 {
+			leaders = status.Brokers[i].Leaders
 		}
-		if o.Kind == adminapi.Maintenance {
+		if opts.Kind == adminapi.Maintenance {
 			b.env.Outf("Broker %d is in maintenance and leads %s. To end the maintenance: %s %[1]d --end %[4]s\n",
 				id, wording.Count(leaders, "partition"), adminclient.BrolgaCommand("cluster maintenance"), b.cli.ConnectionFlags())
 		} else {
@@ -87,18 +87,19 @@ func (b *balancing) printModes(o adminapi.PlanOptions, s *adminapi.BalanceStatus
 }
 
 // progressText describes a running job. The percentage is of the bytes if there are any to copy, and stays below 100.
-func progressText(j *adminapi.BalanceJob) string {
-	done := float64(j.Moved+j.Skipped) / float64(max(j.Partitions, 1))
-	if j.Bytes > 0 {
-		done = float64(j.CopiedBytes) / float64(j.Bytes)
+func progressText(job *adminapi.BalanceJob) string {
+	done := float64(job.Moved+job.Skipped) / float64(max(job.Partitions, 1))
+	if job.Bytes > 0 {
+		done = float64(job.CopiedBytes) / float64(job.Bytes)
 	}
 
-	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99), wording.FormatBytes(j.CopiedBytes), wording.FormatBytes(j.Bytes),
-		j.Moved+j.Skipped, wording.Count(j.Partitions, "partition"))
-	if j.RemainingSeconds >= 0 {
-		text += ", about " + wording.FormatDuration(time.Duration(j.RemainingSeconds)*time.Second) + " remaining"
+	text := fmt.Sprintf("%d%%: %s of %s, %d of %s", min(int(100*done), 99),
+		wording.FormatBytes(job.CopiedBytes), wording.FormatBytes(job.Bytes),
+		job.Moved+job.Skipped, wording.Count(job.Partitions, "partition"))
+	if job.RemainingSeconds >= 0 {
+		text += ", about " + wording.FormatDuration(time.Duration(job.RemainingSeconds)*time.Second) + " remaining"
 	}
-	return strings.TrimSpace(text + ". " + j.Message)
+	return strings.TrimSpace(text + ". " + job.Message)
 }
 
 func outcomeText(j *adminapi.BalanceJob) string {
@@ -114,42 +115,42 @@ func outcomeText(j *adminapi.BalanceJob) string {
 // maxPrintedMoves limits the moves in progress that the status lists.
 const maxPrintedMoves = 20
 
-func (b *balancing) printStatus(s clusterStatus) {
-	wide := s.Controller != nil
+func (b *balancing) printStatus(status clusterStatus) {
+	wide := status.Controller != nil
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
 	if wide {
-		b.env.Outf("Cluster ID: %s\nController: %d\n\n", native.Escape(s.ClusterID), *s.Controller)
+		b.env.Outf("Cluster ID: %s\nController: %d\n\n", native.Escape(status.ClusterID), *status.Controller)
 		rows[0] += "\tADDRESS"
 	}
-	for _, broker := range s.Brokers {
+	for _, broker := range status.Brokers {
 		row := fmt.Sprintf("%s\t%d\t%d", brokerCells(broker.Broker), broker.Replicas, broker.Leaders)
 		if wide {
-			row += "\t" + cmp.Or(s.Addresses[broker.ID], "-")
+			row += "\t" + cmp.Or(status.Addresses[broker.ID], "-")
 		}
 		rows = append(rows, row)
 	}
 	native.PrintRows(b.env, rows)
 	b.env.Outln("")
 
-	switch j := s.Job; {
-	case running(s.BalanceStatus):
-		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", j.Title(), wording.FormatBytes(j.Throttle), progressText(j))
-		if len(j.Moving) > 0 {
+	switch job := status.Job; {
+	case running(status.BalanceStatus):
+		b.env.Outf("The %s is running, throttled to %s/s per broker.\n%s\n", job.Title(), wording.FormatBytes(job.Throttle), progressText(job))
+		if len(job.Moving) > 0 {
 			b.env.Outln("")
-			b.printMoves(j.Moving[:min(len(j.Moving), maxPrintedMoves)], func(m adminapi.Move) string {
+			b.printMoves(job.Moving[:min(len(job.Moving), maxPrintedMoves)], func(m adminapi.Move) string {
 				return wording.FormatBytes(m.CopiedBytes) + " of " + wording.FormatBytes(m.Bytes)
 			})
-			if more := len(j.Moving) - maxPrintedMoves; more > 0 {
+			if more := len(job.Moving) - maxPrintedMoves; more > 0 {
 				b.env.Outf("and %d more\n", more)
 			}
 		}
-	case j != nil:
-		b.env.Outln("No operation is running. " + outcomeText(j))
+	case job != nil:
+		b.env.Outln("No operation is running. " + outcomeText(job))
 	default:
 		b.env.Outln("No operation is running.")
 	}
 
-	if s.Automatic {
-		b.env.Outln(strings.TrimSpace("Automatic balancing is enabled. " + s.AutomaticMessage))
+	if status.Automatic {
+		b.env.Outln(strings.TrimSpace("Automatic balancing is enabled. " + status.AutomaticMessage))
 	}
 }

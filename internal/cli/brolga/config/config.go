@@ -24,7 +24,7 @@ type configArgs struct {
 // Command returns `brolga config`, which prints every key of a node's configuration with its
 // value and its source.
 func Command(env *process.Env) *cobra.Command {
-	a := configArgs{broker: -1}
+	opts := configArgs{broker: -1}
 	cmd := native.New(env, native.Spec{
 		Use:   "config [server.properties]",
 		Short: "Show a node's effective configuration and the source of each value",
@@ -38,20 +38,20 @@ given. With --bootstrap-server or --profile, it shows the configuration of a run
 		Example: `brolga config server.properties --changed
 brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
 brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
-		Args: a.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		Args: opts.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
 		Local: func(*native.Call, []string) bool { return true },
 		Run: func(c *native.Call, _ []string) error {
-			a.cli = c
-			return a.run(c.Env)
+			opts.cli = c
+			return opts.run(c.Env)
 		},
 	})
 
-	f := cmd.Flags()
-	a.local.Register(cmd)
-	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
-	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
-	f.StringSliceVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
-	f.Lookup("broker").DefValue = "0" // keeps the default out of the help
+	flags := cmd.Flags()
+	opts.local.Register(cmd)
+	flags.Int32Var(&opts.broker, "broker", opts.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
+	flags.BoolVar(&opts.changed, "changed", false, "show only keys that are explicitly set")
+	flags.StringSliceVar(&opts.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
+	flags.Lookup("broker").DefValue = "0" // keeps the default out of the help
 	native.CompleteFlag(env, cmd, "broker", native.Brokers)
 	return cmd
 }
@@ -91,21 +91,21 @@ func (a *configArgs) settings(env *process.Env) (all []nodeinfo.Setting, about s
 		return cfg.Settings(), "Startup configuration from " + cfg.About, nil
 	}
 
-	t, err := a.cli.Open()
+	view, err := a.cli.Open()
 	if err != nil {
 		return nil, "", err
 	}
-	broker, err := t.ChooseBroker(a.broker)
+	broker, err := view.ChooseBroker(a.broker)
 	if err != nil {
 		return nil, "", err
 	}
-	all, err = t.BrokerSettings(broker)
+	all, err = view.BrokerSettings(broker)
 	if err != nil {
 		return nil, "", err
 	}
 
 	about = fmt.Sprintf("Effective configuration of broker %d", broker)
-	if started := a.startupArgs(t, broker); started != nil {
+	if started := a.startupArgs(view, broker); started != nil {
 		if cfg, err := nodeinfo.LoadLocal(env, started); err == nil && cfg.Given {
 			cfg.AddSources(all)
 			return all, about, nil
@@ -116,11 +116,11 @@ func (a *configArgs) settings(env *process.Env) (all []nodeinfo.Setting, about s
 
 // startupArgs returns the arguments that a running broker was started with. They come from this command's own
 // arguments, or from the broker's process if it runs on this host. It returns nil if they are unknown.
-func (a *configArgs) startupArgs(t *nodeinfo.ClusterView, broker int32) *nodeinfo.LocalArgs {
-	if a.local.File != "" || len(a.local.Overrides) > 0 || t.Env.ContainerConfig != nil {
+func (a *configArgs) startupArgs(view *nodeinfo.ClusterView, broker int32) *nodeinfo.LocalArgs {
+	if a.local.File != "" || len(a.local.Overrides) > 0 || view.Env.ContainerConfig != nil {
 		return &a.local
 	}
-	return t.LocalServerArgs(broker)
+	return view.LocalServerArgs(broker)
 }
 
 // matchesName reports whether a key matches one of the names on the command line.
@@ -135,24 +135,24 @@ func (a *configArgs) matchesName(key string) bool {
 
 // printSettings prints a table. Long values do not widen their column.
 func printSettings(env *process.Env, all []nodeinfo.Setting) {
-	name, value := 0, 0
+	nameWidth, valueWidth := 0, 0
 	const widest = 32
 	for i := range all {
-		name = max(name, len(all[i].Name))
+		nameWidth = max(nameWidth, len(all[i].Name))
 		if n := len(all[i].Text()); n <= widest {
-			value = max(value, n)
+			valueWidth = max(valueWidth, n)
 		}
 	}
 
 	for i := range all {
-		s := &all[i]
-		source := s.Source
-		if s.From != "" {
-			source += " " + s.From
+		setting := &all[i]
+		source := setting.Source
+		if setting.From != "" {
+			source += " " + setting.From
 		}
-		if s.Note != "" {
-			source += " (" + s.Note + ")"
+		if setting.Note != "" {
+			source += " (" + setting.Note + ")"
 		}
-		env.Outf("%-*s  %-*s  %s\n", name, s.Name, value, s.Text(), source)
+		env.Outf("%-*s  %-*s  %s\n", nameWidth, setting.Name, valueWidth, setting.Text(), source)
 	}
 }

@@ -115,29 +115,30 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 	var all []groupSummary
 	var rows [][]string
 	waitsMissing := false
-	for _, g := range groups {
-		if action.HasCode(g.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
+	for _, group := range groups {
+		if action.HasCode(group.Problem, kerr.GroupIDNotFound) { // deleted after it was listed
 			continue
 		}
 
-		s := summarizeGroup(g)
+		summary := summarizeGroup(group)
 		// A group whose topics or state are unknown may match.
-		mayRead := g.Problem != nil || slices.ContainsFunc(g.Offsets, func(o manage.GroupOffset) bool { return o.Topic == filter.topic })
+		mayRead := group.Problem != nil || slices.ContainsFunc(group.Offsets, func(o manage.GroupOffset) bool { return o.Topic == filter.topic })
 		switch {
-		case len(args) > 0 && !slices.Contains(names, g.Name),
-			filter.kind != "" && s.Type != filter.kind,
-			filter.state != "" && s.State != "" && s.State != filter.state,
+		case len(args) > 0 && !slices.Contains(names, group.Name),
+			filter.kind != "" && summary.Type != filter.kind,
+			filter.state != "" && summary.State != "" && summary.State != filter.state,
 			filter.topic != "" && !mayRead:
 			continue
 		}
 
-		if s.Error != "" && !action.HasCode(g.Problem, kerr.GroupAuthorizationFailed) &&
-			!action.HasCode(g.Problem, kerr.TopicAuthorizationFailed) {
-			missing = cmp.Or(missing, "a coordinator or a partition of group "+s.Name+" is unavailable")
+		if summary.Error != "" && !action.HasCode(group.Problem, kerr.GroupAuthorizationFailed) &&
+			!action.HasCode(group.Problem, kerr.TopicAuthorizationFailed) {
+			missing = cmp.Or(missing, "a coordinator or a partition of group "+summary.Name+" is unavailable")
 		}
-		waitsMissing = waitsMissing || g.WaitUnknown
-		all = append(all, s)
-		rows = append(rows, action.Row(s.Name, s.Type, s.State, s.MemberCount, s.Lag, formatWait(s.WaitMs), cmp.Or(s.Error, s.Finding)))
+		waitsMissing = waitsMissing || group.WaitUnknown
+		all = append(all, summary)
+		rows = append(rows, action.Row(summary.Name, summary.Type, summary.State, summary.MemberCount, summary.Lag,
+			formatWait(summary.WaitMs), cmp.Or(summary.Error, summary.Finding)))
 	}
 
 	err = c.Print(all, func() {
@@ -203,72 +204,76 @@ func groupDescribe(env *process.Env) *cobra.Command {
 }
 
 // explainWait prints what is known about the longest wait, and the commands that show and skip its record.
-func explainWait(c action.Call, g manage.GroupState) {
-	if remedy := manage.OvertakenRemedy(g.GroupRow, g.Offsets); remedy != "" {
+func explainWait(c action.Call, group manage.GroupState) {
+	if remedy := manage.OvertakenRemedy(group.GroupRow, group.Offsets); remedy != "" {
 		c.Env.Outln("\n" + strings.TrimSpace(remedy))
 	}
-	if len(g.Report.Waits) == 0 {
+	if len(group.Report.Waits) == 0 {
 		return
 	}
 
-	w := g.Report.Longest()
-	c.Env.Outln("\n" + g.Report.Explain())
-	c.Env.Outf("View the record: brolga consume %s --partition %d --offset %d --count 1\n", w.Topic, w.Partition, w.Offset)
-	if g.Type != "share" && w.Stopped > 0 {
-		skip := new(manage.Command).Add("brolga", "group", "reset-offsets").On(g.Name)
-		skip.Add("--topic", fmt.Sprint(w.Topic, ":", w.Partition), "--skip-through", fmt.Sprint(w.Offset))
+	wait := group.Report.Longest()
+	c.Env.Outln("\n" + group.Report.Explain())
+	c.Env.Outf("View the record: brolga consume %s --partition %d --offset %d --count 1\n", wait.Topic, wait.Partition, wait.Offset)
+	if group.Type != "share" && wait.Stopped > 0 {
+		skip := new(manage.Command).Add("brolga", "group", "reset-offsets").On(group.Name)
+		skip.Add("--topic", fmt.Sprint(wait.Topic, ":", wait.Partition), "--skip-through", fmt.Sprint(wait.Offset))
 		c.Env.Outln("Skip it, once the consumers are stopped: " + skip.String())
 	}
 }
 
 func describeGroup(c action.Call, name string) (any, error) {
-	g, err := c.Cluster.Group(name)
+	group, err := c.Cluster.Group(name)
 	if err != nil {
 		return nil, err
 	}
 
-	d := groupDetails{groupSummary: summarizeGroup(g), Coordinator: g.Coordinator, Assignor: g.Assignor, Explanation: g.Report.Explain()}
+	details := groupDetails{
+		groupSummary: summarizeGroup(group), Coordinator: group.Coordinator, Assignor: group.Assignor, Explanation: group.Report.Explain(),
+	}
 	var offsets, members [][]string
-	for _, o := range g.Offsets {
-		v := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Wait, o.Problem}
+	for _, o := range group.Offsets {
+		offset := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Wait, o.Problem}
 		if o.Late {
-			v.Note = cmp.Or(v.Note, "late")
+			offset.Note = cmp.Or(offset.Note, "late")
 		} else if o.Committed == nil {
-			v.Note = "no committed offset"
+			offset.Note = "no committed offset"
 		}
-		d.Offsets = append(d.Offsets, v)
-		offsets = append(offsets, action.Row(v.Topic, v.Partition, v.Committed, v.End, v.Lag, formatWait(v.WaitMs), v.Note))
+		details.Offsets = append(details.Offsets, offset)
+		offsets = append(offsets, action.Row(offset.Topic, offset.Partition, offset.Committed, offset.End, offset.Lag,
+			formatWait(offset.WaitMs), offset.Note))
 	}
 
-	for _, m := range g.MemberList {
+	for _, m := range group.MemberList {
 		var assigned []string
 		for _, a := range m.Assignment {
 			assigned = append(assigned, strings.Join(action.Row(a.Topic, a.Partitions), ":"))
 		}
-		d.Members = append(d.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
+		details.Members = append(details.Members, groupMember{m.ID, m.InstanceID, m.ClientID, m.Host, m.Assignment})
 		members = append(members, action.Row(m.ID, m.ClientID, m.Host, cmp.Or(strings.Join(assigned, " "), "-")))
 	}
 
 	var queues, configs [][]string
-	if d.Type == "share" {
-		d.Queues, queues = queuesOf(g.Queue)
-		if d.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
+	if details.Type == "share" {
+		details.Queues, queues = queuesOf(group.Queue)
+		if details.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
 			c.Warn("The configs are not shown. " + err.Error())
 		}
-		if warning := c.Cluster.DeadLetterWarning(d.Configs[resources.DeadLetterTopicKey], nil); warning != "" {
+		if warning := c.Cluster.DeadLetterWarning(details.Configs[resources.DeadLetterTopicKey], nil); warning != "" {
 			c.Warn("Group " + name + ": " + warning)
 		}
-		for _, key := range slices.Sorted(maps.Keys(d.Configs)) {
-			configs = append(configs, action.Row(key, d.Configs[key]))
+		for _, key := range slices.Sorted(maps.Keys(details.Configs)) {
+			configs = append(configs, action.Row(key, details.Configs[key]))
 		}
 	}
 
 	if !c.JSON {
-		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"}, [][]string{action.Row(d.Name, d.Type, d.State, d.MemberCount, d.Lag)})
-		if d.Finding != "" {
-			c.Env.Outln("\nThe group is " + d.Finding + ".")
+		c.Table([]string{"GROUP", "TYPE", "STATE", "MEMBERS", "LAG"},
+			[][]string{action.Row(details.Name, details.Type, details.State, details.MemberCount, details.Lag)})
+		if details.Finding != "" {
+			c.Env.Outln("\nThe group is " + details.Finding + ".")
 		}
-		explainWait(c, g)
+		explainWait(c, group)
 		if len(offsets) > 0 {
 			c.Env.Outln("")
 			c.TrimmedTable([]string{"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "WAIT", "NOTE"}, offsets)
@@ -287,8 +292,8 @@ func describeGroup(c action.Call, name string) (any, error) {
 		}
 	}
 
-	if d.Error != "" {
-		return d, errors.New(d.Error)
+	if details.Error != "" {
+		return details, errors.New(details.Error)
 	}
-	return d, nil
+	return details, nil
 }

@@ -33,7 +33,7 @@ type offsetChange struct {
 }
 
 func groupResetOffsets(env *process.Env) *cobra.Command {
-	var in manage.Reset
+	var req manage.Reset
 	var to, shift, through *int64
 	var file, deadLetters string
 	targets := map[string]manage.ResetTo{
@@ -43,7 +43,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	targetFlags := slices.Sorted(maps.Keys(targets))
 
 	checkSkip := func(*native.Call) error {
-		onePartition := len(in.Scope) == 1 && len(in.Scope[0].Partitions) == 1
+		onePartition := len(req.Scope) == 1 && len(req.Scope[0].Partitions) == 1
 		if (through != nil && !onePartition) || (through == nil && deadLetters != "") {
 			return native.Usagef("skipping records requires --skip-through and one partition, as in --topic orders:2")
 		}
@@ -60,27 +60,27 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the consumers keep failing on\n" +
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
-			in.To, in.Offset, in.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
+			req.To, req.Offset, req.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
 			if through != nil {
-				return skipRecords(c, args[0], in.Scope, manage.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
+				return skipRecords(c, args[0], req.Scope, manage.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
 			}
 			if file != "" {
-				if in.Offsets, err = readOffsets(file); err != nil {
+				if req.Offsets, err = readOffsets(file); err != nil {
 					return err
 				}
 			}
-			return resetGroup(c, args[0], in)
+			return resetGroup(c, args[0], req)
 		}, action.ExactlyOne(targetFlags...), action.AtMostOne("from-file", "topic"), checkSkip),
 	})
 
 	flags := cmd.Flags()
-	flags.Var(flagtype.TopicScope(&in.Scope), "topic", "only this `topic`, or some of its partitions as in orders:0,2; can be repeated")
+	flags.Var(flagtype.TopicScope(&req.Scope), "topic", "only this `topic`, or some of its partitions as in orders:0,2; can be repeated")
 	flags.Bool("to-earliest", false, "move to the oldest records")
 	flags.Bool("to-latest", false, "move to the end, skipping all unread records")
 	flags.Var(flagtype.Offset(&to), "to-offset", "move to this `offset` in each partition")
-	flags.Var(flagtype.Instant(env, &in.Timestamp), "to-time", "move to the first record at or after this `time`")
+	flags.Var(flagtype.Instant(env, &req.Timestamp), "to-time", "move to the first record at or after this `time`")
 	flags.Var(flagtype.Number(&shift, math.MinInt64, math.MaxInt64), "shift-by", "move by this `number` of offsets; negative to go back")
-	flags.StringVar(&in.FromGroup, "to-group", "", "copy the offsets of this `group`")
+	flags.StringVar(&req.FromGroup, "to-group", "", "copy the offsets of this `group`")
 	flags.StringVar(&file, "from-file", "", "CSV `file` with lines of the form topic,partition,offset")
 	flags.Var(flagtype.Offset(&through), "skip-through", "skip the records up to and including this `offset`")
 	flags.StringVar(&deadLetters, "dead-letter-topic", "", "with --skip-through, first copy the records to this existing `topic`")
@@ -115,50 +115,50 @@ func readOffsets(path string) (plan []manage.PlannedOffset, _ error) {
 	return plan, nil
 }
 
-func resetGroup(c action.Call, group string, in manage.Reset) error {
+func resetGroup(c action.Call, group string, req manage.Reset) error {
 	notes := map[string]string{} // by partition; keeps the first step's notes for the second
 	return c.Execute("Reset the offsets of group "+group+"?", func(bool) (*action.Change, error) {
-		result, err := c.Cluster.ResetGroup(group, in)
-		ch := action.ChangeOf(result.Done, "TOPIC", "PARTITION", "BEFORE", "AFTER", "NOTE")
+		result, err := c.Cluster.ResetGroup(group, req)
+		change := action.ChangeOf(result.Done, "TOPIC", "PARTITION", "BEFORE", "AFTER", "NOTE")
 		if result.Blocked != "" {
-			ch.Errors = []string{result.Blocked}
+			change.Errors = []string{result.Blocked}
 		}
 
-		in = manage.Reset{To: manage.ResetPlan} // the second step commits exactly what the first has shown
+		req = manage.Reset{To: manage.ResetPlan} // the second step commits exactly what the first has shown
 		for _, p := range result.Partitions {
-			in.Offsets = append(in.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
+			req.Offsets = append(req.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
 			name := action.PartitionName(p.Topic, p.Partition)
 			notes[name] = cmp.Or(p.Note, notes[name])
-			v := offsetChange{p.Topic, p.Partition, (*int64)(p.Before), action.Known(p.After), notes[name], p.Problem}
+			offset := offsetChange{p.Topic, p.Partition, (*int64)(p.Before), action.Known(p.After), notes[name], p.Problem}
 			if p.Problem != "" {
-				v.After = v.Before
+				offset.After = offset.Before
 			}
-			ch.Changed = ch.Changed || flagtype.ValueOr(v.Before, -1) != flagtype.ValueOr(v.After, -1)
-			ch.Add(v, v.Topic, v.Partition, v.Before, v.After, v.Note)
-			ch.Fail(name, p.Problem)
+			change.Changed = change.Changed || flagtype.ValueOr(offset.Before, -1) != flagtype.ValueOr(offset.After, -1)
+			change.Add(offset, offset.Topic, offset.Partition, offset.Before, offset.After, offset.Note)
+			change.Fail(name, p.Problem)
 		}
-		return ch, err
+		return change, err
 	})
 }
 
 // skipRecords moves a group past records of one partition, which must be the only one in scope.
-func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, in manage.Skip) error {
-	in.Topic, in.Partition = scope[0].Topic, scope[0].Partitions[0]
+func skipRecords(c action.Call, group string, scope []manage.TopicPartitions, skip manage.Skip) error {
+	skip.Topic, skip.Partition = scope[0].Topic, scope[0].Partitions[0]
 	return c.Execute("Skip these records for group "+group+"?", func(bool) (*action.Change, error) {
-		// The first step fills in in.From, so the second fails if the group has moved on.
-		result, err := c.Cluster.ResetGroup(group, manage.Reset{To: manage.ResetSkip, Skip: &in})
-		ch := action.ChangeOf(result.Done, "OFFSET", "KEY", "VALUE")
-		ch.Changed = true
+		// The first step fills in skip.From, so the second fails if the group has moved on.
+		result, err := c.Cluster.ResetGroup(group, manage.Reset{To: manage.ResetSkip, Skip: &skip})
+		change := action.ChangeOf(result.Done, "OFFSET", "KEY", "VALUE")
+		change.Changed = true
 		if result.Blocked != "" {
-			ch.Errors = []string{result.Blocked}
+			change.Errors = []string{result.Blocked}
 		}
 
 		for _, r := range result.Records {
 			if r.Skipped {
-				ch.Add(r, int64(r.Offset), cmp.Or(r.Key.Text, r.Key.Data), cmp.Or(r.Value.Text, r.Value.Data))
+				change.Add(r, int64(r.Offset), cmp.Or(r.Key.Text, r.Key.Data), cmp.Or(r.Value.Text, r.Value.Data))
 			}
 		}
-		return ch, err
+		return change, err
 	})
 }
 
@@ -177,37 +177,37 @@ func groupDeleteOffsets(env *process.Env) *cobra.Command {
 }
 
 func deleteOffsets(c action.Call, group string, scope []manage.TopicPartitions) error {
-	g, err := c.Cluster.Group(group)
+	state, err := c.Cluster.Group(group)
 	if err != nil {
 		return err
 	}
 
 	committed := map[string]*int64{}
-	for _, o := range g.Offsets {
+	for _, o := range state.Offsets {
 		committed[action.PartitionName(o.Topic, o.Partition)] = (*int64)(o.Committed)
 	}
 
 	return c.Execute("Delete these offsets of group "+group+"?", func(bool) (*action.Change, error) {
-		ch := action.ChangeOf(jsontype.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
+		change := action.ChangeOf(jsontype.Done{}, "TOPIC", "PARTITION", "BEFORE", "AFTER")
 		for _, part := range scope {
 			result, err := c.Cluster.DeleteGroupOffsets(group, manage.DeleteOffsets(part))
 			if err != nil {
-				ch.Fail(part.Topic, err.Error())
+				change.Fail(part.Topic, err.Error())
 			}
 
-			ch.Say(result.Message)
+			change.Say(result.Message)
 			for _, p := range result.Partitions {
 				name := action.PartitionName(p.Topic, p.Partition)
-				v := offsetChange{Topic: p.Topic, Partition: p.Partition, Before: committed[name], Error: p.Problem}
+				offset := offsetChange{Topic: p.Topic, Partition: p.Partition, Before: committed[name], Error: p.Problem}
 				if !p.OK {
-					v.After = v.Before
+					offset.After = offset.Before
 				}
-				ch.Changed = ch.Changed || p.OK
-				ch.Add(v, v.Topic, v.Partition, v.Before, v.After)
-				ch.Fail(name, p.Problem)
+				change.Changed = change.Changed || p.OK
+				change.Add(offset, offset.Topic, offset.Partition, offset.Before, offset.After)
+				change.Fail(name, p.Problem)
 			}
 		}
-		return ch, nil
+		return change, nil
 	})
 }
 

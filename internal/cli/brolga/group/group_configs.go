@@ -28,7 +28,7 @@ type configChange struct {
 }
 
 func groupAlter(env *process.Env) *cobra.Command {
-	in := manage.ConfigChange{Set: map[string]string{}}
+	req := manage.ConfigChange{Set: map[string]string{}}
 	var deadLetters string
 	cmd := native.New(env, native.Spec{
 		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
@@ -38,25 +38,25 @@ func groupAlter(env *process.Env) *cobra.Command {
 			"# Keep the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.workers\n\n" +
 			"# A job that runs every hour is not late before two hours have passed\nbrolga group alter reports --set lag.warning.ms=2h\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
-		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], in, deadLetters) },
+		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], req, deadLetters) },
 			action.AtLeastOne("set", "unset", "dead-letter-topic")),
 	})
 
-	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
-	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
+	cmd.Flags().VarP(flagtype.Configs(req.Set), "set", "c", "config as `name=value`; can be repeated")
+	cmd.Flags().StringSliceVar(&req.Unset, "unset", nil, "`names` of configs that return to their defaults")
 	cmd.Flags().StringVar(&deadLetters, "dead-letter-topic", "",
 		"copy the records that a share group gives up to this `topic`, which is created or configured as needed")
 	native.CompleteFlag(env, cmd, "dead-letter-topic", native.Topics)
 	return cmd
 }
 
-func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters string) error {
+func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetters string) error {
 	if deadLetters != "" {
-		if _, set := in.Set[resources.DeadLetterTopicKey]; set {
+		if _, set := req.Set[resources.DeadLetterTopicKey]; set {
 			return native.Usagef("--dead-letter-topic already sets %s", resources.DeadLetterTopicKey)
 		}
-		in.Set[resources.DeadLetterTopicKey] = deadLetters
-		in.Set[resources.DeadLetterCopyKey] = cmp.Or(in.Set[resources.DeadLetterCopyKey], "true")
+		req.Set[resources.DeadLetterTopicKey] = deadLetters
+		req.Set[resources.DeadLetterCopyKey] = cmp.Or(req.Set[resources.DeadLetterCopyKey], "true")
 	}
 
 	current, err := c.Cluster.GroupConfigs(group)
@@ -65,7 +65,7 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters
 		return err
 	}
 
-	for _, name := range in.Unset {
+	for _, name := range req.Unset {
 		if _, known := config.Group(name); !known && current[name] == "" { // brokers ignore this mistake
 			return fmt.Errorf("group %s has no config %s", group, name)
 		}
@@ -79,25 +79,25 @@ func alterGroup(c action.Call, group string, in manage.ConfigChange, deadLetters
 			}
 		}
 
-		done, err := c.Cluster.ChangeGroupConfigs(group, in)
+		done, err := c.Cluster.ChangeGroupConfigs(group, req)
 		done.Message = strings.TrimSpace(topic.Message + " " + done.Message)
-		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
-		ch.Harmless, ch.Changed = true, topic.Message != ""
+		change := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
+		change.Harmless, change.Changed = true, topic.Message != ""
 
-		if dryRun && deadLetters == "" && !slices.Contains(in.Unset, resources.DeadLetterTopicKey) {
-			name := cmp.Or(lookUp(in.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
+		if dryRun && deadLetters == "" && !slices.Contains(req.Unset, resources.DeadLetterTopicKey) {
+			name := cmp.Or(lookUp(req.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
 			if warning := c.Cluster.DeadLetterWarning(*name, nil); warning != "" {
-				ch.Warnings = append(ch.Warnings, warning+" To set up a working topic, use --dead-letter-topic.")
+				change.Warnings = append(change.Warnings, warning+" To set up a working topic, use --dead-letter-topic.")
 			}
 		}
 
-		for _, name := range slices.Concat(slices.Sorted(maps.Keys(in.Set)), in.Unset) {
-			v := configChange{name, lookUp(current, name), lookUp(in.Set, name)}
-			before, after := *cmp.Or(v.Before, new("(default)")), *cmp.Or(v.After, new("(default)"))
-			ch.Changed = ch.Changed || hidden || before != after
-			ch.Add(v, name, before, after)
+		for _, name := range slices.Concat(slices.Sorted(maps.Keys(req.Set)), req.Unset) {
+			entry := configChange{name, lookUp(current, name), lookUp(req.Set, name)}
+			before, after := *cmp.Or(entry.Before, new("(default)")), *cmp.Or(entry.After, new("(default)"))
+			change.Changed = change.Changed || hidden || before != after
+			change.Add(entry, name, before, after)
 		}
-		return ch, err
+		return change, err
 	})
 }
 
@@ -126,18 +126,19 @@ type groupQueue struct {
 // queuesOf returns the queues of a share group, both for the JSON output and as rows of a table.
 func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][]string) {
 	for _, p := range partitions {
-		q := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting),
+		queue := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting),
 			(*int64)(p.DeadLettered), (*int64)(p.Dropped), p.Estimated}
 		var notes []string
-		if q.Dropped == nil {
+		if queue.Dropped == nil {
 			notes = append(notes, "Dead-lettered and dropped are unknown until the leader is upgraded.")
 		}
-		if q.Estimated {
+		if queue.Estimated {
 			notes = append(notes, "Ready and waiting are estimates.")
 		}
 
-		queues = append(queues, q)
-		rows = append(rows, action.Row(q.Topic, q.Partition, q.Ready, q.InFlight, q.Waiting, q.DeadLettered, q.Dropped, strings.Join(notes, " ")))
+		queues = append(queues, queue)
+		rows = append(rows, action.Row(queue.Topic, queue.Partition, queue.Ready, queue.InFlight, queue.Waiting,
+			queue.DeadLettered, queue.Dropped, strings.Join(notes, " ")))
 	}
 	return queues, rows
 }

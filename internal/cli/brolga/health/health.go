@@ -106,8 +106,8 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 // watchHealth repeats check for the watch duration or until it fails, provided that the previous health check also
 // succeeded.
 func watchHealth(err error, watch time.Duration, check func() error) error {
-	last, this := filepath.Join(os.TempDir(), "brolga-was-healthy"), containerStart()
-	if before, _ := os.ReadFile(last); err == nil && string(before) == this {
+	stateFile, thisRun := filepath.Join(os.TempDir(), "brolga-was-healthy"), containerStart()
+	if healthyRun, _ := os.ReadFile(stateFile); err == nil && string(healthyRun) == thisRun {
 		const limit = 5 * time.Second
 		pause := min(limit, watch/4)
 		for end := time.Now().Add(watch); err == nil && time.Now().Before(end); err = check() {
@@ -117,9 +117,9 @@ func watchHealth(err error, watch time.Duration, check func() error) error {
 
 	// If the file cannot be written, every health check is a single request.
 	if err == nil {
-		_ = os.WriteFile(last, []byte(this), 0o600)
+		_ = os.WriteFile(stateFile, []byte(thisRun), 0o600)
 	} else {
-		_ = os.Remove(last)
+		_ = os.Remove(stateFile)
 	}
 	return err
 }

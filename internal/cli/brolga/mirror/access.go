@@ -105,15 +105,15 @@ const onlyLocalAuthorizer = "Only the destination has an authorizer, so it can d
 // compareAuthorizers compares the settings that grant access without ACLs.
 func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, destination settings) {
 	const key = nodeinfo.AllowEveryoneKey
-	there, here := source.value(key), destination.value(key)
-	summary := key + " is " + contrast(there, here)
+	sourceValue, destinationValue := source.value(key), destination.value(key)
+	summary := key + " is " + contrast(sourceValue, destinationValue)
 	const remedy = "Where it is true, applications may use resources that have no ACLs. Give those applications ACLs in the destination, " +
 		"or set it to true there. Set it to false only once every application has ACLs."
 
 	switch {
-	case !isKnown(there) || !isKnown(here):
+	case !isKnown(sourceValue) || !isKnown(destinationValue):
 		f.add(ifUnknown, "access", "It is unknown whether resources without ACLs are equally open: "+summary, remedy)
-	case there != here:
+	case sourceValue != destinationValue:
 		f.add(ifDifferent, "access", summary, remedy)
 	}
 
@@ -126,7 +126,8 @@ func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, d
 // adviseGrants prints the commands that give the guide's user, mirror, its permissions. With allow.everyone.if.no.acl.found, the
 // first ACL for a resource closes it to everyone else. Unless that is known to be off, they name only patterns that already have one.
 func (a *assessment) adviseGrants(existing []acl, file string) {
-	patterns := where(existing, func(p acl) bool { return p.Name == strings.TrimSpace(p.Name) }) // kafka-acls would trim the others
+	// kafka-acls would trim the other names.
+	patterns := where(existing, func(pattern acl) bool { return pattern.Name == strings.TrimSpace(pattern.Name) })
 	if a.sourceSettings.value(nodeinfo.AllowEveryoneKey) == "false" {
 		patterns = []acl{
 			{Resource: kmsg.ACLResourceTypeTopic, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
@@ -139,9 +140,9 @@ func (a *assessment) adviseGrants(existing []acl, file string) {
 		kmsg.ACLResourceTypeGroup: "--operation Describe --operation DescribeConfigs",
 	}
 	resources := map[string]string{} // by the other options of their command
-	for _, p := range where(patterns, func(p acl) bool { return needs[p.Resource] != "" }) {
-		options := needs[p.Resource] + " --resource-pattern-type " + strings.ToLower(p.Pattern.String())
-		resource := " --" + strings.ToLower(p.Resource.String()) + "=" + wording.ShellQuote(p.Name)
+	for _, pattern := range where(patterns, func(pattern acl) bool { return needs[pattern.Resource] != "" }) {
+		options := needs[pattern.Resource] + " --resource-pattern-type " + strings.ToLower(pattern.Pattern.String())
+		resource := " --" + strings.ToLower(pattern.Resource.String()) + "=" + wording.ShellQuote(pattern.Name)
 		if !strings.Contains(resources[options]+" ", resource+" ") {
 			resources[options] += resource
 		}

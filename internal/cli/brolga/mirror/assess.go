@@ -229,12 +229,12 @@ func (a *assessment) checkConfigs(topic string) error {
 var errOldFormat = errors.New("a message has format v0 or v1")
 
 // checkFormat is a rangeread decoder that only looks at the format of each batch.
-func checkFormat(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
+func checkFormat(opts kgo.ProcessFetchPartitionOpts, fetched *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
 	const lengthAt, lengthEnd, magicAt = 8, 12, 16 // the same in every format
-	next := o.Offset
-	for b := p.RecordBatches; len(b) > magicAt; {
+	next := opts.Offset
+	for b := fetched.RecordBatches; len(b) > magicAt; {
 		if b[magicAt] < 2 {
-			return kgo.FetchPartition{Err: errOldFormat}, o.Offset
+			return kgo.FetchPartition{Err: errOldFormat}, opts.Offset
 		}
 		b = b[min(int64(len(b)), lengthEnd+int64(binary.BigEndian.Uint32(b[lengthAt:]))):]
 		next++ // the offset only has to show that a batch was seen
@@ -249,17 +249,17 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 			return fmt.Errorf("Partition %d has no leader.", p.Partition)
 		}
 	}
-	all, err := a.source.bounds(topic.Topic)
+	partitionBounds, err := a.source.bounds(topic.Topic)
 	if err != nil {
 		return err
 	}
 
 	topic.Offsets = new(int64)
 	var oldest, newest []rangeread.Position
-	for p, b := range all {
-		*topic.Offsets += b.end - b.start
-		oldest = append(oldest, rangeread.Position{Partition: p, Offset: b.start})
-		newest = append(newest, rangeread.Position{Partition: p, Offset: max(b.start, b.end-1)})
+	for p, span := range partitionBounds {
+		*topic.Offsets += span.end - span.start
+		oldest = append(oldest, rangeread.Position{Partition: p, Offset: span.start})
+		newest = append(newest, rangeread.Position{Partition: p, Offset: max(span.start, span.end-1)})
 	}
 
 	reader := a.source.reader(topic.detail)
@@ -276,7 +276,7 @@ func (a *assessment) checkRecords(topic *assessedTopic) error {
 		}
 	}
 
-	return a.checkTransactions(topic.detail, all)
+	return a.checkTransactions(topic.detail, partitionBounds)
 }
 
 // longestTransaction is the default of transaction.max.timeout.ms.
@@ -284,7 +284,7 @@ const longestTransaction = 15 * time.Minute
 
 // checkTransactions reports the transactions that are open in before and do not end within a few seconds.
 func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]bounds) error {
-	open := where(sortedKeys(before), func(p int32) bool { return before[p].stable < before[p].end })
+	open := where(sortedKeys(before), func(partition int32) bool { return before[partition].stable < before[partition].end })
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	for len(open) > 0 && sched.Sleep(ctx, 200*time.Millisecond) == nil {
@@ -292,12 +292,12 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		if err != nil {
 			return err
 		}
-		open = where(open, func(p int32) bool { return after[p].stable == before[p].stable })
+		open = where(open, func(partition int32) bool { return after[partition].stable == before[partition].stable })
 	}
 
-	for _, p := range open {
-		log := partitionLog{a.source, topic, p}
-		records := log.read(before[p].stable, before[p].end, everything)
+	for _, partition := range open {
+		log := partitionLog{a.source, topic, partition}
+		records := log.read(before[partition].stable, before[partition].end, everything)
 		first := records.next()
 		hanging := first != nil && a.isHanging(first)
 		// The transaction may have ended while it was being examined, so the last stable offset is read again.
@@ -306,7 +306,7 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 			return err
 		}
 
-		if first == nil || after.stable != before[p].stable {
+		if first == nil || after.stable != before[partition].stable {
 			continue
 		}
 		kind, verdict := warning, "is open"
@@ -342,16 +342,16 @@ func (a *assessment) checkGroups() error {
 	}
 
 	permitted := a.permittedGroups()
-	groups := where(listed.Sorted(), func(g kadm.ListedGroup) bool { return permitted.matches(g.Group) })
+	groups := where(listed.Sorted(), func(group kadm.ListedGroup) bool { return permitted.matches(group.Group) })
 	a.groups = len(groups)
-	inParallel(groups, func(g kadm.ListedGroup) {
-		if isShareGroup(g) {
-			a.add(warning, "share group "+g.Group, "Only its start offsets are copied, so later records may be delivered again.",
+	inParallel(groups, func(group kadm.ListedGroup) {
+		if isShareGroup(group) {
+			a.add(warning, "share group "+group.Group, "Only its start offsets are copied, so later records may be delivered again.",
 				"Before you start it in the destination, run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
 			return
 		}
-		_, err := a.source.committed(g.Group, false)
-		a.require("group "+g.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
+		_, err := a.source.committed(group.Group, false)
+		a.require("group "+group.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
 	})
 
 	a.unchecked("group configs", a.checkGroupConfigs(listed))

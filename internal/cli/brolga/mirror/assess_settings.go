@@ -120,17 +120,17 @@ func (a *assessment) checkSettings() (err error) {
 		_, _, base := config.SplitListenerPrefix(name)
 		def, known := config.Broker(base)
 		reason, ignored := config.NoEffect(name)
-		there, here := a.sourceSettings.value(name), a.localSettings.value(name)
+		sourceValue, localValue := a.sourceSettings.value(name), a.localSettings.value(name)
 		switch {
-		case config.IsAuthorizerKey(name) || (!known && there == notSet): // compareAuthorizers reports the former
+		case config.IsAuthorizerKey(name) || (!known && sourceValue == notSet): // compareAuthorizers reports the former
 		case !known:
 			foreign = append(foreign, name)
-		case there == unknown || here == unknown || (!isKnown(there) && !isKnown(here)):
+		case sourceValue == unknown || localValue == unknown || (!isKnown(sourceValue) && !isKnown(localValue)):
 			unread = append(unread, name)
-		case ignored && there != cmp.Or(def.Default, notSet):
-			a.add(warning, "setting "+name, "It is "+there+" in the source, but "+reason+".", "Check that no application depends on it.")
-		case there != here:
-			a.add(warning, "setting "+name, "It is "+contrast(there, here),
+		case ignored && sourceValue != cmp.Or(def.Default, notSet):
+			a.add(warning, "setting "+name, "It is "+sourceValue+" in the source, but "+reason+".", "Check that no application depends on it.")
+		case sourceValue != localValue:
+			a.add(warning, "setting "+name, "It is "+contrast(sourceValue, localValue),
 				"If an application depends on it, set it in the destination. Check the file with brolga doctor before you restart.")
 		}
 	}

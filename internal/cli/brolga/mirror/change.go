@@ -48,26 +48,26 @@ func (t *tool) selection(name string) adminapi.MirrorChange {
 }
 
 // report prints the result of a change. did and do are the forms of its verb, as in "Paused" and "pause".
-func (t *tool) report(r *adminapi.MirrorResult, did, do, object string) error {
+func (t *tool) report(result *adminapi.MirrorResult, did, do, object string) error {
 	if t.cli.JSON {
-		if err := t.cli.Result(r); err != nil || r.Done {
+		if err := t.cli.Result(result); err != nil || result.Done {
 			return err
 		}
 		return native.Exit(native.ExitFailure)
 	}
 
-	t.printLines(describeEach("Warning: ", r.Warnings))
-	for _, o := range r.Offsets {
+	t.printLines(describeEach("Warning: ", result.Warnings))
+	for _, o := range result.Offsets {
 		t.env.Outf("%s-%d: offset %d\n", o.Topic, o.Partition, o.Offset)
 	}
 
 	switch {
-	case !r.Done:
+	case !result.Done:
 		outcome := "Nothing was changed. Run the command again once the obstacles are gone."
-		if r.Partial {
+		if result.Partial {
 			outcome = "The change has begun. Remove the obstacles and run the command again."
 		}
-		return fmt.Errorf("Cannot %s %s:\n%s\n%s", do, object, strings.Join(describeEach("  ", r.Obstacles), "\n"), outcome)
+		return fmt.Errorf("Cannot %s %s:\n%s\n%s", do, object, strings.Join(describeEach("  ", result.Obstacles), "\n"), outcome)
 	case t.cli.DryRun:
 		t.env.Outf("Would %s %s. %s\n", do, object, dryRunText)
 	default:
@@ -125,16 +125,16 @@ func (t *tool) create(args []string) error {
 			*list = []string{".*"}
 		}
 	}
-	r, err := t.define(adminapi.MirrorCreateOperation, args[0])
+	result, err := t.define(adminapi.MirrorCreateOperation, args[0])
 	if err != nil {
 		return err
 	}
 
 	object := "mirror " + args[0]
-	if r.Done {
-		object += fmt.Sprintf(" for %s of cluster %s", listTopics(r.Topics), printable(r.SourceClusterID))
+	if result.Done {
+		object += fmt.Sprintf(" for %s of cluster %s", listTopics(result.Topics), printable(result.SourceClusterID))
 	}
-	return t.report(r, "Created", "create", object)
+	return t.report(result, "Created", "create", object)
 }
 
 func (t *tool) update(args []string) error {
@@ -158,12 +158,12 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 	}
 
 	arguments := adminapi.DefineMirror{Name: name, Settings: t.settings, Reverse: t.reverse, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
-	r, err := t.change(operation, arguments)
-	if err != nil || len(r.Confirm) == 0 {
-		return r, err
+	result, err := t.change(operation, arguments)
+	if err != nil || len(result.Confirm) == 0 {
+		return result, err
 	}
 
-	for _, reason := range r.Confirm {
+	for _, reason := range result.Confirm {
 		t.env.Errln("Warning: " + printable(reason))
 	}
 	if !t.cli.DryRun {
@@ -178,32 +178,32 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 
 // parseSettings completes t.settings. Options that were not given stay nil.
 func (t *tool) parseSettings() error {
-	s := &t.settings
-	for _, list := range []*[]string{&s.Topics, &s.ExcludeTopics, &s.Groups, &s.ExcludeGroups} {
+	parsed := &t.settings
+	for _, list := range []*[]string{&parsed.Topics, &parsed.ExcludeTopics, &parsed.Groups, &parsed.ExcludeGroups} {
 		*list = slices.DeleteFunc(config.SplitPatterns(*list...), func(value string) bool { return value == "" })
 	}
 
 	if t.configs != nil {
-		s.Configs = map[string]string{} // an empty --config adds no pair, but leaves the map non-nil
+		parsed.Configs = map[string]string{} // an empty --config adds no pair, but leaves the map non-nil
 	}
 	for _, pair := range without(t.configs, []string{""}) {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
 			return native.Usagef("Invalid --config %q: use key=value.", pair)
 		}
-		s.Configs[key] = value
+		parsed.Configs[key] = value
 	}
 
 	switch t.throttle {
 	case "":
 	case "none":
-		s.Throttle = new(int64)
+		parsed.Throttle = new(int64)
 	default:
 		rate, err := adminclient.ParseRate(t.throttle)
 		if err != nil {
 			return native.Usagef("%w For no limit, use none.", err)
 		}
-		s.Throttle = &rate
+		parsed.Throttle = &rate
 	}
 	return nil
 }

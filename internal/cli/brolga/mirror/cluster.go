@@ -91,22 +91,22 @@ func newCluster(role string, conn *adminclient.Client, props connection.Props) (
 // call retries a request through transient failures. Unlike adminclient.Call, it keeps the library's errors, instead of imitating Java's.
 func call[T any](c *cluster, action string, try func(context.Context) (T, error)) (T, error) {
 	var result T
-	var last error
+	var lastErr error
 	err := c.conn.Retry(action, func(ctx context.Context) error {
-		result, last = try(ctx) // Retry's own error is not returned, so the library's is kept
-		if last != nil && failure.BrokerLost(last) {
+		result, lastErr = try(ctx) // Retry's own error is not returned, so the library's is kept
+		if lastErr != nil && failure.BrokerLost(lastErr) {
 			return kerr.NetworkException
 		}
-		return last
+		return lastErr
 	})
 	if err == nil {
 		return result, nil
 	}
 
 	if adminclient.IsUnsupported(err) {
-		last = errors.ErrUnsupported
+		lastErr = errors.ErrUnsupported
 	}
-	return result, fmt.Errorf("Failed to %s in the %s: %w", action, c.role, last)
+	return result, fmt.Errorf("Failed to %s in the %s: %w", action, c.role, lastErr)
 }
 
 // do is call for a request without a result.
@@ -261,20 +261,20 @@ func hasMembers(g kadm.ListedGroup) bool {
 }
 
 // subscriptions returns the topics that the members of a classic, consumer or share group are reading.
-func (c *cluster) subscriptions(g kadm.ListedGroup) ([]string, error) {
-	return call(c, "describe group "+g.Group, func(ctx context.Context) ([]string, error) {
-		if isShareGroup(g) {
-			described, err := c.admin.DescribeShareGroups(ctx, g.Group)
+func (c *cluster) subscriptions(group kadm.ListedGroup) ([]string, error) {
+	return call(c, "describe group "+group.Group, func(ctx context.Context) ([]string, error) {
+		if isShareGroup(group) {
+			described, err := c.admin.DescribeShareGroups(ctx, group.Group)
 			return described.SubscribedTopics(), cmp.Or(err, described.Error())
 		}
 
-		classic, err := c.admin.DescribeGroups(ctx, g.Group)
-		if err != nil || !hasMembers(g) || (classic.Error() == nil && classic[g.Group].State != "Dead") {
+		classic, err := c.admin.DescribeGroups(ctx, group.Group)
+		if err != nil || !hasMembers(group) || (classic.Error() == nil && classic[group.Group].State != "Dead") {
 			return classic.JoinTopics(), err
 		}
 
 		// The group has members, yet DescribeGroups does not know it as a classic group.
-		described, err := c.admin.DescribeConsumerGroups(ctx, g.Group)
+		described, err := c.admin.DescribeConsumerGroups(ctx, group.Group)
 		return described.AssignedPartitions().Topics(), err
 	})
 }

@@ -69,18 +69,18 @@ func (t *tool) definingCommands() []*cobra.Command {
 	})
 
 	for _, cmd := range []*cobra.Command{create, update} {
-		f := cmd.Flags()
-		f.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches these comma-separated `regexes`")
-		f.StringArrayVar(&t.settings.ExcludeTopics, "exclude-topics", nil, "omit the topics that match these comma-separated `regexes`")
-		f.StringArrayVar(&t.settings.Groups, "groups", nil, "copy the offsets of the groups that match these comma-separated `regexes`")
-		f.StringArrayVar(&t.settings.ExcludeGroups, "exclude-groups", nil, "omit the groups that match these comma-separated `regexes`")
-		f.StringVar(&t.throttle, "throttle", "", "`bytes` per second for the whole mirror, such as 50MiB, or none")
-		f.StringArrayVar(&t.configs, "config", nil, "local `key=value` for new topics, such as remote.storage.enable=true; repeatable")
-		f.Int16Var(&t.replicas, "replication-factor", 0, "`replicas` of new topics; 0 derives the number from the source")
+		flags := cmd.Flags()
+		flags.StringArrayVar(&t.settings.Topics, "topics", nil, "copy the topics whose whole name matches these comma-separated `regexes`")
+		flags.StringArrayVar(&t.settings.ExcludeTopics, "exclude-topics", nil, "omit the topics that match these comma-separated `regexes`")
+		flags.StringArrayVar(&t.settings.Groups, "groups", nil, "copy the offsets of the groups that match these comma-separated `regexes`")
+		flags.StringArrayVar(&t.settings.ExcludeGroups, "exclude-groups", nil, "omit the groups that match these comma-separated `regexes`")
+		flags.StringVar(&t.throttle, "throttle", "", "`bytes` per second for the whole mirror, such as 50MiB, or none")
+		flags.StringArrayVar(&t.configs, "config", nil, "local `key=value` for new topics, such as remote.storage.enable=true; repeatable")
+		flags.Int16Var(&t.replicas, "replication-factor", 0, "`replicas` of new topics; 0 derives the number from the source")
 		cmd.Flag("yes").Usage = "proceed without asking if there is a warning about who can read the copies"
 		// An explicit 0 must be told apart from an absent flag, which leaves the setting nil.
 		cmd.PreRun = func(*cobra.Command, []string) {
-			if f.Changed("replication-factor") {
+			if flags.Changed("replication-factor") {
 				t.settings.ReplicationFactor = &t.replicas
 			}
 		}

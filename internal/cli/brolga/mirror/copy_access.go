@@ -104,7 +104,7 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	}
 
 	// If the settings cannot be read, the value is unknown, and the warning is given.
-	if here, _ := destination.settings(); len(p.CreateACLs) > 0 && here.value(nodeinfo.AllowEveryoneKey) != "false" {
+	if localSettings, _ := destination.settings(); len(p.CreateACLs) > 0 && localSettings.value(nodeinfo.AllowEveryoneKey) != "false" {
 		p.Notes = append(p.Notes, "Warning: with "+nodeinfo.AllowEveryoneKey+"=true, a resource's first ACL closes it to all other users.")
 	}
 
@@ -132,18 +132,18 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 		return false, nil
 	}
 
-	there, sourceErr := source.roleMembers()
+	sourceMembers, sourceErr := source.roleMembers()
 	if adminapi.IsUnsupported(sourceErr) {
 		sourceErr = nil
 		f.addList(note, "ACLs", "Apache Kafka ignores groups and roles, but the destination enforces those for ", sortedKeys(denies), "")
 	}
-	here, localErr := destination.roleMembers()
+	localMembers, localErr := destination.roleMembers()
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return false, err
 	}
 
 	for _, role := range sortedKeys(denies) {
-		missing, extra := without(there[role], here[role]), without(here[role], there[role])
+		missing, extra := without(sourceMembers[role], localMembers[role]), without(localMembers[role], sourceMembers[role])
 		name := strings.TrimPrefix(role, "Role:")
 		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+name+" MEMBER.")
 		f.addList(kind, role, "In the destination, its ACLs also apply to ", extra,

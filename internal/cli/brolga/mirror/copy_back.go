@@ -199,25 +199,25 @@ func (t *tool) findGroups(topics []*returningTopic) error {
 		return err
 	}
 
-	for _, g := range local.Sorted() {
-		if isShareGroup(g) || strings.HasPrefix(g.Group, adminapi.CopyBackGroupPrefix) {
+	for _, group := range local.Sorted() {
+		if isShareGroup(group) || strings.HasPrefix(group.Group, adminapi.CopyBackGroupPrefix) {
 			continue
 		}
 
-		offsets, err := t.destination.committed(g.Group, !hasMembers(g))
+		offsets, err := t.destination.committed(group.Group, !hasMembers(group))
 		if err != nil {
 			return err
 		}
 
-		for _, r := range where(topics, func(r *returningTopic) bool { return len(offsets[r.copy.Topic]) > 0 }) {
+		for _, topic := range where(topics, func(topic *returningTopic) bool { return len(offsets[topic.copy.Topic]) > 0 }) {
 			for c, listed := range map[*cluster]kadm.ListedGroups{t.destination: local, t.source: remote} {
-				if hasMembers(listed[g.Group]) {
+				if hasMembers(listed[group.Group]) {
 					return fmt.Errorf("Group %s has offsets for %s and members in the %s. Stop them, and wait until their sessions have expired.",
-						printable(g.Group), r.copy.Topic, c.role)
+						printable(group.Group), topic.copy.Topic, c.role)
 				}
 			}
-			r.groups[g.Group] = offsets[r.copy.Topic]
-			r.result.Groups = append(r.result.Groups, g.Group)
+			topic.groups[group.Group] = offsets[topic.copy.Topic]
+			topic.result.Groups = append(topic.result.Groups, group.Group)
 		}
 	}
 	return nil
@@ -225,66 +225,66 @@ func (t *tool) findGroups(topics []*returningTopic) error {
 
 // open ends the transaction of an interrupted run, loads its progress, checks both logs and calls use. A dry run has no writer.
 func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition) error) error {
-	name := adminapi.CopyBackGroupPrefix + r.mirrored.TopicID
+	progressGroup := adminapi.CopyBackGroupPrefix + r.mirrored.TopicID
 	configs, err := r.source.configs(r.copy.Topic)
 	if err != nil {
 		return err
 	}
 	r.compacted = configs.hasPolicy("compact")
 
-	var w *transactionWriter
+	var writer *transactionWriter
 	if !r.cli.DryRun {
-		if w, err = newTransactionWriter(r.source, name, configs.number("max.message.bytes")); err != nil {
+		if writer, err = newTransactionWriter(r.source, progressGroup, configs.number("max.message.bytes")); err != nil {
 			return err
 		}
-		defer w.close()
+		defer writer.close()
 	}
 
-	stored, storedErr := r.source.committed(name, !r.cli.DryRun)
-	there, sourceErr := r.source.fullBounds(r.copy.Topic)
-	here, localErr := r.destination.fullBounds(r.copy.Topic)
+	stored, storedErr := r.source.committed(progressGroup, !r.cli.DryRun)
+	sourceBounds, sourceErr := r.source.fullBounds(r.copy.Topic)
+	localBounds, localErr := r.destination.fullBounds(r.copy.Topic)
 	if err := cmp.Or(storedErr, sourceErr, localErr); err != nil {
 		return err
 	}
 	if r.ends == nil {
-		r.ends = here
+		r.ends = localBounds
 	}
 
 	var partitions []*returningPartition
-	for _, id := range sortedKeys(here) {
-		p := &returningPartition{
-			source: partitionLog{r.source, r.original, id}, destination: partitionLog{r.destination, r.copy, id}, span: here[id],
+	for _, id := range sortedKeys(localBounds) {
+		partition := &returningPartition{
+			source: partitionLog{r.source, r.original, id}, destination: partitionLog{r.destination, r.copy, id}, span: localBounds[id],
 		}
 
-		if p.span.stable < p.span.end {
-			return fmt.Errorf("%s has an open transaction in the destination. Stop its producer and wait until it ends.", p.destination)
+		if partition.span.stable < partition.span.end {
+			return fmt.Errorf("%s has an open transaction in the destination. Stop its producer and wait until it ends.", partition.destination)
 		}
-		if p.span.end != r.ends[id].end {
-			return p.stillWritten()
+		if partition.span.end != r.ends[id].end {
+			return partition.stillWritten()
 		}
-		if err := cmp.Or(p.destination.checkReplicated(here[id]), p.source.checkReplicated(there[id])); err != nil {
-			return fmt.Errorf("%s: %w Stop its producers, and bring its followers back in sync.", p.destination, err)
+		if err := cmp.Or(partition.destination.checkReplicated(localBounds[id]), partition.source.checkReplicated(sourceBounds[id])); err != nil {
+			return fmt.Errorf("%s: %w Stop its producers, and bring its followers back in sync.", partition.destination, err)
 		}
 
 		for _, offsets := range r.groups {
 			if o, ok := offsets[id]; ok {
-				p.groupOffsets = append(p.groupOffsets, o.At)
+				partition.groupOffsets = append(partition.groupOffsets, o.At)
 			}
 		}
-		if p.stop, err = stopOffset(r.mirrored, id); err != nil {
+		if partition.stop, err = stopOffset(r.mirrored, id); err != nil {
 			return err
 		}
 
-		if err := p.resume(stored); err != nil {
+		if err := partition.resume(stored); err != nil {
 			return err
 		}
-		if err := p.checkSource(there[id]); err != nil {
+		if err := partition.checkSource(sourceBounds[id]); err != nil {
 			return err
 		}
-		partitions = append(partitions, p)
+		partitions = append(partitions, partition)
 	}
 
-	return use(w, partitions)
+	return use(writer, partitions)
 }
 
 func (r *returningTopic) notef(format string, args ...any) {
@@ -328,7 +328,7 @@ func (r *returningTopic) capOffsets(group string, partitions []*returningPartiti
 }
 
 // run copies the records of a topic, and then commits the translated offsets of its groups in the source.
-func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartition) error {
+func (r *returningTopic) run(writer *transactionWriter, partitions []*returningPartition) error {
 	for _, group := range r.result.Groups {
 		if err := r.capOffsets(group, partitions); err != nil {
 			return err
@@ -338,7 +338,7 @@ func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartit
 	// The losses that preview has found are counted again, because the destination may have deleted more records since.
 	r.result.LostOffsets = 0
 	for _, p := range partitions {
-		n, err := p.copyRecords(w)
+		n, err := p.copyRecords(writer)
 		if err != nil {
 			return err
 		}
@@ -350,7 +350,7 @@ func (r *returningTopic) run(w *transactionWriter, partitions []*returningPartit
 	}
 
 	if r.compacted {
-		if err := r.restoreTombstones(w, partitions); err != nil {
+		if err := r.restoreTombstones(writer, partitions); err != nil {
 			return err
 		}
 	}
@@ -378,7 +378,7 @@ func (r *returningTopic) restoreTombstones(w *transactionWriter, partitions []*r
 
 // checkUnchanged waits for the markers of the copy, and verifies that no one else has written to either cluster meanwhile.
 func (r *returningTopic) checkUnchanged(partitions []*returningPartition) error {
-	there, sourceErr := call(r.source, "wait for the transactions in "+r.copy.Topic, func(context.Context) (map[int32]bounds, error) {
+	sourceBounds, sourceErr := call(r.source, "wait for the transactions in "+r.copy.Topic, func(context.Context) (map[int32]bounds, error) {
 		all, err := r.source.bounds(r.copy.Topic)
 		open := func(p *returningPartition) bool { return all[p.source.partition].stable < p.sourceEnd }
 		if err == nil && slices.ContainsFunc(partitions, open) {
@@ -386,16 +386,16 @@ func (r *returningTopic) checkUnchanged(partitions []*returningPartition) error 
 		}
 		return all, err
 	})
-	here, localErr := r.destination.bounds(r.copy.Topic)
+	localBounds, localErr := r.destination.bounds(r.copy.Topic)
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
 
 	for _, p := range partitions {
-		if err := p.checkSource(there[p.source.partition]); err != nil {
+		if err := p.checkSource(sourceBounds[p.source.partition]); err != nil {
 			return err
 		}
-		if here[p.destination.partition].end != p.span.end {
+		if localBounds[p.destination.partition].end != p.span.end {
 			return p.stillWritten()
 		}
 	}
@@ -410,28 +410,31 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 	}
 
 	var offsets kadm.Offsets
-	for _, p := range partitions {
-		o, ok := r.groups[group][p.source.partition]
+	for _, partition := range partitions {
+		committed, ok := r.groups[group][partition.source.partition]
 		if !ok {
 			continue
 		}
 
-		at, err := p.translate(o.At)
+		translated, err := partition.translate(committed.At)
 		if errors.Is(err, errUntranslatable) {
-			at = p.translateDown(o.At)
-			r.notef("%s: group %s may repeat records, because %v.", p.source, printable(group), err)
+			translated = partition.translateDown(committed.At)
+			r.notef("%s: group %s may repeat records, because %v.", partition.source, printable(group), err)
 		} else if err != nil {
 			return err
 		}
 
-		switch old := current[o.Topic][o.Partition].At; {
-		case old > max(at, p.stop):
-			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", p.source, printable(group), old, at)
+		switch old := current[committed.Topic][committed.Partition].At; {
+		case old > max(translated, partition.stop):
+			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", partition.source, printable(group), old, translated)
 			continue
-		case old > at: // it was either reset in the destination, or kept consuming in the source
-			r.notef("%s: group %s was moved back from offset %d to %d, and will repeat those records.", p.source, printable(group), old, at)
+		case old > translated: // it was either reset in the destination, or kept consuming in the source
+			r.notef("%s: group %s was moved back from offset %d to %d, and will repeat those records.",
+				partition.source, printable(group), old, translated)
 		}
-		offsets.Add(kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: at, LeaderEpoch: -1, Metadata: o.Metadata})
+		offsets.Add(kadm.Offset{
+			Topic: committed.Topic, Partition: committed.Partition, At: translated, LeaderEpoch: -1, Metadata: committed.Metadata,
+		})
 	}
 	return r.commit(group, offsets)
 }

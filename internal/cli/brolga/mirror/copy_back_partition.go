@@ -130,39 +130,39 @@ func (p *returningPartition) checkHistory() error {
 func (p *returningPartition) lost() int64 { return p.Lost + max(0, p.span.start-p.Next) }
 
 // copyRecords copies the committed records from Next on, and returns their number.
-func (p *returningPartition) copyRecords(w *transactionWriter) (int, error) {
+func (p *returningPartition) copyRecords(writer *transactionWriter) (int, error) {
 	var pending []*kgo.Record
 	count, size := 0, 0
 	records := p.destination.read(p.Next, p.span.end, committedData)
-	err := records.each(func(r *kgo.Record) error {
-		pending = append(pending, detached(r))
+	err := records.each(func(record *kgo.Record) error {
+		pending = append(pending, detached(record))
 		count++
-		size += recordSize(r)
+		size += recordSize(record)
 		p.Lost += records.deleted
 		records.deleted = 0
-		if len(pending) < transactionRecords && size < w.maxBytes {
+		if len(pending) < transactionRecords && size < writer.maxBytes {
 			return nil
 		}
 		full := pending
 		pending, size = nil, 0
-		return p.write(w, full)
+		return p.write(writer, full)
 	})
 
 	p.span.start = max(p.span.start, records.floor) // so that lost counts what was deleted after the last record
 	if err != nil || len(pending) == 0 {
 		return count, err
 	}
-	return count, p.write(w, pending)
+	return count, p.write(writer, pending)
 }
 
 // write commits copies of records together with the progress. A record that is not from the destination has the offset -1.
-func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) error {
-	offsets, err := w.begin(p.source, records)
+func (p *returningPartition) write(writer *transactionWriter, records []*kgo.Record) error {
+	offsets, err := writer.begin(p.source, records)
 	if err != nil {
 		return err
 	}
 
-	for i, r := range records {
+	for i, record := range records {
 		if offsets[i] != p.sourceEnd {
 			if err := p.checkGap(offsets[i]); err != nil {
 				return err
@@ -170,11 +170,11 @@ func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) 
 		}
 		// A group that is at this record, or in the gap before it, continues at the record's copy.
 		for _, at := range p.groupOffsets {
-			if p.Next <= at && at <= r.Offset {
+			if p.Next <= at && at <= record.Offset {
 				p.Translated[at] = offsets[i]
 			}
 		}
-		p.Next, p.sourceEnd = max(p.Next, r.Offset+1), offsets[i]+1
+		p.Next, p.sourceEnd = max(p.Next, record.Offset+1), offsets[i]+1
 	}
 
 	text, err := p.encode()
@@ -182,7 +182,7 @@ func (p *returningPartition) write(w *transactionWriter, records []*kgo.Record) 
 		return err
 	}
 	p.begun = true
-	return w.commit(p.source, p.sourceEnd, text)
+	return writer.commit(p.source, p.sourceEnd, text)
 }
 
 // checkGap verifies that the source has only markers between sourceEnd and the offset of a record that was just written.
@@ -200,19 +200,19 @@ func (p *returningPartition) checkGap(offset int64) error {
 
 // restoreTombstones deletes the keys that have a value in the source and no record in the destination. Compaction has removed their
 // tombstones, so copying the remaining records would revive them. It returns the number of keys.
-func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int, err error) {
+func (p *returningPartition) restoreTombstones(writer *transactionWriter) (count int, err error) {
 	err = inShares(func(share keyShare) error {
 		stale := map[keyDigest]int64{} // the offset of each key's value in the source
 
-		err := p.source.read(0, p.sourceEnd, committedData).each(func(r *kgo.Record) error {
-			switch key, ok := share.digest(r); {
+		err := p.source.read(0, p.sourceEnd, committedData).each(func(record *kgo.Record) error {
+			switch key, ok := share.digest(record); {
 			case !ok: // the key is null or belongs to another share
-			case r.Value == nil:
+			case record.Value == nil:
 				delete(stale, key)
 			case len(stale) >= maxKeys:
 				return errTooManyKeys
 			default:
-				stale[key] = r.Offset
+				stale[key] = record.Offset
 			}
 			return nil
 		})
@@ -221,8 +221,8 @@ func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int,
 		}
 
 		kept := p.destination.read(0, p.span.end, committedData)
-		err = kept.each(func(r *kgo.Record) error {
-			if key, ok := share.digest(r); ok {
+		err = kept.each(func(record *kgo.Record) error {
+			if key, ok := share.digest(record); ok {
 				delete(stale, key)
 			}
 			return nil
@@ -235,13 +235,13 @@ func (p *returningPartition) restoreTombstones(w *transactionWriter) (count int,
 		}
 
 		count += len(stale)
-		return p.deleteKeys(w, slices.Sorted(maps.Values(stale)))
+		return p.deleteKeys(writer, slices.Sorted(maps.Values(stale)))
 	})
 	return count, err
 }
 
 // deleteKeys writes tombstones for the keys of the source's records at the given offsets, which are sorted.
-func (p *returningPartition) deleteKeys(w *transactionWriter, offsets []int64) error {
+func (p *returningPartition) deleteKeys(writer *transactionWriter, offsets []int64) error {
 	// A record that was written after span.end allows compaction to remove a key's earlier ones, although the key is not deleted.
 	current, err := p.destination.bounds()
 	if err != nil {
@@ -261,7 +261,7 @@ func (p *returningPartition) deleteKeys(w *transactionWriter, offsets []int64) e
 		})
 
 		if err == nil && len(tombstones) > 0 {
-			err = p.write(w, tombstones)
+			err = p.write(writer, tombstones)
 		}
 		if err != nil {
 			return err

@@ -18,68 +18,68 @@ import (
 
 // promote shows a plan, and once that is confirmed, promotes exactly its topics.
 func (t *tool) promote(args []string) error {
-	q := t.selection(args[0])
-	q.Groups = t.groups
-	preview := q
+	req := t.selection(args[0])
+	req.Groups = t.groups
+	preview := req
 	preview.DryRun, preview.PlanOnly = true, !t.cli.DryRun
-	plan, err := t.slowChange(q.Name, adminapi.MirrorPromoteOperation, preview)
+	plan, err := t.slowChange(req.Name, adminapi.MirrorPromoteOperation, preview)
 	if err != nil {
 		return err
 	}
 
-	if err := t.showPlan(q.Name, plan); err != nil {
+	if err := t.showPlan(req.Name, plan); err != nil {
 		return err
 	}
 	if t.cli.DryRun || !plan.Done {
-		return t.report(plan, "Promoted", "promote", scope(q.Name, plan))
+		return t.report(plan, "Promoted", "promote", scope(req.Name, plan))
 	}
 
 	t.printLines(describeEach("Warning: ", plan.Warnings))
-	if proceed, err := t.cli.Confirm("Promote " + scope(q.Name, plan) + "? Later writes to the source will not be copied."); !proceed {
+	if proceed, err := t.cli.Confirm("Promote " + scope(req.Name, plan) + "? Later writes to the source will not be copied."); !proceed {
 		return err
 	}
 
-	q.PlanID = plan.PlanID
-	r, err := t.slowChange(q.Name, adminapi.MirrorPromoteOperation, q)
+	req.PlanID = plan.PlanID
+	result, err := t.slowChange(req.Name, adminapi.MirrorPromoteOperation, req)
 	if err != nil {
 		return err
 	}
 
-	r.Plan = plan.Plan
-	r.Warnings = without(r.Warnings, plan.Warnings)
+	result.Plan = plan.Plan
+	result.Warnings = without(result.Warnings, plan.Warnings)
 	if t.cli.JSON { // the result must be complete without the plan
-		r.Warnings = append(plan.Warnings, r.Warnings...)
+		result.Warnings = append(plan.Warnings, result.Warnings...)
 	}
 
 	// The verb is replaced if all topics had already stopped when the plan was made.
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State != adminapi.MirrorStopped }) {
-		return t.report(r, "Nothing was changed, because an earlier command has already stopped", "promote", scope(q.Name, plan))
+		return t.report(result, "Nothing was changed, because an earlier command has already stopped", "promote", scope(req.Name, plan))
 	}
-	return t.report(r, "Promoted", "promote", scope(q.Name, plan))
+	return t.report(result, "Promoted", "promote", scope(req.Name, plan))
 }
 
 // showPlan prints the topics of a plan. With --source, it can also add warnings and obstacles to the plan.
-func (t *tool) showPlan(mirror string, r *adminapi.MirrorResult) error {
-	if len(r.Plan) == 0 {
+func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
+	if len(plan.Plan) == 0 {
 		return nil
 	}
 
-	writers, note, err := t.inspectSource(mirror, r)
+	writers, caveat, err := t.inspectSource(mirror, plan)
 	if err != nil {
 		return err
 	}
 
 	rows := []string{"TOPIC\tSTATE\tLAST WRITE\tGROUPS\tWRITERS"}
-	for _, topic := range r.Plan {
+	for _, topic := range plan.Plan {
 		groups := printable(cmp.Or(listNames(topic.Groups), "-"))
 		rows = append(rows, strings.Join([]string{topic.Topic, topic.State, t.lastWriteText(topic), groups, writers(topic.Topic)}, "\t"))
 	}
 	native.PrintRows(t.env, rows)
 
-	if !slices.ContainsFunc(r.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
+	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
 		return nil // no offsets will be stored
 	}
-	t.env.Outln(note + "\nMirrored groups get their final offsets, except where they have made progress here.\n" + shareRisk)
+	t.env.Outln(caveat + "\nMirrored groups get their final offsets, except where they have made progress here.\n" + shareRisk)
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", printable(name))
 	}
@@ -99,8 +99,9 @@ func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 	return fmt.Sprintf("%s (%s ago)", at.UTC().Format(time.RFC3339), max(0, t.env.Now().Sub(at)).Round(time.Second))
 }
 
-// inspectSource adds the findings of addHidden to r. writers describes who may write to a topic in the source, and note its limits.
-func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers func(topic string) string, note string, _ error) {
+// inspectSource adds the findings of addHidden to plan. writers describes who may write to a topic in the source, and caveat
+// the limits of that description.
+func (t *tool) inspectSource(mirror string, plan *adminapi.MirrorResult) (writers func(topic string) string, caveat string, _ error) {
 	if t.file == "" {
 		return func(string) string { return unknown }, "To find writers, and names hidden from the mirror, add --source FILE.", nil
 	}
@@ -110,9 +111,9 @@ func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers f
 		return nil, "", err
 	}
 	defer source.conn.Close()
-	if source.id != r.SourceClusterID {
+	if source.id != plan.SourceClusterID {
 		return nil, "", fmt.Errorf("%s leads to cluster %s, but the mirror copies %s. Check its bootstrap.servers.",
-			t.file, printable(source.id), printable(r.SourceClusterID))
+			t.file, printable(source.id), printable(plan.SourceClusterID))
 	}
 
 	switch acls, err := source.acls(); {
@@ -121,7 +122,7 @@ func (t *tool) inspectSource(mirror string, r *adminapi.MirrorResult) (writers f
 	case err != nil:
 		return nil, "", fmt.Errorf("%w\nUse a principal with DESCRIBE on the source cluster, or omit --source.", err)
 	default:
-		err := t.addHidden(source, mirror, r)
+		err := t.addHidden(source, mirror, plan)
 		return func(topic string) string { return writersOf(acls, topic) }, "The source's super users may always write.", err
 	}
 }
@@ -172,24 +173,24 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 		plan.Warnings = append(plan.Warnings, adminapi.MirrorIssue{Reason: reason})
 	}
 
-	for _, g := range groups.Sorted() {
-		subscribed, membersErr := source.subscriptions(g)
-		offsets, err := source.committed(g.Group, false)
+	for _, group := range groups.Sorted() {
+		subscribed, membersErr := source.subscriptions(group)
+		offsets, err := source.committed(group.Group, false)
 		switch err := cmp.Or(membersErr, err); {
 		case errors.Is(err, kerr.GroupAuthorizationFailed), errors.Is(err, kerr.TopicAuthorizationFailed):
-			denied = append(denied, g.Group)
+			denied = append(denied, group.Group)
 			continue
 		case err != nil:
 			return err
 		}
 
 		omits := func(p adminapi.PlannedTopic) bool {
-			uses := slices.Contains(subscribed, p.Topic) || (len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group))
-			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, g.Group)
+			uses := slices.Contains(subscribed, p.Topic) || (len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, group.Group))
+			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, group.Group)
 		}
 		if slices.ContainsFunc(plan.Plan, omits) {
 			plan.Done = false
-			plan.Obstacles = append(plan.Obstacles, adminapi.MirrorIssue{Group: g.Group, Reason: "the plan lacks it; " + hiddenAdvice})
+			plan.Obstacles = append(plan.Obstacles, adminapi.MirrorIssue{Group: group.Group, Reason: "the plan lacks it; " + hiddenAdvice})
 		}
 	}
 

@@ -109,16 +109,16 @@ func throttleText(rate *int64) string {
 }
 
 // stateText keeps a mirror with problems from looking healthy.
-func stateText(m adminapi.Mirror) string {
-	text := m.State
-	if m.Unreachable {
+func stateText(mirror adminapi.Mirror) string {
+	text := mirror.State
+	if mirror.Unreachable {
 		text += ", source unreachable"
 	}
-	if failed := where(m.Topics, func(t adminapi.MirrorTopic) bool { return t.State == adminapi.MirrorFailed }); len(failed) > 0 {
+	if failed := where(mirror.Topics, func(t adminapi.MirrorTopic) bool { return t.State == adminapi.MirrorFailed }); len(failed) > 0 {
 		text += ", " + wording.Count(len(failed), "failed topic")
 	}
-	if len(m.Conflicts) > 0 {
-		text += ", " + wording.Count(len(m.Conflicts), "topic") + " not copied"
+	if len(mirror.Conflicts) > 0 {
+		text += ", " + wording.Count(len(mirror.Conflicts), "topic") + " not copied"
 	}
 	return text
 }
@@ -155,19 +155,19 @@ func (t *tool) status(args []string) error {
 		return t.cli.Result(status.Mirrors[0])
 	}
 
-	m := status.Mirrors[0]
+	mirror := status.Mirrors[0]
 	native.PrintRows(t.env, []string{
-		"State:\t" + stateText(m),
-		"Source cluster:\t" + printable(m.SourceClusterID),
-		"Topics:\t" + filterText(m.Settings.Topics, m.Settings.ExcludeTopics),
-		"Groups:\t" + filterText(m.Settings.Groups, m.Settings.ExcludeGroups),
-		"Throttle:\t" + throttleText(m.Settings.Throttle),
-		"Group offset age:\t" + secondsText(m.OffsetAgeSeconds),
+		"State:\t" + stateText(mirror),
+		"Source cluster:\t" + printable(mirror.SourceClusterID),
+		"Topics:\t" + filterText(mirror.Settings.Topics, mirror.Settings.ExcludeTopics),
+		"Groups:\t" + filterText(mirror.Settings.Groups, mirror.Settings.ExcludeGroups),
+		"Throttle:\t" + throttleText(mirror.Settings.Throttle),
+		"Group offset age:\t" + secondsText(mirror.OffsetAgeSeconds),
 	})
 
 	topics := []string{"\nTOPIC\tSTATE\tPARTITIONS\tLAG\tBEHIND\tREADY TO PROMOTE"}
 	partitions := []string{"\nPARTITION\tLEADER\tEND\tSOURCE END\tLAG\tBEHIND\tSTOP OFFSET"}
-	for _, topic := range m.Topics {
+	for _, topic := range mirror.Topics {
 		topics = append(topics, fmt.Sprintf("%s\t%s\t%d\t%s\t%s", topic.Topic, topic.State, topic.PartitionCount,
 			lagCells(topic.State, topic.MirrorLag), readiness(topic)))
 		for _, p := range topic.Partitions {
@@ -184,7 +184,7 @@ func (t *tool) status(args []string) error {
 		native.PrintRows(t.env, partitions)
 	}
 
-	if lines := remarks(m); len(lines) > 0 {
+	if lines := remarks(mirror); len(lines) > 0 {
 		t.env.Outln("")
 		t.printLines(lines)
 	}
@@ -212,12 +212,12 @@ func readiness(topic adminapi.MirrorTopic) string {
 }
 
 // remarks returns a line for each problem of a mirror.
-func remarks(m adminapi.Mirror) []string {
+func remarks(mirror adminapi.Mirror) []string {
 	var lines []string
-	if m.Error != "" {
-		lines = append(lines, "Retrying: "+printable(m.Error))
+	if mirror.Error != "" {
+		lines = append(lines, "Retrying: "+printable(mirror.Error))
 	}
-	for _, topic := range m.Topics {
+	for _, topic := range mirror.Topics {
 		add := func(label, reason string) {
 			if reason != "" {
 				lines = append(lines, fmt.Sprintf("%s: topic %s: %s", label, topic.Topic, printable(reason)))
@@ -242,7 +242,9 @@ func remarks(m adminapi.Mirror) []string {
 		}
 	}
 
-	return slices.Concat(lines, describeEach("Not copied: ", adminapi.GrowthWarnings(m.Topics)), describeEach("Not copied: ", m.Conflicts),
-		describeEach("Offsets delayed: ", m.OffsetObstacles), describeEach("Offsets skipped: ", m.SkippedGroups),
-		describeEach("Warning: ", m.Warnings))
+	return slices.Concat(lines,
+		describeEach("Not copied: ", adminapi.GrowthWarnings(mirror.Topics)),
+		describeEach("Not copied: ", mirror.Conflicts),
+		describeEach("Offsets delayed: ", mirror.OffsetObstacles), describeEach("Offsets skipped: ", mirror.SkippedGroups),
+		describeEach("Warning: ", mirror.Warnings))
 }

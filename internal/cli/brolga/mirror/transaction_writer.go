@@ -43,17 +43,18 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		return nil, err
 	}
 
-	c, err := newCluster(source.role, conn, source.props)
+	connected, err := newCluster(source.role, conn, source.props)
 	if err != nil {
 		return nil, err
 	}
-	if c.id != source.id {
+	if connected.id != source.id {
 		conn.Close()
-		return nil, fmt.Errorf("The source's bootstrap.servers lead to two clusters, %s and %s. Check bootstrap.servers.", source.id, c.id)
+		return nil, fmt.Errorf("The source's bootstrap.servers lead to two clusters, %s and %s. Check bootstrap.servers.",
+			source.id, connected.id)
 	}
 
 	// Obtaining the producer ID is what fences the earlier writer.
-	err = c.do("use the transactional ID "+name, func(ctx context.Context) error {
+	err = connected.do("use the transactional ID "+name, func(ctx context.Context) error {
 		_, _, err := conn.ProducerID(ctx)
 		return err
 	})
@@ -62,7 +63,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		return nil, err
 	}
 
-	return &transactionWriter{c, name, minTransactionBytes}, nil
+	return &transactionWriter{connected, name, minTransactionBytes}, nil
 }
 
 // begin starts a transaction with copies of records, and returns their offsets.

@@ -62,22 +62,22 @@ func (c *copiedTopic) behind() bool {
 
 // verify compares the destination's copies with the source, and marks the unverified topics whose records are equal as verified.
 func (t *tool) verify([]string) error {
-	v := &verification{tool: t}
-	if err := v.settle(v.compareTopics); err != nil {
+	run := &verification{tool: t}
+	if err := run.settle(run.compareTopics); err != nil {
 		return err
 	}
-	if len(v.copied) == 0 && len(v.all) == 0 {
+	if len(run.copied) == 0 && len(run.all) == 0 {
 		return errors.New("The mirror has no topics, so nothing was compared. Run brolga mirror status.")
 	}
 
-	v.compareRecords()
-	v.addError("group offsets", v.compareGroups())
+	run.compareRecords()
+	run.addError("group offsets", run.compareGroups())
 	if !t.skipACLs {
-		v.compareACLs()
+		run.compareACLs()
 	}
-	v.compareUnmirrored()
-	v.markVerified()
-	return v.conclude()
+	run.compareUnmirrored()
+	run.markVerified()
+	return run.conclude()
 }
 
 // settle repeats a comparison while it finds something that the mirror may still copy, and keeps its last findings.
@@ -123,27 +123,27 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 	found.addList(incomplete, "--topics", "No topic of the mirror matches ", v.unmatchedTopics(sortedKeys(mirrored)), "")
 
 	v.mirrors, v.copied = status, map[string]*copiedTopic{}
-	for _, m := range status.Mirrors {
+	for _, mirror := range status.Mirrors {
 		var absent []string
 		for _, topic := range v.selectedTopics().matchingTopics(originals) {
 			if _, ok := mirrored[topic.Topic]; !ok {
 				absent = append(absent, topic.Topic)
 			}
 		}
-		unselected, err := v.unselected(m.Name, absent)
+		unselected, err := v.unselected(mirror.Name, absent)
 		if err != nil {
 			return false, err
 		}
 
 		for _, name := range without(absent, unselected.Topics) {
-			if i := slices.IndexFunc(m.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name }); i >= 0 &&
-				m.Conflicts[i].Reason != adminapi.MirrorNotCreated {
-				found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but is not being copied: "+m.Conflicts[i].Reason+".", "")
+			if i := slices.IndexFunc(mirror.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name }); i >= 0 &&
+				mirror.Conflicts[i].Reason != adminapi.MirrorNotCreated {
+				found.add(difference, "topic "+name, "It matches mirror "+mirror.Name+", but is not being copied: "+mirror.Conflicts[i].Reason+".", "")
 				continue
 			}
-			found.add(difference, "topic "+name, "It matches mirror "+m.Name+", but the destination lists no copy.",
+			found.add(difference, "topic "+name, "It matches mirror "+mirror.Name+", but the destination lists no copy.",
 				"Check brolga mirror status for a conflict, and that both you and the mirror's principal may describe the topic.")
-			pending = pending || m.State == adminapi.MirrorMirroring
+			pending = pending || mirror.State == adminapi.MirrorMirroring
 		}
 	}
 
@@ -174,37 +174,37 @@ func (t *tool) unselected(mirror string, names []string) (all adminapi.MirrorNam
 }
 
 // compareTopic returns an error if the topic's records cannot be compared.
-func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
+func (v *verification) compareTopic(topic *copiedTopic, found *findings) error {
 	switch {
-	case c.original.Topic == "":
-		if _, err := v.source.topics(c.Topic); err != nil { // only a request by name reveals a missing permission
+	case topic.original.Topic == "":
+		if _, err := v.source.topics(topic.Topic); err != nil { // only a request by name reveals a missing permission
 			return err
 		}
 		return mismatch("It does not exist in the source.")
-	case c.copy.Topic == "":
+	case topic.copy.Topic == "":
 		return errors.New("The destination does not list it. Check its ACLs.")
-	case wasRecreated(c.original, c.MirrorTopic):
+	case wasRecreated(topic.original, topic.MirrorTopic):
 		return mismatch("It was deleted and re-created in the source.")
 	}
 
-	subject := "topic " + c.Topic
-	if c.Cause != "" && c.State != adminapi.MirrorStopped {
-		found.add(incomplete, subject, "Mirroring has failed: "+c.Cause, "")
+	subject := "topic " + topic.Topic
+	if topic.Cause != "" && topic.State != adminapi.MirrorStopped {
+		found.add(incomplete, subject, "Mirroring has failed: "+topic.Cause, "")
 	}
-	if c.State == adminapi.MirrorPaused {
+	if topic.State == adminapi.MirrorPaused {
 		found.add(note, subject, "It is paused, so new records are not being copied.", "")
 	}
-	if there, here := len(c.original.Partitions), len(c.copy.Partitions); there != here {
+	if there, here := len(topic.original.Partitions), len(topic.copy.Partitions); there != here {
 		found.addError(subject, mismatchf("It has %s in the source and %d in the destination.", wording.Count(there, "partition"), here))
 	}
 
-	original, sourceErr := v.source.configs(c.Topic)
-	local, localErr := v.destination.configs(c.Topic)
+	original, sourceErr := v.source.configs(topic.Topic)
+	local, localErr := v.destination.configs(topic.Topic)
 	if err := cmp.Or(sourceErr, localErr); err != nil {
 		return err
 	}
 
-	c.configs = original
+	topic.configs = original
 	mirrored := config.MirroredValues(original.values)
 	for _, key := range sortedKeys(mirrored) {
 		if there, here := mirrored[key], local.values[key]; there != here {
@@ -217,27 +217,27 @@ func (v *verification) compareTopic(c *copiedTopic, found *findings) error {
 // compareRecords fixes the source's end offsets, waits until they have been copied, and compares every partition.
 func (v *verification) compareRecords() {
 	topics := slices.Collect(maps.Values(v.copied))
-	inParallel(topics, func(c *copiedTopic) {
+	inParallel(topics, func(topic *copiedTopic) {
 		var err error
-		c.source, err = v.source.fullBounds(c.Topic)
-		v.addError("topic "+c.Topic, err)
+		topic.source, err = v.source.fullBounds(topic.Topic)
+		v.addError("topic "+topic.Topic, err)
 	})
 
-	awaited := func(c *copiedTopic) bool { return c.mirroring() && c.behind() }
+	awaited := func(topic *copiedTopic) bool { return topic.mirroring() && topic.behind() }
 	v.addError("records", v.settle(func(found *findings) (bool, error) {
-		inParallel(where(topics, func(c *copiedTopic) bool { return c.local == nil || awaited(c) }), func(c *copiedTopic) {
+		inParallel(where(topics, func(topic *copiedTopic) bool { return topic.local == nil || awaited(topic) }), func(topic *copiedTopic) {
 			var err error
-			c.local, err = v.destination.bounds(c.Topic)
-			found.addError("topic "+c.Topic, err)
+			topic.local, err = v.destination.bounds(topic.Topic)
+			found.addError("topic "+topic.Topic, err)
 		})
 		return slices.ContainsFunc(topics, awaited), nil
 	}))
 
 	var partitions []clusterinfo.TopicPartition
-	for _, c := range topics {
-		for p := range c.source {
-			if _, ok := c.local[p]; ok {
-				partitions = append(partitions, clusterinfo.TopicPartition{Topic: c.Topic, Partition: p})
+	for _, topic := range topics {
+		for p := range topic.source {
+			if _, ok := topic.local[p]; ok {
+				partitions = append(partitions, clusterinfo.TopicPartition{Topic: topic.Topic, Partition: p})
 			}
 		}
 	}
@@ -255,11 +255,11 @@ func (v *verification) compareRecords() {
 // that has grown beyond a stopped copy is added to the findings instead of being returned.
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
 	source, local := topic.source[partition], topic.local[partition]
-	c := comparison{
+	compare := comparison{
 		source: partitionLog{v.source, topic.original, partition}, copy: partitionLog{v.destination, topic.copy, partition},
 		configs: topic.configs, now: v.env.Now, maxKeys: maxKeys,
 	}
-	subject := "partition " + c.source.String()
+	subject := "partition " + compare.source.String()
 
 	stopped := topic.State == adminapi.MirrorStopped || topic.State == adminapi.MirrorStopping
 	if stopped {
@@ -273,15 +273,15 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 		}
 	}
 
-	c.span = bounds{start: source.start, stable: min(source.stable, local.stable), end: min(source.logEnd, local.end)}
-	err := c.run()
-	v.records.Add(c.compared)
+	compare.span = bounds{start: source.start, stable: min(source.stable, local.stable), end: min(source.logEnd, local.end)}
+	err := compare.run()
+	v.records.Add(compare.compared)
 
-	uncompared := local.start < min(c.span.start, local.end)
+	uncompared := local.start < min(compare.span.start, local.end)
 	if uncompared && (stopped || topic.Unverified != "") {
-		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", c.span.start), "")
+		v.add(note, subject, fmt.Sprintf("The source no longer has the offsets below %d, so they were not compared.", compare.span.start), "")
 	}
-	if c.expired {
+	if compare.expired {
 		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
 	}
 
@@ -289,7 +289,7 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	case err != nil:
 		return err
 	case !stopped && (local.end < source.logEnd || local.stable < source.stable):
-		return explainLag(c.source, source, local, topic.State)
+		return explainLag(compare.source, source, local, topic.State)
 	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
 		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, stop " +
 			"its clients in the source and run brolga mirror failover NAME --topics TOPIC. " +
@@ -302,7 +302,7 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 	if local.end <= source.end {
 		return nil
 	}
-	current, err := c.source.bounds()
+	current, err := compare.source.bounds()
 	if err == nil && current.end < local.end {
 		return mismatchf("The source ends at offset %d, but the copy at %d.", current.end, local.end)
 	}
@@ -340,14 +340,14 @@ func (v *verification) compareGroups() error {
 	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
 	maps.Copy(listed, local)             // the source does not list a group that the principal may not describe
 	names := where(listed.Groups(), func(name string) bool { return !isShareGroup(listed[name]) })
-	for _, m := range v.mirrors.Mirrors {
-		v.addList(warning, "mirror "+m.Name, "", describeEach("", m.Warnings), "")
-		unselected, err := v.unselected(m.Name, names)
+	for _, mirror := range v.mirrors.Mirrors {
+		v.addList(warning, "mirror "+mirror.Name, "", describeEach("", mirror.Warnings), "")
+		unselected, err := v.unselected(mirror.Name, names)
 		if err != nil {
 			return err
 		}
 		for _, group := range without(names, unselected.Groups) {
-			offsets, err := v.sourceOffsets(m, group)
+			offsets, err := v.sourceOffsets(mirror, group)
 			v.addError("group "+group, err)
 			if len(offsets) > 0 {
 				maps.Copy(offsets, awaited[group])
@@ -406,26 +406,26 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 		return err
 	}
 
-	for _, first := range awaited.Sorted() {
-		topic := v.copied[first.Topic]
-		last, remains := current.Lookup(first.Topic, first.Partition)
-		got, exists := copied.Lookup(first.Topic, first.Partition)
+	for _, awaitedOffset := range awaited.Sorted() {
+		topic := v.copied[awaitedOffset.Topic]
+		latest, remains := current.Lookup(awaitedOffset.Topic, awaitedOffset.Partition)
+		got, exists := copied.Lookup(awaitedOffset.Topic, awaitedOffset.Partition)
 
-		lowest := min(first.At, last.At)
-		if exists && got.At < lowest && got.At >= topic.source[first.Partition].end { // the mirror caps offsets beyond the end
-			ends, err := v.source.bounds(first.Topic)
+		lowest := min(awaitedOffset.At, latest.At)
+		if exists && got.At < lowest && got.At >= topic.source[awaitedOffset.Partition].end { // the mirror caps offsets beyond the end
+			ends, err := v.source.bounds(awaitedOffset.Topic)
 			if err != nil {
 				return err
 			}
-			lowest = min(lowest, ends[first.Partition].end)
+			lowest = min(lowest, ends[awaitedOffset.Partition].end)
 		}
 
-		if exists && first == last && got.At == last.At && got.Metadata != last.Metadata {
-			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", first.Topic, first.Partition))
+		if exists && awaitedOffset == latest && got.At == latest.At && got.Metadata != latest.Metadata {
+			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", awaitedOffset.Topic, awaitedOffset.Partition))
 			continue
 		}
-		if !remains || (exists && lowest <= got.At && got.At <= max(first.At, last.At)) {
-			awaited.Delete(first.Topic, first.Partition)
+		if !remains || (exists && lowest <= got.At && got.At <= max(awaitedOffset.At, latest.At)) {
+			awaited.Delete(awaitedOffset.Topic, awaitedOffset.Partition)
 			continue
 		}
 
@@ -434,11 +434,12 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			here = fmt.Sprint(got.At)
 		}
 		// An offset that lags is inconclusive while the group is moving or the mirror is catching up.
-		if topic.mirroring() && (first.At != last.At || topic.behind()) && got.At <= lowest {
+		if topic.mirroring() && (awaitedOffset.At != latest.At || topic.behind()) && got.At <= lowest {
 			kind = incomplete
 		}
 		found.add(kind, "group "+group,
-			fmt.Sprintf("The offset for %s-%d is %d in the source and %s in the destination.", first.Topic, first.Partition, last.At, here),
+			fmt.Sprintf("The offset for %s-%d is %d in the source and %s in the destination.",
+				awaitedOffset.Topic, awaitedOffset.Partition, latest.At, here),
 			"This is expected if the group has moved. Otherwise, see brolga mirror status. It omits groups that the mirror may not describe.")
 	}
 	return nil
@@ -520,24 +521,25 @@ func (v *verification) compareUnmirrored() {
 
 // markVerified allows the promotion of unverified topics whose records are equal.
 func (v *verification) markVerified() {
-	for _, m := range v.mirrors.Mirrors {
-		for _, topic := range m.Topics {
-			c := v.copied[topic.Topic]
-			if c == nil || c.Unverified == "" || c.State == adminapi.MirrorStopped || int(c.equal.Load()) != len(c.copy.Partitions) {
+	for _, mirror := range v.mirrors.Mirrors {
+		for _, topic := range mirror.Topics {
+			copied := v.copied[topic.Topic]
+			if copied == nil || copied.Unverified == "" || copied.State == adminapi.MirrorStopped ||
+				int(copied.equal.Load()) != len(copied.copy.Partitions) {
 				continue
 			}
 
-			r, err := v.change(adminapi.MirrorVerifiedOperation,
-				adminapi.VerifiedMirror{Name: m.Name, Topics: []string{c.Topic}, StartedAt: v.mirrors.MetadataOffset})
-			if err == nil && !r.Done {
-				err = errors.New(strings.Join(describeEach("", r.Obstacles), "; "))
+			result, err := v.change(adminapi.MirrorVerifiedOperation,
+				adminapi.VerifiedMirror{Name: mirror.Name, Topics: []string{copied.Topic}, StartedAt: v.mirrors.MetadataOffset})
+			if err == nil && !result.Done {
+				err = errors.New(strings.Join(describeEach("", result.Obstacles), "; "))
 			}
 			if err != nil {
-				v.add(incomplete, "topic "+c.Topic, "Its records are equal, but it remains unverified: "+err.Error(),
+				v.add(incomplete, "topic "+copied.Topic, "Its records are equal, but it remains unverified: "+err.Error(),
 					"Run verify again, as a principal with ALTER on the destination cluster.")
 				continue
 			}
-			v.add(note, "topic "+c.Topic, "It is now verified.", "")
+			v.add(note, "topic "+copied.Topic, "It is now verified.", "")
 		}
 	}
 }

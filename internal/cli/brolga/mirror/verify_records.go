@@ -46,19 +46,19 @@ func (c *comparison) run() error {
 }
 
 // compareRecords compares the records up to end, and treats one that only one side has as a difference.
-func (c *comparison) compareRecords(end int64, v visibility) error {
+func (c *comparison) compareRecords(end int64, visible visibility) error {
 	level := "read_uncommitted"
-	if v == committedData {
+	if visible == committedData {
 		level = "read_committed"
 	}
 
-	return c.walk(end, v, func(original, copied *kgo.Record) error {
+	return c.walk(end, visible, func(original, copied *kgo.Record) error {
 		switch {
 		case copied == nil:
 			return mismatchf("Offset %d is missing in the destination (%s).", original.Offset, level)
 		case original == nil:
 			return mismatchf("Offset %d exists only in the destination (%s).", copied.Offset, level)
-		case v == everything && !original.Attrs.IsControl():
+		case visible == everything && !original.Attrs.IsControl():
 			c.compared++
 		}
 		c.transactional = c.transactional || original.Attrs.IsTransactional()
@@ -67,8 +67,8 @@ func (c *comparison) compareRecords(end int64, v visibility) error {
 }
 
 // walk checks that records at the same offset are equal, and calls visit for each offset that neither side has expired.
-func (c *comparison) walk(end int64, v visibility, visit func(original, copied *kgo.Record) error) error {
-	originals, copies := c.source.read(c.span.start, end, v), c.copy.read(c.span.start, end, v)
+func (c *comparison) walk(end int64, visible visibility, visit func(original, copied *kgo.Record) error) error {
+	originals, copies := c.source.read(c.span.start, end, visible), c.copy.read(c.span.start, end, visible)
 	checkedFloor, isFull := int64(0), sync.OnceValues(c.copyIsFull)
 	return pairUp(originals, copies, func(original, copied *kgo.Record) error {
 		if copies.floor > checkedFloor { // the destination may have followed a newer log start of the source

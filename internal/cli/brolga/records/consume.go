@@ -24,26 +24,28 @@ import (
 )
 
 // selectionFlags adds the flags that consume and redrive share.
-func selectionFlags(env *process.Env, cmd *cobra.Command, in *records.Selection, named *namedType) {
+func selectionFlags(env *process.Env, cmd *cobra.Command, selection *records.Selection, named *namedType) {
 	flags := cmd.Flags()
 	named.addFlags(flags)
 	flags.Var(&flagtype.ParsedFlag{Parse: func(text string) error {
 		_, err := filter.Compile(text)
-		if in.Filter != "" { // a record must match each --filter
-			text = "(" + in.Filter + ") && (" + text + ")"
+		if selection.Filter != "" { // a record must match each --filter
+			text = "(" + selection.Filter + ") && (" + text + ")"
 		}
-		in.Filter = text
+		selection.Filter = text
 		return err
 	}}, "filter", "only records that match this `expression` in the console's filter language")
-	flags.StringVar(&in.Search, "search", "", "only records with this `text` in the key, the value or a header, ignoring case")
-	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
-	flags.VarP(offsetFlag(&in.Offset), "offset", "o", "start at this `offset` in each partition; -5 is five before its end")
-	flags.Var(flagtype.Offset(&in.UntilOffset), "until-offset", "stop before this `offset` in each partition")
-	flags.Var(flagtype.Instant(env, &in.Since), "since", "only records with a timestamp at or after this `time`")
-	flags.Var(flagtype.Instant(env, &in.Until), "until", "only records with a timestamp before this `time`")
-	flags.BoolVar(&in.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
-	flagtype.ChoiceFlag(env, cmd, &in.KeyDeserializer, "key-deserializer", "`format` of the keys", in.KeyDeserializer.Values()...)
-	flagtype.ChoiceFlag(env, cmd, &in.ValueDeserializer, "value-deserializer", "`format` of the values", in.ValueDeserializer.Values()...)
+	flags.StringVar(&selection.Search, "search", "", "only records with this `text` in the key, the value or a header, ignoring case")
+	flags.VarP(flagtype.PartitionList(&selection.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
+	flags.VarP(offsetFlag(&selection.Offset), "offset", "o", "start at this `offset` in each partition; -5 is five before its end")
+	flags.Var(flagtype.Offset(&selection.UntilOffset), "until-offset", "stop before this `offset` in each partition")
+	flags.Var(flagtype.Instant(env, &selection.Since), "since", "only records with a timestamp at or after this `time`")
+	flags.Var(flagtype.Instant(env, &selection.Until), "until", "only records with a timestamp before this `time`")
+	flags.BoolVar(&selection.Raw, "raw", false, "use the stored bytes of keys and values instead of decoding them")
+	flagtype.ChoiceFlag(env, cmd, &selection.KeyDeserializer, "key-deserializer", "`format` of the keys",
+		selection.KeyDeserializer.Values()...)
+	flagtype.ChoiceFlag(env, cmd, &selection.ValueDeserializer, "value-deserializer", "`format` of the values",
+		selection.ValueDeserializer.Values()...)
 }
 
 // offsetFlag accepts a number, and explains what to use instead of the other forms that rpk has.
@@ -59,20 +61,20 @@ func offsetFlag(into **int64) pflag.Value {
 }
 
 // reader checks the selection flags, and returns a reader for a topic.
-func reader(c action.Call, topic string, in records.Selection) (*records.Reader, error) {
-	if (in.Since != nil && in.Until != nil && *in.Since > *in.Until) ||
-		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
+func reader(c action.Call, topic string, selection records.Selection) (*records.Reader, error) {
+	if (selection.Since != nil && selection.Until != nil && *selection.Since > *selection.Until) ||
+		flagtype.ValueOr(selection.Offset, 0) > flagtype.ValueOr(selection.UntilOffset, math.MaxInt64) {
 		return nil, native.Usagef("the range ends before it starts")
 	}
 	if err := action.Excludes("raw", "key-deserializer", "value-deserializer", "value-message")(c.Call); err != nil {
 		return nil, err
 	}
 
-	in.Topic = topic
-	if in.Warn == nil {
-		in.Warn = c.Warn
+	selection.Topic = topic
+	if selection.Warn == nil {
+		selection.Warn = c.Warn
 	}
-	r, err := c.Cluster.Reader(in)
+	r, err := c.Cluster.Reader(selection)
 	return r, nameOfflineBrokers(c, err, topic)
 }
 
@@ -248,28 +250,29 @@ func (s *consumer) failed(d records.Decoded) bool {
 }
 
 // print writes a record to standard output, and reports whether --count allows more.
-func (s *consumer) print(r *kgo.Record) (more bool, err error) {
+func (s *consumer) print(record *kgo.Record) (more bool, err error) {
 	if err := s.Context().Err(); err != nil {
 		return false, err
 	}
 
-	key, value := records.Decoded{Text: r.Key}, records.Decoded{Text: r.Value}
+	key, value := records.Decoded{Text: record.Key}, records.Decoded{Text: record.Value}
 	// A table shows the keys too, but must not fail where a pipe would succeed.
 	needsKey := s.JSON || s.format != nil || (s.group != "" && s.selection.Filter+s.selection.Search != "")
 	var keyLacks, valueLacks string
 	if !s.selection.Raw {
-		value = s.readerOf[r.Topic].Decode(r, false)
-		valueLacks = s.lackedSubject(r, value, false)
+		value = s.readerOf[record.Topic].Decode(record, false)
+		valueLacks = s.lackedSubject(record, value, false)
 	}
 	if !s.selection.Raw && (needsKey || s.table != nil) {
-		key = s.readerOf[r.Topic].Decode(r, true)
-		keyLacks = s.lackedSubject(r, key, true)
+		key = s.readerOf[record.Topic].Decode(record, true)
+		keyLacks = s.lackedSubject(record, key, true)
 	}
 
 	if (needsKey && s.failed(key)) || s.failed(value) {
 		s.undecodable++
 		if s.group != "" {
-			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w", r.Offset, r.Partition, r.Topic, s.decodingError())
+			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w",
+				record.Offset, record.Partition, record.Topic, s.decodingError())
 		}
 	}
 
@@ -277,13 +280,13 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	more = s.printed != flagtype.ValueOr(s.count, 0) // without --count, the limit of 0 is never reached
 	switch {
 	case s.nested:
-		return more, s.printJSON(records.NewJSONRecord(r, key, value, records.NestExact))
+		return more, s.printJSON(records.NewJSONRecord(record, key, value, records.NestExact))
 	case s.JSON:
-		return more, s.printJSON(records.NewJSONRecord(r, key, value, records.NestNone))
+		return more, s.printJSON(records.NewJSONRecord(record, key, value, records.NestNone))
 	case s.table != nil:
-		s.line = s.table.appendRecord(s.line[:0], r, cell(key, keyLacks), cell(value, valueLacks))
+		s.line = s.table.appendRecord(s.line[:0], record, cell(key, keyLacks), cell(value, valueLacks))
 	case s.format != nil:
-		shown := *r
+		shown := *record
 		shown.Key, shown.Value = orNull(key.Text), orNull(value.Text)
 		s.line = s.format.AppendRecord(s.line[:0], &shown)
 	default:

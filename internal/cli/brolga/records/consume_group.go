@@ -67,16 +67,16 @@ func (s *consumer) joinGroup() error {
 		warned = warned && fetches.NumRecords() == 0 // one warning per outage
 
 		s.noteResets(fetches, member.CommittedOffsets())
-		records, done := fetches.Records(), 0
-		for ; more && done < len(records); done++ {
-			if r := records[done]; !r.Attrs.IsControl() && s.readerOf[r.Topic].Matches(r) {
+		polled, done := fetches.Records(), 0
+		for ; more && done < len(polled); done++ {
+			if r := polled[done]; !r.Attrs.IsControl() && s.readerOf[r.Topic].Matches(r) {
 				if more, err = s.print(r); err != nil {
 					break
 				}
 			}
 		}
 
-		committed := s.commit(func(ctx context.Context) error { return member.CommitRecords(ctx, records[:done]...) })
+		committed := s.commit(func(ctx context.Context) error { return member.CommitRecords(ctx, polled[:done]...) })
 		if err := cmp.Or(err, committed); err != nil {
 			return err
 		}

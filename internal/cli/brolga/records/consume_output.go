@@ -25,7 +25,7 @@ type table struct {
 }
 
 // appendRecord appends the line of a record, after the header if it is the first.
-func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte {
+func (t *table) appendRecord(b []byte, record *kgo.Record, key, value string) []byte {
 	const minKeyWidth, maxKeyWidth = 8, 40
 	first := t.keyWidth == 0
 	key = native.Escape(key)
@@ -42,10 +42,10 @@ func (t *table) appendRecord(b []byte, r *kgo.Record, key, value string) []byte 
 	}
 
 	at := "-"
-	if r.Timestamp.UnixMilli() >= 0 {
-		at = r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z07:00")
+	if record.Timestamp.UnixMilli() >= 0 {
+		at = record.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z07:00")
 	}
-	row(r.Topic, r.Partition, r.Offset, at, key, native.Escape(value))
+	row(record.Topic, record.Partition, record.Offset, at, key, native.Escape(value))
 	return b
 }
 
@@ -57,32 +57,33 @@ func cell(d records.Decoded, lacks string) string {
 	return string(orNull(d.Text))
 }
 
-// lackedSubject returns the subject of the topic's keys or values if it exists, but d was not written with it, and otherwise "".
-func (s *consumer) lackedSubject(r *kgo.Record, d records.Decoded, key bool) string {
+// lackedSubject returns the subject of the topic's keys or values if it exists, but decoded was not written with it, and
+// otherwise "".
+func (s *consumer) lackedSubject(record *kgo.Record, decoded records.Decoded, key bool) string {
 	deserializer := s.selection.ValueDeserializer
 	if key {
 		deserializer = s.selection.KeyDeserializer
 	}
-	if d.Text == nil || d.Problem != "" || (deserializer != "" && deserializer != serde.Auto) {
+	if decoded.Text == nil || decoded.Problem != "" || (deserializer != "" && deserializer != serde.Auto) {
 		return ""
 	}
 
-	subject := schema.TopicSubject(r.Topic, key)
+	subject := schema.TopicSubject(record.Topic, key)
 	// The registry may not have said which subjects a schema belongs to.
-	if d.Schema != nil && (d.Schema.Subject == subject || d.Schema.Subject == "") {
+	if decoded.Schema != nil && (decoded.Schema.Subject == subject || decoded.Schema.Subject == "") {
 		return ""
 	}
 
-	resolved := s.resolveSubject(r.Topic, subject)
-	isAlias := resolved != subject // d names just one of its schema's subjects, which need not be the alias's target
-	if resolved == "" || (d.Schema != nil && isAlias) {
+	resolved := s.resolveSubject(record.Topic, subject)
+	isAlias := resolved != subject // decoded names just one of its schema's subjects, which need not be the alias's target
+	if resolved == "" || (decoded.Schema != nil && isAlias) {
 		return ""
 	}
 
 	s.lacking[subject]++
 	if s.lacking[subject] == 1 {
 		s.Warn(fmt.Sprintf("The record at offset %d of partition %d was not written with the topic's schema, %s. "+
-			"Consumers that expect the schema may fail on it.", r.Offset, r.Partition, subject))
+			"Consumers that expect the schema may fail on it.", record.Offset, record.Partition, subject))
 	}
 	return subject
 }

@@ -190,49 +190,49 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 		err = p.copyInput(&result)
 	}
 
-	ch, total := &action.Change{Changed: result.Written > 0}, 0
+	change, total := &action.Change{Changed: result.Written > 0}, 0
 	for _, w := range result.Partitions {
-		ch.Add(writtenRange{w.Partition, int64(w.Count), action.Known(w.First), action.Known(w.Last)})
+		change.Add(writtenRange{w.Partition, int64(w.Count), action.Known(w.First), action.Known(w.Last)})
 		total += int(w.Count)
 	}
-	ch.Message = fmt.Sprintf("%s %s to %s", wording.Count(total, "record"), action.Tense(c.DryRun, "will be written", "written"), args[0])
+	change.Message = fmt.Sprintf("%s %s to %s", wording.Count(total, "record"), action.Tense(c.DryRun, "will be written", "written"), args[0])
 	if total == 1 && !c.DryRun {
-		ch.Message += fmt.Sprintf(" at offset %d of partition %d", result.Partitions[0].First, result.Partitions[0].Partition)
+		change.Message += fmt.Sprintf(" at offset %d of partition %d", result.Partitions[0].First, result.Partitions[0].Partition)
 	}
-	ch.Message += "."
+	change.Message += "."
 	if err != nil {
-		ch.Errors = []string{err.Error()}
+		change.Errors = []string{err.Error()}
 	}
-	return cmp.Or(err, c.Report(ch))
+	return cmp.Or(err, c.Report(change))
 }
 
 // prepare applies the flags to a record.
-func (p *producer) prepare(r *parsedRecord) error {
+func (p *producer) prepare(record *parsedRecord) error {
 	if p.key != nil {
-		r.Key = p.key
-		r.keyOriginal = nil
+		record.Key = p.key
+		record.keyOriginal = nil
 	}
 	if p.repartition || p.partition != nil {
-		r.Partition = int32(flagtype.ValueOr(p.partition, records.AnyPartition))
+		record.Partition = int32(flagtype.ValueOr(p.partition, records.AnyPartition))
 	}
-	if p.newTimestamps || r.Timestamp.IsZero() {
-		r.Timestamp = p.Env.Now()
+	if p.newTimestamps || record.Timestamp.IsZero() {
+		record.Timestamp = p.Env.Now()
 	}
-	r.Headers = append(r.Headers, p.headers...)
+	record.Headers = append(record.Headers, p.headers...)
 
-	kept := p.partition == nil && r.Partition != records.AnyPartition
-	if kept && int(r.Partition) >= p.out.Partitions() {
-		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", r.Partition)
+	kept := p.partition == nil && record.Partition != records.AnyPartition
+	if kept && int(record.Partition) >= p.out.Partitions() {
+		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", record.Partition)
 	}
 
-	if err := p.serialize(r); err != nil {
+	if err := p.serialize(record); err != nil {
 		return err
 	}
-	if err := p.out.Prepare(r.Record); err != nil {
+	if err := p.out.Prepare(record.Record); err != nil {
 		return err
 	}
 
-	if kept && !p.warnedKeys && r.Key != nil && records.PartitionOf(r.Key, p.out.Partitions()) != r.Partition {
+	if kept && !p.warnedKeys && record.Key != nil && records.PartitionOf(record.Key, p.out.Partitions()) != record.Partition {
 		p.warnedKeys = true
 		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")
 	}

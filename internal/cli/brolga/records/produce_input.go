@@ -56,13 +56,13 @@ func (p *producer) copyInput(result *records.Produced) error {
 				return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
 			}
 
-			records, lines, size := []*kgo.Record{first.Record}, []int{first.line}, first.bytes
+			batch, lines, size := []*kgo.Record{first.Record}, []int{first.line}, first.bytes
 			for range len(queue) {
 				next := <-queue
-				records, lines, size = append(records, next.Record), append(lines, next.line), size+next.bytes
+				batch, lines, size = append(batch, next.Record), append(lines, next.line), size+next.bytes
 			}
 
-			if failed, err := p.out.Write(p.Env.UntilGraceExpires(), records, result); err != nil {
+			if failed, err := p.out.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
 				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], err)
 			}
 			memory.Release(size)
@@ -81,9 +81,9 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 			continue
 		}
 
-		r, err := p.parseLine(lines.Bytes())
+		record, err := p.parseLine(lines.Bytes())
 		if err == nil {
-			err = p.prepare(r)
+			err = p.prepare(record)
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
@@ -95,7 +95,7 @@ func (p *producer) readInput(ctx context.Context, queue chan<- inputRecord, memo
 			return err
 		}
 		select {
-		case queue <- inputRecord{r.Record, line, size}:
+		case queue <- inputRecord{record.Record, line, size}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -129,19 +129,19 @@ func (p *producer) parseLine(line []byte) (*parsedRecord, error) {
 		return fromJSON(line)
 	}
 
-	r := &kgo.Record{Value: append([]byte{}, line...), Partition: records.AnyPartition} // not nil, because an empty line is no tombstone
+	record := &kgo.Record{Value: append([]byte{}, line...), Partition: records.AnyPartition} // not nil, because an empty line is no tombstone
 	switch {
 	case p.tombstone && len(line) == 0:
 		return nil, errors.New("the key is empty")
 	case p.tombstone:
-		r.Key, r.Value = r.Value, nil
+		record.Key, record.Value = record.Value, nil
 	case p.separator != "":
 		var found bool
-		if r.Key, r.Value, found = bytes.Cut(r.Value, []byte(p.separator)); !found {
+		if record.Key, record.Value, found = bytes.Cut(record.Value, []byte(p.separator)); !found {
 			return nil, fmt.Errorf("the key separator %q is missing", p.separator)
 		}
 	}
-	return &parsedRecord{Record: r}, nil
+	return &parsedRecord{Record: record}, nil
 }
 
 // readValueFile reads --value-file before the command connects, so that Ctrl-C still ends it at once.

@@ -136,30 +136,31 @@ func (p *producer) serialize(r *parsedRecord) error {
 	return nil
 }
 
-// checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. was may be nil.
-func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *records.Original) error {
-	if !was.HasSchema() || !was.Schema.HasID() || s.named != nil {
+// checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. original may
+// be nil.
+func (p *producer) checkKeptID(r *kgo.Record, s *serializer, original *records.Original) error {
+	if !original.HasSchema() || !original.Schema.HasID() || s.named != nil {
 		return nil
 	}
-	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && was.IsText(decoded.Text) {
+	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && original.IsText(decoded.Text) {
 		return nil
 	}
 	return fmt.Errorf("the schema ID of the %[1]s does not stand for the same schema in this registry; register the schema as "+
 		"%[2]s, or select one with --%[1]s-schema", s.part, s.subject)
 }
 
-// serialize converts *data, which is the key or the value of r. was may be nil.
-func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Original) (err error) {
+// serialize converts *data, which is the key or the value of record. original may be nil.
+func (s *serializer) serialize(record *kgo.Record, data *[]byte, original *records.Original) (err error) {
 	text := *data
-	wasNamed := was.HasSchema() && !was.Schema.HasID()
+	wasNamed := original.HasSchema() && !original.Schema.HasID()
 	switch {
 	case text == nil && s.selected == nil:
 		return nil
-	case s.named != nil && wasNamed && was.Schema.Message == s.named.Message() && was.IsText(text):
-		*data, err = bytesFor(was, s.part, text) // keeps any unknown fields
+	case s.named != nil && wasNamed && original.Schema.Message == s.named.Message() && original.IsText(text):
+		*data, err = bytesFor(original, s.part, text) // keeps any unknown fields
 		return err
 	case s.named != nil:
-		return plain(s.named.Encode(r, false))
+		return plain(s.named.Encode(record, false))
 	case s.unknown != nil:
 		return s.unknown
 	case s.decoder != nil && wasNamed:
@@ -167,15 +168,15 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Origina
 			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
 	}
 
-	*data, err = bytesFor(was, s.part, text)
-	if s.encoder == nil || (err == nil && s.hasTopicSchema(r, was)) {
+	*data, err = bytesFor(original, s.part, text)
+	if s.encoder == nil || (err == nil && s.hasTopicSchema(record, original)) {
 		return err
 	}
 
-	if *data, err = textFor(was, s.encoder, s.part, text); err != nil {
+	if *data, err = textFor(original, s.encoder, s.part, text); err != nil {
 		return err
 	}
-	if err = plain(s.encoder.Encode(r, s.isKey())); err != nil && s.selected == nil {
+	if err = plain(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil {
 		return fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
 			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
 	}
@@ -189,10 +190,10 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Origina
 
 // hasTopicSchema reports whether r is already serialized with a version of the topic's subject, and can be copied exactly. In
 // another registry the same ID can stand for another schema, so the bytes must also still decode to the same text.
-func (s *serializer) hasTopicSchema(r *kgo.Record, was *records.Original) bool {
+func (s *serializer) hasTopicSchema(r *kgo.Record, original *records.Original) bool {
 	if s.decoder == nil {
 		return false
 	}
 	decoded, _ := s.decoder.Decode(r, s.isKey(), false)
-	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (was == nil || was.IsText(decoded.Text))
+	return decoded.Problem == "" && decoded.Schema.Subject == s.resolved && (original == nil || original.IsText(decoded.Text))
 }

@@ -60,47 +60,47 @@ func explainJSON(err error) string {
 
 // fromJSON parses a line.
 func fromJSON(line []byte) (*parsedRecord, error) {
-	var j records.JSONRecord[json.RawMessage]
-	in := json.NewDecoder(bytes.NewReader(line))
-	in.DisallowUnknownFields()
-	switch err := in.Decode(&j); {
+	var parsed records.JSONRecord[json.RawMessage]
+	decoder := json.NewDecoder(bytes.NewReader(line))
+	decoder.DisallowUnknownFields()
+	switch err := decoder.Decode(&parsed); {
 	case err != nil:
 		return nil, fmt.Errorf(`%s; expected a record such as {"key": "k", "value": "v", "headers": {"name": "v"}}`, explainJSON(err))
-	case len(bytes.TrimSpace(line[in.InputOffset():])) > 0:
+	case len(bytes.TrimSpace(line[decoder.InputOffset():])) > 0:
 		return nil, errors.New("there is more text after the record")
 	case !records.IsUnicode(line):
 		return nil, errors.New("invalid Unicode; use base64 for binary data")
-	case j.Value == nil && j.Payload == nil:
+	case parsed.Value == nil && parsed.Payload == nil:
 		return nil, errors.New(`the record has no value; for a tombstone, write "value": null`)
-	case j.Value != nil && j.Payload != nil, j.Timestamp != nil && j.TS != nil:
+	case parsed.Value != nil && parsed.Payload != nil, parsed.Timestamp != nil && parsed.TS != nil:
 		return nil, errors.New(`"payload" and "ts" are other names for "value" and "timestamp"; give only one of each`)
-	case j.Partition != nil && *j.Partition < 0:
+	case parsed.Partition != nil && *parsed.Partition < 0:
 		return nil, errors.New("the partition is negative")
 	}
 
-	if j.Value == nil {
-		j.Value = j.Payload
+	if parsed.Value == nil {
+		parsed.Value = parsed.Payload
 	}
-	j.Timestamp = cmp.Or(j.Timestamp, j.TS)
+	parsed.Timestamp = cmp.Or(parsed.Timestamp, parsed.TS)
 
-	r := &kgo.Record{Partition: *cmp.Or(j.Partition, new(int32(records.AnyPartition)))}
-	if j.Timestamp != nil {
+	record := &kgo.Record{Partition: *cmp.Or(parsed.Partition, new(int32(records.AnyPartition)))}
+	if parsed.Timestamp != nil {
 		const none, latest = -1, math.MaxInt64 / int64(time.Millisecond) // the client library counts in nanoseconds
-		if *j.Timestamp < none || *j.Timestamp > latest {
+		if *parsed.Timestamp < none || *parsed.Timestamp > latest {
 			return nil, errors.New("the timestamp must be Unix time in milliseconds")
 		}
-		r.Timestamp = time.UnixMilli(*j.Timestamp)
+		record.Timestamp = time.UnixMilli(*parsed.Timestamp)
 	}
 
 	var err error
-	if r.Key, err = partBytes("key", j.Key, j.KeyEncoding); err != nil {
+	if record.Key, err = partBytes("key", parsed.Key, parsed.KeyEncoding); err != nil {
 		return nil, err
 	}
-	if r.Value, err = partBytes("value", j.Value, j.ValueEncoding); err != nil {
+	if record.Value, err = partBytes("value", parsed.Value, parsed.ValueEncoding); err != nil {
 		return nil, err
 	}
 
-	for _, h := range j.Headers {
+	for _, h := range parsed.Headers {
 		name, badName := records.DecodeBytes(h.Name, h.NameEncoding)
 		value, badValue := records.DecodeBytes(h.Value, h.ValueEncoding)
 		if h.Name == nil {
@@ -109,10 +109,10 @@ func fromJSON(line []byte) (*parsedRecord, error) {
 		if err := cmp.Or(badName, badValue); err != nil {
 			return nil, fmt.Errorf("invalid header: %w", err)
 		}
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(name), Value: value})
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: string(name), Value: value})
 	}
 
-	return &parsedRecord{r, j.KeyOriginal, j.ValueOriginal}, nil
+	return &parsedRecord{record, parsed.KeyOriginal, parsed.ValueOriginal}, nil
 }
 
 // partBytes returns the bytes of a key or a value. JSON other than a string or null stands for its own text.
@@ -128,26 +128,27 @@ func partBytes(part string, field json.RawMessage, encoding string) ([]byte, err
 	return b, nil
 }
 
-// bytesFor returns the bytes that text was decoded from. If o is nil, that is the text itself.
-func bytesFor(o *records.Original, part string, text []byte) ([]byte, error) {
+// bytesFor returns the bytes that text was decoded from. If original is nil, that is the text itself.
+func bytesFor(original *records.Original, part string, text []byte) ([]byte, error) {
 	switch {
-	case text == nil || o == nil:
+	case text == nil || original == nil:
 		return text, nil
-	case !o.IsText(text) || o.Bytes == nil:
+	case !original.IsText(text) || original.Bytes == nil:
 		return nil, fmt.Errorf("the %[1]s was edited after it was decoded; serialize it with --%[1]s-schema, or remove %[1]sOriginal to "+
 			"write it as text. A Protobuf value without a schema ID needs --value-message and --proto instead", part)
 	}
-	return o.Bytes, nil
+	return original.Bytes, nil
 }
 
-// textFor returns the JSON to serialize in place of the original bytes. o may be nil.
-func textFor(o *records.Original, schema *codec.Encoder, part string, text []byte) ([]byte, error) {
+// textFor returns the JSON to serialize in place of the original bytes. original may be nil.
+func textFor(original *records.Original, schema *codec.Encoder, part string, text []byte) ([]byte, error) {
 	switch {
-	case text == nil || !o.HasSchema() || string(o.Schema.Type) != string(schema.Type()): // the text is serialized as it is
-	case o.Schema.Message != schema.Message():
-		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message", part, o.Schema.Message, schema.Message())
-	case o.Exact != "" && o.IsText(text):
-		return []byte(o.Exact), nil
+	case text == nil || !original.HasSchema() || string(original.Schema.Type) != string(schema.Type()): // the text is serialized as it is
+	case original.Schema.Message != schema.Message():
+		return nil, fmt.Errorf("the %[1]s is a message of type %[2]s, not %[3]s; see --%[1]s-message",
+			part, original.Schema.Message, schema.Message())
+	case original.Exact != "" && original.IsText(text):
+		return []byte(original.Exact), nil
 	}
 	return text, nil
 }

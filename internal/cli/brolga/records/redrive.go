@@ -31,7 +31,7 @@ type redriveCount struct {
 func RedriveCommand(env *process.Env) *cobra.Command {
 	var selection records.Selection
 	var named namedType
-	var in records.Redrive
+	var req records.Redrive
 	var untracked bool
 	var to string
 	cmd := native.New(env, native.Spec{
@@ -64,8 +64,8 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			}
 
 			return c.Execute("Redrive these records?", func(dryRun bool) (*action.Change, error) {
-				o := records.RedriveOptions{Redrive: in, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
-				end, err := c.Cluster.Redrive(letters, o)
+				opts := records.RedriveOptions{Redrive: req, To: to, MustTrack: !untracked, Progress: redriveProgress(c)}
+				end, err := c.Cluster.Redrive(letters, opts)
 				if errors.Is(err, records.ErrUntrackable) {
 					err = fmt.Errorf("%w\nWith --untracked, the records are sent anyway, and may be sent twice.", err)
 				}
@@ -76,12 +76,12 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 					return nil, err
 				}
 
-				ch := redriveChange(end, dryRun && !c.DryRun)
-				ch.Warnings = append(ch.Warnings, warnings...)
+				change := redriveChange(end, dryRun && !c.DryRun)
+				change.Warnings = append(change.Warnings, warnings...)
 				if err != nil {
-					ch.Errors = append(ch.Errors, err.Error())
+					change.Errors = append(change.Errors, err.Error())
 				}
-				return ch, nil
+				return change, nil
 			})
 		}),
 	})
@@ -89,9 +89,9 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 	selectionFlags(env, cmd, &selection, &named)
 	cmd.Flags().StringVar(&to, "to", "", "send the records to this `topic`, whatever their headers say")
 	native.CompleteFlag(env, cmd, "to", native.Topics)
-	cmd.Flags().BoolVar(&in.Again, "again", false, "include records that have already been redriven")
-	cmd.Flags().BoolVar(&in.ByKey, "repartition", false, "choose partitions by key instead of using the original ones")
-	cmd.Flags().BoolVar(&in.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
+	cmd.Flags().BoolVar(&req.Again, "again", false, "include records that have already been redriven")
+	cmd.Flags().BoolVar(&req.ByKey, "repartition", false, "choose partitions by key instead of using the original ones")
+	cmd.Flags().BoolVar(&req.IgnoreTimestamps, "ignore-timestamps", false, "accept an original record that is newer than its dead letter")
 	cmd.Flags().BoolVar(&untracked, "untracked", false, "continue even if the redriven records cannot be tracked")
 	return cmd
 }
@@ -138,25 +138,25 @@ func redriveProgress(c action.Call) func(records.RedriveProgress) error {
 
 // redriveChange converts the outcome of a redrive into the command's report.
 func redriveChange(end records.RedriveEnd, beforeConfirmation bool) *action.Change {
-	ch := action.ChangeOf(end.Done, "RECORDS", "DESTINATION")
-	ch.Changed = end.Sent > 0
+	change := action.ChangeOf(end.Done, "RECORDS", "DESTINATION")
+	change.Changed = end.Sent > 0
 
 	for _, t := range end.Targets {
-		ch.Add(redriveCount{Outcome: "redriven", Records: int64(t.Count), Topic: t.Name}, t.Count, t.Name)
+		change.Add(redriveCount{Outcome: "redriven", Records: int64(t.Count), Topic: t.Name}, t.Count, t.Name)
 	}
 	if end.Before > 0 {
-		ch.Results = append(ch.Results, redriveCount{Outcome: "alreadyRedriven", Records: int64(end.Before)})
+		change.Results = append(change.Results, redriveCount{Outcome: "alreadyRedriven", Records: int64(end.Before)})
 	}
 
 	for _, r := range end.Reasons {
-		ch.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
+		change.Add(redriveCount{Outcome: "failed", Records: int64(r.Count), Error: r.Name}, r.Count, "None: "+r.Name)
 		if !beforeConfirmation || end.Sent == 0 { // a record that cannot be redriven must not hold up the others
 			reason := r.Name
 			if reason == records.NoOrigin {
 				reason += " Name the destination with --to."
 			}
-			ch.Fail(wording.Count(int(r.Count), "record"), reason)
+			change.Fail(wording.Count(int(r.Count), "record"), reason)
 		}
 	}
-	return ch
+	return change
 }

@@ -25,8 +25,9 @@ var resourceOptions = []struct {
 }
 
 func (t *tool) explainCommand() *cobra.Command {
-	q := adminapi.AccessQuery{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName} // the other resource flags replace the cluster
-	cmd := t.command(func(args []string) error { return t.explain(q, args) }, native.Spec{
+	// The other resource flags replace the cluster.
+	query := adminapi.AccessQuery{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName}
+	cmd := t.command(func(args []string) error { return t.explain(query, args) }, native.Spec{
 		Use: "explain [USER] --operation OPERATION --topic NAME", Short: "Explain why a user may or may not perform an operation",
 		Long: `Asks a broker whether a user may perform an operation, and why. The cluster does not store a user's
 groups, so name them with --member-of. Without USER, it explains your own access, with your groups
@@ -35,11 +36,11 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 		Args:    cobra.MaximumNArgs(1), Complete: []native.Names{native.Users},
 	})
 
-	f := cmd.Flags()
-	f.Func("operation", "the `operation`, such as Read, Write or DescribeConfigs", func(name string) error {
+	flags := cmd.Flags()
+	flags.Func("operation", "the `operation`, such as Read, Write or DescribeConfigs", func(name string) error {
 		for op := auth.Read; op <= auth.TwoPhaseCommit; op++ {
 			if strings.EqualFold(strings.ReplaceAll(op.String(), "_", ""), strings.ReplaceAll(name, "_", "")) {
-				q.Operation = int8(op)
+				query.Operation = int8(op)
 				return nil
 			}
 		}
@@ -49,18 +50,18 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 	resources := []string{"cluster"}
 	for _, o := range resourceOptions {
 		resources = append(resources, o.name)
-		f.Func(o.name, o.about, func(name string) error {
-			q.ResourceType, q.ResourceName = int8(o.kind), name
+		flags.Func(o.name, o.about, func(name string) error {
+			query.ResourceType, query.ResourceName = int8(o.kind), name
 			return nil
 		})
 	}
-	f.Bool("cluster", false, "the cluster itself")
+	flags.Bool("cluster", false, "the cluster itself")
 
-	f.Func("member-of", "a `group` in the user's token; repeat the option for several", func(name string) error {
-		q.Groups = append(q.Groups, strings.TrimPrefix(name, auth.GroupType+":"))
+	flags.Func("member-of", "a `group` in the user's token; repeat the option for several", func(name string) error {
+		query.Groups = append(query.Groups, strings.TrimPrefix(name, auth.GroupType+":"))
 		return nil
 	})
-	f.StringVar(&q.Host, "host", "", "IP `address` of the client (default: only the ACLs for all hosts apply)")
+	flags.StringVar(&query.Host, "host", "", "IP `address` of the client (default: only the ACLs for all hosts apply)")
 
 	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
 	native.CompleteFlag(t.env, cmd, "group", native.Groups)
@@ -70,46 +71,47 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 	return cmd
 }
 
-func (t *tool) explain(q adminapi.AccessQuery, args []string) error {
+func (t *tool) explain(query adminapi.AccessQuery, args []string) error {
 	if len(args) > 0 {
-		q.Principal = args[0]
-		if !auth.IsGroupOrRole(q.Principal) {
-			q.Principal = auth.User(strings.TrimPrefix(q.Principal, auth.UserType+":")).String()
+		query.Principal = args[0]
+		if !auth.IsGroupOrRole(query.Principal) {
+			query.Principal = auth.User(strings.TrimPrefix(query.Principal, auth.UserType+":")).String()
 		}
 	}
 
-	e, err := call[adminapi.Explanation](t, adminapi.ExplainOperation, q)
+	explanation, err := call[adminapi.Explanation](t, adminapi.ExplainOperation, query)
 	if err != nil {
 		return err
 	}
 
 	if t.cli.JSON {
-		err = t.cli.Result(e)
+		err = t.cli.Result(explanation)
 	} else {
-		t.printExplanation(&q, e)
+		t.printExplanation(&query, explanation)
 	}
-	if err == nil && !e.Allowed {
+	if err == nil && !explanation.Allowed {
 		return native.Exit(native.ExitDenied)
 	}
 	return err
 }
 
-func (t *tool) printExplanation(q *adminapi.AccessQuery, e *adminapi.Explanation) {
+func (t *tool) printExplanation(query *adminapi.AccessQuery, explanation *adminapi.Explanation) {
 	verdict := "denied"
-	if e.Allowed {
+	if explanation.Allowed {
 		verdict = "allowed"
 	}
-	t.env.Outf("%s is %s %s on %s %s.\n", e.Principal, verdict, auth.Operation(q.Operation), auth.ResourceType(q.ResourceType), q.ResourceName)
-	t.env.Outf("Reason: %s\n", e.Reason)
-	if e.Rule != nil {
-		t.env.Outf("ACL:    %s\n", aclText(e.Rule))
+	t.env.Outf("%s is %s %s on %s %s.\n", explanation.Principal, verdict,
+		auth.Operation(query.Operation), auth.ResourceType(query.ResourceType), query.ResourceName)
+	t.env.Outf("Reason: %s\n", explanation.Reason)
+	if explanation.Rule != nil {
+		t.env.Outf("ACL:    %s\n", aclText(explanation.Rule))
 	}
-	t.env.Outf("Groups: %s\nRoles:  %s\n", joined(e.Groups), joined(e.Roles))
+	t.env.Outf("Groups: %s\nRoles:  %s\n", joined(explanation.Groups), joined(explanation.Roles))
 
-	if len(e.Conditional) > 0 {
+	if len(explanation.Conditional) > 0 {
 		t.env.Outln("With other groups (--member-of) or from another address (--host), these ACLs can change the result:")
 	}
-	for _, acl := range e.Conditional {
+	for _, acl := range explanation.Conditional {
 		t.env.Outln("  " + aclText(&acl))
 	}
 }

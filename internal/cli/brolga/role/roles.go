@@ -133,44 +133,44 @@ func (t *tool) add(args []string) error {
 
 // remove removes the members that follow the role or, if there are none, all of them.
 func (t *tool) remove(args []string) error {
-	q := adminapi.RoleChange{Role: roleName(args), Remove: args[1:], Delete: len(args) == 1}
+	req := adminapi.RoleChange{Role: roleName(args), Remove: args[1:], Delete: len(args) == 1}
 	if t.cli.DryRun {
-		if err := t.preview(q); err != nil {
+		if err := t.preview(req); err != nil {
 			return err
 		}
 	}
 
-	members := cmp.Or(strings.Join(q.Remove, ", "), "all members")
-	question := fmt.Sprintf("Remove %s from role %s? Its ALLOW and DENY ACLs will no longer apply to them.", members, q.Role)
+	members := cmp.Or(strings.Join(req.Remove, ", "), "all members")
+	question := fmt.Sprintf("Remove %s from role %s? Its ALLOW and DENY ACLs will no longer apply to them.", members, req.Role)
 	if proceed, err := t.cli.Confirm(question); !proceed {
 		return err
 	}
-	return t.change(q)
+	return t.change(req)
 }
 
-// preview prints the members that q would remove.
-func (t *tool) preview(q adminapi.RoleChange) error {
+// preview prints the members that req would remove.
+func (t *tool) preview(req adminapi.RoleChange) error {
 	all, err := call[adminapi.Roles](t, adminapi.RoleListOperation, nil)
 	if err != nil {
 		return err
 	}
 
-	i := slices.IndexFunc(all.Roles, func(r adminapi.Role) bool { return r.Name == q.Role && len(r.Members) > 0 })
+	i := slices.IndexFunc(all.Roles, func(r adminapi.Role) bool { return r.Name == req.Role && len(r.Members) > 0 })
 	if i < 0 {
-		return fmt.Errorf("Role %s has no members.", q.Role)
+		return fmt.Errorf("Role %s has no members.", req.Role)
 	}
 
-	if q.Delete {
-		q.Remove = all.Roles[i].Members
+	if req.Delete {
+		req.Remove = all.Roles[i].Members
 	}
-	for _, member := range q.Remove {
+	for _, member := range req.Remove {
 		if !slices.Contains(all.Roles[i].Members, member) {
-			return fmt.Errorf("%s is not a member of role %s.", member, q.Role)
+			return fmt.Errorf("%s is not a member of role %s.", member, req.Role)
 		}
 	}
 
-	t.setResult(q.Role, nil, q.Remove)
-	t.env.Outf("Would remove %s from role %s.\n", joined(q.Remove), q.Role)
+	t.setResult(req.Role, nil, req.Remove)
+	t.env.Outf("Would remove %s from role %s.\n", joined(req.Remove), req.Role)
 	return nil
 }
 
@@ -181,19 +181,19 @@ func (t *tool) setResult(role string, added, removed []string) {
 	t.cli.Set("changed", !t.cli.DryRun && len(added)+len(removed) > 0)
 }
 
-func (t *tool) change(q adminapi.RoleChange) error {
-	changed, err := call[adminapi.RoleChanged](t, adminapi.RoleChangeOperation, q)
+func (t *tool) change(req adminapi.RoleChange) error {
+	changed, err := call[adminapi.RoleChanged](t, adminapi.RoleChangeOperation, req)
 	switch {
 	case err != nil:
 		return err
 	case len(changed.Added) > 0:
-		t.env.Outf("Added %s to role %s.\n", joined(changed.Added), q.Role)
+		t.env.Outf("Added %s to role %s.\n", joined(changed.Added), req.Role)
 	case len(changed.Removed) > 0:
-		t.env.Outf("Removed %s from role %s.\n", joined(changed.Removed), q.Role)
+		t.env.Outf("Removed %s from role %s.\n", joined(changed.Removed), req.Role)
 	default:
-		t.env.Outf("Role %s already has these members.\n", q.Role)
+		t.env.Outf("Role %s already has these members.\n", req.Role)
 	}
 
-	t.setResult(q.Role, changed.Added, changed.Removed)
+	t.setResult(req.Role, changed.Added, changed.Removed)
 	return nil
 }

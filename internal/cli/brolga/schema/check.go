@@ -43,7 +43,7 @@ type checkResult struct {
 }
 
 func (t *tool) checkCommand() *cobra.Command {
-	var f checkFlags
+	var opts checkFlags
 	cmd := t.command(native.Spec{
 		Use: "check [SUBJECT] FILE [--topic TOPIC]", Short: "Check a schema against a subject's versions and a topic's records",
 		Long: `Checks whether the registry would accept the schema in FILE, without registering it.
@@ -58,22 +58,22 @@ brolga schema check order-v2.avsc --topic orders`,
 		Complete: []native.Names{subjectOrFile, native.Files},
 	}, func(args []string) error {
 		switch flags := t.cli.Cmd.Flags(); {
-		case f.topic == "" && len(args) == 1:
+		case opts.topic == "" && len(args) == 1:
 			return native.Usagef("Specify a subject or --topic.")
-		case f.topic == "" && (flags.Changed("records") || flags.Changed("key")):
+		case opts.topic == "" && (flags.Changed("records") || flags.Changed("key")):
 			return native.Usagef("--records and --key require --topic.")
-		case f.records < 1 || f.records > maxCheckedRecords:
+		case opts.records < 1 || opts.records > maxCheckedRecords:
 			return native.Usagef("--records must be between 1 and %d.", maxCheckedRecords)
 		case len(args) == 1:
-			args = []string{schema.TopicSubject(f.topic, f.key), args[0]}
+			args = []string{schema.TopicSubject(opts.topic, opts.key), args[0]}
 		}
-		return t.check(args[0], args[1], f)
+		return t.check(args[0], args[1], opts)
 	})
 
-	f.add(cmd)
-	cmd.Flags().StringVar(&f.topic, "topic", "", "check the records of this `topic`")
-	cmd.Flags().IntVar(&f.records, "records", 1000, "`number` of records to check")
-	cmd.Flags().BoolVar(&f.key, "key", false, "check keys instead of values")
+	opts.add(cmd)
+	cmd.Flags().StringVar(&opts.topic, "topic", "", "check the records of this `topic`")
+	cmd.Flags().IntVar(&opts.records, "records", 1000, "`number` of records to check")
+	cmd.Flags().BoolVar(&opts.key, "key", false, "check keys instead of values")
 	native.CompleteFlag(t.env, cmd, "topic", native.Topics)
 	return cmd
 }
@@ -86,25 +86,25 @@ func subjectOrFile(ctx context.Context, c *native.Call) ([]string, error) {
 	return native.Subjects(ctx, c)
 }
 
-func (t *tool) check(subject, path string, f checkFlags) error {
-	d, err := t.readSchema(path, f.schemaFlags)
+func (t *tool) check(subject, path string, opts checkFlags) error {
+	definition, err := t.readSchema(path, opts.schemaFlags)
 	if err != nil {
 		return err
 	}
 
-	inSubject := d
+	inSubject := definition
 	inSubject.Subject = subject // references are relative to its context
 	parsed, err := t.registry.Parse(t.ctx, inSubject)
 	if err != nil {
-		return fmt.Errorf("Invalid %s schema in %s: %w", d.Type, path, err)
+		return fmt.Errorf("Invalid %s schema in %s: %w", definition.Type, path, err)
 	}
 
-	result := checkResult{Subject: subject, Topic: f.topic}
-	if err := t.checkCompatibility(d, &result); err != nil {
+	result := checkResult{Subject: subject, Topic: opts.topic}
+	if err := t.checkCompatibility(definition, &result); err != nil {
 		return err
 	}
-	if f.topic != "" {
-		if err := t.checkRecords(parsed, f, &result); err != nil {
+	if opts.topic != "" {
+		if err := t.checkRecords(parsed, opts, &result); err != nil {
 			return err
 		}
 	}
@@ -121,9 +121,9 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 }
 
 // checkCompatibility fills in whether the registry would accept a schema under the result's subject.
-func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) error {
-	if _, err := t.registry.SubjectVersions(t.ctx, r.Subject); err != nil {
-		r.NewSubject, r.Compatible = true, true
+func (t *tool) checkCompatibility(definition schemaclient.Definition, result *checkResult) error {
+	if _, err := t.registry.SubjectVersions(t.ctx, result.Subject); err != nil {
+		result.NewSubject, result.Compatible = true, true
 		if schemaclient.IsNotFound(err) {
 			return nil
 		}
@@ -131,21 +131,21 @@ func (t *tool) checkCompatibility(d schemaclient.Definition, r *checkResult) err
 	}
 
 	var response sr.CheckCompatibilityResult
-	path := "/compatibility" + schemaclient.SubjectPath(r.Subject) + "/versions"
-	if err := t.registry.Do(sr.WithParams(t.ctx, sr.Verbose), http.MethodPost, path, d, &response); err != nil {
+	path := "/compatibility" + schemaclient.SubjectPath(result.Subject) + "/versions"
+	if err := t.registry.Do(sr.WithParams(t.ctx, sr.Verbose), http.MethodPost, path, definition, &response); err != nil {
 		return err
 	}
-	r.Compatible, r.Reasons = response.Is, response.Messages
+	result.Compatible, result.Reasons = response.Is, response.Messages
 
 	// The level is only informative, so it is omitted if it cannot be read.
-	if config := t.registry.Compatibility(sr.WithParams(t.ctx, sr.DefaultToGlobal), r.Subject)[0]; config.Err == nil {
-		r.Level = config.Level.String()
+	if config := t.registry.Compatibility(sr.WithParams(t.ctx, sr.DefaultToGlobal), result.Subject)[0]; config.Err == nil {
+		result.Level = config.Level.String()
 	}
 	return nil
 }
 
 // checkRecords fills in which of the topic's latest records a schema cannot read, and which groups consume the topic.
-func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult) error {
+func (t *tool) checkRecords(reader *schema.Schema, opts checkFlags, result *checkResult) error {
 	view, err := t.cli.Open()
 	if err != nil {
 		return err
@@ -153,22 +153,22 @@ func (t *tool) checkRecords(reader *schema.Schema, f checkFlags, r *checkResult)
 	cluster := view.Client
 	cluster.Timeout = t.cli.TimeoutOr(15 * time.Second)
 
-	records, err := lastRecords(t.ctx, cluster, f.topic, f.records)
+	records, err := lastRecords(t.ctx, cluster, opts.topic, opts.records)
 	if err != nil {
-		return fmt.Errorf("Failed to read topic %s: %w", f.topic, err)
+		return fmt.Errorf("Failed to read topic %s: %w", opts.topic, err)
 	}
 
-	checker := schemaclient.Checker{Client: t.registry, Reader: reader, Key: f.key}
+	checker := schemaclient.Checker{Client: t.registry, Reader: reader, Key: opts.key}
 	for _, record := range records {
 		if err := checker.Add(t.ctx, record); err != nil {
 			return err
 		}
 	}
-	r.Records = &checker.Report
+	result.Records = &checker.Report
 
 	ctx, cancel := context.WithTimeout(t.ctx, cluster.Timeout)
 	defer cancel()
-	r.Groups, err = schemaclient.ConsumerGroups(ctx, kadm.NewClient(cluster.Client.Client), f.topic)
+	result.Groups, err = schemaclient.ConsumerGroups(ctx, kadm.NewClient(cluster.Client.Client), opts.topic)
 	return err
 }
 

@@ -27,8 +27,8 @@ func Command(env *process.Env) *cobra.Command {
 		t.checkCommand(), t.diffCommand(), t.deleteCommand(), t.exportCommand(), t.importCommand(), t.takeOverCommand())
 }
 
-// command returns a command that creates the registry client and then calls f.
-func (t *tool) command(spec native.Spec, f func(args []string) error) *cobra.Command {
+// command returns a command that creates the registry client and then calls run.
+func (t *tool) command(spec native.Spec, run func(args []string) error) *cobra.Command {
 	spec.Connect, spec.ReportsOutages = native.ClusterAndRegistry, true
 	spec.Run = func(c *native.Call, args []string) (err error) {
 		t.cli, t.env, t.ctx = c, c.Env, context.Background()
@@ -45,7 +45,7 @@ func (t *tool) command(spec native.Spec, f func(args []string) error) *cobra.Com
 			GetConn:              func(string) { slow.Reset(process.SlowResponse) },
 			GotFirstResponseByte: func() { slow.Stop() },
 		})
-		return connection.ExplainRegistryError(f(args))
+		return connection.ExplainRegistryError(run(args))
 	}
 	return native.New(t.env, spec)
 }

@@ -27,14 +27,15 @@ type partitionTail struct {
 // lastRecords returns the n committed records of a topic with the latest timestamps, newest first. It assumes that
 // timestamps do not decrease within a partition.
 func lastRecords(ctx context.Context, cluster *adminclient.Client, topic string, n int) ([]*kgo.Record, error) {
-	r := tailReader{cluster: cluster, topic: topic}
-	tails, err := r.tails()
+	locator := tailReader{cluster: cluster, topic: topic}
+	tails, err := locator.tails()
 	if err != nil {
 		return nil, err
 	}
 
 	reader := rangeread.Reader{
-		Topic: &r, Name: topic, ID: r.detail.ID, Committed: true, MaxBytes: 1 << 20, MaxWait: 500 * time.Millisecond, Patience: 7 * time.Second,
+		Topic: &locator, Name: topic, ID: locator.detail.ID, Committed: true,
+		MaxBytes: 1 << 20, MaxWait: 500 * time.Millisecond, Patience: 7 * time.Second,
 	}
 	newestFirst := func(a, b *kgo.Record) int {
 		return cmp.Or(b.Timestamp.Compare(a.Timestamp), cmp.Compare(b.Offset, a.Offset), cmp.Compare(a.Partition, b.Partition))

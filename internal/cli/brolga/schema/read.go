@@ -124,23 +124,23 @@ func (t *tool) getCommand() *cobra.Command {
 brolga schema get --id 7`,
 		Complete: []native.Names{native.Subjects},
 	}, func(args []string) (err error) {
-		var d schemaclient.Definition
+		var definition schemaclient.Definition
 		switch byID := t.cli.Cmd.Flags().Changed("id"); {
 		case byID == (len(args) == 1) || (byID && t.cli.Cmd.Flags().Changed("version")):
 			return native.Usagef("Specify either a subject or --id.")
 		case byID:
-			d, err = t.registry.Definition(t.ctx, schema.ID{Number: id}, "")
+			definition, err = t.registry.Definition(t.ctx, schema.ID{Number: id}, "")
 		default:
-			d, err = t.version(args[0], version)
+			definition, err = t.version(args[0], version)
 		}
 		if err != nil {
 			return err
 		}
 
 		if t.cli.JSON {
-			return t.cli.Result(d)
+			return t.cli.Result(definition)
 		}
-		t.env.Outf("%s", format(d.Schema))
+		t.env.Outf("%s", format(definition.Schema))
 		return nil
 	})
 	cmd.Flags().StringVar(&version, "version", "latest", "`version` of the subject")

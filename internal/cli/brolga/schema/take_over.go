@@ -78,8 +78,8 @@ func (t *tool) listUnusable() error {
 	}
 
 	unusable := 0
-	for _, d := range versions {
-		parsed, err := t.registry.Parse(t.ctx, d)
+	for _, version := range versions {
+		parsed, err := t.registry.Parse(t.ctx, version)
 		_, unreachable := errors.AsType[*url.Error](err)
 		response, rejected := errors.AsType[*sr.ResponseError](err)
 		problem := "cannot be decoded or evolved"
@@ -94,7 +94,7 @@ func (t *tool) listUnusable() error {
 
 		if err != nil {
 			unusable++
-			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", d.Version, d.Subject, d.ID, problem, err)
+			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", version.Version, version.Subject, version.ID, problem, err)
 		}
 	}
 

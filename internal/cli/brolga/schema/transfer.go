@@ -53,21 +53,21 @@ func (t *tool) export() error {
 		return err
 	}
 
-	a := archive{Format: archiveFormat, Configs: map[string]config{}, Modes: map[string]string{}, Versions: []schemaclient.Definition{}}
+	exported := archive{Format: archiveFormat, Configs: map[string]config{}, Modes: map[string]string{}, Versions: []schemaclient.Definition{}}
 	scopes := []string{""} // the global config, followed by the contexts
 	for _, subject := range subjects {
 		versions, err := t.versions(subject, true, false)
 		if err != nil {
 			return fmt.Errorf("Failed to export subject %s: %w", subject, err)
 		}
-		a.Versions = append(a.Versions, versions...)
+		exported.Versions = append(exported.Versions, versions...)
 
 		mode, err := t.ownMode(subject)
 		if err != nil {
 			return err
 		}
 		if mode != "" && mode != modeImport {
-			a.Modes[subject] = mode
+			exported.Modes[subject] = mode
 		}
 
 		if prefix, _ := schemaclient.SplitContext(subject); !slices.Contains(scopes, prefix) {
@@ -76,22 +76,22 @@ func (t *tool) export() error {
 	}
 
 	for _, scope := range append(scopes, subjects...) {
-		var c config
-		if err := t.registry.Do(t.ctx, http.MethodGet, schemaclient.SettingPath("config", scope), nil, &c); err == nil {
-			a.Configs[scope] = c
+		var settings config
+		if err := t.registry.Do(t.ctx, http.MethodGet, schemaclient.SettingPath("config", scope), nil, &settings); err == nil {
+			exported.Configs[scope] = settings
 		} else if !schemaclient.IsNotFound(err) {
 			return err
 		}
 	}
 
 	t.cli.JSON = true // the export has no other format
-	if err := t.cli.Result(a); err != nil {
+	if err := t.cli.Result(exported); err != nil {
 		return err
 	}
 	if err := t.cli.Flush(); err != nil {
 		return err
 	}
-	t.env.Errf("Exported %s of %s.\n", wording.Count(len(a.Versions), "version"), wording.Count(len(subjects), "subject"))
+	t.env.Errf("Exported %s of %s.\n", wording.Count(len(exported.Versions), "version"), wording.Count(len(subjects), "subject"))
 	return nil
 }
 
@@ -123,16 +123,16 @@ func (t *tool) importArchive(path string) error {
 	if err != nil {
 		return err
 	}
-	a, err := parseArchive([]byte(text))
+	exported, err := parseArchive([]byte(text))
 	if err != nil {
 		return fmt.Errorf("%s is not a valid export: %w", path, err)
 	}
 
-	missing, err := t.missingVersions(a)
+	missing, err := t.missingVersions(exported)
 	if err != nil {
 		return err
 	}
-	existing := len(a.Versions) - len(missing)
+	existing := len(exported.Versions) - len(missing)
 	t.cli.Set("newVersions", len(missing))
 	t.cli.Set("existingVersions", existing)
 
@@ -142,7 +142,7 @@ func (t *tool) importArchive(path string) error {
 	}
 
 	t.ctx = httptrace.WithClientTrace(t.env.UntilStopped(), httptrace.ContextClientTrace(t.ctx)) // restore the modes after a signal
-	if err := t.importVersions(a, missing); err != nil {
+	if err := t.importVersions(exported, missing); err != nil {
 		if t.env.Stopped() != nil {
 			t.env.Errln("The import was interrupted. Run it again to complete it.")
 		}
@@ -160,53 +160,54 @@ type versionKey struct {
 }
 
 // parseArchive parses an export and sorts its versions so that each follows those that it references.
-func parseArchive(text []byte) (a archive, err error) {
-	if err := json.Unmarshal(text, &a); err != nil {
-		return a, err
+func parseArchive(text []byte) (exported archive, err error) {
+	if err := json.Unmarshal(text, &exported); err != nil {
+		return exported, err
 	}
-	if a.Format != archiveFormat {
-		return a, fmt.Errorf("its format is %d, but this version of brolga reads format %d", a.Format, archiveFormat)
+	if exported.Format != archiveFormat {
+		return exported, fmt.Errorf("its format is %d, but this version of brolga reads format %d", exported.Format, archiveFormat)
 	}
 
 	pending := map[versionKey]schemaclient.Definition{}
-	for _, d := range a.Versions {
-		key := versionKey{d.Subject, d.Version}
-		if _, repeated := pending[key]; repeated || d.Subject == "" || d.Version < 1 || d.ID < 1 || d.Schema == "" {
-			return a, fmt.Errorf("version %d of subject %q is incomplete or repeated", d.Version, d.Subject)
+	for _, version := range exported.Versions {
+		key := versionKey{version.Subject, version.Version}
+		if _, repeated := pending[key]; repeated || version.Subject == "" || version.Version < 1 || version.ID < 1 || version.Schema == "" {
+			return exported, fmt.Errorf("version %d of subject %q is incomplete or repeated", version.Version, version.Subject)
 		}
-		pending[key] = d
+		pending[key] = version
 	}
 
 	var sorted []schemaclient.Definition
 	var visit func(versionKey)
 	visit = func(key versionKey) {
-		d, ok := pending[key]
+		version, ok := pending[key]
 		if !ok {
 			return
 		}
 		delete(pending, key)
-		for _, r := range d.References {
-			visit(versionKey{schemaclient.Qualify(r.Subject, d.Subject), r.Version})
+		for _, r := range version.References {
+			visit(versionKey{schemaclient.Qualify(r.Subject, version.Subject), r.Version})
 		}
-		sorted = append(sorted, d)
+		sorted = append(sorted, version)
 	}
-	for _, d := range a.Versions {
-		visit(versionKey{d.Subject, d.Version})
+	for _, version := range exported.Versions {
+		visit(versionKey{version.Subject, version.Version})
 	}
-	a.Versions = sorted
-	return a, nil
+	exported.Versions = sorted
+	return exported, nil
 }
 
 // missingVersions returns the versions that the registry lacks, or an error if any version conflicts with its contents.
-func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, err error) {
+func (t *tool) missingVersions(exported archive) (missing []schemaclient.Definition, err error) {
 
 	ctx := sr.WithParams(t.ctx, sr.ShowDeleted)
 	var conflicts []error
-	for _, d := range a.Versions {
-		other, err := t.registry.Version(ctx, d.Subject, d.Version)
+	for _, version := range exported.Versions {
+		other, err := t.registry.Version(ctx, version.Subject, version.Version)
 		switch {
-		case err == nil && (other.ID != d.ID || !t.equal(d, other)):
-			conflicts = append(conflicts, fmt.Errorf("  version %d of subject %s exists with a different ID or schema", d.Version, d.Subject))
+		case err == nil && (other.ID != version.ID || !t.equal(version, other)):
+			conflicts = append(conflicts, fmt.Errorf("  version %d of subject %s exists with a different ID or schema",
+				version.Version, version.Subject))
 			continue
 		case err == nil:
 			continue
@@ -215,17 +216,17 @@ func (t *tool) missingVersions(a archive) (missing []schemaclient.Definition, er
 		}
 
 		inContext := t.ctx
-		if prefix, _ := schemaclient.SplitContext(d.Subject); prefix != "" {
+		if prefix, _ := schemaclient.SplitContext(version.Subject); prefix != "" {
 			inContext = sr.InContext(inContext, prefix[1:len(prefix)-1]) // without the enclosing colons
 		}
-		other, err = t.registry.Definition(inContext, schema.ID{Number: d.ID}, "")
+		other, err = t.registry.Definition(inContext, schema.ID{Number: version.ID}, "")
 		switch {
-		case err == nil && !t.equal(d, other):
-			conflicts = append(conflicts, fmt.Errorf("  ID %d, of subject %s, is in use for a different schema", d.ID, d.Subject))
+		case err == nil && !t.equal(version, other):
+			conflicts = append(conflicts, fmt.Errorf("  ID %d, of subject %s, is in use for a different schema", version.ID, version.Subject))
 		case err != nil && !schemaclient.IsNotFound(err):
 			return nil, err
 		}
-		missing = append(missing, d)
+		missing = append(missing, version)
 	}
 
 	if len(conflicts) > 0 {
@@ -252,7 +253,7 @@ func (t *tool) equal(a, b schemaclient.Definition) bool {
 
 // importVersions registers versions with their subjects in IMPORT mode, and then applies the archive's settings. Even
 // after a failure, it leaves no subject in IMPORT mode, because that would block its producers.
-func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err error) {
+func (t *tool) importVersions(exported archive, missing []schemaclient.Definition) (err error) {
 	modes := map[string]string{} // the mode to restore, by subject
 	defer func() {
 		for subject, mode := range modes {
@@ -260,48 +261,49 @@ func (t *tool) importVersions(a archive, missing []schemaclient.Definition) (err
 		}
 	}()
 
-	for _, d := range a.Versions {
-		if _, done := modes[d.Subject]; done {
+	for _, version := range exported.Versions {
+		if _, done := modes[version.Subject]; done {
 			continue
 		}
-		mode, err := t.ownMode(d.Subject)
+		mode, err := t.ownMode(version.Subject)
 		if err != nil {
 			return err
 		}
 		if mode == modeImport { // left by an import that was killed
 			mode = ""
 		}
-		modes[d.Subject] = cmp.Or(a.Modes[d.Subject], mode)
-		if err := t.setMode(t.ctx, d.Subject, modeImport); err != nil {
-			delete(modes, d.Subject)
+		modes[version.Subject] = cmp.Or(exported.Modes[version.Subject], mode)
+		if err := t.setMode(t.ctx, version.Subject, modeImport); err != nil {
+			delete(modes, version.Subject)
 			return err
 		}
 	}
 
-	for _, d := range missing {
+	for _, version := range missing {
 		body := schemaclient.Definition{
-			Version: d.Version, ID: d.ID, Type: d.Type, Schema: d.Schema, References: d.References, Metadata: d.Metadata, RuleSet: d.RuleSet,
+			Version: version.Version, ID: version.ID, Type: version.Type, Schema: version.Schema,
+			References: version.References, Metadata: version.Metadata, RuleSet: version.RuleSet,
 		}
-		if err := t.registry.Do(t.ctx, http.MethodPost, schemaclient.SubjectPath(d.Subject)+"/versions", body, nil); err != nil {
-			return fmt.Errorf("Failed to import version %d of subject %s: %w", d.Version, d.Subject, err)
+		if err := t.registry.Do(t.ctx, http.MethodPost, schemaclient.SubjectPath(version.Subject)+"/versions", body, nil); err != nil {
+			return fmt.Errorf("Failed to import version %d of subject %s: %w", version.Version, version.Subject, err)
 		}
 	}
 
-	for _, d := range slices.Backward(a.Versions) { // a version cannot be deleted while another references it
-		if !d.Deleted {
+	for _, version := range slices.Backward(exported.Versions) { // a version cannot be deleted while another references it
+		if !version.Deleted {
 			continue
 		}
-		if err := t.registry.DeleteSchema(t.ctx, d.Subject, d.Version, sr.SoftDelete); err != nil && !schemaclient.IsNotFound(err) {
-			return fmt.Errorf("Failed to mark version %d of subject %s as deleted: %w", d.Version, d.Subject, err)
+		if err := t.registry.DeleteSchema(t.ctx, version.Subject, version.Version, sr.SoftDelete); err != nil && !schemaclient.IsNotFound(err) {
+			return fmt.Errorf("Failed to mark version %d of subject %s as deleted: %w", version.Version, version.Subject, err)
 		}
 	}
 
-	for scope, c := range a.Configs {
-		if level, ok := c["compatibilityLevel"]; ok { // the request and the response use different names
-			c["compatibility"] = level
-			delete(c, "compatibilityLevel")
+	for scope, settings := range exported.Configs {
+		if level, ok := settings["compatibilityLevel"]; ok { // the request and the response use different names
+			settings["compatibility"] = level
+			delete(settings, "compatibilityLevel")
 		}
-		if err := t.registry.Do(t.ctx, http.MethodPut, schemaclient.SettingPath("config", scope), c, nil); err != nil {
+		if err := t.registry.Do(t.ctx, http.MethodPut, schemaclient.SettingPath("config", scope), settings, nil); err != nil {
 			return fmt.Errorf("Failed to import the config of %s: %w", cmp.Or(scope, "the registry"), err)
 		}
 	}

@@ -40,29 +40,29 @@ func (t *tool) readFile(path string) (string, error) {
 }
 
 // readSchema returns the schema in a file. It does not parse it.
-func (t *tool) readSchema(path string, f schemaFlags) (d schemaclient.Definition, err error) {
-	if d.Schema, err = t.readFile(path); err != nil {
-		return d, err
+func (t *tool) readSchema(path string, flags schemaFlags) (definition schemaclient.Definition, err error) {
+	if definition.Schema, err = t.readFile(path); err != nil {
+		return definition, err
 	}
 
-	switch d.Type = schema.Type(strings.ToUpper(f.schemaType)); d.Type {
+	switch definition.Type = schema.Type(strings.ToUpper(flags.schemaType)); definition.Type {
 	case "":
-		d.Type = detectType(path, d.Schema)
+		definition.Type = detectType(path, definition.Schema)
 	case schema.Avro, schema.Protobuf, schema.JSON:
 	default:
-		return d, native.Usagef("Invalid type %s: use avro, protobuf or json", f.schemaType)
+		return definition, native.Usagef("Invalid type %s: use avro, protobuf or json", flags.schemaType)
 	}
 
-	for _, text := range f.references {
+	for _, text := range flags.references {
 		name, rest, _ := strings.Cut(text, "=")
 		i := strings.LastIndexByte(rest, ':')
 		version, err := strconv.Atoi(rest[i+1:])
 		if name == "" || i <= 0 || err != nil || version < 1 {
-			return d, native.Usagef("Invalid reference %s: expected name=subject:version", text)
+			return definition, native.Usagef("Invalid reference %s: expected name=subject:version", text)
 		}
-		d.References = append(d.References, sr.SchemaReference{Name: name, Subject: rest[:i], Version: version})
+		definition.References = append(definition.References, sr.SchemaReference{Name: name, Subject: rest[:i], Version: version})
 	}
-	return d, nil
+	return definition, nil
 }
 
 // detectType determines the type of a schema from the file's extension or, because Avro schemas are also stored in
@@ -98,7 +98,7 @@ func (t *tool) registerCommand() *cobra.Command {
 		Example:  "brolga schema register orders-value order.avsc",
 		Complete: []native.Names{native.Subjects, native.Files},
 	}, func(args []string) error {
-		d, err := t.readSchema(args[1], flags)
+		definition, err := t.readSchema(args[1], flags)
 		if err != nil {
 			return err
 		}
@@ -107,14 +107,14 @@ func (t *tool) registerCommand() *cobra.Command {
 		if normalize {
 			ctx = sr.WithParams(ctx, sr.Normalize)
 		}
-		registered, err := t.registry.Register(ctx, args[0], d)
+		registered, err := t.registry.Register(ctx, args[0], definition)
 		switch {
 		case err != nil:
 			return err
 		case t.cli.JSON:
 			return t.cli.Result(registered)
 		}
-		t.env.Outf("Registered %s version %d with schema ID %d (%s).\n", args[0], registered.Version, registered.ID, d.Type)
+		t.env.Outf("Registered %s version %d with schema ID %d (%s).\n", args[0], registered.Version, registered.ID, definition.Type)
 		return nil
 	})
 	flags.add(cmd)

@@ -30,7 +30,7 @@ type secureArgs struct {
 
 // Command returns `brolga secure`, which generates certificates, credentials and client configuration files.
 func Command(env *process.Env) *cobra.Command {
-	a := secureArgs{}
+	opts := secureArgs{}
 	cmd := native.New(env, native.Spec{
 		Use:   "secure [--check [server.properties]]",
 		Short: "Generate certificates and credentials, or audit access",
@@ -46,28 +46,28 @@ exposed. It checks a server.properties file or, with --bootstrap-server or --pro
 brolga secure --host broker.example.com
 brolga secure --check server.properties
 brolga lab --secure`,
-		Args: a.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
+		Args: opts.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
 		Local: func(*native.Call, []string) bool { return true },
 		Run: func(c *native.Call, args []string) error {
-			a.cli = c
+			opts.cli = c
 			switch {
-			case a.check:
-				return a.runCheck(c.Env)
-			case len(args) > 0 || c.Target.Given() || len(c.Target.Props) > 0 || a.local.Overrides != nil:
+			case opts.check:
+				return opts.runCheck(c.Env)
+			case len(args) > 0 || c.Target.Given() || len(c.Target.Props) > 0 || opts.local.Overrides != nil:
 				return native.Usagef("A server.properties file, connection flags and --override can only be used with --check")
 			}
-			return a.make(c.Env)
+			return opts.make(c.Env)
 		},
 	})
 
-	f := cmd.Flags()
-	f.StringVar(&a.dir, "dir", "brolga-secure", "output `directory`")
-	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
+	flags := cmd.Flags()
+	flags.StringVar(&opts.dir, "dir", "brolga-secure", "output `directory`")
+	flags.StringArrayVar(&opts.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
 		"repeated")
-	f.IntVar(&a.port, "port", 9092, "client listener `port`")
-	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
-	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
-	a.local.Register(cmd)
+	flags.IntVar(&opts.port, "port", 9092, "client listener `port`")
+	flags.IntVar(&opts.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
+	flags.BoolVar(&opts.check, "check", false, "report who can access each endpoint and which are exposed")
+	opts.local.Register(cmd)
 	return cmd
 }
 
@@ -85,18 +85,18 @@ func (a *secureArgs) make(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	d, err := provision.Make(provision.Options{
+	made, err := provision.Make(provision.Options{
 		Dir: a.dir, Hosts: a.hosts, Ports: []int{a.port}, Nodes: a.nodeCount, DataDir: data, Now: env.Now(),
 	})
 	if err != nil {
 		return err
 	}
 
-	result := map[string]any{"directory": a.dir, "renewed": d.Renewed, "validUntil": d.Until}
-	if d.Renewed {
+	result := map[string]any{"directory": a.dir, "renewed": made.Renewed, "validUntil": made.Until}
+	if made.Renewed {
 		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\nNothing else was "+
 			"changed.\n",
-			a.dir, d.Until.Format(time.DateOnly))
+			a.dir, made.Until.Format(time.DateOnly))
 		return a.cli.Result(result)
 	}
 
@@ -113,7 +113,7 @@ Connect as the admin user:
   kafka-topics --bootstrap-server %[6]s --command-config %[7]s --list
   kcat -F %s -L
 Client configurations for Python, Node.js and Go are in %s.
-`, a.dir, d.Until.Format(time.DateOnly), adminclient.BrolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
+`, a.dir, made.Until.Format(time.DateOnly), adminclient.BrolgaCommand("server"), at("server.properties"), at("docker-compose.yml"),
 		net.JoinHostPort(a.hosts[0], fmt.Sprint(a.port)), at("clients/client.properties"), at("clients/kcat.conf"), at("clients"))
 	return a.cli.Result(result)
 }

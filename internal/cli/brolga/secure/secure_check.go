@@ -67,14 +67,14 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 		return []nodeinfo.NodeAccess{nodeinfo.NewLocalAccess(cfg)}, nil
 	}
 
-	t, err := a.cli.Open()
+	view, err := a.cli.Open()
 	if err != nil {
 		return nil, err
 	}
 
 	var all []nodeinfo.NodeAccess
-	for _, broker := range t.Cluster.Nodes {
-		entries, err := t.BrokerConfigs(broker.ID)
+	for _, broker := range view.Cluster.Nodes {
+		entries, err := view.BrokerConfigs(broker.ID)
 		if err != nil {
 			return nil, fmt.Errorf("Failed to describe the configuration of broker %d: %w", broker.ID, err)
 		}
@@ -84,7 +84,7 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 			if e.Value != nil {
 				values[e.Name] = *e.Value
 			} else if e.Name == nodeinfo.AllowEveryoneKey {
-				values[e.Name] = describeAllowEveryone(t, broker.ID)
+				values[e.Name] = describeAllowEveryone(view, broker.ID)
 			}
 		}
 		all = append(all, nodeinfo.NewRemoteAccess(broker, values))
@@ -94,8 +94,8 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 
 // describeAllowEveryone returns the value of allow.everyone.if.no.acl.found, which brolga discloses only when it is requested
 // by name. It returns "unknown" for Kafka.
-func describeAllowEveryone(t *nodeinfo.ClusterView, broker int32) string {
-	entries, _ := t.BrokerConfigs(broker, nodeinfo.AllowEveryoneKey) // on error, the value is reported as unknown
+func describeAllowEveryone(view *nodeinfo.ClusterView, broker int32) string {
+	entries, _ := view.BrokerConfigs(broker, nodeinfo.AllowEveryoneKey) // on error, the value is reported as unknown
 	for _, e := range entries {
 		if e.Name == nodeinfo.AllowEveryoneKey && e.Value != nil {
 			return *e.Value
@@ -105,14 +105,14 @@ func describeAllowEveryone(t *nodeinfo.ClusterView, broker int32) string {
 }
 
 func (r accessReport) print(env *process.Env) {
-	for i, n := range r.Nodes {
+	for i, node := range r.Nodes {
 		if i > 0 {
 			env.Outln("")
 		}
 
-		env.Outln(n.About + "\n")
+		env.Outln(node.About + "\n")
 		rows := []string{"LISTENER\tADDRESS\tENCRYPTED\tACCESS"}
-		for _, e := range n.Endpoints {
+		for _, e := range node.Endpoints {
 			encrypted := "no"
 			if e.Encrypted {
 				encrypted = "yes"
@@ -121,13 +121,13 @@ func (r accessReport) print(env *process.Env) {
 		}
 		native.PrintRows(env, rows)
 
-		env.Outln("\n" + n.Authorization)
-		for _, e := range n.Endpoints {
+		env.Outln("\n" + node.Authorization)
+		for _, e := range node.Endpoints {
 			if e.Open != "" {
 				env.Outf("\nOPEN     %s: %s\n", e.Name, e.Open)
 			}
 		}
-		for _, warning := range n.Warnings {
+		for _, warning := range node.Warnings {
 			env.Outln("\nWARNING  " + warning)
 		}
 	}

@@ -49,46 +49,47 @@ func createCommand(env *process.Env) *cobra.Command {
 }
 
 func create(c action.Call, topic string) error {
-	d, err := manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
+	described, err := manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
 	if err != nil {
 		return err
 	}
-	if d.Refusal != "" {
-		return errors.New(d.Refusal)
+	if described.Refusal != "" {
+		return errors.New(described.Refusal)
 	}
 
-	ch := &action.Change{DryRun: c.DryRun, Changed: !isEnabled(d.Table)}
+	change := &action.Change{DryRun: c.DryRun, Changed: !isEnabled(described.Table)}
 	c.Cluster.DryRun = c.DryRun
 	if _, err := c.Cluster.ChangeTopicConfigs(topic, manage.ConfigChange{Set: map[string]string{enableKey: "true"}}); err != nil {
 		return err
 	}
 	if c.DryRun {
-		ch.Say("Topic " + topic + " will be copied to a table in " + d.Settings.Configs["tables.url"] + ".")
-		return c.Report(ch)
+		change.Say("Topic " + topic + " will be copied to a table in " + described.Settings.Configs["tables.url"] + ".")
+		return c.Report(change)
 	}
 
-	d, err = await(c, topic, func(t *adminapi.Table) bool {
+	described, err = await(c, topic, func(t *adminapi.Table) bool {
 		return t != nil && (t.State == adminapi.TableCurrent || t.State == adminapi.TableBlocked)
 	})
-	switch t := d.Table; {
+	switch t := described.Table; {
 	case err != nil:
 		return fmt.Errorf("the table is enabled, but its status is unknown: %w", err)
 	case t != nil && t.Problem != "":
 		return errors.New("the table is enabled, but records are not being copied: " + t.Problem)
 	case t != nil && t.State == adminapi.TableCurrent:
-		ch.Say(fmt.Sprintf("Table %s has %s. New records are added automatically.", topic, wording.Count(int(t.Rows), "row")))
+		change.Say(fmt.Sprintf("Table %s has %s. New records are added automatically.", topic, wording.Count(int(t.Rows), "row")))
 	default:
-		ch.Say("Table " + topic + " is still being filled. Follow its progress with brolga table list.")
+		change.Say("Table " + topic + " is still being filled. Follow its progress with brolga table list.")
 	}
 
-	ch.Warnings = d.Warnings()
-	if t := d.Table; t != nil && t.ErrorRows > 0 {
-		ch.Warnings = append(ch.Warnings, wording.Count(int(t.ErrorRows), "record")+" could not be converted; see the column kafka_error.")
+	change.Warnings = described.Warnings()
+	if t := described.Table; t != nil && t.ErrorRows > 0 {
+		change.Warnings = append(change.Warnings,
+			wording.Count(int(t.ErrorRows), "record")+" could not be converted; see the column kafka_error.")
 	}
 
-	queries := d.Queries()
-	ch.Add(description{d.Table, queries, d.Views()})
-	if err = c.Report(ch); err == nil && !c.JSON && len(queries) > 0 {
+	queries := described.Queries()
+	change.Add(description{described.Table, queries, described.Views()})
+	if err = c.Report(change); err == nil && !c.JSON && len(queries) > 0 {
 		printQuery(c, queries[0])
 	}
 	return err
@@ -104,11 +105,11 @@ func stopCommand(env *process.Env) *cobra.Command {
 }
 
 func stop(c action.Call, topic string) error {
-	d, err := manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
+	described, err := manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
 	if err != nil {
 		return err
 	}
-	if !isEnabled(d.Table) {
+	if !isEnabled(described.Table) {
 		return c.Report(&action.Change{DryRun: c.DryRun, Message: "The brokers are not copying " + topic + " to a table."})
 	}
 

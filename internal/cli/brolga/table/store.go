@@ -37,47 +37,49 @@ func withConfigFlag(cmd *cobra.Command) *cobra.Command {
 }
 
 // locate describes a table, and returns the settings with which to open it. It is the brokers' table unless --config names another.
-func locate(c action.Call, topic string) (d manage.TableDescription, settings map[string]string, err error) {
-	d, err = manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
+func locate(c action.Call, topic string) (described manage.TableDescription, settings map[string]string, err error) {
+	described, err = manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
 	file, _ := c.Cmd.Flags().GetString("config")
 	if file == "" || (err != nil && !adminapi.IsUnsupported(err)) {
-		return d, d.Settings.Configs, err
+		return described, described.Settings.Configs, err
 	}
 
 	own, err := readSettings(file)
 	if err != nil {
-		return d, nil, fmt.Errorf("failed to read %s: %w", file, err)
+		return described, nil, fmt.Errorf("failed to read %s: %w", file, err)
 	}
 	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer && servers != c.Target.Servers {
-		return d, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
+		return described, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
 	}
 
 	// A file that names no store only adds to the brokers' settings, as one with credentials does.
 	if own["tables.url"] == "" {
 		settings = map[string]string{}
-		maps.Copy(settings, d.Settings.Configs)
+		maps.Copy(settings, described.Settings.Configs)
 		maps.Copy(settings, own)
 		own = settings
 	}
 	own["tables.namespace"] = tables.Namespace(own)
-	if identify(own) == identify(d.Settings.Configs) {
-		return d, own, nil
+	if identify(own) == identify(described.Settings.Configs) {
+		return described, own, nil
 	}
 
 	// The file names another table than the brokers', so it is described from its store.
-	d = manage.TableDescription{}
-	d.Settings = adminapi.TableSettings{Configs: own, CatalogURL: own["tables.catalog.url"]}
+	described = manage.TableDescription{}
+	described.Settings = adminapi.TableSettings{Configs: own, CatalogURL: own["tables.catalog.url"]}
 	warehouse, err := tables.OpenSettings(own)
 	if err != nil {
-		return d, nil, err
+		return described, nil, err
 	}
 	if contents, err := warehouse.Describe(c.Context(), topic); err == nil {
 		contents.Retention = contents.Retention || cmp.Or(own["table.retention.ms"], "-1") != "-1"
-		d.Table = &adminapi.Table{Topic: topic, TableContents: contents, TableProgress: adminapi.TableProgress{State: stateUnknown, Lag: -1}}
+		described.Table = &adminapi.Table{
+			Topic: topic, TableContents: contents, TableProgress: adminapi.TableProgress{State: stateUnknown, Lag: -1},
+		}
 	} else if !errors.Is(err, iceberg.ErrNoTable) {
-		d.StoreError = err.Error()
+		described.StoreError = err.Error()
 	}
-	return d, own, nil
+	return described, own, nil
 }
 
 // readSettings ignores the other keys of a file, whose secrets the caller may be unable to resolve.
@@ -97,38 +99,38 @@ func identify(settings map[string]string) [3]string {
 }
 
 // open returns the store of a table, after checking that this process sees the same table as the brokers.
-func open(c action.Call, topic string) (d manage.TableDescription, _ *tables.Warehouse, _ error) {
-	d, settings, err := locate(c, topic)
+func open(c action.Call, topic string) (described manage.TableDescription, _ *tables.Warehouse, _ error) {
+	described, settings, err := locate(c, topic)
 	if err != nil {
-		return d, nil, err
+		return described, nil, err
 	}
 	url := settings["tables.url"]
 	if url == "" {
-		return d, nil, errors.New("the brokers have no tables.url; pass the properties of the table's writer with --config")
+		return described, nil, errors.New("the brokers have no tables.url; pass the properties of the table's writer with --config")
 	}
 
 	if info, err := os.Stat(strings.TrimPrefix(url, "file://") + "/" + tables.Namespace(settings)); err == nil && os.Geteuid() == 0 {
 		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {
-			return d, nil, fmt.Errorf("the writer could not read files that root creates in %s; use sudo -u '#%d'", url, owner)
+			return described, nil, fmt.Errorf("the writer could not read files that root creates in %s; use sudo -u '#%d'", url, owner)
 		}
 	}
 
 	warehouse, err := tables.OpenSettings(settings)
 	if err != nil {
-		return d, nil, err
+		return described, nil, err
 	}
 
 	var known string
-	if d.Table != nil {
-		known = d.Table.UUID
+	if described.Table != nil {
+		known = described.Table.UUID
 	}
 	contents, err := warehouse.Describe(c.Context(), topic)
-	damaged := d.StoreError != "" && err != nil && !errors.Is(err, iceberg.ErrNoTable) // such a table can still be deleted
+	damaged := described.StoreError != "" && err != nil && !errors.Is(err, iceberg.ErrNoTable) // such a table can still be deleted
 	if contents.UUID != known && !damaged {
-		return d, nil, fmt.Errorf("failed to find the brokers' table in %s: %w. Run the command where that store is accessible, with "+
+		return described, nil, fmt.Errorf("failed to find the brokers' table in %s: %w. Run the command where that store is accessible, with "+
 			"your credentials in the environment or in --config", url, cmp.Or(err, errors.New("the table there is another")))
 	}
-	return d, warehouse, nil
+	return described, warehouse, nil
 }
 
 func resetCommand(env *process.Env) *cobra.Command {
@@ -165,20 +167,20 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 	}
 
 	return c.Execute("Reset table "+topic+"?", func(dryRun bool) (*action.Change, error) {
-		ch := &action.Change{DryRun: dryRun, Changed: true, Header: []string{"PARTITION", "BEFORE", "AFTER", "LOG START", "LOG END"}}
-		ch.Say(fmt.Sprintf("The offsets of table %s %s set.", topic, action.Tense(dryRun, "will be", "were")))
-		ch.Warnings = plan.Warnings()
+		change := &action.Change{DryRun: dryRun, Changed: true, Header: []string{"PARTITION", "BEFORE", "AFTER", "LOG START", "LOG END"}}
+		change.Say(fmt.Sprintf("The offsets of table %s %s set.", topic, action.Tense(dryRun, "will be", "were")))
+		change.Warnings = plan.Warnings()
 		for _, p := range plan.Partitions {
-			ch.Add(p, p.Partition, p.From, p.To, p.Start, p.End)
+			change.Add(p, p.Partition, p.From, p.To, p.Start, p.End)
 		}
 
 		if dryRun {
-			return ch, nil
+			return change, nil
 		}
 		if err := plan.Apply(c.Context()); err != nil {
 			return nil, fmt.Errorf("the reset may not have taken effect: %w. Stop the table, and check its offsets with --dry-run", err)
 		}
-		return ch, nil
+		return change, nil
 	})
 }
 
@@ -195,41 +197,41 @@ func deleteCommand(env *process.Env) *cobra.Command {
 }
 
 func remove(c action.Call, topic string, force bool) error {
-	d, warehouse, err := open(c, topic)
+	described, warehouse, err := open(c, topic)
 	if err != nil {
 		return err
 	}
 
 	what := "Any files of table " + topic // it is damaged, or an earlier deletion was interrupted
-	if d.Table != nil && d.Table.UUID != "" {
+	if described.Table != nil && described.Table.UUID != "" {
 		cluster, err := kadm.NewClient(c.Cluster.Kafka()).BrokerMetadata(c.Context())
 		if err != nil {
 			return err
 		}
-		if cluster.Cluster != d.Table.ClusterID && !force {
-			return errors.New(adminapi.OtherClustersTable(topic, d.Table.ClusterID))
+		if cluster.Cluster != described.Table.ClusterID && !force {
+			return errors.New(adminapi.OtherClustersTable(topic, described.Table.ClusterID))
 		}
-		what = fmt.Sprintf("Table %s and its %s in %s", topic, wording.Count(int(d.Table.Rows), "row"), d.Table.Location)
+		what = fmt.Sprintf("Table %s and its %s in %s", topic, wording.Count(int(described.Table.Rows), "row"), described.Table.Location)
 	}
 
 	return c.Execute("Delete table "+topic+"?", func(dryRun bool) (*action.Change, error) {
-		ch := &action.Change{DryRun: dryRun, Changed: true}
-		ch.Say(what + action.Tense(dryRun, " will be deleted.", " were deleted."))
+		change := &action.Change{DryRun: dryRun, Changed: true}
+		change.Say(what + action.Tense(dryRun, " will be deleted.", " were deleted."))
 
-		if isEnabled(d.Table) && !dryRun { // so that a deletion without permission does not stop the table
+		if isEnabled(described.Table) && !dryRun { // so that a deletion without permission does not stop the table
 			if err := warehouse.Probe(c.Context()); err != nil {
 				return nil, err
 			}
 		}
-		if isEnabled(d.Table) {
+		if isEnabled(described.Table) {
 			if err := disable(c, topic); err != nil {
 				return nil, err
 			}
 		}
 
 		if dryRun {
-			ch.Warnings = []string{"Rows whose records have left the topic cannot be copied again."}
-			return ch, nil
+			change.Warnings = []string{"Rows whose records have left the topic cannot be copied again."}
+			return change, nil
 		}
 
 		if err := warehouse.Delete(c.Context(), topic); errors.Is(err, iceberg.ErrNoTable) {
@@ -238,6 +240,6 @@ func remove(c action.Call, topic string, force bool) error {
 			return nil, fmt.Errorf("the brokers have stopped the table, but it was not deleted completely: %w", err)
 		}
 		forgetOffsets(c, topic)
-		return ch, nil
+		return change, nil
 	})
 }

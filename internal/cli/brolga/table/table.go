@@ -69,15 +69,15 @@ func list(c action.Call, _ []string) error {
 
 func printTables(c action.Call, all ...adminapi.Table) {
 	var rows [][]string
-	for _, t := range all {
-		row := action.Row(t.Topic, t.State, "-", "-", "-")
-		if t.UUID != "" {
-			row = action.Row(t.Topic, t.State, t.Rows, t.ErrorRows, wording.FormatBytes(t.Bytes))
+	for _, table := range all {
+		row := action.Row(table.Topic, table.State, "-", "-", "-")
+		if table.UUID != "" {
+			row = action.Row(table.Topic, table.State, table.Rows, table.ErrorRows, wording.FormatBytes(table.Bytes))
 		}
 
 		asOf := "-"
-		if t.CurrentAsOfMs > 0 {
-			asOf = time.Duration(t.StaleMs*int64(time.Millisecond)).Round(time.Second).String() + " ago"
+		if table.CurrentAsOfMs > 0 {
+			asOf = time.Duration(table.StaleMs*int64(time.Millisecond)).Round(time.Second).String() + " ago"
 		}
 
 		var notes []string
@@ -86,13 +86,13 @@ func printTables(c action.Call, all ...adminapi.Table) {
 				notes = append(notes, text)
 			}
 		}
-		note(t.Behind, "behind")
-		note(t.Lag > 0, fmt.Sprint("lag ", t.Lag))
-		note(t.Lost, "its earlier files were lost")
-		note(t.MissedOffsets > 0, fmt.Sprint("missed offsets: ", t.MissedOffsets))
-		note(t.MaintenanceProblem != "", "maintenance is failing")
-		note(t.State == adminapi.TableStopped && t.Problem != "", "it belongs to another cluster")
-		note(t.TopicDeleted, "the topic was deleted")
+		note(table.Behind, "behind")
+		note(table.Lag > 0, fmt.Sprint("lag ", table.Lag))
+		note(table.Lost, "its earlier files were lost")
+		note(table.MissedOffsets > 0, fmt.Sprint("missed offsets: ", table.MissedOffsets))
+		note(table.MaintenanceProblem != "", "maintenance is failing")
+		note(table.State == adminapi.TableStopped && table.Problem != "", "it belongs to another cluster")
+		note(table.TopicDeleted, "the topic was deleted")
 
 		rows = append(rows, append(row, asOf, strings.Join(notes, ", ")))
 	}
@@ -120,26 +120,26 @@ func locateExisting(c action.Call, topic string) (manage.TableDescription, error
 }
 
 func describe(c action.Call, topic string) error {
-	d, err := locateExisting(c, topic)
+	described, err := locateExisting(c, topic)
 	if err != nil {
 		return err
 	}
-	for _, warning := range d.Warnings() {
+	for _, warning := range described.Warnings() {
 		c.Warn(warning)
 	}
 
-	t := d.Table
-	return c.Print(description{t, d.Queries(), d.Views()}, func() {
-		printTables(c, *t)
-		if t.Location != "" {
-			c.Env.Outf("\nLocation: %s\n", native.Escape(t.Location))
+	table := described.Table
+	return c.Print(description{table, described.Queries(), described.Views()}, func() {
+		printTables(c, *table)
+		if table.Location != "" {
+			c.Env.Outf("\nLocation: %s\n", native.Escape(table.Location))
 		}
-		if t.LastError != "" {
-			c.Env.Outf("Last error row: %s\n", native.Escape(t.LastError))
+		if table.LastError != "" {
+			c.Env.Outf("Last error row: %s\n", native.Escape(table.LastError))
 		}
 
 		var columns [][]string
-		for _, column := range t.Columns {
+		for _, column := range table.Columns {
 			columns = append(columns, []string{column.Name, column.Type})
 		}
 		if len(columns) > 0 {
@@ -147,7 +147,7 @@ func describe(c action.Call, topic string) error {
 			c.Table([]string{"COLUMN", "TYPE"}, columns)
 		}
 
-		for _, q := range d.Queries() {
+		for _, q := range described.Queries() {
 			printQuery(c, q)
 		}
 	})
@@ -176,26 +176,26 @@ func viewCommand(env *process.Env) *cobra.Command {
 }
 
 func printView(c action.Call, topic, engine string) error {
-	d, err := locateExisting(c, topic)
-	views := d.Views()
+	described, err := locateExisting(c, topic)
+	views := described.Views()
 	switch {
 	case err != nil:
 		return err
-	case d.StoreError != "" || d.Table.UUID == "":
-		return errors.New("failed to read the table: " + cmp.Or(d.StoreError, d.Table.Problem, "it is being created; try again"))
-	case d.Table.View == nil:
+	case described.StoreError != "" || described.Table.UUID == "":
+		return errors.New("failed to read the table: " + cmp.Or(described.StoreError, described.Table.Problem, "it is being created; try again"))
+	case described.Table.View == nil:
 		return errors.New("the view needs the READ permission on topic " + topic + ", and brokers that are as new as this command")
 	case len(views) == 0:
-		return errors.New(strings.Join(d.Table.View.Warnings, " "))
+		return errors.New(strings.Join(described.Table.View.Warnings, " "))
 	}
 
 	if !c.Env.StdoutIsTerminal { // nobody sees the comments
-		for _, warning := range d.ViewWarnings() {
+		for _, warning := range described.ViewWarnings() {
 			c.Warn(warning)
 		}
 	}
 
 	view := views[slices.IndexFunc(views, func(q manage.TableQuery) bool { return strings.EqualFold(q.Engine, engine) })]
-	result := map[string]any{"engine": view.Engine, "text": view.Text, "warnings": d.ViewWarnings()}
+	result := map[string]any{"engine": view.Engine, "text": view.Text, "warnings": described.ViewWarnings()}
 	return c.Print(result, func() { c.Env.Outln(native.EscapeText(view.Text)) })
 }

@@ -88,23 +88,25 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 
 	var all []topicSummary
 	var rows [][]string
-	for _, t := range topics {
+	for _, topic := range topics {
 		note := ""
 		switch {
-		case len(args) > 0 && !slices.Contains(names, t.Name), len(args) == 0 && t.IsInternal() && !internal:
+		case len(args) > 0 && !slices.Contains(names, topic.Name), len(args) == 0 && topic.IsInternal() && !internal:
 			continue
-		case t.Problem != nil:
-			err = errors.Join(err, fmt.Errorf("topic %s: %w", t.Name, t.Problem))
+		case topic.Problem != nil:
+			err = errors.Join(err, fmt.Errorf("topic %s: %w", topic.Name, topic.Problem))
 			continue // its partitions are unknown
-		case t.Offline > 0:
-			note = wording.Count(t.Offline, "offline partition")
-		case t.UnderReplicated > 0:
-			note = wording.Count(t.UnderReplicated, "under-replicated partition")
+		case topic.Offline > 0:
+			note = wording.Count(topic.Offline, "offline partition")
+		case topic.UnderReplicated > 0:
+			note = wording.Count(topic.UnderReplicated, "under-replicated partition")
 		}
 
-		used := usage[t.Name]
-		all = append(all, topicSummary{t.Name, t.IsInternal(), len(t.Partitions), t.ReplicationFactor, t.UnderReplicated, t.Offline, used})
-		row := action.Row(t.Name, len(t.Partitions), t.ReplicationFactor)
+		used := usage[topic.Name]
+		all = append(all, topicSummary{
+			topic.Name, topic.IsInternal(), len(topic.Partitions), topic.ReplicationFactor, topic.UnderReplicated, topic.Offline, used,
+		})
+		row := action.Row(topic.Name, len(topic.Partitions), topic.ReplicationFactor)
 		if c.Wide() {
 			row = append(row, usageCells(used)...)
 		}
@@ -153,42 +155,45 @@ func topicDescribe(env *process.Env) *cobra.Command {
 // describeTopic prints a topic, unless the output is JSON, and returns its details. If only a part of them is unknown, it returns them
 // together with an error.
 func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
-	t, err := c.Cluster.Topic(name)
+	topic, err := c.Cluster.Topic(name)
 	if err != nil {
 		return nil, err
 	}
 
-	summary := topicSummary{name, t.Internal, t.Partitions, t.ReplicationFactor, t.UnderReplicated, t.Offline, manage.TopicUsage{}}
-	d := topicDetails{ID: t.ID, topicSummary: summary}
+	summary := topicSummary{
+		name, topic.Internal, topic.Partitions, topic.ReplicationFactor, topic.UnderReplicated, topic.Offline, manage.TopicUsage{},
+	}
+	details := topicDetails{ID: topic.ID, topicSummary: summary}
 	var incomplete error
 	if c.Wide() {
 		var usage map[string]manage.TopicUsage
 		usage, incomplete = c.Cluster.TopicUsage(name)
-		d.TopicUsage = usage[name]
+		details.TopicUsage = usage[name]
 	}
 
 	var partitionRows, configRows [][]string
-	for _, p := range t.PartitionList {
-		v := partitionDetails{Partition: p.Partition, Leader: action.Known(jsontype.Int64(p.Leader)), Error: p.Problem}
-		v.Start, v.End = action.Known(p.Start), action.Known(p.End)
+	for _, p := range topic.PartitionList {
+		partition := partitionDetails{Partition: p.Partition, Leader: action.Known(jsontype.Int64(p.Leader)), Error: p.Problem}
+		partition.Start, partition.End = action.Known(p.Start), action.Known(p.End)
 		for _, r := range p.Replicas {
-			v.Replicas = append(v.Replicas, r.Broker)
+			partition.Replicas = append(partition.Replicas, r.Broker)
 			if r.InSync {
-				v.ISR = append(v.ISR, r.Broker)
+				partition.ISR = append(partition.ISR, r.Broker)
 			}
 		}
-		if v.Start == nil || v.End == nil {
+		if partition.Start == nil || partition.End == nil {
 			incomplete = errors.New("the offsets of some partitions are unknown; run brolga doctor to find out why")
 		}
-		d.Partitions = append(d.Partitions, v)
-		partitionRows = append(partitionRows, action.Row(v.Partition, v.Leader, v.Replicas, v.ISR, v.Start, v.End, v.Error))
+		details.Partitions = append(details.Partitions, partition)
+		partitionRows = append(partitionRows, action.Row(partition.Partition, partition.Leader, partition.Replicas, partition.ISR,
+			partition.Start, partition.End, partition.Error))
 	}
 
 	list, err := c.Cluster.TopicConfigs(name)
 	configs := map[string]*string{}
 	switch {
 	case err == nil:
-		d.Configs = &configs
+		details.Configs = &configs
 	case !allConfigs && (action.HasCode(err, kerr.TopicAuthorizationFailed) || action.HasCode(err, kerr.UnsupportedVersion)):
 		c.Warn("The configs are not shown. " + err.Error())
 	default:
@@ -203,10 +208,10 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	}
 
 	if !c.JSON {
-		c.Env.Outf("Topic %s has %s with %s each.\n\n", name, wording.Count(t.Partitions, "partition"),
-			wording.Count(t.ReplicationFactor, "replica"))
+		c.Env.Outf("Topic %s has %s with %s each.\n\n", name, wording.Count(topic.Partitions, "partition"),
+			wording.Count(topic.ReplicationFactor, "replica"))
 		if c.Wide() {
-			c.Table([]string{"RECORDS", "SIZE"}, [][]string{usageCells(d.TopicUsage)})
+			c.Table([]string{"RECORDS", "SIZE"}, [][]string{usageCells(details.TopicUsage)})
 			c.Env.Outln("")
 		}
 		c.TrimmedTable([]string{"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "NOTE"}, partitionRows)
@@ -215,5 +220,5 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 			c.Table([]string{"CONFIG", "VALUE", "SOURCE"}, configRows)
 		}
 	}
-	return d, incomplete
+	return details, incomplete
 }

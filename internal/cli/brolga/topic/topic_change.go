@@ -31,7 +31,7 @@ func topicCreate(env *process.Env) *cobra.Command {
 		Example: "brolga topic create orders --partitions 6\nbrolga topic create logs -c retention.ms=7d -c retention.bytes=10GiB\n" +
 			"brolga topic create customers -r 3 -c cleanup.policy=compact --if-not-exists",
 		Run: action.Connected(func(c action.Call, args []string) error {
-			ch := &action.Change{}
+			change := &action.Change{}
 			for _, name := range args {
 				// -1 selects the brokers' setting.
 				done, err := c.Cluster.CreateTopic(resources.NewTopic{
@@ -47,13 +47,13 @@ func topicCreate(env *process.Env) *cobra.Command {
 					result.Error = err.Error()
 				}
 
-				ch.Changed = ch.Changed || err == nil
-				ch.Add(result)
-				ch.Fail(name, result.Error)
-				ch.Say(done.Message)
-				ch.Warnings = slices.Compact(append(ch.Warnings, done.Warnings...))
+				change.Changed = change.Changed || err == nil
+				change.Add(result)
+				change.Fail(name, result.Error)
+				change.Say(done.Message)
+				change.Warnings = slices.Compact(append(change.Warnings, done.Warnings...))
 			}
-			return c.Report(ch)
+			return c.Report(change)
 		}),
 	})
 
@@ -83,7 +83,7 @@ type configChange struct {
 }
 
 func topicAlter(env *process.Env) *cobra.Command {
-	in := manage.ConfigChange{Set: map[string]string{}}
+	req := manage.ConfigChange{Set: map[string]string{}}
 	cmd := native.New(env, native.Spec{
 		Use: "alter TOPIC", Aliases: []string{"alter-config"}, Short: "Change the configs of a topic",
 		Connect: native.Cluster, Effect: native.Destroys, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Topics},
@@ -91,16 +91,16 @@ func topicAlter(env *process.Env) *cobra.Command {
 			"discard records, such as a shorter retention.\n\n" + flagtype.UnitsHelp,
 		Example: "brolga topic alter orders --set retention.ms=1d\n\n# Return to the brokers' default\n" +
 			"brolga topic alter orders --unset max.message.bytes",
-		Run: action.Connected(func(c action.Call, args []string) error { return alterTopic(c, args[0], in) }, action.AtLeastOne("set", "unset")),
+		Run: action.Connected(func(c action.Call, args []string) error { return alterTopic(c, args[0], req) }, action.AtLeastOne("set", "unset")),
 	})
-	cmd.Flags().VarP(flagtype.Configs(in.Set), "set", "c", "config as `name=value`; can be repeated")
-	cmd.Flags().StringSliceVar(&in.Unset, "unset", nil, "`names` of configs that return to their defaults")
+	cmd.Flags().VarP(flagtype.Configs(req.Set), "set", "c", "config as `name=value`; can be repeated")
+	cmd.Flags().StringSliceVar(&req.Unset, "unset", nil, "`names` of configs that return to their defaults")
 	native.CompleteFlag(env, cmd, "set", topicConfigNames)
 	native.CompleteFlag(env, cmd, "unset", topicConfigNames)
 	return cmd
 }
 
-func alterTopic(c action.Call, topic string, in manage.ConfigChange) error {
+func alterTopic(c action.Call, topic string, req manage.ConfigChange) error {
 	current, err := c.Cluster.TopicConfigs(topic)
 	hidden := action.HasCode(err, kerr.TopicAuthorizationFailed) // the user may still be allowed to change them
 	if err != nil && !hidden {
@@ -114,25 +114,25 @@ func alterTopic(c action.Call, topic string, in manage.ConfigChange) error {
 			before[entry.Name] = *entry.Value
 		}
 	}
-	for _, name := range in.Unset {
+	for _, name := range req.Unset {
 		if _, exists := byName[name]; !exists && !hidden { // brokers ignore this mistake
 			return fmt.Errorf("topic %s has no config %s", topic, name)
 		}
 	}
 
 	return c.Execute("Change the configs of topic "+topic+"?", func(bool) (*action.Change, error) {
-		done, err := c.Cluster.ChangeTopicConfigs(topic, in)
-		ch := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
-		for _, name := range slices.Sorted(maps.Keys(in.Set)) {
-			ch.Changed = ch.Changed || byName[name].Source != "topic" || before[name] != in.Set[name]
-			ch.Add(configChange{name, byName[name].Value, new(in.Set[name])}, name, before[name], cmp.Or(in.Set[name], `""`))
+		done, err := c.Cluster.ChangeTopicConfigs(topic, req)
+		change := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
+		for _, name := range slices.Sorted(maps.Keys(req.Set)) {
+			change.Changed = change.Changed || byName[name].Source != "topic" || before[name] != req.Set[name]
+			change.Add(configChange{name, byName[name].Value, new(req.Set[name])}, name, before[name], cmp.Or(req.Set[name], `""`))
 		}
-		for _, name := range in.Unset {
-			ch.Changed = ch.Changed || hidden || byName[name].Source == "topic"
-			ch.Add(configChange{name, byName[name].Value, nil}, name, before[name], "(default)")
+		for _, name := range req.Unset {
+			change.Changed = change.Changed || hidden || byName[name].Source == "topic"
+			change.Add(configChange{name, byName[name].Value, nil}, name, before[name], "(default)")
 		}
-		ch.Harmless = len(ch.Warnings) == 0
-		return ch, err
+		change.Harmless = len(change.Warnings) == 0
+		return change, err
 	})
 }
 
@@ -166,7 +166,7 @@ type deletedRange struct {
 }
 
 func topicDeleteRecords(env *process.Env) *cobra.Command {
-	var in manage.DeleteRecords
+	var req manage.DeleteRecords
 	var before *int64
 	cmd := native.New(env, native.Spec{
 		Use: "delete-records TOPIC", Short: "Delete the oldest records of a topic",
@@ -175,48 +175,48 @@ func topicDeleteRecords(env *process.Env) *cobra.Command {
 			flagtype.TimeHelp,
 		Example: "brolga topic delete-records orders --before-time 7d\nbrolga topic delete-records orders -p 0 --before-offset 1000\n" +
 			"brolga topic delete-records orders --all --dry-run",
-		Run: action.Connected(func(c action.Call, args []string) error { return deleteRecords(c, args[0], in, before) },
+		Run: action.Connected(func(c action.Call, args []string) error { return deleteRecords(c, args[0], req, before) },
 			action.ExactlyOne("all", "before-time", "before-offset")),
 	})
 	flags := cmd.Flags()
-	flags.BoolVar(&in.All, "all", false, "delete all records")
-	flags.Var(flagtype.Instant(env, &in.Timestamp), "before-time", "delete up to the first record at or after this `time`")
+	flags.BoolVar(&req.All, "all", false, "delete all records")
+	flags.Var(flagtype.Instant(env, &req.Timestamp), "before-time", "delete up to the first record at or after this `time`")
 	flags.Var(flagtype.Offset(&before), "before-offset", "delete the records below this `offset` in each partition")
-	flags.VarP(flagtype.PartitionList(&in.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
+	flags.VarP(flagtype.PartitionList(&req.Partitions), "partition", "p", "only these `partitions`, such as 0,2")
 	return cmd
 }
 
-func deleteRecords(c action.Call, topic string, in manage.DeleteRecords, before *int64) error {
-	if before != nil && len(in.Partitions) == 0 {
+func deleteRecords(c action.Call, topic string, req manage.DeleteRecords, before *int64) error {
+	if before != nil && len(req.Partitions) == 0 {
 		t, err := c.Cluster.Topic(topic)
 		if err != nil {
 			return err
 		}
 		for _, p := range t.PartitionList {
-			in.Partitions = append(in.Partitions, p.Partition)
+			req.Partitions = append(req.Partitions, p.Partition)
 		}
 	}
 	if before != nil {
-		for _, p := range in.Partitions {
-			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
+		for _, p := range req.Partitions {
+			req.Offsets = append(req.Offsets, manage.BeforeOffset{Partition: p, Offset: jsontype.Int64(*before)})
 		}
 	}
 
 	return c.Execute("Delete these records from topic "+topic+"?", func(bool) (*action.Change, error) {
-		result, err := c.Cluster.DeleteRecords(topic, in)
-		ch := action.ChangeOf(result.Done, "PARTITION", "START", "NEW-START")
+		result, err := c.Cluster.DeleteRecords(topic, req)
+		change := action.ChangeOf(result.Done, "PARTITION", "START", "NEW-START")
 
-		in = manage.DeleteRecords{} // the second step deletes exactly what the first has shown
+		req = manage.DeleteRecords{} // the second step deletes exactly what the first has shown
 		for _, p := range result.Partitions {
-			in.Offsets = append(in.Offsets, manage.BeforeOffset{Partition: p.Partition, Offset: p.To})
+			req.Offsets = append(req.Offsets, manage.BeforeOffset{Partition: p.Partition, Offset: p.To})
 			if p.Problem != "" {
 				p.To = p.From
 			}
-			ch.Changed = ch.Changed || p.To > p.From
-			ch.Add(deletedRange{p.Partition, int64(p.From), int64(p.To), p.Problem}, p.Partition, p.From, p.To)
-			ch.Fail(action.PartitionName(topic, p.Partition), p.Problem)
+			change.Changed = change.Changed || p.To > p.From
+			change.Add(deletedRange{p.Partition, int64(p.From), int64(p.To), p.Problem}, p.Partition, p.From, p.To)
+			change.Fail(action.PartitionName(topic, p.Partition), p.Problem)
 		}
-		return ch, err
+		return change, err
 	})
 }
 

@@ -76,7 +76,7 @@ func (f *passwordFlags) register(env *process.Env, cmd *cobra.Command, mechanism
 }
 
 func userCreate(env *process.Env) *cobra.Command {
-	var f passwordFlags
+	var flags passwordFlags
 	var ifNotExists bool
 	cmd := native.New(env, native.Spec{
 		Use: "create USER", Short: "Create a user", Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1),
@@ -94,18 +94,18 @@ func userCreate(env *process.Env) *cobra.Command {
 				return fmt.Errorf("user %s already exists; to change the password, use brolga user set-password", user)
 			}
 
-			mechanism := cmp.Or(f.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
+			mechanism := cmp.Or(flags.mechanism, cmp.Or(list.Mechanisms...), auth.ScramSHA512)
 			message := fmt.Sprintf("User %s %s created with %s.", user, action.Tense(c.DryRun, "will be", "was"), mechanism)
-			return setPassword(c, user, f.file, []manage.ScramCredential{{Mechanism: mechanism}}, message)
+			return setPassword(c, user, flags.file, []manage.ScramCredential{{Mechanism: mechanism}}, message)
 		}),
 	})
-	f.register(env, cmd, "`mechanism`, by default the strongest that is enabled")
+	flags.register(env, cmd, "`mechanism`, by default the strongest that is enabled")
 	cmd.Flags().BoolVar(&ifNotExists, "if-not-exists", false, "succeed if the user exists, without changing the password")
 	return cmd
 }
 
 func userSetPassword(env *process.Env) *cobra.Command {
-	var f passwordFlags
+	var flags passwordFlags
 	cmd := native.New(env, native.Spec{
 		Use: "set-password USER", Short: "Change the password of a user", Connect: native.Cluster, Effect: native.Changes,
 		Args: cobra.ExactArgs(1), Complete: []native.Names{native.Users},
@@ -121,15 +121,16 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			if credentials == nil {
 				return c.Cluster.AdviseOnUser(args[0], "does not exist; use brolga user create")
 			}
-			if f.mechanism != "" && !slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == f.mechanism }) {
-				credentials = append(credentials, manage.ScramCredential{Mechanism: f.mechanism})
+			if flags.mechanism != "" &&
+				!slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == flags.mechanism }) {
+				credentials = append(credentials, manage.ScramCredential{Mechanism: flags.mechanism})
 			}
 
 			message := fmt.Sprintf("The password of %s %s set for %s.", args[0], action.Tense(c.DryRun, "will be", "was"), mechanismsOf(credentials))
-			return setPassword(c, args[0], f.file, credentials, message)
+			return setPassword(c, args[0], flags.file, credentials, message)
 		}),
 	})
-	f.register(env, cmd, "`mechanism` to add to those that the user has")
+	flags.register(env, cmd, "`mechanism` to add to those that the user has")
 	return cmd
 }
 
@@ -140,8 +141,8 @@ func setPassword(c action.Call, user, file string, credentials []manage.ScramCre
 		return err
 	}
 
-	ch := &action.Change{Message: message, Changed: true}
-	ch.Add(action.NamedResult{Name: user})
+	change := &action.Change{Message: message, Changed: true}
+	change.Add(action.NamedResult{Name: user})
 	for i, credential := range credentials { // Kafka rejects two changes to a user in one request
 		done, err := c.Cluster.SetPassword(user, password, credential)
 		if err != nil && i > 0 {
@@ -150,9 +151,9 @@ func setPassword(c action.Call, user, file string, credentials []manage.ScramCre
 		if err != nil {
 			return err
 		}
-		ch.Warnings = append(ch.Warnings, done.Warnings...)
+		change.Warnings = append(change.Warnings, done.Warnings...)
 	}
-	return c.Report(ch)
+	return c.Report(change)
 }
 
 // newPassword asks twice for a password that is typed.
