@@ -33,8 +33,11 @@ var aclResourceFlags = []struct {
 	resource manage.ACLResource
 	noun     string
 }{
-	{"topic", "TOPIC", "topic"}, {"group", "GROUP", "group"}, {"transactional-id", "TRANSACTIONAL_ID", "transactional ID"},
-	{"delegation-token", "DELEGATION_TOKEN", "delegation token"}, {"token-owner", "USER", "principal that owns delegation tokens"},
+	{"topic", "TOPIC", "topic"},
+	{"group", "GROUP", "group"},
+	{"transactional-id", "TRANSACTIONAL_ID", "transactional ID"},
+	{"delegation-token", "DELEGATION_TOKEN", "delegation token"},
+	{"token-owner", "USER", "principal that owns delegation tokens"},
 }
 
 // aclFlags describes ACLs to create, or selects existing ones.
@@ -177,12 +180,16 @@ func (f *aclFlags) described(c action.Call) (acls []manage.ACL, _ error) {
 
 // selects reports whether an ACL has exactly the values of the flags that were given, other than --deny.
 func (f *aclFlags) selects(a manage.ACL) bool {
-	onResource := (f.cluster && a.Resource == "CLUSTER") || (a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name))
+	named := a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name)
+	onResource := named || (f.cluster && a.Resource == "CLUSTER")
 	if !f.cluster && len(f.names) == 0 {
 		onResource = !f.prefixed || a.Pattern == manage.PatternPrefixed
 	}
-	return onResource && (f.principal == "" || a.Principal == f.principal) && (f.host == "" || a.Host == f.host) &&
-		(len(f.operations) == 0 || slices.Contains(f.operations, a.Operation))
+
+	forPrincipal := f.principal == "" || a.Principal == f.principal
+	fromHost := f.host == "" || a.Host == f.host
+	ofOperation := len(f.operations) == 0 || slices.Contains(f.operations, a.Operation)
+	return onResource && forPrincipal && fromHost && ofOperation
 }
 
 // impliedBy lists the operations whose ALLOW rules also allow another operation.

@@ -173,7 +173,8 @@ func isRejection(err error) bool {
 func (b *backups) clusterStatus() (status *adminapi.BackupStatus, broker int32, err error) {
 	err = errors.New("The cluster has no brokers.")
 	for _, broker = range slices.Compact(slices.Concat(b.responsive, b.brokers.ids())) {
-		if status, err = b.brokers.status(b.ctx, broker); err == nil || isRejection(err) || b.ctx.Err() != nil {
+		status, err = b.brokers.status(b.ctx, broker)
+		if err == nil || isRejection(err) || b.ctx.Err() != nil {
 			break
 		}
 	}
@@ -197,7 +198,8 @@ var errPending = errors.New("pending")
 // change of the coordinator, for up to coordinatorTimeout after the last errPending.
 func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error {
 	// Until backups have been available once, a reason why they are not is final.
-	lastProgress, wasAvailable := b.env.Now(), false
+	wasAvailable := false
+	lastProgress := b.env.Now()
 	for delay := minBackupPoll; ; delay = min(delay*3/2, maxBackupPoll) {
 		status, broker, err := b.clusterStatus()
 		switch {
@@ -207,9 +209,11 @@ func (b *backups) withCoordinator(step func(*adminapi.BackupStatus) error) error
 		case status.Unavailable != "":
 			err = errors.New(status.Unavailable) // all brokers may be fenced for a moment
 		case status.Coordinator != broker:
-			wasAvailable, err = true, fmt.Errorf("broker %d does not respond", status.Coordinator)
+			wasAvailable = true
+			err = fmt.Errorf("broker %d does not respond", status.Coordinator)
 		default:
-			wasAvailable, err = true, step(status)
+			wasAvailable = true
+			err = step(status)
 		}
 
 		switch {
@@ -278,7 +282,8 @@ func (b *backups) awaitBackup(name string) (job *adminapi.BackupJob, err error) 
 		}
 		wasUnused = wasUnused || found == nil
 
-		if job, err = b.brokers.create(b.ctx, status.Coordinator, name); found == nil && errors.Is(err, wire.DuplicateResource) {
+		job, err = b.brokers.create(b.ctx, status.Coordinator, name)
+		if found == nil && errors.Is(err, wire.DuplicateResource) {
 			return errors.New(err.Error()) // it was registered after the status was read, so look again
 		}
 		return cmp.Or(err, errPending)

@@ -101,10 +101,12 @@ func (b *backups) list([]string) error {
 		return err
 	}
 
-	listed, rows := []listedBackup{}, []string{"NAME\tTIME\tSTATE"}
+	listed := []listedBackup{}
+	rows := []string{"NAME\tTIME\tSTATE"}
 	for _, backup := range status.Backups {
 		l := listedBackup{Backup: backup, StorageID: status.StorageID}
-		listed, rows = append(listed, l), append(rows, l.cells())
+		listed = append(listed, l)
+		rows = append(rows, l.cells())
 	}
 	if b.cli.JSON {
 		return b.cli.Result(listed)
@@ -153,7 +155,9 @@ func (b *backups) listStore() error {
 		}
 	}
 
-	listed, problems := []listedBackup{}, []string(nil)
+	sameStore := strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/")
+	listed := []listedBackup{}
+	var problems []string
 	for _, entry := range entries {
 		backup := listedBackup{
 			StorageID: entry.StorageID.String(), ClusterID: entry.ClusterID, Export: entry.Export, Topics: entry.Topics,
@@ -162,10 +166,11 @@ func (b *backups) listStore() error {
 				ID: entry.ID.String(), Name: entry.ListedName(), Named: entry.Name != "", TimeMs: entry.TimeMs, Complete: entry.Complete,
 			},
 		}
-		backup.Damaged = errors.Is(entry.Err, catalog.ErrDamaged) || (strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
-			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == backup.ID && r.Damaged }))
+		flagged := slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == backup.ID && r.Damaged })
+		backup.Damaged = errors.Is(entry.Err, catalog.ErrDamaged) || (sameStore && flagged)
 		if entry.Err != nil {
-			backup.Error, problems = entry.Err.Error(), append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", backup.Name, entry.Err))
+			backup.Error = entry.Err.Error()
+			problems = append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", backup.Name, entry.Err))
 		}
 		listed = append(listed, backup)
 	}
@@ -191,11 +196,13 @@ func (b *backups) listStore() error {
 // printStored prints a table for each storage ID.
 func (b *backups) printStored(listed []listedBackup) {
 	for len(listed) > 0 {
-		id, cluster, rows := listed[0].StorageID, "", []string{"NAME\tTIME\tSTATE\tTOPICS\tPARTITIONS\tSIZE"}
+		id, cluster := listed[0].StorageID, ""
+		rows := []string{"NAME\tTIME\tSTATE\tTOPICS\tPARTITIONS\tSIZE"}
 		for ; len(listed) > 0 && listed[0].StorageID == id; listed = listed[1:] {
 			l, sizes := listed[0], "-\t-\t-"
 			if !l.Export && l.Error == "" {
-				cluster, sizes = " (cluster "+l.ClusterID+")", fmt.Sprintf("%d\t%d\t%s", l.Topics, l.Partitions, wording.FormatBytes(l.Bytes))
+				cluster = " (cluster " + l.ClusterID + ")"
+				sizes = fmt.Sprintf("%d\t%d\t%s", l.Topics, l.Partitions, wording.FormatBytes(l.Bytes))
 			}
 			rows = append(rows, l.cells()+"\t"+sizes)
 		}

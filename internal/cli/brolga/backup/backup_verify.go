@@ -125,7 +125,9 @@ func (b *backups) verify(args []string) error {
 // withUnlisted adds the registered backups that the cluster's store does not list, so that an older one is not verified in their place.
 func withUnlisted(entries []catalog.Entry, status *adminapi.BackupStatus, store *backupstore.Store) []catalog.Entry {
 	storageID, _ := wire.ParseUUID(status.StorageID) // an empty ID leaves the zero value
-	if strings.TrimRight(status.URL, "/") != strings.TrimRight(store.URL, "/") || cmp.Or(store.StorageID, storageID) != storageID {
+	sameURL := strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/")
+	otherStorageID := cmp.Or(store.StorageID, storageID) != storageID
+	if !sameURL || otherStorageID {
 		return entries
 	}
 
@@ -181,13 +183,14 @@ func (b *backups) updateFlags(status *adminapi.BackupStatus, verified []verified
 		case backup.OK && !status.Backups[at].Damaged:
 			backup.Flagged = new(false)
 		default:
-			ids, byID[backup.ID] = append(ids, backup.ID), backup
+			ids = append(ids, backup.ID)
+			byID[backup.ID] = backup
 		}
 	}
 
 	corrupt = slices.DeleteFunc(corrupt, func(name string) bool { return !strings.HasPrefix(name, status.StorageID+"/") })
-	for ids := range slices.Chunk(ids, adminapi.MaxChecked) {
-		checked, err := b.checkInCluster(ids, corrupt)
+	for chunk := range slices.Chunk(ids, adminapi.MaxChecked) {
+		checked, err := b.checkInCluster(chunk, corrupt)
 		if err != nil {
 			return err
 		}

@@ -72,9 +72,12 @@ func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[
 			problems = append(problems, fmt.Sprintf("Broker %d: %s", result.id, status.Error))
 		}
 
-		total.SourceURL, total.BackupTimeMs = cmp.Or(total.SourceURL, status.SourceURL), max(total.BackupTimeMs, status.BackupTimeMs)
-		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, status.SuspendedTopics), max(total.Partitions, status.Partitions)
-		total.DownloadBytes, total.CopyBytes = total.DownloadBytes+status.DownloadBytes, max(total.CopyBytes, status.CopyBytes)
+		total.SourceURL = cmp.Or(total.SourceURL, status.SourceURL)
+		total.BackupTimeMs = max(total.BackupTimeMs, status.BackupTimeMs)
+		total.SuspendedTopics = max(total.SuspendedTopics, status.SuspendedTopics)
+		total.Partitions = max(total.Partitions, status.Partitions)
+		total.DownloadBytes += status.DownloadBytes
+		total.CopyBytes = max(total.CopyBytes, status.CopyBytes)
 		total.Lazy = total.Lazy || status.Lazy
 	}
 	return total, byBroker, problems

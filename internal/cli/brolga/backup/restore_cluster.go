@@ -117,7 +117,8 @@ func (r *clusterRestore) run() error {
 	store.Env = r.env
 	defer store.Close()
 
-	ctx, meter := objstore.WithRetries(r.env.UntilStopped()), backupstore.NewMeter(r.env)
+	ctx := objstore.WithRetries(r.env.UntilStopped())
+	meter := backupstore.NewMeter(r.env)
 	if req.Entry, req.Backup, err = store.Select(ctx, r.at); err != nil {
 		return err
 	}
@@ -201,9 +202,10 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 	if len(summary.Incomplete) > 0 {
 		warnings = append(warnings, "Records may be missing from these partitions: "+clusterrestore.Abbreviate(summary.Incomplete)+".")
 	}
-	for _, o := range [][2]string{{"storage.s3.endpoint", r.from.Endpoint}, {"storage.s3.region", r.from.Region}} {
-		if o[1] != "" && o[1] != req.Config.String(o[0]) && req.Config.HasRole(config.RoleBroker) {
-			warnings = append(warnings, fmt.Sprintf("The broker reads the backup with its own settings. It may need %s=%s.", o[0], o[1]))
+	for _, option := range [][2]string{{"storage.s3.endpoint", r.from.Endpoint}, {"storage.s3.region", r.from.Region}} {
+		key, value := option[0], option[1]
+		if value != "" && value != req.Config.String(key) && req.Config.HasRole(config.RoleBroker) {
+			warnings = append(warnings, fmt.Sprintf("The broker reads the backup with its own settings. It may need %s=%s.", key, value))
 		}
 	}
 	warnings = append(warnings, summary.Warnings...)
@@ -224,13 +226,15 @@ func (r *clusterRestore) printNextSteps(cfg *config.Static, entry catalog.Entry,
 	command := strings.Join(append([]string{"brolga server"}, r.local.ServerArgs()...), " ")
 	start := "Start the node: " + command
 	isOther := func(id int32) bool { return id != cfg.NodeID() }
-	if voters := cfg.Voters(); !cfg.IsStandalone() && (len(voters) != 1 || isOther(voters[0].ID) || slices.ContainsFunc(brokers, isOther)) {
+	voters := cfg.Voters()
+	isOnlyNode := len(voters) == 1 && !isOther(voters[0].ID) && !slices.ContainsFunc(brokers, isOther)
+	if !cfg.IsStandalone() && !isOnlyNode {
 		steps = append(steps, "Run the same command for every other node, with --at "+entry.ListedName()+".")
 		start = "Start the nodes, in any order: " + command
 	}
 	if r.local.File == "" && r.env.ContainerConfig != nil { // the image's entry point formats the directories
 		start = "Start each container with the same volume and environment. If CLUSTER_ID is set, it must be a new ID."
-	} else if !cfg.IsStandalone() && len(cfg.Voters()) == 0 {
+	} else if !cfg.IsStandalone() && len(voters) == 0 {
 		steps = append(steps, "Format the nodes with kafka-storage format and a new cluster ID, as for any dynamic quorum.")
 	}
 

@@ -218,7 +218,8 @@ func (s *storage) checkBrokers() []brokerResult[adminapi.StorageCheck] {
 func (s *storage) check([]string) error {
 
 	results := s.checkBrokers()
-	failed, urls := 0, map[string]bool{}
+	failed := 0
+	urls := map[string]bool{}
 	checked := []checkedBroker{}
 	for _, result := range results {
 		broker := checkedBroker{Broker: result.id}
@@ -268,7 +269,8 @@ func (s *storage) statuses() []brokerResult[adminapi.StorageStatus] {
 }
 
 func (s *storage) status([]string) error {
-	now, results := s.env.Now(), s.statuses()
+	now := s.env.Now()
+	results := s.statuses()
 	var statuses []*adminapi.StorageStatus
 	var stores []health.ObjectStore
 	var problems []string
@@ -278,7 +280,9 @@ func (s *storage) status([]string) error {
 			problems = append(problems, fmt.Sprintf("Broker %d did not report, so its partitions may be missing: %v", r.id, r.err))
 			continue
 		}
-		statuses, stores, byBroker[r.id] = append(statuses, r.value), append(stores, r.value.Observe(r.id, now)), r.value
+		statuses = append(statuses, r.value)
+		stores = append(stores, r.value.Observe(r.id, now))
+		byBroker[r.id] = r.value
 	}
 
 	for _, f := range health.Evaluate(health.Observations{Now: now, ObjectStores: health.Current(stores, now)}).Findings {
@@ -387,19 +391,20 @@ func (s *storage) claim([]string) error {
 		return errors.New("The cluster does not use tiered storage.")
 	}
 
-	s.cli.Set("contested", results[i].value.Collection.Contested)
-	if !results[i].value.Collection.Contested {
+	coordinator := results[i]
+	s.cli.Set("contested", coordinator.value.Collection.Contested)
+	if !coordinator.value.Collection.Contested {
 		s.env.Outln("There is no ownership conflict. Nothing was changed.")
 		return nil
 	}
 
-	s.env.Outf("Another cluster has written to %s under the storage ID %s.\n", results[i].value.URL, results[i].value.StorageID)
+	s.env.Outf("Another cluster has written to %s under the storage ID %s.\n", coordinator.value.URL, coordinator.value.StorageID)
 	s.env.Outln("If this cluster claims the store, the objects that only the other cluster refers to will be deleted.")
 	if proceed, err := s.cli.Confirm("Claim the store?"); !proceed {
 		return err
 	}
 
-	if _, err := callBroker[struct{}](s.ctx, s.view, results[i].id, storageTimeout, adminapi.StorageClaimOperation, nil); err != nil {
+	if _, err := callBroker[struct{}](s.ctx, s.view, coordinator.id, storageTimeout, adminapi.StorageClaimOperation, nil); err != nil {
 		return err
 	}
 

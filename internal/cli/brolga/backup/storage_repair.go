@@ -36,8 +36,11 @@ func (s *storage) partitionsOf(topic string) []*tieredPartition {
 			continue
 		}
 		for _, replica := range r.value.Partitions {
-			p := cmp.Or(byNumber[replica.Partition], &tieredPartition{topic, replica.Partition, -1, map[int32]adminapi.TieredPartition{}})
-			byNumber[replica.Partition] = p
+			p := byNumber[replica.Partition]
+			if p == nil {
+				p = &tieredPartition{topic: topic, number: replica.Partition, leader: -1, followers: map[int32]adminapi.TieredPartition{}}
+				byNumber[replica.Partition] = p
+			}
 			if replica.Leader {
 				p.leader = r.id
 			} else {
@@ -80,7 +83,8 @@ func (s *storage) selectPartitions(names []string) (all []*tieredPartition, _ er
 			return nil, errors.Join(fmt.Errorf("Topic %s does not exist or is not tiered.", s.topic), s.unreachable)
 		}
 		return append(all, found...), nil
-	} else if len(names) > 0 {
+	}
+	if len(names) > 0 {
 		return all, nil
 	}
 
@@ -131,7 +135,7 @@ func (s *storage) repair(names []string) error {
 	var failures []error
 	intact := 0
 	for _, partition := range partitions {
-		job := &repair{storage: s, p: partition}
+		job := &repair{storage: s, partition: partition}
 		if err := job.examine(); err != nil {
 			failures = append(failures, err)
 		} else if job.plan.Intact() {
@@ -181,7 +185,7 @@ func (s *storage) acceptLoss(args []string) error {
 		return err
 	}
 
-	job := &repair{storage: s, p: partition}
+	job := &repair{storage: s, partition: partition}
 	if err := job.examine(); err != nil {
 		return err
 	}
@@ -232,22 +236,23 @@ func (s *storage) acceptLoss(args []string) error {
 // repair is the repair of one partition.
 type repair struct {
 	*storage
-	p      *tieredPartition
-	plan   *adminapi.RepairPlan
-	report *examinedPartition
+	partition *tieredPartition
+	plan      *adminapi.RepairPlan
+	report    *examinedPartition
 }
 
 // call sends a request to the partition's leader, and replaces r.plan with its response.
 func (r *repair) call(q adminapi.RepairRequest) (err error) {
-	q.Topic, q.Partition = r.p.topic, r.p.number
-	r.plan, err = callBroker[adminapi.RepairPlan](r.ctx, r.view, r.p.leader, adminapi.RepairTimeout, adminapi.StorageRepairOperation, q)
+	q.Topic, q.Partition = r.partition.topic, r.partition.number
+	r.plan, err = callBroker[adminapi.RepairPlan](r.ctx, r.view, r.partition.leader, adminapi.RepairTimeout,
+		adminapi.StorageRepairOperation, q)
 	return err
 }
 
 // examine has the leader look for damage without changing anything. It sets r.plan, and adds the partition to the JSON output.
 func (r *repair) examine() error {
-	if r.p.leader < 0 {
-		return errors.Join(fmt.Errorf("Partition %v has no leader.", r.p), r.unreachable)
+	if r.partition.leader < 0 {
+		return errors.Join(fmt.Errorf("Partition %v has no leader.", r.partition), r.unreachable)
 	}
 
 	var q adminapi.RepairRequest
@@ -255,10 +260,10 @@ func (r *repair) examine() error {
 		q.Scrub = []adminapi.OffsetRange{{To: math.MaxInt64}}
 	}
 	if err := r.call(q); err != nil {
-		return fmt.Errorf("Failed to examine %v on broker %d: %w", r.p, r.p.leader, err)
+		return fmt.Errorf("Failed to examine %v on broker %d: %w", r.partition, r.partition.leader, err)
 	}
 
-	r.report = &examinedPartition{Topic: r.p.topic, Partition: r.p.number, Intact: r.plan.Intact(), Plan: r.plan}
+	r.report = &examinedPartition{Topic: r.partition.topic, Partition: r.partition.number, Intact: r.plan.Intact(), Plan: r.plan}
 	r.examined = append(r.examined, r.report)
 	return nil
 }
@@ -281,9 +286,9 @@ func (r *repair) repair() error {
 
 	if len(r.plan.Lost) > 0 {
 		return fmt.Errorf("There is no copy of %s, so the partition is still damaged. Restore the objects and repair again, or "+
-			"abandon those records with: brolga storage accept-loss %v %s", formatRanges(r.plan.Lost), r.p, r.cli.ConnectionFlags())
+			"abandon those records with: brolga storage accept-loss %v %s", formatRanges(r.plan.Lost), r.partition, r.cli.ConnectionFlags())
 	}
-	r.env.Outf("Repaired %v. No records were lost.\n", r.p)
+	r.env.Outf("Repaired %v. No records were lost.\n", r.partition)
 	return nil
 }
 
@@ -295,8 +300,8 @@ type followerCopy struct {
 
 // followerCopies returns the parts of the lost ranges that lie within a follower's local log.
 func (r *repair) followerCopies() (copies []followerCopy) {
-	for _, id := range slices.Sorted(maps.Keys(r.p.followers)) {
-		f := r.p.followers[id]
+	for _, id := range slices.Sorted(maps.Keys(r.partition.followers)) {
+		f := r.partition.followers[id]
 		for _, l := range r.plan.Lost {
 			if from, to := max(l.From, f.LocalStartOffset), min(l.To, f.EndOffset); from < to {
 				copies = append(copies, followerCopy{id, adminapi.OffsetRange{From: from, To: to}})
@@ -311,7 +316,7 @@ func (r *repair) followerCopies() (copies []followerCopy) {
 func (r *repair) apply(accept []adminapi.OffsetRange) error {
 	req := adminapi.RepairRequest{Apply: true, Scrub: r.plan.Damaged, Accept: accept}
 	for _, follower := range r.followerCopies() {
-		args := adminapi.CopyReplica{Topic: r.p.topic, Partition: r.p.number, OffsetRange: follower.OffsetRange}
+		args := adminapi.CopyReplica{Topic: r.partition.topic, Partition: r.partition.number, OffsetRange: follower.OffsetRange}
 		copied, err := callBroker[adminapi.ReplicaCopy](r.ctx, r.view, follower.broker, adminapi.RepairTimeout,
 			adminapi.StorageCopyOperation, args)
 		if err != nil {
@@ -327,12 +332,14 @@ func (r *repair) apply(accept []adminapi.OffsetRange) error {
 
 func (r *repair) printPlan() {
 	plan, out := r.plan, r.env.Outf
-	out("%v: %s\n", r.p, cmp.Or(plan.Reason, "the store has uploads that are missing from the metadata"))
+	out("%v: %s\n", r.partition, cmp.Or(plan.Reason, "the store has uploads that are missing from the metadata"))
 	for _, step := range []struct {
 		text   string
 		ranges []adminapi.OffsetRange
 	}{
-		{"Link intact objects:", plan.Found}, {"Upload again:       ", plan.Rebuilt}, {"Lost:               ", plan.Lost},
+		{"Link intact objects:", plan.Found},
+		{"Upload again:       ", plan.Rebuilt},
+		{"Lost:               ", plan.Lost},
 	} {
 		if len(step.ranges) > 0 {
 			out("  %s %s\n", step.text, formatRanges(step.ranges))
@@ -362,8 +369,8 @@ func (r *repair) printPlan() {
 // offlineReplicas returns the brokers that have a replica of the partition, but have not reported it.
 func (r *repair) offlineReplicas() []int32 {
 	return slices.DeleteFunc(slices.Clone(r.plan.Replicas), func(id int32) bool {
-		_, reported := r.p.followers[id]
-		return reported || id == r.p.leader
+		_, reported := r.partition.followers[id]
+		return reported || id == r.partition.leader
 	})
 }
 
@@ -394,7 +401,8 @@ func (s *storage) adopt([]string) error {
 	if len(others) == 0 {
 		s.env.Outln("The brokers already use the cluster's store. Nothing was changed.")
 		return nil
-	} else if len(current) > 0 {
+	}
+	if len(current) > 0 {
 		return fmt.Errorf("Nothing was changed, because broker %d still sees the cluster's store at %s, and broker %d does not. "+
 			"Give all brokers the same store first.", current[0].id, current[0].value.URL, others[0].id)
 	}

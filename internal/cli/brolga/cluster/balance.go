@@ -171,9 +171,10 @@ type seedsFirst struct {
 func (s *seedsFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if !s.failed {
 		resp, err := s.admin.SeedBrokers()[0].Request(ctx, req)
-		if s.failed = err != nil; !s.failed {
+		if err == nil {
 			return resp, nil
 		}
+		s.failed = true
 	}
 	return s.admin.Request(ctx, req)
 }
@@ -183,13 +184,14 @@ const patience = 2 * time.Minute
 
 // retry repeats a request until the balancer responds to it.
 func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, error) {
-	patience := b.cli.TimeoutOr(patience)
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	timeout := b.cli.TimeoutOr(patience)
+	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
 	for {
 		result, err := request(ctx)
 		var rejected *wire.Error
-		if err == nil || (errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut) {
+		final := errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut
+		if err == nil || final {
 			return result, err
 		}
 
@@ -197,7 +199,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 			if stopped := b.env.Stopped(); stopped != nil {
 				return nil, stopped
 			}
-			return nil, fmt.Errorf("No response from the active controller within %v: %w", patience, err)
+			return nil, fmt.Errorf("No response from the active controller within %v: %w", timeout, err)
 		}
 	}
 }
@@ -272,10 +274,11 @@ func (b *balancing) operate(kind adminapi.BalanceKind, args []string) error {
 		}
 
 		b.printPlan(plan)
-		if plan.ID == "" && b.cli.JSON {
+		nothingToDo := plan.ID == ""
+		if nothingToDo && b.cli.JSON {
 			return b.status(nil)
 		}
-		if plan.ID == "" || b.cli.DryRun {
+		if nothingToDo || b.cli.DryRun {
 			return nil
 		}
 
@@ -329,7 +332,8 @@ const (
 
 // follow shows the progress of the job in status until it ends.
 func (b *balancing) follow(status *adminapi.BalanceStatus) error {
-	job, out := status.Job, b.env.UnbufferedStdout()
+	job := status.Job
+	out := b.env.UnbufferedStdout()
 	if b.noWait {
 		b.env.Outf("To follow it: %s --wait %s\n", adminclient.BrolgaCommand("cluster status"), b.cli.ConnectionFlags())
 		return b.cli.Result(status)

@@ -41,8 +41,10 @@ type groupSummary struct {
 }
 
 func summarizeGroup(g manage.GroupState) groupSummary {
-	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: action.Known(jsontype.Int64(g.Members)),
-		Lag: action.Known(g.Lag), WaitMs: g.Wait, Finding: g.Finding}
+	s := groupSummary{
+		Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: action.Known(jsontype.Int64(g.Members)),
+		Lag: action.Known(g.Lag), WaitMs: g.Wait, Finding: g.Finding,
+	}
 	switch {
 	case g.Problem != nil:
 		s.MemberCount, s.Error = nil, g.Problem.Error()
@@ -131,8 +133,8 @@ func listGroups(c action.Call, selector *action.Selector, args []string, filter 
 			continue
 		}
 
-		if summary.Error != "" && !action.HasCode(group.Problem, kerr.GroupAuthorizationFailed) &&
-			!action.HasCode(group.Problem, kerr.TopicAuthorizationFailed) {
+		denied := action.HasCode(group.Problem, kerr.GroupAuthorizationFailed) || action.HasCode(group.Problem, kerr.TopicAuthorizationFailed)
+		if summary.Error != "" && !denied {
 			missing = cmp.Or(missing, "a coordinator or a partition of group "+summary.Name+" is unavailable")
 		}
 		waitsMissing = waitsMissing || group.WaitUnknown
@@ -222,6 +224,7 @@ func explainWait(c action.Call, group manage.GroupState) {
 	}
 }
 
+// describeGroup prints a group, unless the output is JSON, and returns its details. If they include an error, it also returns that.
 func describeGroup(c action.Call, name string) (any, error) {
 	group, err := c.Cluster.Group(name)
 	if err != nil {
@@ -233,7 +236,10 @@ func describeGroup(c action.Call, name string) (any, error) {
 	}
 	var offsets, members [][]string
 	for _, o := range group.Offsets {
-		offset := groupOffset{o.Topic, o.Partition, (*int64)(o.Committed), action.Known(o.End), (*int64)(o.Lag), o.Wait, o.Problem}
+		offset := groupOffset{
+			Topic: o.Topic, Partition: o.Partition, Committed: (*int64)(o.Committed), End: action.Known(o.End),
+			Lag: (*int64)(o.Lag), WaitMs: o.Wait, Note: o.Problem,
+		}
 		if o.Late {
 			offset.Note = cmp.Or(offset.Note, "late")
 		} else if o.Committed == nil {

@@ -60,7 +60,8 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 			"brolga group reset-offsets billing --to-time 2h\n\n# Skip a record that the consumers keep failing on\n" +
 			"brolga group reset-offsets billing --topic orders:3 --skip-through 1297 --dead-letter-topic orders-dlq",
 		Run: action.Connected(func(c action.Call, args []string) (err error) {
-			req.To, req.Offset, req.Shift = targets[action.Given(c.Call, targetFlags...)[0]], (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
+			req.To = targets[action.Given(c.Call, targetFlags...)[0]] // ExactlyOne has checked the flags
+			req.Offset, req.Shift = (*jsontype.Int64)(to), (*jsontype.Int64)(shift)
 			if through != nil {
 				return skipRecords(c, args[0], req.Scope, manage.Skip{Through: (*jsontype.Int64)(through), DeadLetterTopic: deadLetters})
 			}
@@ -129,7 +130,9 @@ func resetGroup(c action.Call, group string, req manage.Reset) error {
 			req.Offsets = append(req.Offsets, manage.PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: p.After})
 			name := action.PartitionName(p.Topic, p.Partition)
 			notes[name] = cmp.Or(p.Note, notes[name])
-			offset := offsetChange{p.Topic, p.Partition, (*int64)(p.Before), action.Known(p.After), notes[name], p.Problem}
+			offset := offsetChange{
+				Topic: p.Topic, Partition: p.Partition, Before: (*int64)(p.Before), After: action.Known(p.After), Note: notes[name], Error: p.Problem,
+			}
 			if p.Problem != "" {
 				offset.After = offset.Before
 			}

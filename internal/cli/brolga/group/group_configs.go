@@ -82,7 +82,8 @@ func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetter
 		done, err := c.Cluster.ChangeGroupConfigs(group, req)
 		done.Message = strings.TrimSpace(topic.Message + " " + done.Message)
 		change := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
-		change.Harmless, change.Changed = true, topic.Message != ""
+		change.Harmless = true
+		change.Changed = topic.Message != ""
 
 		if dryRun && deadLetters == "" && !slices.Contains(req.Unset, resources.DeadLetterTopicKey) {
 			name := cmp.Or(lookUp(req.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
@@ -92,7 +93,7 @@ func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetter
 		}
 
 		for _, name := range slices.Concat(slices.Sorted(maps.Keys(req.Set)), req.Unset) {
-			entry := configChange{name, lookUp(current, name), lookUp(req.Set, name)}
+			entry := configChange{Name: name, Before: lookUp(current, name), After: lookUp(req.Set, name)}
 			before, after := *cmp.Or(entry.Before, new("(default)")), *cmp.Or(entry.After, new("(default)"))
 			change.Changed = change.Changed || hidden || before != after
 			change.Add(entry, name, before, after)
@@ -126,8 +127,10 @@ type groupQueue struct {
 // queuesOf returns the queues of a share group, both for the JSON output and as rows of a table.
 func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][]string) {
 	for _, p := range partitions {
-		queue := groupQueue{p.Topic, p.Partition, int64(*p.Ready), int64(*p.Held), int64(*p.Waiting),
-			(*int64)(p.DeadLettered), (*int64)(p.Dropped), p.Estimated}
+		queue := groupQueue{
+			Topic: p.Topic, Partition: p.Partition, Ready: int64(*p.Ready), InFlight: int64(*p.Held), Waiting: int64(*p.Waiting),
+			DeadLettered: (*int64)(p.DeadLettered), Dropped: (*int64)(p.Dropped), Estimated: p.Estimated,
+		}
 		var notes []string
 		if queue.Dropped == nil {
 			notes = append(notes, "Dead-lettered and dropped are unknown until the leader is upgraded.")

@@ -106,7 +106,9 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 // watchHealth repeats check for the watch duration or until it fails, provided that the previous health check also
 // succeeded.
 func watchHealth(err error, watch time.Duration, check func() error) error {
-	stateFile, thisRun := filepath.Join(os.TempDir(), "brolga-was-healthy"), containerStart()
+	// The file names the run of the container in which the previous check succeeded, so that it does not count after a restart.
+	stateFile := filepath.Join(os.TempDir(), "brolga-was-healthy")
+	thisRun := containerStart()
 	if healthyRun, _ := os.ReadFile(stateFile); err == nil && string(healthyRun) == thisRun {
 		const limit = 5 * time.Second
 		pause := min(limit, watch/4)

@@ -75,14 +75,14 @@ func (t *tool) assess(args []string) error {
 	a.checkConnection()
 	a.measure()
 	inParallel(a.selected, func(topic *assessedTopic) {
-		a.require("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic. "+howToGrant)
-		a.require("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic. "+howToGrant)
+		a.blockOnError("topic "+topic.Topic, a.checkConfigs(topic.Topic), "Grant DESCRIBE_CONFIGS on the topic. "+howToGrant)
+		a.blockOnError("topic "+topic.Topic, a.checkRecords(topic), "Grant READ on the topic. "+howToGrant)
 	})
 
-	a.require("groups", a.checkGroups(), "Grant DESCRIBE on the groups. "+howToGrant)
-	a.unchecked("settings", a.checkSettings())
+	a.blockOnError("groups", a.checkGroups(), "Grant DESCRIBE on the groups. "+howToGrant)
+	a.warnOnError("settings", a.checkSettings())
 	a.checkUsers()
-	a.unchecked("ACLs", a.checkACLs(args[0]))
+	a.warnOnError("ACLs", a.checkACLs(args[0]))
 	if quotas, err := a.source.quotas(); len(quotas) > 0 || err != nil {
 		a.add(note, "quotas", "A mirror does not copy any that the source has.", "Run brolga mirror copy-access.")
 	}
@@ -107,15 +107,15 @@ func remedyFor(err error, grant string) string {
 	return "Check the health of the cluster, and run the command again."
 }
 
-// require reports the failure of a request that a mirror also needs.
-func (a *assessment) require(subject string, err error, grant string) {
+// blockOnError reports the failure of a request that a mirror also needs.
+func (a *assessment) blockOnError(subject string, err error, grant string) {
 	if err != nil {
 		a.add(blocker, subject, err.Error(), remedyFor(err, grant))
 	}
 }
 
-// unchecked reports the failure of a request that only assess needs.
-func (a *assessment) unchecked(subject string, err error) {
+// warnOnError reports the failure of a request that only assess needs.
+func (a *assessment) warnOnError(subject string, err error) {
 	if err != nil {
 		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),
 			remedyFor(err, "Run the command as an administrator. Copying records and offsets does not need this permission."))
@@ -172,7 +172,7 @@ func (c *cluster) logDirs() (kadm.DescribedAllLogDirs, error) {
 func (a *assessment) measure() {
 	dirs, err := a.source.logDirs()
 	if err != nil {
-		a.unchecked("sizes", err)
+		a.warnOnError("sizes", err)
 		return
 	}
 
@@ -237,7 +237,7 @@ func checkFormat(opts kgo.ProcessFetchPartitionOpts, fetched *kmsg.FetchResponse
 			return kgo.FetchPartition{Err: errOldFormat}, opts.Offset
 		}
 		b = b[min(int64(len(b)), lengthEnd+int64(binary.BigEndian.Uint32(b[lengthAt:]))):]
-		next++ // the offset only has to show that a batch was seen
+		next++
 	}
 	return kgo.FetchPartition{}, next
 }
@@ -351,10 +351,10 @@ func (a *assessment) checkGroups() error {
 			return
 		}
 		_, err := a.source.committed(group.Group, false)
-		a.require("group "+group.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
+		a.blockOnError("group "+group.Group, err, "Grant DESCRIBE on the group. "+howToGrant)
 	})
 
-	a.unchecked("group configs", a.checkGroupConfigs(listed))
+	a.warnOnError("group configs", a.checkGroupConfigs(listed))
 	return nil
 }
 
@@ -372,7 +372,7 @@ func (a *assessment) checkUsers() {
 		a.add(warning, "users", "SCRAM credentials are not copied, and Kafka before 2.7 cannot list them.", remedy)
 		return
 	}
-	a.unchecked("users", err)
+	a.warnOnError("users", err)
 
 	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
 		missing := where(sortedKeys(users), func(user string) bool { return users[user][m] > 0 && local[user][m] == 0 })

@@ -31,7 +31,7 @@ func (a *assessment) checkDestination() {
 		err = nil // the first mirror may not have been created yet
 	}
 	if err := cmp.Or(err, topicsErr, a.checkFeatureLevel()); err != nil {
-		a.require(subject, err, "Run assess as an administrator of the destination.")
+		a.blockOnError(subject, err, "Run assess as an administrator of the destination.")
 		return
 	}
 
@@ -59,8 +59,8 @@ func (a *assessment) checkDestination() {
 		}
 	}
 
-	a.unchecked("capacity", a.checkCapacity(uncopied))
-	a.unchecked("access", a.checkAccess())
+	a.warnOnError("capacity", a.checkCapacity(uncopied))
+	a.warnOnError("access", a.checkAccess())
 }
 
 func (a *assessment) checkFeatureLevel() error {

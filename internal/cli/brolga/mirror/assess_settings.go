@@ -63,7 +63,8 @@ func (c *cluster) describeBroker(broker int32, names []string, values map[string
 
 		for _, entry := range resp.Resources[0].Configs {
 			_, known := config.Broker(entry.Name)
-			switch isDefault := entry.Source == kmsg.ConfigSourceDefaultConfig && !config.IsAuthorizerKey(entry.Name); {
+			isDefault := entry.Source == kmsg.ConfigSourceDefaultConfig && !config.IsAuthorizerKey(entry.Name)
+			switch {
 			case isDefault && !known: // omitted, as settings describes
 			case entry.Value != nil:
 				values[entry.Name] = cmp.Or(*entry.Value, notSet)
@@ -144,7 +145,7 @@ func (a *assessment) checkSettings() (err error) {
 func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 	configured, err := call(a.source, "list the configured groups", a.source.manager.ConfiguredGroups)
 	if !errors.Is(err, errors.ErrUnsupported) { // Kafka lists them from 4.1 on
-		a.unchecked("configs of unused groups", err)
+		a.warnOnError("configs of unused groups", err)
 	}
 	groups := where(append(existing.Groups(), without(configured, existing.Groups())...), a.permittedGroups().matches)
 
@@ -156,7 +157,7 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 	var copies map[string]resources.Configs
 	if a.destination != nil {
 		copies, err = describe(a.destination)
-		a.unchecked("group configs", err)
+		a.warnOnError("group configs", err)
 	}
 
 	for _, group := range groups {
@@ -176,7 +177,8 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		for _, key := range sortedKeys(original.Dynamic) {
 			def, _ := config.Group(key)
 			there, here := cmp.Or(original.Effective[key], notSet), cmp.Or(local.Effective[key], def.Default, notSet)
-			if reported := key == adminapi.ShareResetKey && isShareGroup(existing[group]); there != here && !reported {
+			reported := key == adminapi.ShareResetKey && isShareGroup(existing[group])
+			if there != here && !reported {
 				a.add(warning, "group "+group, key+" is not copied. It is "+contrast(there, here),
 					"To match the source, "+adminapi.GroupConfigAdvice(group, key, original.Effective[key])+".")
 			}

@@ -30,7 +30,11 @@ func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, 
 	defer cancel()
 	for {
 		result, err := adminapi.ChangeMirror(ctx, conn.Client.Client, operation, arguments)
-		if err == nil || (!errors.Is(err, wire.NotCoordinator) && !failure.BrokerLost(err) && !errors.As(err, new(net.Error))) {
+		if err == nil {
+			return result, nil
+		}
+		retriable := errors.Is(err, wire.NotCoordinator) || failure.BrokerLost(err) || errors.As(err, new(net.Error))
+		if !retriable {
 			return result, err
 		}
 		if sched.Sleep(ctx, 250*time.Millisecond) != nil {
@@ -47,8 +51,8 @@ func (t *tool) selection(name string) adminapi.MirrorChange {
 	return adminapi.MirrorChange{Name: name, Topics: t.topics, DryRun: t.cli.DryRun, TimeoutMs: t.timeoutMs()}
 }
 
-// report prints the result of a change. did and do are the forms of its verb, as in "Paused" and "pause".
-func (t *tool) report(result *adminapi.MirrorResult, did, do, object string) error {
+// printResult prints the result of a change. did and do are the forms of its verb, as in "Paused" and "pause".
+func (t *tool) printResult(result *adminapi.MirrorResult, did, do, object string) error {
 	if t.cli.JSON {
 		if err := t.cli.Result(result); err != nil || result.Done {
 			return err
@@ -108,14 +112,14 @@ func scope(name string, r *adminapi.MirrorResult) string {
 	return listTopics(r.Topics) + " of mirror " + name
 }
 
-// simple returns a command that only runs an operation on the selected topics.
-func (t *tool) simple(operation, did, do string) func(args []string) error {
+// operationRunner returns a command that only runs an operation on the selected topics.
+func (t *tool) operationRunner(operation, did, do string) func(args []string) error {
 	return func(args []string) error {
 		r, err := t.change(operation, t.selection(args[0]))
 		if err != nil {
 			return err
 		}
-		return t.report(r, did, do, scope(args[0], r))
+		return t.printResult(r, did, do, scope(args[0], r))
 	}
 }
 
@@ -134,13 +138,13 @@ func (t *tool) create(args []string) error {
 	if result.Done {
 		object += fmt.Sprintf(" for %s of cluster %s", listTopics(result.Topics), printable(result.SourceClusterID))
 	}
-	return t.report(result, "Created", "create", object)
+	return t.printResult(result, "Created", "create", object)
 }
 
 func (t *tool) update(args []string) error {
 	s := t.settings
-	if len(slices.Concat(s.Topics, s.ExcludeTopics, s.Groups, s.ExcludeGroups, t.configs)) == 0 && t.throttle == "" &&
-		s.ReplicationFactor == nil {
+	lists := slices.Concat(s.Topics, s.ExcludeTopics, s.Groups, s.ExcludeGroups, t.configs)
+	if len(lists) == 0 && t.throttle == "" && s.ReplicationFactor == nil {
 		return native.Usagef("Specify a setting to change, for example --throttle 50MiB.")
 	}
 
@@ -148,7 +152,7 @@ func (t *tool) update(args []string) error {
 	if err != nil {
 		return err
 	}
-	return t.report(r, "Updated", "update", "mirror "+args[0])
+	return t.printResult(r, "Updated", "update", "mirror "+args[0])
 }
 
 // define creates or updates a mirror, once the operator has seen and accepted who could read the copies.
@@ -214,7 +218,7 @@ func (t *tool) syncGroup(args []string) error {
 	if err != nil {
 		return err
 	}
-	return t.report(r, "Stored", "store", "the final offsets of group "+args[1])
+	return t.printResult(r, "Stored", "store", "the final offsets of group "+args[1])
 }
 
 // slowChange is like change, but says why the command is silent if it takes longer than an unobstructed promotion.
@@ -243,7 +247,7 @@ func (t *tool) failover(args []string) error {
 		}
 	}
 
-	return t.simple(adminapi.MirrorFailoverOperation, "Failed over", "fail over")(args)
+	return t.operationRunner(adminapi.MirrorFailoverOperation, "Failed over", "fail over")(args)
 }
 
 func (t *tool) delete(args []string) error {
@@ -252,5 +256,5 @@ func (t *tool) delete(args []string) error {
 			return err
 		}
 	}
-	return t.simple(adminapi.MirrorDeleteOperation, "Deleted", "delete")(args)
+	return t.operationRunner(adminapi.MirrorDeleteOperation, "Deleted", "delete")(args)
 }

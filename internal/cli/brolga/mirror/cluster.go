@@ -269,7 +269,8 @@ func (c *cluster) subscriptions(group kadm.ListedGroup) ([]string, error) {
 		}
 
 		classic, err := c.admin.DescribeGroups(ctx, group.Group)
-		if err != nil || !hasMembers(group) || (classic.Error() == nil && classic[group.Group].State != "Dead") {
+		isClassic := err == nil && classic.Error() == nil && classic[group.Group].State != "Dead"
+		if err != nil || !hasMembers(group) || isClassic {
 			return classic.JoinTopics(), err
 		}
 

@@ -25,14 +25,14 @@ type tool struct {
 	view                *nodeinfo.ClusterView // of the destination
 	source, destination *cluster
 
-	topics   []string
-	groups   []string
-	file     string
-	settings adminapi.MirrorSettings
-	configs  []string
-	throttle string
-	replicas int16
-	timeout  time.Duration
+	topics     []string
+	groups     []string
+	sourceFile string
+	settings   adminapi.MirrorSettings
+	configs    []string
+	throttle   string
+	replicas   int16
+	timeout    time.Duration
 
 	prune, reverse, partitions, skipACLs, acceptDeleted bool
 }
@@ -109,14 +109,14 @@ func (t *tool) operatingCommands() []*cobra.Command {
 	})
 	status.Flags().BoolVar(&t.partitions, "partitions", false, "also show each partition")
 
-	pause := t.command(t.simple(adminapi.MirrorPauseOperation, "Paused", "pause"), native.Spec{
+	pause := t.command(t.operationRunner(adminapi.MirrorPauseOperation, "Paused", "pause"), native.Spec{
 		Use: "pause NAME", Short: "Pause a mirror or some of its topics",
 		Long:    "Stops copying until resume. The topics stay read-only, and no longer delay the group offsets of other topics.",
 		Example: "brolga mirror pause old --topics orders",
 		Effect:  native.Changes,
 	})
 
-	resume := t.command(t.simple(adminapi.MirrorResumeOperation, "Resumed", "resume"), native.Spec{
+	resume := t.command(t.operationRunner(adminapi.MirrorResumeOperation, "Resumed", "resume"), native.Spec{
 		Use: "resume NAME", Short: "Resume a mirror or some of its topics",
 		Long: "Continues copying after pause. A topic that was promoted or failed over, and then deleted, is copied again\n" +
 			"if --topics is exactly its name.",
@@ -141,7 +141,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 		Effect:  native.Destroys,
 	})
 	promote.Flags().StringSliceVar(&t.groups, "group", nil, "also store these comma-separated `groups`' offsets for topics that stay mirrored")
-	promote.Flags().StringVar(&t.file, "source", "", "find writers, and names hidden from the mirror, with this administrator's `file`")
+	promote.Flags().StringVar(&t.sourceFile, "source", "", "find writers, and names hidden from the mirror, with this administrator's `file`")
 	native.CompleteFlag(t.env, promote, "group", native.Groups)
 	native.CompleteFlag(t.env, promote, "source", native.Files)
 	t.timeoutFlag(promote, "obstacles to disappear")

@@ -98,10 +98,10 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 		return errors.New("The source has an authorizer, but the destination has none. Set authorizer.class.name on its nodes first. " +
 			"Its clients then need ACLs.")
 	}
-	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
 	if err != nil {
 		return err
 	}
+	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
 
 	// If the settings cannot be read, the value is unknown, and the warning is given.
 	if localSettings, _ := destination.settings(); len(p.CreateACLs) > 0 && localSettings.value(nodeinfo.AllowEveryoneKey) != "false" {

@@ -48,7 +48,7 @@ func (t *tool) copyBack([]string) error {
 	// Every topic is checked before any is written, because an application's topics belong together.
 	var rejected []error
 	for _, r := range topics {
-		rejected = append(rejected, r.open(r.preview))
+		rejected = append(rejected, r.withPartitions(r.preview))
 	}
 	if err := errors.Join(rejected...); err != nil {
 		return fmt.Errorf("%w\nNothing was copied.", err)
@@ -115,7 +115,7 @@ func (t *tool) confirmLosses(topics []*returningTopic) error {
 // copyTopics copies each topic, and then verifies that no application has used any of them in the meantime.
 func (t *tool) copyTopics(topics []*returningTopic) error {
 	for _, r := range topics {
-		if err := r.open(r.run); err != nil {
+		if err := r.withPartitions(r.run); err != nil {
 			return err
 		}
 	}
@@ -124,13 +124,14 @@ func (t *tool) copyTopics(topics []*returningTopic) error {
 	if err != nil {
 		return err
 	}
-	if !slices.EqualFunc(topics, again, func(a, b *returningTopic) bool { return maps.EqualFunc(a.groups, b.groups, maps.Equal) }) {
+	sameOffsets := func(a, b *returningTopic) bool { return maps.EqualFunc(a.groups, b.groups, maps.Equal) }
+	if !slices.EqualFunc(topics, again, sameOffsets) {
 		return errors.New("A consumer is still committing offsets in the destination. Stop it and run the command again.")
 	}
 
-	// Opening a topic checks both logs for new records, so nothing else needs to be done with it.
+	// withPartitions itself checks both logs for new records, so the callback has nothing to do.
 	for _, r := range topics {
-		if err := r.open(func(*transactionWriter, []*returningPartition) error { return nil }); err != nil {
+		if err := r.withPartitions(func(*transactionWriter, []*returningPartition) error { return nil }); err != nil {
 			return err
 		}
 	}
@@ -160,8 +161,14 @@ func (t *tool) returningTopics() ([]*returningTopic, error) {
 	var topics []*returningTopic
 	var rejected []error
 	for _, local := range t.selectedTopics().matchingTopics(copies) {
-		r := &returningTopic{tool: t, mirrored: mirrored[local.Topic], original: originals[local.Topic], copy: local,
-			groups: map[string]map[int32]kadm.Offset{}, result: returnedTopic{Topic: local.Topic, Groups: []string{}}}
+		r := &returningTopic{
+			tool:     t,
+			mirrored: mirrored[local.Topic],
+			original: originals[local.Topic],
+			copy:     local,
+			groups:   map[string]map[int32]kadm.Offset{},
+			result:   returnedTopic{Topic: local.Topic, Groups: []string{}},
+		}
 		topics = append(topics, r)
 		rejected = append(rejected, r.checkIdentity())
 	}
@@ -223,8 +230,8 @@ func (t *tool) findGroups(topics []*returningTopic) error {
 	return nil
 }
 
-// open ends the transaction of an interrupted run, loads its progress, checks both logs and calls use. A dry run has no writer.
-func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition) error) error {
+// withPartitions ends the transaction of an interrupted run, loads its progress, checks both logs and calls use. A dry run has no writer.
+func (r *returningTopic) withPartitions(use func(*transactionWriter, []*returningPartition) error) error {
 	progressGroup := adminapi.CopyBackGroupPrefix + r.mirrored.TopicID
 	configs, err := r.source.configs(r.copy.Topic)
 	if err != nil {
@@ -253,7 +260,9 @@ func (r *returningTopic) open(use func(*transactionWriter, []*returningPartition
 	var partitions []*returningPartition
 	for _, id := range sortedKeys(localBounds) {
 		partition := &returningPartition{
-			source: partitionLog{r.source, r.original, id}, destination: partitionLog{r.destination, r.copy, id}, span: localBounds[id],
+			source:      partitionLog{r.source, r.original, id},
+			destination: partitionLog{r.destination, r.copy, id},
+			span:        localBounds[id],
 		}
 
 		if partition.span.stable < partition.span.end {
@@ -321,7 +330,7 @@ func (r *returningTopic) capOffsets(group string, partitions []*returningPartiti
 	var capped kadm.Offsets
 	for _, p := range partitions {
 		if current[r.copy.Topic][p.source.partition].At > p.sourceEnd {
-			capped.AddOffset(r.copy.Topic, p.source.partition, p.sourceEnd, -1)
+			capped.AddOffset(r.copy.Topic, p.source.partition, p.sourceEnd, -1) // no leader epoch
 		}
 	}
 	return r.commit(group, capped)

@@ -55,7 +55,8 @@ type returningPartition struct {
 
 // resume loads the progress of earlier runs.
 func (p *returningPartition) resume(stored kadm.Offsets) error {
-	p.Next, p.sourceEnd, p.Translated = p.stop, p.stop, map[int64]int64{}
+	p.Next, p.sourceEnd = p.stop, p.stop
+	p.Translated = map[int64]int64{}
 	offset, ok := stored.Lookup(p.source.topic.Topic, p.source.partition)
 	if !ok {
 		return nil
@@ -174,7 +175,8 @@ func (p *returningPartition) write(writer *transactionWriter, records []*kgo.Rec
 				p.Translated[at] = offsets[i]
 			}
 		}
-		p.Next, p.sourceEnd = max(p.Next, record.Offset+1), offsets[i]+1
+		p.Next = max(p.Next, record.Offset+1)
+		p.sourceEnd = offsets[i] + 1
 	}
 
 	text, err := p.encode()

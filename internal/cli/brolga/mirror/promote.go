@@ -31,7 +31,7 @@ func (t *tool) promote(args []string) error {
 		return err
 	}
 	if t.cli.DryRun || !plan.Done {
-		return t.report(plan, "Promoted", "promote", scope(req.Name, plan))
+		return t.printResult(plan, "Promoted", "promote", scope(req.Name, plan))
 	}
 
 	t.printLines(describeEach("Warning: ", plan.Warnings))
@@ -53,9 +53,9 @@ func (t *tool) promote(args []string) error {
 
 	// The verb is replaced if all topics had already stopped when the plan was made.
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State != adminapi.MirrorStopped }) {
-		return t.report(result, "Nothing was changed, because an earlier command has already stopped", "promote", scope(req.Name, plan))
+		return t.printResult(result, "Nothing was changed, because an earlier command has already stopped", "promote", scope(req.Name, plan))
 	}
-	return t.report(result, "Promoted", "promote", scope(req.Name, plan))
+	return t.printResult(result, "Promoted", "promote", scope(req.Name, plan))
 }
 
 // showPlan prints the topics of a plan. With --source, it can also add warnings and obstacles to the plan.
@@ -102,18 +102,18 @@ func (t *tool) lastWriteText(topic adminapi.PlannedTopic) string {
 // inspectSource adds the findings of addHidden to plan. writers describes who may write to a topic in the source, and caveat
 // the limits of that description.
 func (t *tool) inspectSource(mirror string, plan *adminapi.MirrorResult) (writers func(topic string) string, caveat string, _ error) {
-	if t.file == "" {
+	if t.sourceFile == "" {
 		return func(string) string { return unknown }, "To find writers, and names hidden from the mirror, add --source FILE.", nil
 	}
 
-	source, err := openSource(t.env, t.file)
+	source, err := openSource(t.env, t.sourceFile)
 	if err != nil {
 		return nil, "", err
 	}
 	defer source.conn.Close()
 	if source.id != plan.SourceClusterID {
 		return nil, "", fmt.Errorf("%s leads to cluster %s, but the mirror copies %s. Check its bootstrap.servers.",
-			t.file, printable(source.id), printable(plan.SourceClusterID))
+			t.sourceFile, printable(source.id), printable(plan.SourceClusterID))
 	}
 
 	switch acls, err := source.acls(); {
@@ -138,7 +138,9 @@ func writersOf(acls []acl, topic string) string {
 	principals := map[string]bool{}
 	for _, allowed := range where(acls, acl.allows) {
 		overrides := func(a acl) bool {
-			return a.denies() && (a.Principal == allowed.Principal || a.Principal == "User:*") && (a.Host == allowed.Host || a.Host == "*")
+			coversPrincipal := a.Principal == allowed.Principal || a.Principal == "User:*"
+			coversHost := a.Host == allowed.Host || a.Host == "*"
+			return a.denies() && coversPrincipal && coversHost
 		}
 		if !slices.ContainsFunc(acls, overrides) {
 			principals[allowed.Principal] = true

@@ -234,11 +234,13 @@ var errTooManyKeys = errors.New("too many keys")
 
 // inShares calls process for shares that together cover all keys. It halves any share for which that returns errTooManyKeys.
 func inShares(process func(keyShare) error) error {
-	for pending := []keyShare{{0, 1}}; len(pending) > 0; pending = pending[1:] {
+	for pending := []keyShare{{remainder: 0, divisor: 1}}; len(pending) > 0; pending = pending[1:] {
 		s := pending[0]
 		switch err := process(s); {
 		case errors.Is(err, errTooManyKeys):
-			pending = append(pending, keyShare{s.remainder, 2 * s.divisor}, keyShare{s.remainder + s.divisor, 2 * s.divisor})
+			pending = append(pending,
+				keyShare{remainder: s.remainder, divisor: 2 * s.divisor},
+				keyShare{remainder: s.remainder + s.divisor, divisor: 2 * s.divisor})
 		case err != nil:
 			return err
 		}

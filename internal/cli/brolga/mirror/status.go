@@ -245,6 +245,7 @@ func remarks(mirror adminapi.Mirror) []string {
 	return slices.Concat(lines,
 		describeEach("Not copied: ", adminapi.GrowthWarnings(mirror.Topics)),
 		describeEach("Not copied: ", mirror.Conflicts),
-		describeEach("Offsets delayed: ", mirror.OffsetObstacles), describeEach("Offsets skipped: ", mirror.SkippedGroups),
+		describeEach("Offsets delayed: ", mirror.OffsetObstacles),
+		describeEach("Offsets skipped: ", mirror.SkippedGroups),
 		describeEach("Warning: ", mirror.Warnings))
 }

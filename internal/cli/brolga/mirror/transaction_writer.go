@@ -36,9 +36,13 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.EndTxn.Int16(), 3)
 	versions.SetMaxKeyVersion(kmsg.TxnOffsetCommit.Int16(), 3)
-	conn, err := adminclient.New(source.conn.Env, source.props, source.props["bootstrap.servers"], kgo.MaxVersions(versions),
-		kgo.TransactionalID(name), kgo.TransactionTimeout(time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchMaxBytes(int32(min(max(maxBatchBytes, 512), 96<<20))), kgo.MaxBufferedRecords(transactionRecords))
+	conn, err := adminclient.New(source.conn.Env, source.props, source.props["bootstrap.servers"],
+		kgo.MaxVersions(versions),
+		kgo.TransactionalID(name),
+		kgo.TransactionTimeout(time.Minute),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchMaxBytes(int32(min(max(maxBatchBytes, 512), 96<<20))),
+		kgo.MaxBufferedRecords(transactionRecords))
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +67,7 @@ func newTransactionWriter(source *cluster, name string, maxBatchBytes int64) (*t
 		return nil, err
 	}
 
-	return &transactionWriter{connected, name, minTransactionBytes}, nil
+	return &transactionWriter{cluster: connected, name: name, maxBytes: minTransactionBytes}, nil
 }
 
 // begin starts a transaction with copies of records, and returns their offsets.

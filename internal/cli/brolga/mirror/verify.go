@@ -63,7 +63,7 @@ func (c *copiedTopic) behind() bool {
 // verify compares the destination's copies with the source, and marks the unverified topics whose records are equal as verified.
 func (t *tool) verify([]string) error {
 	run := &verification{tool: t}
-	if err := run.settle(run.compareTopics); err != nil {
+	if err := run.awaitAgreement(run.compareTopics); err != nil {
 		return err
 	}
 	if len(run.copied) == 0 && len(run.all) == 0 {
@@ -80,8 +80,8 @@ func (t *tool) verify([]string) error {
 	return run.conclude()
 }
 
-// settle repeats a comparison while it finds something that the mirror may still copy, and keeps its last findings.
-func (v *verification) settle(compare func(*findings) (pending bool, err error)) error {
+// awaitAgreement repeats a comparison while it finds something that the mirror may still copy, and keeps its last findings.
+func (v *verification) awaitAgreement(compare func(*findings) (pending bool, err error)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), v.timeout)
 	defer cancel()
 	notice := time.AfterFunc(8*time.Second, func() { v.env.Errf("Waiting for up to %s for the mirror to catch up.\n", v.timeout) })
@@ -136,8 +136,8 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		}
 
 		for _, name := range without(absent, unselected.Topics) {
-			if i := slices.IndexFunc(mirror.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name }); i >= 0 &&
-				mirror.Conflicts[i].Reason != adminapi.MirrorNotCreated {
+			i := slices.IndexFunc(mirror.Conflicts, func(c adminapi.MirrorIssue) bool { return c.Topic == name })
+			if i >= 0 && mirror.Conflicts[i].Reason != adminapi.MirrorNotCreated {
 				found.add(difference, "topic "+name, "It matches mirror "+mirror.Name+", but is not being copied: "+mirror.Conflicts[i].Reason+".", "")
 				continue
 			}
@@ -155,7 +155,11 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 			v.copied[name] = c
 		}
 		found.addError("topic "+name, err)
-		pending = pending || (c.mirroring() && ((err == nil && len(found.all) > before) || c.copy.Topic == ""))
+
+		// A running mirror may still create the topic, add partitions or copy configs.
+		differs := err == nil && len(found.all) > before
+		notListed := c.copy.Topic == ""
+		pending = pending || (c.mirroring() && (differs || notListed))
 	}
 	return pending, nil
 }
@@ -224,7 +228,7 @@ func (v *verification) compareRecords() {
 	})
 
 	awaited := func(topic *copiedTopic) bool { return topic.mirroring() && topic.behind() }
-	v.addError("records", v.settle(func(found *findings) (bool, error) {
+	v.addError("records", v.awaitAgreement(func(found *findings) (bool, error) {
 		inParallel(where(topics, func(topic *copiedTopic) bool { return topic.local == nil || awaited(topic) }), func(topic *copiedTopic) {
 			var err error
 			topic.local, err = v.destination.bounds(topic.Topic)
@@ -256,7 +260,8 @@ func (v *verification) compareRecords() {
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
 	source, local := topic.source[partition], topic.local[partition]
 	compare := comparison{
-		source: partitionLog{v.source, topic.original, partition}, copy: partitionLog{v.destination, topic.copy, partition},
+		source:  partitionLog{v.source, topic.original, partition},
+		copy:    partitionLog{v.destination, topic.copy, partition},
 		configs: topic.configs, now: v.env.Now, maxKeys: maxKeys,
 	}
 	subject := "partition " + compare.source.String()
@@ -285,12 +290,14 @@ func (v *verification) comparePartition(topic *copiedTopic, partition int32) err
 		v.add(note, subject, "The destination has already deleted some of the source's oldest records, as the retention settings allow.", "")
 	}
 
+	lagging := local.end < source.logEnd || local.stable < source.stable
+	deletionAccepted := v.acceptDeleted || isRepartitionTopic(topic.Topic)
 	switch {
 	case err != nil:
 		return err
-	case !stopped && (local.end < source.logEnd || local.stable < source.stable):
+	case !stopped && lagging:
 		return explainLag(compare.source, source, local, topic.State)
-	case uncompared && !stopped && topic.Unverified != "" && !v.acceptDeleted && !isRepartitionTopic(topic.Topic):
+	case uncompared && !stopped && topic.Unverified != "" && !deletionAccepted:
 		return errors.New("It stays unverified, because the copy has records that the source has deleted or lost. To keep them, stop " +
 			"its clients in the source and run brolga mirror failover NAME --topics TOPIC. " +
 			"If the source was meant to delete them, add --accept-deleted, and the mirror deletes them too.")
@@ -362,13 +369,13 @@ func (v *verification) compareGroups() error {
 		delete(awaited, group)
 	}
 
-	return v.settle(func(found *findings) (pending bool, err error) {
+	return v.awaitAgreement(func(found *findings) (pending bool, err error) {
 		for group, offsets := range awaited {
 			found.addError("group "+group, v.compareGroup(group, offsets, found))
 			if len(offsets) == 0 {
 				delete(awaited, group)
 			}
-			// What is left in offsets has not been copied. It is waited for only if its topic is mirroring and has caught up.
+			// What is left in offsets does not match yet. It is waited for only if its topic is mirroring and has caught up.
 			offsets.Each(func(o kadm.Offset) {
 				pending = pending || (v.copied[o.Topic].mirroring() && !v.copied[o.Topic].behind())
 			})
@@ -384,11 +391,13 @@ func (v *verification) sourceOffsets(m adminapi.Mirror, group string) (kadm.Offs
 	if err := cmp.Or(localErr, sourceErr); err != nil {
 		return nil, err
 	}
+
 	unrelated := func(name string, _ map[int32]kadm.Offset) bool {
 		return v.copied[name] == nil || !slices.ContainsFunc(m.Topics, func(t adminapi.MirrorTopic) bool { return t.Topic == name })
 	}
 	maps.DeleteFunc(offsets, unrelated)
 	maps.DeleteFunc(local, unrelated)
+
 	offsets.Each(func(o kadm.Offset) { local.Delete(o.Topic, o.Partition) })
 	if len(local) > 0 {
 		v.add(note, "group "+group, "It has offsets for "+listTopics(sortedKeys(local))+" that the source does not have.",
@@ -420,11 +429,13 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			lowest = min(lowest, ends[awaitedOffset.Partition].end)
 		}
 
-		if exists && awaitedOffset == latest && got.At == latest.At && got.Metadata != latest.Metadata {
+		settled := exists && awaitedOffset == latest && got.At == latest.At
+		if settled && got.Metadata != latest.Metadata {
 			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", awaitedOffset.Topic, awaitedOffset.Partition))
 			continue
 		}
-		if !remains || (exists && lowest <= got.At && got.At <= max(awaitedOffset.At, latest.At)) {
+		inRange := lowest <= got.At && got.At <= max(awaitedOffset.At, latest.At)
+		if !remains || (exists && inRange) {
 			awaited.Delete(awaitedOffset.Topic, awaitedOffset.Partition)
 			continue
 		}
@@ -478,9 +489,9 @@ func (v *verification) compareACLs() {
 
 	_, err := v.compareRoles(difference, v.source, v.destination, wanted)
 	v.addError("roles", err)
-	there, _ := v.source.settings() // after a failure, the values are reported as unknown
-	here, _ := v.destination.settings()
-	v.compareAuthorizers(difference, note, there, here)
+	sourceSettings, _ := v.source.settings() // after a failure, the values are reported as unknown
+	localSettings, _ := v.destination.settings()
+	v.compareAuthorizers(difference, note, sourceSettings, localSettings)
 
 	stopped := where(topics, func(name string) bool { return v.copied[name].State == adminapi.MirrorStopped })
 	for _, a := range where(without(copies, originals), applies) {
@@ -509,11 +520,11 @@ func (v *verification) checkSharePositions(group string) error {
 func (v *verification) compareUnmirrored() {
 	a := &assessment{tool: v.tool}
 	listed, err := v.source.groups()
-	a.unchecked("group configs", cmp.Or(err, a.checkGroupConfigs(listed)))
+	a.warnOnError("group configs", cmp.Or(err, a.checkGroupConfigs(listed)))
 	if !v.skipACLs {
 		a.checkUsers()
 		var plan accessPlan
-		a.unchecked("quotas", plan.compareQuotas(v.source, v.destination))
+		a.warnOnError("quotas", plan.compareQuotas(v.source, v.destination))
 		a.addList(warning, "quotas", "The destination does not enforce ", describeEach("", plan.SetQuotas), "Run brolga mirror copy-access.")
 	}
 	v.all = append(v.all, a.all...)
@@ -524,8 +535,10 @@ func (v *verification) markVerified() {
 	for _, mirror := range v.mirrors.Mirrors {
 		for _, topic := range mirror.Topics {
 			copied := v.copied[topic.Topic]
-			if copied == nil || copied.Unverified == "" || copied.State == adminapi.MirrorStopped ||
-				int(copied.equal.Load()) != len(copied.copy.Partitions) {
+			if copied == nil || copied.Unverified == "" || copied.State == adminapi.MirrorStopped {
+				continue
+			}
+			if int(copied.equal.Load()) != len(copied.copy.Partitions) {
 				continue
 			}
 

@@ -69,7 +69,8 @@ func (c *comparison) compareRecords(end int64, visible visibility) error {
 // walk checks that records at the same offset are equal, and calls visit for each offset that neither side has expired.
 func (c *comparison) walk(end int64, visible visibility, visit func(original, copied *kgo.Record) error) error {
 	originals, copies := c.source.read(c.span.start, end, visible), c.copy.read(c.span.start, end, visible)
-	checkedFloor, isFull := int64(0), sync.OnceValues(c.copyIsFull)
+	checkedFloor := int64(0)
+	isFull := sync.OnceValues(c.copyIsFull)
 	return pairUp(originals, copies, func(original, copied *kgo.Record) error {
 		if copies.floor > checkedFloor { // the destination may have followed a newer log start of the source
 			current, err := c.source.bounds()
@@ -143,7 +144,7 @@ func (v *valueOffset) apply(r *kgo.Record) {
 	case r.Value == nil:
 		*v = valueOffset{}
 	default:
-		*v = valueOffset{r.Offset, true}
+		*v = valueOffset{offset: r.Offset, live: true}
 	}
 }
 

@@ -60,10 +60,11 @@ func offsetFlag(into **int64) pflag.Value {
 	}}
 }
 
-// reader checks the selection flags, and returns a reader for a topic.
-func reader(c action.Call, topic string, selection records.Selection) (*records.Reader, error) {
-	if (selection.Since != nil && selection.Until != nil && *selection.Since > *selection.Until) ||
-		flagtype.ValueOr(selection.Offset, 0) > flagtype.ValueOr(selection.UntilOffset, math.MaxInt64) {
+// newReader checks the selection flags, and returns a reader for a topic.
+func newReader(c action.Call, topic string, selection records.Selection) (*records.Reader, error) {
+	timesReversed := selection.Since != nil && selection.Until != nil && *selection.Since > *selection.Until
+	offsetsReversed := flagtype.ValueOr(selection.Offset, 0) > flagtype.ValueOr(selection.UntilOffset, math.MaxInt64)
+	if timesReversed || offsetsReversed {
 		return nil, native.Usagef("the range ends before it starts")
 	}
 	if err := action.Excludes("raw", "key-deserializer", "value-deserializer", "value-message")(c.Call); err != nil {
@@ -172,7 +173,7 @@ func (s *consumer) open() (err error) {
 			selection.Warn = func(text string) { s.Warn(topic + ": " + text) }
 		}
 
-		r, err := reader(s.Call, topic, selection)
+		r, err := newReader(s.Call, topic, selection)
 		if err == nil && s.tail != nil {
 			err = r.KeepLast(s.Context(), *s.tail)
 		}
@@ -242,11 +243,12 @@ func (s *consumer) decodingError() error {
 	return fmt.Errorf("failed to decode %s; if the stored bytes are what you want, add --raw", wording.Count(s.undecodable, "record"))
 }
 
-// failed reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
+// failedToDecode reports whether a key or a value should have been decoded, but was not. Without a registry, data that appears to have a
 // schema may well be in some other format, so it is enough that a JSON record says so.
-func (s *consumer) failed(d records.Decoded) bool {
+func (s *consumer) failedToDecode(d records.Decoded) bool {
 	absent := errors.Is(d.NoRegistry, native.ErrNoRegistry) && !errors.Is(d.NoRegistry, native.ErrRegistryUnusable)
-	return d.Problem != "" && !(absent && s.JSON && s.group == "")
+	tolerated := absent && s.JSON && s.group == ""
+	return d.Problem != "" && !tolerated
 }
 
 // print writes a record to standard output, and reports whether --count allows more.
@@ -268,7 +270,7 @@ func (s *consumer) print(record *kgo.Record) (more bool, err error) {
 		keyLacks = s.lackedSubject(record, key, true)
 	}
 
-	if (needsKey && s.failed(key)) || s.failed(value) {
+	if (needsKey && s.failedToDecode(key)) || s.failedToDecode(value) {
 		s.undecodable++
 		if s.group != "" {
 			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w",

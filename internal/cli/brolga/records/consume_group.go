@@ -21,7 +21,7 @@ func (s *consumer) catchUpGroup() error {
 		}
 	}
 
-	// What was read before an error is still committed.
+	// The progress up to an error is still committed.
 	err := s.Cluster.Read(s.readers, false, s.print)
 	for _, r := range s.readers {
 		committed := s.commit(func(ctx context.Context) error { return s.Cluster.Commit(ctx, r, s.group) })
@@ -46,7 +46,8 @@ func (s *consumer) joinGroup() error {
 		return err
 	}
 
-	for more, warned := true, false; more; member.AllowRebalance() {
+	warned := false
+	for more := true; more; member.AllowRebalance() {
 		const maxUncommitted = 5000
 		fetches := member.PollRecords(s.Context(), maxUncommitted)
 		if err := s.Context().Err(); err != nil {
@@ -67,7 +68,8 @@ func (s *consumer) joinGroup() error {
 		warned = warned && fetches.NumRecords() == 0 // one warning per outage
 
 		s.noteResets(fetches, member.CommittedOffsets())
-		polled, done := fetches.Records(), 0
+		polled := fetches.Records()
+		done := 0 // the records that were printed or skipped, and can be committed
 		for ; more && done < len(polled); done++ {
 			if r := polled[done]; !r.Attrs.IsControl() && s.readerOf[r.Topic].Matches(r) {
 				if more, err = s.print(r); err != nil {

@@ -108,7 +108,7 @@ func (s *consumer) resolveSubject(topic, subject string) string {
 
 	s.noRegistry = err != nil
 	if err != nil && !errors.Is(err, native.ErrNoRegistry) {
-		s.Warn(fmt.Sprintf("The records are not checked against the topic's schema: %v", plain(err)))
+		s.Warn(fmt.Sprintf("The records are not checked against the topic's schema: %v", withoutCode(err)))
 	}
 	return s.subjects[subject]
 }

@@ -39,5 +39,5 @@ func (n *namedType) load(c action.Call) (*codec.Encoder, error) {
 	ctx, cancel := c.RequestContext()
 	defer cancel()
 	named, err := registry.NamedType(ctx, n.subject, n.message)
-	return named, plain(err)
+	return named, withoutCode(err)
 }

@@ -41,7 +41,7 @@ type producer struct {
 	raw                                          bool
 
 	action.Call
-	out        *records.Producer
+	writer     *records.Producer
 	decoder    *codec.Decoder // nil unless the registry is used
 	warnedKeys bool
 }
@@ -161,14 +161,15 @@ type writtenRange struct {
 }
 
 func (p *producer) run(c action.Call, args []string) (err error) {
-	p.Call, p.separator = c, strings.ReplaceAll(p.separator, `\t`, "\t")
-	if p.out, err = c.Cluster.Producer(args[0], p.options); err != nil {
+	p.Call = c
+	p.separator = strings.ReplaceAll(p.separator, `\t`, "\t")
+	if p.writer, err = c.Cluster.Producer(args[0], p.options); err != nil {
 		return nameOfflineBrokers(c, err, args[0])
 	}
-	defer p.out.Close()
+	defer p.writer.Close()
 
-	if len(p.out.Warnings) > 0 && !p.force {
-		return fmt.Errorf("%s To write to it anyway, add --force.", strings.Join(p.out.Warnings, " "))
+	if len(p.writer.Warnings) > 0 && !p.force {
+		return fmt.Errorf("%s To write to it anyway, add --force.", strings.Join(p.writer.Warnings, " "))
 	}
 	if err := p.findSchemas(args[0]); err != nil {
 		return err
@@ -184,15 +185,16 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 	if p.value != nil || (p.tombstone && p.key != nil) {
 		r := &kgo.Record{Value: p.value, Partition: records.AnyPartition}
 		if err = p.prepare(&parsedRecord{Record: r}); err == nil {
-			_, err = p.out.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
+			_, err = p.writer.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)
 		}
 	} else {
 		err = p.copyInput(&result)
 	}
 
-	change, total := &action.Change{Changed: result.Written > 0}, 0
+	change := &action.Change{Changed: result.Written > 0}
+	total := 0
 	for _, w := range result.Partitions {
-		change.Add(writtenRange{w.Partition, int64(w.Count), action.Known(w.First), action.Known(w.Last)})
+		change.Add(writtenRange{Partition: w.Partition, Records: int64(w.Count), First: action.Known(w.First), Last: action.Known(w.Last)})
 		total += int(w.Count)
 	}
 	change.Message = fmt.Sprintf("%s %s to %s", wording.Count(total, "record"), action.Tense(c.DryRun, "will be written", "written"), args[0])
@@ -221,18 +223,18 @@ func (p *producer) prepare(record *parsedRecord) error {
 	record.Headers = append(record.Headers, p.headers...)
 
 	kept := p.partition == nil && record.Partition != records.AnyPartition
-	if kept && int(record.Partition) >= p.out.Partitions() {
+	if kept && int(record.Partition) >= p.writer.Partitions() {
 		return fmt.Errorf("the topic has no partition %d; to choose partitions by key, add --repartition", record.Partition)
 	}
 
 	if err := p.serialize(record); err != nil {
 		return err
 	}
-	if err := p.out.Prepare(record.Record); err != nil {
+	if err := p.writer.Prepare(record.Record); err != nil {
 		return err
 	}
 
-	if kept && !p.warnedKeys && record.Key != nil && records.PartitionOf(record.Key, p.out.Partitions()) != record.Partition {
+	if kept && !p.warnedKeys && record.Key != nil && records.PartitionOf(record.Key, p.writer.Partitions()) != record.Partition {
 		p.warnedKeys = true
 		p.Warn("The records keep their partitions, although the Java producer would choose others for their keys. See --repartition.")
 	}

@@ -41,7 +41,8 @@ func (p *producer) copyInput(result *records.Produced) error {
 
 	ctx, cancel := context.WithCancel(p.Context())
 	defer cancel()
-	queue, memory := make(chan inputRecord, readAheadRecords), semaphore.NewWeighted(readAheadBytes)
+	queue := make(chan inputRecord, readAheadRecords)
+	memory := semaphore.NewWeighted(readAheadBytes)
 	var readErr error // valid once queue is closed
 	go func() {
 		defer close(queue)
@@ -56,13 +57,17 @@ func (p *producer) copyInput(result *records.Produced) error {
 				return cmp.Or(readErr, ctx.Err()) // Ctrl-C also ends the command that feeds the pipe
 			}
 
-			batch, lines, size := []*kgo.Record{first.Record}, []int{first.line}, first.bytes
+			batch := []*kgo.Record{first.Record}
+			lines := []int{first.line}
+			size := first.bytes
 			for range len(queue) {
 				next := <-queue
-				batch, lines, size = append(batch, next.Record), append(lines, next.line), size+next.bytes
+				batch = append(batch, next.Record)
+				lines = append(lines, next.line)
+				size += next.bytes
 			}
 
-			if failed, err := p.out.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
+			if failed, err := p.writer.Write(p.Env.UntilGraceExpires(), batch, result); err != nil {
 				return fmt.Errorf("line %d is the first that was not acknowledged: %w", lines[failed], err)
 			}
 			memory.Release(size)

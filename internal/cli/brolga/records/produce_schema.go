@@ -27,9 +27,9 @@ type serializer struct {
 	resolved string         // the subject that it is an alias of, or itself
 	// decoder is set if encoder has the topic's schema although no flag has selected it.
 	decoder *codec.Decoder
-	// unknown says why the topic's schema could not be fetched. It is an error only for data that is not null.
-	unknown error
-	notify  func(string) // nil once it has been called
+	// lookupErr says why the topic's schema could not be fetched. It is an error only for data that is not null.
+	lookupErr error
+	notify    func(string) // nil once it has been called
 }
 
 func (s *serializer) isKey() bool { return s.part == "key" }
@@ -85,10 +85,10 @@ func (p *producer) findSchemas(topic string) (err error) {
 			s.selected.Subject = cmp.Or(s.selected.Subject, s.subject)
 			s.selected.Message = s.message
 			if s.encoder, err = registry.Encoder(ctx, *s.selected, s.subject); err != nil {
-				return plain(err)
+				return withoutCode(err)
 			}
 		} else if !p.raw {
-			s.unknown = p.useTopicSchema(ctx, s, registry)
+			s.lookupErr = p.useTopicSchema(ctx, s, registry)
 		}
 	}
 	return nil
@@ -104,13 +104,13 @@ func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *
 		s.notify = p.Env.Errln
 	}
 	if err != nil {
-		return fmt.Errorf("failed to look up subject %s: %w To write the records unchecked, add --raw.", s.subject, plain(err))
+		return fmt.Errorf("failed to look up subject %s: %w To write the records unchecked, add --raw.", s.subject, withoutCode(err))
 	}
 	return nil
 }
 
-// plain removes the code from an error of package schemas.
-func plain(err error) error {
+// withoutCode removes the code from an error of package schemas.
+func withoutCode(err error) error {
 	if f, ok := errors.AsType[*failure.Error](err); ok {
 		return errors.New(f.Message)
 	}
@@ -160,9 +160,9 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, original *recor
 		*data, err = bytesFor(original, s.part, text) // keeps any unknown fields
 		return err
 	case s.named != nil:
-		return plain(s.named.Encode(record, false))
-	case s.unknown != nil:
-		return s.unknown
+		return withoutCode(s.named.Encode(record, false))
+	case s.lookupErr != nil:
+		return s.lookupErr
 	case s.decoder != nil && wasNamed:
 		return fmt.Errorf("the %[1]s has no schema ID, but the topic has the subject %[2]s; to copy it as it is, add --raw, "+
 			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
@@ -176,7 +176,7 @@ func (s *serializer) serialize(record *kgo.Record, data *[]byte, original *recor
 	if *data, err = textFor(original, s.encoder, s.part, text); err != nil {
 		return err
 	}
-	if err = plain(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil {
+	if err = withoutCode(s.encoder.Encode(record, s.isKey())); err != nil && s.selected == nil {
 		return fmt.Errorf("%w\nThe topic has the subject %s, so each %s must be JSON that matches its latest version. "+
 			"To write the bytes as they are, add --raw.", err, s.subject, s.part)
 	}

@@ -58,7 +58,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 				warnings = destinationSchemaWarnings(c, to)
 			}
 
-			letters, err := reader(c, args[0], selection)
+			letters, err := newReader(c, args[0], selection)
 			if err != nil {
 				return err
 			}

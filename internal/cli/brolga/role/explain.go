@@ -106,7 +106,7 @@ func (t *tool) printExplanation(query *adminapi.AccessQuery, explanation *admina
 	if explanation.Rule != nil {
 		t.env.Outf("ACL:    %s\n", aclText(explanation.Rule))
 	}
-	t.env.Outf("Groups: %s\nRoles:  %s\n", joined(explanation.Groups), joined(explanation.Roles))
+	t.env.Outf("Groups: %s\nRoles:  %s\n", nameList(explanation.Groups), nameList(explanation.Roles))
 
 	if len(explanation.Conditional) > 0 {
 		t.env.Outln("With other groups (--member-of) or from another address (--host), these ACLs can change the result:")

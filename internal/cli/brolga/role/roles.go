@@ -118,14 +118,14 @@ func (t *tool) list(args []string) error {
 
 	var rows [][]string
 	for _, r := range all.Roles {
-		rows = append(rows, []string{r.Name, fmt.Sprint(r.Allows), fmt.Sprint(r.Denies), joined(r.Members)})
+		rows = append(rows, []string{r.Name, fmt.Sprint(r.Allows), fmt.Sprint(r.Denies), nameList(r.Members)})
 	}
 	t.cli.Table([]string{"ROLE", "ALLOW-ACLS", "DENY-ACLS", "MEMBERS"}, rows)
 	return nil
 }
 
-// joined returns a list of names that is safe to print, or "none".
-func joined(names []string) string { return cmp.Or(native.Escape(strings.Join(names, ", ")), "none") }
+// nameList returns a list of names that is safe to print, or "none".
+func nameList(names []string) string { return cmp.Or(native.Escape(strings.Join(names, ", ")), "none") }
 
 func (t *tool) add(args []string) error {
 	return t.change(adminapi.RoleChange{Role: roleName(args), Add: args[1:]})
@@ -170,7 +170,7 @@ func (t *tool) preview(req adminapi.RoleChange) error {
 	}
 
 	t.setResult(req.Role, nil, req.Remove)
-	t.env.Outf("Would remove %s from role %s.\n", joined(req.Remove), req.Role)
+	t.env.Outf("Would remove %s from role %s.\n", nameList(req.Remove), req.Role)
 	return nil
 }
 
@@ -187,9 +187,9 @@ func (t *tool) change(req adminapi.RoleChange) error {
 	case err != nil:
 		return err
 	case len(changed.Added) > 0:
-		t.env.Outf("Added %s to role %s.\n", joined(changed.Added), req.Role)
+		t.env.Outf("Added %s to role %s.\n", nameList(changed.Added), req.Role)
 	case len(changed.Removed) > 0:
-		t.env.Outf("Removed %s from role %s.\n", joined(changed.Removed), req.Role)
+		t.env.Outf("Removed %s from role %s.\n", nameList(changed.Removed), req.Role)
 	default:
 		t.env.Outf("Role %s already has these members.\n", req.Role)
 	}

@@ -21,7 +21,7 @@ import (
 
 const maxCheckedRecords = 1_000_000
 
-type checkFlags struct {
+type checkOptions struct {
 	schemaFlags
 	topic   string
 	records int
@@ -43,7 +43,7 @@ type checkResult struct {
 }
 
 func (t *tool) checkCommand() *cobra.Command {
-	var opts checkFlags
+	var opts checkOptions
 	cmd := t.command(native.Spec{
 		Use: "check [SUBJECT] FILE [--topic TOPIC]", Short: "Check a schema against a subject's versions and a topic's records",
 		Long: `Checks whether the registry would accept the schema in FILE, without registering it.
@@ -86,7 +86,7 @@ func subjectOrFile(ctx context.Context, c *native.Call) ([]string, error) {
 	return native.Subjects(ctx, c)
 }
 
-func (t *tool) check(subject, path string, opts checkFlags) error {
+func (t *tool) check(subject, path string, opts checkOptions) error {
 	definition, err := t.readSchema(path, opts.schemaFlags)
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (t *tool) checkCompatibility(definition schemaclient.Definition, result *ch
 }
 
 // checkRecords fills in which of the topic's latest records a schema cannot read, and which groups consume the topic.
-func (t *tool) checkRecords(reader *schema.Schema, opts checkFlags, result *checkResult) error {
+func (t *tool) checkRecords(reader *schema.Schema, opts checkOptions, result *checkResult) error {
 	view, err := t.cli.Open()
 	if err != nil {
 		return err

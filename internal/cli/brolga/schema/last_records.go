@@ -63,7 +63,10 @@ func lastRecords(ctx context.Context, cluster *adminclient.Client, topic string,
 
 		slices.SortFunc(records, newestFirst)
 		tails = slices.DeleteFunc(tails, func(t *partitionTail) bool {
-			return t.next <= t.start || (len(records) >= n && t.oldest != nil && newestFirst(t.oldest, records[n-1]) >= 0)
+			exhausted := t.next <= t.start
+			// The unread records come before the oldest one that was read, so they cannot be among the n newest either.
+			tooOld := len(records) >= n && t.oldest != nil && newestFirst(t.oldest, records[n-1]) >= 0
+			return exhausted || tooOld
 		})
 	}
 	return records[:min(n, len(records))], nil

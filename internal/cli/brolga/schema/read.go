@@ -140,7 +140,7 @@ brolga schema get --id 7`,
 		if t.cli.JSON {
 			return t.cli.Result(definition)
 		}
-		t.env.Outf("%s", format(definition.Schema))
+		t.env.Outf("%s", formatSchema(definition.Schema))
 		return nil
 	})
 	cmd.Flags().StringVar(&version, "version", "latest", "`version` of the subject")
@@ -165,8 +165,8 @@ func parseVersion(text string) (int, bool) {
 	return n, err == nil && n > 0
 }
 
-// format indents a schema that is written in JSON, and ends the text with a newline.
-func format(text string) string {
+// formatSchema indents a schema that is written in JSON, and ends the text with a newline.
+func formatSchema(text string) string {
 	var b bytes.Buffer
 	if json.Indent(&b, []byte(text), "", "  ") == nil {
 		text = b.String()
@@ -226,7 +226,7 @@ func (t *tool) diff(subject string, sides []string) error {
 func (t *tool) diffSide(subject, side string) (label, text string, err error) {
 	if _, ok := parseVersion(side); ok {
 		d, err := t.version(subject, side)
-		return fmt.Sprintf("%s version %d", subject, d.Version), format(d.Schema) + referencesText(d.References), err
+		return fmt.Sprintf("%s version %d", subject, d.Version), formatSchema(d.Schema) + referencesText(d.References), err
 	}
 
 	if text, err = t.readFile(side); err != nil {
@@ -242,7 +242,7 @@ func (t *tool) diffSide(subject, side string) (label, text string, err error) {
 	if parsed, err := t.registry.Parse(t.ctx, d); err == nil {
 		text = parsed.Canonical()
 	}
-	return side, format(text) + referencesText(d.References), nil
+	return side, formatSchema(text) + referencesText(d.References), nil
 }
 
 func referencesText(references []sr.SchemaReference) string {

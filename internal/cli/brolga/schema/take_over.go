@@ -72,7 +72,7 @@ Before it asks for confirmation, it lists the schemas that brolga cannot decode 
 // records may still have their IDs.
 func (t *tool) listUnusable() error {
 	var versions []schemaclient.Definition
-	ctx := sr.WithParams(t.ctx, sr.ShowDeleted, sr.SubjectPrefix(":*:")) // in all contexts
+	ctx := sr.WithParams(t.ctx, sr.ShowDeleted, sr.SubjectPrefix(allContexts))
 	if err := t.registry.Do(ctx, http.MethodGet, "/schemas", nil, &versions); err != nil {
 		return err
 	}

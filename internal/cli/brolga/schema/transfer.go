@@ -171,7 +171,9 @@ func parseArchive(text []byte) (exported archive, err error) {
 	pending := map[versionKey]schemaclient.Definition{}
 	for _, version := range exported.Versions {
 		key := versionKey{version.Subject, version.Version}
-		if _, repeated := pending[key]; repeated || version.Subject == "" || version.Version < 1 || version.ID < 1 || version.Schema == "" {
+		_, repeated := pending[key]
+		incomplete := version.Subject == "" || version.Version < 1 || version.ID < 1 || version.Schema == ""
+		if repeated || incomplete {
 			return exported, fmt.Errorf("version %d of subject %q is incomplete or repeated", version.Version, version.Subject)
 		}
 		pending[key] = version

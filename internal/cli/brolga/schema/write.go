@@ -134,8 +134,11 @@ With --permanent, the schemas are removed, and records that were written with th
 		Example:  "brolga schema delete orders-value --version 1 --dry-run",
 		Complete: []native.Names{native.Subjects}, Effect: native.Destroys,
 	}, func(args []string) error {
+		if !t.cli.Cmd.Flags().Changed("version") {
+			return t.delete(args[0], allVersions, permanent)
+		}
 		n, err := strconv.Atoi(version)
-		if t.cli.Cmd.Flags().Changed("version") && (err != nil || n < 1) {
+		if err != nil || n < 1 {
 			return native.Usagef("Invalid version %q: expected a positive number", version)
 		}
 		return t.delete(args[0], n, permanent)
@@ -145,7 +148,10 @@ With --permanent, the schemas are removed, and records that were written with th
 	return cmd
 }
 
-// delete deletes one version of a subject, or all of them if version is 0.
+// allVersions makes delete remove a whole subject. Version numbers start at 1.
+const allVersions = 0
+
+// delete deletes one version of a subject, or all of them if version is allVersions.
 func (t *tool) delete(subject string, version int, permanent bool) error {
 	what := "subject " + subject
 	remove := func(how sr.DeleteHow) error { _, err := t.registry.DeleteSubject(t.ctx, subject, how); return err }
@@ -158,11 +164,12 @@ func (t *tool) delete(subject string, version int, permanent bool) error {
 	if err != nil {
 		return err
 	}
-	if version > 0 {
+	if version != allVersions {
 		if !slices.Contains(versions, version) {
 			return fmt.Errorf("Subject %s has no version %d.", subject, version)
 		}
-		versions, what = []int{version}, fmt.Sprintf("version %d of %s", version, what)
+		versions = []int{version}
+		what = fmt.Sprintf("version %d of %s", version, what)
 		remove = func(how sr.DeleteHow) error { return t.registry.DeleteSchema(t.ctx, subject, version, how) }
 	}
 

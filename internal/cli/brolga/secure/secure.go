@@ -62,8 +62,8 @@ brolga lab --secure`,
 
 	flags := cmd.Flags()
 	flags.StringVar(&opts.dir, "dir", "brolga-secure", "output `directory`")
-	flags.StringArrayVar(&opts.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
-		"repeated")
+	flags.StringArrayVar(&opts.hosts, "host", []string{"localhost"},
+		"host `name` or IP address that clients use to reach the node; may be repeated")
 	flags.IntVar(&opts.port, "port", 9092, "client listener `port`")
 	flags.IntVar(&opts.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
 	flags.BoolVar(&opts.check, "check", false, "report who can access each endpoint and which are exposed")
@@ -94,9 +94,8 @@ func (a *secureArgs) make(env *process.Env) error {
 
 	result := map[string]any{"directory": a.dir, "renewed": made.Renewed, "validUntil": made.Until}
 	if made.Renewed {
-		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\nNothing else was "+
-			"changed.\n",
-			a.dir, made.Until.Format(time.DateOnly))
+		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\n"+
+			"Nothing else was changed.\n", a.dir, made.Until.Format(time.DateOnly))
 		return a.cli.Result(result)
 	}
 

@@ -150,8 +150,8 @@ func certificateWarning(n *nodeinfo.NodeAccess, e nodeinfo.Endpoint, now time.Ti
 	case err != nil:
 		return "the certificate is unusable: " + err.Error()
 	case c != nil && c.NotAfter.Sub(now) < soon:
-		return "the certificate expires on " + c.NotAfter.Format(time.DateOnly) + "; if `brolga secure` generated it, run that command " +
-			"again to renew it"
+		return "the certificate expires on " + c.NotAfter.Format(time.DateOnly) +
+			"; if `brolga secure` generated it, run that command again to renew it"
 	}
 	return ""
 }

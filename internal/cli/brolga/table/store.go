@@ -48,7 +48,9 @@ func locate(c action.Call, topic string) (described manage.TableDescription, set
 	if err != nil {
 		return described, nil, fmt.Errorf("failed to read %s: %w", file, err)
 	}
-	if servers := own["bootstrap.servers"]; c.Defaulted && servers != "" && servers != native.DefaultServer && servers != c.Target.Servers {
+	servers := own["bootstrap.servers"]
+	otherCluster := servers != "" && servers != native.DefaultServer && servers != c.Target.Servers
+	if c.Defaulted && otherCluster {
 		return described, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
 	}
 
@@ -98,8 +100,8 @@ func identify(settings map[string]string) [3]string {
 	return [3]string{strings.TrimRight(settings["tables.url"], "/"), settings["tables.namespace"], settings["tables.catalog.url"]}
 }
 
-// open returns the store of a table, after checking that this process sees the same table as the brokers.
-func open(c action.Call, topic string) (described manage.TableDescription, _ *tables.Warehouse, _ error) {
+// openWarehouse returns the store of a table, after checking that this process sees the same table as the brokers.
+func openWarehouse(c action.Call, topic string) (described manage.TableDescription, _ *tables.Warehouse, _ error) {
 	described, settings, err := locate(c, topic)
 	if err != nil {
 		return described, nil, err
@@ -157,7 +159,7 @@ func reset(c action.Call, topic string, to tables.ResetTarget, given map[string]
 		offsets[int32(partition)] = offset
 	}
 
-	_, warehouse, err := open(c, topic)
+	_, warehouse, err := openWarehouse(c, topic)
 	if err != nil {
 		return err
 	}
@@ -197,7 +199,7 @@ func deleteCommand(env *process.Env) *cobra.Command {
 }
 
 func remove(c action.Call, topic string, force bool) error {
-	described, warehouse, err := open(c, topic)
+	described, warehouse, err := openWarehouse(c, topic)
 	if err != nil {
 		return err
 	}

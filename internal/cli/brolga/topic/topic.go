@@ -104,7 +104,8 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 
 		used := usage[topic.Name]
 		all = append(all, topicSummary{
-			topic.Name, topic.IsInternal(), len(topic.Partitions), topic.ReplicationFactor, topic.UnderReplicated, topic.Offline, used,
+			Name: topic.Name, Internal: topic.IsInternal(), PartitionCount: len(topic.Partitions), ReplicationFactor: topic.ReplicationFactor,
+			UnderReplicated: topic.UnderReplicated, Offline: topic.Offline, TopicUsage: used,
 		})
 		row := action.Row(topic.Name, len(topic.Partitions), topic.ReplicationFactor)
 		if c.Wide() {
@@ -161,7 +162,8 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	}
 
 	summary := topicSummary{
-		name, topic.Internal, topic.Partitions, topic.ReplicationFactor, topic.UnderReplicated, topic.Offline, manage.TopicUsage{},
+		Name: name, Internal: topic.Internal, PartitionCount: topic.Partitions, ReplicationFactor: topic.ReplicationFactor,
+		UnderReplicated: topic.UnderReplicated, Offline: topic.Offline,
 	}
 	details := topicDetails{ID: topic.ID, topicSummary: summary}
 	var incomplete error

@@ -107,7 +107,8 @@ func alterTopic(c action.Call, topic string, req manage.ConfigChange) error {
 		return err
 	}
 
-	byName, before := map[string]manage.Config{}, map[string]string{}
+	byName := map[string]manage.Config{}
+	before := map[string]string{}
 	for _, entry := range current.Configs {
 		byName[entry.Name] = entry
 		if entry.Value != nil {
@@ -213,7 +214,7 @@ func deleteRecords(c action.Call, topic string, req manage.DeleteRecords, before
 				p.To = p.From
 			}
 			change.Changed = change.Changed || p.To > p.From
-			change.Add(deletedRange{p.Partition, int64(p.From), int64(p.To), p.Problem}, p.Partition, p.From, p.To)
+			change.Add(deletedRange{Partition: p.Partition, Before: int64(p.From), After: int64(p.To), Error: p.Problem}, p.Partition, p.From, p.To)
 			change.Fail(action.PartitionName(topic, p.Partition), p.Problem)
 		}
 		return change, err

@@ -121,8 +121,8 @@ func userSetPassword(env *process.Env) *cobra.Command {
 			if credentials == nil {
 				return c.Cluster.AdviseOnUser(args[0], "does not exist; use brolga user create")
 			}
-			if flags.mechanism != "" &&
-				!slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == flags.mechanism }) {
+			present := slices.ContainsFunc(credentials, func(v manage.ScramCredential) bool { return v.Mechanism == flags.mechanism })
+			if flags.mechanism != "" && !present {
 				credentials = append(credentials, manage.ScramCredential{Mechanism: flags.mechanism})
 			}
 
