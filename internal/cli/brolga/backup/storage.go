@@ -216,7 +216,6 @@ func (s *storage) checkBrokers() []brokerResult[adminapi.StorageCheck] {
 }
 
 func (s *storage) check([]string) error {
-
 	results := s.checkBrokers()
 	failed := 0
 	urls := map[string]bool{}

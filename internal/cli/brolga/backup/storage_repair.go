@@ -387,7 +387,7 @@ func (s *storage) adopt([]string) error {
 	var current, others []brokerResult[adminapi.StoreContents]
 	for _, r := range results {
 		switch {
-		case slices.Contains(s.view.Fenced, r.id): // a fenced broker's error does not prevent the adoption
+		case slices.Contains(s.view.Fenced, r.id): // a fenced broker is ignored, even if it has failed to respond
 		case r.err != nil:
 			return fmt.Errorf("Nothing was changed. Broker %d: %w", r.id, r.err)
 		case r.value.Current:

@@ -182,7 +182,7 @@ func (s *seedsFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 // patience is how long a command retries while the cluster is unreachable or has no active controller.
 const patience = 2 * time.Minute
 
-// retry repeats a request until the balancer responds to it.
+// retry repeats a request until the balancer responds to it, the timeout expires or a signal arrives.
 func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, error) {
 	timeout := b.cli.TimeoutOr(patience)
 	ctx, cancel := context.WithTimeout(b.ctx, timeout)

@@ -126,7 +126,7 @@ func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, d
 // adviseGrants prints the commands that give the guide's user, mirror, its permissions. With allow.everyone.if.no.acl.found, the
 // first ACL for a resource closes it to everyone else. Unless that is known to be off, they name only patterns that already have one.
 func (a *assessment) adviseGrants(existing []acl, file string) {
-	// kafka-acls would trim the other names.
+	// Names with surrounding white space are omitted, because kafka-acls would trim them.
 	patterns := where(existing, func(pattern acl) bool { return pattern.Name == strings.TrimSpace(pattern.Name) })
 	if a.sourceSettings.value(nodeinfo.AllowEveryoneKey) == "false" {
 		patterns = []acl{

@@ -109,7 +109,7 @@ func (p *producer) useTopicSchema(ctx context.Context, s *serializer, registry *
 	return nil
 }
 
-// withoutCode removes the code from an error of package schemas.
+// withoutCode reduces a failure.Error to its message.
 func withoutCode(err error) error {
 	if f, ok := errors.AsType[*failure.Error](err); ok {
 		return errors.New(f.Message)

@@ -200,8 +200,8 @@ func (t *tool) diff(subject string, sides []string) error {
 			return fmt.Errorf("Subject %s has only one version.", subject)
 		}
 		sides = []string{strconv.Itoa(versions[len(versions)-2]), "latest"}
-		// The latest version is the newer side for a version, and the older side for a file.
 	case 1:
+		// The latest version is the newer side for a version, and the older side for a file.
 		sides = append(sides, "latest")
 		if _, ok := parseVersion(sides[0]); !ok {
 			slices.Reverse(sides)

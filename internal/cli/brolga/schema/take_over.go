@@ -91,7 +91,6 @@ func (t *tool) listUnusable() error {
 		case err == nil:
 			problem, err = "cannot be evolved", parsed.CheckEvolvable()
 		}
-
 		if err != nil {
 			unusable++
 			t.env.Outf("  Version %d of subject %s (ID %d) %s: %v\n", version.Version, version.Subject, version.ID, problem, err)

@@ -201,7 +201,6 @@ func parseArchive(text []byte) (exported archive, err error) {
 
 // missingVersions returns the versions that the registry lacks, or an error if any version conflicts with its contents.
 func (t *tool) missingVersions(exported archive) (missing []schemaclient.Definition, err error) {
-
 	ctx := sr.WithParams(t.ctx, sr.ShowDeleted)
 	var conflicts []error
 	for _, version := range exported.Versions {
