@@ -21,6 +21,7 @@ brolga topic create orders
 echo hello | brolga produce orders
 brolga topic list -b kafka.example.com:9092 --json`
 	answerVersion(env, root, version.Banner())
+
 	for _, title := range []string{everyday, access, declarative, Servers, Operations, setup, kafkaTools} {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 	}
@@ -37,6 +38,7 @@ brolga topic list -b kafka.example.com:9092 --json`
 	for _, t := range tools() {
 		add(kafkaTools, t.command(env))
 	}
+
 	root.SetHelpCommand(helpCommand(root))
 	root.InitDefaultHelpCmd()
 	return root
@@ -54,10 +56,12 @@ func answerVersion(env *process.Env, family *cobra.Command, text string) {
 	}
 }
 
+// command returns the subcommand that runs the tool. It has the tool's short name, such as topics, unless there is none or a family has it.
 func (t tool) command(env *process.Env) *cobra.Command {
 	short := strings.ToUpper(t.about[:1]) + t.about[1:]
 	cmd := native.KafkaTool(t.name, t.name, short, func(args []string) int { return t.watched().start(env, args) })
 	cmd.Aliases, cmd.ValidArgsFunction = []string{t.name + ".sh"}, t.complete(env)
+
 	if !t.noShort && !t.extended {
 		cmd.Use, cmd.Aliases = strings.TrimPrefix(t.name, "kafka-"), append(cmd.Aliases, t.name)
 		cmd.Args = rejectPluralFamily
@@ -70,10 +74,13 @@ func rejectPluralFamily(tool *cobra.Command, args []string) error {
 	if len(args) == 0 || tool.CalledAs() != tool.Name() {
 		return nil
 	}
+
+	// The user meant a family if the singular name and the first argument select one of brolga's own commands.
 	meant, rest, _ := tool.Root().Find([]string{strings.TrimSuffix(tool.Name(), "s"), args[0]}) // a family accepts any arguments
 	if len(rest) > 0 || native.IsKafkaTool(meant) {
 		return nil
 	}
+
 	return native.Usagef("%s is kafka-%s, which has no subcommands. Did you mean %s?", tool.CommandPath(), tool.Name(), meant.CommandPath())
 }
 
@@ -82,6 +89,7 @@ func withKafkaTool(env *process.Env, family *cobra.Command, subcommands []*argpa
 	t, _ := find(family.Name())
 	family.AddGroup(&cobra.Group{ID: t.name, Title: "Commands with Kafka's options and output"})
 	answerVersion(env, family, process.Version)
+
 	for _, sub := range subcommands {
 		short, _, _ := strings.Cut(sub.About, ".")
 		cmd := native.KafkaTool(sub.Command, sub.Command, short, func(args []string) int {

@@ -22,11 +22,13 @@ import (
 // completionCommand returns the command that prints a shell completion script for brolga and for the kafka-* tool
 // names.
 func completionCommand(env *process.Env) *cobra.Command {
+	// The generated scripts register only brolga, so a line for each tool follows them.
 	names := func(line string) {
 		for _, t := range tools() {
 			env.Outln(strings.ReplaceAll(line, "TOOL", t.name))
 		}
 	}
+
 	return &cobra.Command{
 		Use: "completion bash|zsh|fish", Short: "Generate a shell completion script", Args: cobra.MaximumNArgs(1),
 		Long: "Prints a script that completes commands, flags, and names such as those of topics and groups. " +
@@ -37,7 +39,9 @@ func completionCommand(env *process.Env) *cobra.Command {
 			if len(args) == 0 {
 				return native.Usagef("Specify a shell: bash, zsh or fish")
 			}
+
 			root := cmd.Root()
+
 			switch args[0] {
 			case "bash":
 				defer names("complete -o default -o nospace -F __start_brolga TOOL")
@@ -56,6 +60,7 @@ func completionCommand(env *process.Env) *cobra.Command {
 
 var (
 	// In every tool's help text, options and subcommands appear at the start of a line.
+	// The submatches are the option and, if it takes a value, the start of the value's placeholder.
 	helpOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^ *(?:-\w(?: \S+)?, )?(--[a-zA-Z][\w.-]*)( <| [A-Z])?`)
 	})
@@ -70,6 +75,7 @@ const completionTimeout = 2 * time.Second
 // cluster's topics or groups.
 func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 	return func(_ *cobra.Command, args []string, started string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		// The tools use different parsers, so their subcommands and options are read from their help.
 		help := t.help(env)
 		commands := helpSubcommand().FindAllStringSubmatch(help, -1)
 		chosen := ""
@@ -79,6 +85,7 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 				help += t.help(env, chosen)
 			}
 		}
+
 		options := helpOption().FindAllStringSubmatch(help, -1)
 		if len(args) > 0 {
 			last := args[len(args)-1]
@@ -86,6 +93,7 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 				return valuesOf(env, last, args)
 			}
 		}
+
 		var offered []cobra.Completion
 		if chosen == "" && !strings.HasPrefix(started, "-") {
 			for _, c := range commands {
@@ -97,12 +105,14 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 				offered = append(offered, o[1])
 			}
 		}
+
 		slices.Sort(offered)
 		offered = slices.DeleteFunc(slices.Compact(offered), func(name string) bool { return !strings.HasPrefix(name, started) })
 		return offered, cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
+// help returns what the tool prints, on either stream, for args followed by --help.
 func (t tool) help(env *process.Env, args ...string) string {
 	inner, out := *env, new(bytes.Buffer)
 	inner.Stdin, inner.Stdout, inner.Stderr = strings.NewReader(""), out, out
@@ -110,13 +120,14 @@ func (t tool) help(env *process.Env, args ...string) string {
 	return out.String()
 }
 
-// valuesOf suggests topics, groups or, for any other option, files.
+// valuesOf suggests topics, groups or, for any other option, files. The last of args is the option itself.
 func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if option != "--topic" && option != "--group" {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
 	quiet, bootstrap, props := *env, "localhost:9092", connection.Props{}
 	quiet.Stderr = io.Discard
+
 	for i, arg := range args[:len(args)-1] {
 		switch arg {
 		case "--bootstrap-server":
@@ -127,6 +138,7 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 			}
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	a, err := adminclient.New(&quiet, props, bootstrap)
@@ -134,6 +146,8 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer a.Close()
+
+	// Errors are ignored, because a completion has no way to show them.
 	adm := kadm.NewClient(a.Client.Client)
 	if option == "--group" {
 		groups, _ := adm.ListGroups(ctx)

@@ -25,6 +25,7 @@ func Run(env *process.Env, program string, args []string, more ...*cobra.Command
 	return native.Execute(env, Root(env, more...), args)
 }
 
+// start runs the tool with buffered output, signal handling and escaping for terminals, and returns its exit code.
 func (t tool) start(env *process.Env, args []string) int {
 	return process.Run(env, func(env *process.Env) int { return t.run(env.WithEscaping(), args) })
 }
@@ -34,6 +35,7 @@ func (t tool) start(env *process.Env, args []string) int {
 func (t tool) watched() tool {
 	// Producers and consumers can run for days, and should not keep probing every broker.
 	const watchFor = 15 * time.Second
+
 	run := t.run
 	t.run = func(env *process.Env, args []string) int {
 		return nodeinfo.WatchOutage(env, args, watchFor, func() int { return run(env, args) })

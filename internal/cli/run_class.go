@@ -13,12 +13,15 @@ func runClass(env *process.Env, args []string) int {
 		env.Errln("USAGE: kafka-run-class [-daemon] [-name servicename] [-loggc] classname [opts]")
 		return 1
 	}
+
+	// The script's own options are ignored. Only -name has a value.
 	for len(args) > 1 && strings.HasPrefix(args[0], "-") {
 		if args[0] == "-name" {
 			args = args[1:]
 		}
 		args = args[1:]
 	}
+
 	class := args[0][strings.LastIndexByte(args[0], '.')+1:]
 	if name, known := toolOfClass[class]; known {
 		t, _ := find(name)
@@ -28,6 +31,7 @@ func runClass(env *process.Env, args []string) int {
 	return 1
 }
 
+// toolOfClass maps the simple name of a Java class to the tool that replaces it.
 var toolOfClass = map[string]string{
 	"TopicCommand":              "kafka-topics",
 	"ConsoleProducer":           "kafka-console-producer",

@@ -24,5 +24,5 @@ func ACLOperations(kind kmsg.ACLResourceType) []auth.Operation {
 	case kmsg.ACLResourceTypeDelegationToken:
 		return []auth.Operation{auth.All, auth.Describe}
 	}
-	return []auth.Operation{auth.All, auth.CreateTokens, auth.DescribeTokens}
+	return []auth.Operation{auth.All, auth.CreateTokens, auth.DescribeTokens} // the User resource
 }

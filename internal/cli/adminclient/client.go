@@ -36,10 +36,12 @@ const DefaultAPITimeout = 60 * time.Second
 func New(env *process.Env, props connection.Props, bootstrap string, opts ...kgo.Opt) (*Client, error) {
 	props["bootstrap.servers"] = bootstrap
 	props.OrDefault("client.id", "adminclient-1")
+
 	timeout, err := props.Millis("default.api.timeout.ms", DefaultAPITimeout)
 	if err != nil {
 		return nil, adminFailed(err)
 	}
+
 	c, err := connection.New(env, "AdminClient", props, opts...)
 	if err != nil {
 		return nil, adminFailed(err)
@@ -60,12 +62,14 @@ func adminFailed(cause error) error {
 func (a *Client) Retry(name string, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), a.Timeout)
 	defer cancel()
+
 	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for {
 		err := try(ctx)
 		if err == nil {
 			return nil
 		}
+
 		again := isRetriable(err) || (!a.Connected.Load() && kgo.IsRetryableBrokerErr(err))
 		if !again || sched.Sleep(ctx, backoff.Next()) != nil {
 			return a.explain(ctx, name, err)
@@ -73,11 +77,13 @@ func (a *Client) Retry(name string, try func(context.Context) error) error {
 	}
 }
 
+// isRetriable reports whether err is a retriable Kafka error or a failure to connect.
 func isRetriable(err error) bool {
 	// Kafka returns this error while it aborts the transaction of a fenced producer. It is retriable in Java, but not in franz-go.
 	if errors.Is(err, kerr.ConcurrentTransactions) {
 		return true
 	}
+
 	var k *kerr.Error
 	var network *net.OpError
 	return (errors.As(err, &k) && k.Retriable) || (errors.As(err, &network) && network.Op == "dial")
@@ -121,6 +127,7 @@ func CallEach[R kmsg.Response](a *Client, name string, req kmsg.Request, each fu
 	if err != nil {
 		return err
 	}
+
 	for _, shard := range shards {
 		each(shard.Meta, shard.Resp.(R))
 	}
@@ -144,6 +151,7 @@ func (a *Client) explain(ctx context.Context, name string, err error) error {
 	if e, ok := java.AsBrokerError(err); ok {
 		return e
 	}
+
 	// The library does not export the errors for requests that a broker does not support.
 	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
 		return &java.Exception{
@@ -151,12 +159,15 @@ func (a *Client) explain(ctx context.Context, name string, err error) error {
 			Code: wire.UnsupportedVersion, Cause: err,
 		}
 	}
+
 	if !a.Connected.Load() {
 		return java.TimedOut("Timed out waiting for a node assignment. Call: " + name)
 	}
 	if ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
 		return &java.Exception{Class: java.ErrorsPackage + "DisconnectException", Text: err.Error(), Cause: err}
 	}
+
+	// The message has the form of Java's. Its times are derived from the current time, and the attempts are not counted.
 	now := a.Env.Now().UnixMilli()
 	return java.TimedOut(fmt.Sprintf("Call(callName=%s, deadlineMs=%d, tries=1, nextAllowedTryMs=%d) timed out at %d after 1 attempt(s)",
 		name, now, now+100, now))

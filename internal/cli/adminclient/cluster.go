@@ -41,6 +41,7 @@ func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 		req.EndpointType = 2
 	}
 	req.IncludeFencedBrokers = q.Fenced
+
 	resp, err := Call[*kmsg.DescribeClusterResponse](a, "listNodes", req)
 	if err != nil {
 		return nil, err
@@ -51,6 +52,7 @@ func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 	if q.Fenced && resp.Version < 2 {
 		return nil, java.UnsupportedVersion("Including fenced broker endpoints is not supported with version " + fmt.Sprint(resp.Version))
 	}
+
 	c := &Cluster{ID: resp.ClusterID, ControllerID: resp.ControllerID}
 	for _, b := range resp.Brokers {
 		c.Nodes = append(c.Nodes, Node{b.NodeID, b.Host, b.Port, b.Rack, b.IsFenced})

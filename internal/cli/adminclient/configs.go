@@ -55,6 +55,7 @@ func TopicConfigNames() string {
 func (a *Client) AlterConfigs(resource kmsg.IncrementalAlterConfigsRequestResource) error {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Resources = append(req.Resources, resource)
+
 	resp, err := Call[*kmsg.IncrementalAlterConfigsResponse](a, "incrementalAlterConfigs", req)
 	switch {
 	case IsUnsupported(err):
@@ -65,6 +66,7 @@ func (a *Client) AlterConfigs(resource kmsg.IncrementalAlterConfigsRequestResour
 	case err != nil:
 		return java.ExecutionFailed(err)
 	}
+
 	for _, r := range resp.Resources {
 		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 			return java.ExecutionFailed(err)

@@ -17,9 +17,9 @@ import (
 type Controllers struct {
 	env     *process.Env
 	props   connection.Props
-	First   *Client  // connected to the bootstrap address
-	Cluster *Cluster // the controllers, as described by First
-	open    map[int32]*Client
+	First   *Client           // connected to the bootstrap address
+	Cluster *Cluster          // the controllers, as described by First
+	open    map[int32]*Client // the clients that Node has created, by controller ID
 }
 
 // OpenControllers connects to the first address in bootstrap, which must be a controller listener, and
@@ -30,6 +30,7 @@ func OpenControllers(env *process.Env, props connection.Props, bootstrap string)
 		return nil, err
 	}
 	first.Only = first.SeedBrokers()[0]
+
 	c := &Controllers{env: env, props: props, First: first, open: map[int32]*Client{}}
 	if c.Cluster, err = first.DescribeCluster(ClusterQuery{controllers: true}); err != nil {
 		first.Close()
@@ -60,6 +61,7 @@ func (c *Controllers) Node(id int32) (*Client, error) {
 	if a := c.open[id]; a != nil {
 		return a, nil
 	}
+
 	for _, n := range c.Cluster.Nodes {
 		if n.ID != id {
 			continue
@@ -72,6 +74,7 @@ func (c *Controllers) Node(id int32) (*Client, error) {
 		c.open[id] = a
 		return a, nil
 	}
+
 	if id == -1 {
 		return nil, java.TimedOut("Timed out waiting for a node assignment. The quorum has no active controller")
 	}

@@ -15,7 +15,8 @@ import (
 // is the protocol type, such as "consumer".
 type ListedGroup struct{ ID, Type, Protocol string }
 
-// ListGroups returns the groups of all brokers, sorted by ID.
+// ListGroups returns the groups of all brokers, sorted by ID. If a broker responds with an error code, it returns that error together
+// with the groups of the others.
 func (a *Client) ListGroups() ([]ListedGroup, error) {
 	var groups []ListedGroup
 	var failed error
@@ -25,6 +26,7 @@ func (a *Client) ListGroups() ([]ListedGroup, error) {
 			groups = append(groups, ListedGroup{g.Group, GroupTypeName(g.GroupType), g.ProtocolType})
 		}
 	})
+
 	slices.SortFunc(groups, func(a, b ListedGroup) int { return strings.Compare(a.ID, b.ID) })
 	return groups, cmp.Or(err, failed)
 }

@@ -41,6 +41,7 @@ func (a *Client) ListOffsetsAt(
 	if len(partitions) == 0 {
 		return offsets, nil
 	}
+
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID, req.IsolationLevel = -1, isolation
 	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
@@ -57,11 +58,12 @@ func (a *Client) ListOffsetsAt(
 		}
 		req.Topics = append(req.Topics, rt)
 	}
+
 	err := CallEach(a, "listOffsets", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListOffsetsResponse) {
 		for _, rt := range resp.Topics {
 			for _, rp := range rt.Partitions {
 				o := ListedOffset{rp.Offset, java.BrokerError(rp.ErrorCode, nil)}
-				if len(rp.OldStyleOffsets) > 0 {
+				if len(rp.OldStyleOffsets) > 0 { // version 0 returns a list
 					o.Offset = rp.OldStyleOffsets[0]
 				}
 				offsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = o

@@ -28,6 +28,7 @@ func PrintTabbed(env *process.Env, rows [][]string) {
 			widths[i] = max(widths[i], utf8.RuneCountInString(env.Cell(v)))
 		}
 	}
+
 	for _, row := range rows {
 		for i, v := range row {
 			env.Outf("%s\t", joptsimple.Pad(env.Cell(v), widths[i]))

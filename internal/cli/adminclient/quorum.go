@@ -27,6 +27,7 @@ func (a *Client) DescribeQuorum() (*QuorumState, error) {
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}}
 	req.Topics = append(req.Topics, topic)
+
 	resp, err := Call[*kmsg.DescribeQuorumResponse](a, "describeMetadataQuorum", req)
 	if err != nil {
 		return nil, err
@@ -34,13 +35,16 @@ func (a *Client) DescribeQuorum() (*QuorumState, error) {
 	if err := java.BrokerError(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
 	}
+
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return nil, java.UnknownServer("DescribeMetadataQuorum expected exactly one partition of the metadata log")
 	}
+
 	q := &QuorumState{DescribeQuorumResponseTopicPartition: resp.Topics[0].Partitions[0], Nodes: resp.Nodes}
 	if err := java.BrokerError(q.ErrorCode, q.ErrorMessage); err != nil {
 		return nil, err
 	}
+
 	i := slices.IndexFunc(q.CurrentVoters, func(v QuorumReplica) bool { return v.ReplicaID == q.LeaderID })
 	if i < 0 {
 		return nil, java.UnknownServer(fmt.Sprintf("Leader %d is not one of the voters", q.LeaderID))

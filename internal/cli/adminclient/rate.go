@@ -16,7 +16,9 @@ func ParseRate(text string) (int64, error) {
 	if i := strings.LastIndexAny(number, "KMG"); i >= 0 && i == len(number)-1 {
 		number, unit = number[:i], math.Pow(1024, float64(1+strings.IndexByte("KMG", number[i])))
 	}
+
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	// The comparison is negated so that it also rejects NaN.
 	if n *= unit; err != nil || !(n >= adminapi.MinThrottle && n < 1<<60) {
 		return 0, fmt.Errorf("Invalid throttle %q: use at least 1K, in bytes per second, such as 50M or 1G.", text)
 	}

@@ -17,6 +17,7 @@ type TopicFilter struct{ pattern *regexp.Regexp }
 func NewTopicFilter(raw string) (TopicFilter, error) {
 	text := strings.ReplaceAll(strings.ReplaceAll(strings.TrimSpace(raw), ",", "|"), " ", "")
 	text = strings.TrimRight(strings.TrimLeft(text, `"'`), `"'`)
+
 	re, err := regexp.Compile("^(?:" + text + ")$")
 	if err != nil {
 		return TopicFilter{}, &java.Exception{Class: "java.lang.RuntimeException", Text: text + " is an invalid regex."}

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
-// Metadata requests the metadata of topics without creating them. nil means all topics.
+// Metadata requests the metadata of topics without creating them. As in the protocol, nil means all topics, and an empty list none.
 func (a *Client) Metadata(name string, topics []string) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	if topics != nil {
@@ -22,6 +22,7 @@ func (a *Client) Metadata(name string, topics []string) (*kmsg.MetadataResponse,
 		rt.Topic = kmsg.StringPtr(topic)
 		req.Topics = append(req.Topics, rt)
 	}
+
 	return Call[*kmsg.MetadataResponse](a, name, req)
 }
 
@@ -31,6 +32,7 @@ func (a *Client) TopicNames() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, topic := range resp.Topics {
 		if topic.Topic != nil {
@@ -49,14 +51,17 @@ func (a *Client) Leaders(partitions []clusterinfo.TopicPartition) (map[clusterin
 	if len(partitions) == 0 {
 		return leaders, nil
 	}
+
 	wanted := make(map[clusterinfo.TopicPartition]bool, len(partitions))
 	for _, tp := range partitions {
 		wanted[tp] = true
 	}
+
 	resp, err := a.Metadata("describeTopics", slices.Collect(maps.Keys(ByTopic(partitions))))
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
 			tp := clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition}
@@ -74,10 +79,12 @@ func (a *Client) CreateTopic(topic kmsg.CreateTopicsRequestTopic) error {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
 	req.Topics = append(req.Topics, topic)
+
 	resp, err := Call[*kmsg.CreateTopicsResponse](a, "createTopics", req)
 	if err != nil {
 		return err
 	}
+
 	for _, r := range resp.Topics {
 		err = cmp.Or(err, java.BrokerError(r.ErrorCode, r.ErrorMessage))
 	}
@@ -89,14 +96,17 @@ func (a *Client) DeleteTopics(names []string) (failed map[string]error, first er
 	if len(names) == 0 {
 		return nil, nil
 	}
+
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
+	// Versions up to 5 send TopicNames, and later ones Topics.
 	req.TopicNames = slices.Compact(slices.Sorted(slices.Values(names)))
 	for _, name := range req.TopicNames {
 		rt := kmsg.NewDeleteTopicsRequestTopic()
 		rt.Topic = kmsg.StringPtr(name)
 		req.Topics = append(req.Topics, rt)
 	}
+
 	failed = map[string]error{}
 	resp, err := Call[*kmsg.DeleteTopicsResponse](a, "deleteTopics", req)
 	if err != nil {
@@ -105,6 +115,7 @@ func (a *Client) DeleteTopics(names []string) (failed map[string]error, first er
 		}
 		return failed, err
 	}
+
 	for _, r := range resp.Topics {
 		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 			failed[TextOrNull(r.Topic)], first = err, cmp.Or(first, err)

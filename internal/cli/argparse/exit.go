@@ -16,6 +16,7 @@ func Run[Plan any](
 		p.PrintHelp(env.Stdout)
 		return 0
 	}
+
 	given, err := p.Parse(args)
 	if err == nil {
 		var request Plan

@@ -24,6 +24,7 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 		help.Parser.PrintHelp(env.Stdout)
 		return 0
 	}
+
 	var usageErr *Error
 	if errors.As(err, &usageErr) {
 		usageErr.parser.printUsage(env.Stderr)
@@ -32,10 +33,12 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 		usageErr.printSuggestions(env.Stderr)
 		return 1
 	}
+
 	env.Errln(err.Error())
 	return 1
 }
 
+// printUsage writes the usage line, wrapped at argWidth.
 func (p *Parser) printUsage(w io.Writer) {
 	var words []string
 	if p.Parent != nil {
@@ -58,6 +61,8 @@ func (p *Parser) printUsage(w io.Writer) {
 	if len(p.Subcommands) > 0 {
 		words = append(words, p.choices(), "...")
 	}
+
+	// Continuation lines are aligned with the end of the program name, unless that is long.
 	start := "usage: " + p.Prog
 	line, indent, twice := start, len(start), 0
 	if len(start) > 30 {
@@ -65,6 +70,7 @@ func (p *Parser) printUsage(w io.Writer) {
 		indent, twice = 6, 6 // argparse4j counts the indent of this line twice
 		line = strings.Repeat(" ", indent)
 	}
+
 	for i, word := range words {
 		if i > 0 && twice+len(line)+1+len(word) > argWidth {
 			_, _ = io.WriteString(w, line+"\n")
@@ -140,6 +146,7 @@ func (a *Argument) values() string {
 	return a.metavar()
 }
 
+// choices returns the placeholder for the subcommand, which by default lists their names in braces.
 func (p *Parser) choices() string {
 	if p.CommandsMeta != "" {
 		return p.CommandsMeta
@@ -154,6 +161,7 @@ func (p *Parser) choices() string {
 // PrintHelp writes the usage, the description and all arguments in the format of argparse4j.
 func (p *Parser) PrintHelp(w io.Writer) {
 	p.printUsage(w)
+
 	var b strings.Builder
 	intro := p.Intro
 	if p.Command == "" {
@@ -162,9 +170,11 @@ func (p *Parser) PrintHelp(w io.Writer) {
 	if intro != "" {
 		b.WriteString("\n" + justify(intro, 0) + "\n")
 	}
+
 	if p.CommandsTitle == "" {
 		b.WriteString(p.commandsHelp("positional arguments"))
 	}
+
 	b.WriteString("\noptional arguments:\n" + helpEntry("-h, --help", "show this help message and exit"))
 	shown := p.Args
 	if p.OneAbout == "" {
@@ -176,15 +186,18 @@ func (p *Parser) PrintHelp(w io.Writer) {
 	for _, a := range shown {
 		b.WriteString(p.argumentEntry(a))
 	}
+
 	if p.OneAbout != "" {
 		b.WriteString("\n  " + justify(p.OneAbout, 2) + "\n\n")
 		for _, a := range p.Exclusive {
 			b.WriteString(p.argumentEntry(a))
 		}
 	}
+
 	if p.CommandsTitle != "" {
 		b.WriteString(p.commandsHelp(p.CommandsTitle))
 	}
+
 	for _, g := range p.Groups {
 		b.WriteString("\n" + g.Title + ":\n")
 		if g.About != "" {
@@ -200,13 +213,16 @@ func (p *Parser) PrintHelp(w io.Writer) {
 			b.WriteString(p.argumentEntry(a))
 		}
 	}
+
 	_, _ = io.WriteString(w, b.String())
 }
 
+// commandsHelp returns the section of the help that lists the subcommands, or "" if there are none.
 func (p *Parser) commandsHelp(title string) string {
 	if len(p.Subcommands) == 0 {
 		return ""
 	}
+
 	text := "\n" + title + ":\n  " + p.choices() + "\n"
 	for _, s := range p.Subcommands {
 		text += helpEntry("  "+s.Command, s.About)
@@ -222,6 +238,7 @@ func (p *Parser) argumentEntry(a *Argument) string {
 			forms[i] += " " + a.values()
 		}
 	}
+
 	help := a.Help
 	if p.ShowDefault && (a.Def != "" || a.EmptyDef) {
 		help += " (default: " + a.Def + ")"
@@ -229,10 +246,12 @@ func (p *Parser) argumentEntry(a *Argument) string {
 	return helpEntry(strings.Join(forms, ", "), help)
 }
 
+// helpEntry formats an entry of the help. The description starts on the next line if the title leaves no room for it.
 func helpEntry(title, help string) string {
 	if help == "" {
 		return "  " + title + "\n"
 	}
+
 	line := "  " + title
 	if len(title) <= argIndent-4 {
 		line += strings.Repeat(" ", argIndent-len(line))
@@ -242,7 +261,7 @@ func helpEntry(title, help string) string {
 	return line + justify(help, argIndent) + "\n"
 }
 
-// justify wraps text at the given width and indents all lines but the first.
+// justify wraps text at argWidth, stretches the wrapped lines to that width, and indents all lines but the first.
 func justify(text string, indent int) string {
 	var out strings.Builder
 	line, width := "", indent
@@ -271,9 +290,11 @@ func stretch(line string, width int) string {
 	if gaps <= 0 {
 		return line
 	}
+
 	need := width - utf8.RuneCountInString(line)
 	each, rest := need/gaps, need%gaps
 	from := (gaps - rest + 1) / 2
+
 	var b strings.Builder
 	gap, spaces := 0, false
 	for _, r := range line {

@@ -60,6 +60,7 @@ func (a *Argument) metavar() string {
 
 func (a *Argument) String() string { return strings.Join(a.Names, "/") }
 
+// all returns the options of p from all its groups, without those of its subcommands.
 func (p *Parser) all() []*Argument {
 	all := append(append([]*Argument{}, p.Args...), p.Exclusive...)
 	if p.Titled != nil {
@@ -116,6 +117,7 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 	if len(p.Subcommands) == 0 {
 		return r, p.parseOptions(r, args)
 	}
+
 	for i := 0; i < len(args); i++ {
 		if isHelp(args[i]) {
 			return nil, &HelpRequested{p}
@@ -128,6 +130,7 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 			i += used
 			continue
 		}
+
 		sub, err := p.subcommand(args[i])
 		if err != nil {
 			return nil, err
@@ -146,6 +149,7 @@ func (p *Parser) UsageError(text string) error { return &Error{parser: p, Text: 
 
 func isHelp(arg string) bool { return arg == "-h" || arg == "--help" }
 
+// subcommand returns the subcommand with this name, or the only one that starts with it.
 func (p *Parser) subcommand(name string) (*Parser, error) {
 	var found []*Parser
 	for _, sub := range p.Subcommands {
@@ -218,7 +222,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 	case a.Flag && hasValue:
 		return 0, p.UsageError("argument " + a.String() + ": ignore implicit argument '" + value + "'")
 	case a.Flag || hasValue:
-		values = []string{value}
+		values = []string{value} // a flag stores "", so that Has reports it
 	default:
 		for _, word := range rest {
 			if isOption(word) || (len(values) == 1 && !a.Many) {
@@ -227,6 +231,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 			values = append(values, word)
 		}
 	}
+
 	if len(values) == 0 {
 		count := "one argument"
 		if a.Many {
@@ -234,6 +239,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 		}
 		return 0, p.UsageError("argument " + a.String() + ": expected " + count)
 	}
+
 	for _, v := range values {
 		if a.Choices != "" && a.checkType(v) == "" && !slices.Contains(strings.Split(a.Choices, ","), v) {
 			return 0, p.UsageError("argument " + a.String() + ": invalid choice: '" + v + "' (choose from {" + a.Choices + "})")
@@ -242,10 +248,13 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 			return 0, p.UsageError("argument " + a.String() + ": could not convert '" + v + "' to " + a.JavaType + " (" + reason + ")")
 		}
 	}
+
+	// A list replaces that of an earlier occurrence. Other values accumulate.
 	if a.Many {
 		delete(r.Values, a)
 	}
 	r.Values[a] = append(r.Values[a], values...)
+
 	if a.Flag || hasValue {
 		return 0, nil
 	}
@@ -265,6 +274,7 @@ func (a *Argument) checkType(value string) string {
 	case "Double":
 		_, err = strconv.ParseFloat(strings.TrimSpace(value), 64)
 	}
+
 	if err == nil {
 		return ""
 	}
@@ -282,6 +292,7 @@ func (p *Parser) checkRequired(r *Result) error {
 			return p.UsageError("argument " + a.String() + " is required")
 		}
 	}
+
 	if p.Titled != nil && p.Titled.NeedsOne {
 		if err := p.requireOne(r, p.Titled.Args); err != nil {
 			return err
@@ -293,6 +304,7 @@ func (p *Parser) checkRequired(r *Result) error {
 	return p.requireOne(r, p.Exclusive)
 }
 
+// requireOne returns a usage error unless at least one of args was given.
 func (p *Parser) requireOne(r *Result, args []*Argument) error {
 	names := ""
 	for _, a := range args {
@@ -308,6 +320,7 @@ func (p *Parser) requireOne(r *Result, args []*Argument) error {
 // -n or -nvalue.
 func (p *Parser) find(arg string) (a *Argument, value string, hasValue bool, err error) {
 	unknown := p.unrecognized(arg)
+
 	if !strings.HasPrefix(arg, "--") {
 		for _, a := range p.all() {
 			for _, name := range a.Names {
@@ -318,11 +331,13 @@ func (p *Parser) find(arg string) (a *Argument, value string, hasValue bool, err
 		}
 		return nil, "", false, unknown
 	}
+
 	name, value, hasValue := strings.Cut(arg, "=")
 	a, err = p.findLong(name, unknown)
 	return a, value, hasValue, err
 }
 
+// findLong returns the option with this name, or the only one that it abbreviates. If there is none, the error is unknown.
 func (p *Parser) findLong(name string, unknown error) (*Argument, error) {
 	var found *Argument
 	var matches []string
@@ -340,6 +355,7 @@ func (p *Parser) findLong(name string, unknown error) (*Argument, error) {
 			}
 		}
 	}
+
 	switch len(matches) {
 	case 0:
 		return nil, unknown
@@ -350,6 +366,7 @@ func (p *Parser) findLong(name string, unknown error) (*Argument, error) {
 	return nil, p.UsageError("ambiguous option: " + name + " could match " + strings.Join(matches, ", "))
 }
 
+// checkExclusive returns a usage error if a is one of the mutually exclusive options and another of them has been given.
 func (p *Parser) checkExclusive(r *Result, a *Argument) error {
 	in := false
 	for _, e := range p.Exclusive {

@@ -15,6 +15,7 @@ const (
 	suggestLimit          = 7
 )
 
+// unrecognized returns the error for an unknown option, with the similar ones. Names of one letter neither get nor are suggestions.
 func (p *Parser) unrecognized(arg string) error {
 	e := &Error{parser: p, Text: "unrecognized arguments: '" + arg + "'"}
 	if body := strings.TrimLeft(arg, "-"); len(body) >= 2 {
@@ -43,7 +44,7 @@ func (e *Error) printSuggestions(w io.Writer) {
 	}
 }
 
-// nearest returns the names with the smallest distance, sorted.
+// nearest returns the names with the smallest distance below suggestLimit, sorted. A name that starts with word has the distance 0.
 func nearest(word string, names []string) []string {
 	best := suggestLimit
 	var found []string
@@ -59,17 +60,20 @@ func nearest(word string, names []string) []string {
 			found = append(found, name)
 		}
 	}
+
 	slices.Sort(found)
 	return found
 }
 
 // editDistance returns the cost of transforming a into b. Transposing two adjacent letters is free.
 func editDistance(a, b string) int {
+	// These are the last three rows of the table, whose entry (i, j) is the cost for a[:i] and b[:j].
 	var before, last, row []int
 	last = make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j * suggestCostAdd
 	}
+
 	for i := 1; i <= len(a); i++ {
 		row = make([]int, len(b)+1)
 		row[0] = i

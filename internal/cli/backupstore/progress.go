@@ -15,7 +15,7 @@ const slowStore = "still waiting for the object store. Check that it is running 
 // every ten seconds. It is not safe for concurrent use.
 type Meter struct {
 	env   *process.Env
-	shown time.Time
+	shown time.Time   // when the state was last reported, or the Meter was created
 	stall *time.Timer // nil unless a transfer is in progress
 	open  bool        // the terminal's current line shows the progress
 }
@@ -29,6 +29,7 @@ func (m *Meter) Show(text string) {
 	if m.env.Console {
 		interval, show = 200*time.Millisecond, m.env.RedrawStatus
 	}
+
 	if now := m.env.Now(); now.Sub(m.shown).Abs() >= interval {
 		m.shown, m.open = now, m.env.Console
 		show(text)

@@ -66,6 +66,7 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 			return nil, fmt.Errorf("Failed to read %s: %w", f.ConfigFile, err)
 		}
 	}
+
 	s = &Store{URL: cmp.Or(f.URL, settings["storage.url"]), settings: settings}
 	if config.IsAzureURL(s.URL) && f.Region != "" {
 		return nil, errors.New("A region applies only to S3. Remove the option.")
@@ -75,6 +76,7 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 			settings[key] = value
 		}
 	}
+
 	if s.URL == "" {
 		return nil, errors.New("No store was given, and storage.url is not set. Pass its URL, such as s3://bucket/prefix or file:///path.")
 	}
@@ -83,6 +85,7 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 			return nil, fmt.Errorf("Invalid storage ID %q. Run brolga backup list without --storage-id to see the IDs.", f.StorageID)
 		}
 	}
+
 	if s.Store, err = remotelog.OpenURL(s.URL, settings); err != nil {
 		return nil, fmt.Errorf("Failed to open the store: %w", err)
 	}
@@ -103,6 +106,7 @@ func (f *Flags) OpenDestination(source *Store) (*Store, error) {
 	for _, key := range []string{"storage.url", "storage.s3.region", "storage.s3.kms.key"} {
 		delete(defaults, key)
 	}
+
 	s, err := f.Open(defaults)
 	if err == nil && strings.TrimRight(s.URL, "/") == strings.TrimRight(source.URL, "/") &&
 		s.settings[s.endpointKey()] == source.settings[s.endpointKey()] {
@@ -118,6 +122,8 @@ func readSettings(name string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// LoadFrom validates a whole broker configuration, so the store's keys are added to a valid one.
 	props := config.Standalone()
 	for key, value := range all {
 		for _, prefix := range []string{"storage.", "remote.log.storage.", "rsm.config.", "config.providers"} {
@@ -126,6 +132,7 @@ func readSettings(name string) (map[string]string, error) {
 			}
 		}
 	}
+
 	cfg, err := config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 	if err != nil {
 		return nil, err
@@ -145,11 +152,13 @@ func (s *Store) Backups(ctx context.Context) (entries []catalog.Entry, err error
 	if s.Env != nil {
 		defer s.Env.WarnIfSlow(slowStore).Stop()
 	}
+
 	if dir, ok := strings.CutPrefix(s.URL, "file://"); ok {
 		if _, err := os.Stat(dir); err != nil { // the store would treat it as empty
 			return nil, fmt.Errorf("Failed to list the backups in %s: %w", s.URL, err)
 		}
 	}
+
 	if s.StorageID.IsZero() {
 		entries, err = catalog.List(ctx, s.Store)
 	} else {
@@ -167,10 +176,12 @@ func (s *Store) Select(ctx context.Context, at string) (catalog.Entry, *catalog.
 	if err != nil {
 		return catalog.Entry{}, nil, err
 	}
+
 	e, err := s.SelectAmong(ctx, entries, at)
 	if err != nil {
 		return e, nil, err
 	}
+
 	d, err := catalog.Read(ctx, s.Store, e)
 	if errors.Is(err, catalog.ErrDamaged) {
 		err = fmt.Errorf("%w; to use another backup, select it by name", err)
@@ -181,7 +192,8 @@ func (s *Store) Select(ctx context.Context, at string) (catalog.Entry, *catalog.
 	return e, d, nil
 }
 
-// SelectAmong is catalog.Select with an error that is suitable for printing. It does not choose between histories.
+// SelectAmong is catalog.Select with an error that is suitable for printing. It does not choose between histories: if the backups
+// belong to several, at must be the name of one.
 func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at string) (catalog.Entry, error) {
 	e, err := catalog.Select(entries, at)
 	if err != nil {
@@ -190,6 +202,7 @@ func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at str
 	if e.Named(at) {
 		return e, nil
 	}
+
 	heads, err := catalog.Histories(ctx, s.Store, entries, e)
 	if err != nil {
 		return e, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, Advise(err))
@@ -197,6 +210,7 @@ func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at str
 	if len(heads) == 0 {
 		return e, nil
 	}
+
 	var choices []string
 	for _, h := range heads {
 		choices = append(choices, adminapi.DescribeBackup(h.ListedName(), h.TimeMs, h.Bytes))

@@ -51,6 +51,7 @@ func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
 		controllers[i] = "127.0.0.1:" + ClosedPort(t)
 		voters += fmt.Sprintf(",%d@%s", i+1, controllers[i])
 	}
+
 	for i, controller := range controllers {
 		bootstrap := "127.0.0.1:" + ClosedPort(t)
 		StartNode(t, i+1, bootstrap, controller, voters[1:], brokers > 1, settings...)
@@ -58,6 +59,7 @@ func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
 			first = Broker{Bootstrap: bootstrap, Controller: controller}
 		}
 	}
+
 	AwaitPort(t, first.Bootstrap)
 	cl, err := kgo.NewClient(kgo.SeedBrokers(first.Bootstrap), kgo.RetryTimeout(time.Second))
 	if err != nil {
@@ -76,12 +78,14 @@ func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
 // formatted with a fixed cluster ID. The node stops when the test ends.
 func StartNode(t *testing.T, id int, bootstrap, controller, voters string, format bool, settings ...string) {
 	t.Helper()
+
 	dir := t.TempDir()
 	file := filepath.Join(dir, "server.properties")
 	offsetsReplicas := 1
 	if format { // part of a multi-node cluster
 		offsetsReplicas = 3
 	}
+
 	text := fmt.Sprintf(`process.roles=broker,controller
 node.id=%d
 controller.quorum.voters=%s
@@ -101,6 +105,7 @@ metrics.listener=none
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if format {
 		if err := proctest.Format(Binary(t), file); err != nil {
 			t.Fatal(err)
@@ -118,6 +123,7 @@ func StartProcess(t *testing.T, name string, cmd *exec.Cmd) *proctest.Process {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	t.Cleanup(func() {
 		p.Kill()
 		if t.Failed() {

@@ -47,6 +47,7 @@ func RunOwnCommand(
 	if change != nil {
 		change(env)
 	}
+
 	code = process.Run(env, func(env *process.Env) int { return run(env, args) })
 	return code, out.String(), errs.String()
 }

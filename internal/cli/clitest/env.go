@@ -28,7 +28,7 @@ func Env(stdin string) (env *process.Env, stdout, stderr *bytes.Buffer) {
 type Buffer struct {
 	mu      sync.Mutex
 	buf     bytes.Buffer
-	waiting chan struct{}
+	waiting chan struct{} // if not nil, the next Write closes it
 }
 
 // Write appends p and never fails.
@@ -58,11 +58,13 @@ func (b *Buffer) WaitLines(n int) {
 			b.mu.Unlock()
 			return
 		}
+
 		if b.waiting == nil {
 			b.waiting = make(chan struct{})
 		}
 		ch := b.waiting
 		b.mu.Unlock()
+
 		select {
 		case <-ch:
 		case <-deadline:

@@ -42,6 +42,7 @@ func (m StreamsMember) Join(t testing.TB, bootstrap string) (leave func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	req := kmsg.NewPtrStreamsGroupHeartbeatRequest()
 	req.Group = m.Group
 	req.MemberID = "member-of-" + m.Process
@@ -49,17 +50,19 @@ func (m StreamsMember) Join(t testing.TB, bootstrap string) (leave func()) {
 	req.RebalanceTimeoutMillis = 60_000
 	req.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: m.Topology}
 	req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
+
 	if err := heartbeat(client, req); err != nil {
 		client.Close()
 		t.Fatalf("failed to join %s: %v", m.Group, err)
 	}
-	req.Topology = nil
+
+	req.Topology = nil // only the joining heartbeat has it
 	stop, stopped := make(chan struct{}), make(chan error, 1)
 	go func() {
 		for {
 			select {
 			case <-stop:
-				req.MemberEpoch = -1
+				req.MemberEpoch = -1 // leaves the group
 				stopped <- heartbeat(client, req)
 				return
 			case <-time.After(100 * time.Millisecond):
@@ -70,6 +73,7 @@ func (m StreamsMember) Join(t testing.TB, bootstrap string) (leave func()) {
 			}
 		}
 	}()
+
 	leave = sync.OnceFunc(func() {
 		close(stop)
 		if err := <-stopped; err != nil {
@@ -94,6 +98,7 @@ func heartbeat(client *kgo.Client, req *kmsg.StreamsGroupHeartbeatRequest) error
 		if !kerr.IsRetriable(err) {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return err
@@ -113,6 +118,7 @@ func heartbeatOnce(ctx context.Context, coordinator *kgo.Broker, req *kmsg.Strea
 		}
 		return err
 	}
+
 	req.MemberEpoch = resp.MemberEpoch
 	if resp.ActiveTasks != nil {
 		req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks

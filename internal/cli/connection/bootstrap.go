@@ -23,6 +23,7 @@ func ValidateBootstrap(list string) error {
 	if strings.TrimSpace(list) == "" {
 		return joptsimple.Usage("Error while validating the bootstrap address\n")
 	}
+
 	for _, address := range strings.Split(list, ",") {
 		if !hostPort().MatchString(address) {
 			return joptsimple.Usage("Please provide valid host:port like host1:9091,host2:9092\n")
@@ -40,6 +41,7 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 		if address == "" {
 			continue
 		}
+
 		m := hostPort().FindStringSubmatch(address)
 		if m == nil {
 			return nil, ConfigError("Invalid url in bootstrap.servers: " + address)
@@ -50,6 +52,7 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 		if port, err := strconv.Atoi(m[2]); err != nil || port > 65535 {
 			return nil, ConfigError("Invalid port in bootstrap.servers: " + address)
 		}
+
 		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), m[1]); err != nil {
 			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+m[1],
 				"org.apache.kafka.clients.ClientUtils")
@@ -57,6 +60,7 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 		}
 		seeds = append(seeds, net.JoinHostPort(m[1], m[2]))
 	}
+
 	if len(seeds) == 0 {
 		return nil, ConfigError("No resolvable bootstrap urls given in bootstrap.servers")
 	}

@@ -28,10 +28,10 @@ type Client struct {
 	Name string // prefix of its log lines
 	kind string // "AdminClient", "Producer", "Consumer", "ShareConsumer"
 
-	Connected  atomic.Bool
-	closing    atomic.Bool // set by Close to suppress connection warnings
-	cancel     context.CancelFunc
-	rejections rejections // used only by producers
+	Connected  atomic.Bool        // a connection to some broker has succeeded
+	closing    atomic.Bool        // set by Close to suppress connection warnings
+	cancel     context.CancelFunc // cancels the context of the library's client
+	rejections rejections         // used only by producers
 	reconnects reconnects
 	// authFailed is canceled, with the cause, when a broker rejects the client's credentials or certificate.
 	authFailed context.Context
@@ -49,16 +49,19 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 			return nil, FieldTooLong("The value of "+id, n)
 		}
 	}
+
 	c := &Client{Env: env, kind: kind, Name: fmt.Sprintf("[%s clientId=%s]", kind, ClientLabel(kind, props))}
 	if classes := props["interceptor.classes"]; classes != "" {
 		env.Log("WARN", c.Name+" Ignoring interceptor.classes="+classes+", because Java classes cannot be loaded.",
 			"org.apache.kafka.common.config.AbstractConfig")
 	}
+
 	c.authFailed, c.failAuth = context.WithCancelCause(context.Background())
 	security, err := SecurityOptions(props, c.withBackoff)
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cut := context.WithCancel(env.UntilGraceExpires())
 	c.cancel = cut
 	base := []kgo.Opt{
@@ -77,6 +80,7 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 		// Docker's proxy accepts connections for a broker that is still starting, and closes them.
 		kgo.AlwaysRetryEOF(),
 	}
+
 	c.Client, err = kgo.NewClient(append(append(base, security...), opts...)...)
 	if err != nil {
 		cut()
@@ -107,9 +111,11 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 		c.reconnects.succeeded(address)
 		return
 	}
+
 	if c.closing.Load() {
 		return
 	}
+
 	id, bootstrap := nodeID(meta.NodeID)
 	const logger = "org.apache.kafka.clients.NetworkClient"
 	if authErr := AuthenticationError(err); authErr != nil {
@@ -118,9 +124,11 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 			c.Name, id, javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), authErr.Text), logger)
 		return
 	}
+
 	if !c.reconnects.failed(address, started) {
 		return
 	}
+
 	reason := "could not be established. Node may not be available."
 	if conn != nil && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) { // a stopping broker resets connections
 		reason = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
@@ -129,6 +137,7 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id,
 		javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), reason),
 		logger)
+
 	if bootstrap && c.kind != "AdminClient" {
 		c.Env.Log("WARN", fmt.Sprintf("%s Bootstrap broker %s:%d (id: %d rack: null isFenced: false) disconnected",
 			c.Name, meta.Host, meta.Port, id), logger)
@@ -143,10 +152,12 @@ func AuthenticationError(err error) *java.Exception {
 	if errors.As(err, new(clientsecurity.CredentialsError)) {
 		return &java.Exception{Class: java.ErrorsPackage + "SaslAuthenticationException", Text: err.Error(), Cause: err}
 	}
+
 	failed := kerr.SaslAuthenticationFailed
 	if !errors.Is(err, failed) {
 		return nil
 	}
+	// The broker's message is available only as part of the library's error text.
 	_, reason, _ := strings.Cut(err.Error(), failed.Error()+": ")
 	authErr, _ := java.BrokerError(failed.Code, &reason).(*java.Exception)
 	return authErr
@@ -159,6 +170,7 @@ func (c *Client) PollRecords(ctx context.Context, limit int) kgo.Fetches {
 	defer cancel()
 	stop := context.AfterFunc(c.authFailed, cancel)
 	defer stop()
+
 	fetches := c.Client.PollRecords(ctx, limit)
 	if err := context.Cause(c.authFailed); err != nil && fetches.NumRecords() == 0 {
 		return kgo.NewErrFetch(err)
@@ -181,7 +193,7 @@ func (c *Client) Close() {
 }
 
 // nodeID converts the library's IDs for bootstrap brokers, which count up from the smallest
-// int32, to Java's, which count down from -1.
+// int32, to Java's, which count down from -1. It also reports whether id is that of a bootstrap broker.
 func nodeID(id int32) (int32, bool) {
 	if id < 0 {
 		return -(id - math.MinInt32) - 1, true

@@ -58,11 +58,14 @@ func longField(v reflect.Value) error {
 			if !field.IsExported() {
 				continue
 			}
+
+			// The value of a name-value pair is reported by its name, instead of being quoted.
 			text := reflect.Indirect(v.Field(i))
 			if name := v.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 &&
 				name.Kind() == reflect.String {
 				return FieldTooLong("The value of "+name.String(), text.Len())
 			}
+
 			if err := longField(v.Field(i)); err != nil {
 				return err
 			}

@@ -28,6 +28,7 @@ func (n *Numbers) Int(key string, def, lowest int64) int64 {
 	if !set {
 		return def
 	}
+
 	v, err := strconv.ParseInt(strings.TrimSpace(text), 10, 32)
 	switch {
 	case err != nil:

@@ -30,6 +30,7 @@ func ReadProps(path string) (Props, error) {
 		return nil, &java.Exception{Class: class, Text: path, Cause: err}
 	}
 	defer f.Close()
+
 	parsed, err := config.Parse(f)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.io.IOException", Text: path + ": " + err.Error(), Cause: err}
@@ -47,6 +48,7 @@ func LoadProps(path string) (Props, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	resolved, err := config.Properties(props).Resolve(System)
 	if err != nil {
 		return nil, ConfigError(err.Error())
@@ -103,6 +105,7 @@ func (p Props) MergeOption(key string, set *joptsimple.OptionSet, o *joptsimple.
 	if _, inProps := p[key]; inProps && !set.Has(o) {
 		return nil
 	}
+
 	if o.ArgType == "Integer" || o.ArgType == "Long" {
 		n, err := set.Number(o)
 		if err != nil {
@@ -111,6 +114,7 @@ func (p Props) MergeOption(key string, set *joptsimple.OptionSet, o *joptsimple.
 		p[key] = strconv.FormatInt(n, 10)
 		return nil
 	}
+
 	v, err := set.Value(o)
 	if err != nil {
 		return err

@@ -41,10 +41,12 @@ func (r *reconnects) wait(ctx context.Context, address string) error {
 func (r *reconnects) failed(address string, started time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	last := r.after[address]
 	if time.Until(last.next) > 0 || started.Before(last.connectedAt) {
 		return false
 	}
+
 	last.fails++
 	last.next = time.Now().Add(reconnectBackoff(last.fails))
 	r.note(address, last)
@@ -80,6 +82,7 @@ func (c *Client) withBackoff(dial dialFunc) dialFunc {
 		if err := c.reconnects.wait(ctx, address); err != nil {
 			return nil, err
 		}
+
 		conn, err := dial(ctx, network, address)
 		if err != nil || c.kind != "Producer" {
 			return conn, err

@@ -40,6 +40,7 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 	if err != nil {
 		return nil, err
 	}
+
 	o := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: timeout, Now: now}
 	for _, u := range urls {
 		o.URLs = append(o.URLs, u.String())
@@ -49,8 +50,9 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 			return nil, ConfigError(err.Error())
 		}
 	}
+
 	switch source, info := get("basic.auth.credentials.source"), get("basic.auth.user.info"); {
-	case o.BearerToken != "":
+	case o.BearerToken != "": // a token takes precedence over any login
 	case source == "SASL_INHERIT":
 		entry, err := Host().JAAS(props, props["sasl.mechanism"])
 		if err != nil {
@@ -69,6 +71,7 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 		return nil, ConfigError("Invalid value " + source + " for configuration basic.auth.credentials.source: " +
 			"String must be one of: URL, USER_INFO, SASL_INHERIT")
 	}
+
 	return schemaclient.New(o)
 }
 
@@ -88,6 +91,7 @@ func RegistryURLs(props Props) ([]*url.URL, error) {
 	return urls, nil
 }
 
+// registryTLS loads the ssl.* properties. If any of them has the registry's prefix, those without it are ignored.
 func registryTLS(props Props) (*auth.TLS, error) {
 	prefix := ""
 	for key := range props {
@@ -95,6 +99,7 @@ func registryTLS(props Props) (*auth.TLS, error) {
 			prefix = registryPrefix
 		}
 	}
+
 	return auth.LoadTLS(func(key string) (string, bool) { v, set := props[prefix+key]; return v, set }, os.ReadFile)
 }
 

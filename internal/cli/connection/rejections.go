@@ -43,6 +43,7 @@ func (r *rejections) watch(conn net.Conn) net.Conn {
 func (r *rejections) exception(record *kgo.Record, code int16) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	queue := r.queue[record.Partition]
 	for len(queue) > 0 && queue[0].code != code {
 		queue = queue[1:] // the library retried that batch
@@ -51,6 +52,7 @@ func (r *rejections) exception(record *kgo.Record, code int16) error {
 		delete(r.queue, record.Partition)
 		return java.BrokerError(code, nil)
 	}
+
 	batch := queue[0]
 	index := int32(batch.reported)
 	if batch.reported++; batch.reported >= batch.count {
@@ -60,10 +62,12 @@ func (r *rejections) exception(record *kgo.Record, code int16) error {
 	return batch.exception(index)
 }
 
+// exception returns the error of the record at this index of the batch.
 func (b *rejection) exception(index int32) error {
 	if len(b.records) == 0 {
 		return java.BrokerError(b.code, b.message)
 	}
+
 	for _, e := range b.records {
 		if e.RelativeOffset != index {
 			continue
@@ -72,11 +76,14 @@ func (b *rejection) exception(index int32) error {
 		if message == nil {
 			message = b.message
 		}
+		// As in Java's producer, the partition's error code is attributed to a record only if no other record was invalid.
 		if len(b.records) > 1 {
 			return java.BrokerError(int16(wire.InvalidRecord), message)
 		}
 		return java.BrokerError(b.code, message)
 	}
+
+	// This record is valid. The text, including "more more", is that of Java's producer.
 	return &java.Exception{Class: "org.apache.kafka.common.KafkaException",
 		Text: "Failed to append record because it was part of a batch which had one more more invalid records"}
 }
@@ -109,15 +116,18 @@ func (c *watchedConn) Write(b []byte) (int, error) {
 		if req.IsFlexible() {
 			r.Uvarint() // no tags
 		}
+		// A request with acks=0 gets no response, so its entry would never be removed.
 		if r.Ok() && req.ReadFrom(r.Src) == nil && req.Acks != 0 {
 			c.mu.Lock()
 			c.sent[correlation] = sentProduce{version, recordCounts(req)}
 			c.mu.Unlock()
 		}
 	}
+
 	return c.Conn.Write(b)
 }
 
+// recordCounts returns the number of records in each partition's batch.
 func recordCounts(req *kmsg.ProduceRequest) map[int32]int {
 	const countAt = 57 // offset of the record count in a batch header
 	counts := map[int32]int{}
@@ -131,8 +141,10 @@ func recordCounts(req *kmsg.ProduceRequest) map[int32]int {
 	return counts
 }
 
+// Read passes each complete response to recordRejections before the library sees its last bytes.
 func (c *watchedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
+
 	c.response = append(c.response, b[:n]...)
 	for len(c.response) >= 4 {
 		size := int(binary.BigEndian.Uint32(c.response))
@@ -156,6 +168,7 @@ func (c *watchedConn) recordRejections(response []byte) {
 	if !ok {
 		return
 	}
+
 	resp := kmsg.NewPtrProduceResponse()
 	resp.SetVersion(sent.version)
 	if resp.IsFlexible() {
@@ -164,6 +177,7 @@ func (c *watchedConn) recordRejections(response []byte) {
 	if !r.Ok() || resp.ReadFrom(r.Src) != nil {
 		return // the library will report the malformed response
 	}
+
 	c.rejections.mu.Lock()
 	defer c.rejections.mu.Unlock()
 	for _, t := range resp.Topics {

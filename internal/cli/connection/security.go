@@ -27,10 +27,12 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err != nil {
 		return nil, ConfigError(err.Error())
 	}
+
 	opts, err := dialOptions(props, s.TLS, wrap)
 	if err != nil || s.Login == nil {
 		return opts, err
 	}
+
 	if err := s.Login.Prefetch(context.Background()); err != nil {
 		return nil, ConfigError(err.Error())
 	}
@@ -46,9 +48,12 @@ func (l patientLogin) Authenticate(ctx context.Context, address string) (sasl.Se
 	if err != nil && ctx.Err() == nil {
 		slog.Warn("Failed to renew the credentials; retrying", "err", err)
 	}
+
 	end := time.Now().Add(2 * time.Minute)
 	for err != nil && time.Now().Before(end) && sched.Sleep(ctx, time.Second) == nil {
 		err = l.Prefetch(ctx)
 	}
+
+	// If Prefetch still fails, the login is attempted anyway and reports the error.
 	return l.Login.Authenticate(ctx, address)
 }

@@ -21,12 +21,14 @@ func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([
 	n := Numbers{Props: props}
 	receive := n.Int("receive.buffer.bytes", -1, -1)
 	send := n.Int("send.buffer.bytes", -1, -1)
+
 	switch {
 	case n.Err != nil:
 		return nil, n.Err
 	case receive < 0 && send < 0 && wrap == nil && secure == nil:
 		return nil, nil
 	}
+
 	d := &bufferedDialer{receiveBytes: int(receive), sendBytes: int(send), secure: secure}
 	if wrap == nil {
 		return []kgo.Opt{kgo.Dialer(d.dial)}, nil
@@ -46,6 +48,7 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 	if err != nil {
 		return nil, err
 	}
+
 	// If the system rejects a size, the connection still works, only slower.
 	if tcp, ok := conn.(*net.TCPConn); ok && d.receiveBytes > 0 {
 		_ = tcp.SetReadBuffer(d.receiveBytes)
@@ -53,9 +56,11 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 	if tcp, ok := conn.(*net.TCPConn); ok && d.sendBytes > 0 {
 		_ = tcp.SetWriteBuffer(d.sendBytes)
 	}
+
 	if d.secure == nil {
 		return conn, nil
 	}
+
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		conn.Close()

@@ -42,6 +42,7 @@ func ParseDateFormat(pattern string) (DateFormat, error) {
 			f = append(f, datePart{letter: c, count: 1})
 		}
 	}
+
 	if quoted {
 		return nil, IllegalArgument("Unterminated quote")
 	}
@@ -50,6 +51,7 @@ func ParseDateFormat(pattern string) (DateFormat, error) {
 
 func isASCIILetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
+// literal appends literal text, and merges it with any that precedes it.
 func (f DateFormat) literal(text string) DateFormat {
 	if len(f) > 0 && f[len(f)-1].letter == 0 {
 		f[len(f)-1].text += text
@@ -88,6 +90,7 @@ func (p datePart) format(t time.Time) string {
 	case 'Z':
 		return t.Format("-0700")
 	case 'X':
+		// X, XX and XXX select the three forms of an ISO 8601 offset.
 		return t.Format([]string{"Z07", "Z0700", "Z07:00"}[min(p.count, 3)-1])
 	}
 	return fmt.Sprintf("%0*d", p.count, p.number(t))
@@ -114,6 +117,7 @@ func (p datePart) name(full string) string {
 	return full[:3]
 }
 
+// number returns the value of a numeric field.
 func (p datePart) number(t time.Time) int {
 	hour12 := t.Hour() % 12
 	switch p.letter {
@@ -121,23 +125,23 @@ func (p datePart) number(t time.Time) int {
 		return int(t.Month())
 	case 'w':
 		return weekOfYear(t)
-	case 'W':
+	case 'W': // week of the month
 		return (t.Day()+int(t.AddDate(0, 0, 1-t.Day()).Weekday())-1)/7 + 1
 	case 'D':
 		return t.YearDay()
 	case 'd':
 		return t.Day()
-	case 'F':
+	case 'F': // occurrence of this weekday in the month
 		return (t.Day()-1)/7 + 1
-	case 'u':
+	case 'u': // day of the week, from 1 for Monday
 		return (int(t.Weekday())+6)%7 + 1
 	case 'H':
 		return t.Hour()
-	case 'k':
+	case 'k': // 1 to 24
 		return (t.Hour()+23)%24 + 1
-	case 'K':
+	case 'K': // 0 to 11
 		return hour12
-	case 'h':
+	case 'h': // 1 to 12
 		return (hour12+11)%12 + 1
 	case 'm':
 		return t.Minute()

@@ -65,6 +65,7 @@ func BrokerError(code int16, message *string) error {
 	if code == 0 {
 		return nil
 	}
+
 	c := wire.ErrorCode(code)
 	e := &Exception{Class: ErrorsPackage + ExceptionOfCode(c), Text: c.Error(), Code: c}
 	if c == wire.InvalidRecord { // the only exception class in a different package
@@ -160,7 +161,7 @@ func UnsupportedVersion(text string) error {
 	return &Exception{Class: ErrorsPackage + "UnsupportedVersionException", Text: text, Code: wire.UnsupportedVersion}
 }
 
-// BareException returns an error for which Kafka's tools print only the class name. why is printed on a separate line.
+// BareException returns an error for which Kafka's tools print only the class name. reason is printed on a separate line.
 func BareException(class, reason string) error {
 	return &Exception{Class: class, Text: class + "\n" + reason}
 }

@@ -9,10 +9,12 @@ import (
 // InHashOrder sorts names in the order in which a java.util.HashMap iterates over them.
 // Kafka's tools print a topic's configs in this order, and scripts compare whole lines.
 func InHashOrder(names []string) {
+	// A HashMap starts with 16 buckets, and doubles them when it is more than three quarters full.
 	capacity := uint32(16)
 	for uint32(len(names)) > capacity*3/4 {
 		capacity *= 2
 	}
+
 	bucket := func(name string) uint32 {
 		h := javaHash(name)
 		return (h ^ h>>16) & (capacity - 1)

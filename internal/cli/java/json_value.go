@@ -97,6 +97,7 @@ func (v JSONValue) Int32s() ([]int32, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list := make([]int32, len(items))
 	for i, item := range items {
 		if list[i], err = item.Int32(); err != nil {
@@ -112,6 +113,7 @@ func (v JSONValue) Texts() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list := make([]string, len(items))
 	for i, item := range items {
 		if list[i], err = item.Text(); err != nil {

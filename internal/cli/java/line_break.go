@@ -16,6 +16,7 @@ func LineBreaks(line string) []string {
 	return pieces
 }
 
+// wordEnd returns the end of the piece that starts at i, which has at least one character.
 func wordEnd(r []rune, i int) int {
 	start := i
 	i = coreEnd(r, i)
@@ -24,6 +25,7 @@ func wordEnd(r []rune, i int) int {
 	} else {
 		i = skip(r, i, isClosing)
 	}
+
 	i = skip(r, i, func(c rune) bool { return c == ' ' })
 	if i < len(r) && (r[i] == '\t' || r[i] == '\n') {
 		i++
@@ -55,6 +57,7 @@ func numberEnd(r []rune, i int) int {
 	if i >= len(r) || !unicode.IsDigit(r[i]) {
 		return i
 	}
+
 	for i < len(r) {
 		switch {
 		case unicode.IsDigit(r[i]):

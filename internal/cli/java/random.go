@@ -22,9 +22,10 @@ func (r *Random) next(bits uint) int32 {
 // Intn returns a number in [0, n).
 func (r *Random) Intn(n int32) int32 {
 	v := r.next(31)
-	if n&(n-1) == 0 {
+	if n&(n-1) == 0 { // a power of two
 		return int32(int64(n) * int64(v) >> 31)
 	}
+
 	for {
 		rest := v % n
 		// Reject values in the last, incomplete multiple of n, which would bias the result toward small numbers. They

@@ -39,11 +39,13 @@ func Double(f float64, bits int) string {
 	case math.IsNaN(f):
 		return "NaN"
 	case math.IsInf(f, 0):
-		return strings.TrimPrefix(strconv.FormatFloat(f, 'g', -1, bits), "+") + "inity"
+		return strings.TrimPrefix(strconv.FormatFloat(f, 'g', -1, bits), "+") + "inity" // Go prints Inf
 	}
+
 	if abs := math.Abs(f); f == 0 || (abs >= 1e-3 && abs < 1e7) {
 		return withPoint(strconv.FormatFloat(f, 'f', -1, bits))
 	}
+
 	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(f, 'e', -1, bits), "e")
 	n, _ := strconv.Atoi(exponent)
 	return withPoint(mantissa) + "E" + strconv.Itoa(n)
@@ -79,6 +81,7 @@ func Text(b []byte) string {
 	if utf8.Valid(b) {
 		return string(b)
 	}
+
 	var s strings.Builder
 	for len(b) > 0 {
 		r, n := utf8.DecodeRune(b)

@@ -20,6 +20,7 @@ func ParseDatetime(text string) (time.Time, error) {
 	if !ok || clock == "" {
 		return time.Time{}, parseException("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format")
 	}
+
 	if !strings.ContainsAny(clock, "+-Z") {
 		text += "Z"
 	}
@@ -27,11 +28,13 @@ func ParseDatetime(text string) (time.Time, error) {
 	if m == nil {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
+
 	var n [8]int
 	for i := 1; i <= 7; i++ {
 		n[i], _ = strconv.Atoi(m[i])
 	}
 	t := time.Date(n[1], time.Month(n[2]), n[3], n[4], n[5], n[6], n[7]*int(time.Millisecond), zone(m[8]))
+	// time.Date normalizes values that are out of range, which must be rejected instead.
 	if t.Month() != time.Month(n[2]) || t.Day() != n[3] || t.Hour() != n[4] || t.Minute() != n[5] || t.Second() != n[6] || n[7] > 999 {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
@@ -42,6 +45,7 @@ func parseException(text string) error {
 	return &Exception{Class: "java.text.ParseException", Text: text}
 }
 
+// zone returns the time zone for Z, or for an offset that datetime has matched, such as +01, +0100 or +01:00.
 func zone(text string) *time.Location {
 	if text == "Z" {
 		return time.UTC
@@ -57,7 +61,8 @@ func zone(text string) *time.Location {
 }
 
 // isoDuration matches an ISO 8601 duration as java.time.Duration parses it: days to seconds,
-// each with its own sign.
+// each with its own sign. The submatches are the overall sign (1), the days (2), the whole time part (3), the hours (4), the
+// minutes (5), the seconds (6) and their fraction (7).
 var isoDuration = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)^([-+]?)P(?:([-+]?\d+)D)?(T(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?(?:([-+]?\d+)(?:[.,](\d{0,9}))?S)?)?$`)
 })
@@ -69,6 +74,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	if m == nil || strings.EqualFold(m[3], "T") || m[2]+m[4]+m[5]+m[6] == "" {
 		return 0, durationException()
 	}
+
 	var total time.Duration
 	for i, unit := range map[int]time.Duration{2: 24 * time.Hour, 4: time.Hour, 5: time.Minute, 6: time.Second} {
 		if m[i] == "" {
@@ -76,11 +82,12 @@ func ParseDuration(text string) (time.Duration, error) {
 		}
 		n, err := strconv.ParseInt(m[i], 10, 64)
 		part := time.Duration(n) * unit
-		if err != nil || part/unit != time.Duration(n) {
+		if err != nil || part/unit != time.Duration(n) { // the division detects overflow
 			return 0, durationException()
 		}
 		total += part
 	}
+
 	if m[7] != "" {
 		nanos, _ := strconv.Atoi((m[7] + "000000000")[:9])
 		if strings.HasPrefix(m[6], "-") {

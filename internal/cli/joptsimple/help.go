@@ -25,6 +25,7 @@ func (p *Parser) printHelp(w io.Writer) {
 	if slices.ContainsFunc(p.options, func(o *Option) bool { return o.mandatory }) {
 		rows = []helpRow{{"Option (* = required)", "Description"}, {"---------------------", "-----------"}}
 	}
+
 	shown := make([]*Option, 0, len(p.options))
 	for _, o := range p.options {
 		if !o.hidden {
@@ -32,21 +33,25 @@ func (p *Parser) printHelp(w io.Writer) {
 		}
 	}
 	sort.Slice(shown, func(i, j int) bool { return shown[i].Name < shown[j].Name })
+
 	for _, o := range shown {
 		rows = append(rows, helpRow{o.synopsis(), o.describe()})
 	}
 	_, _ = io.WriteString(w, layout(rows))
 }
 
+// synopsis returns the option's cell in the first column of the help.
 func (o *Option) synopsis() string {
 	s := "--" + o.Name
 	if o.mandatory {
 		s = "* " + s
 	}
+
 	arg := o.ArgType
 	if o.argName != "" {
 		arg += ": " + o.argName
 	}
+
 	switch o.argument {
 	case requiredArgument:
 		s += " <" + arg + ">"
@@ -63,6 +68,7 @@ func (o *Option) describe() string {
 	return strings.TrimSpace(o.desc + " (default: " + o.defaults + ")")
 }
 
+// layout wraps the cells to the widths of their columns, and returns the table.
 func layout(rows []helpRow) string {
 	optionWidth, descWidth := widths(rows)
 	var fitted []helpRow
@@ -79,6 +85,8 @@ func layout(rows []helpRow) string {
 			fitted = append(fitted, row)
 		}
 	}
+
+	// Wrapping may have made a column narrower.
 	optionWidth, descWidth = widths(fitted)
 	var b strings.Builder
 	for _, r := range fitted {
@@ -95,6 +103,7 @@ func widths(rows []helpRow) (optionWidth, descWidth int) {
 		optionWidth = max(optionWidth, utf8.RuneCountInString(r.option))
 		descWidth = max(descWidth, utf8.RuneCountInString(r.desc))
 	}
+
 	const both = helpWidth - helpSeparator
 	optionWidth = min(both/2, optionWidth)
 	return optionWidth, min(both-optionWidth, descWidth)

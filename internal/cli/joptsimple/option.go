@@ -8,9 +8,9 @@ type Option struct {
 	argName   string // name of the argument in the help, may be empty
 	ArgType   string // Java type of the argument: String, Integer, Long or Double
 	defaults  string
-	hidden    bool // accepted but not shown, because it belongs to other Kafka versions
-	mandatory bool // the option is mandatory and is marked as such in the help
-	onlyWith  []*Option
+	hidden    bool      // accepted but not shown, because it belongs to other Kafka versions
+	mandatory bool      // the option is mandatory and is marked as such in the help
+	onlyWith  []*Option // see AvailableIf
 }
 
 type argumentKind int

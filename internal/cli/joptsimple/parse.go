@@ -44,6 +44,7 @@ func (p *Parser) Parse(args []string) (*OptionSet, error) {
 		if !looksLikeOption(arg) {
 			continue
 		}
+
 		o, value, hasValue, err := p.lookup(arg, set)
 		if err != nil {
 			return nil, err
@@ -51,6 +52,7 @@ func (p *Parser) Parse(args []string) (*OptionSet, error) {
 		if o == nil {
 			continue
 		}
+
 		used, err := p.addOption(set, o, value, hasValue, args[i+1:])
 		if err != nil {
 			return nil, err
@@ -70,12 +72,14 @@ func (p *Parser) lookup(arg string, set *OptionSet) (o *Option, value string, ha
 	if !long {
 		name, value, hasValue = strings.Cut(arg[1:], "=")
 	}
+
 	if o := p.byName[name]; o != nil {
 		return o, value, hasValue, nil
 	}
 	if long {
 		return nil, "", false, unrecognized(name)
 	}
+
 	for _, letter := range arg[1:] {
 		o := p.byName[string(letter)]
 		if o == nil {
@@ -90,6 +94,7 @@ func (p *Parser) lookup(arg string, set *OptionSet) (o *Option, value string, ha
 func (p *Parser) addOption(set *OptionSet, o *Option, value string, hasValue bool, rest []string) (int, error) {
 	set.seen[o] = true
 	set.Order = append(set.Order, o)
+
 	if o.argument == noArgument {
 		return 0, nil
 	}
@@ -97,6 +102,7 @@ func (p *Parser) addOption(set *OptionSet, o *Option, value string, hasValue boo
 		set.values[o] = append(set.values[o], value)
 		return 0, nil
 	}
+
 	if o.argument == optionalArgument {
 		// A numeric value may start with a dash. If the option takes a number and the next word is not one, that word
 		// is not the option's value.
@@ -116,6 +122,7 @@ func (p *Parser) checkAvailable(set *OptionSet) error {
 	if set.Has(p.help) || set.Has(p.version) {
 		return nil
 	}
+
 	var absent, missing []string
 	for _, o := range p.options {
 		if o.mandatory && !set.Has(o) {
@@ -125,6 +132,7 @@ func (p *Parser) checkAvailable(set *OptionSet) error {
 			missing = append(missing, o.Name)
 		}
 	}
+
 	if len(absent) > 0 {
 		return &OptionError{"joptsimple.MissingRequiredOptionsException", "Missing required option(s) [" + strings.Join(absent, ", ") + "]"}
 	}

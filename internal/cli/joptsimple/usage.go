@@ -27,6 +27,7 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 	if errors.As(err, &exit) {
 		return exit.Code
 	}
+
 	env.Errln(err.Error())
 	var u *UsageError
 	var o *OptionError

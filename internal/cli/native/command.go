@@ -90,14 +90,15 @@ type Call struct {
 	doubtRegistry bool // the registry and the brokers were selected separately, so they may not belong together
 	reached       nodeinfo.Reached
 	wrapDial      func(dialFunc) dialFunc // may be nil
-	printed       bool
-	closers       []func()
+	printed       bool                    // a JSON document has been printed
+	closers       []func()                // close the clients when the command ends
 }
 
 // New builds a command. The caller may add flags to it.
 func New(env *process.Env, s Spec) *cobra.Command {
 	cmd := &cobra.Command{Use: s.Use, Short: s.Short, Long: s.Long, Example: s.Example, Aliases: s.Aliases, Args: s.checkArgs}
 	cmd.ValidArgsFunction = s.completeArgs(env)
+
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	if s.Effect != Reads {
@@ -111,12 +112,14 @@ func New(env *process.Env, s Spec) *cobra.Command {
 	} else {
 		flags.Bool("json", false, "print the result as JSON")
 	}
+
 	if s.Connect != Offline {
 		AddConnectionFlags(env, cmd, s.Connect)
 	}
 	if s.Local != nil {
 		cmd.Flag("bootstrap-server").Usage = serversUsage
 	}
+
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return Exit(process.Run(env, func(env *process.Env) int { return s.run(NewCall(env, cmd), args) }))
 	}
@@ -144,6 +147,7 @@ func (s *Spec) checkArgs(cmd *cobra.Command, args []string) error {
 	case slices.Contains(args, ""): // usually an unset shell variable
 		return errors.New("an argument is empty")
 	}
+
 	err := s.Args(cmd, args)
 	if err != nil && strings.Contains(err.Error(), "arg(s)") { // cobra's messages do not name the arguments
 		_, expected, _ := strings.Cut(s.Use, " ")
@@ -155,14 +159,17 @@ func (s *Spec) checkArgs(cmd *cobra.Command, args []string) error {
 // streamWatch limits the outage watch of producers and consumers, which can run for days.
 const streamWatch = 15 * time.Second
 
+// run selects the cluster, runs the command and reports its error. It returns the exit code.
 func (s *Spec) run(c *Call, args []string) int {
 	defer c.close()
 	c.failureCode = s.FailureCode
+
 	if s.Connect != Offline {
 		if err := c.Resolve(s.Local != nil && s.Local(c, args)); err != nil {
 			return c.Report(err)
 		}
 	}
+
 	run := func() int {
 		err := s.Run(c, args)
 		if err == nil && c.fields != nil && !c.printed {
@@ -171,11 +178,13 @@ func (s *Spec) run(c *Call, args []string) int {
 		if err == nil && c.JSON && !c.printed && !s.Stream {
 			err = errors.New("the command succeeded, but has no JSON result; please report this as a bug")
 		}
+
 		// Errors of several partitions or groups have been merged as text by now.
 		symptom := regexp.MustCompile(`unreachable|unavailable|unable to dial|run brolga doctor`)
 		c.Target.BrokerLost = c.reached.Servers != nil && err != nil && symptom.MatchString(err.Error())
 		return c.Report(err)
 	}
+
 	switch {
 	case s.ReportsOutages:
 		return run()

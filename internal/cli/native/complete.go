@@ -46,11 +46,13 @@ func (s *Spec) completeArgs(env *process.Env) cobra.CompletionFunc {
 	}
 }
 
-// complete never prompts or prints, and offers nothing if the names cannot be listed in time.
+// complete never prompts or prints, and offers nothing if the names cannot be listed in time. It leaves out the names in given, and
+// those with characters that would have to be escaped.
 func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, started string) ([]string, cobra.ShellCompDirective) {
 	quiet := *env
 	quiet.Stdin, quiet.Console = strings.NewReader(""), false
 	quiet.Stdout, quiet.Stderr = io.Discard, io.Discard
+
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	var names []string
@@ -63,6 +65,7 @@ func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, st
 		c.close()
 		done <- err
 	}()
+
 	select {
 	case <-ctx.Done():
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -71,6 +74,7 @@ func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, st
 			return nil, cobra.ShellCompDirectiveDefault
 		}
 	}
+
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return !strings.HasPrefix(name, started) || slices.Contains(given, name) || name != Escape(name)
 	})
@@ -78,6 +82,7 @@ func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, st
 	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
 }
 
+// errFiles is how Files makes complete leave the completion to the shell.
 var errFiles = errors.New("the shell lists files")
 
 // Files lets the shell offer file names.

@@ -27,9 +27,11 @@ import (
 
 // Reachable returns nil if a broker responds and accepts the credentials, and otherwise an error that says what to do.
 func (c *Call) Reachable() error {
+	// The result is already known if a broker has responded before, or if no cluster could be selected.
 	if c.reached.Servers != nil || c.unresolved != nil {
 		return c.unresolved
 	}
+
 	var err error
 	c.reached, err = nodeinfo.Reachable(c.Target.Servers, c.Target.Props)
 	if c.reached.Brokers > 1 { // otherwise there is no other broker to turn to
@@ -59,6 +61,7 @@ func (c *Call) KafkaOptions() ([]kgo.Opt, error) {
 	if err := c.Reachable(); err != nil {
 		return nil, err
 	}
+
 	security, err := connection.SecurityOptions(c.Target.Props, c.wrapDial)
 	return slices.Concat(security, adminapi.ClientOptions(), []kgo.Opt{
 		kgo.SeedBrokers(c.reached.Servers...),
@@ -75,6 +78,7 @@ func (c *Call) Kafka(opts ...kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	kafka, err := kgo.NewClient(append(base, opts...)...)
 	if err != nil {
 		return nil, err
@@ -115,6 +119,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 	if given != "" && (!c.doubtRegistry || c.Defaulted) {
 		return c.registryAt(given)
 	}
+
 	hasDefault := func() bool {
 		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(connection.DefaultRegistry, "http://"), nil).Connected
 	}
@@ -126,12 +131,15 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		}
 		return nil, err
 	}
+
 	ctx, cancel := c.RequestContext()
 	defer cancel()
 	cluster, err := kadm.NewClient(kafka).BrokerMetadata(ctx)
 	if err != nil {
 		return nil, err
 	}
+
+	// The registry and the brokers come from different sources, so they must be checked to belong together.
 	if given != "" {
 		registry, err := c.registryOf(ctx, cluster.Cluster, given)
 		if err != nil {
@@ -140,6 +148,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		}
 		return registry, nil
 	}
+
 	registry, err := c.builtInRegistry(ctx, kafka, cluster)
 	if err != nil && hasDefault() {
 		if registry, err := c.registryOf(ctx, cluster.Cluster, connection.DefaultRegistry); err == nil {
@@ -155,9 +164,11 @@ func (c *Call) Subjects(kafka *kgo.Client, topic string) (subjects adminapi.Subj
 	if c.registryProps[registryKey] != "" { // it was named, or has already been found
 		return ""
 	}
+
 	ctx, cancel := c.RequestContext()
 	defer cancel()
 	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx) // Registry reports the error
+
 	for _, broker := range cluster.Brokers {
 		found, err := askForRegistry(ctx, kafka, broker, topic)
 		if err != nil {
@@ -183,6 +194,7 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// The built-in registry accepts the cluster's credentials.
 	ownCredentials := props["basic.auth.user.info"]+props[registryLoginKey] != ""
 	if props["sasl.jaas.config"] != "" && !ownCredentials && !slices.ContainsFunc(urls, exposesPassword) {
@@ -208,6 +220,7 @@ func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster k
 			continue
 		}
 		registry, err := c.registryOf(ctx, cluster.Cluster, address)
+
 		if err == nil {
 			return registry, nil
 		}
@@ -262,6 +275,7 @@ func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*sche
 	if err = cmp.Or(err, anonymousErr); err != nil {
 		return nil, err
 	}
+
 	var id struct {
 		Scope struct{ Clusters map[string]string }
 	}
@@ -270,12 +284,14 @@ func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*sche
 	if hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) {
 		err = registry.Do(ctx, http.MethodGet, path, nil, &id)
 	}
+
 	switch {
 	case err != nil && !hasStatus(err, http.StatusNotFound): // not every registry has the route
 		return nil, connection.ExplainRegistryError(err)
-	case cmp.Or(id.Scope.Clusters["kafka-cluster"], clusterID) != clusterID:
+	case cmp.Or(id.Scope.Clusters["kafka-cluster"], clusterID) != clusterID: // a registry that names no cluster is accepted
 		return nil, errors.New("that address belongs to another cluster")
 	}
+
 	c.registryProps[registryKey] = address
 	return registry, nil
 }

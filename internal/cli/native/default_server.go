@@ -21,6 +21,7 @@ func (c *Call) defaultServer(protocol string) string {
 	if err != nil || !cfg.HasRole(config.RoleBroker) { // the container runs something other than a broker
 		return DefaultServer
 	}
+
 	advertised := map[string]config.Listener{}
 	for _, l := range cfg.AdvertisedListeners() {
 		advertised[l.Name] = l
@@ -29,6 +30,7 @@ func (c *Call) defaultServer(protocol string) string {
 	if !found || internal.Protocol.String() != protocol {
 		return DefaultServer
 	}
+
 	alone := cfg.HasRole(config.RoleController) && len(cfg.Voters()) <= 1
 	for _, l := range cfg.Listeners() {
 		if l.Port != defaultPort || l.Protocol != internal.Protocol {

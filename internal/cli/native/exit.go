@@ -41,12 +41,14 @@ func (c *Call) Report(err error) int {
 	if err == nil {
 		return 0
 	}
+
 	stopped := c.Env.Stopped()
 	_, silent := errors.AsType[*process.ExitError](err)
 	if silent || (stopped != nil && isOnlyCancellation(err)) {
 		return process.ExitCode(cmp.Or(stopped, err))
 	}
-	// Package admin words its timeouts like Java's client.
+
+	// Package adminclient words its timeouts like Java's client.
 	timeout := regexp.MustCompile(`context deadline exceeded|Call\(callName=.* attempt\(s\)|` +
 		`Timed out waiting for a node assignment\. Call: \S+`)
 	text := timeout.ReplaceAllString(err.Error(), "timed out waiting for a response")
@@ -54,6 +56,7 @@ func (c *Call) Report(err error) int {
 	if hasStatus(err, http.StatusUnauthorized) {
 		c.Env.Errln("To log in to the schema registry without a properties file, use --registry-user.")
 	}
+
 	if _, ok := errors.AsType[usageError](err); ok {
 		c.Env.Errf("\nUsage: %s\nRun '%s --help' for details and examples.\n", usageLine(c.Cmd), c.Cmd.CommandPath())
 		return ExitUsage

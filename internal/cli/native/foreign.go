@@ -15,8 +15,8 @@ import (
 
 // Annotations of commands.
 const (
-	serviceKey = "service"
-	toolKey    = "tool"
+	serviceKey = "service" // set by Service
+	toolKey    = "tool"    // set by KafkaTool to the name under which the help lists the command
 )
 
 // Service adapts a command that runs a server, and its subcommands. They handle signals and write their output themselves,
@@ -32,8 +32,10 @@ func Service(env *process.Env, cmd *cobra.Command) *cobra.Command {
 			return nil
 		}
 	}
+
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return Exit(NewCall(env, cmd).Report(run(cmd, args))) }
+
 	for _, sub := range cmd.Commands() {
 		Service(env, sub)
 	}
@@ -55,6 +57,7 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 		if props, err = expand(props); err != nil {
 			return err
 		}
+
 		err = cmd.Flag("bootstrap-server").Value.Set(props[serversKey])
 		for key, value := range cmdline.Security(props) {
 			err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
@@ -64,6 +67,7 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 		}
 		return err
 	})
+
 	cmd.MarkFlagsMutuallyExclusive("profile", "bootstrap-server")
 	cmd.MarkFlagsMutuallyExclusive("profile", "command-config")
 	CompleteFlag(env, cmd, "profile", Profiles)
@@ -75,12 +79,14 @@ func setRegistry(flag *pflag.Flag, props connection.Props) error {
 	if err != nil {
 		return err
 	}
+
 	if user, password, ok := strings.Cut(cmp.Or(props[registryLoginKey], props["basic.auth.user.info"]), ":"); ok {
 		for _, u := range urls {
 			u.User = url.UserPassword(user, password)
 		}
 	}
-	escaped := func(u *url.URL) string { return strings.ReplaceAll(u.String(), ",", "%2C") }
+
+	escaped := func(u *url.URL) string { return strings.ReplaceAll(u.String(), ",", "%2C") } // commas separate the URLs
 	return flag.Value.Set(strings.Join(namesOf(urls, escaped), ","))
 }
 

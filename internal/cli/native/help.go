@@ -15,12 +15,14 @@ const helpWidth = 100
 // Help returns the help of a command.
 func Help(cmd *cobra.Command) string {
 	cmd.InitDefaultHelpFlag() // affects the usage line
+
 	var b strings.Builder
 	section := func(title, text string) {
 		if text != "" {
 			fmt.Fprintf(&b, "\n%s:\n%s\n", title, strings.TrimRight(text, "\n"))
 		}
 	}
+
 	b.WriteString(Description(cmd) + "\n")
 	section("Usage", indent(usageLine(cmd)))
 	section("Aliases", indent(strings.Join(cmd.Aliases, ", ")))
@@ -32,6 +34,7 @@ func Help(cmd *cobra.Command) string {
 	own, connection := FlagHelp(cmd)
 	section("Flags", own)
 	section("Connection flags", connection)
+
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nRun '%s COMMAND --help' for more about a command.\n", cmd.CommandPath())
 	}
@@ -49,6 +52,7 @@ func Description(cmd *cobra.Command) string {
 	return strings.Join(paragraphs, "\n\n")
 }
 
+// wrap fills lines of up to helpWidth bytes with the words of text.
 func wrap(text string) string {
 	var lines []string
 	for word := range strings.FieldsSeq(text) {
@@ -66,7 +70,7 @@ func FlagHelp(cmd *cobra.Command) (own, connection string) {
 	var specific, shared, connecting pflag.FlagSet
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		switch {
-		case f.Name == "help":
+		case f.Name == "help": // the help does not list itself
 		case f.Annotations[connectionFlag] != nil:
 			connecting.AddFlag(f)
 		case slices.Contains([]string{"dry-run", "yes", "json"}, f.Name):
@@ -75,7 +79,8 @@ func FlagHelp(cmd *cobra.Command) (own, connection string) {
 			specific.AddFlag(f)
 		}
 	})
-	specific.AddFlagSet(&shared)
+
+	specific.AddFlagSet(&shared) // the shared flags come last
 	return specific.FlagUsagesWrapped(helpWidth), connecting.FlagUsagesWrapped(helpWidth)
 }
 
@@ -86,6 +91,7 @@ func usageLine(cmd *cobra.Command) string {
 	return cmd.UseLine()
 }
 
+// commandList returns the lines of the help that list the visible subcommands in a group.
 func commandList(parent *cobra.Command, group string) string {
 	var listed []*cobra.Command
 	width := 0
@@ -96,6 +102,7 @@ func commandList(parent *cobra.Command, group string) string {
 		}
 	}
 	slices.SortFunc(listed, func(a, b *cobra.Command) int { return strings.Compare(listedName(a), listedName(b)) })
+
 	var b strings.Builder
 	for _, cmd := range listed {
 		fmt.Fprintf(&b, "  %-*s  %s\n", max(width, 15), listedName(cmd), cmd.Short)

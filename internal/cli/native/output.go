@@ -57,9 +57,11 @@ func (c *Call) PrintJSONLine(v any) error { return c.encode(v, "") }
 // Flush writes buffered output. It returns an error if standard output has been closed.
 func (c *Call) Flush() error { return c.flush() }
 
+// encode prints v as JSON, on one line if indent is empty.
 func (c *Call) encode(v any, indent string) error {
 	c.printed = true
 	fillEmpty(reflect.ValueOf(&v).Elem())
+
 	var text bytes.Buffer
 	out := json.NewEncoder(&text)
 	out.SetEscapeHTML(false)
@@ -88,12 +90,13 @@ func fillEmpty(v reflect.Value) {
 		fillEmpty(clone)
 		return clone
 	}
+
 	switch kind := v.Kind(); {
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
 			fillEmpty(v.Field(i))
 		}
-	case !v.CanSet():
+	case !v.CanSet(): // an unexported field
 	case kind == reflect.Interface && !v.IsNil():
 		v.Set(filled(v.Elem()))
 	case kind == reflect.Pointer && !v.IsNil():
@@ -140,6 +143,7 @@ func printTable(env *process.Env, rows [][]string) {
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
 	_ = w.Flush() // writing to memory cannot fail
+
 	for line := range strings.Lines(aligned.String()) {
 		env.Outln(strings.TrimRight(line, " \n"))
 	}

@@ -22,6 +22,7 @@ func ParsePattern(text string, regex bool) (Pattern, error) {
 		}
 		expression = strings.NewReplacer(`\*`, ".*", `\?`, ".").Replace(regexp.QuoteMeta(text))
 	}
+
 	// Unbalanced parentheses could otherwise escape the anchors.
 	if _, err := regexp.Compile(expression); err != nil {
 		return Pattern{}, Usagef("invalid pattern %q: %v", text, err)

@@ -33,11 +33,13 @@ func ProfileCommand(env *process.Env) *cobra.Command {
 	create.Flags().Bool("replace", false, "replace a profile of the same name")
 	AddConnectionFlags(env, create, ClusterAndRegistry)
 	create.Flag("profile").Usage = "`name` of a profile to start from"
+
 	use := New(env, Spec{
 		Use: "use [NAME]", Short: "Select the profile that commands use by default", Args: cobra.MaximumNArgs(1), Complete: []Names{Profiles},
 		Example: "brolga profile use prod\n\n# Go back to " + DefaultServer + "\nbrolga profile use --none", Run: useProfile,
 	})
 	use.Flags().Bool("none", false, "use no profile by default")
+
 	cmd := Family("profile", "Save and switch between connections to clusters", create, use,
 		New(env, Spec{Use: "list", Short: "List the profiles", Example: "brolga profile list", Run: listProfiles}),
 		New(env, Spec{
@@ -59,10 +61,12 @@ func createProfile(c *Call, args []string) error {
 	if !regexp.MustCompile(`^\w[\w.-]*$`).MatchString(name) {
 		return Usagef("invalid profile name %q: use letters, digits and underscores, and after them also dots and hyphens", name)
 	}
+
 	props, err := c.newProfile()
 	if err != nil {
 		return err
 	}
+
 	var view profileView
 	err = c.updateProfiles(func(f *profileFile) error {
 		if f.Profiles[name] != nil && c.flag("replace") != "true" {
@@ -78,6 +82,7 @@ func createProfile(c *Call, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	return c.Print(view, func() {
 		c.Env.Outf("Saved profile %s for %s.\n", name, view.Servers)
 		if view.Current {
@@ -90,10 +95,11 @@ func createProfile(c *Call, args []string) error {
 
 // newProfile returns the validated settings of the flags, in a form that works from any directory.
 func (c *Call) newProfile() (connection.Props, error) {
-	props, file, err := c.givenProps(func(string) string { return "" })
+	props, file, err := c.givenProps(func(string) string { return "" }) // the environment is not saved
 	if err != nil {
 		return nil, err
 	}
+
 	if c.flag("profile") != "" {
 		base, err := c.selectProfile(props[serversKey])
 		if err != nil {
@@ -101,20 +107,25 @@ func (c *Call) newProfile() (connection.Props, error) {
 		}
 		inherit(props, base, file != "")
 	}
+
 	props.OrDefault(serversKey, DefaultServer)
 	if err := c.applyFlags(props); err != nil {
 		return nil, err
 	}
+
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, err
 	}
 	makePathsAbsolute(props, dir)
+
+	// The profile is saved with its references to config providers, except in the addresses. The rest is expanded only to validate it.
 	expanded, err := expand(props)
 	if err != nil {
 		return nil, err
 	}
 	props[serversKey] = expanded[serversKey]
+
 	_, securityErr := clientsecurity.Translate(expanded, connection.Host())
 	_, registryErr := connection.NewRegistry(expanded, c.Env.Now)
 	return props, cmp.Or(securityErr, registryErr)
@@ -122,12 +133,13 @@ func (c *Call) newProfile() (connection.Props, error) {
 
 // makePathsAbsolute also rewrites the paths in references to config providers, which have the form ${provider:path:key}.
 func makePathsAbsolute(props connection.Props, dir string) {
-	reference := regexp.MustCompile(`\$\{[^}:]*:[^}:/][^}:]*:[^}]*}`)
+	reference := regexp.MustCompile(`\$\{[^}:]*:[^}:/][^}:]*:[^}]*}`) // one with a relative path
 	for key, value := range props {
 		isPath := strings.HasSuffix(key, ".location") || strings.HasSuffix(key, ".file")
 		if isPath && value != "" && !filepath.IsAbs(value) && !strings.HasPrefix(value, "${") {
 			value = filepath.Join(dir, value)
 		}
+
 		props[key] = reference.ReplaceAllStringFunc(value, func(text string) string {
 			provider, rest, _ := strings.Cut(text[2:], ":")
 			if props["config.providers."+provider+".class"] == "" {
@@ -138,6 +150,7 @@ func makePathsAbsolute(props connection.Props, dir string) {
 	}
 }
 
+// setCurrent makes name the current profile, or none if it is empty, and warns about variables that override it.
 func (c *Call) setCurrent(f *profileFile, name string) {
 	f.Current = name
 	for _, variable := range []string{"BROLGA_PROFILE", "BROLGA_BOOTSTRAP_SERVER", "BROLGA_COMMAND_CONFIG", "SCHEMA_REGISTRY_URL"} {
@@ -148,10 +161,11 @@ func (c *Call) setCurrent(f *profileFile, name string) {
 }
 
 func useProfile(c *Call, args []string) error {
-	name := strings.Join(args, "")
+	name := strings.Join(args, "") // empty without an argument
 	if (name == "") != (c.flag("none") == "true") {
 		return Usagef("specify either a profile or --none")
 	}
+
 	err := c.updateProfiles(func(f *profileFile) error {
 		if _, err := f.get(name); err != nil && name != "" {
 			return err
@@ -159,6 +173,7 @@ func useProfile(c *Call, args []string) error {
 		c.setCurrent(f, name)
 		return nil
 	})
+
 	switch {
 	case err != nil:
 		return err
@@ -173,6 +188,7 @@ func listProfiles(c *Call, _ []string) error {
 	if err != nil {
 		return err
 	}
+
 	var views []profileView
 	var rows [][]string
 	for _, name := range file.names() {
@@ -184,6 +200,7 @@ func listProfiles(c *Call, _ []string) error {
 		views = append(views, v)
 		rows = append(rows, []string{name, mark, v.Servers, v.Properties.Protocol(), v.User})
 	}
+
 	return c.Print(views, func() {
 		if len(rows) == 0 {
 			c.Env.Errln("There are no profiles. Create one with: brolga profile create NAME -b HOST:PORT")
@@ -198,6 +215,7 @@ func showProfile(c *Call, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	name := cmp.Or(strings.Join(args, ""), c.currentProfile(file))
 	if name == "" {
 		return errors.New("there is no current profile; name one, or select one with brolga profile use")
@@ -205,6 +223,7 @@ func showProfile(c *Call, args []string) error {
 	if _, err := file.get(name); err != nil {
 		return err
 	}
+
 	v := c.viewProfile(file, name)
 	return c.Print(v, func() {
 		rows := [][]string{{"profile", name}}
@@ -227,14 +246,16 @@ func deleteProfile(c *Call, args []string) error {
 	if _, err := file.get(name); err != nil {
 		return err
 	}
+
 	result := map[string]any{"name": name, "dryRun": c.DryRun}
 	proceed, err := c.Confirm("Delete profile " + name + " and the credentials in it?")
 	if err != nil {
 		return err
 	}
-	if !proceed {
+	if !proceed { // a dry run
 		return c.Print(result, func() { c.Env.Outf("Would delete profile %s.\n", name) })
 	}
+
 	err = c.updateProfiles(func(f *profileFile) error {
 		delete(f.Profiles, name)
 		if f.Current == name {
@@ -266,6 +287,7 @@ func (c *Call) viewProfile(f *profileFile, name string) profileView {
 	if login, err := auth.ParseJAAS(props["sasl.jaas.config"]); err == nil {
 		v.User = login.Options["username"]
 	}
+
 	// A properties file can have any key, so only the kinds that are known to be harmless are shown.
 	harmless := []string{".servers", ".protocol", ".protocols", ".mechanism", ".location", ".type", ".ms", ".bytes", ".algorithm", ".class"}
 	for key, value := range props {
@@ -280,7 +302,7 @@ func (c *Call) viewProfile(f *profileFile, name string) profileView {
 	return v
 }
 
-// redactURLs hides the credentials in a list of URLs.
+// redactURLs hides the credentials in a list of URLs, by replacing everything from the first scheme to the last @.
 func redactURLs(list string) string {
 	return regexp.MustCompile(`^(\w+://)?.*@`).ReplaceAllString(list, "${1}"+redacted+"@")
 }

@@ -32,6 +32,7 @@ func (f *profileFile) get(name string) (connection.Props, error) {
 	return props, nil
 }
 
+// currentProfile returns the name of the profile that applies without --profile, or "".
 func (c *Call) currentProfile(f *profileFile) string {
 	return cmp.Or(c.Getenv("BROLGA_PROFILE"), f.Current)
 }
@@ -46,6 +47,7 @@ func (c *Call) profilesPath() string {
 	return ""
 }
 
+// readProfiles returns the saved profiles. A missing file counts as an empty one.
 func (c *Call) readProfiles() (*profileFile, error) {
 	path := c.profilesPath()
 	text, err := os.ReadFile(path)
@@ -55,10 +57,12 @@ func (c *Call) readProfiles() (*profileFile, error) {
 	case err != nil:
 		return nil, fmt.Errorf("failed to read the profiles: %w", err)
 	}
+
 	file, err := parseProfiles(text)
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w; repair or delete it", path, err)
 	}
+
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o077 != 0 {
 		c.Env.Errf("Warning: other users may have access to your profiles. Run: chmod 600 %s\n", path)
 	}
@@ -76,12 +80,14 @@ func parseProfiles(text []byte) (*profileFile, error) {
 	if !json.Valid(text) { // the decoder's message could quote a part of a password
 		return nil, errors.New("it is not valid JSON")
 	}
+
 	var file profileFile
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&file); err != nil {
 		return nil, err
 	}
+
 	if file.Profiles == nil {
 		return nil, errors.New(`it has no "profiles" object`)
 	}
@@ -99,17 +105,20 @@ func (c *Call) updateProfiles(change func(*profileFile) error) error {
 	if path == "" {
 		return errors.New("there is no directory for profiles: set HOME or BROLGA_CONFIG_DIR")
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
+
 	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
-	defer dir.Close()
+	defer dir.Close() // also releases the lock
 	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX); err != nil {
 		return fmt.Errorf("failed to lock %s: %w", dir.Name(), err)
 	}
+
 	file, err := c.readProfiles()
 	if err != nil {
 		return err
@@ -117,16 +126,18 @@ func (c *Call) updateProfiles(change func(*profileFile) error) error {
 	if err := change(file); err != nil {
 		return err
 	}
+
 	temporary, err := os.CreateTemp(dir.Name(), ".profiles-*") // has mode 0600 from the start
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temporary.Name())
+	defer os.Remove(temporary.Name()) // has no effect after the rename
 	encoder := json.NewEncoder(temporary)
 	encoder.SetIndent("", "  ")
 	if err := errors.Join(encoder.Encode(file), temporary.Sync(), temporary.Close()); err != nil {
 		return err
 	}
+
 	if err := os.Rename(temporary.Name(), path); err != nil {
 		return err
 	}

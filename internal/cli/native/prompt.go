@@ -33,6 +33,7 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 	case place != "":
 		c.Env.Errf("This changes %s.\n", place)
 	}
+
 	answer, _ := c.Ask(question + " [y/N] ") // the end of the input means no
 	if !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
 		return false, errors.New("not confirmed. Nothing was changed.")
@@ -45,6 +46,7 @@ func (c *Call) canAsk() bool {
 	return c.Env.Console || (c.JSON && c.Env.Stdin == os.Stdin && term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd())))
 }
 
+// clusterName describes the selected cluster for a message. It returns "" if there is none.
 func (c *Call) clusterName() string {
 	switch {
 	case !c.Target.Given():
@@ -71,6 +73,7 @@ func (c *Call) await(read func() ([]byte, error)) (string, error) {
 		text, err = read()
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		return string(text), err
@@ -104,15 +107,18 @@ func (c *Call) Secret(file, variable, prompt string) (secret string, err error) 
 	return secret, nil
 }
 
+// askHidden reads a line from the terminal with this file descriptor, without echoing it.
 func (c *Call) askHidden(terminal int, prompt string) (string, error) {
 	state, err := term.GetState(terminal)
 	if err != nil {
 		return "", err
 	}
+
 	defer func() {
 		_ = term.Restore(terminal, state) // a signal would otherwise leave the echo off
 		c.Env.Errln("")
 	}()
+
 	c.Env.Errf("%s: ", prompt)
 	return c.await(func() ([]byte, error) { return term.ReadPassword(terminal) })
 }

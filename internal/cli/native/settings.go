@@ -64,6 +64,7 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 		flags.String("registry-user", "", "user `name` for the registry (default: the SASL user)")
 		flags.String("registry-password-file", "", "`file` with the password (default: $BROLGA_REGISTRY_PASSWORD, or a prompt)")
 	}
+
 	flags.VisitAll(func(f *pflag.Flag) { f.Annotations = map[string][]string{connectionFlag: {}} })
 	cmd.Flags().AddFlagSet(&flags)
 	CompleteFlag(env, cmd, "profile", Profiles)
@@ -78,6 +79,7 @@ func (c *Call) Resolve(local bool) error {
 	if named || (local && c.flag("bootstrap-server") == "") { // --profile is a flag, so it overrides the environment
 		variable = func(string) string { return "" }
 	}
+
 	props, file, err := c.givenProps(variable)
 	if err != nil {
 		return err
@@ -85,17 +87,21 @@ func (c *Call) Resolve(local bool) error {
 	if local && c.flag("bootstrap-server") == "" {
 		delete(props, serversKey)
 	}
+
+	// A local command uses a profile only if a flag has selected a cluster.
 	var saved connection.Props
 	if named || !local || props[serversKey] != "" {
 		if saved, err = c.selectProfile(props[serversKey]); err != nil {
 			return err
 		}
 	}
+
 	otherRegistry := props[registryKey] != "" && props[registryKey] != saved[registryKey]
 	foreignRegistry := saved != nil && file == "" && !named && otherRegistry
 	if props[serversKey] == "" && otherRegistry && c.flag("registry") == "" {
 		c.doubtRegistry = true // the brokers are the profile's, but the registry is not
 	}
+
 	inherit(props, saved, file != "")
 	if err := c.applyFlags(props); err != nil {
 		return err
@@ -103,14 +109,18 @@ func (c *Call) Resolve(local bool) error {
 	if props, err = expand(props); err != nil {
 		return err
 	}
+
 	if props[serversKey] == "" && !local {
 		props[serversKey], c.Defaulted = c.defaultServer(props.Protocol()), true
 	}
+
 	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
 	c.registryProps = maps.Clone(props)
+	// The profile's credentials must not be sent to another registry.
 	if foreignRegistry {
 		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })
 	}
+
 	c.Timeout, err = props.Millis(timeoutKey, defaultTimeout)
 	return err
 }
@@ -119,6 +129,7 @@ func (c *Call) Resolve(local bool) error {
 func inherit(props, saved connection.Props, hasFile bool) {
 	otherRegistry := saved[registryKey] != "" && cmp.Or(props[registryKey], saved[registryKey]) != saved[registryKey]
 	for key, value := range saved {
+		// The profile's login for its own registry must not be sent to another one.
 		if otherRegistry && strings.Contains(key, ".auth.") {
 			continue
 		}
@@ -146,10 +157,11 @@ func (c *Call) ConnectionFlags() string {
 	if c.Target.CommandConfig != "" {
 		flags += " --command-config " + wording.ShellQuote(c.Target.CommandConfig)
 	}
+
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case f.Annotations[connectionFlag] == nil, strings.HasPrefix(f.Name, "registry"):
-		case f.Name == "bootstrap-server", f.Name == "profile", f.Name == "command-config":
+		case f.Annotations[connectionFlag] == nil, strings.HasPrefix(f.Name, "registry"): // not about the brokers
+		case f.Name == "bootstrap-server", f.Name == "profile", f.Name == "command-config": // added above
 		case f.Name == "tls":
 			flags += " --tls=" + f.Value.String()
 		default:
@@ -172,7 +184,8 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 	return key == registryKey || strings.Contains(key, "ssl.truststore.")
 }
 
-// givenProps returns the properties file and the addresses that the flags and the variables name.
+// givenProps returns the properties file and the addresses that the flags and the variables name. variable looks up an environment
+// variable, and path is that of the file, or "" if none applies. It also sets doubtRegistry.
 func (c *Call) givenProps(variable func(string) string) (props connection.Props, path string, err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
@@ -182,16 +195,20 @@ func (c *Call) givenProps(variable func(string) string) (props connection.Props,
 	if err != nil {
 		return nil, "", err
 	}
+
 	props = connection.Props{}
 	if path = cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
 		if props, err = connection.ReadProps(path); err != nil {
 			return nil, "", fmt.Errorf("failed to read %s: %s", path, connection.RootCause(err))
 		}
 	}
+
 	servers := cmp.Or(c.flag("bootstrap-server"), variable("BROLGA_BOOTSTRAP_SERVER"))
 	if c.flag("command-config") == "" && props[serversKey] != "" && isForeign(servers, props[serversKey]) {
 		props, path = connection.Props{}, "" // the variable names the file of another cluster
 	}
+
+	// An address's own flag takes precedence. Its variable overrides the file, unless the file was named by a flag.
 	file := maps.Clone(props)
 	for _, address := range []struct{ key, flag, variable string }{
 		{serversKey, "bootstrap-server", "BROLGA_BOOTSTRAP_SERVER"}, {registryKey, "registry", "SCHEMA_REGISTRY_URL"},
@@ -205,6 +222,9 @@ func (c *Call) givenProps(variable func(string) string) (props connection.Props,
 			props[address.key] = value
 		}
 	}
+
+	// A registry that does not come from --registry is trusted only for the brokers that its source names. A file that was named
+	// by a flag and has no brokers is trusted for any.
 	switch {
 	case c.flag("registry") != "", props[serversKey] == "", props[registryKey] == "":
 	case props[registryKey] != file[registryKey]: // it comes from the variable
@@ -215,12 +235,14 @@ func (c *Call) givenProps(variable func(string) string) (props connection.Props,
 	return props, path, nil
 }
 
-// selectProfile returns the properties of the profile that applies, or nil. servers are those that override the profile's.
+// selectProfile returns the properties of the profile that applies, or nil, and records its name in c.profile. servers are those that
+// override the profile's.
 func (c *Call) selectProfile(servers string) (connection.Props, error) {
 	file, err := c.readProfiles()
 	if err != nil {
 		return nil, err
 	}
+
 	name := cmp.Or(c.flag("profile"), c.currentProfile(file))
 	if name == "" {
 		return nil, nil
@@ -229,15 +251,17 @@ func (c *Call) selectProfile(servers string) (connection.Props, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	foreign := isForeign(servers, saved[serversKey])
 	switch {
-	case foreign && c.flag("profile") == "":
+	case foreign && c.flag("profile") == "": // the profile was not asked for, and its credentials are for other brokers
 		return nil, nil
 	case foreign && c.flag("bootstrap-server") == "":
 		return nil, Usagef("profile %s and --command-config name different brokers; choose with --bootstrap-server", name)
 	case foreign: // another cluster's schema IDs would decode to the wrong schemas
 		maps.DeleteFunc(saved, func(key, _ string) bool { return key == registryKey || strings.Contains(key, ".auth.") })
 	}
+
 	c.profile = name
 	return saved, nil
 }
@@ -252,6 +276,7 @@ func (c *Call) applyFlags(props connection.Props) error {
 			return Usagef("--%s requires --%s", pair[0], pair[1])
 		}
 	}
+
 	if text := c.flag("request-timeout"); text != "" {
 		timeout, err := time.ParseDuration(text)
 		if err != nil || timeout < time.Millisecond {
@@ -259,9 +284,11 @@ func (c *Call) applyFlags(props connection.Props) error {
 		}
 		props[timeoutKey] = strconv.FormatInt(timeout.Milliseconds(), 10)
 	}
+
 	if err := cmp.Or(c.applyTLS(props), c.applySASL(props)); err != nil {
 		return err
 	}
+
 	if user := c.flag("registry-user"); user != "" {
 		password, err := c.Secret(c.flag("registry-password-file"), "BROLGA_REGISTRY_PASSWORD", "Registry password for "+user)
 		if err != nil {
@@ -273,11 +300,13 @@ func (c *Call) applyFlags(props connection.Props) error {
 	return nil
 }
 
+// applyTLS overrides props with the --tls flags. It changes only the encryption in security.protocol, not the use of SASL.
 func (c *Call) applyTLS(props connection.Props) error {
 	replace := func(prefix string, with connection.Props) {
 		maps.DeleteFunc(props, func(key, _ string) bool { return strings.HasPrefix(key, prefix) })
 		props.Merge(with)
 	}
+
 	ca, certificate := c.flag("tls-ca"), c.flag("tls-cert")
 	if ca != "" {
 		replace("ssl.truststore.", connection.Props{"ssl.truststore.type": "PEM", "ssl.truststore.location": ca})
@@ -285,6 +314,7 @@ func (c *Call) applyTLS(props connection.Props) error {
 	if certificate != "" {
 		replace("ssl.keystore.", connection.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
 	}
+
 	switch {
 	case c.flag("tls") == "false" && ca+certificate != "":
 		return Usagef("--tls=false contradicts the other --tls flags")
@@ -296,20 +326,24 @@ func (c *Call) applyTLS(props connection.Props) error {
 	return nil
 }
 
+// applySASL overrides props with the --sasl flags, if there is a user. It may prompt for the password.
 func (c *Call) applySASL(props connection.Props) error {
 	user := c.flag("sasl-user")
 	if user == "" {
 		return nil
 	}
+
 	mechanism := strings.ToUpper(cmp.Or(c.flag("sasl-mechanism"), props["sasl.mechanism"], auth.ScramSHA512))
 	if !slices.Contains(passwordMechanisms, mechanism) {
 		return Usagef("--sasl-mechanism must be one of %s; for %s, use --command-config",
 			strings.Join(passwordMechanisms, ", "), auth.OAuthBearer)
 	}
+
 	password, err := c.Secret(c.flag("sasl-password-file"), "BROLGA_SASL_PASSWORD", "Password for "+user)
 	if err != nil {
 		return err
 	}
+
 	login := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{"username": user, "password": password}}
 	if mechanism == auth.Plain {
 		login.Module = auth.PlainModule
@@ -326,6 +360,7 @@ func expand(props connection.Props) (connection.Props, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for from, to := range map[string]string{certificateKey: "ssl.keystore.certificate.chain", privateKeyKey: "ssl.keystore.key"} {
 		if path := resolved[from]; path != "" {
 			text, err := os.ReadFile(path)
@@ -336,6 +371,7 @@ func expand(props connection.Props) (connection.Props, error) {
 			delete(resolved, from)
 		}
 	}
+
 	if servers, given := resolved[serversKey]; given {
 		resolved[serversKey], err = normalizeServers(servers)
 	}
@@ -348,6 +384,7 @@ func normalizeServers(list string) (string, error) {
 	if len(addresses) == 0 {
 		return "", Usagef("the list of brokers is empty")
 	}
+
 	for i, address := range addresses {
 		if _, rest, hasProtocol := strings.Cut(address, "://"); hasProtocol {
 			address = rest

@@ -20,12 +20,16 @@ func Family(name, short string, commands ...*cobra.Command) *cobra.Command {
 		Use: name, Short: short, Args: cobra.ArbitraryArgs, DisableFlagParsing: true, SuggestionsMinimumDistance: 2, RunE: runFamily,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
+
 	// Shared flags may precede the subcommand. To find it, cobra has to know which of them take no value.
 	for name, short := range map[string]string{"json": "", "dry-run": "", "yes": "y", "tls": "", "help": "h"} {
 		cmd.Flags().BoolP(name, short, false, "")
 		cmd.Flag(name).Hidden = true
 	}
+
 	cmd.AddCommand(commands...)
+
+	// The family's examples are the first command lines of up to four subcommands.
 	var examples []string
 	for _, sub := range commands {
 		lines := strings.Split(strings.ReplaceAll(sub.Example, "\\\n", ""), "\n")
@@ -38,12 +42,14 @@ func Family(name, short string, commands ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// runFamily runs if the arguments name none of a family's subcommands. It prints the help or returns a usage error.
 func runFamily(cmd *cobra.Command, args []string) error {
 	flags := cmd.Flags()
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
+
 	switch {
 	case flags.Arg(0) == "help":
 		return ShowHelp(cmd, flags.Args()[1:])
@@ -99,6 +105,7 @@ func unknownCommand(parent *cobra.Command, name string) error {
 	return Usagef("unknown command %q for %q%s", name, parent.CommandPath(), suggest(parent, name))
 }
 
+// suggest returns a sentence to append to an error that names the subcommands similar to name, or "".
 func suggest(parent *cobra.Command, name string) string {
 	if near := parent.SuggestionsFor(name); len(near) > 0 && len(name) > 1 {
 		return ". Did you mean " + strings.Join(near, " or ") + "?"
@@ -111,16 +118,19 @@ func explainFlag(cmd *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag().Shorthand == "o" && invalid.GetValue() == "json" {
 		return fmt.Errorf("-o is short for --%s. Did you mean --json?", invalid.GetFlag().Name)
 	}
+
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return err
 	}
+
 	name := unknown.GetSpecifiedName()
 	for _, synonym := range flagSynonyms[name] {
 		if cmd.Flag(synonym) != nil {
 			return fmt.Errorf("%w. Did you mean --%s?", err, synonym)
 		}
 	}
+
 	switch {
 	case name == "X" && cmd.Flag("command-config") != nil:
 		return fmt.Errorf("%w. Connect with --bootstrap-server, --tls and --sasl-user, or with --profile", err)
@@ -132,13 +142,14 @@ func explainFlag(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w. To add partitions, run brolga topic add-partitions TOPIC --total N", err)
 	case name == "t" && takesArgument(cmd, "topic"):
 		return fmt.Errorf("%w. Give the topic as an argument, without a flag", err)
-	case unknown.GetSpecifiedShortnames() != "":
+	case unknown.GetSpecifiedShortnames() != "": // any other one-letter flag
 		return err
 	case name == "from-beginning" && cmd.Name() == "consume":
 		return fmt.Errorf("%w. Reading starts at the oldest record by default", err)
 	case takesArgument(cmd, name):
 		return fmt.Errorf("%w. Give the %s as an argument, without a flag", err, name)
 	}
+
 	// cobra compares only the names of commands, so each flag is offered as one.
 	flags := &cobra.Command{SuggestionsMinimumDistance: 2}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -163,11 +174,13 @@ func Execute(env *process.Env, root *cobra.Command, args []string) int {
 	root.SetFlagErrorFunc(explainFlag)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
+
 	if cmd, _, err := root.Find(args); err == nil && cmd.Annotations[serviceKey] != "" {
 		args = cmdline.Normalize(cmd.Flags(), args)
 	}
 	root.SetArgs(append([]string{}, args...)) // cobra replaces nil with os.Args
 	cmd, err := root.ExecuteC()
+
 	// Commands report their own failures, so any other error comes from parsing.
 	if _, reported := errors.AsType[*process.ExitError](err); err != nil && !reported {
 		err = usageError{err}

@@ -27,16 +27,20 @@ type unresponsive struct {
 	since   sync.Map // when each address last timed out
 }
 
+// wrap returns a dialer that limits the time to connect and the time until the first response. After either has run out, it fails at once
+// for that address during avoidFor.
 func (u *unresponsive) wrap(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		failure := &net.OpError{Op: "dial", Net: network, Err: fmt.Errorf("%s did not respond within %v", address, u.timeout)}
 		if at, ok := u.since.Load(address); ok && time.Since(at.(time.Time)) < avoidFor {
 			return nil, failure
 		}
+
 		timedOut := func() error {
 			u.since.Store(address, time.Now())
 			return failure
 		}
+
 		handshake, cancel := context.WithTimeout(ctx, u.timeout)
 		defer cancel()
 		conn, err := dial(handshake, network, address)
@@ -45,6 +49,7 @@ func (u *unresponsive) wrap(dial dialFunc) dialFunc {
 		} else if err != nil {
 			return nil, err
 		}
+
 		return &watchedConn{Conn: conn, timer: time.AfterFunc(u.timeout, func() { conn.Close() }), timedOut: timedOut}, nil
 	}
 }
@@ -60,7 +65,7 @@ type watchedConn struct {
 func (c *watchedConn) Read(p []byte) (n int, err error) {
 	n, err = c.Conn.Read(p)
 	c.first.Do(func() {
-		if !c.timer.Stop() {
+		if !c.timer.Stop() { // the timer has fired, and closes the connection
 			n, err = 0, c.timedOut()
 		}
 	})

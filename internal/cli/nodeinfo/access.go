@@ -57,6 +57,7 @@ const AllowEveryoneKey = "allow.everyone.if.no.acl.found"
 // NewLocalAccess describes a node from its local configuration.
 func NewLocalAccess(cfg *LocalConfig) NodeAccess {
 	n := NodeAccess{About: fmt.Sprintf("Node %d, as configured by %s", cfg.NodeID(), cfg.About)}
+
 	super, everyone, _ := cfg.Authorizer()
 	n.get = func(key string) (string, bool) {
 		switch key { // the authorizer's keys are not part of the server's config definitions
@@ -106,21 +107,24 @@ func (n *NodeAccess) AuthorizationSummary() string {
 	if n.value("", "authorizer.class.name") == "" {
 		return "All clients that can connect have full access: authorizer.class.name is not set."
 	}
+
 	super := "Super users"
 	if names := n.value("", "super.users"); names != "" {
 		super = strings.ReplaceAll(names, ";", ", ")
 	}
+
 	switch n.value("", AllowEveryoneKey) {
 	case "true":
 		return super + " have full access; other users have full access to resources that have no ACLs."
-	case "unknown":
+	case "unknown": // set by `brolga secure` if the broker does not report the value
 		return super + " have full access; other users may have full access to resources that have no ACLs: the broker hides the value " +
 			"of " + AllowEveryoneKey + "."
 	}
 	return super + " have full access; the authorizer grants others what ACLs allow them."
 }
 
-// Endpoints returns a node's listeners, its console and metrics endpoints and, for a broker-only node, its controllers.
+// Endpoints returns a node's listeners and HTTP endpoints and, for a broker-only node, the controllers that it connects to without
+// authentication.
 func (n *NodeAccess) Endpoints() []Endpoint {
 	var all []Endpoint
 	node := config.NodeAuth{
@@ -128,6 +132,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 		UsersFile:     n.value("", "console.users.file") != "",
 	}
 	node.AllowAnonymous = strings.EqualFold(n.value("", "console.allow.anonymous"), "true")
+
 	controllers := config.SplitList(strings.ToUpper(n.value("", "controller.listener.names")))
 	for _, l := range config.SplitList(n.value("", "listeners")) {
 		name, address, _ := strings.Cut(l, "://")
@@ -136,15 +141,18 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 			node.Listeners = append(node.Listeners, n.authentication(name))
 		}
 	}
+	// The controller listeners are described by name, because a broker-only node does not have them in listeners.
 	for _, name := range controllers {
 		l := n.authentication(name)
 		l.Controller = true
 		node.Listeners = append(node.Listeners, l)
 	}
+
 	access := node.Console()
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
 		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
+
 	for _, key := range []string{"console.listener", "metrics.listener", registryListener, proxyListener} {
 		if where := n.value("", key); where != "" && where != web.Off {
 			mode := access.Mode
@@ -160,6 +168,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 			all = append(all, n.web(key, where, mode, (key == registryListener || key == proxyListener) && access.TokenListener != ""))
 		}
 	}
+
 	if config.ServesTableCatalog(func(key string) string { return n.value("", key) }) {
 		all = append(all, n.web(catalogListener, n.value("", catalogListener), access.Mode, access.TokenListener != ""))
 	}
@@ -187,11 +196,13 @@ func (n *NodeAccess) ownClientAuth(listener string) string {
 	return ""
 }
 
+// authentication returns how a listener authenticates its clients.
 func (n *NodeAccess) authentication(name string) config.ListenerAuth {
 	protocol := n.protocol(name)
 	l := config.ListenerAuth{
 		Name: name, SASL: strings.HasPrefix(protocol, "SASL_"), Mechanisms: config.SplitList(n.value(name, "sasl.enabled.mechanisms")),
 	}
+
 	switch protocol {
 	case "SSL":
 		l.ClientAuth = n.value(name, "ssl.client.auth")
@@ -201,9 +212,11 @@ func (n *NodeAccess) authentication(name string) config.ListenerAuth {
 	return l
 }
 
+// listener describes a listener for the Kafka protocol.
 func (n *NodeAccess) listener(name, address string) Endpoint {
 	e := Endpoint{Name: name, Address: address, HostPort: address, Encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
 	local, l := Loopback(address), n.authentication(name)
+
 	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
 	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
 	switch {
@@ -237,6 +250,7 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	if l := n.authentication(listener); l.SASL || l.ClientAuth == "required" {
 		return nil
 	}
+
 	var all []Endpoint
 	quorum := cmp.Or(n.value("", "controller.quorum.voters"), n.value("", "controller.quorum.bootstrap.servers"))
 	for _, entry := range config.SplitList(quorum) {
@@ -252,13 +266,15 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	return all
 }
 
-// web describes the console or metrics endpoint. tokens is true if it accepts bearer tokens.
+// web describes the HTTP endpoint that key configures with the address where. tokens is true if it accepts bearer tokens.
 func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool) Endpoint {
 	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
+
 	address, err := web.ParseAddressWithPath(where)
 	if err != nil {
 		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
 	}
+
 	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
 	local, isConsole := address.IsLoopback(), key != "metrics.listener"
 	switch {
@@ -275,7 +291,7 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 		e.Access = "users in console.users.file"
 	case e.Encrypted && n.ownClientAuth(name) == "required":
 		e.Access = "clients with a certificate"
-	case local:
+	case local: // keeps the initial description
 	case key == registryListener:
 		e.Access, e.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
 	case key == catalogListener:
@@ -290,6 +306,7 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 		e.Access, e.Open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
 			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
+
 	if !local && !e.Encrypted && e.Open == "" {
 		e.Open = "passwords are sent unencrypted; set " + key + " to an https address"
 	}
@@ -304,6 +321,7 @@ func (n *NodeAccess) storedCertificate(listener, _ string) (*x509.Certificate, e
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := found.Server(); err != nil {
 		return nil, err
 	}
@@ -316,9 +334,12 @@ func peerCertificate(host, address string) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// host is used for a listener that is bound to all interfaces.
 	if ip := net.ParseIP(bound); bound != "" && (ip == nil || !ip.IsUnspecified()) {
 		host = bound
 	}
+
 	var shown *x509.Certificate
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(host, port), probeStepTimeout)
 	if err != nil {
@@ -326,6 +347,7 @@ func peerCertificate(host, address string) (*x509.Certificate, error) {
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(probeStepTimeout)) // fails only if the socket is closed
+
 	err = tls.Client(conn, &tls.Config{
 		ServerName: host, InsecureSkipVerify: true, //nolint:gosec // nothing is sent; only the certificate's end is of interest
 		VerifyConnection: func(s tls.ConnectionState) error {
@@ -333,6 +355,8 @@ func peerCertificate(host, address string) (*x509.Certificate, error) {
 			return conn.Close() // like a port check, because going on without a client certificate can be a failed login
 		},
 	}).Handshake()
+
+	// The handshake is aborted on purpose, so its error matters only if there is no certificate.
 	if shown == nil {
 		return nil, errors.Join(errors.New("the broker presented no certificate"), err)
 	}

@@ -58,6 +58,7 @@ func (a *ConnectionArgs) ReadProps() (connection.Props, error) {
 	if a.CommandConfig == "" {
 		return connection.Props{}, nil
 	}
+
 	props, err := connection.LoadProps(a.CommandConfig)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read %s: %w", a.CommandConfig, err)
@@ -71,10 +72,12 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	if err != nil {
 		return nil, err
 	}
+
 	found, err := Reachable(a.Servers, props)
 	if err != nil {
 		return nil, err
 	}
+
 	props.OrDefault("default.api.timeout.ms", "10000")
 	quiet := *env
 	quiet.Stderr = io.Discard // suppress per-attempt warnings; the error below reports the failure
@@ -82,9 +85,11 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 	if err != nil {
 		return nil, err
 	}
+
 	t := &ClusterView{Client: client, Props: props, Self: -1}
 	t.adminBroker = sync.OnceValue(t.findAdminBroker)
 	t.needsBootstrap = sync.OnceValue(t.advertisedAddressFails)
+
 	if len(found.Servers) == 1 {
 		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
 		defer func() { t.Only = nil }()
@@ -93,11 +98,13 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		t.Close()
 		return nil, fmt.Errorf("Connected to %s, but failed to describe the cluster: %w", a.Servers, err)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
 	defer cancel()
 	if id, ok := identifyBroker(ctx, t.SeedBrokers()[0], t.Cluster.IDs()); ok {
 		t.Self = id
 	}
+
 	if all, err := t.DescribeCluster(adminclient.ClusterQuery{Fenced: true}); err == nil { // since Kafka 4.0
 		for _, n := range all.Nodes {
 			if n.Fenced {
@@ -128,20 +135,23 @@ func Reachable(servers string, props connection.Props) (found Reached, _ error) 
 	if err != nil {
 		return found, err
 	}
+
 	timeout, err := props.Millis("default.api.timeout.ms", 8*time.Second)
 	if err != nil {
 		return found, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+
 	addresses, began := config.SplitList(servers), time.Now()
 	results := make(chan *ProbeResult, len(addresses))
 	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
 		go func() { results <- tryBroker(ctx, address, security, timeout) }()
 	}
+
 	var reasons []string
 	var enough <-chan time.Time
-	summary, responded := "No broker is reachable", map[string]bool{}
+	summary, responded := "No broker is reachable", map[string]bool{} // nil until the first broker has responded
 collect:
 	for range addresses {
 		select {
@@ -161,6 +171,7 @@ collect:
 			reasons = append(reasons, p.address+" "+p.Failure)
 		}
 	}
+
 	if found.Servers = slices.DeleteFunc(addresses, func(a string) bool { return !responded[a] }); len(found.Servers) > 0 {
 		return found, nil
 	}
@@ -175,18 +186,20 @@ func IsOwnHost(host string) bool {
 }
 
 // ChooseBroker returns wanted if that broker exists. If wanted is negative, it returns the broker at the bootstrap
-// address.
+// address or, if that is unknown, the one with the lowest ID. Choosing the former sets Only, so that later calls go to that address.
 func (t *ClusterView) ChooseBroker(wanted int32) (int32, error) {
 	ids := t.Cluster.IDs()
 	if t.Self >= 0 && (wanted < 0 || wanted == t.Self) {
 		t.Only = t.SeedBrokers()[0] // its advertised address may be unreachable
 		return t.Self, nil
 	}
+
 	for _, id := range ids {
 		if id == wanted {
 			return id, nil
 		}
 	}
+
 	if wanted >= 0 {
 		return 0, fmt.Errorf("Broker %d not found. Available brokers: %s", wanted, adminclient.JoinIDs(ids, ", "))
 	}
@@ -208,6 +221,7 @@ func (t *ClusterView) LocalPort(broker int32) int {
 			addresses = append(addresses, net.JoinHostPort(n.Host, fmt.Sprint(n.Port)))
 		}
 	}
+
 	for _, address := range addresses {
 		host, _, _ := net.SplitHostPort(strings.TrimSpace(address))
 		if IsOwnHost(host) {
@@ -260,6 +274,7 @@ func (t *ClusterView) BrokerConfigs(broker int32, names ...string) ([]kmsg.Descr
 	if target == nil || broker != t.Self {
 		target = t.Broker(int(broker))
 	}
+
 	var resp *kmsg.DescribeConfigsResponse
 	err := t.Retry("describeConfigs", func(ctx context.Context) (err error) {
 		resp, err = describeConfigsRequest(broker, names...).RequestWith(ctx, connpool.Optional(target.Request))
@@ -268,6 +283,7 @@ func (t *ClusterView) BrokerConfigs(broker int32, names ...string) ([]kmsg.Descr
 	if err != nil {
 		return nil, err
 	}
+
 	r := resp.Resources[0]
 	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 		return nil, err

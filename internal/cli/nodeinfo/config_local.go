@@ -54,7 +54,7 @@ type LocalConfig struct {
 	*config.Static
 	About string // the file name, or a description of the source if there is no file
 	Given bool   // false if only defaults apply: no file, container environment or overrides
-	// source and from record where each key is set.
+	// source and From record where each key is set, as the fields of Setting do.
 	source, From map[string]string
 	raw          config.Properties // before config.providers are resolved
 	unknown      []string
@@ -68,10 +68,12 @@ func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 		return nil, err
 	}
 	c.raw = maps.Clone(props)
+
 	for _, o := range a.Overrides {
 		key, _, _ := strings.Cut(o, "=")
 		c.source[key], c.From[key] = FromCommandLine, ""
 	}
+
 	if env.ServerConfig != nil && !fromContainer {
 		c.Static, err = env.ServerConfig(a.ServerArgs())
 	} else {
@@ -83,6 +85,7 @@ func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 	if env.ForMachine != nil {
 		c.Static = env.ForMachine(c.Static)
 	}
+
 	c.unknown = c.Unknown()
 	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // the two keys are synonyms
 		if c.source[key] == "" {
@@ -102,6 +105,7 @@ func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Propert
 		}
 		return props, false, err
 	}
+
 	if env.ContainerConfig != nil {
 		props, variables, err := env.ContainerConfig()
 		if err != nil {
@@ -115,6 +119,7 @@ func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Propert
 			return props, true, nil
 		}
 	}
+
 	c.About, c.Given = "the built-in defaults", len(a.Overrides) > 0
 	return config.Standalone(), false, nil
 }
@@ -143,6 +148,7 @@ func (c *LocalConfig) Settings() []Setting {
 	}
 	names = append(names, c.unknown...)
 	slices.Sort(names)
+
 	var all []Setting
 	for _, name := range slices.Compact(names) {
 		all = append(all, c.setting(name))
@@ -150,6 +156,7 @@ func (c *LocalConfig) Settings() []Setting {
 	return all
 }
 
+// setting describes one key: its value, unless that is sensitive, and where it is set.
 func (c *LocalConfig) setting(name string) Setting {
 	s := Setting{Name: name, Source: FromDefault}
 	if slices.Contains(c.unknown, name) {
@@ -160,6 +167,7 @@ func (c *LocalConfig) setting(name string) Setting {
 		s.Note = "unknown, ignored"
 		return s
 	}
+
 	s.describe()
 	_, _, base := config.SplitListenerPrefix(name)
 	d, _ := config.Broker(base)
@@ -168,9 +176,11 @@ func (c *LocalConfig) setting(name string) Setting {
 	if ok && !s.Sensitive {
 		s.Value = &v
 	}
+
 	if !c.IsSet(name) {
 		return s
 	}
+
 	s.Source, s.From = c.source[name], c.From[name]
 	if w := c.raw[name]; s.Source == FromFile && strings.Contains(w, "${") && !s.Sensitive { // the rest may be a literal password
 		s.Note = "resolved from " + w

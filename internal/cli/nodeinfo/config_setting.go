@@ -67,6 +67,7 @@ func (t *ClusterView) BrokerSettings(broker int32) ([]Setting, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]Setting, len(entries))
 	for i, e := range entries {
 		if e.Value != nil && hasPassword(*e.Value) {

@@ -17,9 +17,11 @@ func OwnFormatsDisabled(ctx context.Context, broker kmsg.Requestor) (bool, error
 	if err != nil {
 		return false, err
 	}
+
 	listed := slices.ContainsFunc(resp.SupportedFeatures, func(f kmsg.ApiVersionsResponseSupportedFeature) bool {
 		return f.Name == metadata.BrolgaVersion
 	})
+	// A feature at level 0 is not listed as finalized.
 	finalized := slices.ContainsFunc(resp.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == metadata.BrolgaVersion
 	})

@@ -30,7 +30,9 @@ func ListenerProcess(port int) *LocalProcess {
 	if len(sockets) == 0 {
 		return nil
 	}
+
 	links, _ := filepath.Glob("/proc/[0-9]*/fd/*") // a constant pattern is never malformed
+	// The process is the one that has a file descriptor for the socket's inode.
 	for _, link := range links {
 		if to, err := os.Readlink(link); err == nil && to == "socket:["+sockets[0]+"]" {
 			pid, _ := strconv.Atoi(strings.Split(link, "/")[2])
@@ -48,7 +50,7 @@ const (
 
 // SocketsOf returns the inodes of the sockets with this local port and state.
 func SocketsOf(port int, in string) []string {
-	const state, inode = 3, 9
+	const state, inode = 3, 9 // columns of the tables
 	var found []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		text, _ := os.ReadFile(table)
@@ -62,15 +64,20 @@ func SocketsOf(port int, in string) []string {
 	return found
 }
 
+// describeProcess reads a process's use of files and memory, and its limits. What cannot be read is left at zero.
 func describeProcess(pid int) *LocalProcess {
 	p := &LocalProcess{PID: pid}
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	open, _ := os.ReadDir(dir + "fd")
 	p.Files = len(open)
 	p.MaxFiles = int(ProcField(dir+"limits", "Max open files"))
+
 	const kib = 1024
 	p.Memory = ProcField(dir+"status", "VmRSS:") * kib
 	p.MemoryLimit = ProcField("/proc/meminfo", "MemTotal:") * kib
+
+	// The files are those of the process's own cgroup (v2), of the root cgroup (v2), and of cgroup v1. Without a limit, v2 has "max",
+	// which does not parse.
 	group, _ := os.ReadFile(dir + "cgroup")
 	_, path, _ := strings.Cut(strings.TrimSpace(string(group)), "0::")
 	for _, file := range []string{
@@ -96,6 +103,7 @@ func serverArguments(pid int) *LocalArgs {
 	if begin < 0 {
 		return nil
 	}
+
 	a := new(LocalArgs)
 	for rest := words[begin+1:]; len(rest) > 0; rest = rest[1:] {
 		value, inline := strings.CutPrefix(rest[0], "--override=")
@@ -105,12 +113,13 @@ func serverArguments(pid int) *LocalArgs {
 		case rest[0] == "--override" && len(rest) > 1:
 			a.Overrides = append(a.Overrides, rest[1])
 			rest = rest[1:]
-		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1:
+		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1: // their values are not the file
 			rest = rest[1:]
 		case !strings.HasPrefix(rest[0], "-"):
 			a.File = rest[0]
 		}
 	}
+
 	if a.File != "" && !filepath.IsAbs(a.File) {
 		dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)) // on error, the resulting path will not exist
 		a.File = filepath.Join(dir, a.File)
@@ -119,15 +128,17 @@ func serverArguments(pid int) *LocalArgs {
 }
 
 // SetCommands returns the commands that change a server setting, either by editing its file or by restarting it with
-// different arguments.
+// different arguments. a is nil if the server's arguments are unknown.
 func (a *LocalArgs) SetCommands(key, value string) []string {
 	if a == nil {
 		return []string{SetInFile("", key, value)}
 	}
+
 	overridden := func(o string) bool { return strings.HasPrefix(o, key+"=") }
 	if a.File != "" && !slices.ContainsFunc(a.Overrides, overridden) {
 		return []string{SetInFile(a.File, key, value)}
 	}
+
 	words := []string{adminclient.BrolgaCommand("server")}
 	if a.File != "" {
 		words = append(words, a.File)
@@ -162,6 +173,7 @@ func ownAddress(address string) bool {
 	if ip == nil || ip.IsLoopback() {
 		return ip != nil
 	}
+
 	own, _ := net.InterfaceAddrs()
 	for _, a := range own {
 		if n, ok := a.(*net.IPNet); ok && n.IP.Equal(ip) {

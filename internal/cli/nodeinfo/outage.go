@@ -33,6 +33,7 @@ func WatchOutage(env *process.Env, args []string, limit time.Duration, run func(
 		Servers:       cmp.Or(optionValue(args, "--bootstrap-server"), optionValue(args, "--broker-list")),
 		CommandConfig: optionValue(args, "--command-config"),
 	}
+
 	await := a.awaitOutage
 	if a.Servers == "" {
 		a.Servers, await = optionValue(args, "--bootstrap-controller"), a.awaitNoController
@@ -45,12 +46,15 @@ func (a *ConnectionArgs) WatchOutage(env *process.Env, limit time.Duration, run 
 	return a.watch(env, limit, a.awaitOutage, run)
 }
 
+// watch calls run and returns its exit code. If run takes longer than watchAfter, await runs beside it, and its finding is printed as a
+// warning. After a failure, watch sets await's second argument and waits for it for a limited time.
 func (a *ConnectionArgs) watch(
 	env *process.Env, limit time.Duration, await func(context.Context, *atomic.Bool) *health.Finding, run func() int,
 ) (code int) {
 	if !a.Given() {
 		return run()
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	began, done := time.Now(), make(chan struct{})
 	var failed atomic.Bool
@@ -64,7 +68,9 @@ func (a *ConnectionArgs) watch(
 			env.Errf("Warning: %s. %s %s\n", f.Summary, f.Cause, f.Remedy)
 		}
 	})
+
 	code = run()
+
 	started := !watcher.Stop()
 	if !started && code == 1 && a.BrokerLost {
 		watcher.Reset(0)
@@ -74,6 +80,7 @@ func (a *ConnectionArgs) watch(
 		failed.Store(true)
 		sched.SleepUnless(done, explainWithin-time.Since(began))
 	}
+
 	// The probes may be stuck on the network, so they are only kept from printing.
 	printing.Lock()
 	defer printing.Unlock()
@@ -81,21 +88,24 @@ func (a *ConnectionArgs) watch(
 	return code
 }
 
-// awaitOutage returns nil if ctx ends first, or if the options are invalid, which the command itself reports. If once
-// is set, one probe suffices.
+// awaitOutage probes the cluster until it finds an outage. It returns nil if ctx ends first, or if the options are invalid, which
+// the command itself reports. Once the flag is set, one probe suffices.
 func (a *ConnectionArgs) awaitOutage(ctx context.Context, once *atomic.Bool) *health.Finding {
 	o, err := a.SamplerOptions()
 	if err != nil {
 		return nil
 	}
+
 	k, err := sampler.Open(ctx, "command", o, slog.New(slog.DiscardHandler), time.Now)
 	if err != nil {
 		return nil
 	}
 	defer k.Close()
+
 	k.StartProbes()
 	for {
-		k.Touch()
+		k.Touch() // keeps the sampler at its fast rate
+		// This is read before the outage, so that the probe that it has seen is also evaluated.
 		last := once.Load() && k.Probes.Newest.Load() != nil
 		f := k.Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
 		if f != nil || last || sched.Sleep(ctx, 100*time.Millisecond) != nil {
@@ -113,11 +123,13 @@ func (a *ConnectionArgs) awaitNoController(ctx context.Context, once *atomic.Boo
 	if err != nil {
 		return nil
 	}
+
 	controllers, err := kgo.NewClient(append(o.Security, kgo.SeedBrokers(o.Bootstrap...), kgo.DisableClientMetrics())...)
 	if err != nil {
 		return nil
 	}
 	defer controllers.Close()
+
 	for since := time.Now(); time.Since(since) < electionGrace; {
 		if !isLeaderless(ctx, controllers.SeedBrokers()) {
 			if once.Load() {
@@ -129,6 +141,7 @@ func (a *ConnectionArgs) awaitNoController(ctx context.Context, once *atomic.Boo
 			return nil
 		}
 	}
+
 	return &health.Finding{Summary: "The controller quorum has no leader", Cause: "No controller that responds knows an active controller.",
 		Remedy: "Check that a majority of the controllers are running and can reach each other."}
 }

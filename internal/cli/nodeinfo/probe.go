@@ -38,7 +38,7 @@ type ProbeResult struct {
 }
 
 // Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
-// is unknown and probe stops after connecting.
+// is unknown and Probe stops after connecting.
 func Probe(ctx context.Context, address string, props connection.Props) *ProbeResult {
 	p := &ProbeResult{address: address, Node: -1}
 	host, port, err := net.SplitHostPort(address)
@@ -46,12 +46,14 @@ func Probe(ctx context.Context, address string, props connection.Props) *ProbeRe
 		p.Failure = "is not a valid host:port address"
 		return p
 	}
+
 	step, cancel := context.WithTimeout(ctx, probeStepTimeout)
 	defer cancel()
 	if p.Resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
 		p.Failure = "cannot be resolved: unknown host " + host
 		return p
 	}
+
 	conn, err := new(net.Dialer).DialContext(step, "tcp", address)
 	if err != nil {
 		p.Failure = notConnected(err, port)
@@ -59,6 +61,7 @@ func Probe(ctx context.Context, address string, props connection.Props) *ProbeRe
 	}
 	conn.Close()
 	p.Connected = true
+
 	if props == nil {
 		return p
 	}
@@ -74,10 +77,12 @@ func Probe(ctx context.Context, address string, props connection.Props) *ProbeRe
 func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout time.Duration) *ProbeResult {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return Probe(ctx, address, nil)
+		return Probe(ctx, address, nil) // reports the invalid address
 	}
+
 	p := &ProbeResult{address: address}
 	err = p.fetchMetadata(ctx, security, timeout, false)
+
 	_, unresolved := errors.AsType[*net.DNSError](err)
 	switch failed, _ := errors.AsType[*net.OpError](err); {
 	case unresolved:
@@ -98,6 +103,7 @@ func (p *ProbeResult) explain(err error) {
 	if err == nil {
 		return
 	}
+
 	p.rejected = true
 	switch rejection := connection.AuthenticationError(err); {
 	case errors.As(err, new(clientsecurity.CredentialsError)):
@@ -124,6 +130,7 @@ func (p *ProbeResult) explain(err error) {
 // NotListening is part of the error for an address at which no server is running.
 const NotListening = "refuses connections: nothing is listening"
 
+// notConnected returns the Failure for an error in dialing.
 func notConnected(err error, port string) string {
 	var timeout net.Error
 	switch {
@@ -144,15 +151,17 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, ste
 		return err
 	}
 	defer cl.Close()
+
 	ctx, cancel := context.WithTimeout(ctx, 2*step)
 	defer cancel()
 	seed := cl.SeedBrokers()[0]
 	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{}
+	req.Topics = []kmsg.MetadataRequestTopic{} // no topics; nil would request all
 	resp, err := seed.Request(ctx, req)
 	if err != nil {
 		return err
 	}
+
 	meta := resp.(*kmsg.MetadataResponse)
 	p.SpeaksKafka = true
 	if meta.ClusterID != nil {
@@ -161,6 +170,7 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, ste
 	for _, b := range meta.Brokers {
 		p.brokers = append(p.brokers, b.NodeID)
 	}
+
 	if !identify {
 		return nil
 	}
@@ -170,7 +180,8 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, ste
 	return nil
 }
 
-// ResolvedText lists the IP addresses of a host name.
+// ResolvedText lists the IP addresses of a host name in parentheses, after a space. It returns "" if there are none, or if the host is
+// an IP address.
 func (p *ProbeResult) ResolvedText() string {
 	host, _, _ := net.SplitHostPort(p.address)
 	if len(p.Resolved) == 0 || (len(p.Resolved) == 1 && p.Resolved[0] == host) {

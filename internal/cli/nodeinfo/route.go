@@ -24,6 +24,7 @@ func (t *ClusterView) Route(ctx context.Context, broker int32) (*kgo.Broker, err
 	if !t.needsBootstrap() {
 		return t.Broker(int(broker)), nil
 	}
+
 	if broker == t.AdminBroker() {
 		// The connection may have been replaced, for example while the command was waiting for a confirmation.
 		if t.identifyAdminBroker(ctx, []int32{broker}) == broker {
@@ -65,6 +66,7 @@ func (t *ClusterView) advertisedAddressFails() bool {
 	if err != nil || at < 0 {
 		return true
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
 	defer cancel()
 	node := t.Cluster.Nodes[at]

@@ -38,7 +38,7 @@ func (e *Env) FailCaused(err error) int {
 	return code
 }
 
-// ExitCode returns the exit code of an ExitError.
+// ExitCode returns the exit code of the ExitError in err's chain, or 1 if there is none.
 func ExitCode(err error) int {
 	var exit *ExitError
 	if errors.As(err, &exit) {

@@ -28,10 +28,12 @@ func (o *outputBuffer) unlock() { <-o.sem }
 func (o *outputBuffer) Write(p []byte) (int, error) {
 	o.lock()
 	defer o.unlock()
+
 	n, err := o.buf.Write(p)
 	if o.direct && err == nil {
 		return n, o.buf.Flush()
 	}
+
 	if !o.flushScheduled && o.buf.Buffered() > 0 {
 		o.flushScheduled = true
 		time.AfterFunc(flushAfter, func() {
@@ -61,7 +63,7 @@ type flushFirst struct {
 func (f flushFirst) Write(p []byte) (int, error) {
 	f.out.lock()
 	defer f.out.unlock()
-	_ = f.out.buf.Flush()
+	_ = f.out.buf.Flush() // bufio.Writer retains the error for the next write to stdout
 	return f.err.Write(p)
 }
 
@@ -76,6 +78,7 @@ func (e *Env) Flush() error {
 // UnbufferedStdout returns a writer that flushes stdout after every write, and escapes nothing.
 func (e *Env) UnbufferedStdout() io.Writer { return flushEach{e} }
 
+// flushEach is the writer that UnbufferedStdout returns.
 type flushEach struct{ env *Env }
 
 func (f flushEach) Write(p []byte) (int, error) {
@@ -92,7 +95,9 @@ func Run(env *Env, run func(*Env) int) int {
 	inner := *env
 	inner.Stdout = out
 	inner.Stderr = flushFirst{out, env.Stderr}
+
 	code, ended := runStoppable(&inner, run)
+
 	flushed := make(chan error, 1)
 	go func() { flushed <- out.Flush() }()
 	if !ended { // the tool may be blocked writing to a full pipe
@@ -102,6 +107,8 @@ func Run(env *Env, run func(*Env) int) int {
 		}
 		return code
 	}
+
+	// A tool whose output was lost has not succeeded.
 	if err := <-flushed; err != nil && code == 0 {
 		return 1
 	}

@@ -23,7 +23,7 @@ type stopping struct {
 	// requested is canceled when the signal arrives. The context named canceled is canceled later, when in-flight
 	// requests must be abandoned.
 	requested, canceled context.Context
-	mode                atomic.Int32
+	mode                atomic.Int32 // one of the shutdown modes
 }
 
 // Shutdown modes. On a signal, a tool exits immediately, finishes its work within the grace period, or handles the
@@ -87,27 +87,32 @@ func (e *Env) Stopped() error {
 func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	signals, release := env.Interrupts()
 	defer release()
+
 	requested, requestStop := context.WithCancelCause(context.Background())
 	cut, cutOff := context.WithCancelCause(context.Background())
 	defer requestStop(nil)
 	defer cutOff(nil)
+
 	s := &stopping{requested: requested, canceled: cut}
 	inner := *env
 	inner.stopping = s
 	done := make(chan int, 1)
 	go func() { done <- run(&inner) }()
+
 	var received os.Signal
 	select {
 	case code = <-done:
 		return code, true
 	case received = <-signals:
 	}
+
 	switch s.mode.Load() {
 	case stopsImmediately:
 		return SignalExit(received), false
 	case stopsAsServer:
 		return <-done, true
 	}
+
 	requestStop(&SignalError{received})
 	signaledAt, late, end := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
 	for {

@@ -65,7 +65,8 @@ type NamedResult struct {
 	Error string `json:"error,omitempty"`
 }
 
-// DeleteAll deletes things of a kind, such as "Topic", with their contents.
+// DeleteAll deletes things of a kind, such as "Topic", with their contents. remove is called with the names and ifExists, once for the
+// plan and once for the change.
 func (c Call) DeleteAll(
 	kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error),
 ) error {
@@ -75,6 +76,7 @@ func (c Call) DeleteAll(
 		if len(names) == 0 {
 			return nothing, nil
 		}
+
 		result, err := remove(names, ifExists)
 		ch := &Change{Warnings: slices.Concat(result.Warnings, result.Risks), risks: result.Risks}
 		names = nil // anything that is created after the plan has not been confirmed
@@ -87,6 +89,7 @@ func (c Call) DeleteAll(
 				ch.Say(fmt.Sprintf("%s %s %s deleted.", kind, r.Name, Tense(dryRun, "will be", "was")))
 			}
 		}
+
 		if len(names) == 0 {
 			return nothing, err
 		}
@@ -142,6 +145,7 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 	case plan.err() != nil:
 		return fmt.Errorf("%w\nNothing was changed.", plan.err())
 	}
+
 	asks := !plan.Harmless && !c.Yes
 	if asks {
 		c.show(plan)
@@ -149,11 +153,14 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 			return err
 		}
 	}
+
 	c.Cluster.DryRun = false
 	outcome, err := step(false)
 	if err != nil {
 		return err
 	}
+
+	// Each warning is printed once, even if both the plan and the outcome have it.
 	outcome.Warnings = slices.DeleteFunc(outcome.Warnings, func(w string) bool { return slices.Contains(plan.Warnings, w) })
 	if asks && !c.JSON {
 		outcome.Header = nil // the user has just seen the table and the warnings

@@ -32,10 +32,12 @@ func Connected(run func(c Call, args []string) error, checks ...func(*native.Cal
 				return err
 			}
 		}
+
 		options, err := c.KafkaOptions()
 		if err != nil {
 			return err
 		}
+
 		cluster, err := manage.NewClient(c.Context(), manage.ClientOptions{
 			Kafka: options, Registry: c.Registry, Timeout: c.Timeout, Now: c.Env.Now,
 		})
@@ -43,6 +45,7 @@ func Connected(run func(c Call, args []string) error, checks ...func(*native.Cal
 			return err
 		}
 		defer cluster.Close()
+
 		cluster.DryRun = c.DryRun
 		call := Call{c, cluster}
 		if err := run(call, args); err != nil {
@@ -52,7 +55,7 @@ func Connected(run func(c Call, args []string) error, checks ...func(*native.Cal
 	}
 }
 
-// rejectEmptyFlags keeps an unset shell variable from widening a selection to everything.
+// rejectEmptyFlags keeps an unset shell variable from widening a selection to everything. --key and --value may be empty.
 func rejectEmptyFlags(c *native.Call) (err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}

@@ -66,6 +66,7 @@ func (s *Selector) ExpandInOrder(c Call, args []string) ([]string, error) {
 			selected = append(selected, arg)
 			continue
 		}
+
 		all, err := list()
 		if err != nil {
 			return nil, err
@@ -79,6 +80,7 @@ func (s *Selector) ExpandInOrder(c Call, args []string) ([]string, error) {
 		}
 		selected = append(selected, names...)
 	}
+
 	seen := map[string]bool{}
 	return slices.DeleteFunc(selected, func(name string) bool {
 		duplicate := seen[name]
@@ -113,6 +115,7 @@ func (s *Selector) DescribeAll(c Call, args []string, describe func(name string)
 		}
 		failed = errors.Join(failed, err)
 	}
+
 	switch {
 	case len(documents) == 0:
 		return failed
@@ -122,6 +125,7 @@ func (s *Selector) DescribeAll(c Call, args []string, describe func(name string)
 	return cmp.Or(failed, c.Result(documents))
 }
 
+// invalidTopicHint returns advice for arguments of which one is not a valid topic name.
 func (c Call) invalidTopicHint(args []string) string {
 	const rule = "A topic name consists of letters, digits, '.', '_' and '-'. "
 	switch {
@@ -141,9 +145,11 @@ func (c Call) suggestTopic(err error, args []string) error {
 	if invalid || strings.Contains(err.Error(), kerr.InvalidTopicException.Description) {
 		return fmt.Errorf("%w\n%s", err, c.invalidTopicHint(args))
 	}
+
 	if i < 0 {
 		return err
 	}
+
 	topics, _ := c.Cluster.Topics() // the suggestion is optional
 	nearest := ""
 	best := 2 + min(1, len(args[i])/6) // allows one edit, or two in a longer name
@@ -153,6 +159,7 @@ func (c Call) suggestTopic(err error, args []string) error {
 			nearest, best = t.Name, distance
 		}
 	}
+
 	if nearest == "" {
 		return err
 	}

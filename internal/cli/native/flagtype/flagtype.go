@@ -109,6 +109,7 @@ func Instant(env *process.Env, into **jsontype.Int64) pflag.Value {
 	}}
 }
 
+// parseTime parses the forms that TimeHelp describes. An age is relative to now.
 func parseTime(text string, now time.Time) (time.Time, error) {
 	if millis, err := strconv.ParseInt(text, 10, 64); err == nil {
 		// Seconds, microseconds, a year or an offset would otherwise select all records or none.
@@ -117,13 +118,17 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		}
 		return time.UnixMilli(millis), nil
 	}
+
+	// time.ParseDuration has no unit for days.
 	count, inDays := strings.CutSuffix(text, "d")
 	if days, err := strconv.ParseUint(count, 10, 16); err == nil && inDays {
 		return now.Add(-time.Duration(days) * 24 * time.Hour), nil
 	}
+
 	if age, err := time.ParseDuration(text); err == nil && age >= 0 {
 		return now.Add(-age), nil
 	}
+
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
 		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
 			return at, nil
