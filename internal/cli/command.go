@@ -86,18 +86,18 @@ func rejectPluralFamily(tool *cobra.Command, args []string) error {
 
 // withKafkaTool adds the subcommands of the tool that has the same short name as a family.
 func withKafkaTool(env *process.Env, family *cobra.Command, subcommands []*argparse.Parser) *cobra.Command {
-	t, _ := find(family.Name())
-	family.AddGroup(&cobra.Group{ID: t.name, Title: "Commands with Kafka's options and output"})
+	kafkaTool, _ := find(family.Name())
+	family.AddGroup(&cobra.Group{ID: kafkaTool.name, Title: "Commands with Kafka's options and output"})
 	answerVersion(env, family, process.Version)
 
 	for _, sub := range subcommands {
 		short, _, _ := strings.Cut(sub.About, ".")
 		cmd := native.KafkaTool(sub.Command, sub.Command, short, func(args []string) int {
-			return t.watched().start(env, append([]string{sub.Command}, args...))
+			return kafkaTool.watched().start(env, append([]string{sub.Command}, args...))
 		})
-		cmd.GroupID = t.name
+		cmd.GroupID = kafkaTool.name
 		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, started string) ([]string, cobra.ShellCompDirective) {
-			return t.complete(env)(cmd, append([]string{sub.Command}, args...), started)
+			return kafkaTool.complete(env)(cmd, append([]string{sub.Command}, args...), started)
 		}
 		family.AddCommand(cmd)
 	}

@@ -79,9 +79,9 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 		help := t.help(env)
 		commands := helpSubcommand().FindAllStringSubmatch(help, -1)
 		chosen := ""
-		for _, c := range commands {
-			if slices.Contains(args, c[1]) {
-				chosen = c[1]
+		for _, command := range commands {
+			if slices.Contains(args, command[1]) {
+				chosen = command[1]
 				help += t.help(env, chosen)
 			}
 		}
@@ -89,20 +89,20 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 		options := helpOption().FindAllStringSubmatch(help, -1)
 		if len(args) > 0 {
 			last := args[len(args)-1]
-			if slices.ContainsFunc(options, func(o []string) bool { return o[1] == last && o[2] != "" }) {
+			if slices.ContainsFunc(options, func(option []string) bool { return option[1] == last && option[2] != "" }) {
 				return valuesOf(env, last, args)
 			}
 		}
 
 		var offered []cobra.Completion
 		if chosen == "" && !strings.HasPrefix(started, "-") {
-			for _, c := range commands {
-				offered = append(offered, c[1])
+			for _, command := range commands {
+				offered = append(offered, command[1])
 			}
 		}
 		if len(commands) == 0 || strings.HasPrefix(started, "-") {
-			for _, o := range options {
-				offered = append(offered, o[1])
+			for _, option := range options {
+				offered = append(offered, option[1])
 			}
 		}
 
@@ -141,18 +141,18 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	a, err := adminclient.New(&quiet, props, bootstrap)
+	client, err := adminclient.New(&quiet, props, bootstrap)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	defer a.Close()
+	defer client.Close()
 
 	// Errors are ignored, because a completion has no way to show them.
-	adm := kadm.NewClient(a.Client.Client)
+	admin := kadm.NewClient(client.Client.Client)
 	if option == "--group" {
-		groups, _ := adm.ListGroups(ctx)
+		groups, _ := admin.ListGroups(ctx)
 		return groups.Groups(), cobra.ShellCompDirectiveNoFileComp
 	}
-	topics, _ := adm.ListTopics(ctx)
+	topics, _ := admin.ListTopics(ctx)
 	return topics.Names(), cobra.ShellCompDirectiveNoFileComp
 }

@@ -42,11 +42,11 @@ func New(env *process.Env, props connection.Props, bootstrap string, opts ...kgo
 		return nil, adminFailed(err)
 	}
 
-	c, err := connection.New(env, "AdminClient", props, opts...)
+	conn, err := connection.New(env, "AdminClient", props, opts...)
 	if err != nil {
 		return nil, adminFailed(err)
 	}
-	return &Client{Client: c, Timeout: timeout}, nil
+	return &Client{Client: conn, Timeout: timeout}, nil
 }
 
 // adminFailed returns the error for an admin client that could not be created, with Java's message on the first line
@@ -84,9 +84,9 @@ func isRetriable(err error) bool {
 		return true
 	}
 
-	var k *kerr.Error
+	var kafkaErr *kerr.Error
 	var network *net.OpError
-	return (errors.As(err, &k) && k.Retriable) || (errors.As(err, &network) && network.Op == "dial")
+	return (errors.As(err, &kafkaErr) && kafkaErr.Retriable) || (errors.As(err, &network) && network.Op == "dial")
 }
 
 // Send sends a request once, to a.Only if that is set. Use it within Retry.
@@ -148,8 +148,8 @@ func (a *Client) explain(ctx context.Context, name string, err error) error {
 	if own := (*java.Exception)(nil); errors.As(err, &own) && own.Code == wire.None {
 		return own // drop the library's wrapping
 	}
-	if e, ok := java.AsBrokerError(err); ok {
-		return e
+	if brokerErr, ok := java.AsBrokerError(err); ok {
+		return brokerErr
 	}
 
 	// The library does not export the errors for requests that a broker does not support.

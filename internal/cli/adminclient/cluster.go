@@ -53,12 +53,12 @@ func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 		return nil, java.UnsupportedVersion("Including fenced broker endpoints is not supported with version " + fmt.Sprint(resp.Version))
 	}
 
-	c := &Cluster{ID: resp.ClusterID, ControllerID: resp.ControllerID}
+	cluster := &Cluster{ID: resp.ClusterID, ControllerID: resp.ControllerID}
 	for _, b := range resp.Brokers {
-		c.Nodes = append(c.Nodes, Node{b.NodeID, b.Host, b.Port, b.Rack, b.IsFenced})
+		cluster.Nodes = append(cluster.Nodes, Node{b.NodeID, b.Host, b.Port, b.Rack, b.IsFenced})
 	}
-	SortNodes(c.Nodes)
-	return c, nil
+	SortNodes(cluster.Nodes)
+	return cluster, nil
 }
 
 // SortNodes sorts nodes by ID, in place.

@@ -44,13 +44,13 @@ func (c *Controllers) Active() (*Client, error) { return c.Node(c.Cluster.Contro
 
 // FindActive is like Active, but first asks the controllers which of them is active now. Each has the given time to respond.
 func (c *Controllers) FindActive(timeout time.Duration) (*Client, error) {
-	for _, n := range c.Cluster.Nodes {
-		a, err := c.Node(n.ID)
+	for _, node := range c.Cluster.Nodes {
+		client, err := c.Node(node.ID)
 		if err != nil {
 			return nil, err
 		}
-		if cluster, err := a.WithTimeout(timeout).DescribeCluster(ClusterQuery{controllers: true}); err == nil && cluster.ControllerID == n.ID {
-			return a, nil
+		if cluster, err := client.WithTimeout(timeout).DescribeCluster(ClusterQuery{controllers: true}); err == nil && cluster.ControllerID == node.ID {
+			return client, nil
 		}
 	}
 	return c.Active()
@@ -58,21 +58,21 @@ func (c *Controllers) FindActive(timeout time.Duration) (*Client, error) {
 
 // Node returns a client that sends all requests to one controller, or a TimeoutException if the ID is unknown.
 func (c *Controllers) Node(id int32) (*Client, error) {
-	if a := c.open[id]; a != nil {
-		return a, nil
+	if client := c.open[id]; client != nil {
+		return client, nil
 	}
 
-	for _, n := range c.Cluster.Nodes {
-		if n.ID != id {
+	for _, node := range c.Cluster.Nodes {
+		if node.ID != id {
 			continue
 		}
-		a, err := New(c.env, maps.Clone(c.props), net.JoinHostPort(n.Host, strconv.Itoa(int(n.Port))))
+		client, err := New(c.env, maps.Clone(c.props), net.JoinHostPort(node.Host, strconv.Itoa(int(node.Port))))
 		if err != nil {
 			return nil, err
 		}
-		a.Only = a.SeedBrokers()[0]
-		c.open[id] = a
-		return a, nil
+		client.Only = client.SeedBrokers()[0]
+		c.open[id] = client
+		return client, nil
 	}
 
 	if id == -1 {

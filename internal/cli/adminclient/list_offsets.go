@@ -62,11 +62,11 @@ func (a *Client) ListOffsetsAt(
 	err := CallEach(a, "listOffsets", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListOffsetsResponse) {
 		for _, rt := range resp.Topics {
 			for _, rp := range rt.Partitions {
-				o := ListedOffset{rp.Offset, java.BrokerError(rp.ErrorCode, nil)}
+				listed := ListedOffset{rp.Offset, java.BrokerError(rp.ErrorCode, nil)}
 				if len(rp.OldStyleOffsets) > 0 { // version 0 returns a list
-					o.Offset = rp.OldStyleOffsets[0]
+					listed.Offset = rp.OldStyleOffsets[0]
 				}
-				offsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = o
+				offsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = listed
 			}
 		}
 	})

@@ -40,15 +40,15 @@ func (a *Client) DescribeQuorum() (*QuorumState, error) {
 		return nil, java.UnknownServer("DescribeMetadataQuorum expected exactly one partition of the metadata log")
 	}
 
-	q := &QuorumState{DescribeQuorumResponseTopicPartition: resp.Topics[0].Partitions[0], Nodes: resp.Nodes}
-	if err := java.BrokerError(q.ErrorCode, q.ErrorMessage); err != nil {
+	state := &QuorumState{DescribeQuorumResponseTopicPartition: resp.Topics[0].Partitions[0], Nodes: resp.Nodes}
+	if err := java.BrokerError(state.ErrorCode, state.ErrorMessage); err != nil {
 		return nil, err
 	}
 
-	i := slices.IndexFunc(q.CurrentVoters, func(v QuorumReplica) bool { return v.ReplicaID == q.LeaderID })
+	i := slices.IndexFunc(state.CurrentVoters, func(v QuorumReplica) bool { return v.ReplicaID == state.LeaderID })
 	if i < 0 {
-		return nil, java.UnknownServer(fmt.Sprintf("Leader %d is not one of the voters", q.LeaderID))
+		return nil, java.UnknownServer(fmt.Sprintf("Leader %d is not one of the voters", state.LeaderID))
 	}
-	q.Leader = &q.CurrentVoters[i]
-	return q, nil
+	state.Leader = &state.CurrentVoters[i]
+	return state, nil
 }

@@ -10,21 +10,21 @@ import (
 // Run runs a tool and returns its exit code. plan converts the parsed command line to a Plan, which run then executes.
 // Without arguments, Run prints the help.
 func Run[Plan any](
-	p *Parser, env *process.Env, args []string, plan func(*process.Env, *Result) (Plan, error), run func(*process.Env, Plan) error,
+	parser *Parser, env *process.Env, args []string, plan func(*process.Env, *Result) (Plan, error), run func(*process.Env, Plan) error,
 ) int {
 	if len(args) == 0 {
-		p.PrintHelp(env.Stdout)
+		parser.PrintHelp(env.Stdout)
 		return 0
 	}
 
-	given, err := p.Parse(args)
+	given, err := parser.Parse(args)
 	if err == nil {
 		var request Plan
 		if request, err = plan(env, given); err == nil {
 			err = run(env, request)
 		}
 	}
-	return p.ToolExitCode(env, err)
+	return parser.ToolExitCode(env, err)
 }
 
 // ToolExitCode prints an error and returns the exit code, for tools whose Java version catches only parser errors.

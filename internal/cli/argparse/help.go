@@ -64,17 +64,17 @@ func (p *Parser) printUsage(w io.Writer) {
 
 	// Continuation lines are aligned with the end of the program name, unless that is long.
 	start := "usage: " + p.Prog
-	line, indent, twice := start, len(start), 0
+	line, indent, extraWidth := start, len(start), 0
 	if len(start) > 30 {
 		_, _ = io.WriteString(w, start+"\n")
-		indent, twice = 6, 6 // argparse4j counts the indent of this line twice
+		indent, extraWidth = 6, 6 // argparse4j counts the indent of this line twice
 		line = strings.Repeat(" ", indent)
 	}
 
 	for i, word := range words {
-		if i > 0 && twice+len(line)+1+len(word) > argWidth {
+		if i > 0 && extraWidth+len(line)+1+len(word) > argWidth {
 			_, _ = io.WriteString(w, line+"\n")
-			line, twice = strings.Repeat(" ", indent), 0
+			line, extraWidth = strings.Repeat(" ", indent), 0
 		}
 		line += " " + word
 	}
@@ -291,22 +291,22 @@ func stretch(line string, width int) string {
 		return line
 	}
 
-	need := width - utf8.RuneCountInString(line)
-	each, rest := need/gaps, need%gaps
-	from := (gaps - rest + 1) / 2
+	missing := width - utf8.RuneCountInString(line)
+	perGap, widerGaps := missing/gaps, missing%gaps
+	firstWider := (gaps - widerGaps + 1) / 2
 
 	var b strings.Builder
-	gap, spaces := 0, false
+	gap, inGap := 0, false
 	for _, r := range line {
-		if r == ' ' && !spaces {
-			n := each
-			if from <= gap && gap < from+rest {
+		if r == ' ' && !inGap {
+			n := perGap
+			if firstWider <= gap && gap < firstWider+widerGaps {
 				n++
 			}
 			b.WriteString(strings.Repeat(" ", n))
 			gap++
 		}
-		spaces = r == ' '
+		inGap = r == ' '
 		b.WriteRune(r)
 	}
 	return b.String()

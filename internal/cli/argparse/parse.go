@@ -113,9 +113,9 @@ func (e *HelpRequested) Error() string { return "help" }
 
 // Parse parses the tool's options, the name of the subcommand, and the subcommand's options.
 func (p *Parser) Parse(args []string) (*Result, error) {
-	r := &Result{Parser: p, Values: map[*Argument][]string{}}
+	result := &Result{Parser: p, Values: map[*Argument][]string{}}
 	if len(p.Subcommands) == 0 {
-		return r, p.parseOptions(r, args)
+		return result, p.parseOptions(result, args)
 	}
 
 	for i := 0; i < len(args); i++ {
@@ -123,7 +123,7 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 			return nil, &HelpRequested{p}
 		}
 		if isOption(args[i]) {
-			used, err := p.parseOption(r, args[i:])
+			used, err := p.parseOption(result, args[i:])
 			if err != nil {
 				return nil, err
 			}
@@ -135,11 +135,11 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.Parser = sub
-		if err := sub.parseOptions(r, args[i+1:]); err != nil {
+		result.Parser = sub
+		if err := sub.parseOptions(result, args[i+1:]); err != nil {
 			return nil, err
 		}
-		return r, p.checkRequired(r)
+		return result, p.checkRequired(result)
 	}
 	return nil, p.UsageError("too few arguments")
 }
@@ -177,7 +177,7 @@ func quotedCommands(subs []*Parser) string {
 	return strings.Join(names, ", ")
 }
 
-func (p *Parser) parseOptions(r *Result, args []string) error {
+func (p *Parser) parseOptions(result *Result, args []string) error {
 	for i := 0; i < len(args); i++ {
 		if isHelp(args[i]) {
 			return &HelpRequested{p}
@@ -185,13 +185,13 @@ func (p *Parser) parseOptions(r *Result, args []string) error {
 		if !isOption(args[i]) {
 			return p.UsageError("unrecognized arguments: '" + strings.Join(args[i:], " ") + "'")
 		}
-		used, err := p.parseOption(r, args[i:])
+		used, err := p.parseOption(result, args[i:])
 		if err != nil {
 			return err
 		}
 		i += used
 	}
-	return p.checkRequired(r)
+	return p.checkRequired(result)
 }
 
 // parseOption parses the option at the start of args and returns how many of the following
@@ -216,16 +216,16 @@ func isOption(arg string) bool {
 }
 
 // addOption stores an option and returns how many of the following words were its values.
-func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, rest []string) (int, error) {
+func (p *Parser) addOption(result *Result, option *Argument, value string, hasValue bool, rest []string) (int, error) {
 	var values []string
 	switch {
-	case a.Flag && hasValue:
-		return 0, p.UsageError("argument " + a.String() + ": ignore implicit argument '" + value + "'")
-	case a.Flag || hasValue:
+	case option.Flag && hasValue:
+		return 0, p.UsageError("argument " + option.String() + ": ignore implicit argument '" + value + "'")
+	case option.Flag || hasValue:
 		values = []string{value} // a flag stores "", so that Has reports it
 	default:
 		for _, word := range rest {
-			if isOption(word) || (len(values) == 1 && !a.Many) {
+			if isOption(word) || (len(values) == 1 && !option.Many) {
 				break
 			}
 			values = append(values, word)
@@ -234,28 +234,28 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 
 	if len(values) == 0 {
 		count := "one argument"
-		if a.Many {
+		if option.Many {
 			count = "1 argument(s)"
 		}
-		return 0, p.UsageError("argument " + a.String() + ": expected " + count)
+		return 0, p.UsageError("argument " + option.String() + ": expected " + count)
 	}
 
 	for _, v := range values {
-		if a.Choices != "" && a.checkType(v) == "" && !slices.Contains(strings.Split(a.Choices, ","), v) {
-			return 0, p.UsageError("argument " + a.String() + ": invalid choice: '" + v + "' (choose from {" + a.Choices + "})")
+		if option.Choices != "" && option.checkType(v) == "" && !slices.Contains(strings.Split(option.Choices, ","), v) {
+			return 0, p.UsageError("argument " + option.String() + ": invalid choice: '" + v + "' (choose from {" + option.Choices + "})")
 		}
-		if reason := a.checkType(v); reason != "" {
-			return 0, p.UsageError("argument " + a.String() + ": could not convert '" + v + "' to " + a.JavaType + " (" + reason + ")")
+		if reason := option.checkType(v); reason != "" {
+			return 0, p.UsageError("argument " + option.String() + ": could not convert '" + v + "' to " + option.JavaType + " (" + reason + ")")
 		}
 	}
 
 	// A list replaces that of an earlier occurrence. Other values accumulate.
-	if a.Many {
-		delete(r.Values, a)
+	if option.Many {
+		delete(result.Values, option)
 	}
-	r.Values[a] = append(r.Values[a], values...)
+	result.Values[option] = append(result.Values[option], values...)
 
-	if a.Flag || hasValue {
+	if option.Flag || hasValue {
 		return 0, nil
 	}
 	return len(values), nil
@@ -285,23 +285,23 @@ func (a *Argument) checkType(value string) string {
 }
 
 // checkRequired reports the last missing option, as argparse4j does.
-func (p *Parser) checkRequired(r *Result) error {
+func (p *Parser) checkRequired(result *Result) error {
 	all := p.all()
 	for i := len(all) - 1; i >= 0; i-- {
-		if a := all[i]; a.Required && !r.Has(a) {
+		if a := all[i]; a.Required && !result.Has(a) {
 			return p.UsageError("argument " + a.String() + " is required")
 		}
 	}
 
 	if p.Titled != nil && p.Titled.NeedsOne {
-		if err := p.requireOne(r, p.Titled.Args); err != nil {
+		if err := p.requireOne(result, p.Titled.Args); err != nil {
 			return err
 		}
 	}
 	if !p.NeedsOne {
 		return nil
 	}
-	return p.requireOne(r, p.Exclusive)
+	return p.requireOne(result, p.Exclusive)
 }
 
 // requireOne returns a usage error unless at least one of args was given.
@@ -319,7 +319,7 @@ func (p *Parser) requireOne(r *Result, args []*Argument) error {
 // find returns the option for a word: --name, --name=value, a unique abbreviation of --name,
 // -n or -nvalue.
 func (p *Parser) find(arg string) (a *Argument, value string, hasValue bool, err error) {
-	unknown := p.unrecognized(arg)
+	errUnknown := p.unrecognized(arg)
 
 	if !strings.HasPrefix(arg, "--") {
 		for _, a := range p.all() {
@@ -329,36 +329,36 @@ func (p *Parser) find(arg string) (a *Argument, value string, hasValue bool, err
 				}
 			}
 		}
-		return nil, "", false, unknown
+		return nil, "", false, errUnknown
 	}
 
 	name, value, hasValue := strings.Cut(arg, "=")
-	a, err = p.findLong(name, unknown)
+	a, err = p.findLong(name, errUnknown)
 	return a, value, hasValue, err
 }
 
-// findLong returns the option with this name, or the only one that it abbreviates. If there is none, the error is unknown.
-func (p *Parser) findLong(name string, unknown error) (*Argument, error) {
+// findLong returns the option with this name, or the only one that it abbreviates. If there is none, it returns errUnknown.
+func (p *Parser) findLong(name string, errUnknown error) (*Argument, error) {
 	var found *Argument
 	var matches []string
-	for _, a := range p.all() {
-		if a.Old == name && name != "" {
-			return a, nil
+	for _, option := range p.all() {
+		if option.Old == name && name != "" {
+			return option, nil
 		}
-		for _, n := range a.Names {
+		for _, candidate := range option.Names {
 			switch {
-			case n == name:
-				return a, nil
-			case strings.HasPrefix(n, name) && strings.HasPrefix(n, "--"):
-				found = a
-				matches = append(matches, n)
+			case candidate == name:
+				return option, nil
+			case strings.HasPrefix(candidate, name) && strings.HasPrefix(candidate, "--"):
+				found = option
+				matches = append(matches, candidate)
 			}
 		}
 	}
 
 	switch len(matches) {
 	case 0:
-		return nil, unknown
+		return nil, errUnknown
 	case 1:
 		return found, nil
 	}

@@ -49,14 +49,14 @@ func nearest(word string, names []string) []string {
 	best := suggestLimit
 	var found []string
 	for _, name := range names {
-		d := 0
+		distance := 0
 		if body := strings.TrimLeft(name, "-"); !strings.HasPrefix(body, word) {
-			d = editDistance(word, body)
+			distance = editDistance(word, body)
 		}
 		switch {
-		case d < best:
-			best, found = d, []string{name}
-		case d == best && d < suggestLimit:
+		case distance < best:
+			best, found = distance, []string{name}
+		case distance == best && distance < suggestLimit:
 			found = append(found, name)
 		}
 	}

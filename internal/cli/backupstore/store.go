@@ -58,7 +58,7 @@ type Store struct {
 
 // Open returns the store without accessing it. defaults holds broker configs, such as the result of config.Static.Set, which apply
 // if there is no --config; it may be nil. Without --from, the URL is storage.url.
-func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
+func (f *Flags) Open(defaults map[string]string) (store *Store, err error) {
 	settings := map[string]string{}
 	maps.Copy(settings, defaults)
 	if f.ConfigFile != "" {
@@ -67,29 +67,29 @@ func (f *Flags) Open(defaults map[string]string) (s *Store, err error) {
 		}
 	}
 
-	s = &Store{URL: cmp.Or(f.URL, settings["storage.url"]), settings: settings}
-	if config.IsAzureURL(s.URL) && f.Region != "" {
+	store = &Store{URL: cmp.Or(f.URL, settings["storage.url"]), settings: settings}
+	if config.IsAzureURL(store.URL) && f.Region != "" {
 		return nil, errors.New("A region applies only to S3. Remove the option.")
 	}
-	for key, value := range map[string]string{s.endpointKey(): f.Endpoint, "storage.s3.region": f.Region} {
+	for key, value := range map[string]string{store.endpointKey(): f.Endpoint, "storage.s3.region": f.Region} {
 		if value != "" {
 			settings[key] = value
 		}
 	}
 
-	if s.URL == "" {
+	if store.URL == "" {
 		return nil, errors.New("No store was given, and storage.url is not set. Pass its URL, such as s3://bucket/prefix or file:///path.")
 	}
 	if f.StorageID != "" {
-		if s.StorageID, err = wire.ParseUUID(f.StorageID); err != nil || s.StorageID.IsZero() {
+		if store.StorageID, err = wire.ParseUUID(f.StorageID); err != nil || store.StorageID.IsZero() {
 			return nil, fmt.Errorf("Invalid storage ID %q. Run brolga backup list without --storage-id to see the IDs.", f.StorageID)
 		}
 	}
 
-	if s.Store, err = remotelog.OpenURL(s.URL, settings); err != nil {
+	if store.Store, err = remotelog.OpenURL(store.URL, settings); err != nil {
 		return nil, fmt.Errorf("Failed to open the store: %w", err)
 	}
-	return s, nil
+	return store, nil
 }
 
 func (s *Store) endpointKey() string {
@@ -107,13 +107,13 @@ func (f *Flags) OpenDestination(source *Store) (*Store, error) {
 		delete(defaults, key)
 	}
 
-	s, err := f.Open(defaults)
-	if err == nil && strings.TrimRight(s.URL, "/") == strings.TrimRight(source.URL, "/") &&
-		s.settings[s.endpointKey()] == source.settings[s.endpointKey()] {
-		s.Close()
+	destination, err := f.Open(defaults)
+	if err == nil && strings.TrimRight(destination.URL, "/") == strings.TrimRight(source.URL, "/") &&
+		destination.settings[destination.endpointKey()] == source.settings[destination.endpointKey()] {
+		destination.Close()
 		return nil, errors.New("The source and the destination are the same store.")
 	}
-	return s, err
+	return destination, err
 }
 
 // readSettings returns the store's settings in a properties file. The file need not be a complete broker configuration.
@@ -177,52 +177,52 @@ func (s *Store) Select(ctx context.Context, at string) (catalog.Entry, *catalog.
 		return catalog.Entry{}, nil, err
 	}
 
-	e, err := s.SelectAmong(ctx, entries, at)
+	entry, err := s.SelectAmong(ctx, entries, at)
 	if err != nil {
-		return e, nil, err
+		return entry, nil, err
 	}
 
-	d, err := catalog.Read(ctx, s.Store, e)
+	descriptor, err := catalog.Read(ctx, s.Store, entry)
 	if errors.Is(err, catalog.ErrDamaged) {
 		err = fmt.Errorf("%w; to use another backup, select it by name", err)
 	}
 	if err != nil {
-		return e, nil, fmt.Errorf("Failed to read backup %s: %w.", e.ListedName(), Advise(err))
+		return entry, nil, fmt.Errorf("Failed to read backup %s: %w.", entry.ListedName(), Advise(err))
 	}
-	return e, d, nil
+	return entry, descriptor, nil
 }
 
 // SelectAmong is catalog.Select with an error that is suitable for printing. It does not choose between histories: if the backups
 // belong to several, at must be the name of one.
 func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at string) (catalog.Entry, error) {
-	e, err := catalog.Select(entries, at)
+	entry, err := catalog.Select(entries, at)
 	if err != nil {
-		return e, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, err)
+		return entry, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, err)
 	}
-	if e.Named(at) {
-		return e, nil
+	if entry.Named(at) {
+		return entry, nil
 	}
 
-	heads, err := catalog.Histories(ctx, s.Store, entries, e)
+	heads, err := catalog.Histories(ctx, s.Store, entries, entry)
 	if err != nil {
-		return e, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, Advise(err))
+		return entry, fmt.Errorf("Failed to select a backup in %s: %w.", s.URL, Advise(err))
 	}
 	if len(heads) == 0 {
-		return e, nil
+		return entry, nil
 	}
 
 	var choices []string
-	for _, h := range heads {
-		choices = append(choices, adminapi.DescribeBackup(h.ListedName(), h.TimeMs, h.Bytes))
+	for _, head := range heads {
+		choices = append(choices, adminapi.DescribeBackup(head.ListedName(), head.TimeMs, head.Bytes))
 	}
-	return e, fmt.Errorf("The backups in %s seem to belong to different histories, as after a rollback of the cluster's disks or a quorum "+
+	return entry, fmt.Errorf("The backups in %s seem to belong to different histories, as after a rollback of the cluster's disks or a quorum "+
 		"recovery. These are the newest of each:\n  %s\nChoose a backup by name; for a restore, with --at NAME. brolga backup list --from %[1]s "+
 		"shows them all.", s.URL, strings.Join(choices, "\n  "))
 }
 
 // Advise adds what the user of a command should check to an error of the store. It returns other errors unchanged.
 func Advise(err error) error {
-	for _, a := range []struct {
+	for _, known := range []struct {
 		cause  error
 		advice string
 	}{
@@ -234,8 +234,8 @@ func Advise(err error) error {
 		{objstore.ErrUnreachable, "check the endpoint and that the server is running"},
 		{objstore.ErrTimeout, "check that the store is running and reachable"},
 	} {
-		if errors.Is(err, a.cause) && !objstore.HasAdvice(err) {
-			return fmt.Errorf("%w; %s", err, a.advice)
+		if errors.Is(err, known.cause) && !objstore.HasAdvice(err) {
+			return fmt.Errorf("%w; %s", err, known.advice)
 		}
 	}
 	return err

@@ -42,23 +42,23 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 			continue
 		}
 
-		m := hostPort().FindStringSubmatch(address)
-		if m == nil {
+		match := hostPort().FindStringSubmatch(address)
+		if match == nil {
 			return nil, ConfigError("Invalid url in bootstrap.servers: " + address)
 		}
-		if m[1] == "" {
-			m[1] = "localhost" // as in Java
+		if match[1] == "" {
+			match[1] = "localhost" // as in Java
 		}
-		if port, err := strconv.Atoi(m[2]); err != nil || port > 65535 {
+		if port, err := strconv.Atoi(match[2]); err != nil || port > 65535 {
 			return nil, ConfigError("Invalid port in bootstrap.servers: " + address)
 		}
 
-		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), m[1]); err != nil {
-			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+m[1],
+		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), match[1]); err != nil {
+			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+match[1],
 				"org.apache.kafka.clients.ClientUtils")
 			continue
 		}
-		seeds = append(seeds, net.JoinHostPort(m[1], m[2]))
+		seeds = append(seeds, net.JoinHostPort(match[1], match[2]))
 	}
 
 	if len(seeds) == 0 {

@@ -50,25 +50,25 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 		}
 	}
 
-	c := &Client{Env: env, kind: kind, Name: fmt.Sprintf("[%s clientId=%s]", kind, ClientLabel(kind, props))}
+	client := &Client{Env: env, kind: kind, Name: fmt.Sprintf("[%s clientId=%s]", kind, ClientLabel(kind, props))}
 	if classes := props["interceptor.classes"]; classes != "" {
-		env.Log("WARN", c.Name+" Ignoring interceptor.classes="+classes+", because Java classes cannot be loaded.",
+		env.Log("WARN", client.Name+" Ignoring interceptor.classes="+classes+", because Java classes cannot be loaded.",
 			"org.apache.kafka.common.config.AbstractConfig")
 	}
 
-	c.authFailed, c.failAuth = context.WithCancelCause(context.Background())
-	security, err := SecurityOptions(props, c.withBackoff)
+	client.authFailed, client.failAuth = context.WithCancelCause(context.Background())
+	security, err := SecurityOptions(props, client.withBackoff)
 	if err != nil {
 		return nil, err
 	}
 
-	ctx, cut := context.WithCancel(env.UntilGraceExpires())
-	c.cancel = cut
+	ctx, cancel := context.WithCancel(env.UntilGraceExpires())
+	client.cancel = cancel
 	base := []kgo.Opt{
 		kgo.WithContext(ctx),
 		kgo.SeedBrokers(seeds...),
 		kgo.ClientID(props["client.id"]),
-		kgo.WithHooks(c),
+		kgo.WithHooks(client),
 		kgo.DisableClientMetrics(),
 		// A call is bounded by its deadline, not by a retry count.
 		kgo.RequestRetries(math.MaxInt32),
@@ -81,12 +81,12 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 		kgo.AlwaysRetryEOF(),
 	}
 
-	c.Client, err = kgo.NewClient(append(append(base, security...), opts...)...)
+	client.Client, err = kgo.NewClient(append(append(base, security...), opts...)...)
 	if err != nil {
-		cut()
+		cancel()
 		return nil, ConfigError(err.Error())
 	}
-	return c, nil
+	return client, nil
 }
 
 // requestTimeout is the timeout for requests that have no timeout of their own. Java's 30 seconds would be too long for

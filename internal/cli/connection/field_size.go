@@ -34,39 +34,39 @@ func (c *Client) RequestSharded(ctx context.Context, req kmsg.Request) []kgo.Res
 func checkFieldSizes(req kmsg.Request) error { return longField(reflect.ValueOf(req).Elem()) }
 
 // longField returns an error that names the first string field that exceeds the limit.
-func longField(v reflect.Value) error {
-	switch v.Kind() {
+func longField(value reflect.Value) error {
+	switch value.Kind() {
 	case reflect.Pointer:
-		if !v.IsNil() {
-			return longField(v.Elem())
+		if !value.IsNil() {
+			return longField(value.Elem())
 		}
 	case reflect.Slice:
-		if k := v.Type().Elem().Kind(); k == reflect.Struct || k == reflect.String || k == reflect.Pointer {
-			for i := range v.Len() {
-				if err := longField(v.Index(i)); err != nil {
+		if k := value.Type().Elem().Kind(); k == reflect.Struct || k == reflect.String || k == reflect.Pointer {
+			for i := range value.Len() {
+				if err := longField(value.Index(i)); err != nil {
 					return err
 				}
 			}
 		}
 	case reflect.String:
-		if v.Len() > math.MaxInt16 {
-			return FieldTooLong("'"+v.String()[:20]+"…'", v.Len())
+		if value.Len() > math.MaxInt16 {
+			return FieldTooLong("'"+value.String()[:20]+"…'", value.Len())
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			field := v.Type().Field(i)
+		for i := range value.NumField() {
+			field := value.Type().Field(i)
 			if !field.IsExported() {
 				continue
 			}
 
 			// The value of a name-value pair is reported by its name, instead of being quoted.
-			text := reflect.Indirect(v.Field(i))
-			if name := v.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 &&
+			text := reflect.Indirect(value.Field(i))
+			if name := value.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 &&
 				name.Kind() == reflect.String {
 				return FieldTooLong("The value of "+name.String(), text.Len())
 			}
 
-			if err := longField(v.Field(i)); err != nil {
+			if err := longField(value.Field(i)); err != nil {
 				return err
 			}
 		}

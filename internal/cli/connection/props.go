@@ -101,13 +101,13 @@ func (p Props) OrDefault(key, value string) {
 
 // MergeOption sets a property to the option's value if the option was given. Otherwise the
 // property keeps its value or gets the option's default.
-func (p Props) MergeOption(key string, set *joptsimple.OptionSet, o *joptsimple.Option) error {
-	if _, inProps := p[key]; inProps && !set.Has(o) {
+func (p Props) MergeOption(key string, set *joptsimple.OptionSet, option *joptsimple.Option) error {
+	if _, inProps := p[key]; inProps && !set.Has(option) {
 		return nil
 	}
 
-	if o.ArgType == "Integer" || o.ArgType == "Long" {
-		n, err := set.Number(o)
+	if option.ArgType == "Integer" || option.ArgType == "Long" {
+		n, err := set.Number(option)
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (p Props) MergeOption(key string, set *joptsimple.OptionSet, o *joptsimple.
 		return nil
 	}
 
-	v, err := set.Value(o)
+	v, err := set.Value(option)
 	if err != nil {
 		return err
 	}

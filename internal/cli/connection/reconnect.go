@@ -60,11 +60,11 @@ func (r *reconnects) succeeded(address string) {
 	r.note(address, reconnect{connectedAt: time.Now()})
 }
 
-func (r *reconnects) note(address string, now reconnect) {
+func (r *reconnects) note(address string, state reconnect) {
 	if r.after == nil {
 		r.after = map[string]reconnect{}
 	}
-	r.after[address] = now
+	r.after[address] = state
 }
 
 // reconnectBackoff follows Java's defaults: 50 ms, doubling up to 1 s, with 20% jitter.

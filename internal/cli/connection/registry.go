@@ -41,38 +41,38 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 		return nil, err
 	}
 
-	o := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: timeout, Now: now}
+	opts := schemaclient.Options{BearerToken: get("bearer.auth.token"), Timeout: timeout, Now: now}
 	for _, u := range urls {
-		o.URLs = append(o.URLs, u.String())
+		opts.URLs = append(opts.URLs, u.String())
 	}
 	if slices.ContainsFunc(urls, func(u *url.URL) bool { return u.Scheme == "https" }) {
-		if o.TLS, err = registryTLS(props); err != nil {
+		if opts.TLS, err = registryTLS(props); err != nil {
 			return nil, ConfigError(err.Error())
 		}
 	}
 
 	switch source, info := get("basic.auth.credentials.source"), get("basic.auth.user.info"); {
-	case o.BearerToken != "": // a token takes precedence over any login
+	case opts.BearerToken != "": // a token takes precedence over any login
 	case source == "SASL_INHERIT":
 		entry, err := Host().JAAS(props, props["sasl.mechanism"])
 		if err != nil {
 			return nil, ConfigError(err.Error())
 		}
 		if entry.Options["username"] != "" {
-			o.Login = url.UserPassword(entry.Options["username"], entry.Options["password"])
+			opts.Login = url.UserPassword(entry.Options["username"], entry.Options["password"])
 		}
 	case source == "USER_INFO" || (source == "" && info != ""):
 		user, password, ok := strings.Cut(info, ":")
 		if !ok {
 			return nil, ConfigError("Invalid value for configuration basic.auth.user.info: expected user:password")
 		}
-		o.Login = url.UserPassword(user, password)
+		opts.Login = url.UserPassword(user, password)
 	case source != "" && source != "URL":
 		return nil, ConfigError("Invalid value " + source + " for configuration basic.auth.credentials.source: " +
 			"String must be one of: URL, USER_INFO, SASL_INHERIT")
 	}
 
-	return schemaclient.New(o)
+	return schemaclient.New(opts)
 }
 
 // RegistryURLs parses schema.registry.url, a comma-separated list in which the scheme defaults to http.

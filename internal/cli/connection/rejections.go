@@ -68,11 +68,11 @@ func (b *rejection) exception(index int32) error {
 		return java.BrokerError(b.code, b.message)
 	}
 
-	for _, e := range b.records {
-		if e.RelativeOffset != index {
+	for _, invalid := range b.records {
+		if invalid.RelativeOffset != index {
 			continue
 		}
-		message := e.ErrorMessage
+		message := invalid.ErrorMessage
 		if message == nil {
 			message = b.message
 		}
@@ -106,20 +106,20 @@ const produceKey = 0
 
 // Write expects b to contain whole requests, as the client library writes them.
 func (c *watchedConn) Write(b []byte) (int, error) {
-	r := kbin.Reader{Src: b}
-	r.Int32() // the length
-	key, version, correlation := r.Int16(), r.Int16(), r.Int32()
-	if r.Ok() && key == produceKey {
-		r.NullableString() // the client ID
+	reader := kbin.Reader{Src: b}
+	reader.Int32() // the length
+	key, version, correlationID := reader.Int16(), reader.Int16(), reader.Int32()
+	if reader.Ok() && key == produceKey {
+		reader.NullableString() // the client ID
 		req := kmsg.NewPtrProduceRequest()
 		req.SetVersion(version)
 		if req.IsFlexible() {
-			r.Uvarint() // no tags
+			reader.Uvarint() // no tags
 		}
 		// A request with acks=0 gets no response, so its entry would never be removed.
-		if r.Ok() && req.ReadFrom(r.Src) == nil && req.Acks != 0 {
+		if reader.Ok() && req.ReadFrom(reader.Src) == nil && req.Acks != 0 {
 			c.mu.Lock()
-			c.sent[correlation] = sentProduce{version, recordCounts(req)}
+			c.sent[correlationID] = sentProduce{version, recordCounts(req)}
 			c.mu.Unlock()
 		}
 	}
@@ -159,11 +159,11 @@ func (c *watchedConn) Read(b []byte) (int, error) {
 
 // recordRejections records the rejected batches of a response.
 func (c *watchedConn) recordRejections(response []byte) {
-	r := kbin.Reader{Src: response}
-	correlation := r.Int32()
+	reader := kbin.Reader{Src: response}
+	correlationID := reader.Int32()
 	c.mu.Lock()
-	sent, ok := c.sent[correlation]
-	delete(c.sent, correlation)
+	sent, ok := c.sent[correlationID]
+	delete(c.sent, correlationID)
 	c.mu.Unlock()
 	if !ok {
 		return
@@ -172,39 +172,39 @@ func (c *watchedConn) recordRejections(response []byte) {
 	resp := kmsg.NewPtrProduceResponse()
 	resp.SetVersion(sent.version)
 	if resp.IsFlexible() {
-		r.Uvarint() // no tags
+		reader.Uvarint() // no tags
 	}
-	if !r.Ok() || resp.ReadFrom(r.Src) != nil {
+	if !reader.Ok() || resp.ReadFrom(reader.Src) != nil {
 		return // the library will report the malformed response
 	}
 
 	c.rejections.mu.Lock()
 	defer c.rejections.mu.Unlock()
-	for _, t := range resp.Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode == 0 || kerr.IsRetriable(kerr.ErrorForCode(p.ErrorCode)) {
+	for _, topic := range resp.Topics {
+		for _, partition := range topic.Partitions {
+			if partition.ErrorCode == 0 || kerr.IsRetriable(kerr.ErrorForCode(partition.ErrorCode)) {
 				continue
 			}
 			if c.rejections.queue == nil {
 				c.rejections.queue = map[int32][]*rejection{}
 			}
-			c.rejections.queue[p.Partition] = append(c.rejections.queue[p.Partition],
-				&rejection{code: p.ErrorCode, message: p.ErrorMessage, records: p.ErrorRecords, count: sent.counts[p.Partition]})
+			c.rejections.queue[partition.Partition] = append(c.rejections.queue[partition.Partition],
+				&rejection{code: partition.ErrorCode, message: partition.ErrorMessage, records: partition.ErrorRecords, count: sent.counts[partition.Partition]})
 		}
 	}
 }
 
 // ProduceError converts a client library error to the exception that Java's producer would throw.
-func (c *Client) ProduceError(r *kgo.Record, err error) error {
+func (c *Client) ProduceError(record *kgo.Record, err error) error {
 	var known *java.Exception
-	var k *kerr.Error
+	var kafkaErr *kerr.Error
 	switch {
 	case errors.As(err, &known):
 		return err
-	case errors.As(err, &k):
-		return c.rejections.exception(r, k.Code)
+	case errors.As(err, &kafkaErr):
+		return c.rejections.exception(record, kafkaErr.Code)
 	case errors.Is(err, kgo.ErrRecordTimeout):
-		return java.TimedOut(fmt.Sprintf("Expiring 1 record(s) for %s-%d: the delivery timeout has passed", r.Topic, r.Partition))
+		return java.TimedOut(fmt.Sprintf("Expiring 1 record(s) for %s-%d: the delivery timeout has passed", record.Topic, record.Partition))
 	}
 	return &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: err.Error(), Cause: err}
 }

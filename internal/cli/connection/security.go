@@ -23,20 +23,20 @@ func Host() clientsecurity.Host {
 // SecurityOptions converts security.protocol, the TLS and SASL settings and the socket buffer sizes to client options. wrap, if set,
 // wraps the dialer. It obtains the first token or AWS credentials, so that a wrong secret is reported immediately.
 func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
-	s, err := clientsecurity.Translate(props, Host())
+	settings, err := clientsecurity.Translate(props, Host())
 	if err != nil {
 		return nil, ConfigError(err.Error())
 	}
 
-	opts, err := dialOptions(props, s.TLS, wrap)
-	if err != nil || s.Login == nil {
+	opts, err := dialOptions(props, settings.TLS, wrap)
+	if err != nil || settings.Login == nil {
 		return opts, err
 	}
 
-	if err := s.Login.Prefetch(context.Background()); err != nil {
+	if err := settings.Login.Prefetch(context.Background()); err != nil {
 		return nil, ConfigError(err.Error())
 	}
-	return append(opts, kgo.SASL(patientLogin{s.Login})), nil
+	return append(opts, kgo.SASL(patientLogin{settings.Login})), nil
 }
 
 // patientLogin waits out an outage of the source of its credentials, because a failed login is fatal to producers and consumers.

@@ -18,22 +18,22 @@ import (
 // properties. Sizes that are not set are left to the operating system, which performs better than Java's fixed
 // defaults. If wrap is not nil, it wraps the dialer.
 func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
-	n := Numbers{Props: props}
-	receive := n.Int("receive.buffer.bytes", -1, -1)
-	send := n.Int("send.buffer.bytes", -1, -1)
+	numbers := Numbers{Props: props}
+	receive := numbers.Int("receive.buffer.bytes", -1, -1)
+	send := numbers.Int("send.buffer.bytes", -1, -1)
 
 	switch {
-	case n.Err != nil:
-		return nil, n.Err
+	case numbers.Err != nil:
+		return nil, numbers.Err
 	case receive < 0 && send < 0 && wrap == nil && secure == nil:
 		return nil, nil
 	}
 
-	d := &bufferedDialer{receiveBytes: int(receive), sendBytes: int(send), secure: secure}
+	dialer := &bufferedDialer{receiveBytes: int(receive), sendBytes: int(send), secure: secure}
 	if wrap == nil {
-		return []kgo.Opt{kgo.Dialer(d.dial)}, nil
+		return []kgo.Opt{kgo.Dialer(dialer.dial)}, nil
 	}
-	return []kgo.Opt{kgo.Dialer(wrap(d.dial))}, nil
+	return []kgo.Opt{kgo.Dialer(wrap(dialer.dial))}, nil
 }
 
 // bufferedDialer connects with the given socket buffer sizes. Negative sizes leave the choice

@@ -22,31 +22,31 @@ const dateLetters = "GyYMLwWDdFEuaHkKhmsSzZX"
 // ParseDateFormat parses a pattern. Letters are fields; quoted text and all other characters
 // are literal. Two quotes stand for one.
 func ParseDateFormat(pattern string) (DateFormat, error) {
-	var f DateFormat
+	var format DateFormat
 	quoted := false
 	for i := 0; i < len(pattern); i++ {
-		c := pattern[i]
+		char := pattern[i]
 		switch {
-		case c == '\'' && i+1 < len(pattern) && pattern[i+1] == '\'':
-			f = f.literal("'")
+		case char == '\'' && i+1 < len(pattern) && pattern[i+1] == '\'':
+			format = format.literal("'")
 			i++
-		case c == '\'':
+		case char == '\'':
 			quoted = !quoted
-		case quoted || !isASCIILetter(c):
-			f = f.literal(string(c))
-		case !strings.Contains(dateLetters, string(c)):
-			return nil, IllegalArgument("Illegal pattern character '" + string(c) + "'")
-		case len(f) > 0 && f[len(f)-1].letter == c:
-			f[len(f)-1].count++
+		case quoted || !isASCIILetter(char):
+			format = format.literal(string(char))
+		case !strings.Contains(dateLetters, string(char)):
+			return nil, IllegalArgument("Illegal pattern character '" + string(char) + "'")
+		case len(format) > 0 && format[len(format)-1].letter == char:
+			format[len(format)-1].count++
 		default:
-			f = append(f, datePart{letter: c, count: 1})
+			format = append(format, datePart{letter: char, count: 1})
 		}
 	}
 
 	if quoted {
 		return nil, IllegalArgument("Unterminated quote")
 	}
-	return f, nil
+	return format, nil
 }
 
 func isASCIILetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }

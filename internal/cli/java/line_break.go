@@ -17,17 +17,17 @@ func LineBreaks(line string) []string {
 }
 
 // wordEnd returns the end of the piece that starts at i, which has at least one character.
-func wordEnd(r []rune, i int) int {
+func wordEnd(runes []rune, i int) int {
 	start := i
-	i = coreEnd(r, i)
-	if i < len(r) && isDash(r[i]) {
-		i = skip(r, i, isDash)
+	i = coreEnd(runes, i)
+	if i < len(runes) && isDash(runes[i]) {
+		i = skip(runes, i, isDash)
 	} else {
-		i = skip(r, i, isClosing)
+		i = skip(runes, i, isClosing)
 	}
 
-	i = skip(r, i, func(c rune) bool { return c == ' ' })
-	if i < len(r) && (r[i] == '\t' || r[i] == '\n') {
+	i = skip(runes, i, func(c rune) bool { return c == ' ' })
+	if i < len(runes) && (runes[i] == '\t' || runes[i] == '\n') {
 		i++
 	}
 	return max(i, start+1)
@@ -35,17 +35,17 @@ func wordEnd(r []rune, i int) int {
 
 // coreEnd returns the end of a number, which may start with dashes, or of a run of word
 // characters, whichever is longer.
-func coreEnd(r []rune, i int) int {
-	signed := skip(r, i, func(c rune) bool { return isOpening(c) || isDash(c) })
-	word := skip(r, skip(r, i, isOpening), isWordChar)
-	if number := numberEnd(r, signed); number > signed {
+func coreEnd(runes []rune, i int) int {
+	signed := skip(runes, i, func(c rune) bool { return isOpening(c) || isDash(c) })
+	word := skip(runes, skip(runes, i, isOpening), isWordChar)
+	if number := numberEnd(runes, signed); number > signed {
 		return max(number, word)
 	}
 	return word
 }
 
-func skip(r []rune, i int, match func(rune) bool) int {
-	for i < len(r) && match(r[i]) {
+func skip(runes []rune, i int, match func(rune) bool) int {
+	for i < len(runes) && match(runes[i]) {
 		i++
 	}
 	return i
@@ -53,16 +53,16 @@ func skip(r []rune, i int, match func(rune) bool) int {
 
 // numberEnd returns the end of a run of digits with single points or commas between them. It
 // returns i if there is no digit.
-func numberEnd(r []rune, i int) int {
-	if i >= len(r) || !unicode.IsDigit(r[i]) {
+func numberEnd(runes []rune, i int) int {
+	if i >= len(runes) || !unicode.IsDigit(runes[i]) {
 		return i
 	}
 
-	for i < len(r) {
+	for i < len(runes) {
 		switch {
-		case unicode.IsDigit(r[i]):
+		case unicode.IsDigit(runes[i]):
 			i++
-		case (r[i] == '.' || r[i] == ',') && i+1 < len(r) && unicode.IsDigit(r[i+1]):
+		case (runes[i] == '.' || runes[i] == ',') && i+1 < len(runes) && unicode.IsDigit(runes[i+1]):
 			i += 2
 		default:
 			return i

@@ -24,21 +24,21 @@ func ParseDatetime(text string) (time.Time, error) {
 	if !strings.ContainsAny(clock, "+-Z") {
 		text += "Z"
 	}
-	m := datetime().FindStringSubmatch(text)
-	if m == nil {
+	match := datetime().FindStringSubmatch(text)
+	if match == nil {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
 
 	var n [8]int
 	for i := 1; i <= 7; i++ {
-		n[i], _ = strconv.Atoi(m[i])
+		n[i], _ = strconv.Atoi(match[i])
 	}
-	t := time.Date(n[1], time.Month(n[2]), n[3], n[4], n[5], n[6], n[7]*int(time.Millisecond), zone(m[8]))
+	parsed := time.Date(n[1], time.Month(n[2]), n[3], n[4], n[5], n[6], n[7]*int(time.Millisecond), zone(match[8]))
 	// time.Date normalizes values that are out of range, which must be rejected instead.
-	if t.Month() != time.Month(n[2]) || t.Day() != n[3] || t.Hour() != n[4] || t.Minute() != n[5] || t.Second() != n[6] || n[7] > 999 {
+	if parsed.Month() != time.Month(n[2]) || parsed.Day() != n[3] || parsed.Hour() != n[4] || parsed.Minute() != n[5] || parsed.Second() != n[6] || n[7] > 999 {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
-	return t, nil
+	return parsed, nil
 }
 
 func parseException(text string) error {
@@ -70,17 +70,17 @@ var isoDuration = sync.OnceValue(func() *regexp.Regexp {
 // ParseDuration parses the value of --by-duration. Durations above 292 years do not fit in
 // Go's type and are rejected too.
 func ParseDuration(text string) (time.Duration, error) {
-	m := isoDuration().FindStringSubmatch(text)
-	if m == nil || strings.EqualFold(m[3], "T") || m[2]+m[4]+m[5]+m[6] == "" {
+	match := isoDuration().FindStringSubmatch(text)
+	if match == nil || strings.EqualFold(match[3], "T") || match[2]+match[4]+match[5]+match[6] == "" {
 		return 0, durationException()
 	}
 
 	var total time.Duration
 	for i, unit := range map[int]time.Duration{2: 24 * time.Hour, 4: time.Hour, 5: time.Minute, 6: time.Second} {
-		if m[i] == "" {
+		if match[i] == "" {
 			continue
 		}
-		n, err := strconv.ParseInt(m[i], 10, 64)
+		n, err := strconv.ParseInt(match[i], 10, 64)
 		part := time.Duration(n) * unit
 		if err != nil || part/unit != time.Duration(n) { // the division detects overflow
 			return 0, durationException()
@@ -88,14 +88,14 @@ func ParseDuration(text string) (time.Duration, error) {
 		total += part
 	}
 
-	if m[7] != "" {
-		nanos, _ := strconv.Atoi((m[7] + "000000000")[:9])
-		if strings.HasPrefix(m[6], "-") {
+	if match[7] != "" {
+		nanos, _ := strconv.Atoi((match[7] + "000000000")[:9])
+		if strings.HasPrefix(match[6], "-") {
 			nanos = -nanos
 		}
 		total += time.Duration(nanos)
 	}
-	if m[1] == "-" {
+	if match[1] == "-" {
 		total = -total
 	}
 	return total, nil

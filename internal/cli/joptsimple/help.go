@@ -42,9 +42,9 @@ func (p *Parser) printHelp(w io.Writer) {
 
 // synopsis returns the option's cell in the first column of the help.
 func (o *Option) synopsis() string {
-	s := "--" + o.Name
+	text := "--" + o.Name
 	if o.mandatory {
-		s = "* " + s
+		text = "* " + text
 	}
 
 	arg := o.ArgType
@@ -54,11 +54,11 @@ func (o *Option) synopsis() string {
 
 	switch o.argument {
 	case requiredArgument:
-		s += " <" + arg + ">"
+		text += " <" + arg + ">"
 	case optionalArgument:
-		s += " [" + arg + "]"
+		text += " [" + arg + "]"
 	}
-	return s
+	return text
 }
 
 func (o *Option) describe() string {

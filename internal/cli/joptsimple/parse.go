@@ -45,15 +45,15 @@ func (p *Parser) Parse(args []string) (*OptionSet, error) {
 			continue
 		}
 
-		o, value, hasValue, err := p.lookup(arg, set)
+		option, value, hasValue, err := p.lookup(arg, set)
 		if err != nil {
 			return nil, err
 		}
-		if o == nil {
+		if option == nil {
 			continue
 		}
 
-		used, err := p.addOption(set, o, value, hasValue, args[i+1:])
+		used, err := p.addOption(set, option, value, hasValue, args[i+1:])
 		if err != nil {
 			return nil, err
 		}
@@ -91,28 +91,28 @@ func (p *Parser) lookup(arg string, set *OptionSet) (o *Option, value string, ha
 }
 
 // addOption stores an option and returns how many of the following words were its value.
-func (p *Parser) addOption(set *OptionSet, o *Option, value string, hasValue bool, rest []string) (int, error) {
-	set.seen[o] = true
-	set.Order = append(set.Order, o)
+func (p *Parser) addOption(set *OptionSet, option *Option, value string, hasValue bool, rest []string) (int, error) {
+	set.seen[option] = true
+	set.Order = append(set.Order, option)
 
-	if o.argument == noArgument {
+	if option.argument == noArgument {
 		return 0, nil
 	}
 	if hasValue {
-		set.values[o] = append(set.values[o], value)
+		set.values[option] = append(set.values[option], value)
 		return 0, nil
 	}
 
-	if o.argument == optionalArgument {
+	if option.argument == optionalArgument {
 		// A numeric value may start with a dash. If the option takes a number and the next word is not one, that word
 		// is not the option's value.
-		if len(rest) == 0 || !o.fits(rest[0]) || (!o.isNumber() && looksLikeOption(rest[0])) {
+		if len(rest) == 0 || !option.fits(rest[0]) || (!option.isNumber() && looksLikeOption(rest[0])) {
 			return 0, nil
 		}
 	} else if len(rest) == 0 {
-		return 0, &OptionError{"joptsimple.OptionMissingRequiredArgumentException", "Option " + o.Name + " requires an argument"}
+		return 0, &OptionError{"joptsimple.OptionMissingRequiredArgumentException", "Option " + option.Name + " requires an argument"}
 	}
-	set.values[o] = append(set.values[o], rest[0])
+	set.values[option] = append(set.values[option], rest[0])
 	return 1, nil
 }
 
@@ -123,24 +123,24 @@ func (p *Parser) checkAvailable(set *OptionSet) error {
 		return nil
 	}
 
-	var absent, missing []string
+	var absent, unavailable []string
 	for _, o := range p.options {
 		if o.mandatory && !set.Has(o) {
 			absent = append(absent, o.Name)
 		}
 		if set.Has(o) && len(o.onlyWith) > 0 && !set.HasAny(o.onlyWith) {
-			missing = append(missing, o.Name)
+			unavailable = append(unavailable, o.Name)
 		}
 	}
 
 	if len(absent) > 0 {
 		return &OptionError{"joptsimple.MissingRequiredOptionsException", "Missing required option(s) [" + strings.Join(absent, ", ") + "]"}
 	}
-	if len(missing) == 0 {
+	if len(unavailable) == 0 {
 		return nil
 	}
 	return &OptionError{"joptsimple.UnavailableOptionException",
-		"Option(s) [" + strings.Join(missing, ", ") + "] are unavailable given other options on the command line"}
+		"Option(s) [" + strings.Join(unavailable, ", ") + "] are unavailable given other options on the command line"}
 }
 
 // Has reports whether the option is on the command line.

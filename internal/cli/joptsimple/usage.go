@@ -29,9 +29,9 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 	}
 
 	env.Errln(err.Error())
-	var u *UsageError
-	var o *OptionError
-	if errors.As(err, &u) || errors.As(err, &o) {
+	var usageErr *UsageError
+	var optionErr *OptionError
+	if errors.As(err, &usageErr) || errors.As(err, &optionErr) {
 		p.printHelp(env.Stderr)
 	}
 	return 1
@@ -123,9 +123,9 @@ func ParseKeyValues(args []string) map[string]string {
 // End is like Stop, for tools that report errors of the option parser like any other failure.
 func (p *Parser) End(env *process.Env, err error) int {
 	var exit *process.ExitError
-	var u *UsageError
-	var t *process.TerseError
-	if errors.As(err, &exit) || errors.As(err, &u) || errors.As(err, &t) {
+	var usageErr *UsageError
+	var terseErr *process.TerseError
+	if errors.As(err, &exit) || errors.As(err, &usageErr) || errors.As(err, &terseErr) {
 		return p.Stop(env, err)
 	}
 	return env.Fail(err)

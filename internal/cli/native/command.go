@@ -95,33 +95,33 @@ type Call struct {
 }
 
 // New builds a command. The caller may add flags to it.
-func New(env *process.Env, s Spec) *cobra.Command {
-	cmd := &cobra.Command{Use: s.Use, Short: s.Short, Long: s.Long, Example: s.Example, Aliases: s.Aliases, Args: s.checkArgs}
-	cmd.ValidArgsFunction = s.completeArgs(env)
+func New(env *process.Env, spec Spec) *cobra.Command {
+	cmd := &cobra.Command{Use: spec.Use, Short: spec.Short, Long: spec.Long, Example: spec.Example, Aliases: spec.Aliases, Args: spec.checkArgs}
+	cmd.ValidArgsFunction = spec.completeArgs(env)
 
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	if s.Effect != Reads {
+	if spec.Effect != Reads {
 		flags.Bool("dry-run", false, "show what would change, and change nothing")
 	}
-	if s.Effect == Destroys {
+	if spec.Effect == Destroys {
 		flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	}
-	if s.Stream {
+	if spec.Stream {
 		flags.Bool("json", false, "print one JSON object per line")
 	} else {
 		flags.Bool("json", false, "print the result as JSON")
 	}
 
-	if s.Connect != Offline {
-		AddConnectionFlags(env, cmd, s.Connect)
+	if spec.Connect != Offline {
+		AddConnectionFlags(env, cmd, spec.Connect)
 	}
-	if s.Local != nil {
+	if spec.Local != nil {
 		cmd.Flag("bootstrap-server").Usage = serversUsage
 	}
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return Exit(process.Run(env, func(env *process.Env) int { return s.run(NewCall(env, cmd), args) }))
+		return Exit(process.Run(env, func(env *process.Env) int { return spec.run(NewCall(env, cmd), args) }))
 	}
 	return cmd
 }

@@ -23,8 +23,8 @@ func (c *Call) defaultServer(protocol string) string {
 	}
 
 	advertised := map[string]config.Listener{}
-	for _, l := range cfg.AdvertisedListeners() {
-		advertised[l.Name] = l
+	for _, listener := range cfg.AdvertisedListeners() {
+		advertised[listener.Name] = listener
 	}
 	internal, found := advertised[cfg.InterBrokerListener()]
 	if !found || internal.Protocol.String() != protocol {
@@ -32,17 +32,17 @@ func (c *Call) defaultServer(protocol string) string {
 	}
 
 	alone := cfg.HasRole(config.RoleController) && len(cfg.Voters()) <= 1
-	for _, l := range cfg.Listeners() {
-		if l.Port != defaultPort || l.Protocol != internal.Protocol {
+	for _, listener := range cfg.Listeners() {
+		if listener.Port != defaultPort || listener.Protocol != internal.Protocol {
 			continue
 		}
-		external := advertised[l.Name]
+		external := advertised[listener.Name]
 		if external.Host == internal.Host {
 			return DefaultServer
 		}
 		// A single node has no other brokers to reach. Its internal name may not resolve, or need other credentials.
 		worksInside := external.Port == defaultPort && nodeinfo.Loopback(hostPort(external))
-		if alone && (worksInside || l.Protocol != config.Plaintext) {
+		if alone && (worksInside || listener.Protocol != config.Plaintext) {
 			return DefaultServer
 		}
 	}

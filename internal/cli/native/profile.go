@@ -68,15 +68,15 @@ func createProfile(c *Call, args []string) error {
 	}
 
 	var view profileView
-	err = c.updateProfiles(func(f *profileFile) error {
-		if f.Profiles[name] != nil && c.flag("replace") != "true" {
+	err = c.updateProfiles(func(file *profileFile) error {
+		if file.Profiles[name] != nil && c.flag("replace") != "true" {
 			return fmt.Errorf("profile %s already exists; add --replace to replace it", name)
 		}
-		f.Profiles[name] = props
+		file.Profiles[name] = props
 		if c.flag("use") == "true" {
-			c.setCurrent(f, name)
+			c.setCurrent(file, name)
 		}
-		view = c.viewProfile(f, name)
+		view = c.viewProfile(file, name)
 		return nil
 	})
 	if err != nil {
@@ -192,13 +192,13 @@ func listProfiles(c *Call, _ []string) error {
 	var views []profileView
 	var rows [][]string
 	for _, name := range file.names() {
-		v := c.viewProfile(file, name)
+		view := c.viewProfile(file, name)
 		mark := ""
-		if v.Current {
+		if view.Current {
 			mark = "*"
 		}
-		views = append(views, v)
-		rows = append(rows, []string{name, mark, v.Servers, v.Properties.Protocol(), v.User})
+		views = append(views, view)
+		rows = append(rows, []string{name, mark, view.Servers, view.Properties.Protocol(), view.User})
 	}
 
 	return c.Print(views, func() {
@@ -224,14 +224,14 @@ func showProfile(c *Call, args []string) error {
 		return err
 	}
 
-	v := c.viewProfile(file, name)
-	return c.Print(v, func() {
+	view := c.viewProfile(file, name)
+	return c.Print(view, func() {
 		rows := [][]string{{"profile", name}}
-		if v.User != "" {
-			rows = append(rows, []string{"user", v.User})
+		if view.User != "" {
+			rows = append(rows, []string{"user", view.User})
 		}
-		for _, key := range slices.Sorted(maps.Keys(v.Properties)) {
-			rows = append(rows, []string{key, v.Properties[key]})
+		for _, key := range slices.Sorted(maps.Keys(view.Properties)) {
+			rows = append(rows, []string{key, view.Properties[key]})
 		}
 		c.Table(nil, rows)
 	})
@@ -281,11 +281,11 @@ type profileView struct {
 
 const redacted = "[hidden]"
 
-func (c *Call) viewProfile(f *profileFile, name string) profileView {
-	props := f.Profiles[name]
-	v := profileView{Name: name, Current: name == c.currentProfile(f), Servers: props[serversKey], Properties: connection.Props{}}
+func (c *Call) viewProfile(file *profileFile, name string) profileView {
+	props := file.Profiles[name]
+	view := profileView{Name: name, Current: name == c.currentProfile(file), Servers: props[serversKey], Properties: connection.Props{}}
 	if login, err := auth.ParseJAAS(props["sasl.jaas.config"]); err == nil {
-		v.User = login.Options["username"]
+		view.User = login.Options["username"]
 	}
 
 	// A properties file can have any key, so only the kinds that are known to be harmless are shown.
@@ -297,9 +297,9 @@ func (c *Call) viewProfile(f *profileFile, name string) profileView {
 		case key != "client.id" && !slices.Contains(harmless, filepath.Ext(key)):
 			value = redacted
 		}
-		v.Properties[key] = value
+		view.Properties[key] = value
 	}
-	return v
+	return view
 }
 
 // redactURLs hides the credentials in a list of URLs, by replacing everything from the first scheme to the last @.

@@ -74,13 +74,13 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 // Resolve sets Target from the flags, the environment, the profile and the default, in that order of precedence. If local is
 // set, only a flag can select a cluster.
 func (c *Call) Resolve(local bool) error {
-	named := c.flag("profile") != ""
-	variable := c.Getenv
-	if named || (local && c.flag("bootstrap-server") == "") { // --profile is a flag, so it overrides the environment
-		variable = func(string) string { return "" }
+	hasProfileFlag := c.flag("profile") != ""
+	getenv := c.Getenv
+	if hasProfileFlag || (local && c.flag("bootstrap-server") == "") { // --profile is a flag, so it overrides the environment
+		getenv = func(string) string { return "" }
 	}
 
-	props, file, err := c.givenProps(variable)
+	props, configPath, err := c.givenProps(getenv)
 	if err != nil {
 		return err
 	}
@@ -90,19 +90,19 @@ func (c *Call) Resolve(local bool) error {
 
 	// A local command uses a profile only if a flag has selected a cluster.
 	var saved connection.Props
-	if named || !local || props[serversKey] != "" {
+	if hasProfileFlag || !local || props[serversKey] != "" {
 		if saved, err = c.selectProfile(props[serversKey]); err != nil {
 			return err
 		}
 	}
 
 	otherRegistry := props[registryKey] != "" && props[registryKey] != saved[registryKey]
-	foreignRegistry := saved != nil && file == "" && !named && otherRegistry
+	foreignRegistry := saved != nil && configPath == "" && !hasProfileFlag && otherRegistry
 	if props[serversKey] == "" && otherRegistry && c.flag("registry") == "" {
 		c.doubtRegistry = true // the brokers are the profile's, but the registry is not
 	}
 
-	inherit(props, saved, file != "")
+	inherit(props, saved, configPath != "")
 	if err := c.applyFlags(props); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (c *Call) Resolve(local bool) error {
 		props[serversKey], c.Defaulted = c.defaultServer(props.Protocol()), true
 	}
 
-	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
+	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: configPath, Props: props}
 	c.registryProps = maps.Clone(props)
 	// The profile's credentials must not be sent to another registry.
 	if foreignRegistry {
@@ -184,9 +184,9 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 	return key == registryKey || strings.Contains(key, "ssl.truststore.")
 }
 
-// givenProps returns the properties file and the addresses that the flags and the variables name. variable looks up an environment
+// givenProps returns the properties file and the addresses that the flags and the variables name. getenv looks up an environment
 // variable, and path is that of the file, or "" if none applies. It also sets doubtRegistry.
-func (c *Call) givenProps(variable func(string) string) (props connection.Props, path string, err error) {
+func (c *Call) givenProps(getenv func(string) string) (props connection.Props, path string, err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
 			err = Usagef("--%s is empty", f.Name)
@@ -197,23 +197,23 @@ func (c *Call) givenProps(variable func(string) string) (props connection.Props,
 	}
 
 	props = connection.Props{}
-	if path = cmp.Or(c.flag("command-config"), variable("BROLGA_COMMAND_CONFIG")); path != "" {
+	if path = cmp.Or(c.flag("command-config"), getenv("BROLGA_COMMAND_CONFIG")); path != "" {
 		if props, err = connection.ReadProps(path); err != nil {
 			return nil, "", fmt.Errorf("failed to read %s: %s", path, connection.RootCause(err))
 		}
 	}
 
-	servers := cmp.Or(c.flag("bootstrap-server"), variable("BROLGA_BOOTSTRAP_SERVER"))
+	servers := cmp.Or(c.flag("bootstrap-server"), getenv("BROLGA_BOOTSTRAP_SERVER"))
 	if c.flag("command-config") == "" && props[serversKey] != "" && isForeign(servers, props[serversKey]) {
 		props, path = connection.Props{}, "" // the variable names the file of another cluster
 	}
 
 	// An address's own flag takes precedence. Its variable overrides the file, unless the file was named by a flag.
-	file := maps.Clone(props)
+	fromFile := maps.Clone(props)
 	for _, address := range []struct{ key, flag, variable string }{
 		{serversKey, "bootstrap-server", "BROLGA_BOOTSTRAP_SERVER"}, {registryKey, "registry", "SCHEMA_REGISTRY_URL"},
 	} {
-		value := cmp.Or(variable(address.variable), props[address.key])
+		value := cmp.Or(getenv(address.variable), props[address.key])
 		if c.flag("command-config") != "" {
 			value = cmp.Or(props[address.key], value)
 		}
@@ -227,10 +227,10 @@ func (c *Call) givenProps(variable func(string) string) (props connection.Props,
 	// by a flag and has no brokers is trusted for any.
 	switch {
 	case c.flag("registry") != "", props[serversKey] == "", props[registryKey] == "":
-	case props[registryKey] != file[registryKey]: // it comes from the variable
-		c.doubtRegistry = isForeign(props[serversKey], variable("BROLGA_BOOTSTRAP_SERVER"))
-	case file[serversKey] != "" || c.flag("command-config") == "":
-		c.doubtRegistry = isForeign(props[serversKey], file[serversKey])
+	case props[registryKey] != fromFile[registryKey]: // it comes from the variable
+		c.doubtRegistry = isForeign(props[serversKey], getenv("BROLGA_BOOTSTRAP_SERVER"))
+	case fromFile[serversKey] != "" || c.flag("command-config") == "":
+		c.doubtRegistry = isForeign(props[serversKey], fromFile[serversKey])
 	}
 	return props, path, nil
 }

@@ -56,10 +56,10 @@ const AllowEveryoneKey = "allow.everyone.if.no.acl.found"
 
 // NewLocalAccess describes a node from its local configuration.
 func NewLocalAccess(cfg *LocalConfig) NodeAccess {
-	n := NodeAccess{About: fmt.Sprintf("Node %d, as configured by %s", cfg.NodeID(), cfg.About)}
+	access := NodeAccess{About: fmt.Sprintf("Node %d, as configured by %s", cfg.NodeID(), cfg.About)}
 
 	super, everyone, _ := cfg.Authorizer()
-	n.get = func(key string) (string, bool) {
+	access.get = func(key string) (string, bool) {
 		switch key { // the authorizer's keys are not part of the server's config definitions
 		case "super.users":
 			return super, true
@@ -68,9 +68,9 @@ func NewLocalAccess(cfg *LocalConfig) NodeAccess {
 		}
 		return cfg.Lookup(key)
 	}
-	n.isSet = cfg.IsSet
-	n.Certificate = n.storedCertificate
-	return n
+	access.isSet = cfg.IsSet
+	access.Certificate = access.storedCertificate
+	return access
 }
 
 // NewRemoteAccess describes a running broker with this configuration.
@@ -214,34 +214,34 @@ func (n *NodeAccess) authentication(name string) config.ListenerAuth {
 
 // listener describes a listener for the Kafka protocol.
 func (n *NodeAccess) listener(name, address string) Endpoint {
-	e := Endpoint{Name: name, Address: address, HostPort: address, Encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
-	local, l := Loopback(address), n.authentication(name)
+	endpoint := Endpoint{Name: name, Address: address, HostPort: address, Encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
+	local, authn := Loopback(address), n.authentication(name)
 
 	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
-	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
+	acceptsTokens := authn.SASL && slices.Contains(authn.Mechanisms, auth.OAuthBearer)
 	switch {
-	case tokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && l.ClientAuth != "required":
-		e.Access = "anyone, as any user (unsigned tokens)"
+	case acceptsTokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && authn.ClientAuth != "required":
+		endpoint.Access = "anyone, as any user (unsigned tokens)"
 		if !local {
-			e.Open = "OAUTHBEARER tokens are not verified; set " + jwks
+			endpoint.Open = "OAUTHBEARER tokens are not verified; set " + jwks
 		}
-	case l.SASL:
+	case authn.SASL:
 		credential := "a password"
-		if tokens {
-			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(l.Mechanisms) == 1]
+		if acceptsTokens {
+			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(authn.Mechanisms) == 1]
 		}
-		e.Access = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
-		if !local && !e.Encrypted {
-			e.Open = "records and credentials are sent unencrypted; use SASL_SSL"
+		endpoint.Access = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
+		if !local && !endpoint.Encrypted {
+			endpoint.Open = "records and credentials are sent unencrypted; use SASL_SSL"
 		}
-	case l.ClientAuth == "required":
-		e.Access = "clients with a certificate"
+	case authn.ClientAuth == "required":
+		endpoint.Access = "clients with a certificate"
 	case local:
-		e.Access = "anyone on this host"
+		endpoint.Access = "anyone on this host"
 	default:
-		e.Access, e.Open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
+		endpoint.Access, endpoint.Open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
 	}
-	return e
+	return endpoint
 }
 
 // controllers describes a broker's controllers if it connects to them without authentication. A loopback address does
@@ -255,19 +255,19 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	quorum := cmp.Or(n.value("", "controller.quorum.voters"), n.value("", "controller.quorum.bootstrap.servers"))
 	for _, entry := range config.SplitList(quorum) {
 		address := entry[strings.Index(entry, "@")+1:]
-		e := Endpoint{Name: "controller", Address: address, HostPort: address, Encrypted: n.protocol(listener) == "SSL", Foreign: true}
-		e.Access = "anyone who can connect"
+		endpoint := Endpoint{Name: "controller", Address: address, HostPort: address, Encrypted: n.protocol(listener) == "SSL", Foreign: true}
+		endpoint.Access = "anyone who can connect"
 		if secured || !Loopback(address) {
-			e.Open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
+			endpoint.Open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
 				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
 		}
-		all = append(all, e)
+		all = append(all, endpoint)
 	}
 	return all
 }
 
-// web describes the HTTP endpoint that key configures with the address where. tokens is true if it accepts bearer tokens.
-func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool) Endpoint {
+// web describes the HTTP endpoint that key configures with the address where. acceptsTokens is true if it accepts bearer tokens.
+func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, acceptsTokens bool) Endpoint {
 	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
 
 	address, err := web.ParseAddressWithPath(where)
@@ -275,42 +275,42 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, tokens bool
 		return Endpoint{Name: name, Address: where, Access: "unknown", Open: "invalid value for " + key + ": " + err.Error()}
 	}
 
-	e := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
-	local, isConsole := address.IsLoopback(), key != "metrics.listener"
+	endpoint := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
+	local, supportsLogin := address.IsLoopback(), key != "metrics.listener"
 	switch {
-	case tokens && mode != config.ConsoleAnonymous:
-		e.Access = "users with a token or, if enabled, a password"
-	case isConsole && mode == config.ConsoleLocked:
-		e.Access = "no one (locked until a login method is configured)"
-		return e
+	case acceptsTokens && mode != config.ConsoleAnonymous:
+		endpoint.Access = "users with a token or, if enabled, a password"
+	case supportsLogin && mode == config.ConsoleLocked:
+		endpoint.Access = "no one (locked until a login method is configured)"
+		return endpoint
 	case name == ConsoleEndpoint && n.value("", "console.oidc.issuer.url") != "":
-		e.Access = "cluster users with single sign-on or, if enabled, a password"
-	case isConsole && mode == config.ConsoleClusterLogin:
-		e.Access = "cluster users with a password"
-	case isConsole && mode == config.ConsoleUsersFile:
-		e.Access = "users in console.users.file"
-	case e.Encrypted && n.ownClientAuth(name) == "required":
-		e.Access = "clients with a certificate"
+		endpoint.Access = "cluster users with single sign-on or, if enabled, a password"
+	case supportsLogin && mode == config.ConsoleClusterLogin:
+		endpoint.Access = "cluster users with a password"
+	case supportsLogin && mode == config.ConsoleUsersFile:
+		endpoint.Access = "users in console.users.file"
+	case endpoint.Encrypted && n.ownClientAuth(name) == "required":
+		endpoint.Access = "clients with a certificate"
 	case local: // keeps the initial description
 	case key == registryListener:
-		e.Access, e.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
+		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
 	case key == catalogListener:
-		e.Access, e.Open = "anyone", "anyone who can connect can describe tables; set console.users.file, or set "+key+" to a loopback address"
+		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can describe tables; set console.users.file, or set "+key+" to a loopback address"
 	case key == proxyListener:
-		e.Access, e.Open = "anyone", "anyone who can connect can read and write records; set console.users.file, or set "+key+
+		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can read and write records; set console.users.file, or set "+key+
 			" to a loopback address"
-	case isConsole:
-		e.Access, e.Open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
+	case supportsLogin:
+		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
 			" to a loopback address"
 	default:
-		e.Access, e.Open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
+		endpoint.Access, endpoint.Open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
 			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
 
-	if !local && !e.Encrypted && e.Open == "" {
-		e.Open = "passwords are sent unencrypted; set " + key + " to an https address"
+	if !local && !endpoint.Encrypted && endpoint.Open == "" {
+		endpoint.Open = "passwords are sent unencrypted; set " + key + " to an https address"
 	}
-	return e
+	return endpoint
 }
 
 // storedCertificate loads the certificate that is configured for a listener.

@@ -86,33 +86,33 @@ func (a *ConnectionArgs) Open(env *process.Env, opts ...kgo.Opt) (*ClusterView, 
 		return nil, err
 	}
 
-	t := &ClusterView{Client: client, Props: props, Self: -1}
-	t.adminBroker = sync.OnceValue(t.findAdminBroker)
-	t.needsBootstrap = sync.OnceValue(t.advertisedAddressFails)
+	view := &ClusterView{Client: client, Props: props, Self: -1}
+	view.adminBroker = sync.OnceValue(view.findAdminBroker)
+	view.needsBootstrap = sync.OnceValue(view.advertisedAddressFails)
 
 	if len(found.Servers) == 1 {
-		t.Only = t.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
-		defer func() { t.Only = nil }()
+		view.Only = view.SeedBrokers()[0] // query only the bootstrap broker, because other brokers may be down
+		defer func() { view.Only = nil }()
 	}
-	if t.Cluster, err = t.DescribeCluster(adminclient.ClusterQuery{}); err != nil {
-		t.Close()
+	if view.Cluster, err = view.DescribeCluster(adminclient.ClusterQuery{}); err != nil {
+		view.Close()
 		return nil, fmt.Errorf("Connected to %s, but failed to describe the cluster: %w", a.Servers, err)
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
 	defer cancel()
-	if id, ok := identifyBroker(ctx, t.SeedBrokers()[0], t.Cluster.IDs()); ok {
-		t.Self = id
+	if id, ok := identifyBroker(ctx, view.SeedBrokers()[0], view.Cluster.IDs()); ok {
+		view.Self = id
 	}
 
-	if all, err := t.DescribeCluster(adminclient.ClusterQuery{Fenced: true}); err == nil { // since Kafka 4.0
+	if all, err := view.DescribeCluster(adminclient.ClusterQuery{Fenced: true}); err == nil { // since Kafka 4.0
 		for _, n := range all.Nodes {
 			if n.Fenced {
-				t.Fenced = append(t.Fenced, n.ID)
+				view.Fenced = append(view.Fenced, n.ID)
 			}
 		}
 	}
-	return t, nil
+	return view, nil
 }
 
 // Reached describes the bootstrap servers that have responded.
@@ -150,25 +150,25 @@ func Reachable(servers string, props connection.Props) (found Reached, _ error) 
 	}
 
 	var reasons []string
-	var enough <-chan time.Time
+	var stragglersDue <-chan time.Time
 	summary, responded := "No broker is reachable", map[string]bool{} // nil until the first broker has responded
 collect:
 	for range addresses {
 		select {
-		case <-enough:
+		case <-stragglersDue:
 			break collect
-		case p := <-results:
-			responded[p.address] = responded[p.address] || p.SpeaksKafka
-			if p.SpeaksKafka && enough == nil {
-				found.Brokers, found.Took, enough = len(p.brokers), time.Since(began), time.After(stragglerWait)
+		case probe := <-results:
+			responded[probe.address] = responded[probe.address] || probe.SpeaksKafka
+			if probe.SpeaksKafka && stragglersDue == nil {
+				found.Brokers, found.Took, stragglersDue = len(probe.brokers), time.Since(began), time.After(stragglerWait)
 			}
-			if p.rejected {
+			if probe.rejected {
 				summary = "Authentication failed"
 			}
-			if p.rejected || (p.answered && found.Rejection == nil) {
-				found.Rejection = &health.Failure{Kind: health.FailedRejected, Address: p.address, Detail: p.Failure}
+			if probe.rejected || (probe.answered && found.Rejection == nil) {
+				found.Rejection = &health.Failure{Kind: health.FailedRejected, Address: probe.address, Detail: probe.Failure}
 			}
-			reasons = append(reasons, p.address+" "+p.Failure)
+			reasons = append(reasons, probe.address+" "+probe.Failure)
 		}
 	}
 
@@ -243,9 +243,9 @@ func (t *ClusterView) LocalServerArgs(broker int32) *LocalArgs {
 
 // identifyBroker determines which broker is at the other end of a connection. It relies on the fact that a broker can
 // describe only its own configuration.
-func identifyBroker(ctx context.Context, b kmsg.Requestor, ids []int32) (int32, bool) {
+func identifyBroker(ctx context.Context, broker kmsg.Requestor, ids []int32) (int32, bool) {
 	for _, id := range ids {
-		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id", "broker.id"))
+		resp, err := broker.Request(ctx, describeConfigsRequest(id, "node.id", "broker.id"))
 		if err != nil {
 			return 0, false
 		}

@@ -61,47 +61,47 @@ type LocalConfig struct {
 }
 
 // LoadLocal reads the file, or a container's environment variables, and applies the overrides.
-func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
-	c := &LocalConfig{Given: true, source: map[string]string{}, From: map[string]string{}}
-	props, fromContainer, err := c.properties(env, a)
+func LoadLocal(env *process.Env, args *LocalArgs) (*LocalConfig, error) {
+	local := &LocalConfig{Given: true, source: map[string]string{}, From: map[string]string{}}
+	props, fromContainer, err := local.properties(env, args)
 	if err != nil {
 		return nil, err
 	}
-	c.raw = maps.Clone(props)
+	local.raw = maps.Clone(props)
 
-	for _, o := range a.Overrides {
+	for _, o := range args.Overrides {
 		key, _, _ := strings.Cut(o, "=")
-		c.source[key], c.From[key] = FromCommandLine, ""
+		local.source[key], local.From[key] = FromCommandLine, ""
 	}
 
 	if env.ServerConfig != nil && !fromContainer {
-		c.Static, err = env.ServerConfig(a.ServerArgs())
+		local.Static, err = env.ServerConfig(args.ServerArgs())
 	} else {
-		c.Static, err = config.LoadFrom(props, a.Overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
+		local.Static, err = config.LoadFrom(props, args.Overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("Invalid configuration in %s: %w", c.About, err)
+		return nil, fmt.Errorf("Invalid configuration in %s: %w", local.About, err)
 	}
 	if env.ForMachine != nil {
-		c.Static = env.ForMachine(c.Static)
+		local.Static = env.ForMachine(local.Static)
 	}
 
-	c.unknown = c.Unknown()
+	local.unknown = local.Unknown()
 	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // the two keys are synonyms
-		if c.source[key] == "" {
-			c.source[key], c.From[key] = c.source[other], c.From[other]
+		if local.source[key] == "" {
+			local.source[key], local.From[key] = local.source[other], local.From[other]
 		}
 	}
-	return c, nil
+	return local, nil
 }
 
 // properties returns the configuration before overrides are applied, and whether it comes from the container environment.
-func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Properties, bool, error) {
-	if a.File != "" {
-		props, err := readPropertiesFile(a.File)
-		c.About = a.File
+func (c *LocalConfig) properties(env *process.Env, args *LocalArgs) (config.Properties, bool, error) {
+	if args.File != "" {
+		props, err := readPropertiesFile(args.File)
+		c.About = args.File
 		for key := range props {
-			c.source[key], c.From[key] = FromFile, a.File
+			c.source[key], c.From[key] = FromFile, args.File
 		}
 		return props, false, err
 	}
@@ -120,7 +120,7 @@ func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Propert
 		}
 	}
 
-	c.About, c.Given = "the built-in defaults", len(a.Overrides) > 0
+	c.About, c.Given = "the built-in defaults", len(args.Overrides) > 0
 	return config.Standalone(), false, nil
 }
 
@@ -158,40 +158,40 @@ func (c *LocalConfig) Settings() []Setting {
 
 // setting describes one key: its value, unless that is sensitive, and where it is set.
 func (c *LocalConfig) setting(name string) Setting {
-	s := Setting{Name: name, Source: FromDefault}
+	setting := Setting{Name: name, Source: FromDefault}
 	if slices.Contains(c.unknown, name) {
 		// An unknown key may be a plug-in's password.
-		s.Source = c.source[name]
-		s.From = c.From[name]
-		s.Sensitive = true
-		s.Note = "unknown, ignored"
-		return s
+		setting.Source = c.source[name]
+		setting.From = c.From[name]
+		setting.Sensitive = true
+		setting.Note = "unknown, ignored"
+		return setting
 	}
 
-	s.describe()
+	setting.describe()
 	_, _, base := config.SplitListenerPrefix(name)
-	d, _ := config.Broker(base)
-	v, _, ok := c.Get(name)
-	s.Sensitive = d.Sensitive() || hasPassword(v)
-	if ok && !s.Sensitive {
-		s.Value = &v
+	def, _ := config.Broker(base)
+	value, _, ok := c.Get(name)
+	setting.Sensitive = def.Sensitive() || hasPassword(value)
+	if ok && !setting.Sensitive {
+		setting.Value = &value
 	}
 
 	if !c.IsSet(name) {
-		return s
+		return setting
 	}
 
-	s.Source, s.From = c.source[name], c.From[name]
-	if w := c.raw[name]; s.Source == FromFile && strings.Contains(w, "${") && !s.Sensitive { // the rest may be a literal password
-		s.Note = "resolved from " + w
+	setting.Source, setting.From = c.source[name], c.From[name]
+	if raw := c.raw[name]; setting.Source == FromFile && strings.Contains(raw, "${") && !setting.Sensitive { // the rest may be a literal password
+		setting.Note = "resolved from " + raw
 	}
-	if s.Source == "" { // set by brolga for a node without a file, or by the container image
-		s.Source, s.Note = FromDefault, "standalone mode"
+	if setting.Source == "" { // set by brolga for a node without a file, or by the container image
+		setting.Source, setting.Note = FromDefault, "standalone mode"
 		if c.Given {
-			s.Note = "container image"
+			setting.Note = "container image"
 		}
 	}
-	return s
+	return setting
 }
 
 // hasPassword reports whether a value contains a URL of the form scheme://user:password@host.

@@ -49,15 +49,15 @@ const (
 )
 
 // SocketsOf returns the inodes of the sockets with this local port and state.
-func SocketsOf(port int, in string) []string {
+func SocketsOf(port int, wantedState string) []string {
 	const state, inode = 3, 9 // columns of the tables
 	var found []string
 	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		text, _ := os.ReadFile(table)
 		for _, line := range strings.Split(string(text), "\n") {
-			f := strings.Fields(line)
-			if len(f) > inode && f[state] == in && strings.HasSuffix(f[1], fmt.Sprintf(":%04X", port)) {
-				found = append(found, f[inode])
+			fields := strings.Fields(line)
+			if len(fields) > inode && fields[state] == wantedState && strings.HasSuffix(fields[1], fmt.Sprintf(":%04X", port)) {
+				found = append(found, fields[inode])
 			}
 		}
 	}
@@ -66,15 +66,15 @@ func SocketsOf(port int, in string) []string {
 
 // describeProcess reads a process's use of files and memory, and its limits. What cannot be read is left at zero.
 func describeProcess(pid int) *LocalProcess {
-	p := &LocalProcess{PID: pid}
+	proc := &LocalProcess{PID: pid}
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	open, _ := os.ReadDir(dir + "fd")
-	p.Files = len(open)
-	p.MaxFiles = int(ProcField(dir+"limits", "Max open files"))
+	proc.Files = len(open)
+	proc.MaxFiles = int(ProcField(dir+"limits", "Max open files"))
 
 	const kib = 1024
-	p.Memory = ProcField(dir+"status", "VmRSS:") * kib
-	p.MemoryLimit = ProcField("/proc/meminfo", "MemTotal:") * kib
+	proc.Memory = ProcField(dir+"status", "VmRSS:") * kib
+	proc.MemoryLimit = ProcField("/proc/meminfo", "MemTotal:") * kib
 
 	// The files are those of the process's own cgroup (v2), of the root cgroup (v2), and of cgroup v1. Without a limit, v2 has "max",
 	// which does not parse.
@@ -84,12 +84,12 @@ func describeProcess(pid int) *LocalProcess {
 		"/sys/fs/cgroup" + path + "/memory.max", "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes",
 	} {
 		text, err := os.ReadFile(file)
-		if limit, bad := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && bad == nil && limit < p.MemoryLimit {
-			p.MemoryLimit, p.InCgroup = limit, true
+		if limit, parseErr := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && parseErr == nil && limit < proc.MemoryLimit {
+			proc.MemoryLimit, proc.InCgroup = limit, true
 			break
 		}
 	}
-	return p
+	return proc
 }
 
 // serverArguments returns the arguments of a server process of brolga or Kafka. It returns nil
@@ -104,27 +104,27 @@ func serverArguments(pid int) *LocalArgs {
 		return nil
 	}
 
-	a := new(LocalArgs)
+	args := new(LocalArgs)
 	for rest := words[begin+1:]; len(rest) > 0; rest = rest[1:] {
 		value, inline := strings.CutPrefix(rest[0], "--override=")
 		switch {
 		case inline:
-			a.Overrides = append(a.Overrides, value)
+			args.Overrides = append(args.Overrides, value)
 		case rest[0] == "--override" && len(rest) > 1:
-			a.Overrides = append(a.Overrides, rest[1])
+			args.Overrides = append(args.Overrides, rest[1])
 			rest = rest[1:]
 		case (rest[0] == "--apply" || rest[0] == "--topic") && len(rest) > 1: // their values are not the file
 			rest = rest[1:]
 		case !strings.HasPrefix(rest[0], "-"):
-			a.File = rest[0]
+			args.File = rest[0]
 		}
 	}
 
-	if a.File != "" && !filepath.IsAbs(a.File) {
+	if args.File != "" && !filepath.IsAbs(args.File) {
 		dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)) // on error, the resulting path will not exist
-		a.File = filepath.Join(dir, a.File)
+		args.File = filepath.Join(dir, args.File)
 	}
-	return a
+	return args
 }
 
 // SetCommands returns the commands that change a server setting, either by editing its file or by restarting it with

@@ -61,11 +61,11 @@ func (a *ConnectionArgs) watch(
 	var printing sync.Mutex
 	watcher := time.AfterFunc(watchAfter, func() {
 		defer close(done)
-		f := await(ctx, &failed)
+		finding := await(ctx, &failed)
 		printing.Lock()
 		defer printing.Unlock()
-		if f != nil && ctx.Err() == nil {
-			env.Errf("Warning: %s. %s %s\n", f.Summary, f.Cause, f.Remedy)
+		if finding != nil && ctx.Err() == nil {
+			env.Errf("Warning: %s. %s %s\n", finding.Summary, finding.Cause, finding.Remedy)
 		}
 	})
 
@@ -89,27 +89,27 @@ func (a *ConnectionArgs) watch(
 }
 
 // awaitOutage probes the cluster until it finds an outage. It returns nil if ctx ends first, or if the options are invalid, which
-// the command itself reports. Once the flag is set, one probe suffices.
-func (a *ConnectionArgs) awaitOutage(ctx context.Context, once *atomic.Bool) *health.Finding {
-	o, err := a.SamplerOptions()
+// the command itself reports. Once failed is set, one probe suffices.
+func (a *ConnectionArgs) awaitOutage(ctx context.Context, failed *atomic.Bool) *health.Finding {
+	opts, err := a.SamplerOptions()
 	if err != nil {
 		return nil
 	}
 
-	k, err := sampler.Open(ctx, "command", o, slog.New(slog.DiscardHandler), time.Now)
+	cluster, err := sampler.Open(ctx, "command", opts, slog.New(slog.DiscardHandler), time.Now)
 	if err != nil {
 		return nil
 	}
-	defer k.Close()
+	defer cluster.Close()
 
-	k.StartProbes()
+	cluster.StartProbes()
 	for {
-		k.Touch() // keeps the sampler at its fast rate
+		cluster.Touch() // keeps the sampler at its fast rate
 		// This is read before the outage, so that the probe that it has seen is also evaluated.
-		last := once.Load() && k.Probes.Newest.Load() != nil
-		f := k.Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
-		if f != nil || last || sched.Sleep(ctx, 100*time.Millisecond) != nil {
-			return f
+		last := failed.Load() && cluster.Probes.Newest.Load() != nil
+		finding := cluster.Outage(health.NoQuorum, health.BrokerIsolated, health.StorageUnavailable)
+		if finding != nil || last || sched.Sleep(ctx, 100*time.Millisecond) != nil {
+			return finding
 		}
 	}
 }
@@ -118,13 +118,13 @@ func (a *ConnectionArgs) awaitOutage(ctx context.Context, once *atomic.Bool) *he
 const electionGrace = 3 * time.Second
 
 // awaitNoController is awaitOutage for controller listeners, which do not serve the requests of a health probe.
-func (a *ConnectionArgs) awaitNoController(ctx context.Context, once *atomic.Bool) *health.Finding {
-	o, err := a.SamplerOptions()
+func (a *ConnectionArgs) awaitNoController(ctx context.Context, failed *atomic.Bool) *health.Finding {
+	opts, err := a.SamplerOptions()
 	if err != nil {
 		return nil
 	}
 
-	controllers, err := kgo.NewClient(append(o.Security, kgo.SeedBrokers(o.Bootstrap...), kgo.DisableClientMetrics())...)
+	controllers, err := kgo.NewClient(append(opts.Security, kgo.SeedBrokers(opts.Bootstrap...), kgo.DisableClientMetrics())...)
 	if err != nil {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (a *ConnectionArgs) awaitNoController(ctx context.Context, once *atomic.Boo
 
 	for since := time.Now(); time.Since(since) < electionGrace; {
 		if !isLeaderless(ctx, controllers.SeedBrokers()) {
-			if once.Load() {
+			if failed.Load() {
 				return nil
 			}
 			since = time.Now()

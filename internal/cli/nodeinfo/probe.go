@@ -40,37 +40,37 @@ type ProbeResult struct {
 // Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
 // is unknown and Probe stops after connecting.
 func Probe(ctx context.Context, address string, props connection.Props) *ProbeResult {
-	p := &ProbeResult{address: address, Node: -1}
+	result := &ProbeResult{address: address, Node: -1}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		p.Failure = "is not a valid host:port address"
-		return p
+		result.Failure = "is not a valid host:port address"
+		return result
 	}
 
 	step, cancel := context.WithTimeout(ctx, probeStepTimeout)
 	defer cancel()
-	if p.Resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
-		p.Failure = "cannot be resolved: unknown host " + host
-		return p
+	if result.Resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
+		result.Failure = "cannot be resolved: unknown host " + host
+		return result
 	}
 
 	conn, err := new(net.Dialer).DialContext(step, "tcp", address)
 	if err != nil {
-		p.Failure = notConnected(err, port)
-		return p
+		result.Failure = notConnected(err, port)
+		return result
 	}
 	conn.Close()
-	p.Connected = true
+	result.Connected = true
 
 	if props == nil {
-		return p
+		return result
 	}
 	security, err := connection.SecurityOptions(props, nil)
 	if err == nil {
-		err = p.fetchMetadata(ctx, security, probeStepTimeout, true)
+		err = result.fetchMetadata(ctx, security, probeStepTimeout, true)
 	}
-	p.explain(err)
-	return p
+	result.explain(err)
+	return result
 }
 
 // tryBroker is a Probe with a single connection. A TLS listener would log one that is only opened as a failed authentication.
@@ -80,22 +80,22 @@ func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout 
 		return Probe(ctx, address, nil) // reports the invalid address
 	}
 
-	p := &ProbeResult{address: address}
-	err = p.fetchMetadata(ctx, security, timeout, false)
+	result := &ProbeResult{address: address}
+	err = result.fetchMetadata(ctx, security, timeout, false)
 
 	_, unresolved := errors.AsType[*net.DNSError](err)
 	switch failed, _ := errors.AsType[*net.OpError](err); {
 	case unresolved:
-		p.Failure = "cannot be resolved: unknown host " + host
+		result.Failure = "cannot be resolved: unknown host " + host
 	case failed != nil && failed.Op == "dial":
-		p.Failure = notConnected(err, port)
+		result.Failure = notConnected(err, port)
 	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && ctx.Err() != nil:
-		p.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
+		result.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
 	default:
-		p.answered = err != nil && !errors.Is(err, context.DeadlineExceeded)
-		p.explain(err)
+		result.answered = err != nil && !errors.Is(err, context.DeadlineExceeded)
+		result.explain(err)
 	}
-	return p
+	return result
 }
 
 // explain records why an open connection was unusable, unless err is nil.
@@ -145,16 +145,16 @@ func notConnected(err error, port string) string {
 // fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.
 func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, step time.Duration, identify bool) error {
 	overhead := min(max(step, time.Second), 15*time.Minute) // the range that the library accepts
-	cl, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
+	client, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
 		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))...)
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
+	defer client.Close()
 
 	ctx, cancel := context.WithTimeout(ctx, 2*step)
 	defer cancel()
-	seed := cl.SeedBrokers()[0]
+	seed := client.SeedBrokers()[0]
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{} // no topics; nil would request all
 	resp, err := seed.Request(ctx, req)

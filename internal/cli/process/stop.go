@@ -89,13 +89,13 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	defer release()
 
 	requested, requestStop := context.WithCancelCause(context.Background())
-	cut, cutOff := context.WithCancelCause(context.Background())
+	canceled, cancelRequests := context.WithCancelCause(context.Background())
 	defer requestStop(nil)
-	defer cutOff(nil)
+	defer cancelRequests(nil)
 
-	s := &stopping{requested: requested, canceled: cut}
+	state := &stopping{requested: requested, canceled: canceled}
 	inner := *env
-	inner.stopping = s
+	inner.stopping = state
 	done := make(chan int, 1)
 	go func() { done <- run(&inner) }()
 
@@ -106,7 +106,7 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	case received = <-signals:
 	}
 
-	switch s.mode.Load() {
+	switch state.mode.Load() {
 	case stopsImmediately:
 		return SignalExit(received), false
 	case stopsAsServer:
@@ -114,7 +114,7 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	}
 
 	requestStop(&SignalError{received})
-	signaledAt, late, end := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
+	signaledAt, graceExpired, closeExpired := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
 	for {
 		select {
 		case code = <-done:
@@ -123,9 +123,9 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 			if time.Since(signaledAt) > duplicateSignalWindow { // a second signal forces an immediate exit
 				return SignalExit(received), false
 			}
-		case <-late:
-			cutOff(&SignalError{received})
-		case <-end:
+		case <-graceExpired:
+			cancelRequests(&SignalError{received})
+		case <-closeExpired:
 			return SignalExit(received), false
 		}
 	}

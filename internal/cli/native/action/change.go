@@ -78,22 +78,22 @@ func (c Call) DeleteAll(
 		}
 
 		result, err := remove(names, ifExists)
-		ch := &Change{Warnings: slices.Concat(result.Warnings, result.Risks), risks: result.Risks}
+		change := &Change{Warnings: slices.Concat(result.Warnings, result.Risks), risks: result.Risks}
 		names = nil // anything that is created after the plan has not been confirmed
 		for _, r := range result.Results {
 			names = append(names, r.Name)
-			ch.Add(NamedResult{r.Name, r.Problem})
-			ch.Fail(r.Name, r.Problem)
+			change.Add(NamedResult{r.Name, r.Problem})
+			change.Fail(r.Name, r.Problem)
 			if r.OK {
-				ch.Changed = true
-				ch.Say(fmt.Sprintf("%s %s %s deleted.", kind, r.Name, Tense(dryRun, "will be", "was")))
+				change.Changed = true
+				change.Say(fmt.Sprintf("%s %s %s deleted.", kind, r.Name, Tense(dryRun, "will be", "was")))
 			}
 		}
 
 		if len(names) == 0 {
 			return nothing, err
 		}
-		return ch, err
+		return change, err
 	})
 }
 
@@ -146,8 +146,8 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 		return fmt.Errorf("%w\nNothing was changed.", plan.err())
 	}
 
-	asks := !plan.Harmless && !c.Yes
-	if asks {
+	needsConfirmation := !plan.Harmless && !c.Yes
+	if needsConfirmation {
 		c.show(plan)
 		if proceed, err := c.Confirm(question); !proceed {
 			return err
@@ -162,7 +162,7 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 
 	// Each warning is printed once, even if both the plan and the outcome have it.
 	outcome.Warnings = slices.DeleteFunc(outcome.Warnings, func(w string) bool { return slices.Contains(plan.Warnings, w) })
-	if asks && !c.JSON {
+	if needsConfirmation && !c.JSON {
 		outcome.Header = nil // the user has just seen the table and the warnings
 	} else {
 		outcome.Warnings = append(plan.Warnings, outcome.Warnings...)
