@@ -20,7 +20,7 @@ func Root(env *process.Env, more ...*cobra.Command) *cobra.Command {
 brolga topic create orders
 echo hello | brolga produce orders
 brolga topic list -b kafka.example.com:9092 --json`
-	answerVersion(env, root, version.Banner())
+	handleVersionFlag(env, root, version.Banner())
 
 	for _, title := range []string{everyday, access, declarative, Servers, Operations, setup, kafkaTools} {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
@@ -44,8 +44,8 @@ brolga topic list -b kafka.example.com:9092 --json`
 	return root
 }
 
-// answerVersion makes a family print text for --version.
-func answerVersion(env *process.Env, family *cobra.Command, text string) {
+// handleVersionFlag makes a family print text for --version.
+func handleVersionFlag(env *process.Env, family *cobra.Command, text string) {
 	run := family.RunE
 	family.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && (args[0] == "--version" || args[0] == "-v") {
@@ -60,10 +60,12 @@ func answerVersion(env *process.Env, family *cobra.Command, text string) {
 func (t tool) command(env *process.Env) *cobra.Command {
 	short := strings.ToUpper(t.about[:1]) + t.about[1:]
 	cmd := native.KafkaTool(t.name, t.name, short, func(args []string) int { return t.watched().start(env, args) })
-	cmd.Aliases, cmd.ValidArgsFunction = []string{t.name + ".sh"}, t.complete(env)
+	cmd.Aliases = []string{t.name + ".sh"}
+	cmd.ValidArgsFunction = t.complete(env)
 
 	if !t.noShort && !t.extended {
-		cmd.Use, cmd.Aliases = strings.TrimPrefix(t.name, "kafka-"), append(cmd.Aliases, t.name)
+		cmd.Use = strings.TrimPrefix(t.name, "kafka-")
+		cmd.Aliases = append(cmd.Aliases, t.name)
 		cmd.Args = rejectPluralFamily
 	}
 	return cmd
@@ -88,7 +90,7 @@ func rejectPluralFamily(tool *cobra.Command, args []string) error {
 func withKafkaTool(env *process.Env, family *cobra.Command, subcommands []*argparse.Parser) *cobra.Command {
 	kafkaTool, _ := find(family.Name())
 	family.AddGroup(&cobra.Group{ID: kafkaTool.name, Title: "Commands with Kafka's options and output"})
-	answerVersion(env, family, process.Version)
+	handleVersionFlag(env, family, process.Version)
 
 	for _, sub := range subcommands {
 		short, _, _ := strings.Cut(sub.About, ".")

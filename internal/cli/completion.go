@@ -89,7 +89,8 @@ func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 		options := helpOption().FindAllStringSubmatch(help, -1)
 		if len(args) > 0 {
 			last := args[len(args)-1]
-			if slices.ContainsFunc(options, func(option []string) bool { return option[1] == last && option[2] != "" }) {
+			needsValue := slices.ContainsFunc(options, func(option []string) bool { return option[1] == last && option[2] != "" })
+			if needsValue {
 				return valuesOf(env, last, args)
 			}
 		}
@@ -125,9 +126,8 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 	if option != "--topic" && option != "--group" {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
-	quiet, bootstrap, props := *env, "localhost:9092", connection.Props{}
-	quiet.Stderr = io.Discard
 
+	bootstrap, props := "localhost:9092", connection.Props{}
 	for i, arg := range args[:len(args)-1] {
 		switch arg {
 		case "--bootstrap-server":
@@ -141,6 +141,8 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
+	quiet := *env
+	quiet.Stderr = io.Discard
 	client, err := adminclient.New(&quiet, props, bootstrap)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp

@@ -44,8 +44,8 @@ func tools() []tool {
 		{name: "kafka-json-schema-console-consumer", about: "print records that have a JSON Schema", run: messages.SchemaConsumer(schema.JSON)},
 		{name: "kafka-consumer-groups", about: "list, describe, reset and delete consumer groups", run: groups.RunConsumerGroups},
 		{name: "kafka-share-groups", about: "list, describe, reset and delete share groups", run: groups.RunShareGroups},
-		{name: "kafka-console-share-consumer", about: "consume records in a share group and print " +
-			"them", run: messages.RunConsoleShareConsumer},
+		{name: "kafka-console-share-consumer", about: "consume records in a share group and print them",
+			run: messages.RunConsoleShareConsumer},
 		{name: "kafka-streams-groups", about: "list, describe, reset and delete streams groups", run: groups.RunStreamsGroups},
 		{name: "kafka-streams-application-reset", about: "reset a Kafka Streams application to reprocess its input",
 			run: groups.RunApplicationReset},
@@ -65,8 +65,8 @@ func tools() []tool {
 		{name: "kafka-producer-perf-test", about: "measure producer throughput and latency", run: messages.RunProducerPerf},
 		{name: "kafka-consumer-perf-test", about: "measure consumer throughput", run: messages.RunConsumerPerf},
 		{name: "kafka-share-consumer-perf-test", about: "measure share consumer throughput", run: messages.RunShareConsumerPerf},
-		{name: "kafka-verifiable-producer", about: "produce sequential integers and print results as " +
-			"JSON", run: messages.RunVerifiableProducer},
+		{name: "kafka-verifiable-producer", about: "produce sequential integers and print results as JSON",
+			run: messages.RunVerifiableProducer},
 		{name: "kafka-verifiable-consumer", about: "consume in a group and print events as JSON",
 			run: messages.RunVerifiableConsumer},
 		{name: "kafka-verifiable-share-consumer", about: "consume in a share group and print events as JSON",
@@ -78,8 +78,8 @@ func tools() []tool {
 		{name: "kafka-metadata-quorum", about: "describe the metadata quorum, and add or remove controllers", run: cluster.RunMetadataQuorum},
 		{name: "kafka-reassign-partitions", about: "reassign partitions between brokers and log directories", run: reassign.Run},
 		{name: "kafka-transactions", about: "describe transactions, and find and abort hanging ones", run: transactions.Run},
-		{name: "kafka-replica-verification", about: "verify that the replicas of partitions are " +
-			"consistent", run: reassign.RunReplicaVerification},
+		{name: "kafka-replica-verification", about: "verify that the replicas of partitions are consistent",
+			run: reassign.RunReplicaVerification},
 		{name: "kafka-cluster", about: "show the cluster ID, endpoints and APIs, or unregister nodes", run: cluster.Run, extended: true},
 		{name: "kafka-run-class", about: "run a tool by its Java class name", run: runClass, noShort: true},
 	}

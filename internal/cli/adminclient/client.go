@@ -39,19 +39,19 @@ func New(env *process.Env, props connection.Props, bootstrap string, opts ...kgo
 
 	timeout, err := props.Millis("default.api.timeout.ms", DefaultAPITimeout)
 	if err != nil {
-		return nil, adminFailed(err)
+		return nil, creationFailed(err)
 	}
 
 	conn, err := connection.New(env, "AdminClient", props, opts...)
 	if err != nil {
-		return nil, adminFailed(err)
+		return nil, creationFailed(err)
 	}
 	return &Client{Client: conn, Timeout: timeout}, nil
 }
 
-// adminFailed returns the error for an admin client that could not be created, with Java's message on the first line
+// creationFailed returns the error for an admin client that could not be created, with Java's message on the first line
 // and the cause on the second.
-func adminFailed(cause error) error {
+func creationFailed(cause error) error {
 	return &java.Exception{Class: "org.apache.kafka.common.KafkaException",
 		Text: "Failed to create new KafkaAdminClient\n" + cause.Error(), Cause: cause}
 }
@@ -145,7 +145,7 @@ func (a *Client) CoordinatorCall(name string) string {
 
 // explain converts the error of a failed call to the exception that Java's client would throw.
 func (a *Client) explain(ctx context.Context, name string, err error) error {
-	if own := (*java.Exception)(nil); errors.As(err, &own) && own.Code == wire.None {
+	if own, ok := errors.AsType[*java.Exception](err); ok && own.Code == wire.None {
 		return own // drop the library's wrapping
 	}
 	if brokerErr, ok := java.AsBrokerError(err); ok {

@@ -38,7 +38,8 @@ type Node struct {
 func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	if q.controllers {
-		req.EndpointType = 2
+		const controllerEndpoints = 2
+		req.EndpointType = controllerEndpoints
 	}
 	req.IncludeFencedBrokers = q.Fenced
 
@@ -55,7 +56,7 @@ func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 
 	cluster := &Cluster{ID: resp.ClusterID, ControllerID: resp.ControllerID}
 	for _, b := range resp.Brokers {
-		cluster.Nodes = append(cluster.Nodes, Node{b.NodeID, b.Host, b.Port, b.Rack, b.IsFenced})
+		cluster.Nodes = append(cluster.Nodes, Node{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack, Fenced: b.IsFenced})
 	}
 	SortNodes(cluster.Nodes)
 	return cluster, nil

@@ -49,7 +49,8 @@ func (c *Controllers) FindActive(timeout time.Duration) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		if cluster, err := client.WithTimeout(timeout).DescribeCluster(ClusterQuery{controllers: true}); err == nil && cluster.ControllerID == node.ID {
+		cluster, err := client.WithTimeout(timeout).DescribeCluster(ClusterQuery{controllers: true})
+		if err == nil && cluster.ControllerID == node.ID {
 			return client, nil
 		}
 	}

@@ -23,7 +23,7 @@ func (a *Client) ListGroups() ([]ListedGroup, error) {
 	err := CallEach(a, "listGroups", kmsg.NewPtrListGroupsRequest(), func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
-			groups = append(groups, ListedGroup{g.Group, GroupTypeName(g.GroupType), g.ProtocolType})
+			groups = append(groups, ListedGroup{ID: g.Group, Type: GroupTypeName(g.GroupType), Protocol: g.ProtocolType})
 		}
 	})
 

@@ -29,7 +29,8 @@ type ListedOffset struct {
 func (a *Client) ListOffsets(
 	partitions []clusterinfo.TopicPartition, timestamp int64,
 ) (map[clusterinfo.TopicPartition]ListedOffset, error) {
-	return a.ListOffsetsAt(partitions, timestamp, 0)
+	const readUncommitted = 0
+	return a.ListOffsetsAt(partitions, timestamp, readUncommitted)
 }
 
 // ListOffsetsAt is like ListOffsets, with an isolation level. For level 1, read_committed, the
@@ -43,7 +44,8 @@ func (a *Client) ListOffsetsAt(
 	}
 
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID, req.IsolationLevel = -1, isolation
+	req.ReplicaID = -1 // a client, not a follower
+	req.IsolationLevel = isolation
 	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
 	for topic, ids := range ByTopic(partitions) {
 		rt := kmsg.NewListOffsetsRequestTopic()
@@ -62,7 +64,7 @@ func (a *Client) ListOffsetsAt(
 	err := CallEach(a, "listOffsets", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListOffsetsResponse) {
 		for _, rt := range resp.Topics {
 			for _, rp := range rt.Partitions {
-				listed := ListedOffset{rp.Offset, java.BrokerError(rp.ErrorCode, nil)}
+				listed := ListedOffset{Offset: rp.Offset, Err: java.BrokerError(rp.ErrorCode, nil)}
 				if len(rp.OldStyleOffsets) > 0 { // version 0 returns a list
 					listed.Offset = rp.OldStyleOffsets[0]
 				}

@@ -118,7 +118,8 @@ func (a *Client) DeleteTopics(names []string) (failed map[string]error, first er
 
 	for _, r := range resp.Topics {
 		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
-			failed[TextOrNull(r.Topic)], first = err, cmp.Or(first, err)
+			failed[TextOrNull(r.Topic)] = err
+			first = cmp.Or(first, err)
 		}
 	}
 	return failed, first

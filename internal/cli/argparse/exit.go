@@ -18,13 +18,14 @@ func Run[Plan any](
 	}
 
 	given, err := parser.Parse(args)
-	if err == nil {
-		var request Plan
-		if request, err = plan(env, given); err == nil {
-			err = run(env, request)
-		}
+	if err != nil {
+		return parser.ToolExitCode(env, err)
 	}
-	return parser.ToolExitCode(env, err)
+	request, err := plan(env, given)
+	if err != nil {
+		return parser.ToolExitCode(env, err)
+	}
+	return parser.ToolExitCode(env, run(env, request))
 }
 
 // ToolExitCode prints an error and returns the exit code, for tools whose Java version catches only parser errors.

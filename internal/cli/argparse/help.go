@@ -64,7 +64,8 @@ func (p *Parser) printUsage(w io.Writer) {
 
 	// Continuation lines are aligned with the end of the program name, unless that is long.
 	start := "usage: " + p.Prog
-	line, indent, extraWidth := start, len(start), 0
+	line, indent := start, len(start)
+	extraWidth := 0 // counted in addition to the text of the current line
 	if len(start) > 30 {
 		_, _ = io.WriteString(w, start+"\n")
 		indent, extraWidth = 6, 6 // argparse4j counts the indent of this line twice

@@ -241,11 +241,11 @@ func (p *Parser) addOption(result *Result, option *Argument, value string, hasVa
 	}
 
 	for _, v := range values {
-		if option.Choices != "" && option.checkType(v) == "" && !slices.Contains(strings.Split(option.Choices, ","), v) {
-			return 0, p.UsageError("argument " + option.String() + ": invalid choice: '" + v + "' (choose from {" + option.Choices + "})")
-		}
 		if reason := option.checkType(v); reason != "" {
 			return 0, p.UsageError("argument " + option.String() + ": could not convert '" + v + "' to " + option.JavaType + " (" + reason + ")")
+		}
+		if option.Choices != "" && !slices.Contains(strings.Split(option.Choices, ","), v) {
+			return 0, p.UsageError("argument " + option.String() + ": invalid choice: '" + v + "' (choose from {" + option.Choices + "})")
 		}
 	}
 
@@ -324,7 +324,9 @@ func (p *Parser) find(arg string) (a *Argument, value string, hasValue bool, err
 	if !strings.HasPrefix(arg, "--") {
 		for _, a := range p.all() {
 			for _, name := range a.Names {
-				if rest, ok := strings.CutPrefix(arg, name); ok && !strings.HasPrefix(name, "--") && (rest == "" || !a.Flag) {
+				rest, ok := strings.CutPrefix(arg, name)
+				isShort := !strings.HasPrefix(name, "--")
+				if ok && isShort && (rest == "" || !a.Flag) {
 					return a, strings.TrimPrefix(rest, "="), rest != "", nil
 				}
 			}
@@ -368,13 +370,13 @@ func (p *Parser) findLong(name string, errUnknown error) (*Argument, error) {
 
 // checkExclusive returns a usage error if a is one of the mutually exclusive options and another of them has been given.
 func (p *Parser) checkExclusive(r *Result, a *Argument) error {
-	in := false
-	for _, e := range p.Exclusive {
-		in = in || e == a
+	if !slices.Contains(p.Exclusive, a) {
+		return nil
 	}
-	for _, e := range p.Exclusive {
-		if in && e != a && r.Has(e) {
-			return p.UsageError("argument " + a.String() + ": not allowed with argument " + e.String())
+
+	for _, other := range p.Exclusive {
+		if other != a && r.Has(other) {
+			return p.UsageError("argument " + a.String() + ": not allowed with argument " + other.String())
 		}
 	}
 	return nil

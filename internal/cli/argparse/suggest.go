@@ -23,7 +23,8 @@ func (p *Parser) unrecognized(arg string) error {
 		for _, a := range p.all() {
 			names = append(names, a.Names...)
 		}
-		e.didYouMean = nearest(body, slices.DeleteFunc(names, func(n string) bool { return len(strings.TrimLeft(n, "-")) <= 1 }))
+		names = slices.DeleteFunc(names, func(n string) bool { return len(strings.TrimLeft(n, "-")) <= 1 })
+		e.didYouMean = nearest(body, names)
 	}
 	return e
 }
@@ -81,7 +82,8 @@ func editDistance(a, b string) int {
 			row[j] = last[j-1]
 			if a[i-1] != b[j-1] {
 				row[j] += suggestCostSubstitute
-				if i >= 2 && j >= 2 && a[i-2] == b[j-1] && a[i-1] == b[j-2] {
+				transposed := i >= 2 && j >= 2 && a[i-2] == b[j-1] && a[i-1] == b[j-2]
+				if transposed {
 					row[j] = min(row[j], before[j-2])
 				}
 			}

@@ -31,7 +31,8 @@ func (m *Meter) Show(text string) {
 	}
 
 	if now := m.env.Now(); now.Sub(m.shown).Abs() >= interval {
-		m.shown, m.open = now, m.env.Console
+		m.shown = now
+		m.open = m.env.Console
 		show(text)
 	}
 }

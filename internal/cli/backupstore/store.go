@@ -108,12 +108,17 @@ func (f *Flags) OpenDestination(source *Store) (*Store, error) {
 	}
 
 	destination, err := f.Open(defaults)
-	if err == nil && strings.TrimRight(destination.URL, "/") == strings.TrimRight(source.URL, "/") &&
-		destination.settings[destination.endpointKey()] == source.settings[destination.endpointKey()] {
+	if err != nil {
+		return nil, err
+	}
+
+	sameURL := strings.TrimRight(destination.URL, "/") == strings.TrimRight(source.URL, "/")
+	endpointKey := destination.endpointKey()
+	if sameURL && destination.settings[endpointKey] == source.settings[endpointKey] {
 		destination.Close()
 		return nil, errors.New("The source and the destination are the same store.")
 	}
-	return destination, err
+	return destination, nil
 }
 
 // readSettings returns the store's settings in a properties file. The file need not be a complete broker configuration.
@@ -215,9 +220,10 @@ func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at str
 	for _, head := range heads {
 		choices = append(choices, adminapi.DescribeBackup(head.ListedName(), head.TimeMs, head.Bytes))
 	}
-	return entry, fmt.Errorf("The backups in %s seem to belong to different histories, as after a rollback of the cluster's disks or a quorum "+
-		"recovery. These are the newest of each:\n  %s\nChoose a backup by name; for a restore, with --at NAME. brolga backup list --from %[1]s "+
-		"shows them all.", s.URL, strings.Join(choices, "\n  "))
+	return entry, fmt.Errorf("The backups in %s seem to belong to different histories, "+
+		"as after a rollback of the cluster's disks or a quorum recovery. These are the newest of each:\n  %s\n"+
+		"Choose a backup by name; for a restore, with --at NAME. brolga backup list --from %[1]s shows them all.",
+		s.URL, strings.Join(choices, "\n  "))
 }
 
 // Advise adds what the user of a command should check to an error of the store. It returns other errors unchanged.

@@ -46,19 +46,20 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 		if match == nil {
 			return nil, ConfigError("Invalid url in bootstrap.servers: " + address)
 		}
-		if match[1] == "" {
-			match[1] = "localhost" // as in Java
+		host, port := match[1], match[2]
+		if host == "" {
+			host = "localhost" // as in Java
 		}
-		if port, err := strconv.Atoi(match[2]); err != nil || port > 65535 {
+		if number, err := strconv.Atoi(port); err != nil || number > 65535 {
 			return nil, ConfigError("Invalid port in bootstrap.servers: " + address)
 		}
 
-		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), match[1]); err != nil {
-			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+match[1],
+		if _, err := net.DefaultResolver.LookupHost(env.UntilGraceExpires(), host); err != nil {
+			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+host,
 				"org.apache.kafka.clients.ClientUtils")
 			continue
 		}
-		seeds = append(seeds, net.JoinHostPort(match[1], match[2]))
+		seeds = append(seeds, net.JoinHostPort(host, port))
 	}
 
 	if len(seeds) == 0 {

@@ -130,13 +130,13 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 
 	reason := "could not be established. Node may not be available."
-	if conn != nil && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) { // a stopping broker resets connections
+	wasReset := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) // as by a broker that is stopping
+	if conn != nil && !wasReset {
 		reason = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
 			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}
-	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id,
-		javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port), reason),
-		logger)
+	peer := javaAddress(c.Env.UntilGraceExpires(), meta.Host, meta.Port)
+	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, peer, reason), logger)
 
 	if bootstrap && c.kind != "AdminClient" {
 		c.Env.Log("WARN", fmt.Sprintf("%s Bootstrap broker %s:%d (id: %d rack: null isFenced: false) disconnected",
@@ -144,9 +144,10 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 }
 
-// AuthenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one.
+// AuthenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one. err must come from
+// connecting, because any java.Exception in its chain is taken for such a failure (see handshakeError).
 func AuthenticationError(err error) *java.Exception {
-	if authErr := (*java.Exception)(nil); errors.As(err, &authErr) {
+	if authErr, ok := errors.AsType[*java.Exception](err); ok {
 		return authErr
 	}
 	if errors.As(err, new(clientsecurity.CredentialsError)) {

@@ -31,19 +31,19 @@ func (c *Client) RequestSharded(ctx context.Context, req kmsg.Request) []kgo.Res
 	return c.Client.RequestSharded(ctx, req)
 }
 
-func checkFieldSizes(req kmsg.Request) error { return longField(reflect.ValueOf(req).Elem()) }
+func checkFieldSizes(req kmsg.Request) error { return checkStringSizes(reflect.ValueOf(req).Elem()) }
 
-// longField returns an error that names the first string field that exceeds the limit.
-func longField(value reflect.Value) error {
+// checkStringSizes returns an error that names the first string field that exceeds the limit.
+func checkStringSizes(value reflect.Value) error {
 	switch value.Kind() {
 	case reflect.Pointer:
 		if !value.IsNil() {
-			return longField(value.Elem())
+			return checkStringSizes(value.Elem())
 		}
 	case reflect.Slice:
 		if k := value.Type().Elem().Kind(); k == reflect.Struct || k == reflect.String || k == reflect.Pointer {
 			for i := range value.Len() {
-				if err := longField(value.Index(i)); err != nil {
+				if err := checkStringSizes(value.Index(i)); err != nil {
 					return err
 				}
 			}
@@ -61,12 +61,12 @@ func longField(value reflect.Value) error {
 
 			// The value of a name-value pair is reported by its name, instead of being quoted.
 			text := reflect.Indirect(value.Field(i))
-			if name := value.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 &&
-				name.Kind() == reflect.String {
+			tooLong := text.Kind() == reflect.String && text.Len() > math.MaxInt16
+			if name := value.FieldByName("Name"); tooLong && field.Name == "Value" && name.Kind() == reflect.String {
 				return FieldTooLong("The value of "+name.String(), text.Len())
 			}
 
-			if err := longField(value.Field(i)); err != nil {
+			if err := checkStringSizes(value.Field(i)); err != nil {
 				return err
 			}
 		}

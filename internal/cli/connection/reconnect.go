@@ -14,8 +14,8 @@ import (
 // reconnects applies reconnect backoff per address, as Java's clients do. The library backs off between requests, but
 // several requests may dial concurrently, and it retries three times if a connection is accepted and then closed.
 type reconnects struct {
-	mu    sync.Mutex
-	after map[string]reconnect // by host:port
+	mu        sync.Mutex
+	byAddress map[string]reconnect // by host:port
 }
 
 type reconnect struct {
@@ -27,7 +27,7 @@ type reconnect struct {
 // wait blocks until the backoff for an address has elapsed.
 func (r *reconnects) wait(ctx context.Context, address string) error {
 	r.mu.Lock()
-	pause := time.Until(r.after[address].next)
+	pause := time.Until(r.byAddress[address].next)
 	r.mu.Unlock()
 	if pause <= 0 {
 		return nil
@@ -42,14 +42,14 @@ func (r *reconnects) failed(address string, started time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	last := r.after[address]
+	last := r.byAddress[address]
 	if time.Until(last.next) > 0 || started.Before(last.connectedAt) {
 		return false
 	}
 
 	last.fails++
 	last.next = time.Now().Add(reconnectBackoff(last.fails))
-	r.note(address, last)
+	r.setLocked(address, last)
 	return true
 }
 
@@ -57,14 +57,14 @@ func (r *reconnects) failed(address string, started time.Time) bool {
 func (r *reconnects) succeeded(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.note(address, reconnect{connectedAt: time.Now()})
+	r.setLocked(address, reconnect{connectedAt: time.Now()})
 }
 
-func (r *reconnects) note(address string, state reconnect) {
-	if r.after == nil {
-		r.after = map[string]reconnect{}
+func (r *reconnects) setLocked(address string, state reconnect) {
+	if r.byAddress == nil {
+		r.byAddress = map[string]reconnect{}
 	}
-	r.after[address] = state
+	r.byAddress[address] = state
 }
 
 // reconnectBackoff follows Java's defaults: 50 ms, doubling up to 1 s, with 20% jitter.

@@ -80,7 +80,7 @@ func TestThirdTrySucceeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = c.Request(t.Context(), kmsg.NewPtrApiVersionsRequest())
-	pause := c.reconnects.after[l.Addr().String()].next
+	pause := c.reconnects.byAddress[l.Addr().String()].next
 	c.Close()
 	l.Close()
 	if tries := <-served; err != nil || tries != 3 {

@@ -100,7 +100,11 @@ func registryTLS(props Props) (*auth.TLS, error) {
 		}
 	}
 
-	return auth.LoadTLS(func(key string) (string, bool) { v, set := props[prefix+key]; return v, set }, os.ReadFile)
+	lookup := func(key string) (string, bool) {
+		value, set := props[prefix+key]
+		return value, set
+	}
+	return auth.LoadTLS(lookup, os.ReadFile)
 }
 
 // ExplainRegistryError adds the error code or a remedy to an error from a registry client.

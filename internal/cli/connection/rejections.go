@@ -55,7 +55,8 @@ func (r *rejections) exception(record *kgo.Record, code int16) error {
 
 	batch := queue[0]
 	index := int32(batch.reported)
-	if batch.reported++; batch.reported >= batch.count {
+	batch.reported++
+	if batch.reported >= batch.count {
 		queue = queue[1:]
 	}
 	r.queue[record.Partition] = queue
@@ -119,7 +120,7 @@ func (c *watchedConn) Write(b []byte) (int, error) {
 		// A request with acks=0 gets no response, so its entry would never be removed.
 		if reader.Ok() && req.ReadFrom(reader.Src) == nil && req.Acks != 0 {
 			c.mu.Lock()
-			c.sent[correlationID] = sentProduce{version, recordCounts(req)}
+			c.sent[correlationID] = sentProduce{version: version, counts: recordCounts(req)}
 			c.mu.Unlock()
 		}
 	}
@@ -188,8 +189,13 @@ func (c *watchedConn) recordRejections(response []byte) {
 			if c.rejections.queue == nil {
 				c.rejections.queue = map[int32][]*rejection{}
 			}
-			c.rejections.queue[partition.Partition] = append(c.rejections.queue[partition.Partition],
-				&rejection{code: partition.ErrorCode, message: partition.ErrorMessage, records: partition.ErrorRecords, count: sent.counts[partition.Partition]})
+			batch := &rejection{
+				code:    partition.ErrorCode,
+				message: partition.ErrorMessage,
+				records: partition.ErrorRecords,
+				count:   sent.counts[partition.Partition],
+			}
+			c.rejections.queue[partition.Partition] = append(c.rejections.queue[partition.Partition], batch)
 		}
 	}
 }

@@ -15,7 +15,8 @@ type JSONValue struct{ Raw json.RawMessage }
 func ParseJSON(text string) (JSONValue, bool) {
 	d := json.NewDecoder(strings.NewReader(text))
 	var v JSONValue
-	return v, d.Decode(&v.Raw) == nil
+	err := d.Decode(&v.Raw)
+	return v, err == nil
 }
 
 func (v JSONValue) String() string {

@@ -29,13 +29,19 @@ func ParseDatetime(text string) (time.Time, error) {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
 
-	var n [8]int
-	for i := 1; i <= 7; i++ {
-		n[i], _ = strconv.Atoi(match[i])
+	number := func(submatch int) int {
+		n, _ := strconv.Atoi(match[submatch]) // it consists of digits
+		return n
 	}
-	parsed := time.Date(n[1], time.Month(n[2]), n[3], n[4], n[5], n[6], n[7]*int(time.Millisecond), zone(match[8]))
+	year, month, day := number(1), time.Month(number(2)), number(3)
+	hour, minute, second := number(4), number(5), number(6)
+	millis := number(7)
+	parsed := time.Date(year, month, day, hour, minute, second, millis*int(time.Millisecond), zone(match[8]))
+
 	// time.Date normalizes values that are out of range, which must be rejected instead.
-	if parsed.Month() != time.Month(n[2]) || parsed.Day() != n[3] || parsed.Hour() != n[4] || parsed.Minute() != n[5] || parsed.Second() != n[6] || n[7] > 999 {
+	validDate := parsed.Month() == month && parsed.Day() == day
+	validClock := parsed.Hour() == hour && parsed.Minute() == minute && parsed.Second() == second && millis <= 999
+	if !validDate || !validClock {
 		return time.Time{}, parseException("Unparseable date: \"" + text + "\"")
 	}
 	return parsed, nil

@@ -62,10 +62,10 @@ func (o *Option) synopsis() string {
 }
 
 func (o *Option) describe() string {
-	if o.defaults == "" {
+	if o.defaultValue == "" {
 		return o.desc
 	}
-	return strings.TrimSpace(o.desc + " (default: " + o.defaults + ")")
+	return strings.TrimSpace(o.desc + " (default: " + o.defaultValue + ")")
 }
 
 // layout wraps the cells to the widths of their columns, and returns the table.

@@ -2,15 +2,15 @@ package joptsimple
 
 // Option is an option of a tool that uses jopt-simple.
 type Option struct {
-	Name      string
-	desc      string
-	argument  argumentKind
-	argName   string // name of the argument in the help, may be empty
-	ArgType   string // Java type of the argument: String, Integer, Long or Double
-	defaults  string
-	hidden    bool      // accepted but not shown, because it belongs to other Kafka versions
-	mandatory bool      // the option is mandatory and is marked as such in the help
-	onlyWith  []*Option // see AvailableIf
+	Name         string
+	desc         string
+	argument     argumentKind
+	argName      string // name of the argument in the help, may be empty
+	ArgType      string // Java type of the argument: String, Integer, Long or Double
+	defaultValue string
+	hidden       bool      // accepted but not shown, because it belongs to other Kafka versions
+	mandatory    bool      // the option is mandatory and is marked as such in the help
+	onlyWith     []*Option // see AvailableIf
 }
 
 type argumentKind int
@@ -40,7 +40,7 @@ func (o *Option) WithOptional(argName string) *Option {
 func (o *Option) OfType(javaType string) *Option { o.ArgType = javaType; return o }
 
 // DefaultsTo sets the default value of the argument.
-func (o *Option) DefaultsTo(value string) *Option { o.defaults = value; return o }
+func (o *Option) DefaultsTo(value string) *Option { o.defaultValue = value; return o }
 
 // Mandatory makes the parser return an error if the option is missing.
 func (o *Option) Mandatory() *Option { o.mandatory = true; return o }

@@ -64,14 +64,11 @@ func (p *Parser) Parse(args []string) (*OptionSet, error) {
 
 func looksLikeOption(arg string) bool { return strings.HasPrefix(arg, "-") && arg != "-" }
 
-// lookup finds the option for a word. It returns nil without an error for a cluster of
+// lookup finds the option for a word that starts with a dash. It returns nil without an error for a cluster of
 // one-letter options, which it has already stored.
 func (p *Parser) lookup(arg string, set *OptionSet) (o *Option, value string, hasValue bool, err error) {
 	long := strings.HasPrefix(arg, "--")
-	name, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(arg, "-"), "-"), "=")
-	if !long {
-		name, value, hasValue = strings.Cut(arg[1:], "=")
-	}
+	name, value, hasValue := strings.Cut(strings.TrimPrefix(arg[1:], "-"), "=")
 
 	if o := p.byName[name]; o != nil {
 		return o, value, hasValue, nil
@@ -163,7 +160,7 @@ func (s *OptionSet) All(o *Option) []string { return s.values[o] }
 func (s *OptionSet) Value(o *Option) (string, error) {
 	switch v := s.values[o]; len(v) {
 	case 0:
-		return o.defaults, nil
+		return o.defaultValue, nil
 	case 1:
 		return v[0], nil
 	}

@@ -80,24 +80,26 @@ type Call struct {
 	// Timeout is the time to wait for a response.
 	Timeout time.Duration
 
-	flush         func() error
-	terminal      bool           // Stdout is a terminal
-	profile       string         // the name of the profile in use, or ""
-	fields        map[string]any // see Set
-	registryProps map[string]string
-	unresolved    error // why Target is not set, during completion
-	failureCode   int
-	doubtRegistry bool // the registry and the brokers were selected separately, so they may not belong together
-	reached       nodeinfo.Reached
-	wrapDial      func(dialFunc) dialFunc // may be nil
-	printed       bool                    // a JSON document has been printed
-	closers       []func()                // close the clients when the command ends
+	flush          func() error
+	terminal       bool           // Stdout is a terminal
+	profile        string         // the name of the profile in use, or ""
+	fields         map[string]any // see Set
+	registryProps  map[string]string
+	unresolved     error // why Target is not set, during completion
+	failureCode    int
+	verifyRegistry bool // the registry and the brokers were selected separately, so they may not belong together
+	reached        nodeinfo.Reached
+	wrapDial       func(dialFunc) dialFunc // may be nil
+	printed        bool                    // a JSON document has been printed
+	closers        []func()                // close the clients when the command ends
 }
 
 // New builds a command. The caller may add flags to it.
 func New(env *process.Env, spec Spec) *cobra.Command {
-	cmd := &cobra.Command{Use: spec.Use, Short: spec.Short, Long: spec.Long, Example: spec.Example, Aliases: spec.Aliases, Args: spec.checkArgs}
-	cmd.ValidArgsFunction = spec.completeArgs(env)
+	cmd := &cobra.Command{
+		Use: spec.Use, Short: spec.Short, Long: spec.Long, Example: spec.Example, Aliases: spec.Aliases,
+		Args: spec.checkArgs, ValidArgsFunction: spec.completeArgs(env),
+	}
 
 	flags := cmd.Flags()
 	flags.SortFlags = false
@@ -128,9 +130,12 @@ func New(env *process.Env, spec Spec) *cobra.Command {
 
 // NewCall returns the invocation of a command whose flags have been parsed. Commands that New builds do not need it.
 func NewCall(env *process.Env, cmd *cobra.Command) *Call {
-	text := *env
 	c := &Call{Stdout: env.Stdout, Cmd: cmd, flush: env.Flush, terminal: env.StdoutIsTerminal, Timeout: defaultTimeout}
-	c.JSON, c.DryRun, c.Yes = c.flag("json") == "true", c.flag("dry-run") == "true", c.flag("yes") == "true"
+	c.JSON = c.flag("json") == "true"
+	c.DryRun = c.flag("dry-run") == "true"
+	c.Yes = c.flag("yes") == "true"
+
+	text := *env
 	if c.JSON {
 		text.Stdout, text.StdoutIsTerminal = env.Stderr, env.StderrIsTerminal
 	}
@@ -165,7 +170,8 @@ func (s *Spec) run(c *Call, args []string) int {
 	c.failureCode = s.FailureCode
 
 	if s.Connect != Offline {
-		if err := c.Resolve(s.Local != nil && s.Local(c, args)); err != nil {
+		local := s.Local != nil && s.Local(c, args)
+		if err := c.Resolve(local); err != nil {
 			return c.Report(err)
 		}
 	}

@@ -35,7 +35,8 @@ func (c *Call) Reachable() error {
 	var err error
 	c.reached, err = nodeinfo.Reachable(c.Target.Servers, c.Target.Props)
 	if c.reached.Brokers > 1 { // otherwise there is no other broker to turn to
-		c.wrapDial = (&unresponsive{timeout: firstResponseTimeout(c.Timeout, c.reached.Took)}).wrap
+		guard := &unresponsive{timeout: firstResponseTimeout(c.Timeout, c.reached.Took)}
+		c.wrapDial = guard.wrap
 	}
 	return c.withOrigin(err)
 }
@@ -46,8 +47,8 @@ func (c *Call) withOrigin(err error) error {
 	case err == nil:
 		return nil
 	case c.Defaulted && strings.Contains(err.Error(), nodeinfo.NotListening):
-		return fmt.Errorf("%w\nThis is the default address. Select a cluster with --bootstrap-server or --profile, or start one "+
-			"with brolga server.", err)
+		return fmt.Errorf("%w\nThis is the default address. Select a cluster with --bootstrap-server or --profile, "+
+			"or start one with brolga server.", err)
 	case c.Defaulted:
 		return fmt.Errorf("%w\nThis is the default address. Select another cluster with --bootstrap-server or --profile.", err)
 	case c.profile != "":
@@ -116,12 +117,13 @@ var ErrRegistryUnusable = errors.New("cannot use the cluster's registry")
 // was selected either does it try the default address.
 func (c *Call) Registry() (*schemaclient.Client, error) {
 	given := c.registryProps[registryKey]
-	if given != "" && (!c.doubtRegistry || c.Defaulted) {
+	if given != "" && (!c.verifyRegistry || c.Defaulted) {
 		return c.registryAt(given)
 	}
 
 	hasDefault := func() bool {
-		return c.Defaulted && nodeinfo.Probe(context.Background(), strings.TrimPrefix(connection.DefaultRegistry, "http://"), nil).Connected
+		address := strings.TrimPrefix(connection.DefaultRegistry, "http://")
+		return c.Defaulted && nodeinfo.Probe(context.Background(), address, nil).Connected
 	}
 	kafka, err := c.Kafka()
 	if err != nil {
@@ -170,7 +172,7 @@ func (c *Call) Subjects(kafka *kgo.Client, topic string) (subjects adminapi.Subj
 	cluster, _ := kadm.NewClient(kafka).BrokerMetadata(ctx) // Registry reports the error
 
 	for _, broker := range cluster.Brokers {
-		found, err := askForRegistry(ctx, kafka, broker, topic)
+		found, err := requestSchemaAddress(ctx, kafka, broker, topic)
 		if err != nil {
 			continue
 		}
@@ -197,14 +199,14 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 
 	// The built-in registry accepts the cluster's credentials.
 	ownCredentials := props["basic.auth.user.info"]+props[registryLoginKey] != ""
-	if props["sasl.jaas.config"] != "" && !ownCredentials && !slices.ContainsFunc(urls, exposesPassword) {
+	if props["sasl.jaas.config"] != "" && !ownCredentials && !slices.ContainsFunc(urls, mustNotInheritLogin) {
 		props.OrDefault("basic.auth.credentials.source", "SASL_INHERIT")
 	}
 	return connection.NewRegistryWithTimeout(props, c.Env.Now, c.TimeoutOr(connection.RegistryTimeout))
 }
 
-// exposesPassword reports whether credentials for u would cross the network unencrypted, or u has its own.
-func exposesPassword(u *url.URL) bool {
+// mustNotInheritLogin reports whether credentials for u would cross the network unencrypted, or u has its own.
+func mustNotInheritLogin(u *url.URL) bool {
 	return u.User != nil || (u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0")))
 }
 
@@ -229,7 +231,7 @@ func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster k
 	return nil, fmt.Errorf("%w: %w; name one with --registry", ErrNoRegistry, failure)
 }
 
-func askForRegistry(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail, topic string) (*adminapi.SchemaAddress, error) {
+func requestSchemaAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail, topic string) (*adminapi.SchemaAddress, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.SlowResponse) // leaves time for the next broker
 	defer cancel()
 	query := adminapi.SchemaTopic{Topic: topic}
@@ -238,7 +240,7 @@ func askForRegistry(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDe
 
 // registryAddress returns the URL of a broker's registry, or "".
 func registryAddress(ctx context.Context, kafka *kgo.Client, broker kadm.BrokerDetail) (string, error) {
-	found, err := askForRegistry(ctx, kafka, broker, "")
+	found, err := requestSchemaAddress(ctx, kafka, broker, "")
 	switch {
 	case adminapi.IsUnsupported(err): // Apache Kafka has no built-in registry
 		return "", nil

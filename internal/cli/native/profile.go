@@ -136,7 +136,8 @@ func makePathsAbsolute(props connection.Props, dir string) {
 	reference := regexp.MustCompile(`\$\{[^}:]*:[^}:/][^}:]*:[^}]*}`) // one with a relative path
 	for key, value := range props {
 		isPath := strings.HasSuffix(key, ".location") || strings.HasSuffix(key, ".file")
-		if isPath && value != "" && !filepath.IsAbs(value) && !strings.HasPrefix(value, "${") {
+		isRelative := value != "" && !filepath.IsAbs(value) && !strings.HasPrefix(value, "${")
+		if isPath && isRelative {
 			value = filepath.Join(dir, value)
 		}
 
@@ -162,12 +163,13 @@ func (c *Call) setCurrent(f *profileFile, name string) {
 
 func useProfile(c *Call, args []string) error {
 	name := strings.Join(args, "") // empty without an argument
-	if (name == "") != (c.flag("none") == "true") {
+	hasName, none := name != "", c.flag("none") == "true"
+	if hasName == none {
 		return Usagef("specify either a profile or --none")
 	}
 
 	err := c.updateProfiles(func(f *profileFile) error {
-		if _, err := f.get(name); err != nil && name != "" {
+		if _, err := f.get(name); err != nil && hasName {
 			return err
 		}
 		c.setCurrent(f, name)
@@ -177,7 +179,7 @@ func useProfile(c *Call, args []string) error {
 	switch {
 	case err != nil:
 		return err
-	case name == "":
+	case none:
 		return c.Print(map[string]any{"current": nil}, func() { c.Env.Outln("Commands now connect to " + DefaultServer + " by default.") })
 	}
 	return c.Print(map[string]any{"current": name}, func() { c.Env.Outf("Commands now use profile %s by default.\n", name) })

@@ -39,9 +39,11 @@ func (c *Call) currentProfile(f *profileFile) string {
 
 // profilesPath returns "" if the user has no home directory.
 func (c *Call) profilesPath() string {
-	for _, place := range [][2]string{{"BROLGA_CONFIG_DIR", ""}, {"XDG_CONFIG_HOME", "brolga"}, {"HOME", ".config/brolga"}} {
-		if dir := c.Getenv(place[0]); dir != "" {
-			return filepath.Join(dir, place[1], "profiles.json")
+	for _, place := range []struct{ variable, subdir string }{
+		{"BROLGA_CONFIG_DIR", ""}, {"XDG_CONFIG_HOME", "brolga"}, {"HOME", ".config/brolga"},
+	} {
+		if dir := c.Getenv(place.variable); dir != "" {
+			return filepath.Join(dir, place.subdir, "profiles.json")
 		}
 	}
 	return ""

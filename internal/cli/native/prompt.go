@@ -43,7 +43,13 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 
 // canAsk reports whether the user can see the plan and answer. With --json, the plan is on standard error.
 func (c *Call) canAsk() bool {
-	return c.Env.Console || (c.JSON && c.Env.Stdin == os.Stdin && term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd())))
+	if c.Env.Console {
+		return true
+	}
+	if !c.JSON || c.Env.Stdin != os.Stdin {
+		return false
+	}
+	return term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
 }
 
 // clusterName describes the selected cluster for a message. It returns "" if there is none.

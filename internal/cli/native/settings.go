@@ -75,8 +75,9 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 // set, only a flag can select a cluster.
 func (c *Call) Resolve(local bool) error {
 	hasProfileFlag := c.flag("profile") != ""
+	localWithoutServers := local && c.flag("bootstrap-server") == ""
 	getenv := c.Getenv
-	if hasProfileFlag || (local && c.flag("bootstrap-server") == "") { // --profile is a flag, so it overrides the environment
+	if hasProfileFlag || localWithoutServers { // --profile is a flag, so it overrides the environment
 		getenv = func(string) string { return "" }
 	}
 
@@ -84,7 +85,7 @@ func (c *Call) Resolve(local bool) error {
 	if err != nil {
 		return err
 	}
-	if local && c.flag("bootstrap-server") == "" {
+	if localWithoutServers {
 		delete(props, serversKey)
 	}
 
@@ -97,9 +98,9 @@ func (c *Call) Resolve(local bool) error {
 	}
 
 	otherRegistry := props[registryKey] != "" && props[registryKey] != saved[registryKey]
-	foreignRegistry := saved != nil && configPath == "" && !hasProfileFlag && otherRegistry
+	usesImplicitProfile := saved != nil && configPath == "" && !hasProfileFlag // the credentials are the current profile's
 	if props[serversKey] == "" && otherRegistry && c.flag("registry") == "" {
-		c.doubtRegistry = true // the brokers are the profile's, but the registry is not
+		c.verifyRegistry = true // the brokers are the profile's, but the registry is not
 	}
 
 	inherit(props, saved, configPath != "")
@@ -111,13 +112,14 @@ func (c *Call) Resolve(local bool) error {
 	}
 
 	if props[serversKey] == "" && !local {
-		props[serversKey], c.Defaulted = c.defaultServer(props.Protocol()), true
+		props[serversKey] = c.defaultServer(props.Protocol())
+		c.Defaulted = true
 	}
 
 	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: configPath, Props: props}
 	c.registryProps = maps.Clone(props)
 	// The profile's credentials must not be sent to another registry.
-	if foreignRegistry {
+	if usesImplicitProfile && otherRegistry {
 		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })
 	}
 
@@ -185,7 +187,7 @@ func (c *Call) allowedForAnyRegistry(key string) bool {
 }
 
 // givenProps returns the properties file and the addresses that the flags and the variables name. getenv looks up an environment
-// variable, and path is that of the file, or "" if none applies. It also sets doubtRegistry.
+// variable, and path is that of the file, or "" if none applies. It also sets verifyRegistry.
 func (c *Call) givenProps(getenv func(string) string) (props connection.Props, path string, err error) {
 	c.Cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Annotations[connectionFlag] != nil && f.Value.String() == "" { // an unset shell variable must not select the default
@@ -228,9 +230,9 @@ func (c *Call) givenProps(getenv func(string) string) (props connection.Props, p
 	switch {
 	case c.flag("registry") != "", props[serversKey] == "", props[registryKey] == "":
 	case props[registryKey] != fromFile[registryKey]: // it comes from the variable
-		c.doubtRegistry = isForeign(props[serversKey], getenv("BROLGA_BOOTSTRAP_SERVER"))
+		c.verifyRegistry = isForeign(props[serversKey], getenv("BROLGA_BOOTSTRAP_SERVER"))
 	case fromFile[serversKey] != "" || c.flag("command-config") == "":
-		c.doubtRegistry = isForeign(props[serversKey], fromFile[serversKey])
+		c.verifyRegistry = isForeign(props[serversKey], fromFile[serversKey])
 	}
 	return props, path, nil
 }
@@ -268,12 +270,12 @@ func (c *Call) selectProfile(servers string) (connection.Props, error) {
 
 // applyFlags overrides props with the flags for security and the timeout.
 func (c *Call) applyFlags(props connection.Props) error {
-	for _, pair := range [][2]string{
+	for _, pair := range []struct{ flag, requires string }{
 		{"tls-cert", "tls-key"}, {"tls-key", "tls-cert"}, {"sasl-password-file", "sasl-user"}, {"sasl-mechanism", "sasl-user"},
 		{"registry-password-file", "registry-user"},
 	} {
-		if c.flag(pair[0]) != "" && c.flag(pair[1]) == "" {
-			return Usagef("--%s requires --%s", pair[0], pair[1])
+		if c.flag(pair.flag) != "" && c.flag(pair.requires) == "" {
+			return Usagef("--%s requires --%s", pair.flag, pair.requires)
 		}
 	}
 
@@ -315,12 +317,13 @@ func (c *Call) applyTLS(props connection.Props) error {
 		replace("ssl.keystore.", connection.Props{"ssl.keystore.type": "PEM", certificateKey: certificate, privateKeyKey: c.flag("tls-key")})
 	}
 
+	hasFiles := ca != "" || certificate != ""
 	switch {
-	case c.flag("tls") == "false" && ca+certificate != "":
+	case c.flag("tls") == "false" && hasFiles:
 		return Usagef("--tls=false contradicts the other --tls flags")
 	case c.flag("tls") == "false":
 		props["security.protocol"] = strings.Replace(props.Protocol(), "SSL", "PLAINTEXT", 1)
-	case c.flag("tls")+ca+certificate != "":
+	case c.flag("tls") != "" || hasFiles:
 		props["security.protocol"] = strings.Replace(props.Protocol(), "PLAINTEXT", "SSL", 1)
 	}
 	return nil
@@ -348,7 +351,8 @@ func (c *Call) applySASL(props connection.Props) error {
 	if mechanism == auth.Plain {
 		login.Module = auth.PlainModule
 	}
-	props["sasl.mechanism"], props["sasl.jaas.config"] = mechanism, login.String()
+	props["sasl.mechanism"] = mechanism
+	props["sasl.jaas.config"] = login.String()
 	props["security.protocol"] = "SASL_" + strings.TrimPrefix(props.Protocol(), "SASL_")
 	return nil
 }

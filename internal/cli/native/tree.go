@@ -115,7 +115,8 @@ func suggest(parent *cobra.Command, name string) string {
 
 // explainFlag adds to the error about an unknown flag what the user may have meant. Many come from habits with Kafka's tools or rpk.
 func explainFlag(cmd *cobra.Command, err error) error {
-	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag().Shorthand == "o" && invalid.GetValue() == "json" {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if ok && invalid.GetFlag().Shorthand == "o" && invalid.GetValue() == "json" {
 		return fmt.Errorf("-o is short for --%s. Did you mean --json?", invalid.GetFlag().Name)
 	}
 

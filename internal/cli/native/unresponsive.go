@@ -46,11 +46,13 @@ func (u *unresponsive) wrap(dial dialFunc) dialFunc {
 		conn, err := dial(handshake, network, address)
 		if os.IsTimeout(err) && ctx.Err() == nil {
 			return nil, timedOut()
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 
-		return &watchedConn{Conn: conn, timer: time.AfterFunc(u.timeout, func() { conn.Close() }), timedOut: timedOut}, nil
+		timer := time.AfterFunc(u.timeout, func() { conn.Close() })
+		return &watchedConn{Conn: conn, timer: timer, timedOut: timedOut}, nil
 	}
 }
 

@@ -136,7 +136,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 	controllers := config.SplitList(strings.ToUpper(n.value("", "controller.listener.names")))
 	for _, l := range config.SplitList(n.value("", "listeners")) {
 		name, address, _ := strings.Cut(l, "://")
-		all = append(all, n.listener(name, address))
+		all = append(all, n.kafkaEndpoint(name, address))
 		if !slices.Contains(controllers, strings.ToUpper(name)) {
 			node.Listeners = append(node.Listeners, n.authentication(name))
 		}
@@ -150,27 +150,31 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 
 	access := node.Console()
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
-		all = append(all, n.controllers(controllers[0], access.Secured)...)
+		all = append(all, n.controllerEndpoints(controllers[0], access.Secured)...)
 	}
 
 	for _, key := range []string{"console.listener", "metrics.listener", registryListener, proxyListener} {
-		if where := n.value("", key); where != "" && where != web.Off {
-			mode := access.Mode
-			if key == proxyListener {
-				mode = node.Proxy().Mode
-			}
-			if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
-				mode = config.ConsoleLocked
-				if access.TokenListener != "" {
-					mode = config.ConsoleClusterLogin
-				}
-			}
-			all = append(all, n.web(key, where, mode, (key == registryListener || key == proxyListener) && access.TokenListener != ""))
+		where := n.value("", key)
+		if where == "" || where == web.Off {
+			continue
 		}
+
+		mode := access.Mode
+		if key == proxyListener {
+			mode = node.Proxy().Mode
+		}
+		if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
+			mode = config.ConsoleLocked
+			if access.TokenListener != "" {
+				mode = config.ConsoleClusterLogin
+			}
+		}
+		acceptsTokens := (key == registryListener || key == proxyListener) && access.TokenListener != ""
+		all = append(all, n.httpEndpoint(key, where, mode, acceptsTokens))
 	}
 
 	if config.ServesTableCatalog(func(key string) string { return n.value("", key) }) {
-		all = append(all, n.web(catalogListener, n.value("", catalogListener), access.Mode, access.TokenListener != ""))
+		all = append(all, n.httpEndpoint(catalogListener, n.value("", catalogListener), access.Mode, access.TokenListener != ""))
 	}
 	return all
 }
@@ -212,15 +216,18 @@ func (n *NodeAccess) authentication(name string) config.ListenerAuth {
 	return l
 }
 
-// listener describes a listener for the Kafka protocol.
-func (n *NodeAccess) listener(name, address string) Endpoint {
+// kafkaEndpoint describes a listener for the Kafka protocol.
+func (n *NodeAccess) kafkaEndpoint(name, address string) Endpoint {
 	endpoint := Endpoint{Name: name, Address: address, HostPort: address, Encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
-	local, authn := Loopback(address), n.authentication(name)
+	local := Loopback(address)
+	authn := n.authentication(name)
 
 	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
 	acceptsTokens := authn.SASL && slices.Contains(authn.Mechanisms, auth.OAuthBearer)
+	unsignedTokens := acceptsTokens && n.value(name, jwks) == "" && n.value(name, "oauthbearer."+jwks) == ""
+
 	switch {
-	case acceptsTokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && authn.ClientAuth != "required":
+	case unsignedTokens && authn.ClientAuth != "required":
 		endpoint.Access = "anyone, as any user (unsigned tokens)"
 		if !local {
 			endpoint.Open = "OAUTHBEARER tokens are not verified; set " + jwks
@@ -228,7 +235,10 @@ func (n *NodeAccess) listener(name, address string) Endpoint {
 	case authn.SASL:
 		credential := "a password"
 		if acceptsTokens {
-			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(authn.Mechanisms) == 1]
+			credential = "a password or a token"
+			if len(authn.Mechanisms) == 1 {
+				credential = "a token"
+			}
 		}
 		endpoint.Access = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
 		if !local && !endpoint.Encrypted {
@@ -239,14 +249,15 @@ func (n *NodeAccess) listener(name, address string) Endpoint {
 	case local:
 		endpoint.Access = "anyone on this host"
 	default:
-		endpoint.Access, endpoint.Open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
+		endpoint.Access = "anyone"
+		endpoint.Open = "no authentication is required; run `brolga secure` to generate credentials and certificates"
 	}
 	return endpoint
 }
 
-// controllers describes a broker's controllers if it connects to them without authentication. A loopback address does
+// controllerEndpoints describes a broker's controllers if it connects to them without authentication. A loopback address does
 // not prove that they are protected, because they may listen on all interfaces.
-func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
+func (n *NodeAccess) controllerEndpoints(listener string, secured bool) []Endpoint {
 	if l := n.authentication(listener); l.SASL || l.ClientAuth == "required" {
 		return nil
 	}
@@ -266,8 +277,8 @@ func (n *NodeAccess) controllers(listener string, secured bool) []Endpoint {
 	return all
 }
 
-// web describes the HTTP endpoint that key configures with the address where. acceptsTokens is true if it accepts bearer tokens.
-func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, acceptsTokens bool) Endpoint {
+// httpEndpoint describes the HTTP endpoint that key configures with the address where. acceptsTokens is true if it accepts bearer tokens.
+func (n *NodeAccess) httpEndpoint(key, where string, mode config.ConsoleMode, acceptsTokens bool) Endpoint {
 	name := strings.ReplaceAll(strings.TrimSuffix(key, ".listener"), ".", "")
 
 	address, err := web.ParseAddressWithPath(where)
@@ -276,7 +287,10 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, acceptsToke
 	}
 
 	endpoint := Endpoint{Name: name, Address: where, HostPort: address.HostPort(), Encrypted: address.TLS, Access: "anyone on this host"}
-	local, supportsLogin := address.IsLoopback(), key != "metrics.listener"
+	local := address.IsLoopback()
+	supportsLogin := key != "metrics.listener"
+	remedy := "set console.users.file, or set " + key + " to a loopback address"
+
 	switch {
 	case acceptsTokens && mode != config.ConsoleAnonymous:
 		endpoint.Access = "users with a token or, if enabled, a password"
@@ -293,17 +307,20 @@ func (n *NodeAccess) web(key, where string, mode config.ConsoleMode, acceptsToke
 		endpoint.Access = "clients with a certificate"
 	case local: // keeps the initial description
 	case key == registryListener:
-		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can change schemas; set console.users.file, or set "+key+" to a loopback address"
+		endpoint.Access = "anyone"
+		endpoint.Open = "anyone who can connect can change schemas; " + remedy
 	case key == catalogListener:
-		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can describe tables; set console.users.file, or set "+key+" to a loopback address"
+		endpoint.Access = "anyone"
+		endpoint.Open = "anyone who can connect can describe tables; " + remedy
 	case key == proxyListener:
-		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can read and write records; set console.users.file, or set "+key+
-			" to a loopback address"
+		endpoint.Access = "anyone"
+		endpoint.Open = "anyone who can connect can read and write records; " + remedy
 	case supportsLogin:
-		endpoint.Access, endpoint.Open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
-			" to a loopback address"
+		endpoint.Access = "anyone"
+		endpoint.Open = "anyone who can connect can view and change the cluster; " + remedy
 	default:
-		endpoint.Access, endpoint.Open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
+		endpoint.Access = "anyone"
+		endpoint.Open = "/metrics exposes the names of topics and groups; set " + key +
 			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
 

@@ -143,7 +143,8 @@ func Reachable(servers string, props connection.Props) (found Reached, _ error) 
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 
-	addresses, began := config.SplitList(servers), time.Now()
+	addresses := config.SplitList(servers)
+	began := time.Now()
 	results := make(chan *ProbeResult, len(addresses))
 	for _, address := range addresses { // concurrently, so that a dead broker does not delay every command
 		go func() { results <- tryBroker(ctx, address, security, timeout) }()
@@ -151,7 +152,8 @@ func Reachable(servers string, props connection.Props) (found Reached, _ error) 
 
 	var reasons []string
 	var stragglersDue <-chan time.Time
-	summary, responded := "No broker is reachable", map[string]bool{} // nil until the first broker has responded
+	summary := "No broker is reachable"
+	responded := map[string]bool{} // nil until the first broker has responded
 collect:
 	for range addresses {
 		select {
@@ -160,19 +162,22 @@ collect:
 		case probe := <-results:
 			responded[probe.address] = responded[probe.address] || probe.SpeaksKafka
 			if probe.SpeaksKafka && stragglersDue == nil {
-				found.Brokers, found.Took, stragglersDue = len(probe.brokers), time.Since(began), time.After(stragglerWait)
+				found.Brokers = len(probe.brokers)
+				found.Took = time.Since(began)
+				stragglersDue = time.After(stragglerWait)
 			}
 			if probe.rejected {
 				summary = "Authentication failed"
 			}
-			if probe.rejected || (probe.answered && found.Rejection == nil) {
+			if probe.rejected || (probe.failedByPeer && found.Rejection == nil) {
 				found.Rejection = &health.Failure{Kind: health.FailedRejected, Address: probe.address, Detail: probe.Failure}
 			}
 			reasons = append(reasons, probe.address+" "+probe.Failure)
 		}
 	}
 
-	if found.Servers = slices.DeleteFunc(addresses, func(a string) bool { return !responded[a] }); len(found.Servers) > 0 {
+	found.Servers = slices.DeleteFunc(addresses, func(a string) bool { return !responded[a] })
+	if len(found.Servers) > 0 {
 		return found, nil
 	}
 	slices.Sort(reasons)

@@ -168,7 +168,7 @@ func (c *LocalConfig) setting(name string) Setting {
 		return setting
 	}
 
-	setting.describe()
+	setting.addDefinition()
 	_, _, base := config.SplitListenerPrefix(name)
 	def, _ := config.Broker(base)
 	value, _, ok := c.Get(name)
@@ -182,7 +182,8 @@ func (c *LocalConfig) setting(name string) Setting {
 	}
 
 	setting.Source, setting.From = c.source[name], c.From[name]
-	if raw := c.raw[name]; setting.Source == FromFile && strings.Contains(raw, "${") && !setting.Sensitive { // the rest may be a literal password
+	// The text of a sensitive key is not shown, because it may have a literal password besides the reference.
+	if raw := c.raw[name]; setting.Source == FromFile && strings.Contains(raw, "${") && !setting.Sensitive {
 		setting.Note = "resolved from " + raw
 	}
 	if setting.Source == "" { // set by brolga for a node without a file, or by the container image
@@ -209,7 +210,10 @@ func (c *LocalConfig) AddSources(running []Setting) {
 		if s.Source != fromStatic || c.source[s.Name] == "" {
 			continue
 		}
-		if v, _, ok := c.Get(s.Name); s.Sensitive || (ok && s.Value != nil && v == *s.Value) {
+
+		v, _, ok := c.Get(s.Name)
+		sameValue := ok && s.Value != nil && v == *s.Value
+		if s.Sensitive || sameValue { // a hidden value cannot be compared
 			s.Source, s.From = c.source[s.Name], c.From[s.Name]
 		} else if ok {
 			s.Note = c.About + " sets " + v + ", which takes effect after a restart"

@@ -51,8 +51,8 @@ func (s *Setting) Text() string {
 // Changed reports whether the value was set, by a user or by brolga.
 func (s *Setting) Changed() bool { return s.Source != FromDefault || s.Note != "" }
 
-// describe adds the key's default and update mode.
-func (s *Setting) describe() {
+// addDefinition adds the key's default and update mode.
+func (s *Setting) addDefinition() {
 	_, _, base := config.SplitListenerPrefix(s.Name)
 	d, known := config.Broker(base)
 	if !known {
@@ -74,7 +74,7 @@ func (t *ClusterView) BrokerSettings(broker int32) ([]Setting, error) {
 			e.Value, e.IsSensitive = nil, true
 		}
 		all[i] = Setting{Name: e.Name, Value: e.Value, Source: sourceOf(e.Source), Sensitive: e.IsSensitive}
-		all[i].describe()
+		all[i].addDefinition()
 	}
 	return all, nil
 }

@@ -84,7 +84,8 @@ func describeProcess(pid int) *LocalProcess {
 		"/sys/fs/cgroup" + path + "/memory.max", "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes",
 	} {
 		text, err := os.ReadFile(file)
-		if limit, parseErr := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && parseErr == nil && limit < proc.MemoryLimit {
+		limit, parseErr := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+		if err == nil && parseErr == nil && limit < proc.MemoryLimit {
 			proc.MemoryLimit, proc.InCgroup = limit, true
 			break
 		}
@@ -170,8 +171,11 @@ func PortOf(address string) int {
 // ownAddress reports whether address is an IP address of this host.
 func ownAddress(address string) bool {
 	ip := net.ParseIP(address)
-	if ip == nil || ip.IsLoopback() {
-		return ip != nil
+	if ip == nil {
+		return false
+	}
+	if ip.IsLoopback() {
+		return true
 	}
 
 	own, _ := net.InterfaceAddrs()

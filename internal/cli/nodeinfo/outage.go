@@ -56,7 +56,8 @@ func (a *ConnectionArgs) watch(
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	began, done := time.Now(), make(chan struct{})
+	began := time.Now()
+	done := make(chan struct{})
 	var failed atomic.Bool
 	var printing sync.Mutex
 	watcher := time.AfterFunc(watchAfter, func() {

@@ -25,16 +25,16 @@ const probeStepTimeout = 3 * time.Second
 
 // ProbeResult records the outcome of each step of connecting to an address.
 type ProbeResult struct {
-	address     string
-	Resolved    []string // IP addresses of the host name
-	Connected   bool
-	SpeaksKafka bool // the peer responded to a Metadata request
-	rejected    bool // TLS or SASL authentication failed
-	answered    bool // the peer accepted the connection, and then failed it rather than timing out
-	ClusterID   string
-	brokers     []int32 // broker IDs in the Metadata response
-	Node        int32   // ID of the broker at this address; -1 if unknown
-	Failure     string  // why the probe failed, as a predicate such as "refuses connections"
+	address      string
+	Resolved     []string // IP addresses of the host name
+	Connected    bool
+	SpeaksKafka  bool // the peer responded to a Metadata request
+	rejected     bool // TLS or SASL authentication failed
+	failedByPeer bool // the peer accepted the connection, and then failed it rather than timing out
+	ClusterID    string
+	brokers      []int32 // broker IDs in the Metadata response
+	Node         int32   // ID of the broker at this address; -1 if unknown
+	Failure      string  // why the probe failed, as a predicate such as "refuses connections"
 }
 
 // Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
@@ -84,7 +84,8 @@ func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout 
 	err = result.fetchMetadata(ctx, security, timeout, false)
 
 	_, unresolved := errors.AsType[*net.DNSError](err)
-	switch failed, _ := errors.AsType[*net.OpError](err); {
+	failed, _ := errors.AsType[*net.OpError](err)
+	switch {
 	case unresolved:
 		result.Failure = "cannot be resolved: unknown host " + host
 	case failed != nil && failed.Op == "dial":
@@ -92,7 +93,7 @@ func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout 
 	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && ctx.Err() != nil:
 		result.Failure = "did not respond in time: it may be overloaded or behind a firewall, or another program may be using the port"
 	default:
-		result.answered = err != nil && !errors.Is(err, context.DeadlineExceeded)
+		result.failedByPeer = err != nil && !errors.Is(err, context.DeadlineExceeded)
 		result.explain(err)
 	}
 	return result
@@ -145,8 +146,10 @@ func notConnected(err error, port string) string {
 // fetchMetadata sends a Metadata request, which all Kafka versions support, and optionally identifies the broker.
 func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, step time.Duration, identify bool) error {
 	overhead := min(max(step, time.Second), 15*time.Minute) // the range that the library accepts
-	client, err := kgo.NewClient(append(slices.Clip(security), kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(),
-		kgo.WithContext(ctx), kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))...)
+	opts := append(slices.Clip(security),                   // concurrent probes share security
+		kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(), kgo.WithContext(ctx),
+		kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))
+	client, err := kgo.NewClient(opts...)
 	if err != nil {
 		return err
 	}

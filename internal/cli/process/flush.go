@@ -56,15 +56,15 @@ func (o *outputBuffer) Flush() error {
 // flushFirst writes to stderr after flushing stdout, so that a terminal shows the output of
 // both in the right order.
 type flushFirst struct {
-	out *outputBuffer
-	err io.Writer
+	out    *outputBuffer
+	stderr io.Writer
 }
 
 func (f flushFirst) Write(p []byte) (int, error) {
 	f.out.lock()
 	defer f.out.unlock()
 	_ = f.out.buf.Flush() // bufio.Writer retains the error for the next write to stdout
-	return f.err.Write(p)
+	return f.stderr.Write(p)
 }
 
 // Flush flushes the stdout buffer. It returns an error if the pipe has been closed.
@@ -94,7 +94,7 @@ func Run(env *Env, run func(*Env) int) int {
 	out := newOutputBuffer(env.Stdout)
 	inner := *env
 	inner.Stdout = out
-	inner.Stderr = flushFirst{out, env.Stderr}
+	inner.Stderr = flushFirst{out: out, stderr: env.Stderr}
 
 	code, ended := runStoppable(&inner, run)
 

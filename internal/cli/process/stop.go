@@ -114,7 +114,9 @@ func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	}
 
 	requestStop(&SignalError{received})
-	signaledAt, graceExpired, closeExpired := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
+	signaledAt := time.Now()
+	graceExpired := time.After(gracePeriod)
+	closeExpired := time.After(gracePeriod + closePeriod)
 	for {
 		select {
 		case code = <-done:

@@ -82,7 +82,7 @@ func (c Call) DeleteAll(
 		names = nil // anything that is created after the plan has not been confirmed
 		for _, r := range result.Results {
 			names = append(names, r.Name)
-			change.Add(NamedResult{r.Name, r.Problem})
+			change.Add(NamedResult{Name: r.Name, Error: r.Problem})
 			change.Fail(r.Name, r.Problem)
 			if r.OK {
 				change.Changed = true
@@ -125,7 +125,8 @@ func (c Call) show(ch *Change) {
 
 // Report prints the result of a command and returns its errors.
 func (c Call) Report(ch *Change) error {
-	ch.DryRun, ch.Changed = c.DryRun, ch.Changed && !c.DryRun
+	ch.DryRun = c.DryRun
+	ch.Changed = ch.Changed && !c.DryRun
 	err := c.Print(ch, func() { c.show(ch) })
 	if c.DryRun {
 		c.Env.Errln("Dry run: nothing was changed.")

@@ -62,7 +62,8 @@ func rejectEmptyFlags(c *native.Call) (err error) {
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			values = list.GetSlice()
 		}
-		if (len(values) == 0 || slices.Contains(values, "")) && f.Name != "key" && f.Name != "value" {
+		isEmpty := len(values) == 0 || slices.Contains(values, "")
+		if isEmpty && f.Name != "key" && f.Name != "value" {
 			err = native.Usagef("--%s is empty", f.Name)
 		}
 	})

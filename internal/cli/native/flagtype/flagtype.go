@@ -88,11 +88,12 @@ func Choose(text string, values []string) (string, error) {
 
 // ChoiceFlag adds a flag that takes one of values.
 func ChoiceFlag[T ~string](env *process.Env, cmd *cobra.Command, into *T, name, usage string, values ...string) {
-	cmd.Flags().Var(&ParsedFlag{text: string(*into), Parse: func(text string) error {
+	parse := func(text string) error {
 		value, err := Choose(text, values)
 		*into = T(value)
 		return err
-	}}, name, usage+": "+strings.Join(values, ", "))
+	}
+	cmd.Flags().Var(&ParsedFlag{text: string(*into), Parse: parse}, name, usage+": "+strings.Join(values, ", "))
 	native.CompleteFlag(env, cmd, name, native.OneOf(values...))
 }
 
