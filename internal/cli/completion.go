@@ -41,7 +41,6 @@ func completionCommand(env *process.Env) *cobra.Command {
 			}
 
 			root := cmd.Root()
-
 			switch args[0] {
 			case "bash":
 				defer names("complete -o default -o nospace -F __start_brolga TOOL")

@@ -221,8 +221,8 @@ func (c *Call) builtInRegistry(ctx context.Context, kafka *kgo.Client, cluster k
 		if address == "" {
 			continue
 		}
-		registry, err := c.registryOf(ctx, cluster.Cluster, address)
 
+		registry, err := c.registryOf(ctx, cluster.Cluster, address)
 		if err == nil {
 			return registry, nil
 		}
@@ -286,7 +286,6 @@ func (c *Call) registryOf(ctx context.Context, clusterID, address string) (*sche
 	if hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) {
 		err = registry.Do(ctx, http.MethodGet, path, nil, &id)
 	}
-
 	switch {
 	case err != nil && !hasStatus(err, http.StatusNotFound): // not every registry has the route
 		return nil, connection.ExplainRegistryError(err)

@@ -175,7 +175,6 @@ func useProfile(c *Call, args []string) error {
 		c.setCurrent(f, name)
 		return nil
 	})
-
 	switch {
 	case err != nil:
 		return err

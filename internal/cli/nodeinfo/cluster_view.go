@@ -151,9 +151,9 @@ func Reachable(servers string, props connection.Props) (found Reached, _ error) 
 	}
 
 	var reasons []string
-	var stragglersDue <-chan time.Time
+	var stragglersDue <-chan time.Time // nil until the first broker has responded
 	summary := "No broker is reachable"
-	responded := map[string]bool{} // nil until the first broker has responded
+	responded := map[string]bool{}
 collect:
 	for range addresses {
 		select {

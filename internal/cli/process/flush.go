@@ -78,7 +78,6 @@ func (e *Env) Flush() error {
 // UnbufferedStdout returns a writer that flushes stdout after every write, and escapes nothing.
 func (e *Env) UnbufferedStdout() io.Writer { return flushEach{e} }
 
-// flushEach is the writer that UnbufferedStdout returns.
 type flushEach struct{ env *Env }
 
 func (f flushEach) Write(p []byte) (int, error) {

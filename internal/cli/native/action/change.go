@@ -65,8 +65,8 @@ type NamedResult struct {
 	Error string `json:"error,omitempty"`
 }
 
-// DeleteAll deletes things of a kind, such as "Topic", with their contents. remove is called with the names and ifExists, once for the
-// plan and once for the change.
+// DeleteAll deletes things of a kind, such as "Topic", with their contents. remove is called with the names and ifExists, first for the
+// plan and then, if that goes ahead, for the change.
 func (c Call) DeleteAll(
 	kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error),
 ) error {
