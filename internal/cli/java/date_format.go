@@ -33,7 +33,7 @@ func ParseDateFormat(pattern string) (DateFormat, error) {
 		case char == '\'':
 			quoted = !quoted
 		case quoted || !isASCIILetter(char):
-			format = format.literal(string(char))
+			format = format.literal(pattern[i : i+1]) // char may be one byte of a longer character
 		case !strings.Contains(dateLetters, string(char)):
 			return nil, IllegalArgument("Illegal pattern character '" + string(char) + "'")
 		case len(format) > 0 && format[len(format)-1].letter == char:

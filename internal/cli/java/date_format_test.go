@@ -22,6 +22,7 @@ func TestDateFormat(t *testing.T) {
 		{"'year' yyyy, 'o''clock' ''", "year 2026, o'clock '"},
 		{"G YYYY", "AD 2026"},
 		{"HH'h'mm", "00h05"},
+		{"yyyy年MM月 'à' HH", "2026年11月 à 00"},
 		{"", ""},
 	} {
 		f, err := ParseDateFormat(c.pattern)
