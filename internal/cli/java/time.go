@@ -1,6 +1,7 @@
 package java
 
 import (
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -81,7 +82,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		return 0, durationException()
 	}
 
-	var total time.Duration
+	var seconds int64
 	for i, unit := range map[int]time.Duration{2: 24 * time.Hour, 4: time.Hour, 5: time.Minute, 6: time.Second} {
 		if match[i] == "" {
 			continue
@@ -91,9 +92,15 @@ func ParseDuration(text string) (time.Duration, error) {
 		if err != nil || part/unit != time.Duration(n) { // the division detects overflow
 			return 0, durationException()
 		}
-		total += part
+		seconds += int64(part / time.Second)
 	}
 
+	// The sum can be too large even if each part fits. The limit leaves room for the fraction.
+	if max(seconds, -seconds) >= math.MaxInt64/int64(time.Second) {
+		return 0, durationException()
+	}
+
+	total := time.Duration(seconds) * time.Second
 	if match[7] != "" {
 		nanos, _ := strconv.Atoi((match[7] + "000000000")[:9])
 		if strings.HasPrefix(match[6], "-") {

@@ -46,7 +46,7 @@ func TestParseDuration(t *testing.T) {
 			t.Errorf("%s is %v, %v, want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "P", "PT", "P1DT", "5m", "P1Y", "PT1S1M", "PT1.5M", "P999999999999D", "PTS"} {
+	for _, text := range []string{"", "P", "PT", "P1DT", "5m", "P1Y", "PT1S1M", "PT1.5M", "P999999999999D", "PTS", "P100000DT1000000H"} {
 		if got, err := ParseDuration(text); err == nil {
 			t.Errorf("%q is %v", text, got)
 		}
