@@ -39,6 +39,7 @@ func scopeOf(a auth.ACL) aclScope {
 	}
 }
 
+// acl returns the ACL for one operation in this scope.
 func (s aclScope) acl(operation string) auth.ACL {
 	return auth.ACL{
 		Principal: s.Principal, Permission: auth.Permission(permissionNames.number(s.Permission)), Host: s.Host,
@@ -68,6 +69,7 @@ func parseACL(o *object) aclEntry {
 		Resource: o.choice("resource", resourceNames), Name: o.text("name"),
 		PatternType: cmp.Or(o.choice("patternType", patternNames), "literal"), Host: cmp.Or(o.text("host"), auth.Wildcard),
 	}
+
 	switch {
 	case s.Resource != "cluster":
 		o.require("name")
@@ -76,9 +78,11 @@ func parseACL(o *object) aclEntry {
 	case s.Name != auth.ClusterName:
 		o.reject("name", "the cluster resource has no name; remove this field")
 	}
+
 	if kind, name, _ := strings.Cut(s.Principal, ":"); s.Principal != "" && (kind == "" || name == "") {
 		o.reject("principal", "invalid principal %q: expected User:NAME, Group:NAME or Role:NAME", s.Principal)
 	}
+
 	entry := aclEntry{Scope: s, Operations: o.texts("operations", operationNames.match), line: o.node.Line}
 	if len(entry.Operations) == 0 {
 		o.reject("operations", "an ACL requires operations, such as [Read, Write]")
@@ -97,6 +101,7 @@ func (c Target) acls(ctx context.Context) ([]auth.ACL, error) {
 	return all, err
 }
 
+// planACLs plans the creation of the ACLs that the cluster lacks, and the deletion of those that are pruned.
 func (p *Plan) planACLs(ctx context.Context) error {
 	have, err := p.cluster.acls(ctx)
 	switch {
@@ -107,11 +112,13 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+
 	exists := map[auth.ACL]bool{}
 	for _, a := range have {
 		exists[a] = true
 	}
-	lines := map[auth.ACL]int{}
+
+	lines := map[auth.ACL]int{} // the line of each ACL in the file
 	missing, extra := map[auth.Permission][]auth.ACL{}, map[auth.Permission][]auth.ACL{}
 	var administrators []auth.ACL
 	for _, entry := range p.file.ACLs {
@@ -128,6 +135,8 @@ func (p *Plan) planACLs(ctx context.Context) error {
 			p.problems.addf(entry.line, "the ACL would never match: %w", ineffective)
 		}
 	}
+
+	// The ACLs that let a principal change ACLs are deleted after the other grants, because the client may depend on them.
 	for _, a := range have {
 		switch {
 		case lines[a] > 0 || !p.prunes(ACLs, describeACL(a)):
@@ -137,6 +146,7 @@ func (p *Plan) planACLs(ctx context.Context) error {
 			extra[a.Permission] = append(extra[a.Permission], a)
 		}
 	}
+
 	p.addACLs(addDenials, Create, missing[auth.Deny], lines)
 	p.addACLs(addGrants, Create, missing[auth.Allow], lines)
 	p.addACLs(deleteGrants, Delete, extra[auth.Allow], lines)
@@ -160,6 +170,7 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 			}
 			changes = append(changes, change)
 		}
+
 		p.steps = append(p.steps, step{when, changes, func(ctx context.Context) error {
 			done, err := send(ctx, batch)
 			for i, a := range batch {
@@ -170,11 +181,13 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 	}
 }
 
+// exportACLs writes one entry for each scope. The sort order puts the ACLs of a scope next to each other.
 func (e *exporter) exportACLs(ctx context.Context) error {
 	have, err := e.cluster.acls(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil
 	}
+
 	for i, a := range have {
 		if i == 0 || scopeOf(have[i-1]) != scopeOf(a) {
 			e.ACLs = append(e.ACLs, aclEntry{Scope: scopeOf(a)})

@@ -23,11 +23,13 @@ func checkGroupConfig(key, value string) (string, error) {
 	return checkKey("group", config.Group, key, value)
 }
 
+// checkKey is checkTopicConfig for any resource whose configs lookUp defines.
 func checkKey(resource string, lookUp func(string) (config.Def, bool), key, value string) (string, error) {
 	def, known := lookUp(key)
 	if !known || def.Internal {
 		return "", fmt.Errorf("unknown %s config %q", resource, key)
 	}
+
 	value, err := config.ExpandUnits(key, value)
 	if err != nil {
 		return "", err
@@ -47,6 +49,7 @@ func checkClusterConfig(key, value string) (string, error) {
 	case def.Update == config.ReadOnly:
 		return "", fmt.Errorf("%s cannot be changed while the brokers run; set it in their configuration files", key)
 	}
+
 	value, err := config.ExpandUnits(base, value)
 	if err != nil {
 		return "", err
@@ -78,29 +81,35 @@ type configChange struct {
 	details map[string]string // by key
 }
 
+// compareConfigs returns the change that gives a resource the configs in want. It unsets others only if they are pruned.
 func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have resources.Configs) configChange {
 	c := configChange{resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
 	for _, key := range sortedKeys(want) {
+		// A value that is inherited is set even if it is the same.
 		before, isSet := have.Dynamic[key]
 		if canonical, err := checkConfig(kind, key, before); isSet && err == nil && canonical == want[key] {
 			continue
 		}
+
 		if !isSet {
 			before = strings.TrimSpace(have.Effective[key] + " (default)")
 		}
 		c.Set[key] = want[key]
 		c.details[key] = key + ": " + before + " -> " + want[key]
 	}
+
 	for _, key := range sortedKeys(have.Dynamic) {
 		_, listed := want[key]
 		_, err := checkConfig(kind, key, have.Dynamic[key])
 		if listed || err != nil || isToolState(key) || (name == "" && key == minISR) {
 			continue
 		}
+
 		prunesGroups := kind == kmsg.ConfigResourceTypeGroupConfig && slices.Contains(p.options.Prune, Groups)
 		if !prunesGroups && !p.prunes(Configs, key+" of "+cmp.Or(name, "the cluster")) {
 			continue
 		}
+
 		c.Unset = append(c.Unset, key)
 		c.details[key] = key + ": " + have.Dynamic[key] + " -> (default)"
 	}
@@ -129,6 +138,8 @@ func (c configChange) pruningRisk() string {
 	return "the defaults replace the removed configs"
 }
 
+// planConfigs plans the cluster-wide defaults in two parts. Those that cannot discard records are set before the topics are changed.
+// The rest follow afterwards, when the topic configs that override them are in place.
 func (p *Plan) planConfigs(ctx context.Context) error {
 	admin := p.cluster.admin()
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, admin)
@@ -140,9 +151,11 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 		return err
 	}
 	all := p.compareConfigs(kmsg.ConfigResourceTypeBroker, "", p.file.Configs, have[""])
+
 	isNew := p.options.CreateOnly && len(metadata.Topics) == 0 // such a cluster has no records to lose
 	isSafe := map[string]bool{}
 	for key := range all.Set {
+		// CreateOnly keeps what is already set, except for the minISR that the controller has given a new cluster.
 		if _, isSet := have[""].Dynamic[key]; isSet && p.options.CreateOnly {
 			isSafe[key] = isNew && key == minISR
 			continue
@@ -153,11 +166,13 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 		}
 		isSafe[key] = isNew || len(risks) == 0
 	}
+
 	safe, rest := all.only(func(key string) bool { return isSafe[key] }), all.only(func(key string) bool { return !isSafe[key] })
 	risks, err := admin.ConfigRisks(ctx, rest.ConfigChange)
 	if err != nil {
 		return err
 	}
+
 	add := func(when phase, action Action, part configChange, risk string) error {
 		if len(part.details) == 0 {
 			return nil
@@ -173,6 +188,7 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 			return nil, err
 		})
 	}
+
 	action := Update
 	if p.options.CreateOnly {
 		action = Create

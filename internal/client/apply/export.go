@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
+// exporter collects the resources of a cluster in a document.
 type exporter struct {
 	document
 	cluster  Target
@@ -35,6 +36,7 @@ func Export(ctx context.Context, c Target, kinds []Kind) (text []byte, warnings 
 		Configs: e.exportConfigs, Topics: e.exportTopics, Users: e.exportUsers, Roles: e.exportRoles, ACLs: e.exportACLs,
 		Quotas: e.exportQuotas, Schemas: e.exportSchemas, Groups: e.exportGroups,
 	}
+
 	for _, kind := range Kinds() {
 		if !slices.Contains(kinds, kind) {
 			continue
@@ -43,6 +45,7 @@ func Export(ctx context.Context, c Target, kinds []Kind) (text []byte, warnings 
 			return nil, nil, fmt.Errorf("failed to export the %s: %w", kind, err)
 		}
 	}
+
 	var out bytes.Buffer
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
@@ -55,11 +58,13 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 	if e.cluster.Registry == nil {
 		return errNoRegistry
 	}
+
 	var subjects []string
 	if err := e.cluster.Registry.Do(ctx, http.MethodGet, "/subjects", nil, &subjects); err != nil {
 		return err
 	}
 	slices.Sort(subjects)
+
 	versions := schemaVersions{}
 	for _, subject := range subjects {
 		latest, err := versions.fetch(ctx, e.cluster.Registry, subject, schemaclient.Latest)
@@ -74,6 +79,8 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 	if err := e.warnAboutSettings(ctx, subjects); err != nil {
 		return err
 	}
+
+	// A file lists the versions of a subject oldest first, and each schema after those that it references.
 	added := map[*schemaEntry]bool{}
 	var add func(*schemaEntry)
 	add = func(entry *schemaEntry) {
@@ -92,6 +99,7 @@ func (e *exporter) exportSchemas(ctx context.Context) error {
 		}
 		e.Schemas = append(e.Schemas, entry)
 	}
+
 	for _, subject := range subjects {
 		for _, entry := range versions.of(subject) {
 			add(entry)
@@ -109,6 +117,7 @@ func (e *exporter) warnAboutSettings(ctx context.Context, subjects []string) err
 			scopes[prefix] = "context " + prefix
 		}
 	}
+
 	for _, scope := range sortedKeys(scopes) {
 		settings := map[string]any{}
 		for _, name := range []string{"config", "mode"} {
@@ -117,9 +126,12 @@ func (e *exporter) warnAboutSettings(ctx context.Context, subjects []string) err
 				return err
 			}
 		}
+
+		// The level of a subject is exported with its schema, and BACKWARD is the registry's default.
 		if _, isSubject := slices.BinarySearch(subjects, scope); isSubject || (scope == "" && settings["compatibilityLevel"] == "BACKWARD") {
 			delete(settings, "compatibilityLevel")
 		}
+
 		var omitted []string
 		for _, key := range sortedKeys(settings) {
 			if value := settings[key]; value != nil && value != "READWRITE" {
@@ -154,6 +166,7 @@ func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client
 	if entry := v[subject][d.Version]; entry != nil {
 		return entry, nil
 	}
+
 	entry := &schemaEntry{
 		Subject: subject, Type: strings.ToLower(string(cmp.Or(d.Type, schema.Avro))), Schema: d.Schema,
 		Metadata: string(d.Metadata), RuleSet: string(d.RuleSet),
@@ -162,6 +175,7 @@ func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client
 		v[subject] = map[int]*schemaEntry{}
 	}
 	v[subject][d.Version] = entry
+
 	for _, r := range d.References {
 		imported, err := v.fetch(ctx, registry, schemaclient.Qualify(r.Subject, subject), r.Version)
 		if err != nil {
@@ -170,6 +184,7 @@ func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client
 		if err := v.fetchLater(ctx, registry, imported.Subject, r.Version); err != nil {
 			return nil, err
 		}
+
 		imported.Label = cmp.Or(imported.Label, fmt.Sprint("v", r.Version))
 		entry.References = append(entry.References, reference{Name: r.Name, Subject: r.Subject, Label: imported.Label, entry: imported})
 	}

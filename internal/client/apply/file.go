@@ -64,9 +64,11 @@ func (f *File) Digest() string {
 
 func (f *File) has(kind Kind) bool { return f.sections[kind] > 0 }
 
+// parse validates YAML files and merges them. The error lists all problems.
 func (p *parser) parse(files ...source) (*File, error) {
 	p.defined = map[string]int{}
 	f := &File{sections: map[Kind]int{}}
+
 	base := 1
 	for _, file := range files {
 		file.base = base
@@ -77,10 +79,12 @@ func (p *parser) parse(files ...source) (*File, error) {
 			f.add(p.object(root, "the file"))
 		}
 	}
+
 	p.linkSchemas(f.Schemas)
 	if err := p.err(); err != nil {
 		return nil, err
 	}
+
 	f.sources = p.sources
 	f.name = f.sources.String()
 	return f, nil
@@ -93,6 +97,7 @@ func (f *File) add(top *object) {
 			f.sections[kind] = n.Line
 		}
 	}
+
 	configs := top.settings("configs", checkClusterConfig)
 	for _, key := range sortedKeys(configs) {
 		section := object{parser: top.parser, node: top.take("configs")}
@@ -103,6 +108,7 @@ func (f *File) add(top *object) {
 	} else {
 		maps.Copy(f.Configs, configs)
 	}
+
 	f.Topics = append(f.Topics, entries(top, "topics", "a topic", parseTopic)...)
 	f.Groups = append(f.Groups, entries(top, "groups", "a group", parseGroup)...)
 	f.Users = append(f.Users, entries(top, "users", "a user", parseUser)...)
@@ -132,6 +138,7 @@ func (p *parser) root(text []byte) *yaml.Node {
 			err = doc.Decode(new(any)) // rejects duplicate keys, and aliases that are cyclic or expand excessively
 		}
 		renumber(&doc, p.source.base)
+
 		switch {
 		case errors.Is(err, io.EOF):
 			if root == nil {
@@ -144,7 +151,7 @@ func (p *parser) root(text []byte) *yaml.Node {
 		case expandedBytes(&doc) > maxFileBytes:
 			p.addf(doc.Line, "the file is larger than %d MiB with its aliases expanded", maxFileBytes>>20)
 			return nil
-		case isNull(doc.Content[0]):
+		case isNull(doc.Content[0]): // an empty document, such as one after a trailing ---, is ignored
 		case root != nil:
 			p.addf(doc.Line, "the file has a second YAML document; remove the --- and merge their sections")
 			return nil
@@ -184,6 +191,7 @@ func (p *problems) addf(line int, format string, args ...any) {
 	p.found = append(p.found, problem{line, fmt.Errorf(format, args...)})
 }
 
+// err returns the problems in the order of their lines, or nil if there are none.
 func (p *problems) err() error {
 	slices.SortStableFunc(p.found, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
 	var all []error
@@ -193,6 +201,7 @@ func (p *problems) err() error {
 	return errors.Join(all...)
 }
 
+// position returns "file:line", or only the file if the line is 0.
 func position(file string, line int) string {
 	if line == 0 {
 		return file

@@ -41,6 +41,7 @@ func (p *Plan) planGroups(ctx context.Context) error {
 			}
 		}
 	}
+
 	for _, g := range groups {
 		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, g.Name)
 		if err != nil {
@@ -51,6 +52,7 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		if len(c.details) == 0 {
 			continue
 		}
+
 		change := &Change{Action: Update, Resource: "group", Name: g.Name, Details: c.describe(), Risk: c.pruningRisk(), Line: g.line}
 		if len(have[g.Name].Dynamic) == 0 {
 			change.Action = Create
@@ -69,8 +71,9 @@ func (p *Plan) planGroups(ctx context.Context) error {
 func (p *Plan) checkDeadLetters(ctx context.Context, g group) {
 	name := g.Configs[resources.DeadLetterTopicKey]
 	var configs map[string]string
+	// The configs are not nil if the file has the topic, which tells DeadLetterWarning that it will be created if it is missing.
 	if i := slices.IndexFunc(p.file.Topics, func(t topic) bool { return t.Name == name }); i >= 0 {
-		configs = maps.Collect(maps.All(p.file.Topics[i].Configs)) // never nil
+		configs = maps.Collect(maps.All(p.file.Topics[i].Configs))
 	}
 	if warning := p.cluster.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
 		p.Warnings = append(p.Warnings, "Group "+g.Name+": "+warning)
@@ -83,6 +86,7 @@ func (e *exporter) exportGroups(ctx context.Context) error {
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
+
 	for _, name := range names {
 		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, name)
 		if errors.Is(err, kerr.GroupAuthorizationFailed) {
@@ -90,6 +94,7 @@ func (e *exporter) exportGroups(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
+
 		if configs := e.exportable(kmsg.ConfigResourceTypeGroupConfig, name, have[name]); len(configs) > 0 {
 			e.Groups = append(e.Groups, group{Name: name, Configs: configs})
 		}

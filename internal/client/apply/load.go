@@ -47,6 +47,7 @@ func (l Loader) Load(paths ...string) (*File, error) {
 		}
 		all = append(all, found...)
 	}
+
 	p := &parser{lookupEnv: l.LookupEnv, readFile: l.read, variables: l.Variables, warn: l.Warn}
 	return p.parse(all...)
 }
@@ -59,15 +60,18 @@ type source struct {
 	base int // see sources
 }
 
+// sources reads the YAML files that a path stands for: standard input, a file, or those in a directory.
 func (l Loader) sources(path string) ([]source, error) {
 	if path == "-" && l.Stdin != nil {
 		text, err := readLimited(io.NopCloser(l.Stdin), nil)
 		return []source{{name: "stdin", text: text}}, err
 	}
+
 	if !isDir(path) {
 		text, err := readLimited(os.Open(path))
 		return []source{{name: path, dir: dirOf(path), text: text}}, err
 	}
+
 	found, err := l.walk(path)
 	if err == nil && len(found) == 0 {
 		err = fmt.Errorf("%s has no .yaml or .yml files", path)
@@ -117,10 +121,12 @@ func (l Loader) read(dir, path string) ([]byte, error) {
 	if l.trusted {
 		return readLimited(os.Open(path))
 	}
+
 	target, err := realPath(path)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, allowed := range append([]string{dir}, l.AllowedDirs...) {
 		if allowed == "" {
 			continue
@@ -133,6 +139,7 @@ func (l Loader) read(dir, path string) ([]byte, error) {
 			return readLimited(os.OpenInRoot(root, relative)) // a link that is changed meanwhile cannot lead outside either
 		}
 	}
+
 	reason := "is outside the directory " + dir
 	if dir == "" {
 		reason = "cannot be named on standard input"
@@ -158,6 +165,7 @@ func readLimited(in io.ReadCloser, err error) ([]byte, error) {
 		return nil, err
 	}
 	defer in.Close()
+
 	text, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
 	if len(text) > maxFileBytes {
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)

@@ -33,6 +33,7 @@ func (n names) match(text string) (string, error) {
 	return "", errors.New("expected one of " + strings.Join(valid, ", "))
 }
 
+// number returns the index of a name, or -1 if it is unknown.
 func (n names) number(name string) int8 { return int8(slices.Index(n, name)) }
 
 // name returns an unknown value as its number, which Load rejects.

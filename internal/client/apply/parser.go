@@ -29,9 +29,10 @@ type object struct {
 	node   *yaml.Node
 	what   string // for messages, such as "a topic"
 	fields map[string]yaml.Node
-	known  []string
+	known  []string // the fields that take has been called for
 }
 
+// resolve returns the node that an alias refers to, or n itself if it is not an alias.
 func resolve(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
@@ -54,6 +55,7 @@ func isNull(n *yaml.Node) bool { return resolve(n).ShortTag() == "!!null" }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
+// object returns a node as a mapping. If it is not one, that is reported and the result has no fields.
 func (p *parser) object(n *yaml.Node, what string) *object {
 	o := &object{parser: p, node: resolve(n), what: what}
 	if o.node.Kind != yaml.MappingNode || o.node.Decode(&o.fields) != nil {
@@ -101,6 +103,7 @@ func (o *object) reject(field, format string, args ...any) {
 	o.addf(line, format, args...)
 }
 
+// rejectUnknown reports the fields that nothing has read. It must be called last.
 func (o *object) rejectUnknown() {
 	for _, field := range sortedKeys(o.fields) {
 		if !slices.Contains(o.known, field) {
@@ -153,10 +156,12 @@ func (p *parser) expand(n *yaml.Node) string {
 		}
 		return n.Value
 	}
+
 	return variable().ReplaceAllStringFunc(n.Value, func(text string) string {
 		if strings.HasPrefix(text, "$$") {
 			return text[1:]
 		}
+
 		name, closed := strings.CutSuffix(text[len("${"):], "}")
 		if !closed || p.variables[name] == "" {
 			p.addf(n.Line, "%s has no value; name the variable with --env, or write $%[1]s for the text itself", text)
@@ -175,6 +180,7 @@ func (p *parser) referredFile(name string) (path string, text []byte, err error)
 	return path, text, err
 }
 
+// text returns the value of a scalar field, or "" if the field is absent or invalid.
 func (o *object) text(field string) string {
 	if n := o.take(field); n != nil {
 		return o.scalar(n, field)
@@ -236,21 +242,25 @@ func (o *object) settings(field string, convert func(key, value string) (string,
 	if n == nil {
 		return nil
 	}
+
 	inner := o.object(n, field)
 	all := map[string]string{}
 	for _, key := range sortedKeys(inner.fields) {
 		value := resolve(new(inner.fields[key]))
 		items := []*yaml.Node{value}
+		// An explicit empty string is a valid value here. It has no items, so it does not reach scalar, which would reject it.
 		if value.Kind == yaml.SequenceNode || (value.ShortTag() == "!!str" && value.Value == "") {
 			items = value.Content
 		}
+
 		var parts []string
 		for _, item := range items {
 			parts = append(parts, inner.scalar(item, key))
 		}
 		if slices.Contains(parts, "") {
-			continue
+			continue // scalar has reported the problem
 		}
+
 		converted, err := convert(key, strings.Join(parts, ","))
 		if err != nil {
 			inner.reject(key, "%w", err)

@@ -112,6 +112,7 @@ func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 	if err := o.check(f); err != nil {
 		return nil, err
 	}
+
 	ctx = schemaclient.RequireCurrent(ctx)
 	planners := map[Kind]func(context.Context) error{
 		Configs: p.planConfigs, Topics: p.planTopics, Users: p.planUsers, Roles: p.planRoles, ACLs: p.planACLs, Quotas: p.planQuotas,
@@ -125,18 +126,24 @@ func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 			p.problems.addf(f.sections[kind], "failed to compare the %s: %w", kind, err)
 		}
 	}
+
+	// The phases from addDenials on change ACLs, roles and users. The cluster has not validated those, so the permission is checked here.
 	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.phase, b.phase) })
 	if i := slices.IndexFunc(p.steps, func(s step) bool { return s.phase >= addDenials }); i >= 0 {
 		if err := c.checkAlter(ctx); err != nil {
 			p.problems.addf(p.steps[i].changes[0].Line, "%w", err)
 		}
 	}
+
 	if err := cmp.Or(ctx.Err(), p.problems.err()); err != nil {
 		return nil, err
 	}
+
 	for _, s := range p.steps {
 		p.Changes = append(p.Changes, s.changes...)
 	}
+
+	// So far, lines have been numbered across all files (see sources).
 	for _, change := range p.Changes {
 		name, line := f.sources.locate(change.Line)
 		change.Line = line
@@ -147,6 +154,7 @@ func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 	return p, nil
 }
 
+// check rejects the kinds in Prune that cannot be pruned with this file.
 func (o Options) check(f *File) error {
 	for _, kind := range o.Prune {
 		switch {
@@ -172,6 +180,7 @@ func (p *Plan) skips(c *Change) bool {
 	return true
 }
 
+// add adds a step with a single change, without validating it.
 func (p *Plan) add(when phase, c *Change, run func(context.Context) error) {
 	p.steps = append(p.steps, step{when, []*Change{c}, run})
 }
@@ -185,11 +194,13 @@ func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sen
 	if p.skips(c) {
 		return nil
 	}
+
 	risks, err := send(ctx, true)
 	if r, ok := errors.AsType[failure.Rejection](err); ok && !r.Code.Retriable {
 		p.problems.addf(c.Line, "cannot %s: %w", c, err)
 		return nil
 	}
+
 	c.Risk = cmp.Or(riskText(risks), c.Risk)
 	p.add(when, c, func(ctx context.Context) error {
 		_, err := send(ctx, false)
@@ -220,8 +231,10 @@ func (p *Plan) Execute(ctx context.Context) error {
 	if len(p.steps) == 0 {
 		return nil
 	}
+
 	for _, s := range p.steps {
 		if err := s.run(ctx); err != nil {
+			// A step can have several changes. The error names the first one that was not applied.
 			failed := s.changes[max(0, slices.IndexFunc(s.changes, func(c *Change) bool { return !c.Applied }))]
 			return fmt.Errorf("%s: failed to %s: %w", position(cmp.Or(failed.File, p.file.name), failed.Line), failed, err)
 		}
@@ -229,6 +242,7 @@ func (p *Plan) Execute(ctx context.Context) error {
 			c.Applied = true
 		}
 	}
+
 	if err := p.verify(ctx); err != nil {
 		return fmt.Errorf("the cluster accepted all changes, but they could not be verified: %w", err)
 	}

@@ -28,6 +28,7 @@ type quotaEntry struct {
 	line int
 }
 
+// quotaEntity names the clients to which a quota applies. An empty field is not a part of the entity.
 type quotaEntity struct {
 	User     string `yaml:"user,omitempty"`
 	ClientID string `yaml:"clientId,omitempty"`
@@ -58,11 +59,13 @@ func parseQuota(o *object) quotaEntry {
 		o.reject("ip", "a quota applies either to a user, a clientId or both, or to an ip")
 	}
 	o.define("quota", q.Entity.String())
+
 	q.Limits = o.settings("limits", func(key, value string) (string, error) {
 		if kind, known := quota.KindOf(key); !known || (kind == quota.Connection) != o.has("ip") {
 			return "", fmt.Errorf("invalid limit %q: users and clients have producer_byte_rate, consumer_byte_rate, request_percentage "+
 				"and controller_mutation_rate, and an ip has connection_creation_rate", key)
 		}
+
 		limit, err := strconv.ParseFloat(value, 64)
 		if err != nil || limit <= 0 || math.IsNaN(limit) || math.IsInf(limit, 0) {
 			return "", fmt.Errorf("%s must be a positive number without a unit, not %q", key, value)
@@ -78,17 +81,19 @@ func (c Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string]quotaEntry{}
 	for _, entry := range resp.Entries {
 		q := quotaEntry{Limits: map[string]string{}}
 		for _, part := range entry.Entity {
-			name := *cmp.Or(part.Name, new(defaultEntity))
+			name := *cmp.Or(part.Name, new(defaultEntity)) // the protocol uses null for the default entity
 			field := q.Entity.parts()[part.Type]
 			if field == nil || name == "" || (name == defaultEntity && part.Name != nil) {
 				return nil, fmt.Errorf("a file cannot describe the quota of the %s named %q; remove it with kafka-configs", part.Type, name)
 			}
 			*field = name
 		}
+
 		for _, v := range entry.Values {
 			q.Limits[v.Key] = formatLimit(v.Value)
 		}
@@ -102,6 +107,8 @@ func (p *Plan) planQuotas(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// An entity that the file omits is planned as one without limits, so that its limits can be pruned.
 	want := slices.Clone(p.file.Quotas)
 	for _, name := range sortedKeys(have) {
 		entity := have[name].Entity
@@ -109,6 +116,7 @@ func (p *Plan) planQuotas(ctx context.Context) error {
 			want = append(want, quotaEntry{Entity: entity})
 		}
 	}
+
 	for _, q := range want {
 		if err := p.planQuota(ctx, q, have[q.Entity.String()].Limits); err != nil {
 			return err
@@ -117,6 +125,7 @@ func (p *Plan) planQuotas(ctx context.Context) error {
 	return nil
 }
 
+// planQuota plans one change with all the limits of an entity that differ.
 func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]string) error {
 	change := &Change{Action: Update, Resource: "quota", Name: want.Entity.String(), Line: want.line}
 	var entry kadm.AlterClientQuotaEntry
@@ -127,12 +136,14 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 			change.Details = append(change.Details, key+": "+cmp.Or(have[key], "(none)")+" -> "+want.Limits[key])
 		}
 	}
+
 	for _, key := range sortedKeys(have) {
 		if want.Limits[key] == "" && p.prunes(Quotas, key+" of "+change.Name) {
 			entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: key, Remove: true})
 			change.Details = append(change.Details, key+": "+have[key]+" -> (none)")
 		}
 	}
+
 	switch {
 	case len(entry.Ops) == 0:
 		return nil
@@ -141,6 +152,7 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 	case len(want.Limits) == 0:
 		change.Action = Delete
 	}
+
 	for kind, name := range want.Entity.parts() {
 		switch *name {
 		case "":
@@ -150,6 +162,7 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: kind, Name: name})
 		}
 	}
+
 	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		return p.cluster.admin().AlterQuota(ctx, entry, dryRun)
 	})

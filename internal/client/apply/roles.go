@@ -38,6 +38,7 @@ func (c Target) roles(ctx context.Context) (map[string][]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string][]string{}
 	for _, r := range listed.Roles {
 		if len(r.Members) > 0 {
@@ -54,9 +55,11 @@ func hasNoRoles(err error) bool {
 
 func (p *Plan) planRoles(ctx context.Context) error {
 	have, err := p.cluster.roles(ctx)
+	// An empty roles section is valid even for a cluster that does not support roles.
 	if err != nil && (len(p.file.Roles) > 0 || !hasNoRoles(err)) {
 		return err
 	}
+
 	want := map[string]role{}
 	for _, r := range p.file.Roles {
 		want[r.Name] = r
@@ -69,6 +72,7 @@ func (p *Plan) planRoles(ctx context.Context) error {
 			p.addRoleChange(addMembers, change, adminapi.RoleChange{Role: r.Name, Add: members})
 		}
 	}
+
 	for _, name := range sortedKeys(have) {
 		extra := slices.DeleteFunc(slices.Clone(have[name]), func(member string) bool {
 			return slices.Contains(want[name].Members, member) || !p.prunes(Roles, member+" in "+name)
@@ -92,6 +96,7 @@ func (p *Plan) addRoleChange(when phase, change *Change, q adminapi.RoleChange) 
 	for _, member := range q.Remove {
 		change.Details = append(change.Details, "remove "+member)
 	}
+
 	p.add(when, change, func(ctx context.Context) error {
 		ctx, cancel := p.cluster.admin().Limit(ctx)
 		defer cancel()

@@ -48,6 +48,7 @@ func parseSchema(o *object) *schemaEntry {
 		Compatibility: o.choice("compatibility", levelNames), References: entries(o, "references", "a reference", parseReference),
 		Metadata: o.jsonObject("metadata"), RuleSet: o.jsonObject("ruleSet"), line: o.node.Line,
 	}
+
 	if o.has("file") == o.has("schema") {
 		o.reject("file", `a schema requires either the field "file" or the field "schema"`)
 	}
@@ -65,9 +66,11 @@ func parseSchema(o *object) *schemaEntry {
 	if s.Type == "" {
 		o.require("type")
 	}
+
 	if s.Compatibility != "" {
 		o.define("the compatibility of subject", s.Subject)
 	}
+
 	// The order of a subject's versions must not depend on the names of files.
 	if first := o.defined["subject "+s.Subject]; first < o.source.base {
 		o.define("subject", s.Subject)
@@ -100,6 +103,7 @@ func (p *parser) linkSchemas(all []*schemaEntry) {
 	for i, s := range all {
 		// A schema that is already registered may have mistakes. NewPlan is strict with the others.
 		source := schema.Source{Type: s.schemaType(), Text: s.Schema, Lenient: true}
+		// A schema can be parsed now only if all that it imports are in the file and have been parsed.
 		complete := s.Schema != "" && s.Type != ""
 		for j := range s.References {
 			ref := &s.References[j]
@@ -108,6 +112,7 @@ func (p *parser) linkSchemas(all []*schemaEntry) {
 			complete = complete && ok
 			addDependency(&source, ref.Name, imported)
 		}
+
 		if !complete {
 			continue
 		}
@@ -124,6 +129,7 @@ func (p *parser) link(ref *reference, all []*schemaEntry, from int) {
 	if ref.Version > 0 {
 		return
 	}
+
 	subject := ref.qualified(all[from])
 	for i, candidate := range slices.Backward(all) {
 		if candidate.Subject != subject || (ref.Label != "" && ref.Label != candidate.Label) {
@@ -136,6 +142,7 @@ func (p *parser) link(ref *reference, all []*schemaEntry, from int) {
 		}
 		return
 	}
+
 	if ref.Label != "" {
 		p.addf(ref.line, "subject %s has no entry with the label %q", subject, ref.Label)
 	}

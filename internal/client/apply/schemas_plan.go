@@ -27,14 +27,16 @@ type schemaPlanner struct {
 	versions map[*schemaEntry]int // of the registered entries; Execute adds the others
 }
 
+// subjectState describes a subject in the registry, and what the plan does to it.
 type subjectState struct {
-	versions     []int
+	versions     []int  // the registered ones
 	level        string // after the plan
 	levelChanges bool
 	pending      []*schema.Schema // the versions that the plan adds
-	last         *schemaEntry
+	last         *schemaEntry     // its last entry in the file so far
 }
 
+// qualified returns the referenced subject, in the context of the referring entry unless it names its own.
 func (r reference) qualified(from *schemaEntry) string {
 	return schemaclient.Qualify(r.Subject, from.Subject)
 }
@@ -64,6 +66,7 @@ func (p *Plan) planSchemas(ctx context.Context) error {
 	if p.file.HasSchemas() && p.cluster.Registry == nil {
 		return errNoRegistry
 	}
+
 	s := schemaPlanner{p, p.cluster.Registry, map[string]*subjectState{}, map[*schemaEntry]schema.Source{}, map[*schemaEntry]int{}}
 	for _, entry := range p.file.Schemas {
 		err := s.planEntry(ctx, entry)
@@ -73,6 +76,7 @@ func (p *Plan) planSchemas(ctx context.Context) error {
 			p.problems.addf(entry.line, "cannot register the schema for subject %s: %w", entry.Subject, err)
 		}
 	}
+
 	for _, name := range sortedKeys(s.subjects) {
 		state := s.subjects[name]
 		if version := s.versions[state.last]; version > 0 && slices.ContainsFunc(state.versions, func(v int) bool { return v > version }) {
@@ -87,6 +91,7 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 	if state := s.subjects[name]; state != nil {
 		return state, nil
 	}
+
 	state := &subjectState{}
 	err := s.registry.Do(ctx, http.MethodGet, schemaclient.SubjectPath(name)+"/versions", nil, &state.versions)
 	if err != nil && !schemaclient.IsNotFound(err) {
@@ -97,6 +102,7 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 		return nil, err
 	}
 	s.subjects[name] = state
+
 	i := slices.IndexFunc(s.file.Schemas, func(e *schemaEntry) bool { return e.Subject == name && e.Compatibility != "" })
 	if i < 0 {
 		return state, nil
@@ -106,11 +112,13 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 	if err != nil || own == level {
 		return state, err
 	}
+
 	change := &Change{Action: Update, Resource: "subject", Name: name, Line: s.file.Schemas[i].line}
 	change.Details = []string{"compatibility: " + cmp.Or(own, state.level+" (default)") + " -> " + level}
 	if len(state.versions) == 0 {
 		change.Action = Create
 	}
+
 	if !s.skips(change) {
 		state.level, state.levelChanges = level, level != state.level
 		s.add(registerSchemas, change, func(ctx context.Context) error {
@@ -136,6 +144,7 @@ func (s schemaPlanner) resolve(ctx context.Context, entry *schemaEntry) ([]refer
 			}
 			refs[i].Version = found.Version
 		}
+
 		addDependency(&source, ref.Name, imported)
 	}
 	s.sources[entry] = source
@@ -154,16 +163,20 @@ func (s schemaPlanner) definition(entry *schemaEntry, refs []reference) (d schem
 	return d, !slices.ContainsFunc(d.References, func(r sr.SchemaReference) bool { return r.Version == 0 })
 }
 
+// planEntry plans the registration of a schema unless the subject already has it. It fails if the registry would reject the schema.
 func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error {
 	state, err := s.subject(ctx, entry.Subject)
 	if err != nil {
 		return err
 	}
 	state.last = entry
+
 	refs, err := s.resolve(ctx, entry)
 	if err != nil {
 		return err
 	}
+
+	// The entry needs no change if the lookup finds it.
 	d, complete := s.definition(entry, refs)
 	if complete && len(state.versions) > 0 {
 		found, err := s.registry.Lookup(ctx, entry.Subject, d)
@@ -172,6 +185,7 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 			return err
 		}
 	}
+
 	if mode, err := s.cluster.setting(ctx, "mode", entry.Subject); err == nil && mode != "READWRITE" {
 		return fmt.Errorf("the subject is in %s mode", mode)
 	}
@@ -179,6 +193,8 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	if err != nil {
 		return err
 	}
+
+	// The registry can check compatibility only against its current state, without the earlier changes of the plan.
 	var reasons []string
 	if complete && !state.levelChanges && len(state.pending) == 0 && len(state.versions) > 0 {
 		reasons, err = s.askRegistry(ctx, entry.Subject, d)
@@ -191,6 +207,7 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	if len(reasons) > 0 {
 		return fmt.Errorf("it violates %s compatibility: %s", state.level, reasons[0])
 	}
+
 	change := &Change{Action: Create, Resource: "schema", Name: entry.Subject, Details: []string{"type: " + entry.Type}, Line: entry.line}
 	if len(state.versions)+len(state.pending) > 0 {
 		change.Action, change.Details = Update, []string{"add a version"}
@@ -199,8 +216,9 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 		change.Details = append(change.Details, "file: "+entry.file)
 	}
 	state.pending = append(state.pending, parsed)
+
 	s.add(registerSchemas, change, func(ctx context.Context) error {
-		d, _ := s.definition(entry, refs)
+		d, _ := s.definition(entry, refs) // by now, the earlier steps have registered what it references
 		registered, err := s.registry.Register(ctx, entry.Subject, d)
 		s.versions[entry] = registered.Version
 		return err
@@ -215,13 +233,15 @@ func (s schemaPlanner) askRegistry(ctx context.Context, subject string, d schema
 	if err := s.registry.Do(sr.WithParams(ctx, sr.Verbose), http.MethodPost, path, d, &result); err != nil || result.Is {
 		return nil, err
 	}
-	return append(result.Messages, "the registry gives no reason"), nil
+	return append(result.Messages, "the registry gives no reason"), nil // the caller needs at least one reason
 }
 
 // predict is like askRegistry for a schema that depends on earlier changes of the plan, which the registry does not know yet.
 func (s schemaPlanner) predict(ctx context.Context, subject string, next *schema.Schema) ([]string, error) {
 	state := s.subjects[subject]
 	direction, transitive := strings.CutSuffix(state.level, "_TRANSITIVE")
+
+	// A level that is not transitive compares only with the latest version, which is a pending one if there is any.
 	versions, earlier := state.versions, slices.Clone(state.pending)
 	switch {
 	case direction == "NONE":
@@ -232,6 +252,7 @@ func (s schemaPlanner) predict(ctx context.Context, subject string, next *schema
 	case len(versions) > 0:
 		versions = []int{slices.Max(versions)}
 	}
+
 	for _, version := range versions {
 		d, err := s.registry.Version(ctx, subject, version)
 		if err != nil {
@@ -243,6 +264,7 @@ func (s schemaPlanner) predict(ctx context.Context, subject string, next *schema
 		}
 		earlier = append(earlier, parsed)
 	}
+
 	var reasons []string
 	for _, old := range earlier {
 		if direction != "FORWARD" {

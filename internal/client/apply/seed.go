@@ -31,9 +31,11 @@ func Unattended(ctx context.Context, f *File, c Target, o Options, log *slog.Log
 		return fmt.Errorf("%s: cannot %s without confirmation: %s; make this change with brolga apply",
 			position(cmp.Or(risky[0].File, f.name), risky[0].Line), risky[0], risky[0].Risk)
 	}
+
 	for _, note := range slices.Concat(plan.Notes, plan.Warnings) {
 		log.Warn(note, "file", f.name)
 	}
+
 	err = plan.Execute(ctx)
 	for _, change := range plan.Changes {
 		if change.Applied {

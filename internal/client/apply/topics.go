@@ -32,6 +32,7 @@ func parseTopic(o *object) topic {
 		Name: o.text("name"), Partitions: o.count("partitions", math.MaxInt32), ReplicationFactor: o.count("replicationFactor", math.MaxInt16),
 		Configs: o.settings("configs", checkTopicConfig), line: o.node.Line,
 	}
+
 	switch reason := metadata.InvalidTopicNameReason(t.Name); {
 	case t.Name == "":
 	case reason != "":
@@ -39,6 +40,7 @@ func parseTopic(o *object) topic {
 	case isInternal(t.Name):
 		o.reject("name", "%s is an internal topic, which the cluster manages itself", t.Name)
 	}
+
 	key := "topic " + strings.ReplaceAll(t.Name, ".", "_")
 	if line, ok := o.defined[key]; ok && t.Name != "" {
 		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, t.Name, o.sources.describe(line))
@@ -65,6 +67,7 @@ func (c Target) topics(ctx context.Context) (map[string]topic, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string]topic{}
 	for _, t := range resp.Topics {
 		if !isUserTopic(t) {
@@ -73,6 +76,7 @@ func (c Target) topics(ctx context.Context) (map[string]topic, error) {
 		if err := failure.BrokerError(t.ErrorCode, nil); err != nil {
 			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
 		}
+
 		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
 		for i, partition := range t.Partitions {
 			if i > 0 && len(partition.Replicas) != found.ReplicationFactor {
@@ -104,6 +108,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var existing []string
 	for _, t := range p.file.Topics {
 		if _, ok := have[t.Name]; ok {
@@ -114,6 +119,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, t := range p.file.Topics {
 		if current, ok := have[t.Name]; ok {
 			err = p.planTopicUpdate(ctx, t, current, configs[t.Name])
@@ -125,6 +131,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		}
 		delete(have, t.Name)
 	}
+
 	for _, name := range sortedKeys(have) {
 		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
 		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
@@ -146,6 +153,7 @@ func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
 	for _, key := range sortedKeys(t.Configs) {
 		change.Details = append(change.Details, key+": "+t.Configs[key])
 	}
+
 	create := resources.NewTopic{
 		Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs,
 	}
@@ -155,6 +163,7 @@ func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
 	})
 }
 
+// update returns a change of this topic with the given details.
 func (t topic) update(details ...string) *Change {
 	return &Change{Action: Update, Resource: "topic", Name: t.Name, Details: details, Line: t.line}
 }
@@ -171,6 +180,7 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs re
 			return err
 		}
 	}
+
 	change := want.update(fmt.Sprintf("partitions: %d -> %d", have.Partitions, want.Partitions))
 	if want.Partitions == 0 || want.Partitions == have.Partitions || p.skips(change) {
 		return nil
@@ -180,12 +190,14 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs re
 			want.Name, have.Partitions)
 		return nil
 	}
+
 	change.Details[0] += " (new records of a key may go to another partition)"
 	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		return nil, p.cluster.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
 	})
 }
 
+// checkReplicationFactor reports a replication factor that differs from the file's as a problem, because a plan does not move replicas.
 func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 	current := fmt.Sprint(have.ReplicationFactor)
 	if have.ReplicationFactor == 0 {
@@ -195,10 +207,12 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 	if want.ReplicationFactor == 0 || want.ReplicationFactor == have.ReplicationFactor || p.skips(change) {
 		return
 	}
+
 	if moving, err := p.cluster.reassigning(ctx); err == nil && moving[want.Name] {
 		p.notef("The replication factor of topic %s was not compared, because its partitions are being reassigned.", want.Name)
 		return
 	}
+
 	p.problems.addf(want.line, "the replication factor of topic %s is %s, not %d; correct the file, or move the replicas with "+
 		"kafka-reassign-partitions", want.Name, current, want.ReplicationFactor)
 }
@@ -218,10 +232,12 @@ func (e *exporter) exportTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	moving, err := e.cluster.reassigning(ctx)
 	if err != nil {
 		e.warnf("Failed to list the reassignments, during which replication factors are temporarily higher: %v", err)
 	}
+
 	for _, name := range sortedKeys(have) {
 		t := have[name]
 		if moving[name] || t.ReplicationFactor == 0 {

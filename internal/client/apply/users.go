@@ -36,13 +36,15 @@ func parseUser(o *object) user {
 	o.require("name")
 	u := user{Name: o.text("name"), Mechanisms: o.texts("mechanisms", mechanismNames.match), line: o.node.Line}
 	o.define("user", u.Name)
+
 	if strings.HasPrefix(u.Name, "User:") {
 		o.reject("name", `write the user's name without "User:"`)
 	}
 	if o.has("password") {
 		o.reject("password", "the file must not contain passwords; use passwordEnv or passwordFile")
-		delete(o.fields, "password")
+		delete(o.fields, "password") // rejectUnknown would report it again
 	}
+
 	switch variable, file := o.text("passwordEnv"), o.text("passwordFile"); {
 	case variable != "" && file != "":
 		o.reject("passwordFile", "a user has either passwordEnv or passwordFile")
@@ -84,10 +86,12 @@ func (p *Plan) planUsers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	listed := map[string][]string{}
+
+	listed := map[string][]string{} // the mechanisms that each user of the file is to have
 	var unknown []string
 	for _, u := range p.file.Users {
 		existing := sortedKeys(have[u.Name])
+		// A user without mechanisms in the file keeps the existing ones, or gets the default if it is new.
 		if len(u.Mechanisms) == 0 {
 			u.Mechanisms = existing
 		}
@@ -95,12 +99,14 @@ func (p *Plan) planUsers(ctx context.Context) error {
 			u.Mechanisms = []string{defaultMechanism}
 		}
 		listed[u.Name] = u.Mechanisms
+
 		outdated, err := p.isOutdated(ctx, u, existing)
 		if errors.Is(err, errNoSCRAM) {
 			unknown = append(unknown, u.Name)
 		} else if err != nil {
 			return fmt.Errorf("failed to check the password of user %s: %w", u.Name, err)
 		}
+
 		changes := outdated || slices.ContainsFunc(u.Mechanisms, func(m string) bool { return !slices.Contains(existing, m) })
 		if advice, harmful := configured.Advice(u.Name); changes && harmful {
 			p.problems.addf(u.line, "%s", advice)
@@ -109,10 +115,12 @@ func (p *Plan) planUsers(ctx context.Context) error {
 		}
 		p.planCredentials(u, have[u.Name], outdated)
 	}
+
 	if len(unknown) > 0 {
 		p.notef("The passwords of these users were neither compared nor changed, because %v: %s. To set them, use --reset-passwords.",
 			errNoSCRAM, strings.Join(unknown, ", "))
 	}
+
 	for _, name := range sortedKeys(have) {
 		for _, mechanism := range sortedKeys(have[name]) {
 			if !slices.Contains(listed[name], mechanism) && !isBuiltIn(name) && p.prunes(Users, name+" ("+mechanism+")") {
@@ -128,6 +136,7 @@ func (p *Plan) planUsers(ctx context.Context) error {
 // isBuiltIn reports whether a user is the one with which the nodes of `brolga secure` and the Helm chart authenticate.
 func isBuiltIn(name string) bool { return name == provision.NodeUser }
 
+// planCredentialDeletion plans the deletion of a credential, unless this client or the nodes may depend on the user.
 func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
 	admin := p.cluster.admin()
 	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
@@ -144,6 +153,7 @@ func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism strin
 	return nil
 }
 
+// planCredentials plans the credentials that a user lacks and, if the password is outdated, the replacement of the existing ones.
 func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
 	for _, mechanism := range mechanismNames[1:] {
 		iterations, exists := have[mechanism]
@@ -159,6 +169,7 @@ func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
 		case u.password == "":
 			p.problems.addf(u.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", u.Name, mechanism)
 		}
+
 		upsert := kadm.UpsertSCRAM{User: u.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: u.password}
 		p.add(setCredentials, change, func(ctx context.Context) error { return p.cluster.admin().SetCredential(ctx, upsert) })
 	}
@@ -179,6 +190,8 @@ func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool,
 	case p.options.ResetPasswords:
 		return true, nil
 	}
+
+	// A mechanism that the listener does not accept says nothing about the password, so one that it does accept is enough.
 	result := errNoSCRAM
 	for _, mechanism := range existing {
 		switch err := p.cluster.authenticate(ctx, u, mechanism); {
@@ -198,6 +211,7 @@ func (c Target) authenticate(ctx context.Context, u user, mechanism string) erro
 	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
 		return kerr.UnsupportedSaslMechanism
 	}
+
 	login := &clientsecurity.Login{Mechanism: mechanism, User: u.Name, Password: u.password}
 	// The dialer includes TLS. The other options are left out, because their hooks would report the failed attempt.
 	dial := c.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
@@ -208,6 +222,7 @@ func (c Target) authenticate(ctx context.Context, u user, mechanism string) erro
 		return err
 	}
 	defer client.Close()
+
 	_, err = Target{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	return err
 }

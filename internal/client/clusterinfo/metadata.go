@@ -53,8 +53,8 @@ type Metadata struct {
 	Brokers            []Broker // sorted by ID, including offline brokers
 	Topics             map[string]*Topic
 	Names              []string // sorted
-	Internal           int
-	Partitions         int // including internal topics
+	Internal           int      // number of internal topics
+	Partitions         int      // including internal topics
 	InternalPartitions int
 
 	Degraded []string // topics with offline or under-replicated partitions, sorted
@@ -78,7 +78,7 @@ type Topic struct {
 	ReplicationFactor int         // the maximum over all partitions
 	UnderReplicated   int
 	Offline           int
-	Problem           error
+	Problem           error // why the topic could not be described, or nil
 }
 
 // Partition describes a partition. Leader is -1 if it is offline.
@@ -110,7 +110,7 @@ func (m *Metadata) Online() int {
 	return n
 }
 
-// Topic returns the named topic, or a 404 error if it does not exist.
+// Topic returns the named topic, or a 404 error if it does not exist. A topic that has a Problem is returned with that error.
 func (m *Metadata) Topic(name string) (*Topic, error) {
 	t := m.Topics[name]
 	if t == nil {

@@ -32,13 +32,15 @@ type Cluster struct {
 // "etl=https://user:password@connect:8083".
 func Parse(s string) (Cluster, error) {
 	name, address, named := strings.Cut(s, "=")
-	if !named || strings.Contains(name, ":") {
+	if !named || strings.Contains(name, ":") { // without a name, the "=" is a part of the URL
 		name, address = "", s
 	}
+
 	u, ok := web.ParseURL(address)
 	if !ok {
 		return Cluster{}, errors.New("invalid Connect cluster address: expected http://host:port or name=http://host:port")
 	}
+
 	c := Cluster{Name: name, User: u.User.Username()}
 	c.Password, _ = u.User.Password()
 	if c.Name == "" {
@@ -143,6 +145,7 @@ const (
 	validationTimeout = time.Minute
 )
 
+// do sends a request and decodes the JSON response into into, unless that is nil. A status of 400 or more is returned as an *Error.
 func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 	limit, body := timeout, []byte(nil)
 	if r.Body != nil {
@@ -151,8 +154,10 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 			return err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, r.Method, c.URL+r.Path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -164,6 +169,8 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 	if c.User != "" {
 		req.SetBasicAuth(c.User, c.Password)
 	}
+
+	// SetMemoryLimit with a negative argument only returns the current limit.
 	client := http.Client{Transport: web.LimitedTransport{
 		Next: c.Transport, MaxBytes: min(64<<20, debug.SetMemoryLimit(-1)/32), System: "Kafka Connect",
 		Advice: "check its URL, or raise the console's memory limit, which allows up to 64 MiB",
@@ -173,10 +180,12 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 		return err
 	}
 	defer resp.Body.Close()
+
 	b, err := io.ReadAll(resp.Body)
 	if err != nil {
 		return err
 	}
+
 	if resp.StatusCode >= http.StatusBadRequest {
 		var errorBody struct {
 			Message string `json:"message"`
@@ -186,6 +195,7 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 		}
 		return &Error{resp.StatusCode, errorBody.Message}
 	}
+
 	if into == nil {
 		return nil
 	}

@@ -18,6 +18,7 @@ const secretWords = `pass(?:word|wd|phrase|code)|pwd|secret|token|credential|jaa
 	`(?:api|access|account|private|shared|license|signing|encryption|master|client|app|ssl|store)[._-]?key|key[._-]?(?:file|tab|json|data)`
 
 var (
+	// secretKey matches the name of a config whose value is probably a secret.
 	secretKey = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)` + secretWords + `|(?:^|[._-])(?:keys?|pass|pw|sas|jwt|auth|pem|headers?|webhook(?:[._-]url)?)$|` +
 			`connection[._-]?string`)
@@ -27,6 +28,7 @@ var (
 		return regexp.MustCompile(`(?i)(?:` + secretWords + `|\b(?:key|pass|sig|auth))[\w.-]*\\?["']?\s*[=:].*|` +
 			`://\S*@.*|[^\s:/@]+[:/][^\s@]+@.*|\b(?:bearer|basic)\s+\S.*|\beyJ[\w-]+\.[\w-]+\..*|-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*)`)
 	})
+	// providerReference matches a value such as ${file:/path:key}, which says where a secret is without revealing it.
 	providerReference = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\$\{[\w.-]+:[^{}]*\}$`) })
 )
 

@@ -29,6 +29,7 @@ func dialer(dial DialFunc, secure *auth.TLS) DialFunc {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
+
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {
@@ -38,6 +39,7 @@ func dialer(dial DialFunc, secure *auth.TLS) DialFunc {
 		if err != nil {
 			return nil, err
 		}
+
 		handshakeCtx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		tlsConn := tls.Client(conn, secure.Client(host))
@@ -67,10 +69,13 @@ func DialFrom(ctx context.Context, from netip.Addr, network, address string) (ne
 	if err != nil || !from.IsLoopback() {
 		return nc, err
 	}
+
+	// The first connection shows which addresses are in use. If it must come from another address, a second one replaces it.
 	local, ok := nc.LocalAddr().(*net.TCPAddr)
 	if !ok || !local.IP.IsLoopback() || local.IP.Equal(from.AsSlice()) || (local.IP.To4() != nil) != from.Is4() {
 		return nc, nil
 	}
+
 	defer nc.Close()
 	d.LocalAddr = &net.TCPAddr{IP: from.AsSlice()}
 	return d.DialContext(ctx, network, nc.RemoteAddr().String())
@@ -94,6 +99,7 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 	if err != nil {
 		return nil, err
 	}
+
 	d := net.Dialer{Timeout: dialTimeout}
 	var last error = &net.DNSError{Err: "no address", Name: host}
 	for _, ip := range ips {
@@ -104,6 +110,8 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number))) {
 			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added again.")
 		}
+
+		// Dial the address that was checked. The name could resolve to another one the next time.
 		conn, err := d.DialContext(ctx, network, net.JoinHostPort(ip.String(), port))
 		if err == nil {
 			return conn, nil

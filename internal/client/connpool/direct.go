@@ -29,7 +29,7 @@ func (d *Direct) Close() {
 	}
 }
 
-// Connect returns a handle for each address.
+// Connect returns a handle for each address. If the addresses have changed, it closes the previous connections.
 func (d *Direct) Connect(options []kgo.Opt, addresses []string) ([]*kgo.Broker, error) {
 	if !slices.Equal(addresses, d.addresses) {
 		// Only the client's own timeout closes a blocked connection; canceling the context does not.
@@ -63,9 +63,11 @@ func CallBroker[T any](ctx context.Context, p *Pool, b clusterinfo.Broker, opera
 func (d *directClients) connect(options []kgo.Opt, b clusterinfo.Broker) (*kgo.Broker, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if d.byBroker == nil {
 		return nil, kgo.ErrClientClosed
 	}
+
 	if d.byBroker[b.ID] == nil {
 		d.byBroker[b.ID] = &Direct{}
 	}

@@ -51,6 +51,7 @@ func CheckLogin(ctx context.Context, o Options) error {
 		return err
 	}
 	defer p.Close()
+
 	for _, b := range p.Client.SeedBrokers() {
 		_, err = b.Request(ctx, kmsg.NewPtrMetadataRequest())
 		if err == nil {

@@ -55,6 +55,7 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Pool{DialTLS: dialer(nil, security.TLS)}
 	p.ClientOptions = append([]kgo.Opt{
 		kgo.SeedBrokers(o.Bootstrap...),
@@ -69,6 +70,7 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 		kgo.ConnIdleTimeout(3 * time.Minute), // keeps connections open between idle polls
 		kgo.BrokerMaxReadBytes(maxResponseBytes),
 	}, o.Security...)
+
 	if o.Login != nil {
 		security.Login = o.Login.settings()
 	}
@@ -78,9 +80,11 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 	if dial := dialer(o.Dial, security.TLS); dial != nil {
 		p.ClientOptions = append(p.ClientOptions, kgo.Dialer(dial))
 	}
+
 	if p.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), p.ClientOptions...)...); err != nil {
 		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
 	}
+
 	p.Admin = kadm.NewClient(p.Client)
 	p.Admin.SetTimeoutMillis(10_000)
 	p.direct.byBroker = map[int32]*Direct{}
@@ -92,7 +96,7 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 func (p *Pool) Close() {
 	p.Client.Close()
 	p.direct.close()
-	p.searchOnce.Do(func() {})
+	p.searchOnce.Do(func() {}) // waits for a client that is being created, and prevents a later one
 	if p.search != nil {
 		p.search.Close()
 	}

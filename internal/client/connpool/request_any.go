@@ -26,10 +26,12 @@ func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response,
 	if len(discovered) == 0 && last == nil {
 		return p.requestSeeds(ctx, req)
 	}
+
 	brokers := append(discovered, p.Client.SeedBrokers()...)
 	if last != nil {
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
+
 	var failed error
 	for _, b := range brokers {
 		requestCtx, cancel := context.WithTimeout(ctx, anyBrokerTimeout)
@@ -44,6 +46,7 @@ func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response,
 		}
 		failed = err
 	}
+
 	p.lastBroker.Store(nil)
 	return nil, failed
 }
@@ -53,13 +56,16 @@ func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response,
 func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Response, failed error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	type result struct {
 		from *kgo.Broker
 		resp kmsg.Response
 		err  error
 	}
+
 	seeds := p.Client.SeedBrokers()
 	results := make(chan result, len(seeds))
+	// The next seed is tried whenever an attempt fails or anyBrokerTimeout passes.
 	for next, failures := 0, 0; failures < len(seeds); next++ {
 		if next < len(seeds) {
 			go func(b *kgo.Broker, req kmsg.Request) {
@@ -67,6 +73,7 @@ func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Respo
 				results <- result{b, resp, err}
 			}(seeds[next], copyRequest(req))
 		}
+
 		select {
 		case <-time.After(anyBrokerTimeout):
 		case r := <-results:
@@ -124,6 +131,7 @@ func (p *Pool) RequestOptional(ctx context.Context, req kmsg.Request) []kgo.Resp
 	return shards
 }
 
+// closed reports whether a request failed because its connection broke, rather than because it timed out.
 func closed(err error) bool {
 	var network net.Error
 	timeout := errors.As(err, &network) && network.Timeout()
@@ -156,6 +164,7 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 			empty = len(r.Resources[0].Configs) == 0 && asked.ResourceName != "" && len(asked.ConfigNames) == 0
 		}
 	}
+
 	if (code == 0 && empty) || code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code {
 		return failure.ErrWithheld
 	}

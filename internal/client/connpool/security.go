@@ -26,9 +26,12 @@ func VisitorSecurity(props map[string]string) (s clientsecurity.Settings, err er
 		return s, failure.Invalid("properties."+key, "Unsupported property. The supported properties are "+
 			strings.Join(visitorProperties, ", ")+".")
 	}
+
 	if s, err = clientsecurity.Translate(props, clientsecurity.Host{}); err == nil {
 		return s, nil
 	}
+
+	// The error does not identify its property, so the first one that its text mentions is blamed.
 	field := "properties"
 	if i := slices.IndexFunc(visitorProperties, func(key string) bool { return strings.Contains(err.Error(), key) }); i >= 0 {
 		field += "." + visitorProperties[i]
@@ -36,6 +39,7 @@ func VisitorSecurity(props map[string]string) (s clientsecurity.Settings, err er
 	return s, failure.Invalid(field, wording.Clip(err.Error(), 500))
 }
 
+// security translates the properties, with access to this machine only if they come from the operator.
 func (o Options) security() (s clientsecurity.Settings, err error) {
 	if !o.FromOperator {
 		return VisitorSecurity(o.Properties)
@@ -43,12 +47,14 @@ func (o Options) security() (s clientsecurity.Settings, err error) {
 	if key, found := unknownKey(o.Properties, config.ClientSecurityKeys); found {
 		return s, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", key, o.Name)
 	}
+
 	if s, err = clientsecurity.Translate(o.Properties, clientsecurity.OperatorHost()); err != nil {
 		return s, fmt.Errorf("Invalid client settings for cluster %s: %w", o.Name, err)
 	}
 	return s, nil
 }
 
+// unknownKey returns the first key of props, in sorted order, that is not in known.
 func unknownKey(props map[string]string, known []string) (key string, found bool) {
 	for _, key := range slices.Sorted(maps.Keys(props)) {
 		if !slices.Contains(known, key) {

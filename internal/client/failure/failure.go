@@ -34,7 +34,7 @@ type Error struct {
 	Status  int
 	Code    string
 	Message string
-	Field   string
+	Field   string // the invalid field of the request, or ""
 	Hint    string
 	// CommandHint replaces Hint in the output of a command, unless it is empty.
 	CommandHint string
@@ -78,6 +78,7 @@ func Explain(err error) (f *Error, ok bool) {
 	var rejection Rejection
 	var kafka *kerr.Error
 	var op *net.OpError
+
 	switch {
 	case errors.As(err, &own):
 		return own, true
@@ -194,10 +195,12 @@ func OfPartition(topic string, partition int32, err error) error {
 	if whileReading && errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return NeedOnTopic("READ", topic)
 	}
+
 	f, _ := Explain(err)
 	if f.NamesACL {
 		return f
 	}
+
 	named := *f
 	named.Message = fmt.Sprintf("Partition %d of %s: %s", partition, wording.Clip(topic, 249), f.Message)
 	if whileReading {

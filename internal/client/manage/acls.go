@@ -47,7 +47,7 @@ func ErrNoAuthorizer() error {
 		Hint:    "Set authorizer.class.name and super.users on every node. See docs/operate/security.md."}
 }
 
-// CheckEffective applies only to new ACLs, so that an ineffective one can still be removed.
+// CheckEffective rejects an ACL that could never match. Call it only for new ACLs, so that an ineffective one can still be removed.
 func CheckEffective(a auth.ACL) error {
 	if err := a.CheckEffective(); err != nil {
 		return failure.Invalid("", "The ACL would never match: "+err.Error()+".")
@@ -79,10 +79,12 @@ func DescribeACL(a auth.ACL) string {
 	if a.Permission == auth.Deny {
 		does = "may not"
 	}
+
 	from := ""
 	if a.Host != auth.Wildcard {
 		from = " from " + a.Host
 	}
+
 	return fmt.Sprintf("%s%s %s %s %s", a.Principal, from, does, a.Operation, DescribeResource(a.ResourceType, a.ResourceName, a.PatternType))
 }
 
@@ -92,6 +94,7 @@ func DescribeResource(kind auth.ResourceType, name string, pattern auth.PatternT
 		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional ID", auth.DelegationToken: "delegation token",
 		auth.UserResource: "user",
 	}[kind]
+
 	switch {
 	case kind == auth.Cluster:
 		return "the cluster"
@@ -170,6 +173,7 @@ func ParseACL(v ACL) (auth.ACL, error) {
 	if a.Host == "" {
 		a.Host = auth.Wildcard
 	}
+
 	switch {
 	case a.ResourceType == 0:
 		return a, failure.Invalid("resource", "Select a resource type.")
@@ -215,29 +219,35 @@ func (c *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 	if err != nil {
 		return ACLPresetResult{}, err
 	}
+
 	v := ACLPresetResult{Done: jsontype.Done{DryRun: c.DryRun}}
 	members, err := k.RoleMembers(c, existing)
 	if err != nil {
 		return ACLPresetResult{}, err
 	}
+	// The index evaluates the existing ACLs locally, to find a DENY that would override a new ALLOW.
 	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
+
 	var missing []auth.ACL
 	for _, a := range acls {
 		if err := CheckEffective(a); err != nil {
 			return ACLPresetResult{}, err
 		}
+
 		shown, _ := NewACL(a)
 		exists := slices.Contains(existing, a)
 		v.ACLs = append(v.ACLs, PresetACL{ACL: shown, Exists: exists})
 		if !exists {
 			missing = append(missing, a)
 		}
+
 		if deny := overridingDeny(index, a); deny != nil && a.Permission == auth.Allow {
 			if w := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."; !slices.Contains(v.Warnings, w) {
 				v.Warnings = append(v.Warnings, w)
 			}
 		}
 	}
+
 	switch {
 	case len(missing) == 0:
 		v.Message = "All of these ACLs already exist."
@@ -266,10 +276,13 @@ func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 	if err := checkPreset(in); err != nil {
 		return nil, nil, err
 	}
+
 	options = []string{"--principal", in.Principal}
 	if in.Host != "" && in.Host != auth.Wildcard {
 		options = append(options, "--host", in.Host)
 	}
+
+	// add keeps the first validation error in err, attributed to the preset's field instead of the ACL's name.
 	add := func(field string, resource ACLResource, name string, operations ...ACLOperation) {
 		for _, op := range operations {
 			a, invalid := ParseACL(ACL{
@@ -288,6 +301,7 @@ func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 			options = append(options, aclResources[ParseResource(resource)].option, strings.TrimSpace(name))
 		}
 	}
+
 	var onTopic []ACLOperation
 	if in.Producer {
 		onTopic, options = append(onTopic, "WRITE", "DESCRIBE", "CREATE"), append(options, "--producer")
@@ -295,6 +309,7 @@ func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 	if in.Consumer {
 		onTopic, options = append(onTopic, "READ", "DESCRIBE"), append(options, "--consumer")
 	}
+
 	for _, topic := range in.Topics {
 		add("topics", "TOPIC", topic, onTopic...)
 	}
@@ -307,6 +322,7 @@ func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 	if in.Idempotent {
 		add("idempotent", "CLUSTER", "", "IDEMPOTENT_WRITE")
 	}
+
 	if in.Pattern == PatternPrefixed {
 		options = append(options, "--prefixed")
 	}
@@ -334,6 +350,7 @@ func (k *Manager) RoleMembers(ctx context.Context, acls []auth.ACL) (members []a
 	if !slices.ContainsFunc(acls, func(a auth.ACL) bool { return strings.HasPrefix(a.Principal, auth.RoleType+":") }) {
 		return nil, nil
 	}
+
 	all, err := adminapi.Call[adminapi.Roles](ctx, k.Client, adminapi.RoleListOperation, nil)
 	switch {
 	case adminapi.IsUnsupported(err):
@@ -341,6 +358,7 @@ func (k *Manager) RoleMembers(ctx context.Context, acls []auth.ACL) (members []a
 	case err != nil:
 		return nil, RoleProblem(err)
 	}
+
 	for _, r := range all.Roles {
 		for _, member := range r.Members {
 			members = append(members, auth.RoleMember{Role: r.Name, Member: member})

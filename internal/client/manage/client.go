@@ -62,10 +62,12 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 			return o.Timeout / 4
 		}),
 	}
+
 	k, err := sampler.OpenManual(sampler.Options{Security: slices.Concat(o.Kafka, patient)}, o.Now)
 	if err != nil {
 		return nil, err
 	}
+
 	cl := &Client{ctx: ctx, k: NewManager(k, nil), timeout: o.Timeout}
 	cl.registry = sync.OnceValues(func() (*codec.Registry, error) {
 		client, err := o.Registry()
@@ -88,12 +90,13 @@ func (cl *Client) operation(t Target) *Operation {
 	return &Operation{Context: cl.ctx, Cluster: cl.k, DryRun: cl.DryRun, Target: t, Log: cl.k.Log}
 }
 
-// invoke loads the group or the topic of the target, and calls run within the timeout.
+// invoke loads the group of the target or, if it has none, its topic, and calls run within the timeout.
 func invoke[R any](cl *Client, t Target, run func(*Operation) (R, error)) (result R, err error) {
 	ctx, cancel := context.WithTimeout(cl.ctx, cl.timeout)
 	defer cancel()
 	c := cl.operation(t)
 	c.Context = ctx
+
 	switch {
 	case t.group != "":
 		_, err = cl.loadGroups(c, t.group)
@@ -115,15 +118,17 @@ type CommandError struct {
 
 func (e *CommandError) Error() string { return e.Message }
 
-// commandError words an error for a terminal.
+// commandError words an error for a terminal. An unexpected error is returned as it is, whereas the console would hide it.
 func (c *Operation) commandError(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*CommandError)) {
 		return err
 	}
+
 	f, _ := failure.Explain(err)
 	if f.Cause != nil {
 		return f.Cause
 	}
+
 	f = c.Target.nameMissingACL(f)
 	return &CommandError{Code: f.Code, Message: strings.TrimSpace(f.Message + " " + cmp.Or(f.CommandHint, f.Hint))}
 }
@@ -153,6 +158,7 @@ func (cl *Client) Topic(name string) (Topic, error) {
 		if err != nil {
 			return Topic{}, err
 		}
+
 		v := Topic{TopicRow: NewTopicRow(t, e, nil, nil), ID: TopicID(t.ID)}
 		for p := range t.Partitions {
 			v.PartitionList = append(v.PartitionList, NewPartition(t, int32(p), e, nil))
@@ -219,15 +225,18 @@ type TopicUsage struct {
 func (cl *Client) TopicUsage(names ...string) (_ map[string]TopicUsage, late error) {
 	ctx, cancel := context.WithTimeout(cl.ctx, min(cl.timeout, 3*time.Second))
 	defer cancel()
+
 	incomplete := errors.New("some record counts or sizes are missing, because a broker did not respond; run brolga doctor to find out why")
 	m, err := cl.k.LoadTopics(ctx, names...)
 	if err != nil {
 		return nil, incomplete
 	}
+
 	ends, dirs, unanswered := cl.k.LoadUsage(ctx)
 	if unanswered {
 		late = incomplete
 	}
+
 	all := map[string]TopicUsage{}
 	for _, t := range m.Topics {
 		var usage TopicUsage
@@ -364,6 +373,7 @@ func (cl *Client) Read(readers []*records.Reader, follow bool, each records.Reco
 	for _, r := range readers {
 		topics = append(topics, r.Topic())
 	}
+
 	// Each reader has loaded only its own topic, and the others would appear to have been deleted.
 	if _, err := cl.k.LoadTopics(cl.ctx, topics...); err != nil {
 		return cl.operation(Target{topic: topics[0]}).commandError(err)
@@ -386,6 +396,7 @@ func (cl *Client) Resume(r *records.Reader, group string) error {
 	if err != nil {
 		return err
 	}
+
 	committed := map[int32]int64{}
 	for p, commit := range s.Commits {
 		if p.Topic == r.Topic() {
@@ -402,6 +413,7 @@ func (cl *Client) Commit(ctx context.Context, r *records.Reader, group string) e
 	if len(offsets) == 0 {
 		return nil
 	}
+
 	failed, err := cl.k.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
 	for _, problem := range failed {
 		err = cmp.Or(err, problem)

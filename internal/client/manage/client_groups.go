@@ -43,6 +43,7 @@ func (cl *Client) loadGroups(c *Operation, names ...string) (*sampler.Groups, er
 	return g, nil
 }
 
+// groupProblem returns the reason why the state of a group is unknown, worded for a terminal, or nil.
 func (cl *Client) groupProblem(s *sampler.Group) error {
 	return cl.operation(Target{Name: "getGroup", group: s.Name}).commandError(s.Problem())
 }
@@ -54,6 +55,7 @@ func (cl *Client) Groups() (all []GroupState, missing string, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		switch {
 		case len(g.Unanswered) == 1:
 			missing = "the groups of broker " + wording.IDs(g.Unanswered) + " are missing"
@@ -81,9 +83,11 @@ func (cl *Client) Group(name string) (GroupState, error) {
 	})
 }
 
-// groupStates requests the end offsets after the committed ones, so that no group appears to be ahead of a log.
+// groupStates describes groups with their lag. It requests the end offsets after the committed ones, so that no group appears to be
+// ahead of a log.
 func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState, _ error) {
 	reported := cl.k.ReportedWaits(c, g)
+
 	var topics []string
 	for _, s := range g.Groups {
 		topics = append(topics, s.Topics()...)
@@ -93,12 +97,14 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		s.Progress.Report = reported.Groups[name]
 		state := GroupState{Problem: cl.groupProblem(s), Report: s.Progress.Report, Group: Group{
 			GroupRow: cl.k.GroupRow(s, e), Assignor: s.Assignor, Offsets: OffsetRows(s, e), MemberList: Members(s, e),
 		}}
+
 		for i, row := range state.Offsets {
 			p := clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}
 			if s.Commits[p].Queue != nil {
@@ -108,6 +114,7 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
 			}
 		}
+
 		if state.LagUnknown || state.Problem != nil {
 			state.Lag = -1
 		}
@@ -142,12 +149,15 @@ func (cl *Client) DeadLetterWarning(topic string, newTopic map[string]string) st
 // that would not be enough. The message is empty if there is nothing to do.
 func (cl *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
 	configs := map[string]string{resources.DeadLetterEnableKey: "true"}
+	// The first check is of the topic as it is, and the second of the topic as it would be after the change.
 	if cl.DeadLetterWarning(topic, nil) == "" {
 		return jsontype.Done{}, nil
 	}
+
 	if warning := cl.DeadLetterWarning(topic, configs); warning != "" {
 		return jsontype.Done{}, &CommandError{Code: failure.CodeInvalid, Message: warning + " Nothing was changed."}
 	}
+
 	if _, err := cl.Topic(topic); err == nil {
 		return cl.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
 	}
@@ -163,6 +173,7 @@ func (cl *Client) ResetGroup(group string, in Reset) (ResetResult, error) {
 			if err != nil {
 				return ResetResult{}, err
 			}
+			// Without a scope, the reset covers the partitions of the source group, except those of its repartition topics.
 			if source := g.Get(in.FromGroup); source != nil && len(in.Scope) == 0 {
 				for p := range source.Commits {
 					if !source.Topology.Repartitions(p.Topic) {
@@ -171,10 +182,12 @@ func (cl *Client) ResetGroup(group string, in Reset) (ResetResult, error) {
 				}
 			}
 		}
+
 		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
 		if isNew && in.Skip == nil && len(in.Scope)+len(in.Offsets) == 0 {
 			return ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
+
 		result, err := c.ResetGroup(group, in)
 		if slices.ContainsFunc(result.Partitions, func(p ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
 			result.Warnings = append(result.Warnings, "The record counts leave out the partitions that had no committed offset.")
@@ -199,6 +212,7 @@ func (cl *Client) DeleteGroups(names []string, ifExists bool) (BulkResult, error
 		if err != nil {
 			return BulkResult{}, err
 		}
+
 		names := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && g.Get(name) == nil })
 		if len(names) == 0 {
 			return BulkResult{}, nil

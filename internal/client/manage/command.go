@@ -22,8 +22,9 @@ func (c *Command) AddResource(kind auth.ResourceType, name string) *Command {
 
 // Command is a shell command line under construction. Every command that the console offers is built with it.
 type Command struct {
-	Words      []string
-	names      []string // see On
+	Words []string
+	// names are positional arguments that follow "--", and must therefore come last (see On).
+	names      []string
 	Connection []string
 	impossible bool // the command could not work, so none is offered
 }
@@ -130,6 +131,7 @@ func (c *Command) addMap(option string, pairs map[string]string) *Command {
 	return c
 }
 
+// String returns the command line, or "" if the command could not work.
 func (c *Command) String() string {
 	if c.impossible {
 		return ""

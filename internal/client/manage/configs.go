@@ -23,6 +23,7 @@ func (k *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceT
 	if err != nil {
 		return ConfigList{}, err
 	}
+
 	var list ConfigList
 	for _, r := range all[name] {
 		if !strings.HasPrefix(r.Name, SearchConfigPrefix) {
@@ -40,12 +41,14 @@ func newConfig(kind kmsg.ConfigResourceType, r kmsg.DescribeConfigsResponseResou
 	if c.Sensitive {
 		c.Value = nil
 	}
+
 	if r.ConfigType != kmsg.ConfigTypeUnknown {
 		c.Type = strings.ToLower(r.ConfigType.String())
 	}
 	if r.Documentation != nil && *r.Documentation != "" {
 		c.Doc = *r.Documentation
 	}
+
 	for _, s := range r.ConfigSynonyms {
 		synonym := ConfigSynonym{Name: s.Name, Value: s.Value, Source: sourceName(s.Source)}
 		if c.Sensitive {
@@ -80,11 +83,12 @@ func (k *Manager) AlterConfigs(
 	return RiskSentences(found...), withConfigField(err, in)
 }
 
-// withConfigField sets the field of a broker error to the config that its message mentions.
+// withConfigField sets the field of a broker error to the config that its message mentions, or to the last one if it mentions several.
 func withConfigField(err error, in ConfigChange) error {
 	if !errors.As(err, new(failure.Rejection)) {
 		return err
 	}
+
 	f, _ := failure.Explain(err)
 	for _, key := range append(slices.Sorted(maps.Keys(in.Set)), in.Unset...) {
 		if strings.Contains(f.Message, key) {
@@ -134,10 +138,12 @@ func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
 func NewConfigDoc(d config.Def) ConfigDoc {
 	doc := ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
 		Rule: ruleText(d.Rule), Sensitive: d.Sensitive()}
+
 	if d.HasDefault() && !d.Null && !doc.Sensitive {
 		value := d.Default
 		doc.Default = &value
 	}
+
 	switch {
 	case d.Rule.Kind == config.OneOf || d.Rule.Kind == config.OneOfFold:
 		doc.Values = d.Rule.Values
@@ -220,6 +226,7 @@ var configSubjects = map[string][]string{
 // otherSubject is the category of configs that match no prefix.
 const otherSubject = "Other"
 
+// configSubject returns the category under which a config is listed.
 func configSubject(name string) string {
 	subject, longest := otherSubject, 0
 	for s, beginnings := range configSubjects {

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// deleteTargets returns the current and the new start offset of each partition.
+// deleteTargets returns the new and the current start offset of each selected partition.
 func (c *Operation) deleteTargets(t *clusterinfo.Topic, in DeleteRecords) (to, from map[int32]int64, err error) {
 	ways := 0
 	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
@@ -29,6 +29,7 @@ func (c *Operation) deleteTargets(t *clusterinfo.Topic, in DeleteRecords) (to, f
 	if ways != 1 {
 		return nil, nil, failure.Invalid("", "Specify exactly one of all, timestamp or offsets.")
 	}
+
 	partitions, err := records.ChoosePartitions(t, in.Partitions)
 	if err != nil {
 		return nil, nil, err
@@ -42,10 +43,13 @@ func (c *Operation) deleteTargets(t *clusterinfo.Topic, in DeleteRecords) (to, f
 			return nil, nil, err
 		}
 	}
+
 	ends, err := c.Cluster.TopicBounds(c, t.Name, partitions, 0)
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// By default all records are deleted. A timestamp or explicit offsets then lower the new start offsets.
 	to, from = map[int32]int64{}, map[int32]int64{}
 	for p, b := range ends {
 		from[p], to[p] = b.Start, b.End
@@ -79,6 +83,7 @@ func (c *Operation) deleteBefore(topic string, timestamp int64, to, from map[int
 	return nil
 }
 
+// deleteAt sets the new start offsets to those that the user has given. On entry, to has the end offsets.
 func deleteAt(offsets []BeforeOffset, to, from map[int32]int64) error {
 	for _, o := range offsets {
 		at := int64(o.Offset)
@@ -100,12 +105,14 @@ func deleteRecordsCommand(k *Manager, topic string, in DeleteRecords, to map[int
 		c := k.BrolgaCommand("topic", "delete-records").On(topic).AddIf(len(partitions) > 0, "--partition", CommaList(partitions))
 		return c.Add(selection...).Add("--yes").String()
 	}
+
 	switch {
 	case in.All:
 		return line(in.Partitions, "--all")
 	case in.Timestamp != nil:
 		return line(in.Partitions, "--before-time", TimeFlag(*in.Timestamp))
 	}
+
 	var lines []string
 	for _, p := range slices.Sorted(maps.Keys(to)) {
 		lines = append(lines, line([]int32{p}, "--before-offset", fmt.Sprint(to[p])))
@@ -123,22 +130,27 @@ func (c *Operation) DeleteRecords(topic string, in DeleteRecords) (DeletedRecord
 	if err := k.CheckTopic(c, auth.Delete, t.Name); err != nil {
 		return DeletedRecords{}, err
 	}
+
 	targets, from, err := c.deleteTargets(t, in)
 	if err != nil {
 		return DeletedRecords{}, err
 	}
+
 	result := DeletedRecords{Done: jsontype.Done{DryRun: c.DryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
 	result.Warnings = records.SchemasWarning(LosesSchemas, t.Name)
+
 	var responses kadm.DeleteRecordsResponses
 	if !c.DryRun {
 		offsets := kadm.Offsets{}
 		for p, at := range targets {
 			offsets.AddOffset(t.Name, p, at, -1)
 		}
+		// Responses that come with an error are still reported below, partition by partition.
 		if responses, err = k.Admin.DeleteRecords(c, offsets); err != nil && len(responses) == 0 {
 			return DeletedRecords{}, err
 		}
 	}
+
 	records := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
@@ -152,10 +164,12 @@ func (c *Operation) DeleteRecords(topic string, in DeleteRecords) (DeletedRecord
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
+
 	if c.DryRun {
 		result.Message = fmt.Sprintf("%s will be permanently deleted.", wording.Count(int(records), "record"))
 		return result, nil
 	}
+
 	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
 	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
 	k.RefreshStarts()

@@ -28,6 +28,7 @@ func (c *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, error
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s := c.Cluster.CurrentGroups(c, g, name).Get(name)
 	if s == nil {
 		message := "Group not found: " + wording.Clip(name, 200) + "."
@@ -37,7 +38,7 @@ func (c *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, error
 }
 
 // OffsetRows returns a row for each partition that is assigned to a member or has a
-// committed offset.
+// committed offset. The late partitions come first.
 func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 	owner := map[clusterinfo.TopicPartition]sampler.Member{}
 	partitions := map[clusterinfo.TopicPartition]bool{}
@@ -49,6 +50,7 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 			partitions[p] = true
 		}
 	}
+
 	for p := range s.Commits {
 		partitions[p] = true
 	}
@@ -57,12 +59,14 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 		all = append(all, p)
 	}
 	slices.SortFunc(all, clusterinfo.ComparePartitions)
+
 	waits := map[clusterinfo.TopicPartition]health.Wait{}
 	for _, w := range s.Progress.Report.Waits {
 		if !w.Unconfirmed {
 			waits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}] = w
 		}
 	}
+
 	var first, rows []GroupOffset
 	for _, p := range all {
 		ends := e.Get(p.Topic, p.Partition)
@@ -70,6 +74,7 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 		if m, ok := owner[p]; ok {
 			row.Member, row.ClientID, row.Host = m.ID, m.ClientID, m.Host
 		}
+
 		if commit, ok := s.Commits[p]; ok {
 			at := jsontype.Int64(commit.Offset)
 			row.Committed, row.Metadata, row.Out = &at, wording.Clip(commit.Metadata, 200), commit.Out
@@ -83,6 +88,7 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 			}
 			row.Problem = offsetProblem(ends, commit.Offset)
 		}
+
 		row.Wait, row.Late = waitMillis(waits[p].Duration), s.Progress.Report.Exceeds(waits[p])
 		row.Stopped = waits[p].Stopped > 0
 		if row.Late {
@@ -111,6 +117,7 @@ func OvertakenRemedy(g GroupRow, offsets []GroupOffset) string {
 	return health.OvertakenRemedy(g.Name)
 }
 
+// offsetProblem explains a committed offset that is outside the log, and otherwise returns "".
 func offsetProblem(e sampler.PartitionEnds, committed int64) string {
 	switch {
 	case e.Start >= 0 && committed < e.Start:
@@ -132,11 +139,12 @@ func Members(s *sampler.Group, e *sampler.Ends) []Member {
 			if n := len(v.Assignment); n == 0 || v.Assignment[n-1].Topic != p.Topic {
 				v.Assignment = append(v.Assignment, TopicPartitions{Topic: p.Topic})
 			}
+
 			last := &v.Assignment[len(v.Assignment)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
 			if commit, ok := s.Commits[p]; ok {
 				if lag, known := commit.Lag(e.Get(p.Topic, p.Partition)); known {
-					v.Lag = max(v.Lag, 0) + jsontype.Int64(lag)
+					v.Lag = max(v.Lag, 0) + jsontype.Int64(lag) // the first known lag replaces the -1
 				}
 			}
 		}
@@ -153,6 +161,7 @@ func (c *Operation) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.
 	if _, err := c.Cluster.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	line := c.Cluster.BrolgaCommand("group", "alter").On(group).addMap("--set", in.Set)
 	line.AddIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
 	done := jsontype.Done{DryRun: c.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
@@ -165,7 +174,7 @@ func (c *Operation) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.
 
 // NonEmptyGroup returns the error for an operation that requires a group without active members.
 func NonEmptyGroup(s *sampler.Group) error {
-	members := "members"
+	members := "members" // their number may be hidden
 	if s.MemberCount() > 0 {
 		members = wording.Count(s.MemberCount(), "member")
 	}
@@ -181,9 +190,11 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 	if err != nil {
 		return DeletedOffsets{}, err
 	}
+
 	if s.Kind == sampler.KindShare && len(in.Partitions) > 0 {
 		return DeletedOffsets{}, failure.Invalid("partitions", "The offsets of a share group can only be deleted for a whole topic.")
 	}
+
 	set := kadm.TopicsSet{}
 	for p := range s.Commits {
 		if p.Topic == in.Topic && (len(in.Partitions) == 0 || slices.Contains(in.Partitions, p.Partition)) {
@@ -193,6 +204,7 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 	if len(set) == 0 {
 		return DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
+
 	result := DeletedOffsets{Done: jsontype.Done{DryRun: c.DryRun,
 		Command: k.BrolgaCommand("group", "delete-offsets").On(s.Name).Add("--topic", topicScope(in.Topic, in.Partitions), "--yes").String()}}
 	if c.DryRun {
@@ -202,10 +214,12 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 		}
 		return result, nil
 	}
+
 	responses, err := k.deleteOffsets(c, s, in.Topic, set)
 	if err != nil {
 		return DeletedOffsets{}, err
 	}
+
 	removed := 0
 	for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {
 		row := PartitionResult{Topic: in.Topic, Partition: p, OK: true}
@@ -217,6 +231,7 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
+
 	result.Message = fmt.Sprintf("%s of %s removed.", wording.Count(removed, "committed offset"), s.Name)
 	c.LogChange(history.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Groups)
@@ -247,6 +262,7 @@ func (k *Manager) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 		}
 		return failed, err
 	}
+
 	responses, err := k.Admin.CommitOffsets(ctx, s.Name, offsets)
 	responses.EachError(func(o kadm.OffsetResponse) {
 		failed[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Err
@@ -302,9 +318,12 @@ func (k *Manager) GroupFinding(s *sampler.Group, topic string) string {
 	if name != "" && name.Severity() == health.Notice {
 		phrase = ""
 	}
+
 	if s.Kind == sampler.KindShare && s.Dropping(topic) {
 		phrase = cmp.Or(phrase, health.DroppedPhrase)
 	}
+
+	// A transaction names its partitions as topic-partition, and the topic may contain hyphens too.
 	inTopic := func(partition string) bool {
 		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
 	}
@@ -345,11 +364,13 @@ func (c *Operation) DeleteGroups(in DeleteGroups) (BulkResult, error) {
 	if len(names) == 0 || len(names) > maxGroups {
 		return BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
+
 	g, _, err := c.LatestGroups()
 	if err != nil {
 		return BulkResult{}, err
 	}
 	g = k.CurrentGroups(c, g, names...)
+
 	problems := map[string]error{}
 	var free []string
 	for _, name := range names {
@@ -362,11 +383,13 @@ func (c *Operation) DeleteGroups(in DeleteGroups) (BulkResult, error) {
 			free = append(free, name)
 		}
 	}
+
 	if !c.DryRun && len(free) > 0 {
 		if err := c.removeGroups(free, problems); err != nil {
 			return BulkResult{}, err
 		}
 	}
+
 	result := BulkResult{Done: jsontype.Done{DryRun: c.DryRun}}
 	if len(free) > 0 { // the command deletes nothing if one group has members
 		result.Command = k.BrolgaCommand("group", "delete").On(free...).Add("--yes").String()
@@ -389,6 +412,7 @@ func (c *Operation) removeGroups(names []string, problems map[string]error) erro
 	if err != nil && len(responses) == 0 {
 		return err
 	}
+
 	var removed []string
 	for _, name := range names {
 		switch r, ok := responses[name]; {
@@ -402,6 +426,7 @@ func (c *Operation) removeGroups(names []string, problems map[string]error) erro
 			removed = append(removed, name)
 		}
 	}
+
 	if len(removed) > 0 {
 		c.LogObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
 		k.AwaitRefresh(c, k.Groups)
@@ -427,6 +452,7 @@ func BulkMessage(dryRun bool, thing, verb string, all, failed int) string {
 	if dryRun {
 		word, rest = "will be", "will be skipped"
 	}
+
 	text := fmt.Sprintf("%s %s %s.", wording.Count(done, thing), word, verb)
 	if failed > 0 {
 		text += fmt.Sprintf(" %s %s.", wording.Count(failed, thing), rest)

@@ -27,7 +27,7 @@ type Manager struct {
 	Records *records.ReadWriter
 }
 
-// Resources describes and changes resources with the permissions of the cluster's user.
+// Resources describes and changes resources with the permissions of the Manager's principal.
 func (k *Manager) Resources() resources.Admin { return resources.Admin{Kafka: k.Client} }
 
 // RiskSentences words the risks of a change for jsontype.Done.
@@ -87,6 +87,7 @@ func (c *Operation) Explain(err error, topic, group string) (*failure.Error, fai
 	if c.Auditor != nil {
 		c.Auditor.Failed(f)
 	}
+
 	p := f.Problem()
 	if !ok {
 		p.ID = fmt.Sprintf("%012x", rand.Uint64N(1<<48))
@@ -116,8 +117,9 @@ func (c *Operation) LogObservedChange(change history.Change, sentence string, na
 	k := c.Cluster
 	k.Store.Attribute(k.Now(), c.Author(), change, names)
 	c.Audit(sentence)
+
 	switch collector := k.Collector; {
-	case collector == nil: // the caller refreshes k
+	case collector == nil: // the caller refreshes its own sampler
 	case change == history.GroupDeleted:
 		collector.AwaitRefresh(c, collector.Groups)
 	default:
@@ -173,10 +175,12 @@ func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
 	if f.NamesACL || !strings.HasSuffix(f.Code, "_AUTHORIZATION_FAILED") {
 		return f
 	}
+
 	var needs requiredOperations
 	if i := slices.IndexFunc(routeOperations, func(r requiredOperations) bool { return slices.Contains(r.routes, t.Name) }); i >= 0 {
 		needs = routeOperations[i]
 	}
+
 	var operation, resource string
 	switch f.Code {
 	case kerr.TopicAuthorizationFailed.Message:
@@ -196,6 +200,7 @@ func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
 	default:
 		return f
 	}
+
 	named := *f
 	named.Message, named.NamesACL = failure.Need(cmp.Or(operation, "DESCRIBE"), resource), true
 	return &named
@@ -203,6 +208,6 @@ func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
 
 // itemProblem returns the error message for one topic or group of a bulk request.
 func (c *Operation) itemProblem(name string, err error) string {
-	_, p := c.Explain(err, name, name)
+	_, p := c.Explain(err, name, name) // the name may be that of a topic or of a group
 	return p.Message
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records"
 )
 
-// ResetGroup changes the committed offsets of a group. With dryRun it only returns the old and
+// ResetGroup changes the committed offsets of a group. A dry run only returns the old and
 // new ones. The group does not have to exist.
 func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 	k := c.Cluster
@@ -30,6 +30,7 @@ func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 	if in.To == ResetSkip {
 		return c.skipRecords(group, in.Skip)
 	}
+
 	k.AwaitRefresh(c, k.Groups, k.Meta)
 	g, _, err := c.LatestGroups()
 	if err != nil {
@@ -39,9 +40,11 @@ func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 	if s == nil {
 		s = &sampler.Group{Name: group, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
 	}
+
 	if err := s.Problem(); err != nil && !failure.Denied(err) {
 		return ResetResult{}, err // its offsets may be out of date
 	}
+
 	partitions, err := c.resetPartitions(s, in)
 	if err != nil {
 		return ResetResult{}, err
@@ -50,6 +53,8 @@ func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 	if err := r.findOffsets(); err != nil {
 		return ResetResult{}, err
 	}
+
+	// A dry run also works for a group that has members, and says in Blocked why the reset would fail.
 	result := r.result()
 	if s.MemberCount() != 0 {
 		busy := NonEmptyGroup(s).(*failure.Error)
@@ -72,7 +77,7 @@ type reset struct {
 	in         Reset
 	partitions []clusterinfo.TopicPartition
 	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
-	after      map[clusterinfo.TopicPartition]int64
+	after      map[clusterinfo.TopicPartition]int64 // the new offsets; a partition without one is left unchanged
 	notes      map[clusterinfo.TopicPartition]string
 }
 
@@ -82,6 +87,7 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 	if err != nil {
 		return nil, err
 	}
+
 	scope := in.Scope
 	if in.To == ResetPlan {
 		scope = nil
@@ -92,6 +98,7 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 			return nil, failure.Invalid("offsets", "The plan is empty.")
 		}
 	}
+
 	set := map[clusterinfo.TopicPartition]bool{}
 	if len(scope) == 0 {
 		for p := range s.Commits {
@@ -104,6 +111,7 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 			return nil, failure.Invalid("scope", "The group has no committed offsets. Select the topics to reset.")
 		}
 	}
+
 	for _, part := range scope {
 		t, err := m.Topic(part.Topic)
 		if err != nil {
@@ -124,6 +132,7 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 func (r *reset) findOffsets() error {
 	r.after, r.notes, r.bounds = map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]string{},
 		map[clusterinfo.TopicPartition]clusterinfo.Bounds{}
+
 	starts, ends := r.listOffsets(clusterinfo.AtStart), r.listOffsets(clusterinfo.AtEnd)
 	for _, p := range r.partitions {
 		for _, l := range []clusterinfo.ListedOffset{starts[p], ends[p]} {
@@ -133,6 +142,7 @@ func (r *reset) findOffsets() error {
 		}
 		r.bounds[p] = clusterinfo.Bounds{Start: starts[p].Offset, End: ends[p].Offset}
 	}
+
 	want, err := r.targetOffsets()
 	if err != nil {
 		return err
@@ -151,6 +161,7 @@ func (r *reset) findOffsets() error {
 	return nil
 }
 
+// listOffsets looks up a timestamp, or clusterinfo.AtStart or AtEnd, in each partition of the reset.
 func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
@@ -203,6 +214,7 @@ func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(in.To.Values(), ", ")+".")
 }
 
+// forEach returns the result of offset for each partition of the reset.
 func (r *reset) forEach(offset func(clusterinfo.TopicPartition) int64) map[clusterinfo.TopicPartition]int64 {
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
@@ -211,17 +223,19 @@ func (r *reset) forEach(offset func(clusterinfo.TopicPartition) int64) map[clust
 	return want
 }
 
+// shiftedOffsets adds the shift to each committed offset.
 func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 	if r.in.Shift == nil {
 		return nil, failure.Invalid("shift", "The number of records to shift by is required.")
 	}
+
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		c, ok := r.s.Commits[p]
 		if !ok {
 			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
 		}
-		want[p] = c.Offset + min(int64(*r.in.Shift), math.MaxInt64-c.Offset)
+		want[p] = c.Offset + min(int64(*r.in.Shift), math.MaxInt64-c.Offset) // saturates instead of overflowing
 	}
 	return want, nil
 }
@@ -244,11 +258,13 @@ func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]
 	return want, nil
 }
 
+// offsetsOfGroup returns the offsets that the source group has committed in the partitions of the reset.
 func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 	g, _, err := r.c.LatestGroups()
 	if err != nil {
 		return nil, err
 	}
+
 	other := r.k.CurrentGroups(r.c, g, r.in.FromGroup).Get(r.in.FromGroup)
 	if other == nil {
 		return nil, failure.Invalid("fromGroup", "Group not found.")
@@ -256,6 +272,7 @@ func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 	if err := other.Problem(); err != nil {
 		return nil, err
 	}
+
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		if c, ok := other.Commits[p]; ok {
@@ -278,20 +295,24 @@ func (r *reset) result() ResetResult {
 		row := ResetRow{
 			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
 		}
+
 		before, had := r.s.Commits[p]
 		if had {
 			at := jsontype.Int64(before.Offset)
 			row.Before = &at
 			v.Undo = append(v.Undo, PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
 		}
+
 		if !moves {
 			if !had {
 				continue
 			}
 			after = before.Offset
 		}
+
 		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
 		if had {
+			// An offset outside the log stands for no records, so both are clamped before they are compared.
 			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
 			if row.Change > 0 {
 				v.Skip += row.Change
@@ -301,13 +322,15 @@ func (r *reset) result() ResetResult {
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
+
 	v.Message = fmt.Sprintf("%s will be reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after), "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
 	return v
 }
 
-// commit commits the new offsets.
+// commit commits the new offsets, and corrects the result for the partitions that fail. If all of them do, it returns the first error.
 func (r *reset) commit(v *ResetResult) error {
+
 	offsets := kadm.Offsets{}
 	for p, at := range r.after {
 		offsets.AddOffset(p.Topic, p.Partition, at, -1)
@@ -316,6 +339,7 @@ func (r *reset) commit(v *ResetResult) error {
 	if err != nil {
 		return err
 	}
+
 	failed := 0
 	for i, row := range v.Partitions {
 		if err := problems[clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
@@ -328,9 +352,11 @@ func (r *reset) commit(v *ResetResult) error {
 			v.Reread -= max(0, -row.Change)
 		}
 	}
+
 	if failed > 0 && failed == len(r.after) {
 		return problems[slices.SortedFunc(maps.Keys(problems), clusterinfo.ComparePartitions)[0]]
 	}
+
 	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
 	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
@@ -361,6 +387,7 @@ func (r *reset) command() string {
 		}
 		return line.Add("--from-file", "/dev/stdin", "--yes").Reading(plan...)
 	}
+
 	for _, part := range r.in.Scope {
 		line.Add("--topic", topicScope(part.Topic, part.Partitions))
 	}

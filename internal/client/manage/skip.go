@@ -39,6 +39,7 @@ func (c *Operation) skipRecords(group string, in *Skip) (none ResetResult, _ err
 	if err := c.checkCommitted(group, in); err != nil {
 		return none, err
 	}
+
 	records, previews, err := c.readSkipped(in)
 	if err != nil {
 		return none, err
@@ -47,6 +48,8 @@ func (c *Operation) skipRecords(group string, in *Skip) (none ResetResult, _ err
 	if err != nil {
 		return none, err
 	}
+
+	// The dry run finds out whether the reset would be rejected before any dead letter is written.
 	move := Reset{To: ResetPlan, Offsets: []PlannedOffset{{Topic: in.Topic, Partition: in.Partition, Offset: *in.Through + 1}}}
 	check := *c
 	check.DryRun = true
@@ -61,6 +64,7 @@ func (c *Operation) skipRecords(group string, in *Skip) (none ResetResult, _ err
 	if err != nil {
 		return none, err
 	}
+
 	line := c.Cluster.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
 	line.Add("--skip-through", fmt.Sprint(*in.Through))
 	action := "skipped"
@@ -83,6 +87,7 @@ func (c *Operation) checkCommitted(group string, in *Skip) error {
 	if err != nil {
 		return err
 	}
+
 	switch o, ok := offsets.Lookup(in.Topic, in.Partition); {
 	case !ok || o.Err != nil || o.At < 0:
 		return failure.Invalid("", fmt.Sprintf("The group has no committed offset for %s-%d, or is a share group.", in.Topic, in.Partition))
@@ -105,6 +110,7 @@ func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipR
 	if err != nil {
 		return nil, nil, err
 	}
+
 	s, size := p.Scan(records.ShortBudget), 0
 	err = s.Run(c, func(r *kgo.Record) error {
 		in.Through = cmp.Or(in.Through, new(jsontype.Int64(r.Offset)))
@@ -112,12 +118,14 @@ func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipR
 		if skipped {
 			batch, size = append(batch, r), size+records.RecordBytes(r)
 		}
+
 		switch {
 		case len(batch) > maxSkipRecords, len(batch) > 1 && size > maxSkipBytes:
 			return failure.Invalid("through", fmt.Sprintf("Skip at most %d records or %d MiB at a time.", maxSkipRecords, maxSkipBytes>>20))
 		case len(previews) == len(batch)+followingRecords:
 			return records.ErrStopScan
 		}
+
 		previews = append(previews, SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
 			Key: records.PayloadOf(p.Decoder.Part(r, true), skipPreviewBytes), Value: records.PayloadOf(p.Decoder.Part(r, false), skipPreviewBytes)})
 		return nil
@@ -125,6 +133,7 @@ func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipR
 	if err = cmp.Or(err, s.CheckFinished()); err != nil {
 		return nil, nil, err
 	}
+
 	switch first, end := max(int64(*in.From), p.Bounds[in.Partition].Start), p.Bounds[in.Partition].End; {
 	case len(previews) == 0:
 		return nil, nil, failure.Invalid("", "The partition has no committed records at or after the group's offset.")
@@ -142,6 +151,7 @@ func (c *Operation) deadLettersOf(group string, in *Skip, records []*kgo.Record)
 	case in.Topic:
 		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
 	}
+
 	_, to, err := c.Cluster.FindTopic(c, in.DeadLetterTopic)
 	if err != nil {
 		return nil, err
@@ -149,6 +159,7 @@ func (c *Operation) deadLettersOf(group string, in *Skip, records []*kgo.Record)
 	if err := c.checkDeadLetterTopic(to); err != nil {
 		return nil, err
 	}
+
 	for _, r := range records {
 		copies = append(copies, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Skipped(r, group),
 			Partition: in.Partition % int32(len(to.Partitions))}) // one partition keeps them in order
@@ -164,6 +175,7 @@ func (c *Operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 	if err := cmp.Or(c.Cluster.CheckTopic(c, auth.Write, t.Name), c.Cluster.CheckTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
 		return err
 	}
+
 	configs, err := c.Cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
 	if err != nil {
 		return err
@@ -186,15 +198,18 @@ func (c *Operation) commitSkip(group string, in *Skip, copies []*kgo.Record, mov
 		c.LogChange(history.Event{Topic: in.DeadLetterTopic,
 			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
 	}
+
 	if err == nil && written.Failed > 0 {
 		err = failure.Invalid("", written.Problem)
 	}
 	if err == nil {
-		err = c.checkCommitted(group, in)
+		err = c.checkCommitted(group, in) // writing takes time, during which the group may have committed
 	}
 	if err == nil {
 		result, err = c.ResetGroup(group, move)
 	}
+
+	// The copies cannot be taken back, so the error must mention them.
 	if err != nil && written.Written > 0 {
 		f, _ := failure.Explain(err)
 		partial := *f

@@ -35,12 +35,14 @@ func (d TableDescription) Queries() []TableQuery {
 	if d.Table == nil || d.Table.Location == "" {
 		return nil
 	}
+
 	s := d.Settings
 	setup, source := d.duckDBSource("ATTACH")
 	duckDB := TableQuery{"DuckDB", setup + "SELECT * FROM " + source + " LIMIT 10;"}
 	if s.CatalogURL == "" {
 		return []TableQuery{duckDB, {"Python", fmt.Sprintf(pythonDirectory, d.Table.Location)}}
 	}
+
 	var python, spark string
 	set := func(option, value string) {
 		python += fmt.Sprintf(", %s=%q", option, value)
@@ -52,11 +54,13 @@ func (d TableDescription) Queries() []TableQuery {
 	if token := d.tokenPlaceholder(); token != "" {
 		set("token", token)
 	}
+
 	fill := strings.NewReplacer("{catalog}", s.CatalogURL, "{namespace}", s.Configs["tables.namespace"],
 		"{topic}", d.Table.Topic, "{python}", python, "{spark}", spark).Replace
 	return []TableQuery{duckDB, {"Python", fill(pythonCatalog)}, {"Spark", fill(sparkCatalog)}}
 }
 
+// tokenPlaceholder returns the text that stands for the catalog's token in a query, or "" if the catalog needs no token.
 func (d TableDescription) tokenPlaceholder() string {
 	switch {
 	case d.Settings.Configs["tables.catalog.url"] != "":
@@ -76,9 +80,11 @@ func (d TableDescription) duckDBSource(attach string) (setup, source string) {
 			"-- CREATE SECRET (TYPE s3, KEY_ID 'YOUR_KEY', SECRET 'YOUR_SECRET', ENDPOINT 'HOST:PORT', URL_STYLE 'path', USE_SSL " +
 			fmt.Sprint(!strings.HasPrefix(s.Configs["storage.s3.endpoint"], "http:")) + ");\n"
 	}
+
 	if s.CatalogURL == "" {
 		return setup, "iceberg_scan(" + literal(d.Table.Location) + ")"
 	}
+
 	login := "AUTHORIZATION_TYPE 'none'"
 	if token := d.tokenPlaceholder(); token != "" {
 		login = "TOKEN " + literal(token)
@@ -95,6 +101,7 @@ func (d TableDescription) Warnings() (all []string) {
 			all = append(all, prefix+text)
 		}
 	}
+
 	add("The description may be incomplete: ", d.StoreError)
 	add("", d.Settings.Warning)
 	if t := d.Table; t != nil {
@@ -125,11 +132,13 @@ func (d TableDescription) Views() []TableQuery {
 	if t == nil || t.View == nil || t.View.DuckDB == "" {
 		return nil
 	}
+
 	var header strings.Builder
 	header.WriteString(viewHeader)
 	for _, warning := range d.ViewWarnings() {
 		header.WriteString(sqlComment("Warning: " + warning))
 	}
+
 	name := strings.NewReplacer(".", "_", "-", "_").Replace(t.Topic) + "_current"
 	setup, source := d.duckDBSource("ATTACH IF NOT EXISTS")
 	return []TableQuery{

@@ -50,10 +50,12 @@ func DescribeTable(ctx context.Context, kafka *kgo.Client, topic string) (TableD
 	if topic == "" {
 		return TableDescription{}, kerr.InvalidTopicException
 	}
+
 	list, err := queryTables(ctx, kafka, topic)
 	if errors.Is(err, wire.TopicAuthorizationFailed) {
 		err = failure.NeedOnTopic("DESCRIBE", topic)
 	}
+
 	d := TableDescription{TableNotes: list.TableNotes}
 	if len(list.Tables) > 0 {
 		d.Table = &list.Tables[0]
@@ -61,18 +63,20 @@ func DescribeTable(ctx context.Context, kafka *kgo.Client, topic string) (TableD
 	return d, err
 }
 
-// queryTables asks all brokers about the tables that they write, and then one of them about the store.
+// queryTables queries all brokers about the tables that they write, and then one of them about the store. An empty topic selects all.
 func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list TableList, _ error) {
-	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, kafka)
+	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, kafka) // an empty list requests no topics
 	if err != nil {
 		return list, err
 	}
+
 	ask := func(i int, stored bool, timeout time.Duration) (*adminapi.TableStatus, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		broker := kafka.Broker(int(cluster.Brokers[i].NodeID))
 		return adminapi.Call[adminapi.TableStatus](ctx, broker, adminapi.TableStatusOperation, adminapi.TableQuery{Topic: topic, Stored: stored})
 	}
+
 	statuses := make([]*adminapi.TableStatus, len(cluster.Brokers))
 	errs := make([]error, len(cluster.Brokers))
 	var requests sync.WaitGroup
@@ -80,6 +84,8 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 		requests.Go(func() { statuses[i], errs[i] = ask(i, false, tableStatusTimeout) })
 	}
 	requests.Wait()
+
+	// For the query about the store, prefer the leader, and then a broker that is able to export.
 	source := -1
 	for i, s := range statuses {
 		if s == nil {
@@ -93,6 +99,7 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 	if source < 0 {
 		return list, cmp.Or(cmp.Or(errs...), error(kerr.BrokerNotAvailable))
 	}
+
 	stored, err := ask(source, true, storedTablesTimeout)
 	if err != nil {
 		return TableList{}, err
@@ -100,10 +107,13 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 	if stored.Truncated {
 		return TableList{}, fmt.Errorf("there are more than %d tables; describe them by name", adminapi.MaxTables)
 	}
+
+	// A catalog that listens on all interfaces is reported under localhost, which stands for the host of that broker.
 	if catalog, err := url.Parse(stored.Settings.CatalogURL); err == nil && stored.Settings.AnyHost {
 		catalog.Host = net.JoinHostPort(cluster.Brokers[source].Host, catalog.Port())
 		stored.Settings.CatalogURL = catalog.String()
 	}
+
 	// Of several entries for a topic, the first is the best informed.
 	all := slices.Concat(stored.Tables, list.Tables, stored.Others)
 	slices.SortStableFunc(all, func(a, b adminapi.Table) int { return cmp.Compare(a.Topic, b.Topic) })

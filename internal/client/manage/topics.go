@@ -56,6 +56,7 @@ func NewPartition(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sample
 	if ends.Start >= 0 && ends.End >= 0 {
 		v.Records = jsontype.Int64(max(0, ends.End-ends.Start))
 	}
+
 	switch {
 	case p.Leader < 0:
 		v.Problem = "The partition has no leader and is unavailable for reads and writes."
@@ -63,6 +64,7 @@ func NewPartition(t *clusterinfo.Topic, number int32, e *sampler.Ends, d *sample
 		f, _ := failure.Explain(ends.Err)
 		v.Problem = f.Message
 	}
+
 	for _, id := range p.Replicas {
 		size := d.Replica(clusterinfo.TopicPartition{Topic: t.Name, Partition: number}, id)
 		v.Replicas = append(v.Replicas, Replica{Broker: id, InSync: slices.Contains(p.ISR, id), Offline: slices.Contains(p.Offline, id),
@@ -90,15 +92,18 @@ func (c *Operation) ChangeTopicConfigs(topic string, in ConfigChange) (jsontype.
 	if err := CheckConfigChange(in); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	risks, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeTopic, t.Name, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	line := k.BrolgaCommand("topic", "alter").On(t.Name).addMap("--set", in.Set)
 	line.AddIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
 	done := jsontype.Done{Command: line.Add("--yes").String(), DryRun: c.DryRun,
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name), Risks: risks}
 	done.Warnings = records.SchemasWarning(risksSchemas, t.Name)
+
 	if !c.DryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
 		c.LogChange(history.Event{Topic: t.Name, Sentence: done.Message})
@@ -119,14 +124,17 @@ func (c *Operation) AddPartitions(topic string, in AddPartitions) (jsontype.Done
 			fmt.Sprintf("Topic %s already has %s. The partition count can only be "+
 				"increased.", t.Name, wording.Count(len(t.Partitions), "partition")))
 	}
+
 	if err := k.Resources().AddPartitions(c, t.Name, int32(min(in.Total, math.MaxInt32)), c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	line := k.BrolgaCommand("topic", "add-partitions").On(t.Name).Add("--total", strconv.Itoa(in.Total), "--yes")
 	done := jsontype.Done{Command: line.String(),
 		DryRun: c.DryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
 		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
 	done.Warnings = append(records.SchemasWarning(splitsSchemas, t.Name), done.Warnings...)
+
 	if !c.DryRun {
 		done.Message = fmt.Sprintf("Topic %s now has %s.", t.Name, wording.Count(in.Total, "partition"))
 		c.LogObservedChange(history.PartitionsAdded, done.Message, t.Name)
@@ -179,17 +187,19 @@ func CheckTopicName(name string) error {
 	return nil
 }
 
-// CreateTopic creates a topic. With dryRun the controller only validates it.
+// CreateTopic creates a topic. In a dry run, the controller only validates it.
 func (c *Operation) CreateTopic(in resources.NewTopic) (jsontype.Done, error) {
 	k := c.Cluster
 	if err := checkNewTopic(in); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
 	made, err := k.Resources().CreateTopic(c, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, withConfigField(err, ConfigChange{Set: in.Configs})
 	}
+
 	line := k.BrolgaCommand("topic", "create").On(in.Name).AddIf(in.Partitions > 0, "--partitions", fmt.Sprint(in.Partitions))
 	line.AddIf(in.ReplicationFactor > 0, "--replication-factor", fmt.Sprint(in.ReplicationFactor))
 	done := jsontype.Done{Command: line.addMap("--config", in.Configs).String(), DryRun: c.DryRun, Warnings: topicWarnings(in)}
@@ -197,14 +207,16 @@ func (c *Operation) CreateTopic(in resources.NewTopic) (jsontype.Done, error) {
 		done.Message = fmt.Sprintf("Topic %s will be created.", in.Name)
 		return done, nil
 	}
+
 	done.Message = fmt.Sprintf("Topic %s was created.", in.Name)
-	if made.NumPartitions > 0 {
+	if made.NumPartitions > 0 { // the response may omit the effective settings
 		replicas := wording.Count(int(made.ReplicationFactor), "replica")
 		if made.NumPartitions > 1 {
 			replicas += " each"
 		}
 		done.Message = fmt.Sprintf("Topic %s was created with %s and %s.", in.Name, wording.Count(int(made.NumPartitions), "partition"), replicas)
 	}
+
 	c.LogObservedChange(history.TopicCreated, done.Message, in.Name)
 	k.awaitTopic(c, in.Name)
 	return done, nil
@@ -222,6 +234,7 @@ func checkNewTopic(in resources.NewTopic) error {
 	case in.ReplicationFactor < -1:
 		return failure.Invalid("replicationFactor", "The replication factor must be at least 1, or -1 for the broker default.")
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(in.Configs)) {
 		d, ok := config.Topic(name)
 		if !ok {
@@ -258,6 +271,7 @@ func (k *Manager) awaitTopic(ctx context.Context, name string) {
 		if m == nil || ctx.Err() != nil {
 			return
 		}
+
 		if t := m.Topics[name]; t != nil && ((t.Problem == nil && t.Offline == 0) || failure.Denied(t.Problem)) {
 			break
 		}
@@ -275,6 +289,7 @@ func (c *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 	if err != nil {
 		return BulkResult{}, err
 	}
+
 	names := slices.Compact(slices.Sorted(slices.Values(topics)))
 	problems := map[string]error{}
 	var there []string
@@ -290,6 +305,8 @@ func (c *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 			internal++
 		}
 	}
+
+	// DeleteTopics has no validate-only mode, so a dry run checks the permission instead.
 	if c.DryRun && len(there) > 0 {
 		for name, authorized := range k.TopicOperations(c, there...) {
 			if authorized.Denies(auth.Delete) {
@@ -302,6 +319,7 @@ func (c *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 			return BulkResult{}, err
 		}
 	}
+
 	result := BulkResult{
 		Done: jsontype.Done{DryRun: c.DryRun, Command: k.BrolgaCommand("topic", "delete").On(names...).Add("--if-exists", "--yes").String()},
 	}
@@ -314,6 +332,7 @@ func (c *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
 				"state.", wording.Count(internal, "topic")))
 	}
+
 	for _, name := range names {
 		item := ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
@@ -332,6 +351,7 @@ func (c *Operation) RemoveTopics(names []string, problems map[string]error) erro
 	if err != nil {
 		return err
 	}
+
 	var gone []string
 	for _, name := range names {
 		if results[name] != nil {
@@ -341,6 +361,7 @@ func (c *Operation) RemoveTopics(names []string, problems map[string]error) erro
 		gone = append(gone, name)
 		k.TopicConfigs.Invalidate(name)
 	}
+
 	if len(gone) == 0 {
 		return nil
 	}
@@ -349,7 +370,7 @@ func (c *Operation) RemoveTopics(names []string, problems map[string]error) erro
 	return nil
 }
 
-// awaitTopicsGone waits until the named topics disappear from the metadata, for a bounded number of refreshes.
+// awaitTopicsGone waits until none of the named topics is fully available in the metadata, for a bounded number of refreshes.
 func (k *Manager) awaitTopicsGone(ctx context.Context, names []string) {
 	const rounds = 20
 	for range rounds {
@@ -358,6 +379,7 @@ func (k *Manager) awaitTopicsGone(ctx context.Context, names []string) {
 		if m == nil || ctx.Err() != nil {
 			return
 		}
+
 		if !slices.ContainsFunc(names, func(n string) bool { t := m.Topics[n]; return t != nil && t.Problem == nil && t.Offline == 0 }) {
 			break
 		}

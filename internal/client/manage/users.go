@@ -24,6 +24,7 @@ func (c *Operation) ListUsers() (UserList, error) {
 	if err != nil {
 		return UserList{}, err
 	}
+
 	list := UserList{Command: c.Cluster.BrolgaCommand("user", "list").String()}
 	list.Mechanisms = c.Cluster.enabledScramMechanisms(c)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
@@ -47,10 +48,12 @@ func (k *Manager) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 		}
 		return found
 	}
+
 	// Only the built-in console knows the mechanisms of its listener. Others try all of them at login.
 	if found := among(k.Mechanisms); len(found) > 0 && !slices.Equal(k.Mechanisms, connpool.LoginMechanisms) {
 		return found
 	}
+
 	if enabled := k.saslMechanisms(ctx); len(enabled) > 0 {
 		return among(enabled)
 	}
@@ -73,11 +76,13 @@ func (k *Manager) saslMechanisms(ctx context.Context) (enabled []string) {
 	if i < 0 {
 		return nil
 	}
+
 	id := fmt.Sprint(m.Brokers[i].ID)
 	configs, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, nil)
 	if err != nil {
 		return nil
 	}
+
 	for _, c := range configs[id] {
 		switch {
 		case !strings.HasSuffix(c.Name, "sasl.enabled.mechanisms") || c.Source == kmsg.ConfigSourceDefaultConfig:
@@ -100,6 +105,7 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 	if in.Mechanism == "" && len(enabled) > 0 {
 		in.Mechanism = enabled[0]
 	}
+
 	mechanism := scramMechanism(in.Mechanism)
 	switch {
 	case in.Name == "":
@@ -111,6 +117,7 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 	case len(in.Password) > MaxPasswordBytes:
 		return jsontype.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", MaxPasswordBytes))
 	}
+
 	configured, err := k.Resources().ConfiguredUsers(c)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -119,6 +126,7 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 	if harmful {
 		return jsontype.Done{}, failure.Invalid("", advice)
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: c.passwordCommand(in).String()}
 	if advice != "" {
@@ -128,9 +136,11 @@ func (c *Operation) SetCredential(in NewPassword, iterations int32) (jsontype.Do
 		done.Warnings = append(done.Warnings,
 			fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism))
 	}
+
 	if c.DryRun {
 		return done, nil
 	}
+
 	change := kadm.UpsertSCRAM{User: in.Name, Mechanism: mechanism, Iterations: iterations, Password: in.Password}
 	if err := k.Resources().SetCredential(c, change); err != nil {
 		return jsontype.Done{}, err
@@ -146,6 +156,8 @@ func (c *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
+	// For a user that only the configuration defines, the advice is more useful than the error of the lookup, so it comes first.
 	configured, err := k.Resources().ConfiguredUsers(c)
 	advice, _ := configured.Advice(name)
 	if advice != "" && len(all[name].CredInfos) == 0 {
@@ -154,6 +166,7 @@ func (c *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	if err := cmp.Or(all[name].Err, err); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	var mechanisms []kadm.ScramMechanism
 	for _, info := range all[name].CredInfos {
 		mechanisms = append(mechanisms, info.Mechanism)
@@ -161,16 +174,19 @@ func (c *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 	if len(mechanisms) == 0 {
 		return jsontype.Done{}, failure.NotFound("User not found: " + name + ".")
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("User %s was deleted.", name),
 		Command: k.BrolgaCommand("user", "delete").On(name).Add("--yes").String()}
 	if advice != "" {
 		done.Warnings = []string{advice}
 	}
+
 	if c.DryRun {
 		risks, err := k.Resources().UserDeletionRisks(c, name, mechanisms...)
 		done.Risks = RiskSentences(risks...)
 		return done, err
 	}
+
 	for _, m := range mechanisms {
 		if err := k.Resources().DeleteCredential(c, name, m); err != nil {
 			return jsontype.Done{}, err

@@ -21,6 +21,7 @@ func (c Admin) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, r := range resp.Resources {
 		for _, a := range r.ACLs {
 			all = append(all, auth.ACL{
@@ -42,10 +43,12 @@ func (c Admin) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.
 			Operation: kmsg.ACLOperation(a.Operation), PermissionType: kmsg.ACLPermissionType(a.Permission),
 		})
 	}
+
 	resp, err := req.RequestWith(ctx, c)
 	if err != nil || len(resp.Results) != len(acls) {
 		return nil, cmp.Or(err, errOmitted)
 	}
+
 	for i, r := range resp.Results {
 		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
 		if r.ErrorCode == 0 {
@@ -66,10 +69,12 @@ func (c Admin) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []auth.
 			Operation: kmsg.ACLOperation(a.Operation), PermissionType: kmsg.ACLPermissionType(a.Permission),
 		})
 	}
+
 	resp, err := req.RequestWith(ctx, c)
 	if err != nil || len(resp.Results) != len(acls) {
 		return nil, cmp.Or(err, errOmitted)
 	}
+
 	for i, r := range resp.Results {
 		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
 		for _, match := range r.MatchingACLs {

@@ -42,6 +42,7 @@ func (c Admin) timeoutMillis() int32 {
 func (c Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
+
 	resp, err := c.Kafka.Request(ctx, req)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no response to %s: %w", kmsg.NameForKey(req.Key()), err)

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
-// Configs holds the configs of a topic or a broker.
+// Configs holds the configs of a topic, a group or a broker.
 type Configs struct {
 	// Dynamic has those that a ConfigChange has set: on the topic or group itself or, for a broker, on it or on all brokers.
 	Dynamic   map[string]string
@@ -26,25 +26,30 @@ func (c Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names 
 	return describeConfigs(ctx, c, kind, names...)
 }
 
+// describeConfigs is Admin.Configs with the requests sent through a given broker or client.
 func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
 	if kind != kmsg.ConfigResourceTypeBroker {
 		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig, kmsg.ConfigSourceGroupConfig}
 	}
+
 	all := map[string]Configs{}
 	for batch := range slices.Chunk(names, BatchSize) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range batch {
 			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
 		}
+
 		resp, err := req.RequestWith(ctx, c)
 		if err != nil || len(resp.Resources) != len(batch) {
 			return nil, cmp.Or(err, errOmitted)
 		}
+
 		for _, r := range resp.Resources {
 			if err := failure.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(r.ResourceName, "the cluster"), err)
 			}
+
 			set := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
 			for _, entry := range r.Configs {
 				if entry.Value != nil {
@@ -65,12 +70,15 @@ func (c Admin) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
 	req := kmsg.NewPtrListConfigResourcesRequest()
 	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
 	resp, err := req.RequestWith(ctx, c)
+
 	switch {
+	// The client library does not export its error. Version 0 of the request lists only client metrics subscriptions.
 	case err != nil && strings.Contains(err.Error(), "broker is too old"), err == nil && resp.Version == 0:
 		return nil, fmt.Errorf("failed to list the groups that have configs: %w", errors.ErrUnsupported)
 	case err != nil:
 		return nil, err
 	}
+
 	for _, r := range resp.ConfigResources {
 		names = append(names, r.Name)
 	}
@@ -95,11 +103,13 @@ func (c Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun boo
 	for _, key := range change.Unset {
 		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
 	}
+
 	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{r}, ValidateOnly: dryRun}
 	resp, err := req.RequestWith(ctx, c)
 	if err != nil || len(resp.Resources) != 1 {
 		return nil, cmp.Or(err, errOmitted)
 	}
+
 	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
 		return nil, err
 	}

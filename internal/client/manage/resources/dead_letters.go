@@ -28,19 +28,24 @@ func (c Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	if topic = strings.TrimSpace(topic); topic == "" {
 		return ""
 	}
+
+	// The configs of the brokers and of the topic are merged, with the new ones on top of the current ones.
 	configs, caveat := map[string]string{prefixKey: "dlq."}, " This assumes the brokers' defaults, because their configs could not be read."
 	if brokers, _ := c.brokerConfigs(ctx, ""); len(brokers) > 0 {
 		configs, caveat = brokers[0].Effective, ""
 	}
+
 	topics, err := c.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
 	missing := errors.Is(err, kerr.UnknownTopicOrPartition)
 	maps.Copy(configs, newBroker)
 	maps.Copy(configs, topics[topic].Effective)
 	maps.Copy(configs, newTopic)
+
 	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c)
 	tooOld := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == "share.version" && f.MaxVersionLevel < 2
 	}
+
 	var reason string
 	switch {
 	case versions != nil && slices.ContainsFunc(versions.FinalizedFeatures, tooOld):
@@ -50,7 +55,7 @@ func (c Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	case err != nil && !missing:
 		return fmt.Sprintf("Dead-letter topic %s could not be checked (%v).", topic, err)
 	case missing && newTopic == nil && configs[createKey] == "true":
-		return ""
+		return "" // the brokers create it
 	case missing && newTopic == nil:
 		reason = "it does not exist." + caveat
 	case configs[DeadLetterEnableKey] != "true":

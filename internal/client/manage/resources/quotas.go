@@ -14,6 +14,7 @@ import (
 func (c Admin) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry, dryRun bool) (risks Risks, _ error) {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
+
 	alter := kadm.NewClient(c.Kafka).AlterClientQuotas
 	if dryRun {
 		alter = kadm.NewClient(c.Kafka).ValidateAlterClientQuotas
@@ -22,6 +23,7 @@ func (c Admin) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry,
 	if err != nil || len(results) != 1 {
 		return nil, cmp.Or(err, errOmitted)
 	}
+
 	if dryRun && slices.ContainsFunc(entry.Ops, func(op kadm.AlterClientQuotaOp) bool { return op.Remove }) {
 		risks = Risks{"the removed limits will no longer apply"}
 	}

@@ -31,6 +31,7 @@ func discards(before, after map[string]string) []string {
 			reasons = append(reasons, policy.effect)
 		}
 	}
+
 	// These count under any policy, because topics with other policies inherit a broker's limits.
 	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"} {
 		if lowers(before[key], after[key]) {
@@ -40,6 +41,7 @@ func discards(before, after map[string]string) []string {
 	if key := "table.retention.ms"; lowers(before[key], after[key]) {
 		reasons = append(reasons, "lowering "+key+" can delete rows from the topic's table")
 	}
+
 	if config.IsTiered(before) && !config.IsTiered(after) {
 		reasons = append(reasons, "the records in tiered storage will be deleted")
 	}
@@ -55,6 +57,7 @@ func (c Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risk
 	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
 		return nil, nil
 	}
+
 	read, compare := c.replicaConfigs, discards
 	if change.Kind == kmsg.ConfigResourceTypeBroker {
 		read, compare = c.brokerConfigs, defaultsDiscard
@@ -63,6 +66,8 @@ func (c Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risk
 	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		return Risks{"it is unknown whether this change discards records, because you lack the DescribeConfigs permission"}, nil
 	}
+
+	// After any other error there are no views, and the error is returned below.
 	for _, before := range views {
 		after := maps.Clone(before.Effective)
 		maps.Copy(after, change.Set)
@@ -83,6 +88,7 @@ func (c Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error
 	if err != nil {
 		return nil, err
 	}
+
 	var ids []string
 	for _, b := range resp.Brokers {
 		ids = append(ids, strconv.Itoa(int(b.NodeID)))
@@ -103,6 +109,7 @@ func (c Admin) replicaConfigs(ctx context.Context, topic string) (views []Config
 	if err != nil {
 		return nil, err
 	}
+
 	var replicas []int32
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -118,6 +125,7 @@ func (c Admin) replicaConfigs(ctx context.Context, topic string) (views []Config
 	if len(brokers) == 0 {
 		brokers = append(brokers, c)
 	}
+
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
 	for _, broker := range brokers {
@@ -160,6 +168,7 @@ func defaultsDiscard(before, after map[string]string) []string {
 		}
 		return values
 	}
+
 	reasons := discards(inherited(before), inherited(after))
 	for i := range reasons {
 		reasons[i] += " in topics that use the default"

@@ -30,6 +30,7 @@ func (c Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (create
 	for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
 	}
+
 	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
 	resp, err := req.RequestWith(ctx, c)
 	if err != nil || len(resp.Topics) != 1 {
@@ -52,6 +53,7 @@ func (c Admin) AddPartitions(ctx context.Context, topic string, total int32, dry
 // DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
 // that ID if the brokers support it, which spares a later topic of the same name.
 func (c Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
+	// Versions before 6 send TopicNames, and later ones Topics.
 	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: c.timeoutMillis()}
 	results := map[string]error{}
 	nameOf := map[[16]byte]string{}
@@ -64,10 +66,12 @@ func (c Admin) DeleteTopics(ctx context.Context, names []string, ids map[string]
 		results[name] = errOmitted
 		nameOf[topic.TopicID] = name
 	}
+
 	resp, err := req.RequestWith(ctx, c)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, r := range resp.Topics {
 		name := nameOf[r.TopicID] // the result for an unknown ID has no name
 		if r.Topic != nil && *r.Topic != "" {

@@ -34,6 +34,7 @@ func (c Admin) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]in
 	if err != nil {
 		return nil, err
 	}
+
 	err = failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 	all := map[string]map[kadm.ScramMechanism]int32{}
 	for _, result := range resp.Results {
@@ -67,6 +68,7 @@ func (c Admin) DeleteCredential(ctx context.Context, user string, mechanism kadm
 	return c.alterUser(ctx, user, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
 }
 
+// alterUser sends changes of one user's credentials, and returns the result for that user.
 func (c Admin) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
@@ -86,6 +88,7 @@ func (c Admin) UserDeletionRisks(ctx context.Context, user string, mechanisms ..
 	if c.authenticatesAs(ctx, user) {
 		risks = append(risks, RiskOwnUser)
 	}
+
 	isNode, err := c.mayActAsNode(ctx, user)
 	if err != nil {
 		return risks, fmt.Errorf("failed to check whether the nodes depend on user %s: %w", user, err)
@@ -121,6 +124,7 @@ func (c Admin) mayActAsNode(ctx context.Context, name string) (bool, error) {
 	} else if err != nil {
 		return false, err
 	}
+
 	// An ACL for all users says nothing about this one.
 	isOwn := func(a adminapi.ACL) bool {
 		role, isRole := strings.CutPrefix(a.Principal, auth.RoleType+":")
