@@ -64,26 +64,26 @@ func describeACL(a auth.ACL) string {
 
 func parseACL(o *object) aclEntry {
 	o.require("principal", "resource")
-	s := aclScope{
+	scope := aclScope{
 		Principal: o.text("principal"), Permission: cmp.Or(o.choice("permission", permissionNames), "allow"),
 		Resource: o.choice("resource", resourceNames), Name: o.text("name"),
 		PatternType: cmp.Or(o.choice("patternType", patternNames), "literal"), Host: cmp.Or(o.text("host"), auth.Wildcard),
 	}
 
 	switch {
-	case s.Resource != "cluster":
+	case scope.Resource != "cluster":
 		o.require("name")
-	case s.Name == "":
-		s.Name = auth.ClusterName
-	case s.Name != auth.ClusterName:
+	case scope.Name == "":
+		scope.Name = auth.ClusterName
+	case scope.Name != auth.ClusterName:
 		o.reject("name", "the cluster resource has no name; remove this field")
 	}
 
-	if kind, name, _ := strings.Cut(s.Principal, ":"); s.Principal != "" && (kind == "" || name == "") {
-		o.reject("principal", "invalid principal %q: expected User:NAME, Group:NAME or Role:NAME", s.Principal)
+	if kind, name, _ := strings.Cut(scope.Principal, ":"); scope.Principal != "" && (kind == "" || name == "") {
+		o.reject("principal", "invalid principal %q: expected User:NAME, Group:NAME or Role:NAME", scope.Principal)
 	}
 
-	entry := aclEntry{Scope: s, Operations: o.texts("operations", operationNames.match), line: o.node.Line}
+	entry := aclEntry{Scope: scope, Operations: o.texts("operations", operationNames.match), line: o.node.Line}
 	if len(entry.Operations) == 0 {
 		o.reject("operations", "an ACL requires operations, such as [Read, Write]")
 	}
@@ -91,8 +91,8 @@ func parseACL(o *object) aclEntry {
 }
 
 // acls returns all ACLs in sorted order. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c Target) acls(ctx context.Context) ([]auth.ACL, error) {
-	all, err := c.admin().ACLs(ctx)
+func (t Target) acls(ctx context.Context) ([]auth.ACL, error) {
+	all, err := t.admin().ACLs(ctx)
 	key := func(a auth.ACL) []string {
 		s := scopeOf(a)
 		return []string{s.Principal, s.Resource, s.Name, s.PatternType, s.Permission, s.Host, operationOf(a)}
@@ -114,8 +114,8 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 
 	exists := map[auth.ACL]bool{}
-	for _, a := range have {
-		exists[a] = true
+	for _, acl := range have {
+		exists[acl] = true
 	}
 
 	lines := map[auth.ACL]int{} // the line of each ACL in the file
@@ -124,12 +124,12 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	for _, entry := range p.file.ACLs {
 		var ineffective error
 		for _, operation := range entry.Operations {
-			a := entry.Scope.acl(operation)
-			if !exists[a] && lines[a] == 0 {
-				missing[a.Permission] = append(missing[a.Permission], a)
-				ineffective = a.CheckEffective()
+			acl := entry.Scope.acl(operation)
+			if !exists[acl] && lines[acl] == 0 {
+				missing[acl.Permission] = append(missing[acl.Permission], acl)
+				ineffective = acl.CheckEffective()
 			}
-			lines[a] = entry.line
+			lines[acl] = entry.line
 		}
 		if ineffective != nil {
 			p.problems.addf(entry.line, "the ACL would never match: %w", ineffective)
@@ -137,13 +137,13 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 
 	// The ACLs that let a principal change ACLs are deleted after the other grants, because the client may depend on them.
-	for _, a := range have {
+	for _, acl := range have {
 		switch {
-		case lines[a] > 0 || !p.prunes(ACLs, describeACL(a)):
-		case resources.GrantsACLChanges(a):
-			administrators = append(administrators, a)
+		case lines[acl] > 0 || !p.prunes(ACLs, describeACL(acl)):
+		case resources.GrantsACLChanges(acl):
+			administrators = append(administrators, acl)
 		default:
-			extra[a.Permission] = append(extra[a.Permission], a)
+			extra[acl.Permission] = append(extra[acl.Permission], acl)
 		}
 	}
 
@@ -163,18 +163,18 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 	}
 	for batch := range slices.Chunk(acls, resources.BatchSize) {
 		var changes []*Change
-		for _, a := range batch {
-			change := &Change{Action: action, Resource: "ACL", Name: describeACL(a), Line: lines[a]}
+		for _, acl := range batch {
+			change := &Change{Action: action, Resource: "ACL", Name: describeACL(acl), Line: lines[acl]}
 			if action == Delete {
-				change.Risk = riskText(resources.ACLDeletionRisks(a))
+				change.Risk = riskText(resources.ACLDeletionRisks(acl))
 			}
 			changes = append(changes, change)
 		}
 
 		p.steps = append(p.steps, step{when, changes, func(ctx context.Context) error {
 			done, err := send(ctx, batch)
-			for i, a := range batch {
-				changes[i].Applied = slices.Contains(done, a)
+			for i, acl := range batch {
+				changes[i].Applied = slices.Contains(done, acl)
 			}
 			return err
 		}})

@@ -83,7 +83,7 @@ type configChange struct {
 
 // compareConfigs returns the change that gives a resource the configs in want. It unsets others only if they are pruned.
 func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have resources.Configs) configChange {
-	c := configChange{resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
+	change := configChange{resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
 	for _, key := range sortedKeys(want) {
 		// A value that is inherited is set even if it is the same.
 		before, isSet := have.Dynamic[key]
@@ -94,8 +94,8 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 		if !isSet {
 			before = strings.TrimSpace(have.Effective[key] + " (default)")
 		}
-		c.Set[key] = want[key]
-		c.details[key] = key + ": " + before + " -> " + want[key]
+		change.Set[key] = want[key]
+		change.details[key] = key + ": " + before + " -> " + want[key]
 	}
 
 	for _, key := range sortedKeys(have.Dynamic) {
@@ -110,10 +110,10 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 			continue
 		}
 
-		c.Unset = append(c.Unset, key)
-		c.details[key] = key + ": " + have.Dynamic[key] + " -> (default)"
+		change.Unset = append(change.Unset, key)
+		change.details[key] = key + ": " + have.Dynamic[key] + " -> (default)"
 	}
-	return c
+	return change
 }
 
 // minISR is the config for which the controller sets a cluster-wide default that cannot be removed (KIP-966).

@@ -30,8 +30,8 @@ func (e *exporter) warnf(format string, args ...any) {
 
 // Export returns a YAML file with the given kinds of resources, in a stable order. The warnings name what a file cannot
 // describe. It fails if a kind cannot be read, except that brokers hide the topics and subjects that the client may not describe.
-func Export(ctx context.Context, c Target, kinds []Kind) (text []byte, warnings []string, err error) {
-	e := &exporter{cluster: c}
+func Export(ctx context.Context, target Target, kinds []Kind) (text []byte, warnings []string, err error) {
+	e := &exporter{cluster: target}
 	exporters := map[Kind]func(context.Context) error{
 		Configs: e.exportConfigs, Topics: e.exportTopics, Users: e.exportUsers, Roles: e.exportRoles, ACLs: e.exportACLs,
 		Quotas: e.exportQuotas, Schemas: e.exportSchemas, Groups: e.exportGroups,
@@ -159,34 +159,34 @@ func (v schemaVersions) of(subject string) []*schemaEntry {
 
 // fetch adds a version and everything that it references.
 func (v schemaVersions) fetch(ctx context.Context, registry *schemaclient.Client, subject string, version int) (*schemaEntry, error) {
-	d, err := registry.Version(ctx, subject, version)
+	registered, err := registry.Version(ctx, subject, version)
 	if err != nil {
 		return nil, fmt.Errorf("failed to fetch subject %s: %w", subject, err)
 	}
-	if entry := v[subject][d.Version]; entry != nil {
+	if entry := v[subject][registered.Version]; entry != nil {
 		return entry, nil
 	}
 
 	entry := &schemaEntry{
-		Subject: subject, Type: strings.ToLower(string(cmp.Or(d.Type, schema.Avro))), Schema: d.Schema,
-		Metadata: string(d.Metadata), RuleSet: string(d.RuleSet),
+		Subject: subject, Type: strings.ToLower(string(cmp.Or(registered.Type, schema.Avro))), Schema: registered.Schema,
+		Metadata: string(registered.Metadata), RuleSet: string(registered.RuleSet),
 	}
 	if v[subject] == nil {
 		v[subject] = map[int]*schemaEntry{}
 	}
-	v[subject][d.Version] = entry
+	v[subject][registered.Version] = entry
 
-	for _, r := range d.References {
-		imported, err := v.fetch(ctx, registry, schemaclient.Qualify(r.Subject, subject), r.Version)
+	for _, ref := range registered.References {
+		imported, err := v.fetch(ctx, registry, schemaclient.Qualify(ref.Subject, subject), ref.Version)
 		if err != nil {
 			return nil, err
 		}
-		if err := v.fetchLater(ctx, registry, imported.Subject, r.Version); err != nil {
+		if err := v.fetchLater(ctx, registry, imported.Subject, ref.Version); err != nil {
 			return nil, err
 		}
 
-		imported.Label = cmp.Or(imported.Label, fmt.Sprint("v", r.Version))
-		entry.References = append(entry.References, reference{Name: r.Name, Subject: r.Subject, Label: imported.Label, entry: imported})
+		imported.Label = cmp.Or(imported.Label, fmt.Sprint("v", ref.Version))
+		entry.References = append(entry.References, reference{Name: ref.Name, Subject: ref.Subject, Label: imported.Label, entry: imported})
 	}
 	return entry, nil
 }

@@ -67,7 +67,7 @@ func (f *File) has(kind Kind) bool { return f.sections[kind] > 0 }
 // parse validates YAML files and merges them. The error lists all problems.
 func (p *parser) parse(files ...source) (*File, error) {
 	p.defined = map[string]int{}
-	f := &File{sections: map[Kind]int{}}
+	merged := &File{sections: map[Kind]int{}}
 
 	base := 1
 	for _, file := range files {
@@ -76,18 +76,18 @@ func (p *parser) parse(files ...source) (*File, error) {
 		p.source = file
 		p.sources = append(p.sources, file)
 		if root := p.root(file.text); root != nil {
-			f.add(p.object(root, "the file"))
+			merged.add(p.object(root, "the file"))
 		}
 	}
 
-	p.linkSchemas(f.Schemas)
+	p.linkSchemas(merged.Schemas)
 	if err := p.err(); err != nil {
 		return nil, err
 	}
 
-	f.sources = p.sources
-	f.name = f.sources.String()
-	return f, nil
+	merged.sources = p.sources
+	merged.name = merged.sources.String()
+	return merged, nil
 }
 
 // add adds the sections of one YAML file.

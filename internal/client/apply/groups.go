@@ -36,29 +36,29 @@ func (p *Plan) planGroups(ctx context.Context) error {
 			return err
 		}
 		for _, name := range names {
-			if !slices.ContainsFunc(p.file.Groups, func(g group) bool { return g.Name == name }) {
+			if !slices.ContainsFunc(p.file.Groups, func(entry group) bool { return entry.Name == name }) {
 				groups = append(groups, group{Name: name})
 			}
 		}
 	}
 
-	for _, g := range groups {
-		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, g.Name)
+	for _, entry := range groups {
+		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, entry.Name)
 		if err != nil {
 			return err
 		}
-		c := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, g.Name, g.Configs, have[g.Name])
-		p.checkDeadLetters(ctx, g)
-		if len(c.details) == 0 {
+		diff := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, entry.Name, entry.Configs, have[entry.Name])
+		p.checkDeadLetters(ctx, entry)
+		if len(diff.details) == 0 {
 			continue
 		}
 
-		change := &Change{Action: Update, Resource: "group", Name: g.Name, Details: c.describe(), Risk: c.pruningRisk(), Line: g.line}
-		if len(have[g.Name].Dynamic) == 0 {
+		change := &Change{Action: Update, Resource: "group", Name: entry.Name, Details: diff.describe(), Risk: diff.pruningRisk(), Line: entry.line}
+		if len(have[entry.Name].Dynamic) == 0 {
 			change.Action = Create
 		}
 		err = p.addValidated(ctx, changeGroups, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			return admin.AlterConfigs(ctx, c.ConfigChange, dryRun)
+			return admin.AlterConfigs(ctx, diff.ConfigChange, dryRun)
 		})
 		if err != nil {
 			return err

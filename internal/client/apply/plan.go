@@ -106,10 +106,10 @@ type Plan struct {
 
 // NewPlan compares a file with a cluster. It reads only the kinds of resources for which the file has a section, so it
 // needs no other permissions. As with Load, the error lists all problems with their lines.
-func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
-	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: f, cluster: c, options: o}
-	p.problems.sources = f.sources
-	if err := o.check(f); err != nil {
+func NewPlan(ctx context.Context, file *File, target Target, opts Options) (*Plan, error) {
+	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: file, cluster: target, options: opts}
+	p.problems.sources = file.sources
+	if err := opts.check(file); err != nil {
 		return nil, err
 	}
 
@@ -119,18 +119,18 @@ func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 		Schemas: p.planSchemas, Groups: p.planGroups,
 	}
 	for _, kind := range Kinds() {
-		if !f.has(kind) {
+		if !file.has(kind) {
 			continue
 		}
 		if err := planners[kind](ctx); err != nil {
-			p.problems.addf(f.sections[kind], "failed to compare the %s: %w", kind, err)
+			p.problems.addf(file.sections[kind], "failed to compare the %s: %w", kind, err)
 		}
 	}
 
 	// The phases from addDenials on change ACLs, roles and users. The cluster has not validated those, so the permission is checked here.
 	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.phase, b.phase) })
 	if i := slices.IndexFunc(p.steps, func(s step) bool { return s.phase >= addDenials }); i >= 0 {
-		if err := c.checkAlter(ctx); err != nil {
+		if err := target.checkAlter(ctx); err != nil {
 			p.problems.addf(p.steps[i].changes[0].Line, "%w", err)
 		}
 	}
@@ -145,9 +145,9 @@ func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 
 	// So far, lines have been numbered across all files (see sources).
 	for _, change := range p.Changes {
-		name, line := f.sources.locate(change.Line)
+		name, line := file.sources.locate(change.Line)
 		change.Line = line
-		if len(f.sources) > 1 && line > 0 {
+		if len(file.sources) > 1 && line > 0 {
 			change.File = name
 		}
 	}
@@ -190,19 +190,19 @@ type sender func(ctx context.Context, dryRun bool) (resources.Risks, error)
 
 // addValidated adds a change whose request has a validate-only mode. If the cluster rejects it, that is a problem of the
 // file. The result is an error only if the cluster is unavailable, in which case further requests would just time out too.
-func (p *Plan) addValidated(ctx context.Context, when phase, c *Change, send sender) error {
-	if p.skips(c) {
+func (p *Plan) addValidated(ctx context.Context, when phase, change *Change, send sender) error {
+	if p.skips(change) {
 		return nil
 	}
 
 	risks, err := send(ctx, true)
-	if r, ok := errors.AsType[failure.Rejection](err); ok && !r.Code.Retriable {
-		p.problems.addf(c.Line, "cannot %s: %w", c, err)
+	if rejection, ok := errors.AsType[failure.Rejection](err); ok && !rejection.Code.Retriable {
+		p.problems.addf(change.Line, "cannot %s: %w", change, err)
 		return nil
 	}
 
-	c.Risk = cmp.Or(riskText(risks), c.Risk)
-	p.add(when, c, func(ctx context.Context) error {
+	change.Risk = cmp.Or(riskText(risks), change.Risk)
+	p.add(when, change, func(ctx context.Context) error {
 		_, err := send(ctx, false)
 		return err
 	})
@@ -252,9 +252,9 @@ func (p *Plan) Execute(ctx context.Context) error {
 // verify waits until a new plan is empty. Brokers learn of a change shortly after the controller has accepted it.
 func (p *Plan) verify(ctx context.Context) error {
 	const patience, pause = 10 * time.Second, 100 * time.Millisecond
-	o := Options{Prune: p.options.Prune, CreateOnly: p.options.CreateOnly, KeepPasswords: true}
+	opts := Options{Prune: p.options.Prune, CreateOnly: p.options.CreateOnly, KeepPasswords: true}
 	for start := time.Now(); ; {
-		again, err := NewPlan(ctx, p.file, p.cluster, o)
+		again, err := NewPlan(ctx, p.file, p.cluster, opts)
 		if err == nil && len(again.Changes) > 0 {
 			err = fmt.Errorf("it is still necessary to %s; another client may be changing it", again.Changes[0])
 		}

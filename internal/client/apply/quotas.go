@@ -54,13 +54,13 @@ func formatLimit(limit float64) string { return strconv.FormatFloat(limit, 'f', 
 
 func parseQuota(o *object) quotaEntry {
 	o.require("limits")
-	q := quotaEntry{Entity: quotaEntity{o.text("user"), o.text("clientId"), o.text("ip")}, line: o.node.Line}
+	entry := quotaEntry{Entity: quotaEntity{o.text("user"), o.text("clientId"), o.text("ip")}, line: o.node.Line}
 	if o.has("ip") == (o.has("user") || o.has("clientId")) {
 		o.reject("ip", "a quota applies either to a user, a clientId or both, or to an ip")
 	}
-	o.define("quota", q.Entity.String())
+	o.define("quota", entry.Entity.String())
 
-	q.Limits = o.settings("limits", func(key, value string) (string, error) {
+	entry.Limits = o.settings("limits", func(key, value string) (string, error) {
 		if kind, known := quota.KindOf(key); !known || (kind == quota.Connection) != o.has("ip") {
 			return "", fmt.Errorf("invalid limit %q: users and clients have producer_byte_rate, consumer_byte_rate, request_percentage "+
 				"and controller_mutation_rate, and an ip has connection_creation_rate", key)
@@ -72,22 +72,22 @@ func parseQuota(o *object) quotaEntry {
 		}
 		return formatLimit(limit), nil
 	})
-	return q
+	return entry
 }
 
 // quotas returns all quotas by the text of their entities.
-func (c Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
-	resp, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, c.admin())
+func (t Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
+	resp, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, t.admin())
 	if err != nil {
 		return nil, err
 	}
 
 	all := map[string]quotaEntry{}
 	for _, entry := range resp.Entries {
-		q := quotaEntry{Limits: map[string]string{}}
+		found := quotaEntry{Limits: map[string]string{}}
 		for _, part := range entry.Entity {
 			name := *cmp.Or(part.Name, new(defaultEntity)) // the protocol uses null for the default entity
-			field := q.Entity.parts()[part.Type]
+			field := found.Entity.parts()[part.Type]
 			if field == nil || name == "" || (name == defaultEntity && part.Name != nil) {
 				return nil, fmt.Errorf("a file cannot describe the quota of the %s named %q; remove it with kafka-configs", part.Type, name)
 			}
@@ -95,9 +95,9 @@ func (c Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		}
 
 		for _, v := range entry.Values {
-			q.Limits[v.Key] = formatLimit(v.Value)
+			found.Limits[v.Key] = formatLimit(v.Value)
 		}
-		all[q.Entity.String()] = q
+		all[found.Entity.String()] = found
 	}
 	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }

@@ -33,8 +33,8 @@ func parseRole(o *object) role {
 }
 
 // roles returns the members of each role.
-func (c Target) roles(ctx context.Context) (map[string][]string, error) {
-	listed, err := adminapi.Call[adminapi.Roles](ctx, c.admin(), adminapi.RoleListOperation, nil)
+func (t Target) roles(ctx context.Context) (map[string][]string, error) {
+	listed, err := adminapi.Call[adminapi.Roles](ctx, t.admin(), adminapi.RoleListOperation, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -88,19 +88,19 @@ func (p *Plan) planRoles(ctx context.Context) error {
 	return nil
 }
 
-func (p *Plan) addRoleChange(when phase, change *Change, q adminapi.RoleChange) {
-	change.Resource, change.Name = "role", q.Role
-	for _, member := range q.Add {
+func (p *Plan) addRoleChange(when phase, change *Change, req adminapi.RoleChange) {
+	change.Resource, change.Name = "role", req.Role
+	for _, member := range req.Add {
 		change.Details = append(change.Details, "add "+member)
 	}
-	for _, member := range q.Remove {
+	for _, member := range req.Remove {
 		change.Details = append(change.Details, "remove "+member)
 	}
 
 	p.add(when, change, func(ctx context.Context) error {
 		ctx, cancel := p.cluster.admin().Limit(ctx)
 		defer cancel()
-		_, err := adminapi.Call[adminapi.RoleChanged](ctx, p.cluster.Kafka, adminapi.RoleChangeOperation, q)
+		_, err := adminapi.Call[adminapi.RoleChanged](ctx, p.cluster.Kafka, adminapi.RoleChangeOperation, req)
 		return err
 	})
 }

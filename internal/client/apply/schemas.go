@@ -43,7 +43,7 @@ func (s *schemaEntry) schemaType() schema.Type { return schema.Type(strings.ToUp
 
 func parseSchema(o *object) *schemaEntry {
 	o.require("subject")
-	s := &schemaEntry{
+	entry := &schemaEntry{
 		Subject: o.text("subject"), Type: o.choice("type", schemaTypeNames), Schema: o.text("schema"), Label: o.text("label"),
 		Compatibility: o.choice("compatibility", levelNames), References: entries(o, "references", "a reference", parseReference),
 		Metadata: o.jsonObject("metadata"), RuleSet: o.jsonObject("ruleSet"), line: o.node.Line,
@@ -54,29 +54,29 @@ func parseSchema(o *object) *schemaEntry {
 	}
 	if file := o.text("file"); file != "" {
 		path, text, err := o.referredFile(file)
-		s.file = path
+		entry.file = path
 		if err != nil {
 			o.reject("file", "failed to read the schema: %w", err)
 		} else if len(text) == 0 {
 			o.reject("file", "%s is empty", file)
 		}
-		s.Schema = string(text)
-		s.Type = cmp.Or(s.Type, map[string]string{".avsc": "avro", ".proto": "protobuf"}[filepath.Ext(file)])
+		entry.Schema = string(text)
+		entry.Type = cmp.Or(entry.Type, map[string]string{".avsc": "avro", ".proto": "protobuf"}[filepath.Ext(file)])
 	}
-	if s.Type == "" {
+	if entry.Type == "" {
 		o.require("type")
 	}
 
-	if s.Compatibility != "" {
-		o.define("the compatibility of subject", s.Subject)
+	if entry.Compatibility != "" {
+		o.define("the compatibility of subject", entry.Subject)
 	}
 
 	// The order of a subject's versions must not depend on the names of files.
-	if first := o.defined["subject "+s.Subject]; first < o.source.base {
-		o.define("subject", s.Subject)
+	if first := o.defined["subject "+entry.Subject]; first < o.source.base {
+		o.define("subject", entry.Subject)
 	}
-	o.define("for subject "+s.Subject+", label", s.Label)
-	return s
+	o.define("for subject "+entry.Subject+", label", entry.Label)
+	return entry
 }
 
 func (o *object) jsonObject(field string) string {
@@ -100,13 +100,13 @@ func parseReference(o *object) reference {
 // linkSchemas resolves the references within the file, and parses the schemas that need no registry for that.
 func (p *parser) linkSchemas(all []*schemaEntry) {
 	sources := map[*schemaEntry]schema.Source{}
-	for i, s := range all {
+	for i, entry := range all {
 		// A schema that is already registered may have mistakes. NewPlan is strict with the others.
-		source := schema.Source{Type: s.schemaType(), Text: s.Schema, Lenient: true}
+		source := schema.Source{Type: entry.schemaType(), Text: entry.Schema, Lenient: true}
 		// A schema can be parsed now only if all that it imports are in the file and have been parsed.
-		complete := s.Schema != "" && s.Type != ""
-		for j := range s.References {
-			ref := &s.References[j]
+		complete := entry.Schema != "" && entry.Type != ""
+		for j := range entry.References {
+			ref := &entry.References[j]
 			p.link(ref, all, i)
 			imported, ok := sources[ref.entry]
 			complete = complete && ok
@@ -117,10 +117,10 @@ func (p *parser) linkSchemas(all []*schemaEntry) {
 			continue
 		}
 		if _, err := schema.Parse(source); err != nil {
-			p.addf(s.line, "invalid %s schema for subject %s: %w", s.Type, s.Subject, err)
+			p.addf(entry.line, "invalid %s schema for subject %s: %w", entry.Type, entry.Subject, err)
 			continue
 		}
-		sources[s] = source
+		sources[entry] = source
 	}
 }
 

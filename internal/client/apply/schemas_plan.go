@@ -42,20 +42,20 @@ func (r reference) qualified(from *schemaEntry) string {
 }
 
 // setting returns the effective compatibility level ("config") or the mode of a subject, or of the registry for "".
-func (c Target) setting(ctx context.Context, name, subject string) (string, error) {
+func (t Target) setting(ctx context.Context, name, subject string) (string, error) {
 	var body struct{ CompatibilityLevel, Mode string }
-	err := c.Registry.Do(sr.WithParams(ctx, sr.DefaultToGlobal), http.MethodGet, schemaclient.SettingPath(name, subject), nil, &body)
+	err := t.Registry.Do(sr.WithParams(ctx, sr.DefaultToGlobal), http.MethodGet, schemaclient.SettingPath(name, subject), nil, &body)
 	value := cmp.Or(body.CompatibilityLevel, body.Mode)
 	if subject != "" && value == "" && (err == nil || schemaclient.IsNotFound(err)) {
-		return c.setting(ctx, name, "")
+		return t.setting(ctx, name, "")
 	}
 	return value, err
 }
 
 // ownLevel returns the compatibility level of a subject, or "" if it inherits one.
-func (c Target) ownLevel(ctx context.Context, subject string) (string, error) {
+func (t Target) ownLevel(ctx context.Context, subject string) (string, error) {
 	var body struct{ CompatibilityLevel string }
-	err := c.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath("config", subject), nil, &body)
+	err := t.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath("config", subject), nil, &body)
 	if schemaclient.IsNotFound(err) {
 		return "", nil
 	}
@@ -67,9 +67,9 @@ func (p *Plan) planSchemas(ctx context.Context) error {
 		return errNoRegistry
 	}
 
-	s := schemaPlanner{p, p.cluster.Registry, map[string]*subjectState{}, map[*schemaEntry]schema.Source{}, map[*schemaEntry]int{}}
+	planner := schemaPlanner{p, p.cluster.Registry, map[string]*subjectState{}, map[*schemaEntry]schema.Source{}, map[*schemaEntry]int{}}
 	for _, entry := range p.file.Schemas {
-		err := s.planEntry(ctx, entry)
+		err := planner.planEntry(ctx, entry)
 		if schemaclient.IsOutage(err) {
 			return err
 		} else if err != nil {
@@ -77,9 +77,9 @@ func (p *Plan) planSchemas(ctx context.Context) error {
 		}
 	}
 
-	for _, name := range sortedKeys(s.subjects) {
-		state := s.subjects[name]
-		if version := s.versions[state.last]; version > 0 && slices.ContainsFunc(state.versions, func(v int) bool { return v > version }) {
+	for _, name := range sortedKeys(planner.subjects) {
+		state := planner.subjects[name]
+		if version := planner.versions[state.last]; version > 0 && slices.ContainsFunc(state.versions, func(v int) bool { return v > version }) {
 			p.notef("The file has version %d of subject %s, whose latest version remains %d.", version, name, slices.Max(state.versions))
 		}
 	}
@@ -177,9 +177,9 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	}
 
 	// The entry needs no change if the lookup finds it.
-	d, complete := s.definition(entry, refs)
+	definition, complete := s.definition(entry, refs)
 	if complete && len(state.versions) > 0 {
-		found, err := s.registry.Lookup(ctx, entry.Subject, d)
+		found, err := s.registry.Lookup(ctx, entry.Subject, definition)
 		if !schemaclient.IsNotFound(err) {
 			s.versions[entry] = found.Version
 			return err
@@ -197,7 +197,7 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	// The registry can check compatibility only against its current state, without the earlier changes of the plan.
 	var reasons []string
 	if complete && !state.levelChanges && len(state.pending) == 0 && len(state.versions) > 0 {
-		reasons, err = s.askRegistry(ctx, entry.Subject, d)
+		reasons, err = s.askRegistry(ctx, entry.Subject, definition)
 	} else {
 		reasons, err = s.predict(ctx, entry.Subject, parsed)
 	}
@@ -218,8 +218,8 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	state.pending = append(state.pending, parsed)
 
 	s.add(registerSchemas, change, func(ctx context.Context) error {
-		d, _ := s.definition(entry, refs) // by now, the earlier steps have registered what it references
-		registered, err := s.registry.Register(ctx, entry.Subject, d)
+		definition, _ := s.definition(entry, refs) // by now, the earlier steps have registered what it references
+		registered, err := s.registry.Register(ctx, entry.Subject, definition)
 		s.versions[entry] = registered.Version
 		return err
 	})

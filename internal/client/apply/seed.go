@@ -17,23 +17,23 @@ import (
 )
 
 // Seed creates the resources that a cluster lacks and changes no others.
-func Seed(ctx context.Context, f *File, c Target, log *slog.Logger) error {
-	return Unattended(ctx, f, c, Options{CreateOnly: true}, log)
+func Seed(ctx context.Context, file *File, target Target, log *slog.Logger) error {
+	return Unattended(ctx, file, target, Options{CreateOnly: true}, log)
 }
 
 // Unattended applies a file and logs the result. Because nobody can confirm a risky change, it then fails without changing anything.
-func Unattended(ctx context.Context, f *File, c Target, o Options, log *slog.Logger) error {
-	plan, err := NewPlan(ctx, f, c, o)
+func Unattended(ctx context.Context, file *File, target Target, opts Options, log *slog.Logger) error {
+	plan, err := NewPlan(ctx, file, target, opts)
 	if err != nil {
 		return err
 	}
 	if risky := plan.Risky(); len(risky) > 0 {
 		return fmt.Errorf("%s: cannot %s without confirmation: %s; make this change with brolga apply",
-			position(cmp.Or(risky[0].File, f.name), risky[0].Line), risky[0], risky[0].Risk)
+			position(cmp.Or(risky[0].File, file.name), risky[0].Line), risky[0], risky[0].Risk)
 	}
 
 	for _, note := range slices.Concat(plan.Notes, plan.Warnings) {
-		log.Warn(note, "file", f.name)
+		log.Warn(note, "file", file.name)
 	}
 
 	err = plan.Execute(ctx)

@@ -27,15 +27,15 @@ type Target struct {
 	Timeout time.Duration
 }
 
-func (c Target) admin() resources.Admin {
-	return resources.Admin{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
+func (t Target) admin() resources.Admin {
+	return resources.Admin{Kafka: t.Kafka, Timeout: cmp.Or(t.Timeout, defaultTimeout)}
 }
 
 // checkAlter verifies the permission for the requests that have no validate-only mode: those for ACLs, roles and users.
-func (c Target) checkAlter(ctx context.Context) error {
+func (t Target) checkAlter(ctx context.Context) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
-	resp, err := req.RequestWith(ctx, c.admin())
+	resp, err := req.RequestWith(ctx, t.admin())
 	known := err == nil && resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations >= 0 // Kafka before 2.8 cannot tell
 	if known && resp.ClusterAuthorizedOperations&(1<<kmsg.ACLOperationAlter) == 0 {
 		return failure.Rejection{Code: kerr.ClusterAuthorizationFailed, Message: "changing ACLs, roles and users requires Alter on the cluster"}

@@ -28,25 +28,25 @@ type topic struct {
 
 func parseTopic(o *object) topic {
 	o.require("name")
-	t := topic{
+	entry := topic{
 		Name: o.text("name"), Partitions: o.count("partitions", math.MaxInt32), ReplicationFactor: o.count("replicationFactor", math.MaxInt16),
 		Configs: o.settings("configs", checkTopicConfig), line: o.node.Line,
 	}
 
-	switch reason := metadata.InvalidTopicNameReason(t.Name); {
-	case t.Name == "":
+	switch reason := metadata.InvalidTopicNameReason(entry.Name); {
+	case entry.Name == "":
 	case reason != "":
 		o.reject("name", "invalid topic name: %s", reason)
-	case isInternal(t.Name):
-		o.reject("name", "%s is an internal topic, which the cluster manages itself", t.Name)
+	case isInternal(entry.Name):
+		o.reject("name", "%s is an internal topic, which the cluster manages itself", entry.Name)
 	}
 
-	key := "topic " + strings.ReplaceAll(t.Name, ".", "_")
-	if line, ok := o.defined[key]; ok && t.Name != "" {
-		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, t.Name, o.sources.describe(line))
+	key := "topic " + strings.ReplaceAll(entry.Name, ".", "_")
+	if line, ok := o.defined[key]; ok && entry.Name != "" {
+		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, entry.Name, o.sources.describe(line))
 	}
-	o.defined[key] = t.line
-	return t
+	o.defined[key] = entry.line
+	return entry
 }
 
 // isInternal reports whether a topic belongs to the brokers or the schema registry.
@@ -62,23 +62,23 @@ func isUserTopic(t kmsg.MetadataResponseTopic) bool {
 
 // topics returns the topics that the client may describe, without internal topics and without configs. The replication
 // factor is 0 if it differs between partitions.
-func (c Target) topics(ctx context.Context) (map[string]topic, error) {
-	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.admin())
+func (t Target) topics(ctx context.Context) (map[string]topic, error) {
+	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, t.admin())
 	if err != nil {
 		return nil, err
 	}
 
 	all := map[string]topic{}
-	for _, t := range resp.Topics {
-		if !isUserTopic(t) {
+	for _, described := range resp.Topics {
+		if !isUserTopic(described) {
 			continue
 		}
-		if err := failure.BrokerError(t.ErrorCode, nil); err != nil {
-			return nil, fmt.Errorf("failed to describe topic %s: %w", *t.Topic, err)
+		if err := failure.BrokerError(described.ErrorCode, nil); err != nil {
+			return nil, fmt.Errorf("failed to describe topic %s: %w", *described.Topic, err)
 		}
 
-		found := topic{Name: *t.Topic, Partitions: len(t.Partitions), id: t.TopicID}
-		for i, partition := range t.Partitions {
+		found := topic{Name: *described.Topic, Partitions: len(described.Partitions), id: described.TopicID}
+		for i, partition := range described.Partitions {
 			if i > 0 && len(partition.Replicas) != found.ReplicationFactor {
 				found.ReplicationFactor = 0
 				break
@@ -91,14 +91,14 @@ func (c Target) topics(ctx context.Context) (map[string]topic, error) {
 }
 
 // reassigning returns the topics that temporarily have both their old and their new replicas.
-func (c Target) reassigning(ctx context.Context) (map[string]bool, error) {
-	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c.admin())
+func (t Target) reassigning(ctx context.Context) (map[string]bool, error) {
+	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, t.admin())
 	if err != nil {
 		return nil, err
 	}
 	all := map[string]bool{}
-	for _, t := range resp.Topics {
-		all[t.Topic] = true
+	for _, moving := range resp.Topics {
+		all[moving.Topic] = true
 	}
 	return all, failure.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
@@ -142,20 +142,20 @@ func (p *Plan) planTopics(ctx context.Context) error {
 	return nil
 }
 
-func (p *Plan) planTopicCreation(ctx context.Context, t topic) error {
-	change := &Change{Action: Create, Resource: "topic", Name: t.Name, Line: t.line}
-	if t.Partitions > 0 {
-		change.Details = append(change.Details, fmt.Sprint("partitions: ", t.Partitions))
+func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {
+	change := &Change{Action: Create, Resource: "topic", Name: want.Name, Line: want.line}
+	if want.Partitions > 0 {
+		change.Details = append(change.Details, fmt.Sprint("partitions: ", want.Partitions))
 	}
-	if t.ReplicationFactor > 0 {
-		change.Details = append(change.Details, fmt.Sprint("replicationFactor: ", t.ReplicationFactor))
+	if want.ReplicationFactor > 0 {
+		change.Details = append(change.Details, fmt.Sprint("replicationFactor: ", want.ReplicationFactor))
 	}
-	for _, key := range sortedKeys(t.Configs) {
-		change.Details = append(change.Details, key+": "+t.Configs[key])
+	for _, key := range sortedKeys(want.Configs) {
+		change.Details = append(change.Details, key+": "+want.Configs[key])
 	}
 
 	create := resources.NewTopic{
-		Name: t.Name, Partitions: int32(t.Partitions), ReplicationFactor: int16(t.ReplicationFactor), Configs: t.Configs,
+		Name: want.Name, Partitions: int32(want.Partitions), ReplicationFactor: int16(want.ReplicationFactor), Configs: want.Configs,
 	}
 	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
 		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
@@ -170,11 +170,11 @@ func (t topic) update(details ...string) *Change {
 
 func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs resources.Configs) error {
 	p.checkReplicationFactor(ctx, want, have)
-	if c := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(c.details) > 0 {
-		change := want.update(c.describe()...)
-		change.Risk = c.pruningRisk()
+	if diff := p.compareConfigs(kmsg.ConfigResourceTypeTopic, want.Name, want.Configs, configs); len(diff.details) > 0 {
+		change := want.update(diff.describe()...)
+		change.Risk = diff.pruningRisk()
 		send := func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			return p.cluster.admin().AlterConfigs(ctx, c.ConfigChange, dryRun)
+			return p.cluster.admin().AlterConfigs(ctx, diff.ConfigChange, dryRun)
 		}
 		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
 			return err
@@ -218,9 +218,9 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 }
 
 // deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
-func (c Target) deleteTopic(ctx context.Context, t topic) error {
-	results, err := c.admin().DeleteTopics(ctx, []string{t.Name}, map[string][16]byte{t.Name: t.id})
-	return cmp.Or(err, results[t.Name])
+func (t Target) deleteTopic(ctx context.Context, existing topic) error {
+	results, err := t.admin().DeleteTopics(ctx, []string{existing.Name}, map[string][16]byte{existing.Name: existing.id})
+	return cmp.Or(err, results[existing.Name])
 }
 
 func (e *exporter) exportTopics(ctx context.Context) error {

@@ -34,10 +34,10 @@ type user struct {
 
 func parseUser(o *object) user {
 	o.require("name")
-	u := user{Name: o.text("name"), Mechanisms: o.texts("mechanisms", mechanismNames.match), line: o.node.Line}
-	o.define("user", u.Name)
+	entry := user{Name: o.text("name"), Mechanisms: o.texts("mechanisms", mechanismNames.match), line: o.node.Line}
+	o.define("user", entry.Name)
 
-	if strings.HasPrefix(u.Name, "User:") {
+	if strings.HasPrefix(entry.Name, "User:") {
 		o.reject("name", `write the user's name without "User:"`)
 	}
 	if o.has("password") {
@@ -49,24 +49,24 @@ func parseUser(o *object) user {
 	case variable != "" && file != "":
 		o.reject("passwordFile", "a user has either passwordEnv or passwordFile")
 	case variable != "":
-		u.password, _ = o.lookupEnv(variable)
-		if u.password == "" {
+		entry.password, _ = o.lookupEnv(variable)
+		if entry.password == "" {
 			o.reject("passwordEnv", "the environment variable %s is empty or not set", variable)
 		}
 	case file != "":
 		path, text, err := o.referredFile(file)
-		u.file = path
-		u.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
-		if err != nil || u.password == "" {
+		entry.file = path
+		entry.password = strings.TrimRight(string(text), "\r\n") // echo and most editors add a newline
+		if err != nil || entry.password == "" {
 			o.reject("passwordFile", "failed to read the password: %w", cmp.Or(err, fmt.Errorf("%s is empty", file)))
 		}
 	}
-	return u
+	return entry
 }
 
 // credentials returns the iteration count of each SCRAM credential, by user and mechanism.
-func (c Target) credentials(ctx context.Context) (map[string]map[string]int32, error) {
-	users, err := c.admin().Users(ctx)
+func (t Target) credentials(ctx context.Context) (map[string]map[string]int32, error) {
+	users, err := t.admin().Users(ctx)
 	all := map[string]map[string]int32{}
 	for name, credentials := range users {
 		all[name] = map[string]int32{}
@@ -89,31 +89,31 @@ func (p *Plan) planUsers(ctx context.Context) error {
 
 	listed := map[string][]string{} // the mechanisms that each user of the file is to have
 	var unknown []string
-	for _, u := range p.file.Users {
-		existing := sortedKeys(have[u.Name])
+	for _, entry := range p.file.Users {
+		existing := sortedKeys(have[entry.Name])
 		// A user without mechanisms in the file keeps the existing ones, or gets the default if it is new.
-		if len(u.Mechanisms) == 0 {
-			u.Mechanisms = existing
+		if len(entry.Mechanisms) == 0 {
+			entry.Mechanisms = existing
 		}
-		if len(u.Mechanisms) == 0 {
-			u.Mechanisms = []string{defaultMechanism}
+		if len(entry.Mechanisms) == 0 {
+			entry.Mechanisms = []string{defaultMechanism}
 		}
-		listed[u.Name] = u.Mechanisms
+		listed[entry.Name] = entry.Mechanisms
 
-		outdated, err := p.isOutdated(ctx, u, existing)
+		outdated, err := p.isOutdated(ctx, entry, existing)
 		if errors.Is(err, errNoSCRAM) {
-			unknown = append(unknown, u.Name)
+			unknown = append(unknown, entry.Name)
 		} else if err != nil {
-			return fmt.Errorf("failed to check the password of user %s: %w", u.Name, err)
+			return fmt.Errorf("failed to check the password of user %s: %w", entry.Name, err)
 		}
 
-		changes := outdated || slices.ContainsFunc(u.Mechanisms, func(m string) bool { return !slices.Contains(existing, m) })
-		if advice, harmful := configured.Advice(u.Name); changes && harmful {
-			p.problems.addf(u.line, "%s", advice)
-		} else if changes && advice != "" {
+		setsPassword := outdated || slices.ContainsFunc(entry.Mechanisms, func(m string) bool { return !slices.Contains(existing, m) })
+		if advice, harmful := configured.Advice(entry.Name); setsPassword && harmful {
+			p.problems.addf(entry.line, "%s", advice)
+		} else if setsPassword && advice != "" {
 			p.notef("%s", advice)
 		}
-		p.planCredentials(u, have[u.Name], outdated)
+		p.planCredentials(entry, have[entry.Name], outdated)
 	}
 
 	if len(unknown) > 0 {
@@ -154,23 +154,23 @@ func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism strin
 }
 
 // planCredentials plans the credentials that a user lacks and, if the password is outdated, the replacement of the existing ones.
-func (p *Plan) planCredentials(u user, have map[string]int32, outdated bool) {
+func (p *Plan) planCredentials(entry user, have map[string]int32, outdated bool) {
 	for _, mechanism := range mechanismNames[1:] {
 		iterations, exists := have[mechanism]
-		change := &Change{Action: Create, Resource: "user", Name: u.Name, Details: []string{"password for " + mechanism}, Line: u.line}
-		if u.file != "" {
-			change.Details = append(change.Details, "passwordFile: "+u.file)
+		change := &Change{Action: Create, Resource: "user", Name: entry.Name, Details: []string{"password for " + mechanism}, Line: entry.line}
+		if entry.file != "" {
+			change.Details = append(change.Details, "passwordFile: "+entry.file)
 		}
 		switch {
 		case exists && outdated: // also for a mechanism that the file omits, or the old password would remain valid
 			change.Action = Update
-		case exists || !slices.Contains(u.Mechanisms, mechanism):
+		case exists || !slices.Contains(entry.Mechanisms, mechanism):
 			continue
-		case u.password == "":
-			p.problems.addf(u.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", u.Name, mechanism)
+		case entry.password == "":
+			p.problems.addf(entry.line, "user %s has no %s password in this cluster; add passwordEnv or passwordFile", entry.Name, mechanism)
 		}
 
-		upsert := kadm.UpsertSCRAM{User: u.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: u.password}
+		upsert := kadm.UpsertSCRAM{User: entry.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: entry.password}
 		p.add(setCredentials, change, func(ctx context.Context) error { return p.cluster.admin().SetCredential(ctx, upsert) })
 	}
 }
@@ -183,9 +183,9 @@ var errNoSCRAM = errors.New("this listener does not accept their SCRAM mechanism
 
 // isOutdated reports whether the password of an existing user must be set. No API reveals a credential, so the only way to
 // compare a password is to authenticate with it. The error is errNoSCRAM if that is impossible.
-func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool, error) {
+func (p *Plan) isOutdated(ctx context.Context, entry user, existing []string) (bool, error) {
 	switch {
-	case u.password == "" || len(existing) == 0 || p.options.KeepPasswords || p.options.CreateOnly:
+	case entry.password == "" || len(existing) == 0 || p.options.KeepPasswords || p.options.CreateOnly:
 		return false, nil
 	case p.options.ResetPasswords:
 		return true, nil
@@ -194,7 +194,7 @@ func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool,
 	// A mechanism that the listener does not accept says nothing about the password, so one that it does accept is enough.
 	result := errNoSCRAM
 	for _, mechanism := range existing {
-		switch err := p.cluster.authenticate(ctx, u, mechanism); {
+		switch err := p.cluster.authenticate(ctx, entry, mechanism); {
 		case err == nil:
 			result = nil
 		case errors.Is(err, kerr.SaslAuthenticationFailed):
@@ -207,15 +207,15 @@ func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool,
 }
 
 // authenticate opens another connection to the client's listener as a user.
-func (c Target) authenticate(ctx context.Context, u user, mechanism string) error {
-	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
+func (t Target) authenticate(ctx context.Context, entry user, mechanism string) error {
+	if mechanisms, _ := t.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
 		return kerr.UnsupportedSaslMechanism
 	}
 
-	login := &clientsecurity.Login{Mechanism: mechanism, User: u.Name, Password: u.password}
+	login := &clientsecurity.Login{Mechanism: mechanism, User: entry.Name, Password: entry.password}
 	// The dialer includes TLS. The other options are left out, because their hooks would report the failed attempt.
-	dial := c.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
-	seeds := c.Kafka.OptValue(kgo.SeedBrokers).([]string)
+	dial := t.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
+	seeds := t.Kafka.OptValue(kgo.SeedBrokers).([]string)
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(dial), kgo.SASL(login), kgo.ClientID("brolga-apply"),
 		kgo.DisableClientMetrics())
 	if err != nil {
@@ -223,7 +223,7 @@ func (c Target) authenticate(ctx context.Context, u user, mechanism string) erro
 	}
 	defer client.Close()
 
-	_, err = Target{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	_, err = Target{Kafka: client, Timeout: t.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	return err
 }
 

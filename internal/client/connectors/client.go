@@ -36,19 +36,19 @@ func Parse(s string) (Cluster, error) {
 		name, address = "", s
 	}
 
-	u, ok := web.ParseURL(address)
+	parsed, ok := web.ParseURL(address)
 	if !ok {
 		return Cluster{}, errors.New("invalid Connect cluster address: expected http://host:port or name=http://host:port")
 	}
 
-	c := Cluster{Name: name, User: u.User.Username()}
-	c.Password, _ = u.User.Password()
-	if c.Name == "" {
-		c.Name = u.Host
+	cluster := Cluster{Name: name, User: parsed.User.Username()}
+	cluster.Password, _ = parsed.User.Password()
+	if cluster.Name == "" {
+		cluster.Name = parsed.Host
 	}
-	u.User = nil
-	c.URL = strings.TrimSuffix(u.String(), "/")
-	return c, nil
+	parsed.User = nil
+	cluster.URL = strings.TrimSuffix(parsed.String(), "/")
+	return cluster, nil
 }
 
 // ParseList parses a comma-separated list of addresses in the format accepted by Parse.
@@ -145,12 +145,12 @@ const (
 	validationTimeout = time.Minute
 )
 
-// do sends a request and decodes the JSON response into into, unless that is nil. A status of 400 or more is returned as an *Error.
-func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
+// do sends a request and decodes the JSON response into result, unless that is nil. A status of 400 or more is returned as an *Error.
+func (c Cluster) do(ctx context.Context, request Request, result any) (err error) {
 	limit, body := timeout, []byte(nil)
-	if r.Body != nil {
+	if request.Body != nil {
 		limit = validationTimeout
-		if body, err = json.Marshal(r.Body); err != nil {
+		if body, err = json.Marshal(request.Body); err != nil {
 			return err
 		}
 	}
@@ -158,7 +158,7 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	req, err := http.NewRequestWithContext(ctx, r.Method, c.URL+r.Path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, request.Method, c.URL+request.Path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -196,10 +196,10 @@ func (c Cluster) do(ctx context.Context, r Request, into any) (err error) {
 		return &Error{resp.StatusCode, errorBody.Message}
 	}
 
-	if into == nil {
+	if result == nil {
 		return nil
 	}
-	if err := json.Unmarshal(b, into); err != nil {
+	if err := json.Unmarshal(b, result); err != nil {
 		return fmt.Errorf("invalid Kafka Connect response: %w", err)
 	}
 	return nil

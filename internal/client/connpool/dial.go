@@ -65,20 +65,20 @@ func TLSDialer(dial DialFunc, props map[string]string) (DialFunc, error) {
 // connection originates from the user's address; otherwise it originates from this machine's.
 func DialFrom(ctx context.Context, from netip.Addr, network, address string) (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout}
-	nc, err := d.DialContext(ctx, network, address)
+	conn, err := d.DialContext(ctx, network, address)
 	if err != nil || !from.IsLoopback() {
-		return nc, err
+		return conn, err
 	}
 
 	// The first connection shows which addresses are in use. If it must come from another address, a second one replaces it.
-	local, ok := nc.LocalAddr().(*net.TCPAddr)
+	local, ok := conn.LocalAddr().(*net.TCPAddr)
 	if !ok || !local.IP.IsLoopback() || local.IP.Equal(from.AsSlice()) || (local.IP.To4() != nil) != from.Is4() {
-		return nc, nil
+		return conn, nil
 	}
 
-	defer nc.Close()
+	defer conn.Close()
 	d.LocalAddr = &net.TCPAddr{IP: from.AsSlice()}
-	return d.DialContext(ctx, network, nc.RemoteAddr().String())
+	return d.DialContext(ctx, network, conn.RemoteAddr().String())
 }
 
 // errLinkLocal is returned for link-local addresses, which include the instance metadata service of cloud providers.
@@ -91,7 +91,7 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 	if err != nil {
 		return nil, err
 	}
-	number, err := strconv.ParseUint(port, 10, 16)
+	portNumber, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
 		return nil, err
 	}
@@ -101,13 +101,13 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 	}
 
 	d := net.Dialer{Timeout: dialTimeout}
-	var last error = &net.DNSError{Err: "no address", Name: host}
+	var lastErr error = &net.DNSError{Err: "no address", Name: host}
 	for _, ip := range ips {
 		if linkLocal(ip) {
-			last = fmt.Errorf("%s: %w", ip, errLinkLocal)
+			lastErr = fmt.Errorf("%s: %w", ip, errLinkLocal)
 			continue
 		}
-		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number))) {
+		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(portNumber))) {
 			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added again.")
 		}
 
@@ -116,9 +116,9 @@ func DialAdded(ctx context.Context, network, address string, forbidden func(cont
 		if err == nil {
 			return conn, nil
 		}
-		last = err
+		lastErr = err
 	}
-	return nil, last
+	return nil, lastErr
 }
 
 func linkLocal(ip netip.Addr) bool {

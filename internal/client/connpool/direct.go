@@ -81,8 +81,8 @@ func (d *directClients) connect(options []kgo.Opt, b clusterinfo.Broker) (*kgo.B
 func (d *directClients) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, p := range d.byBroker {
-		p.Close()
+	for _, direct := range d.byBroker {
+		direct.Close()
 	}
 	d.byBroker = nil
 }

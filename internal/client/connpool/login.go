@@ -45,14 +45,14 @@ var ErrLogin = errors.New("authentication failed")
 
 // CheckLogin authenticates on a new connection. It returns ErrLogin if the credentials are rejected, and another error
 // if the cluster is unreachable.
-func CheckLogin(ctx context.Context, o Options) error {
-	p, err := Open(o, time.Now)
+func CheckLogin(ctx context.Context, opts Options) error {
+	pool, err := Open(opts, time.Now)
 	if err != nil {
 		return err
 	}
-	defer p.Close()
+	defer pool.Close()
 
-	for _, b := range p.Client.SeedBrokers() {
+	for _, b := range pool.Client.SeedBrokers() {
 		_, err = b.Request(ctx, kmsg.NewPtrMetadataRequest())
 		if err == nil {
 			return nil

@@ -50,15 +50,15 @@ type Pool struct {
 const maxResponseBytes = 128 << 20
 
 // Open validates the options and creates the clients, which connect when they are first used.
-func Open(o Options, now func() time.Time) (*Pool, error) {
-	security, err := o.security()
+func Open(opts Options, now func() time.Time) (*Pool, error) {
+	security, err := opts.security()
 	if err != nil {
 		return nil, err
 	}
 
-	p := &Pool{DialTLS: dialer(nil, security.TLS)}
-	p.ClientOptions = append([]kgo.Opt{
-		kgo.SeedBrokers(o.Bootstrap...),
+	pool := &Pool{DialTLS: dialer(nil, security.TLS)}
+	pool.ClientOptions = append([]kgo.Opt{
+		kgo.SeedBrokers(opts.Bootstrap...),
 		kgo.ClientID(adminapi.ConsoleClientID),
 		kgo.DisableClientMetrics(),
 		kgo.DialTimeout(dialTimeout),
@@ -69,27 +69,27 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 		kgo.MetadataMinAge(100 * time.Millisecond),
 		kgo.ConnIdleTimeout(3 * time.Minute), // keeps connections open between idle polls
 		kgo.BrokerMaxReadBytes(maxResponseBytes),
-	}, o.Security...)
+	}, opts.Security...)
 
-	if o.Login != nil {
-		security.Login = o.Login.settings()
+	if opts.Login != nil {
+		security.Login = opts.Login.settings()
 	}
 	if security.Login != nil {
-		p.ClientOptions = append(p.ClientOptions, kgo.SASL(security.Login))
+		pool.ClientOptions = append(pool.ClientOptions, kgo.SASL(security.Login))
 	}
-	if dial := dialer(o.Dial, security.TLS); dial != nil {
-		p.ClientOptions = append(p.ClientOptions, kgo.Dialer(dial))
-	}
-
-	if p.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), p.ClientOptions...)...); err != nil {
-		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(o.Name, 100), err)
+	if dial := dialer(opts.Dial, security.TLS); dial != nil {
+		pool.ClientOptions = append(pool.ClientOptions, kgo.Dialer(dial))
 	}
 
-	p.Admin = kadm.NewClient(p.Client)
-	p.Admin.SetTimeoutMillis(10_000)
-	p.direct.byBroker = map[int32]*Direct{}
-	p.Producers = records.NewProducers(p.ClientOptions, now)
-	return p, nil
+	if pool.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), pool.ClientOptions...)...); err != nil {
+		return nil, fmt.Errorf("failed to create a client for cluster %s: %w", wording.Clip(opts.Name, 100), err)
+	}
+
+	pool.Admin = kadm.NewClient(pool.Client)
+	pool.Admin.SetTimeoutMillis(10_000)
+	pool.direct.byBroker = map[int32]*Direct{}
+	pool.Producers = records.NewProducers(pool.ClientOptions, now)
+	return pool, nil
 }
 
 // Close closes the connections, which interrupts their requests.

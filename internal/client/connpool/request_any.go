@@ -32,28 +32,28 @@ func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response,
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
 
-	var failed error
-	for _, b := range brokers {
+	var lastErr error
+	for _, broker := range brokers {
 		requestCtx, cancel := context.WithTimeout(ctx, anyBrokerTimeout)
-		resp, err := b.Request(requestCtx, copyRequest(req))
+		resp, err := broker.Request(requestCtx, copyRequest(req))
 		cancel()
 		if err == nil {
-			p.lastBroker.CompareAndSwap(last, b) // a probe may have chosen another broker in the meantime
+			p.lastBroker.CompareAndSwap(last, broker) // a probe may have chosen another broker in the meantime
 			return resp, nil
 		}
 		if ctx.Err() != nil || failure.Unsupported(err) {
 			return nil, err
 		}
-		failed = err
+		lastErr = err
 	}
 
 	p.lastBroker.Store(nil)
-	return nil, failed
+	return nil, lastErr
 }
 
 // requestSeeds also tries the bootstrap servers in turn, but keeps waiting for the earlier ones, because logging in to a distant cluster
 // takes longer than anyBrokerTimeout.
-func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Response, failed error) {
+func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Response, lastErr error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -83,11 +83,11 @@ func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Respo
 			if r.err == nil || failure.Unsupported(r.err) || errors.Is(r.err, kerr.SaslAuthenticationFailed) {
 				return r.resp, r.err
 			}
-			failed = r.err
+			lastErr = r.err
 			failures++
 		}
 	}
-	return nil, failed
+	return nil, lastErr
 }
 
 // Prefer makes RequestAny start with a broker.
@@ -157,11 +157,11 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 			code = r.Topics[0].Partitions[0].ErrorCode
 		}
 	case *kmsg.DescribeConfigsResponse:
-		asked := req.(*kmsg.DescribeConfigsRequest).Resources[0]
+		requested := req.(*kmsg.DescribeConfigsRequest).Resources[0]
 		empty = len(r.Resources) == 0
-		if !empty && asked.ResourceType == kmsg.ConfigResourceTypeBroker {
+		if !empty && requested.ResourceType == kmsg.ConfigResourceTypeBroker {
 			code = r.Resources[0].ErrorCode
-			empty = len(r.Resources[0].Configs) == 0 && asked.ResourceName != "" && len(asked.ConfigNames) == 0
+			empty = len(r.Resources[0].Configs) == 0 && requested.ResourceName != "" && len(requested.ConfigNames) == 0
 		}
 	}
 

@@ -21,14 +21,14 @@ var visitorProperties = []string{
 
 // VisitorSecurity translates properties that do not come from the operator, and must therefore use nothing of this machine.
 // Errors are of type *failure.Error.
-func VisitorSecurity(props map[string]string) (s clientsecurity.Settings, err error) {
+func VisitorSecurity(props map[string]string) (settings clientsecurity.Settings, err error) {
 	if key, found := unknownKey(props, visitorProperties); found {
-		return s, failure.Invalid("properties."+key, "Unsupported property. The supported properties are "+
+		return settings, failure.Invalid("properties."+key, "Unsupported property. The supported properties are "+
 			strings.Join(visitorProperties, ", ")+".")
 	}
 
-	if s, err = clientsecurity.Translate(props, clientsecurity.Host{}); err == nil {
-		return s, nil
+	if settings, err = clientsecurity.Translate(props, clientsecurity.Host{}); err == nil {
+		return settings, nil
 	}
 
 	// The error does not identify its property, so the first one that its text mentions is blamed.
@@ -36,22 +36,22 @@ func VisitorSecurity(props map[string]string) (s clientsecurity.Settings, err er
 	if i := slices.IndexFunc(visitorProperties, func(key string) bool { return strings.Contains(err.Error(), key) }); i >= 0 {
 		field += "." + visitorProperties[i]
 	}
-	return s, failure.Invalid(field, wording.Clip(err.Error(), 500))
+	return settings, failure.Invalid(field, wording.Clip(err.Error(), 500))
 }
 
 // security translates the properties, with access to this machine only if they come from the operator.
-func (o Options) security() (s clientsecurity.Settings, err error) {
+func (o Options) security() (settings clientsecurity.Settings, err error) {
 	if !o.FromOperator {
 		return VisitorSecurity(o.Properties)
 	}
 	if key, found := unknownKey(o.Properties, config.ClientSecurityKeys); found {
-		return s, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", key, o.Name)
+		return settings, fmt.Errorf("Unsupported property %s for cluster %s: see docs/reference/client-properties.md", key, o.Name)
 	}
 
-	if s, err = clientsecurity.Translate(o.Properties, clientsecurity.OperatorHost()); err != nil {
-		return s, fmt.Errorf("Invalid client settings for cluster %s: %w", o.Name, err)
+	if settings, err = clientsecurity.Translate(o.Properties, clientsecurity.OperatorHost()); err != nil {
+		return settings, fmt.Errorf("Invalid client settings for cluster %s: %w", o.Name, err)
 	}
-	return s, nil
+	return settings, nil
 }
 
 // unknownKey returns the first key of props, in sorted order, that is not in known.

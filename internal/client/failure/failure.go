@@ -76,8 +76,8 @@ func TooMany(message string) error {
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
 	var rejection Rejection
-	var kafka *kerr.Error
-	var op *net.OpError
+	var kafkaErr *kerr.Error
+	var opErr *net.OpError
 
 	switch {
 	case errors.As(err, &own):
@@ -90,8 +90,8 @@ func Explain(err error) (f *Error, ok bool) {
 		return f, true
 	case errors.Is(err, kerr.SaslAuthenticationFailed): // the client has added the broker's reason
 		return &Error{Status: http.StatusBadRequest, Code: kerr.SaslAuthenticationFailed.Message, Message: wording.Clip(err.Error(), 500)}, true
-	case errors.As(err, &kafka):
-		return ofKafka(kafka), true
+	case errors.As(err, &kafkaErr):
+		return ofKafka(kafkaErr), true
 	case errors.Is(err, ErrStalled):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
 			Message: "The broker returned no records. The object store may be slow or unavailable.",
@@ -99,7 +99,7 @@ func Explain(err error) (f *Error, ok bool) {
 	case errors.Is(err, ErrThrottled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut,
 			Message: "The broker is throttling these requests.", Hint: "Check the quotas of your user."}, true
-	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &op) && op.Op == "read" && op.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &opErr) && opErr.Op == "read" && opErr.Timeout():
 		const advice = "If it was a change, it may still take effect. A broker or the controllers may be offline. "
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
 			Message: "The request to the cluster timed out.",
@@ -181,11 +181,11 @@ func Hidden(err error) bool {
 
 // OfBroker converts a Kafka error code to an error, using the broker's error message if there is one. It returns nil
 // for code 0.
-func OfBroker(code int16, words *string) error {
+func OfBroker(code int16, message *string) error {
 	if code == 0 {
 		return nil
 	}
-	f, _ := Explain(BrokerError(code, words))
+	f, _ := Explain(BrokerError(code, message))
 	return f
 }
 

@@ -32,8 +32,8 @@ func ParseACLHost(host string) (netip.Prefix, error) {
 }
 
 // DescribeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
-func (k *Manager) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
-	all, err := k.Resources().ACLs(ctx)
+func (m *Manager) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
+	all, err := m.Resources().ACLs(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil, ErrNoAuthorizer()
 	}
@@ -56,36 +56,36 @@ func CheckEffective(a auth.ACL) error {
 }
 
 // CreateACLs creates ACLs in one request and logs each one that was created.
-func (c *Operation) CreateACLs(acls ...auth.ACL) error {
-	created, err := c.Cluster.Resources().CreateACLs(c, acls)
+func (op *Operation) CreateACLs(acls ...auth.ACL) error {
+	created, err := op.Cluster.Resources().CreateACLs(op, acls)
 	for _, a := range created {
-		c.LogChange(history.Event{Sentence: "ACL added: " + DescribeACL(a) + "."})
+		op.LogChange(history.Event{Sentence: "ACL added: " + DescribeACL(a) + "."})
 	}
 	return err
 }
 
 // DeleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
-func (c *Operation) DeleteACLs(acls ...auth.ACL) (int, error) {
-	deleted, err := c.Cluster.Resources().DeleteACLs(c, acls)
+func (op *Operation) DeleteACLs(acls ...auth.ACL) (int, error) {
+	deleted, err := op.Cluster.Resources().DeleteACLs(op, acls)
 	for _, a := range deleted {
-		c.LogChange(history.Event{Sentence: "ACL removed: " + DescribeACL(a) + "."})
+		op.LogChange(history.Event{Sentence: "ACL removed: " + DescribeACL(a) + "."})
 	}
 	return len(deleted), err
 }
 
 // DescribeACL returns a human-readable description of an ACL.
-func DescribeACL(a auth.ACL) string {
-	does := "may"
-	if a.Permission == auth.Deny {
-		does = "may not"
+func DescribeACL(acl auth.ACL) string {
+	verb := "may"
+	if acl.Permission == auth.Deny {
+		verb = "may not"
 	}
 
 	from := ""
-	if a.Host != auth.Wildcard {
-		from = " from " + a.Host
+	if acl.Host != auth.Wildcard {
+		from = " from " + acl.Host
 	}
 
-	return fmt.Sprintf("%s%s %s %s %s", a.Principal, from, does, a.Operation, DescribeResource(a.ResourceType, a.ResourceName, a.PatternType))
+	return fmt.Sprintf("%s%s %s %s %s", acl.Principal, from, verb, acl.Operation, DescribeResource(acl.ResourceType, acl.ResourceName, acl.PatternType))
 }
 
 // DescribeResource returns a human-readable description of an ACL's resource pattern.
@@ -137,68 +137,68 @@ func ParseOperation(name ACLOperation) auth.Operation {
 }
 
 // NewACL converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
-func NewACL(a auth.ACL) (v ACL, ok bool) {
-	r, known := aclResources[a.ResourceType]
-	v = ACL{Resource: r.name, Pattern: PatternLiteral, Name: a.ResourceName, Principal: a.Principal, Host: a.Host,
-		Operation: ACLOperation(a.Operation.String()), Permission: PermissionAllow}
-	if a.PatternType == auth.Prefixed {
-		v.Pattern = PatternPrefixed
+func NewACL(acl auth.ACL) (view ACL, ok bool) {
+	resource, known := aclResources[acl.ResourceType]
+	view = ACL{Resource: resource.name, Pattern: PatternLiteral, Name: acl.ResourceName, Principal: acl.Principal, Host: acl.Host,
+		Operation: ACLOperation(acl.Operation.String()), Permission: PermissionAllow}
+	if acl.PatternType == auth.Prefixed {
+		view.Pattern = PatternPrefixed
 	}
-	if a.Permission == auth.Deny {
-		v.Permission = PermissionDeny
+	if acl.Permission == auth.Deny {
+		view.Permission = PermissionDeny
 	}
-	return v, known && ParseOperation(v.Operation) != 0
+	return view, known && ParseOperation(view.Operation) != 0
 }
 
 // aclOf is the inverse of NewACL.
-func aclOf(v ACL) auth.ACL {
-	a := auth.ACL{ResourceType: ParseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
-		Host: v.Host, Operation: ParseOperation(v.Operation), Permission: auth.Allow}
-	if v.Pattern == PatternPrefixed {
-		a.PatternType = auth.Prefixed
+func aclOf(view ACL) auth.ACL {
+	acl := auth.ACL{ResourceType: ParseResource(view.Resource), PatternType: auth.Literal, ResourceName: view.Name, Principal: view.Principal,
+		Host: view.Host, Operation: ParseOperation(view.Operation), Permission: auth.Allow}
+	if view.Pattern == PatternPrefixed {
+		acl.PatternType = auth.Prefixed
 	}
-	if v.Permission == PermissionDeny {
-		a.Permission = auth.Deny
+	if view.Permission == PermissionDeny {
+		acl.Permission = auth.Deny
 	}
-	return a
+	return acl
 }
 
 // ParseACL validates an ACL that a user has entered. It is stricter than the brokers, which accept a host that can never
 // match.
-func ParseACL(v ACL) (auth.ACL, error) {
-	a := aclOf(v)
-	if a.ResourceType == auth.Cluster {
-		a.ResourceName, a.PatternType = auth.ClusterName, auth.Literal
+func ParseACL(view ACL) (auth.ACL, error) {
+	acl := aclOf(view)
+	if acl.ResourceType == auth.Cluster {
+		acl.ResourceName, acl.PatternType = auth.ClusterName, auth.Literal
 	}
-	if a.Host == "" {
-		a.Host = auth.Wildcard
+	if acl.Host == "" {
+		acl.Host = auth.Wildcard
 	}
 
 	switch {
-	case a.ResourceType == 0:
-		return a, failure.Invalid("resource", "Select a resource type.")
-	case a.Operation == 0:
-		return a, failure.Invalid("operation", "Select an operation.")
-	case a.ResourceName == "":
-		return a, failure.Invalid("name", "Resource name is required. Use * to match all resources.")
-	case a.PatternType == auth.Prefixed && a.ResourceName == auth.Wildcard:
-		return a, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. To match all resources, use * with "+
+	case acl.ResourceType == 0:
+		return acl, failure.Invalid("resource", "Select a resource type.")
+	case acl.Operation == 0:
+		return acl, failure.Invalid("operation", "Select an operation.")
+	case acl.ResourceName == "":
+		return acl, failure.Invalid("name", "Resource name is required. Use * to match all resources.")
+	case acl.PatternType == auth.Prefixed && acl.ResourceName == auth.Wildcard:
+		return acl, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. To match all resources, use * with "+
 			"the Literal pattern type.")
-	case v.Permission != PermissionAllow && v.Permission != PermissionDeny:
-		return a, failure.Invalid("permission", "The permission must be ALLOW or DENY.")
-	case !validHost(a.Host):
-		return a, failure.Invalid("host", "Enter an IP address, a CIDR range such as 10.0.0.0/8, or *. Host names are not resolved.")
+	case view.Permission != PermissionAllow && view.Permission != PermissionDeny:
+		return acl, failure.Invalid("permission", "The permission must be ALLOW or DENY.")
+	case !validHost(acl.Host):
+		return acl, failure.Invalid("host", "Enter an IP address, a CIDR range such as 10.0.0.0/8, or *. Host names are not resolved.")
 	}
-	if _, err := auth.ParsePrincipal(a.Principal); err != nil {
-		return a, failure.Invalid("principal", "The principal must have the form User:name, Group:name or Role:name. User:* matches all users.")
+	if _, err := auth.ParsePrincipal(acl.Principal); err != nil {
+		return acl, failure.Invalid("principal", "The principal must have the form User:name, Group:name or Role:name. User:* matches all users.")
 	}
-	return a, nil
+	return acl, nil
 }
 
 func validHost(host string) bool {
-	_, err := netip.ParseAddr(host)
-	_, err2 := netip.ParsePrefix(host)
-	return host == auth.Wildcard || err == nil || err2 == nil
+	_, addrErr := netip.ParseAddr(host)
+	_, prefixErr := netip.ParsePrefix(host)
+	return host == auth.Wildcard || addrErr == nil || prefixErr == nil
 }
 
 // CompareACLs orders ACLs by resource, then by principal.
@@ -213,15 +213,15 @@ func CompareACLs(a, b ACL) int {
 const maxPresetTopics = 100
 
 // AddMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
-func (c *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
-	k := c.Cluster
-	existing, err := k.DescribeACLs(c)
+func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
+	manager := op.Cluster
+	existing, err := manager.DescribeACLs(op)
 	if err != nil {
 		return ACLPresetResult{}, err
 	}
 
-	v := ACLPresetResult{Done: jsontype.Done{DryRun: c.DryRun}}
-	members, err := k.RoleMembers(c, existing)
+	result := ACLPresetResult{Done: jsontype.Done{DryRun: op.DryRun}}
+	members, err := manager.RoleMembers(op, existing)
 	if err != nil {
 		return ACLPresetResult{}, err
 	}
@@ -229,72 +229,72 @@ func (c *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
 
 	var missing []auth.ACL
-	for _, a := range acls {
-		if err := CheckEffective(a); err != nil {
+	for _, acl := range acls {
+		if err := CheckEffective(acl); err != nil {
 			return ACLPresetResult{}, err
 		}
 
-		shown, _ := NewACL(a)
-		exists := slices.Contains(existing, a)
-		v.ACLs = append(v.ACLs, PresetACL{ACL: shown, Exists: exists})
+		view, _ := NewACL(acl)
+		exists := slices.Contains(existing, acl)
+		result.ACLs = append(result.ACLs, PresetACL{ACL: view, Exists: exists})
 		if !exists {
-			missing = append(missing, a)
+			missing = append(missing, acl)
 		}
 
-		if deny := overridingDeny(index, a); deny != nil && a.Permission == auth.Allow {
-			if w := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."; !slices.Contains(v.Warnings, w) {
-				v.Warnings = append(v.Warnings, w)
+		if deny := overridingDeny(index, acl); deny != nil && acl.Permission == auth.Allow {
+			if warning := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."; !slices.Contains(result.Warnings, warning) {
+				result.Warnings = append(result.Warnings, warning)
 			}
 		}
 	}
 
 	switch {
 	case len(missing) == 0:
-		v.Message = "All of these ACLs already exist."
-		return v, nil
-	case c.DryRun:
-		v.Message = wording.Count(len(missing), "ACL") + " will be added."
-		return v, nil
+		result.Message = "All of these ACLs already exist."
+		return result, nil
+	case op.DryRun:
+		result.Message = wording.Count(len(missing), "ACL") + " will be added."
+		return result, nil
 	}
-	v.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), acls[0].Principal)
-	return v, c.CreateACLs(missing...)
+	result.Message = fmt.Sprintf("%s added for %s.", wording.CountThat(len(missing), "ACL", "was", "were"), acls[0].Principal)
+	return result, op.CreateACLs(missing...)
 }
 
 // overridingDeny returns the DENY ACL that makes an ALLOW ineffective, or nil.
-func overridingDeny(index *auth.Index, a auth.ACL) *auth.ACL {
-	who, _ := auth.ParsePrincipal(a.Principal) // validated by ParseACL
-	from, _ := ParseACLHost(a.Host)            // the wildcard has no address, so only ACLs for all hosts match
-	d := index.Decide(&auth.Request{Principal: who, Host: from.Addr(), Operation: a.Operation, Resource: a.ResourceType, Name: a.ResourceName})
-	if d.Allowed {
+func overridingDeny(index *auth.Index, allow auth.ACL) *auth.ACL {
+	principal, _ := auth.ParsePrincipal(allow.Principal) // validated by ParseACL
+	from, _ := ParseACLHost(allow.Host)                  // the wildcard has no address, so only ACLs for all hosts match
+	decision := index.Decide(&auth.Request{Principal: principal, Host: from.Addr(), Operation: allow.Operation, Resource: allow.ResourceType, Name: allow.ResourceName})
+	if decision.Allowed {
 		return nil
 	}
-	return d.By
+	return decision.By
 }
 
 // PresetACLs returns the ACLs that kafka-acls --producer and --consumer create (AclCommand), and the options of brolga acl create.
-func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
-	if err := checkPreset(in); err != nil {
+func PresetACLs(preset ACLPreset) (acls []auth.ACL, options []string, err error) {
+	if err := checkPreset(preset); err != nil {
 		return nil, nil, err
 	}
 
-	options = []string{"--principal", in.Principal}
-	if in.Host != "" && in.Host != auth.Wildcard {
-		options = append(options, "--host", in.Host)
+	options = []string{"--principal", preset.Principal}
+	if preset.Host != "" && preset.Host != auth.Wildcard {
+		options = append(options, "--host", preset.Host)
 	}
 
 	// add keeps the first validation error in err, attributed to the preset's field instead of the ACL's name.
 	add := func(field string, resource ACLResource, name string, operations ...ACLOperation) {
-		for _, op := range operations {
-			a, invalid := ParseACL(ACL{
-				Resource: resource, Pattern: in.Pattern, Name: strings.TrimSpace(name), Principal: in.Principal, Host: in.Host,
-				Operation: op, Permission: PermissionAllow,
+		for _, operation := range operations {
+			acl, invalid := ParseACL(ACL{
+				Resource: resource, Pattern: preset.Pattern, Name: strings.TrimSpace(name), Principal: preset.Principal, Host: preset.Host,
+				Operation: operation, Permission: PermissionAllow,
 			})
 			if f, ok := errors.AsType[*failure.Error](invalid); ok && f.Field == "name" {
 				f.Field = field
 			}
 			err = cmp.Or(err, invalid)
-			if !slices.Contains(acls, a) {
-				acls = append(acls, a)
+			if !slices.Contains(acls, acl) {
+				acls = append(acls, acl)
 			}
 		}
 		if resource != "CLUSTER" {
@@ -303,55 +303,55 @@ func PresetACLs(in ACLPreset) (acls []auth.ACL, options []string, err error) {
 	}
 
 	var onTopic []ACLOperation
-	if in.Producer {
+	if preset.Producer {
 		onTopic, options = append(onTopic, "WRITE", "DESCRIBE", "CREATE"), append(options, "--producer")
 	}
-	if in.Consumer {
+	if preset.Consumer {
 		onTopic, options = append(onTopic, "READ", "DESCRIBE"), append(options, "--consumer")
 	}
 
-	for _, topic := range in.Topics {
+	for _, topic := range preset.Topics {
 		add("topics", "TOPIC", topic, onTopic...)
 	}
-	if in.Consumer {
-		add("group", "GROUP", in.Group, "READ")
+	if preset.Consumer {
+		add("group", "GROUP", preset.Group, "READ")
 	}
-	if in.TransactionalID != "" {
-		add("transactionalId", "TRANSACTIONAL_ID", in.TransactionalID, "WRITE", "DESCRIBE")
+	if preset.TransactionalID != "" {
+		add("transactionalId", "TRANSACTIONAL_ID", preset.TransactionalID, "WRITE", "DESCRIBE")
 	}
-	if in.Idempotent {
+	if preset.Idempotent {
 		add("idempotent", "CLUSTER", "", "IDEMPOTENT_WRITE")
 	}
 
-	if in.Pattern == PatternPrefixed {
+	if preset.Pattern == PatternPrefixed {
 		options = append(options, "--prefixed")
 	}
 	return acls, options, err
 }
 
-func checkPreset(in ACLPreset) error {
+func checkPreset(preset ACLPreset) error {
 	switch {
-	case !in.Producer && !in.Consumer:
+	case !preset.Producer && !preset.Consumer:
 		return failure.Invalid("producer", "Select the producer preset, the consumer preset or both.")
-	case len(in.Topics) == 0 || len(in.Topics) > maxPresetTopics:
+	case len(preset.Topics) == 0 || len(preset.Topics) > maxPresetTopics:
 		return failure.Invalid("topics", fmt.Sprintf("Enter between 1 and %d topics.", maxPresetTopics))
-	case in.Consumer != (in.Group != ""):
+	case preset.Consumer != (preset.Group != ""):
 		return failure.Invalid("group", "A group is required for a consumer, and applies only to a consumer.")
-	case !in.Producer && (in.Idempotent || in.TransactionalID != ""):
+	case !preset.Producer && (preset.Idempotent || preset.TransactionalID != ""):
 		return failure.Invalid("producer", "Idempotence and transactional IDs apply only to a producer.")
-	case in.Pattern != "" && in.Pattern != PatternLiteral && in.Pattern != PatternPrefixed:
+	case preset.Pattern != "" && preset.Pattern != PatternLiteral && preset.Pattern != PatternPrefixed:
 		return failure.Invalid("pattern", "The pattern type must be LITERAL or PREFIXED.")
 	}
 	return nil
 }
 
 // RoleMembers returns the memberships that are needed to evaluate some ACLs. A cluster that does not support roles has none.
-func (k *Manager) RoleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
+func (m *Manager) RoleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
 	if !slices.ContainsFunc(acls, func(a auth.ACL) bool { return strings.HasPrefix(a.Principal, auth.RoleType+":") }) {
 		return nil, nil
 	}
 
-	all, err := adminapi.Call[adminapi.Roles](ctx, k.Client, adminapi.RoleListOperation, nil)
+	all, err := adminapi.Call[adminapi.Roles](ctx, m.Client, adminapi.RoleListOperation, nil)
 	switch {
 	case adminapi.IsUnsupported(err):
 		return nil, nil

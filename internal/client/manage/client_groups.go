@@ -30,52 +30,52 @@ type GroupState struct {
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
-func (cl *Client) loadGroups(c *Operation, names ...string) (*sampler.Groups, error) {
-	g, err := cl.k.LoadGroups(c, names...)
+func (c *Client) loadGroups(op *Operation, names ...string) (*sampler.Groups, error) {
+	groups, err := c.k.LoadGroups(op, names...)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range g.Names {
-		if err := cl.groupProblem(g.Groups[name]); err != nil {
+	for _, name := range groups.Names {
+		if err := c.groupProblem(groups.Groups[name]); err != nil {
 			return nil, err
 		}
 	}
-	return g, nil
+	return groups, nil
 }
 
 // groupProblem returns the reason why the state of a group is unknown, worded for a terminal, or nil.
-func (cl *Client) groupProblem(s *sampler.Group) error {
-	return cl.operation(Target{Name: "getGroup", group: s.Name}).commandError(s.Problem())
+func (c *Client) groupProblem(group *sampler.Group) error {
+	return c.operation(Target{Name: "getGroup", group: group.Name}).commandError(group.Problem())
 }
 
 // Groups returns the groups that the user may list, sorted by name. missing is "" or a clause that says which groups could not be listed.
-func (cl *Client) Groups() (all []GroupState, missing string, err error) {
-	all, err = invoke(cl, Target{Name: "listGroups"}, func(c *Operation) ([]GroupState, error) {
-		g, err := cl.k.LoadGroups(c)
+func (c *Client) Groups() (all []GroupState, missing string, err error) {
+	all, err = invoke(c, Target{Name: "listGroups"}, func(op *Operation) ([]GroupState, error) {
+		groups, err := c.k.LoadGroups(op)
 		if err != nil {
 			return nil, err
 		}
 
 		switch {
-		case len(g.Unanswered) == 1:
-			missing = "the groups of broker " + wording.IDs(g.Unanswered) + " are missing"
-		case len(g.Unanswered) > 1:
-			missing = "the groups of brokers " + wording.IDs(g.Unanswered) + " are missing"
-		case g.Incomplete:
+		case len(groups.Unanswered) == 1:
+			missing = "the groups of broker " + wording.IDs(groups.Unanswered) + " are missing"
+		case len(groups.Unanswered) > 1:
+			missing = "the groups of brokers " + wording.IDs(groups.Unanswered) + " are missing"
+		case groups.Incomplete:
 			missing = "the groups of an unavailable coordinator are missing"
 		}
-		return cl.groupStates(c, g)
+		return c.groupStates(op, groups)
 	})
 	return all, missing, err
 }
 
 // Group returns one group.
-func (cl *Client) Group(name string) (GroupState, error) {
-	return invoke(cl, Target{Name: "getGroup", group: name}, func(c *Operation) (GroupState, error) {
-		if _, _, err := c.FindGroup(name); err != nil {
+func (c *Client) Group(name string) (GroupState, error) {
+	return invoke(c, Target{Name: "getGroup", group: name}, func(op *Operation) (GroupState, error) {
+		if _, _, err := op.FindGroup(name); err != nil {
 			return GroupState{}, err
 		}
-		all, err := cl.groupStates(c, cl.k.Groups.Newest.Load())
+		all, err := c.groupStates(op, c.k.Groups.Newest.Load())
 		if err != nil {
 			return GroupState{}, err
 		}
@@ -85,30 +85,30 @@ func (cl *Client) Group(name string) (GroupState, error) {
 
 // groupStates describes groups with their lag. It requests the end offsets after the committed ones, so that no group appears to be
 // ahead of a log.
-func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState, _ error) {
-	reported := cl.k.ReportedWaits(c, g)
+func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []GroupState, _ error) {
+	reported := c.k.ReportedWaits(op, groups)
 
 	var topics []string
-	for _, s := range g.Groups {
-		topics = append(topics, s.Topics()...)
+	for _, group := range groups.Groups {
+		topics = append(topics, group.Topics()...)
 	}
 	slices.Sort(topics)
-	e, err := cl.k.LoadEnds(c, slices.Compact(topics)...)
+	ends, err := c.k.LoadEnds(op, slices.Compact(topics)...)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, name := range g.Names {
-		s := g.Groups[name]
-		s.Progress.Report = reported.Groups[name]
-		state := GroupState{Problem: cl.groupProblem(s), Report: s.Progress.Report, Group: Group{
-			GroupRow: cl.k.GroupRow(s, e), Assignor: s.Assignor, Offsets: OffsetRows(s, e), MemberList: Members(s, e),
+	for _, name := range groups.Names {
+		group := groups.Groups[name]
+		group.Progress.Report = reported.Groups[name]
+		state := GroupState{Problem: c.groupProblem(group), Report: group.Progress.Report, Group: Group{
+			GroupRow: c.k.GroupRow(group, ends), Assignor: group.Assignor, Offsets: OffsetRows(group, ends), MemberList: Members(group, ends),
 		}}
 
 		for i, row := range state.Offsets {
 			p := clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}
-			if s.Commits[p].Queue != nil {
-				state.Queue = append(state.Queue, QueueRow(p, s.Commits[p]))
+			if group.Commits[p].Queue != nil {
+				state.Queue = append(state.Queue, QueueRow(p, group.Commits[p]))
 			}
 			if row.Committed != nil && row.Lag == nil {
 				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
@@ -125,70 +125,70 @@ func (cl *Client) groupStates(c *Operation, g *sampler.Groups) (all []GroupState
 }
 
 // GroupConfigs returns the configs that are set on a group, which does not have to exist.
-func (cl *Client) GroupConfigs(group string) (map[string]string, error) {
-	return invoke(cl, Target{Name: "getGroupConfigs", group: group}, func(c *Operation) (map[string]string, error) {
-		all, err := cl.k.Resources().Configs(c, kmsg.ConfigResourceTypeGroupConfig, group)
+func (c *Client) GroupConfigs(group string) (map[string]string, error) {
+	return invoke(c, Target{Name: "getGroupConfigs", group: group}, func(op *Operation) (map[string]string, error) {
+		all, err := c.k.Resources().Configs(op, kmsg.ConfigResourceTypeGroupConfig, group)
 		return all[group].Dynamic, err
 	})
 }
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
-	t := Target{Name: "changeGroupConfigs", group: group, topic: in.Set[resources.DeadLetterTopicKey]}
-	return invoke(cl, t, func(c *Operation) (jsontype.Done, error) {
-		return c.ChangeGroupConfigs(group, in)
+func (c *Client) ChangeGroupConfigs(group string, change ConfigChange) (jsontype.Done, error) {
+	target := Target{Name: "changeGroupConfigs", group: group, topic: change.Set[resources.DeadLetterTopicKey]}
+	return invoke(c, target, func(op *Operation) (jsontype.Done, error) {
+		return op.ChangeGroupConfigs(group, change)
 	})
 }
 
 // DeadLetterWarning is resources.Admin.DeadLetterWarning with the timeout for each request.
-func (cl *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
-	return resources.Admin{Kafka: cl.k.Client, Timeout: cl.timeout}.DeadLetterWarning(cl.ctx, topic, nil, newTopic)
+func (c *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
+	return resources.Admin{Kafka: c.k.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, newTopic)
 }
 
 // PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if
 // that would not be enough. The message is empty if there is nothing to do.
-func (cl *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
+func (c *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
 	configs := map[string]string{resources.DeadLetterEnableKey: "true"}
 	// The first check is of the topic as it is, and the second of the topic as it would be after the change.
-	if cl.DeadLetterWarning(topic, nil) == "" {
+	if c.DeadLetterWarning(topic, nil) == "" {
 		return jsontype.Done{}, nil
 	}
 
-	if warning := cl.DeadLetterWarning(topic, configs); warning != "" {
+	if warning := c.DeadLetterWarning(topic, configs); warning != "" {
 		return jsontype.Done{}, &CommandError{Code: failure.CodeInvalid, Message: warning + " Nothing was changed."}
 	}
 
-	if _, err := cl.Topic(topic); err == nil {
-		return cl.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
+	if _, err := c.Topic(topic); err == nil {
+		return c.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
 	}
 	configs["cleanup.policy"] = "delete" // the brokers' default may be compaction
-	return cl.CreateTopic(resources.NewTopic{Name: topic, Configs: configs})
+	return c.CreateTopic(resources.NewTopic{Name: topic, Configs: configs})
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.
-func (cl *Client) ResetGroup(group string, in Reset) (ResetResult, error) {
-	return invoke(cl, Target{Name: "resetGroup", group: group}, func(c *Operation) (ResetResult, error) {
-		if in.FromGroup != "" {
-			g, err := cl.loadGroups(c, group, in.FromGroup)
+func (c *Client) ResetGroup(group string, req Reset) (ResetResult, error) {
+	return invoke(c, Target{Name: "resetGroup", group: group}, func(op *Operation) (ResetResult, error) {
+		if req.FromGroup != "" {
+			groups, err := c.loadGroups(op, group, req.FromGroup)
 			if err != nil {
 				return ResetResult{}, err
 			}
 			// Without a scope, the reset covers the partitions of the source group, except those of its repartition topics.
-			if source := g.Get(in.FromGroup); source != nil && len(in.Scope) == 0 {
+			if source := groups.Get(req.FromGroup); source != nil && len(req.Scope) == 0 {
 				for p := range source.Commits {
 					if !source.Topology.Repartitions(p.Topic) {
-						in.Scope = append(in.Scope, TopicPartitions{Topic: p.Topic, Partitions: []int32{p.Partition}})
+						req.Scope = append(req.Scope, TopicPartitions{Topic: p.Topic, Partitions: []int32{p.Partition}})
 					}
 				}
 			}
 		}
 
-		isNew := cl.k.Groups.Newest.Load().Get(group) == nil
-		if isNew && in.Skip == nil && len(in.Scope)+len(in.Offsets) == 0 {
+		isNew := c.k.Groups.Newest.Load().Get(group) == nil
+		if isNew && req.Skip == nil && len(req.Scope)+len(req.Offsets) == 0 {
 			return ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}
 
-		result, err := c.ResetGroup(group, in)
+		result, err := op.ResetGroup(group, req)
 		if slices.ContainsFunc(result.Partitions, func(p ResetRow) bool { return p.Before == nil && p.End > p.Start }) {
 			result.Warnings = append(result.Warnings, "The record counts leave out the partitions that had no committed offset.")
 		}
@@ -200,23 +200,23 @@ func (cl *Client) ResetGroup(group string, in Reset) (ResetResult, error) {
 }
 
 // DeleteGroupOffsets deletes the offsets of a group in one topic. Partitions can fail individually.
-func (cl *Client) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedOffsets, error) {
-	t := Target{Name: "deleteGroupOffsets", group: group, topic: in.Topic}
-	return invoke(cl, t, func(c *Operation) (DeletedOffsets, error) { return c.DeleteGroupOffsets(group, in) })
+func (c *Client) DeleteGroupOffsets(group string, req DeleteOffsets) (DeletedOffsets, error) {
+	target := Target{Name: "deleteGroupOffsets", group: group, topic: req.Topic}
+	return invoke(c, target, func(op *Operation) (DeletedOffsets, error) { return op.DeleteGroupOffsets(group, req) })
 }
 
 // DeleteGroups deletes groups, which can fail individually. If ifExists is set, missing ones are left out.
-func (cl *Client) DeleteGroups(names []string, ifExists bool) (BulkResult, error) {
-	return invoke(cl, Target{Name: "deleteGroups"}, func(c *Operation) (BulkResult, error) {
-		g, err := cl.loadGroups(c, names...)
+func (c *Client) DeleteGroups(names []string, ifExists bool) (BulkResult, error) {
+	return invoke(c, Target{Name: "deleteGroups"}, func(op *Operation) (BulkResult, error) {
+		groups, err := c.loadGroups(op, names...)
 		if err != nil {
 			return BulkResult{}, err
 		}
 
-		names := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && g.Get(name) == nil })
+		names := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && groups.Get(name) == nil })
 		if len(names) == 0 {
 			return BulkResult{}, nil
 		}
-		return c.DeleteGroups(DeleteGroups{Groups: names})
+		return op.DeleteGroups(DeleteGroups{Groups: names})
 	})
 }

@@ -30,15 +30,15 @@ type Command struct {
 }
 
 // BrolgaCommand starts the command line of one of brolga's own commands.
-func (k *Manager) BrolgaCommand(words ...string) *Command {
-	return (&Command{Words: []string{"brolga"}, Connection: k.ConnectionFlags("-b")}).Add(words...)
+func (m *Manager) BrolgaCommand(words ...string) *Command {
+	return (&Command{Words: []string{"brolga"}, Connection: m.ConnectionFlags("-b")}).Add(words...)
 }
 
 // RegistryCommand is BrolgaCommand for a command that also uses the schema registry.
-func (k *Manager) RegistryCommand(words ...string) *Command {
-	line := k.BrolgaCommand(words...)
-	line.impossible = words[0] == "schema" && k.Records.Registry != nil && len(k.Records.Registry.URLs) == 0           // it is not listening
-	if r := k.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != sampler.SourceBuiltIn { // else brolga finds it
+func (m *Manager) RegistryCommand(words ...string) *Command {
+	line := m.BrolgaCommand(words...)
+	line.impossible = words[0] == "schema" && m.Records.Registry != nil && len(m.Records.Registry.URLs) == 0           // it is not listening
+	if r := m.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && m.Source != sampler.SourceBuiltIn { // else brolga finds it
 		line.Connection = append(line.Connection, "--registry", strings.Join(r.ClientURLs(), ","))
 		if r.User != "" {
 			line.Connection = append(line.Connection, "--registry-user", r.User)
@@ -48,30 +48,30 @@ func (k *Manager) RegistryCommand(words ...string) *Command {
 }
 
 // ToolCommand starts the command line of a Kafka tool, for a task that has no native command. It does not need a link to the tool.
-func (k *Manager) ToolCommand(tool string, words ...string) *Command {
-	return new(Command).Add("brolga", tool).Add(k.ConnectionFlags("--bootstrap-server")...).Add(words...)
+func (m *Manager) ToolCommand(tool string, words ...string) *Command {
+	return new(Command).Add("brolga", tool).Add(m.ConnectionFlags("--bootstrap-server")...).Add(words...)
 }
 
 // ConnectionFlags returns the options with which a user connects. The Connect card explains client.properties.
-func (k *Manager) ConnectionFlags(bootstrapFlag string) []string {
-	flags := []string{bootstrapFlag, k.UserBootstrap()}
-	if k.Login != nil || !strings.EqualFold(cmp.Or(k.Protocol, k.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
+func (m *Manager) ConnectionFlags(bootstrapFlag string) []string {
+	flags := []string{bootstrapFlag, m.UserBootstrap()}
+	if m.Login != nil || !strings.EqualFold(cmp.Or(m.Protocol, m.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
 		flags = append(flags, "--command-config", "client.properties")
 	}
 	return flags
 }
 
 // UserBootstrap returns addresses that work on the user's machine, where the container names that the console uses do not.
-func (k *Manager) UserBootstrap() string {
-	if published := k.PublishedAddresses(); len(published) > 0 {
+func (m *Manager) UserBootstrap() string {
+	if published := m.PublishedAddresses(); len(published) > 0 {
 		return published[slices.Min(slices.Collect(maps.Keys(published)))]
 	}
-	return strings.Join(k.Bootstrap, ",")
+	return strings.Join(m.Bootstrap, ",")
 }
 
 // PublishedAddresses returns the brokers' addresses outside their containers' network, if any are known.
-func (k *Manager) PublishedAddresses() sampler.Published {
-	if p := k.Published.Newest.Load(); p != nil {
+func (m *Manager) PublishedAddresses() sampler.Published {
+	if p := m.Published.Newest.Load(); p != nil {
 		return *p
 	}
 	return nil

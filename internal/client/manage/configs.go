@@ -18,8 +18,8 @@ import (
 )
 
 // ResourceConfigs returns all configs of a resource.
-func (k *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (ConfigList, error) {
-	all, err := k.DescribeConfigs(ctx, kind, []string{name}, nil)
+func (m *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (ConfigList, error) {
+	all, err := m.DescribeConfigs(ctx, kind, []string{name}, nil)
 	if err != nil {
 		return ConfigList{}, err
 	}
@@ -34,32 +34,32 @@ func (k *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceT
 	return list, nil
 }
 
-func newConfig(kind kmsg.ConfigResourceType, r kmsg.DescribeConfigsResponseResourceConfig) Config {
-	c := Config{ConfigDoc: findConfigDoc(kind, r.Name), Value: r.Value, Source: sourceName(r.Source)}
-	c.Sensitive = r.IsSensitive
-	c.ReadOnly = r.ReadOnly
-	if c.Sensitive {
-		c.Value = nil
+func newConfig(kind kmsg.ConfigResourceType, entry kmsg.DescribeConfigsResponseResourceConfig) Config {
+	view := Config{ConfigDoc: findConfigDoc(kind, entry.Name), Value: entry.Value, Source: sourceName(entry.Source)}
+	view.Sensitive = entry.IsSensitive
+	view.ReadOnly = entry.ReadOnly
+	if view.Sensitive {
+		view.Value = nil
 	}
 
-	if r.ConfigType != kmsg.ConfigTypeUnknown {
-		c.Type = strings.ToLower(r.ConfigType.String())
+	if entry.ConfigType != kmsg.ConfigTypeUnknown {
+		view.Type = strings.ToLower(entry.ConfigType.String())
 	}
-	if r.Documentation != nil && *r.Documentation != "" {
-		c.Doc = *r.Documentation
+	if entry.Documentation != nil && *entry.Documentation != "" {
+		view.Doc = *entry.Documentation
 	}
 
-	for _, s := range r.ConfigSynonyms {
+	for _, s := range entry.ConfigSynonyms {
 		synonym := ConfigSynonym{Name: s.Name, Value: s.Value, Source: sourceName(s.Source)}
-		if c.Sensitive {
+		if view.Sensitive {
 			synonym.Value = nil
 		}
-		c.Synonyms = append(c.Synonyms, synonym)
-		if s.Source == kmsg.ConfigSourceDefaultConfig && !c.Sensitive {
-			c.Default = s.Value
+		view.Synonyms = append(view.Synonyms, synonym)
+		if s.Source == kmsg.ConfigSourceDefaultConfig && !view.Sensitive {
+			view.Default = s.Value
 		}
 	}
-	return c
+	return view
 }
 
 func sourceName(s kmsg.ConfigSource) ConfigSource {
@@ -76,35 +76,35 @@ func sourceName(s kmsg.ConfigSource) ConfigSource {
 }
 
 // AlterConfigs atomically sets and deletes configs of a resource. A dry run returns the risks.
-func (k *Manager) AlterConfigs(
-	ctx context.Context, kind kmsg.ConfigResourceType, name string, in ConfigChange, dryRun bool,
+func (m *Manager) AlterConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, name string, change ConfigChange, dryRun bool,
 ) (risks []string, _ error) {
-	found, err := k.Resources().AlterConfigs(ctx, resources.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)
-	return RiskSentences(found...), withConfigField(err, in)
+	found, err := m.Resources().AlterConfigs(ctx, resources.ConfigChange{Kind: kind, Name: name, Set: change.Set, Unset: change.Unset}, dryRun)
+	return RiskSentences(found...), withConfigField(err, change)
 }
 
 // withConfigField sets the field of a broker error to the config that its message mentions, or to the last one if it mentions several.
-func withConfigField(err error, in ConfigChange) error {
+func withConfigField(err error, change ConfigChange) error {
 	if !errors.As(err, new(failure.Rejection)) {
 		return err
 	}
 
-	f, _ := failure.Explain(err)
-	for _, key := range append(slices.Sorted(maps.Keys(in.Set)), in.Unset...) {
-		if strings.Contains(f.Message, key) {
-			f.Field = "configs." + key
+	explained, _ := failure.Explain(err)
+	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
+		if strings.Contains(explained.Message, key) {
+			explained.Field = "configs." + key
 		}
 	}
-	return f
+	return explained
 }
 
 // CheckConfigChange rejects a change that is empty or that both sets and unsets a config.
-func CheckConfigChange(in ConfigChange) error {
-	if len(in.Set)+len(in.Unset) == 0 {
+func CheckConfigChange(change ConfigChange) error {
+	if len(change.Set)+len(change.Unset) == 0 {
 		return failure.Invalid("", "No changes were specified.")
 	}
-	for _, key := range in.Unset {
-		if _, both := in.Set[key]; both {
+	for _, key := range change.Unset {
+		if _, both := change.Set[key]; both {
 			return failure.Invalid("configs."+key, "A config cannot be both set and unset.")
 		}
 	}
@@ -118,36 +118,36 @@ const SearchConfigPrefix = "console.saved.search."
 
 // findConfigDoc returns the built-in documentation of a Kafka config, without querying a broker.
 func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
-	var d config.Def
+	var def config.Def
 	var ok bool
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
-		d, ok = config.Topic(name)
+		def, ok = config.Topic(name)
 	case kmsg.ConfigResourceTypeBroker:
-		d, ok = config.Broker(name)
+		def, ok = config.Broker(name)
 	case kmsg.ConfigResourceTypeGroupConfig:
-		d, ok = config.Group(name)
+		def, ok = config.Group(name)
 	}
 	if !ok {
 		return ConfigDoc{Name: name, Subject: configSubject(name), Unit: unit(name)}
 	}
-	return NewConfigDoc(d)
+	return NewConfigDoc(def)
 }
 
 // NewConfigDoc returns the documentation of a config key.
-func NewConfigDoc(d config.Def) ConfigDoc {
-	doc := ConfigDoc{Name: d.Name, Subject: configSubject(d.Name), Type: strings.ToLower(d.Type.String()), Doc: d.Doc, Unit: unit(d.Name),
-		Rule: ruleText(d.Rule), Sensitive: d.Sensitive()}
+func NewConfigDoc(def config.Def) ConfigDoc {
+	doc := ConfigDoc{Name: def.Name, Subject: configSubject(def.Name), Type: strings.ToLower(def.Type.String()), Doc: def.Doc, Unit: unit(def.Name),
+		Rule: ruleText(def.Rule), Sensitive: def.Sensitive()}
 
-	if d.HasDefault() && !d.Null && !doc.Sensitive {
-		value := d.Default
+	if def.HasDefault() && !def.Null && !doc.Sensitive {
+		value := def.Default
 		doc.Default = &value
 	}
 
 	switch {
-	case d.Rule.Kind == config.OneOf || d.Rule.Kind == config.OneOfFold:
-		doc.Values = d.Rule.Values
-	case d.Type == config.Boolean:
+	case def.Rule.Kind == config.OneOf || def.Rule.Kind == config.OneOfFold:
+		doc.Values = def.Rule.Values
+	case def.Type == config.Boolean:
 		doc.Values = []string{"true", "false"}
 	}
 	return doc
@@ -164,14 +164,14 @@ func unit(name string) string {
 }
 
 // ruleText describes the values that a validation rule accepts.
-func ruleText(r config.Rule) string {
+func ruleText(rule config.Rule) string {
 	number := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
-	unbounded := r.Max >= math.MaxInt32
-	switch r.Kind {
+	unbounded := rule.Max >= math.MaxInt32
+	switch rule.Kind {
 	case config.OneOf, config.OneOfFold:
-		return "one of " + strings.Join(r.Values, ", ")
+		return "one of " + strings.Join(rule.Values, ", ")
 	case config.ListOf, config.NonEmptyListOf:
-		return "a list of " + strings.Join(r.Values, ", ")
+		return "a list of " + strings.Join(rule.Values, ", ")
 	case config.NonEmpty, config.NonEmptyList:
 		return "non-empty"
 	case config.GzipLevel:
@@ -179,12 +179,12 @@ func ruleText(r config.Rule) string {
 	case config.ThrottledReplicas:
 		return "partition:broker pairs, or *"
 	case config.AtLeast:
-		return "at least " + number(r.Min)
+		return "at least " + number(rule.Min)
 	case config.Between:
 		if unbounded {
-			return "at least " + number(r.Min)
+			return "at least " + number(rule.Min)
 		}
-		return fmt.Sprintf("between %s and %s", number(r.Min), number(r.Max))
+		return fmt.Sprintf("between %s and %s", number(rule.Min), number(rule.Max))
 	}
 	return ""
 }
@@ -229,10 +229,10 @@ const otherSubject = "Other"
 // configSubject returns the category under which a config is listed.
 func configSubject(name string) string {
 	subject, longest := otherSubject, 0
-	for s, beginnings := range configSubjects {
-		for _, b := range beginnings {
-			if len(b) > longest && strings.HasPrefix(name, b) {
-				subject, longest = s, len(b)
+	for candidate, prefixes := range configSubjects {
+		for _, prefix := range prefixes {
+			if len(prefix) > longest && strings.HasPrefix(name, prefix) {
+				subject, longest = candidate, len(prefix)
 			}
 		}
 	}

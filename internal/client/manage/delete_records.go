@@ -19,52 +19,52 @@ import (
 )
 
 // deleteTargets returns the new and the current start offset of each selected partition.
-func (c *Operation) deleteTargets(t *clusterinfo.Topic, in DeleteRecords) (to, from map[int32]int64, err error) {
-	ways := 0
-	for _, given := range []bool{in.All, in.Timestamp != nil, len(in.Offsets) > 0} {
+func (op *Operation) deleteTargets(topic *clusterinfo.Topic, req DeleteRecords) (to, from map[int32]int64, err error) {
+	selections := 0
+	for _, given := range []bool{req.All, req.Timestamp != nil, len(req.Offsets) > 0} {
 		if given {
-			ways++
+			selections++
 		}
 	}
-	if ways != 1 {
+	if selections != 1 {
 		return nil, nil, failure.Invalid("", "Specify exactly one of all, timestamp or offsets.")
 	}
 
-	partitions, err := records.ChoosePartitions(t, in.Partitions)
+	partitions, err := records.ChoosePartitions(topic, req.Partitions)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(in.Offsets) > 0 {
+	if len(req.Offsets) > 0 {
 		partitions = nil
-		for _, o := range in.Offsets {
+		for _, o := range req.Offsets {
 			partitions = append(partitions, o.Partition)
 		}
-		if partitions, err = records.ChoosePartitions(t, partitions); err != nil {
+		if partitions, err = records.ChoosePartitions(topic, partitions); err != nil {
 			return nil, nil, err
 		}
 	}
 
-	ends, err := c.Cluster.TopicBounds(c, t.Name, partitions, 0)
+	bounds, err := op.Cluster.TopicBounds(op, topic.Name, partitions, 0)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	// By default all records are deleted. A timestamp or explicit offsets then lower the new start offsets.
 	to, from = map[int32]int64{}, map[int32]int64{}
-	for p, b := range ends {
+	for p, b := range bounds {
 		from[p], to[p] = b.Start, b.End
 	}
 	switch {
-	case in.Timestamp != nil:
-		err = c.deleteBefore(t.Name, int64(*in.Timestamp), to, from)
-	case len(in.Offsets) > 0:
-		err = deleteAt(in.Offsets, to, from)
+	case req.Timestamp != nil:
+		err = op.deleteBefore(topic.Name, int64(*req.Timestamp), to, from)
+	case len(req.Offsets) > 0:
+		err = deleteAt(req.Offsets, to, from)
 	}
 	return to, from, err
 }
 
 // deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
-func (c *Operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
+func (op *Operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
@@ -72,12 +72,12 @@ func (c *Operation) deleteBefore(topic string, timestamp int64, to, from map[int
 	for p := range to {
 		want[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = timestamp
 	}
-	for p, l := range c.Cluster.ListOffsets(c, 0, want) {
+	for p, listed := range op.Cluster.ListOffsets(op, 0, want) {
 		switch {
-		case l.Err != nil:
-			return failure.OfPartition(topic, p.Partition, l.Err)
-		case l.Offset >= 0: // otherwise all records are older
-			to[p.Partition] = max(l.Offset, from[p.Partition])
+		case listed.Err != nil:
+			return failure.OfPartition(topic, p.Partition, listed.Err)
+		case listed.Offset >= 0: // otherwise all records are older
+			to[p.Partition] = max(listed.Offset, from[p.Partition])
 		}
 	}
 	return nil
@@ -100,17 +100,17 @@ func deleteAt(offsets []BeforeOffset, to, from map[int32]int64) error {
 }
 
 // deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.
-func deleteRecordsCommand(k *Manager, topic string, in DeleteRecords, to map[int32]int64) string {
+func deleteRecordsCommand(m *Manager, topic string, req DeleteRecords, to map[int32]int64) string {
 	line := func(partitions []int32, selection ...string) string {
-		c := k.BrolgaCommand("topic", "delete-records").On(topic).AddIf(len(partitions) > 0, "--partition", CommaList(partitions))
-		return c.Add(selection...).Add("--yes").String()
+		command := m.BrolgaCommand("topic", "delete-records").On(topic).AddIf(len(partitions) > 0, "--partition", CommaList(partitions))
+		return command.Add(selection...).Add("--yes").String()
 	}
 
 	switch {
-	case in.All:
-		return line(in.Partitions, "--all")
-	case in.Timestamp != nil:
-		return line(in.Partitions, "--before-time", TimeFlag(*in.Timestamp))
+	case req.All:
+		return line(req.Partitions, "--all")
+	case req.Timestamp != nil:
+		return line(req.Partitions, "--before-time", TimeFlag(*req.Timestamp))
 	}
 
 	var lines []string
@@ -121,58 +121,58 @@ func deleteRecordsCommand(k *Manager, topic string, in DeleteRecords, to map[int
 }
 
 // DeleteRecords advances the log start offsets of a topic's partitions.
-func (c *Operation) DeleteRecords(topic string, in DeleteRecords) (DeletedRecords, error) {
-	k := c.Cluster
-	_, t, err := k.FindTopic(c, topic)
+func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecords, error) {
+	manager := op.Cluster
+	_, topic, err := manager.FindTopic(op, name)
 	if err != nil {
 		return DeletedRecords{}, err
 	}
-	if err := k.CheckTopic(c, auth.Delete, t.Name); err != nil {
+	if err := manager.CheckTopic(op, auth.Delete, topic.Name); err != nil {
 		return DeletedRecords{}, err
 	}
 
-	targets, from, err := c.deleteTargets(t, in)
+	targets, from, err := op.deleteTargets(topic, req)
 	if err != nil {
 		return DeletedRecords{}, err
 	}
 
-	result := DeletedRecords{Done: jsontype.Done{DryRun: c.DryRun, Command: deleteRecordsCommand(k, t.Name, in, targets)}}
-	result.Warnings = records.SchemasWarning(LosesSchemas, t.Name)
+	result := DeletedRecords{Done: jsontype.Done{DryRun: op.DryRun, Command: deleteRecordsCommand(manager, topic.Name, req, targets)}}
+	result.Warnings = records.SchemasWarning(LosesSchemas, topic.Name)
 
 	var responses kadm.DeleteRecordsResponses
-	if !c.DryRun {
+	if !op.DryRun {
 		offsets := kadm.Offsets{}
 		for p, at := range targets {
-			offsets.AddOffset(t.Name, p, at, -1)
+			offsets.AddOffset(topic.Name, p, at, -1)
 		}
 		// Responses that come with an error are still reported below, partition by partition.
-		if responses, err = k.Admin.DeleteRecords(c, offsets); err != nil && len(responses) == 0 {
+		if responses, err = manager.Admin.DeleteRecords(op, offsets); err != nil && len(responses) == 0 {
 			return DeletedRecords{}, err
 		}
 	}
 
-	records := int64(0)
+	deleted := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
-		if r, ok := responses.Lookup(t.Name, p); ok && r.Err != nil {
-			row.Problem = c.itemProblem(t.Name, r.Err)
-		} else if !c.DryRun && !ok {
+		if resp, ok := responses.Lookup(topic.Name, p); ok && resp.Err != nil {
+			row.Problem = op.itemProblem(topic.Name, resp.Err)
+		} else if !op.DryRun && !ok {
 			row.Problem = kerr.LeaderNotAvailable.Description
 		}
 		if row.Problem == "" {
-			records += max(0, targets[p]-from[p])
+			deleted += max(0, targets[p]-from[p])
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
 
-	if c.DryRun {
-		result.Message = fmt.Sprintf("%s will be permanently deleted.", wording.Count(int(records), "record"))
+	if op.DryRun {
+		result.Message = fmt.Sprintf("%s will be permanently deleted.", wording.Count(int(deleted), "record"))
 		return result, nil
 	}
 
-	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
-	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
-	k.RefreshStarts()
-	k.AwaitRefresh(c, k.Ends)
+	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(deleted), "record"), topic.Name)
+	op.LogChange(history.Event{Topic: topic.Name, Sentence: result.Message})
+	manager.RefreshStarts()
+	manager.AwaitRefresh(op, manager.Ends)
 	return result, nil
 }

@@ -23,35 +23,35 @@ import (
 )
 
 // FindGroup returns the current state of a group, and the offsets needed to compute its lag.
-func (c *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, error) {
-	g, e, err := c.LatestGroups()
+func (op *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, error) {
+	groups, ends, err := op.LatestGroups()
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s := c.Cluster.CurrentGroups(c, g, name).Get(name)
-	if s == nil {
+	group := op.Cluster.CurrentGroups(op, groups, name).Get(name)
+	if group == nil {
 		message := "Group not found: " + wording.Clip(name, 200) + "."
 		return nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: message}
 	}
-	return s, e, nil
+	return group, ends, nil
 }
 
 // OffsetRows returns a row for each partition that is assigned to a member or has a
 // committed offset. The late partitions come first.
-func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
+func OffsetRows(group *sampler.Group, ends *sampler.Ends) []GroupOffset {
 	owner := map[clusterinfo.TopicPartition]sampler.Member{}
 	partitions := map[clusterinfo.TopicPartition]bool{}
-	for _, m := range s.Members {
+	for _, member := range group.Members {
 		const maxRepeated = 300 // a client chooses these IDs, and each of its rows has them
-		m.ID, m.ClientID = wording.Clip(m.ID, maxRepeated), wording.Clip(m.ClientID, maxRepeated)
-		for _, p := range m.Assigned {
-			owner[p] = m
+		member.ID, member.ClientID = wording.Clip(member.ID, maxRepeated), wording.Clip(member.ClientID, maxRepeated)
+		for _, p := range member.Assigned {
+			owner[p] = member
 			partitions[p] = true
 		}
 	}
 
-	for p := range s.Commits {
+	for p := range group.Commits {
 		partitions[p] = true
 	}
 	all := make([]clusterinfo.TopicPartition, 0, len(partitions))
@@ -61,43 +61,43 @@ func OffsetRows(s *sampler.Group, e *sampler.Ends) []GroupOffset {
 	slices.SortFunc(all, clusterinfo.ComparePartitions)
 
 	waits := map[clusterinfo.TopicPartition]health.Wait{}
-	for _, w := range s.Progress.Report.Waits {
+	for _, w := range group.Progress.Report.Waits {
 		if !w.Unconfirmed {
 			waits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}] = w
 		}
 	}
 
-	var first, rows []GroupOffset
+	var late, rows []GroupOffset
 	for _, p := range all {
-		ends := e.Get(p.Topic, p.Partition)
-		row := GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(ends.Start), End: jsontype.Int64(ends.End), In: ends.In}
-		if m, ok := owner[p]; ok {
-			row.Member, row.ClientID, row.Host = m.ID, m.ClientID, m.Host
+		offsets := ends.Get(p.Topic, p.Partition)
+		row := GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(offsets.Start), End: jsontype.Int64(offsets.End), In: offsets.In}
+		if member, ok := owner[p]; ok {
+			row.Member, row.ClientID, row.Host = member.ID, member.ClientID, member.Host
 		}
 
-		if commit, ok := s.Commits[p]; ok {
+		if commit, ok := group.Commits[p]; ok {
 			at := jsontype.Int64(commit.Offset)
 			row.Committed, row.Metadata, row.Out = &at, wording.Clip(commit.Metadata, 200), commit.Out
-			if lag, ok := commit.Lag(ends); ok {
+			if lag, ok := commit.Lag(offsets); ok {
 				v := jsontype.Int64(lag)
 				row.Lag = &v
 			}
-			if commit.Out > 0 && ends.End >= 0 && e.SampledBefore(s.At) { // a group that keeps up commits past the sampled end
-				ends.End = max(ends.End, commit.Offset)
-				row.End = jsontype.Int64(ends.End)
+			if commit.Out > 0 && offsets.End >= 0 && ends.SampledBefore(group.At) { // a group that keeps up commits past the sampled end
+				offsets.End = max(offsets.End, commit.Offset)
+				row.End = jsontype.Int64(offsets.End)
 			}
-			row.Problem = offsetProblem(ends, commit.Offset)
+			row.Problem = offsetProblem(offsets, commit.Offset)
 		}
 
-		row.Wait, row.Late = waitMillis(waits[p].Duration), s.Progress.Report.Exceeds(waits[p])
+		row.Wait, row.Late = waitMillis(waits[p].Duration), group.Progress.Report.Exceeds(waits[p])
 		row.Stopped = waits[p].Stopped > 0
 		if row.Late {
-			first = append(first, row)
+			late = append(late, row)
 		} else {
 			rows = append(rows, row)
 		}
 	}
-	return append(first, rows...)
+	return append(late, rows...)
 }
 
 // waitMillis returns nil for no wait.
@@ -118,86 +118,86 @@ func OvertakenRemedy(g GroupRow, offsets []GroupOffset) string {
 }
 
 // offsetProblem explains a committed offset that is outside the log, and otherwise returns "".
-func offsetProblem(e sampler.PartitionEnds, committed int64) string {
+func offsetProblem(ends sampler.PartitionEnds, committed int64) string {
 	switch {
-	case e.Start >= 0 && committed < e.Start:
+	case ends.Start >= 0 && committed < ends.Start:
 		return fmt.Sprintf("The committed offset is below the log start offset: %s deleted before being consumed.",
-			wording.Count(int(e.Start-committed), "record"))
-	case e.End >= 0 && committed > e.End:
+			wording.Count(int(ends.Start-committed), "record"))
+	case ends.End >= 0 && committed > ends.End:
 		return "The committed offset is beyond the log end offset. The topic was recreated, or the leader lost records."
 	}
 	return ""
 }
 
 // Members returns the members of a group, with their assignments and lag.
-func Members(s *sampler.Group, e *sampler.Ends) []Member {
+func Members(group *sampler.Group, ends *sampler.Ends) []Member {
 	var all []Member
-	for _, m := range s.Members {
-		v := Member{ID: m.ID, InstanceID: m.Instance, ClientID: m.ClientID, Host: m.Host, Rack: m.Rack, Partitions: len(m.Assigned),
-			Epoch: m.Epoch, Subscribed: m.Subscribed, WaitsFor: waitingViews(s, m), Lag: -1}
-		for _, p := range m.Assigned {
-			if n := len(v.Assignment); n == 0 || v.Assignment[n-1].Topic != p.Topic {
-				v.Assignment = append(v.Assignment, TopicPartitions{Topic: p.Topic})
+	for _, member := range group.Members {
+		view := Member{ID: member.ID, InstanceID: member.Instance, ClientID: member.ClientID, Host: member.Host, Rack: member.Rack, Partitions: len(member.Assigned),
+			Epoch: member.Epoch, Subscribed: member.Subscribed, WaitsFor: waitingViews(group, member), Lag: -1}
+		for _, p := range member.Assigned {
+			if n := len(view.Assignment); n == 0 || view.Assignment[n-1].Topic != p.Topic {
+				view.Assignment = append(view.Assignment, TopicPartitions{Topic: p.Topic})
 			}
 
-			last := &v.Assignment[len(v.Assignment)-1]
+			last := &view.Assignment[len(view.Assignment)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
-			if commit, ok := s.Commits[p]; ok {
-				if lag, known := commit.Lag(e.Get(p.Topic, p.Partition)); known {
-					v.Lag = max(v.Lag, 0) + jsontype.Int64(lag) // the first known lag replaces the -1
+			if commit, ok := group.Commits[p]; ok {
+				if lag, known := commit.Lag(ends.Get(p.Topic, p.Partition)); known {
+					view.Lag = max(view.Lag, 0) + jsontype.Int64(lag) // the first known lag replaces the -1
 				}
 			}
 		}
-		all = append(all, v)
+		all = append(all, view)
 	}
 	return all
 }
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (c *Operation) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Done, error) {
-	if err := CheckConfigChange(in); err != nil {
+func (op *Operation) ChangeGroupConfigs(group string, change ConfigChange) (jsontype.Done, error) {
+	if err := CheckConfigChange(change); err != nil {
 		return jsontype.Done{}, err
 	}
-	if _, err := c.Cluster.AlterConfigs(c, kmsg.ConfigResourceTypeGroupConfig, group, in, c.DryRun); err != nil {
+	if _, err := op.Cluster.AlterConfigs(op, kmsg.ConfigResourceTypeGroupConfig, group, change, op.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
 
-	line := c.Cluster.BrolgaCommand("group", "alter").On(group).addMap("--set", in.Set)
-	line.AddIf(len(in.Unset) > 0, "--unset", strings.Join(in.Unset, ","))
-	done := jsontype.Done{DryRun: c.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
-	if !c.DryRun {
+	line := op.Cluster.BrolgaCommand("group", "alter").On(group).addMap("--set", change.Set)
+	line.AddIf(len(change.Unset) > 0, "--unset", strings.Join(change.Unset, ","))
+	done := jsontype.Done{DryRun: op.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
+	if !op.DryRun {
 		done.Message = "The configs of group " + group + " were changed."
-		c.LogChange(history.Event{Group: group, Sentence: done.Message})
+		op.LogChange(history.Event{Group: group, Sentence: done.Message})
 	}
 	return done, nil
 }
 
 // NonEmptyGroup returns the error for an operation that requires a group without active members.
-func NonEmptyGroup(s *sampler.Group) error {
+func NonEmptyGroup(group *sampler.Group) error {
 	members := "members" // their number may be hidden
-	if s.MemberCount() > 0 {
-		members = wording.Count(s.MemberCount(), "member")
+	if group.MemberCount() > 0 {
+		members = wording.Count(group.MemberCount(), "member")
 	}
 	return &failure.Error{Status: 409, Code: kerr.NonEmptyGroup.Message,
-		Message: fmt.Sprintf("Group %s has %s.", s.Name, members),
+		Message: fmt.Sprintf("Group %s has %s.", group.Name, members),
 		Hint:    "Stop the consumers first. Their next commit would overwrite the change."}
 }
 
 // DeleteGroupOffsets deletes a group's committed offsets in one topic. Partitions can fail individually.
-func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedOffsets, error) {
-	k := c.Cluster
-	s, _, err := c.FindGroup(group)
+func (op *Operation) DeleteGroupOffsets(name string, req DeleteOffsets) (DeletedOffsets, error) {
+	manager := op.Cluster
+	group, _, err := op.FindGroup(name)
 	if err != nil {
 		return DeletedOffsets{}, err
 	}
 
-	if s.Kind == sampler.KindShare && len(in.Partitions) > 0 {
+	if group.Kind == sampler.KindShare && len(req.Partitions) > 0 {
 		return DeletedOffsets{}, failure.Invalid("partitions", "The offsets of a share group can only be deleted for a whole topic.")
 	}
 
 	set := kadm.TopicsSet{}
-	for p := range s.Commits {
-		if p.Topic == in.Topic && (len(in.Partitions) == 0 || slices.Contains(in.Partitions, p.Partition)) {
+	for p := range group.Commits {
+		if p.Topic == req.Topic && (len(req.Partitions) == 0 || slices.Contains(req.Partitions, p.Partition)) {
 			set.Add(p.Topic, p.Partition)
 		}
 	}
@@ -205,24 +205,24 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 		return DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
 
-	result := DeletedOffsets{Done: jsontype.Done{DryRun: c.DryRun,
-		Command: k.BrolgaCommand("group", "delete-offsets").On(s.Name).Add("--topic", topicScope(in.Topic, in.Partitions), "--yes").String()}}
-	if c.DryRun {
-		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
-		for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {
-			result.Partitions = append(result.Partitions, PartitionResult{Topic: in.Topic, Partition: p, OK: true})
+	result := DeletedOffsets{Done: jsontype.Done{DryRun: op.DryRun,
+		Command: manager.BrolgaCommand("group", "delete-offsets").On(group.Name).Add("--topic", topicScope(req.Topic, req.Partitions), "--yes").String()}}
+	if op.DryRun {
+		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[req.Topic]), "committed offset"))
+		for _, p := range slices.Sorted(maps.Keys(set[req.Topic])) {
+			result.Partitions = append(result.Partitions, PartitionResult{Topic: req.Topic, Partition: p, OK: true})
 		}
 		return result, nil
 	}
 
-	responses, err := k.deleteOffsets(c, s, in.Topic, set)
+	responses, err := manager.deleteOffsets(op, group, req.Topic, set)
 	if err != nil {
 		return DeletedOffsets{}, err
 	}
 
 	removed := 0
-	for _, p := range slices.Sorted(maps.Keys(set[in.Topic])) {
-		row := PartitionResult{Topic: in.Topic, Partition: p, OK: true}
+	for _, p := range slices.Sorted(maps.Keys(set[req.Topic])) {
+		row := PartitionResult{Topic: req.Topic, Partition: p, OK: true}
 		if err := responses[p]; err != nil {
 			f, _ := failure.Explain(err)
 			row.OK, row.Problem = false, f.Message
@@ -232,16 +232,16 @@ func (c *Operation) DeleteGroupOffsets(group string, in DeleteOffsets) (DeletedO
 		result.Partitions = append(result.Partitions, row)
 	}
 
-	result.Message = fmt.Sprintf("%s of %s removed.", wording.Count(removed, "committed offset"), s.Name)
-	c.LogChange(history.Event{Group: s.Name, Topic: in.Topic, Sentence: result.Message})
-	k.AwaitRefresh(c, k.Groups)
+	result.Message = fmt.Sprintf("%s of %s removed.", wording.Count(removed, "committed offset"), group.Name)
+	op.LogChange(history.Event{Group: group.Name, Topic: req.Topic, Sentence: result.Message})
+	manager.AwaitRefresh(op, manager.Groups)
 	return result, nil
 }
 
 // waitingViews returns the partitions that a member is waiting for, and their current owners.
-func waitingViews(s *sampler.Group, m sampler.Member) []Waiting {
+func waitingViews(group *sampler.Group, member sampler.Member) []Waiting {
 	var all []Waiting
-	for _, w := range s.WaitsFor(m) {
+	for _, w := range group.WaitsFor(member) {
 		all = append(all, Waiting{Topic: w.Topic, Partition: w.Partition, Holder: w.Holder})
 	}
 	return all
@@ -249,10 +249,10 @@ func waitingViews(s *sampler.Group, m sampler.Member) []Waiting {
 
 // setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
 // per-partition errors.
-func (k *Manager) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
+func (m *Manager) setOffsets(ctx context.Context, group *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
 	failed := map[clusterinfo.TopicPartition]error{}
-	if s.Kind == sampler.KindShare {
-		responses, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
+	if group.Kind == sampler.KindShare {
+		responses, err := m.Admin.AlterShareGroupOffsets(ctx, group.Name, offsets)
 		for topic, partitions := range responses {
 			for partition, o := range partitions {
 				if o != nil {
@@ -263,7 +263,7 @@ func (k *Manager) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 		return failed, err
 	}
 
-	responses, err := k.Admin.CommitOffsets(ctx, s.Name, offsets)
+	responses, err := m.Admin.CommitOffsets(ctx, group.Name, offsets)
 	responses.EachError(func(o kadm.OffsetResponse) {
 		failed[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Err
 	})
@@ -272,54 +272,54 @@ func (k *Manager) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 
 // deleteOffsets deletes a group's offsets for some partitions of a topic. For a share group, it deletes the offsets of
 // the whole topic, because the protocol offers nothing finer.
-func (k *Manager) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
-	if s.Kind == sampler.KindShare {
-		responses, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
+func (m *Manager) deleteOffsets(ctx context.Context, group *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
+	if group.Kind == sampler.KindShare {
+		responses, err := m.Admin.DeleteShareGroupOffsets(ctx, group.Name, topic)
 		failed := map[int32]error{}
 		for partition := range set[topic] {
 			failed[partition] = responses[topic]
 		}
 		return failed, err
 	}
-	responses, err := k.Admin.DeleteOffsets(ctx, s.Name, set)
+	responses, err := m.Admin.DeleteOffsets(ctx, group.Name, set)
 	return responses[topic], err
 }
 
 // LatestGroups returns the groups, and the offsets needed to compute their lag.
-func (c *Operation) LatestGroups() (*sampler.Groups, *sampler.Ends, error) {
-	k := c.Cluster
-	k.AwaitSamples(c)
-	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
-	if g == nil {
-		if err := k.Groups.Problem(); err != nil {
+func (op *Operation) LatestGroups() (*sampler.Groups, *sampler.Ends, error) {
+	manager := op.Cluster
+	manager.AwaitSamples(op)
+	groups := manager.Groups.Fresh(op, manager.Now, sampler.LiveAge)
+	if groups == nil {
+		if err := manager.Groups.Problem(); err != nil {
 			return nil, nil, err
 		}
-		return nil, nil, c.NoResponseYet()
+		return nil, nil, op.NoResponseYet()
 	}
-	return g, k.Ends.Newest.Load(), nil
+	return groups, manager.Ends.Newest.Load(), nil
 }
 
 // NoResponseYet returns the error used until the cluster has responded for the first time.
-func (c *Operation) NoResponseYet() error {
+func (op *Operation) NoResponseYet() error {
 	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
 		"yet.", Hint: "Try again in a moment."}
 }
 
-// GroupRow summarizes a group, with its lag behind the end offsets e.
-func (k *Manager) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
-	return GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: s.MemberCount(), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Trend(""),
-		Wait: waitMillis(s.Wait("")), Finding: k.GroupFinding(s, "")}
+// GroupRow summarizes a group, with its lag behind the given end offsets.
+func (m *Manager) GroupRow(group *sampler.Group, ends *sampler.Ends) GroupRow {
+	return GroupRow{Name: group.Name, Type: group.Kind, State: group.State, Protocol: group.ProtocolType, Coordinator: group.Coordinator,
+		Members: group.MemberCount(), Topics: len(group.Topics()), Lag: jsontype.Int64(group.Lag(ends, "")), Trend: group.Trend(""),
+		Wait: waitMillis(group.Wait("")), Finding: m.GroupFinding(group, "")}
 }
 
 // GroupFinding returns the phrase for a group's warning in one topic, or in all topics if topic is empty.
-func (k *Manager) GroupFinding(s *sampler.Group, topic string) string {
-	name, phrase := s.Progress.Report.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+func (m *Manager) GroupFinding(group *sampler.Group, topic string) string {
+	name, phrase := group.Progress.Report.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
 	if name != "" && name.Severity() == health.Notice {
 		phrase = ""
 	}
 
-	if s.Kind == sampler.KindShare && s.Dropping(topic) {
+	if group.Kind == sampler.KindShare && group.Dropping(topic) {
 		phrase = cmp.Or(phrase, health.DroppedPhrase)
 	}
 
@@ -327,8 +327,8 @@ func (k *Manager) GroupFinding(s *sampler.Group, topic string) string {
 	inTopic := func(partition string) bool {
 		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
 	}
-	for _, b := range BlockingTransactions(k, s) {
-		if slices.ContainsFunc(b.Partitions, inTopic) {
+	for _, blocked := range BlockingTransactions(m, group) {
+		if slices.ContainsFunc(blocked.Partitions, inTopic) {
 			return cmp.Or(phrase, health.BlockedPhrase)
 		}
 	}
@@ -336,100 +336,100 @@ func (k *Manager) GroupFinding(s *sampler.Group, topic string) string {
 }
 
 // BlockingTransactions returns the transactions that block a group.
-func BlockingTransactions(k *Manager, s *sampler.Group) []health.BlockedGroup {
-	all := k.Blocked.Newest.Load()
+func BlockingTransactions(m *Manager, group *sampler.Group) []health.BlockedGroup {
+	all := m.Blocked.Newest.Load()
 	if all == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(all.Groups), func(b health.BlockedGroup) bool { return b.Group != s.Name })
+	return slices.DeleteFunc(slices.Clone(all.Groups), func(b health.BlockedGroup) bool { return b.Group != group.Name })
 }
 
 // QueueRow returns the counts that the leader of a share partition has reported.
-func QueueRow(p clusterinfo.TopicPartition, c sampler.Commit) QueuePartition {
+func QueueRow(p clusterinfo.TopicPartition, commit sampler.Commit) QueuePartition {
 	row := QueuePartition{Topic: p.Topic, Partition: p.Partition}
-	if q := c.Queue; q != nil {
-		row.Ready, row.Held = new(jsontype.Int64(q.Ready)), new(jsontype.Int64(q.InFlight))
-		row.Waiting, row.Estimated = new(jsontype.Int64(q.Retrying+q.Delayed)), q.Estimated
-		row.DeadLettered, row.Dropped = (*jsontype.Int64)(q.DeadLettered), (*jsontype.Int64)(q.Dropped)
+	if queue := commit.Queue; queue != nil {
+		row.Ready, row.Held = new(jsontype.Int64(queue.Ready)), new(jsontype.Int64(queue.InFlight))
+		row.Waiting, row.Estimated = new(jsontype.Int64(queue.Retrying+queue.Delayed)), queue.Estimated
+		row.DeadLettered, row.Dropped = (*jsontype.Int64)(queue.DeadLettered), (*jsontype.Int64)(queue.Dropped)
 	}
 	return row
 }
 
 // DeleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
 // deletions would fail.
-func (c *Operation) DeleteGroups(in DeleteGroups) (BulkResult, error) {
-	k := c.Cluster
+func (op *Operation) DeleteGroups(req DeleteGroups) (BulkResult, error) {
+	manager := op.Cluster
 	const maxGroups = 5000
-	names := slices.Compact(slices.Sorted(slices.Values(in.Groups)))
+	names := slices.Compact(slices.Sorted(slices.Values(req.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
 		return BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
 
-	g, _, err := c.LatestGroups()
+	groups, _, err := op.LatestGroups()
 	if err != nil {
 		return BulkResult{}, err
 	}
-	g = k.CurrentGroups(c, g, names...)
+	groups = manager.CurrentGroups(op, groups, names...)
 
 	problems := map[string]error{}
-	var free []string
+	var deletable []string
 	for _, name := range names {
-		switch s := g.Get(name); {
-		case s == nil:
+		switch group := groups.Get(name); {
+		case group == nil:
 			problems[name] = failure.NotFound("Group not found.")
-		case s.MemberCount() != 0:
-			problems[name] = NonEmptyGroup(s)
+		case group.MemberCount() != 0:
+			problems[name] = NonEmptyGroup(group)
 		default:
-			free = append(free, name)
+			deletable = append(deletable, name)
 		}
 	}
 
-	if !c.DryRun && len(free) > 0 {
-		if err := c.removeGroups(free, problems); err != nil {
+	if !op.DryRun && len(deletable) > 0 {
+		if err := op.removeGroups(deletable, problems); err != nil {
 			return BulkResult{}, err
 		}
 	}
 
-	result := BulkResult{Done: jsontype.Done{DryRun: c.DryRun}}
-	if len(free) > 0 { // the command deletes nothing if one group has members
-		result.Command = k.BrolgaCommand("group", "delete").On(free...).Add("--yes").String()
+	result := BulkResult{Done: jsontype.Done{DryRun: op.DryRun}}
+	if len(deletable) > 0 { // the command deletes nothing if one group has members
+		result.Command = manager.BrolgaCommand("group", "delete").On(deletable...).Add("--yes").String()
 	}
 	for _, name := range names {
 		item := ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
-			item.Problem = c.itemProblem(name, problems[name])
+			item.Problem = op.itemProblem(name, problems[name])
 		}
 		result.Results = append(result.Results, item)
 	}
-	result.Message = BulkMessage(c.DryRun, "group", "deleted", len(names), len(problems))
+	result.Message = BulkMessage(op.DryRun, "group", "deleted", len(names), len(problems))
 	return result, nil
 }
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
-func (c *Operation) removeGroups(names []string, problems map[string]error) error {
-	k := c.Cluster
-	responses, err := k.Admin.DeleteGroups(c, names...)
+func (op *Operation) removeGroups(names []string, problems map[string]error) error {
+	manager := op.Cluster
+	responses, err := manager.Admin.DeleteGroups(op, names...)
 	if err != nil && len(responses) == 0 {
 		return err
 	}
 
 	var removed []string
 	for _, name := range names {
-		switch r, ok := responses[name]; {
+		switch resp, ok := responses[name]; {
 		case !ok && err != nil:
 			problems[name] = err
 		case !ok:
 			problems[name] = failure.NotFound("The cluster returned no result for this group.")
-		case r.Err != nil:
-			problems[name] = failure.WithMessage(r.Err, r.ErrMessage)
+		case resp.Err != nil:
+			problems[name] = failure.WithMessage(resp.Err, resp.ErrMessage)
 		default:
 			removed = append(removed, name)
 		}
 	}
 
 	if len(removed) > 0 {
-		c.LogObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
-		k.AwaitRefresh(c, k.Groups)
+		op.LogObservedChange(history.GroupDeleted, deletedSentence("Group", removed), removed...)
+		manager.AwaitRefresh(op, manager.Groups)
 	}
 	return nil
 }
@@ -443,19 +443,19 @@ func deletedSentence(resourceType string, names []string) string {
 }
 
 // BulkMessage summarizes how many items of a bulk operation succeeded and failed.
-func BulkMessage(dryRun bool, thing, verb string, all, failed int) string {
+func BulkMessage(dryRun bool, noun, verb string, all, failed int) string {
 	done := all - failed
-	word, rest := "were", "failed"
+	auxiliary, failedOutcome := "were", "failed"
 	if done == 1 {
-		word = "was"
+		auxiliary = "was"
 	}
 	if dryRun {
-		word, rest = "will be", "will be skipped"
+		auxiliary, failedOutcome = "will be", "will be skipped"
 	}
 
-	text := fmt.Sprintf("%s %s %s.", wording.Count(done, thing), word, verb)
+	text := fmt.Sprintf("%s %s %s.", wording.Count(done, noun), auxiliary, verb)
 	if failed > 0 {
-		text += fmt.Sprintf(" %s %s.", wording.Count(failed, thing), rest)
+		text += fmt.Sprintf(" %s %s.", wording.Count(failed, noun), failedOutcome)
 	}
 	return text
 }

@@ -28,7 +28,7 @@ type Manager struct {
 }
 
 // Resources describes and changes resources with the permissions of the Manager's principal.
-func (k *Manager) Resources() resources.Admin { return resources.Admin{Kafka: k.Client} }
+func (m *Manager) Resources() resources.Admin { return resources.Admin{Kafka: m.Client} }
 
 // RiskSentences words the risks of a change for jsontype.Done.
 func RiskSentences(risks ...string) (sentences []string) {
@@ -39,10 +39,10 @@ func RiskSentences(risks ...string) (sentences []string) {
 }
 
 // NewManager returns the Manager for a sampler. registry is nil if there is none.
-func NewManager(k *sampler.Sampler, registry *codec.Registry) *Manager {
-	return &Manager{Sampler: k, Records: &records.ReadWriter{
-		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Types: k.Types,
-		Now: k.Now,
+func NewManager(s *sampler.Sampler, registry *codec.Registry) *Manager {
+	return &Manager{Sampler: s, Records: &records.ReadWriter{
+		Topics: s, Client: s.Client, ClientOptions: s.ClientOptions, Registry: registry, Deserializers: s.Deserializers, Types: s.Types,
+		Now: s.Now,
 	}}
 }
 
@@ -81,60 +81,60 @@ type Target struct{ Name, topic, group string }
 
 // Explain converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
 // and is not sent to the client.
-func (c *Operation) Explain(err error, topic, group string) (*failure.Error, failure.Problem) {
-	f, ok := failure.Explain(err)
-	f = Target{c.Target.Name, topic, group}.nameMissingACL(f)
-	if c.Auditor != nil {
-		c.Auditor.Failed(f)
+func (op *Operation) Explain(err error, topic, group string) (*failure.Error, failure.Problem) {
+	explained, expected := failure.Explain(err)
+	explained = Target{op.Target.Name, topic, group}.nameMissingACL(explained)
+	if op.Auditor != nil {
+		op.Auditor.Failed(explained)
 	}
 
-	p := f.Problem()
-	if !ok {
-		p.ID = fmt.Sprintf("%012x", rand.Uint64N(1<<48))
-		c.Log.Error("Console request failed", "id", p.ID, "route", c.Target.Name, "err", err)
+	problem := explained.Problem()
+	if !expected {
+		problem.ID = fmt.Sprintf("%012x", rand.Uint64N(1<<48))
+		op.Log.Error("Console request failed", "id", problem.ID, "route", op.Target.Name, "err", err)
 	}
-	return f, p
+	return explained, problem
 }
 
 // Author returns the caller as the history names it.
-func (c *Operation) Author() history.Author {
-	if c.Caller.Name == "" {
-		return history.Author{Address: c.Caller.IP.String()}
+func (op *Operation) Author() history.Author {
+	if op.Caller.Name == "" {
+		return history.Author{Address: op.Caller.IP.String()}
 	}
-	return history.Author{User: c.Caller.Name}
+	return history.Author{User: op.Caller.Name}
 }
 
 // LogChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
 // LogObservedChange.
-func (c *Operation) LogChange(e history.Event) {
-	k := c.Cluster
-	k.Store.AddChange(k.Now(), c.Author(), e)
-	c.Audit(e.Sentence)
+func (op *Operation) LogChange(event history.Event) {
+	manager := op.Cluster
+	manager.Store.AddChange(manager.Now(), op.Author(), event)
+	op.Audit(event.Sentence)
 }
 
 // LogObservedChange logs a change to topics or groups, and names the caller in the event that the collector records for it.
-func (c *Operation) LogObservedChange(change history.Change, sentence string, names ...string) {
-	k := c.Cluster
-	k.Store.Attribute(k.Now(), c.Author(), change, names)
-	c.Audit(sentence)
+func (op *Operation) LogObservedChange(change history.Change, sentence string, names ...string) {
+	manager := op.Cluster
+	manager.Store.Attribute(manager.Now(), op.Author(), change, names)
+	op.Audit(sentence)
 
-	switch collector := k.Collector; {
+	switch collector := manager.Collector; {
 	case collector == nil: // the caller refreshes its own sampler
 	case change == history.GroupDeleted:
-		collector.AwaitRefresh(c, collector.Groups)
+		collector.AwaitRefresh(op, collector.Groups)
 	default:
-		collector.AwaitRefresh(c, collector.Meta)
+		collector.AwaitRefresh(op, collector.Meta)
 	}
 }
 
 // Audit logs a change that the caller made, without adding it to the events.
-func (c *Operation) Audit(sentence string) {
-	k := c.Cluster
-	k.Changes.Add(1)
-	if c.Auditor != nil {
-		c.Auditor.Changed(sentence)
+func (op *Operation) Audit(sentence string) {
+	manager := op.Cluster
+	manager.Changes.Add(1)
+	if op.Auditor != nil {
+		op.Auditor.Changed(sentence)
 	}
-	k.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", c.Caller.Name, "address", c.Caller.Address)
+	manager.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", op.Caller.Name, "address", op.Caller.Address)
 }
 
 // requiredOperations are the operations that a route needs on each resource type. Unlisted routes need
@@ -171,9 +171,9 @@ var routeOperations = []requiredOperations{
 
 // nameMissingACL replaces the message of a broker's authorization error, which names neither the
 // operation nor the resource. Other errors are returned unchanged.
-func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
-	if f.NamesACL || !strings.HasSuffix(f.Code, "_AUTHORIZATION_FAILED") {
-		return f
+func (t Target) nameMissingACL(problem *failure.Error) *failure.Error {
+	if problem.NamesACL || !strings.HasSuffix(problem.Code, "_AUTHORIZATION_FAILED") {
+		return problem
 	}
 
 	var needs requiredOperations
@@ -182,7 +182,7 @@ func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
 	}
 
 	var operation, resource string
-	switch f.Code {
+	switch problem.Code {
 	case kerr.TopicAuthorizationFailed.Message:
 		operation, resource = needs.topic, "the topic"
 		if t.topic != "" {
@@ -198,16 +198,16 @@ func (t Target) nameMissingACL(f *failure.Error) *failure.Error {
 	case kerr.TransactionalIDAuthorizationFailed.Message:
 		operation, resource = needs.transactional, "the transactional ID"
 	default:
-		return f
+		return problem
 	}
 
-	named := *f
+	named := *problem
 	named.Message, named.NamesACL = failure.Need(cmp.Or(operation, "DESCRIBE"), resource), true
 	return &named
 }
 
 // itemProblem returns the error message for one topic or group of a bulk request.
-func (c *Operation) itemProblem(name string, err error) string {
-	_, p := c.Explain(err, name, name) // the name may be that of a topic or of a group
+func (op *Operation) itemProblem(name string, err error) string {
+	_, p := op.Explain(err, name, name) // the name may be that of a topic or of a group
 	return p.Message
 }

@@ -22,49 +22,49 @@ import (
 
 // ResetGroup changes the committed offsets of a group. A dry run only returns the old and
 // new ones. The group does not have to exist.
-func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
-	k := c.Cluster
-	if group == "" {
+func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
+	manager := op.Cluster
+	if name == "" {
 		return ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
-	if in.To == ResetSkip {
-		return c.skipRecords(group, in.Skip)
+	if req.To == ResetSkip {
+		return op.skipRecords(name, req.Skip)
 	}
 
-	k.AwaitRefresh(c, k.Groups, k.Meta)
-	g, _, err := c.LatestGroups()
+	manager.AwaitRefresh(op, manager.Groups, manager.Meta)
+	groups, _, err := op.LatestGroups()
 	if err != nil {
 		return ResetResult{}, err
 	}
-	s := k.CurrentGroups(c, g, group).Get(group)
-	if s == nil {
-		s = &sampler.Group{Name: group, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
+	group := manager.CurrentGroups(op, groups, name).Get(name)
+	if group == nil {
+		group = &sampler.Group{Name: name, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
 	}
 
-	if err := s.Problem(); err != nil && !failure.Denied(err) {
+	if err := group.Problem(); err != nil && !failure.Denied(err) {
 		return ResetResult{}, err // its offsets may be out of date
 	}
 
-	partitions, err := c.resetPartitions(s, in)
+	partitions, err := op.resetPartitions(group, req)
 	if err != nil {
 		return ResetResult{}, err
 	}
-	r := &reset{c: c, k: k, s: s, in: in, partitions: partitions}
+	r := &reset{c: op, k: manager, s: group, in: req, partitions: partitions}
 	if err := r.findOffsets(); err != nil {
 		return ResetResult{}, err
 	}
 
 	// A dry run also works for a group that has members, and says in Blocked why the reset would fail.
 	result := r.result()
-	if s.MemberCount() != 0 {
-		busy := NonEmptyGroup(s).(*failure.Error)
+	if group.MemberCount() != 0 {
+		busy := NonEmptyGroup(group).(*failure.Error)
 		result.Blocked = busy.Message + " " + busy.Hint
 	}
 	switch {
-	case c.DryRun:
+	case op.DryRun:
 		return result, nil
-	case s.MemberCount() != 0:
-		return ResetResult{}, NonEmptyGroup(s)
+	case group.MemberCount() != 0:
+		return ResetResult{}, NonEmptyGroup(group)
 	}
 	return result, r.commit(&result)
 }
@@ -82,16 +82,16 @@ type reset struct {
 }
 
 // resetPartitions returns the partitions whose offsets will change.
-func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.TopicPartition, error) {
-	m, err := c.Cluster.Metadata(c)
+func (op *Operation) resetPartitions(group *sampler.Group, req Reset) ([]clusterinfo.TopicPartition, error) {
+	meta, err := op.Cluster.Metadata(op)
 	if err != nil {
 		return nil, err
 	}
 
-	scope := in.Scope
-	if in.To == ResetPlan {
+	scope := req.Scope
+	if req.To == ResetPlan {
 		scope = nil
-		for _, o := range in.Offsets {
+		for _, o := range req.Offsets {
 			scope = append(scope, TopicPartitions{Topic: o.Topic, Partitions: []int32{o.Partition}})
 		}
 		if len(scope) == 0 {
@@ -99,21 +99,21 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 		}
 	}
 
-	set := map[clusterinfo.TopicPartition]bool{}
+	selected := map[clusterinfo.TopicPartition]bool{}
 	if len(scope) == 0 {
-		for p := range s.Commits {
+		for p := range group.Commits {
 			// Rewinding a repartition topic together with its source would process records twice.
-			if !s.Topology.Repartitions(p.Topic) {
-				set[p] = true
+			if !group.Topology.Repartitions(p.Topic) {
+				selected[p] = true
 			}
 		}
-		if len(set) == 0 {
+		if len(selected) == 0 {
 			return nil, failure.Invalid("scope", "The group has no committed offsets. Select the topics to reset.")
 		}
 	}
 
 	for _, part := range scope {
-		t, err := m.Topic(part.Topic)
+		t, err := meta.Topic(part.Topic)
 		if err != nil {
 			return nil, err
 		}
@@ -122,10 +122,10 @@ func (c *Operation) resetPartitions(s *sampler.Group, in Reset) ([]clusterinfo.T
 			return nil, err
 		}
 		for _, p := range chosen {
-			set[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = true
+			selected[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = true
 		}
 	}
-	return slices.SortedFunc(maps.Keys(set), clusterinfo.ComparePartitions), nil
+	return slices.SortedFunc(maps.Keys(selected), clusterinfo.ComparePartitions), nil
 }
 
 // findOffsets determines the new offsets.
@@ -135,9 +135,9 @@ func (r *reset) findOffsets() error {
 
 	starts, ends := r.listOffsets(clusterinfo.AtStart), r.listOffsets(clusterinfo.AtEnd)
 	for _, p := range r.partitions {
-		for _, l := range []clusterinfo.ListedOffset{starts[p], ends[p]} {
-			if l.Err != nil {
-				return failure.OfPartition(p.Topic, p.Partition, l.Err)
+		for _, listed := range []clusterinfo.ListedOffset{starts[p], ends[p]} {
+			if listed.Err != nil {
+				return failure.OfPartition(p.Topic, p.Partition, listed.Err)
 			}
 		}
 		r.bounds[p] = clusterinfo.Bounds{Start: starts[p].Offset, End: ends[p].Offset}
@@ -172,46 +172,46 @@ func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clus
 
 // targetOffsets returns the requested offsets, which may be outside the log.
 func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
-	in := r.in
-	switch in.To {
+	req := r.in
+	switch req.To {
 	case ResetEarliest:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].Start }), nil
 	case ResetLatest:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].End }), nil
 	case ResetCurrent:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 {
-			if c, ok := r.s.Commits[p]; ok {
-				return c.Offset
+			if commit, ok := r.s.Commits[p]; ok {
+				return commit.Offset
 			}
 			return r.bounds[p].End
 		}), nil
 	case ResetOffset:
-		if in.Offset == nil {
+		if req.Offset == nil {
 			return nil, failure.Invalid("offset", "An offset is required.")
 		}
-		return r.forEach(func(clusterinfo.TopicPartition) int64 { return int64(*in.Offset) }), nil
+		return r.forEach(func(clusterinfo.TopicPartition) int64 { return int64(*req.Offset) }), nil
 	case ResetShift:
 		return r.shiftedOffsets()
 	case ResetTime:
-		if in.Timestamp == nil || *in.Timestamp < 0 {
+		if req.Timestamp == nil || *req.Timestamp < 0 {
 			return nil, failure.Invalid("timestamp", "A timestamp is required.")
 		}
-		return r.offsetsForTime(int64(*in.Timestamp))
+		return r.offsetsForTime(int64(*req.Timestamp))
 	case ResetDuration:
-		if in.DurationMs == nil || *in.DurationMs < 0 {
+		if req.DurationMs == nil || *req.DurationMs < 0 {
 			return nil, failure.Invalid("durationMs", "A duration is required.")
 		}
-		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*in.DurationMs)))
+		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*req.DurationMs)))
 	case ResetGroup:
 		return r.offsetsOfGroup()
 	case ResetPlan:
 		want := map[clusterinfo.TopicPartition]int64{}
-		for _, o := range in.Offsets {
+		for _, o := range req.Offsets {
 			want[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = int64(o.Offset)
 		}
 		return want, nil
 	}
-	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(in.To.Values(), ", ")+".")
+	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(req.To.Values(), ", ")+".")
 }
 
 // forEach returns the result of offset for each partition of the reset.
@@ -231,11 +231,11 @@ func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
-		c, ok := r.s.Commits[p]
+		commit, ok := r.s.Commits[p]
 		if !ok {
 			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
 		}
-		want[p] = c.Offset + min(int64(*r.in.Shift), math.MaxInt64-c.Offset) // saturates instead of overflowing
+		want[p] = commit.Offset + min(int64(*r.in.Shift), math.MaxInt64-commit.Offset) // saturates instead of overflowing
 	}
 	return want, nil
 }
@@ -244,15 +244,15 @@ func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 // there is none.
 func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]int64, error) {
 	want := map[clusterinfo.TopicPartition]int64{}
-	for p, l := range r.listOffsets(timestamp) {
+	for p, listed := range r.listOffsets(timestamp) {
 		switch {
-		case l.Err != nil:
-			return nil, failure.OfPartition(p.Topic, p.Partition, l.Err)
-		case l.Offset < 0:
+		case listed.Err != nil:
+			return nil, failure.OfPartition(p.Topic, p.Partition, listed.Err)
+		case listed.Offset < 0:
 			want[p] = r.bounds[p].End
 			r.notes[p] = "No records at or after this time, so the end offset is used."
 		default:
-			want[p] = l.Offset
+			want[p] = listed.Offset
 		}
 	}
 	return want, nil
@@ -260,23 +260,23 @@ func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]
 
 // offsetsOfGroup returns the offsets that the source group has committed in the partitions of the reset.
 func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
-	g, _, err := r.c.LatestGroups()
+	groups, _, err := r.c.LatestGroups()
 	if err != nil {
 		return nil, err
 	}
 
-	other := r.k.CurrentGroups(r.c, g, r.in.FromGroup).Get(r.in.FromGroup)
-	if other == nil {
+	source := r.k.CurrentGroups(r.c, groups, r.in.FromGroup).Get(r.in.FromGroup)
+	if source == nil {
 		return nil, failure.Invalid("fromGroup", "Group not found.")
 	}
-	if err := other.Problem(); err != nil {
+	if err := source.Problem(); err != nil {
 		return nil, err
 	}
 
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
-		if c, ok := other.Commits[p]; ok {
-			want[p] = c.Offset
+		if commit, ok := source.Commits[p]; ok {
+			want[p] = commit.Offset
 		} else {
 			r.notes[p] = "The source group has no committed offset for this partition, so the offset is unchanged."
 		}
@@ -289,48 +289,47 @@ func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 
 // result builds the response from the old and new offsets.
 func (r *reset) result() ResetResult {
-	v := ResetResult{Done: jsontype.Done{DryRun: r.c.DryRun, Command: r.command()}}
+	result := ResetResult{Done: jsontype.Done{DryRun: r.c.DryRun, Command: r.command()}}
 	for _, p := range r.partitions {
 		after, moves := r.after[p]
 		row := ResetRow{
 			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
 		}
 
-		before, had := r.s.Commits[p]
-		if had {
+		before, wasCommitted := r.s.Commits[p]
+		if wasCommitted {
 			at := jsontype.Int64(before.Offset)
 			row.Before = &at
-			v.Undo = append(v.Undo, PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
+			result.Undo = append(result.Undo, PlannedOffset{Topic: p.Topic, Partition: p.Partition, Offset: at})
 		}
 
 		if !moves {
-			if !had {
+			if !wasCommitted {
 				continue
 			}
 			after = before.Offset
 		}
 
 		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
-		if had {
+		if wasCommitted {
 			// An offset outside the log stands for no records, so both are clamped before they are compared.
 			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
 			if row.Change > 0 {
-				v.Skip += row.Change
+				result.Skip += row.Change
 			} else {
-				v.Reread -= row.Change
+				result.Reread -= row.Change
 			}
 		}
-		v.Partitions = append(v.Partitions, row)
+		result.Partitions = append(result.Partitions, row)
 	}
 
-	v.Message = fmt.Sprintf("%s will be reset: %s will be consumed again and %d skipped.",
-		wording.Count(len(r.after), "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
-	return v
+	result.Message = fmt.Sprintf("%s will be reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after), "committed offset"), wording.Count(int(result.Reread), "record"), result.Skip)
+	return result
 }
 
 // commit commits the new offsets, and corrects the result for the partitions that fail. If all of them do, it returns the first error.
-func (r *reset) commit(v *ResetResult) error {
-
+func (r *reset) commit(result *ResetResult) error {
 	offsets := kadm.Offsets{}
 	for p, at := range r.after {
 		offsets.AddOffset(p.Topic, p.Partition, at, -1)
@@ -341,15 +340,15 @@ func (r *reset) commit(v *ResetResult) error {
 	}
 
 	failed := 0
-	for i, row := range v.Partitions {
+	for i, row := range result.Partitions {
 		if err := problems[clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
 			if errors.Is(err, kerr.TopicAuthorizationFailed) {
 				err = failure.NeedOnTopic("READ", row.Topic)
 			}
-			v.Partitions[i].Problem = r.c.itemProblem(r.s.Name, err)
+			result.Partitions[i].Problem = r.c.itemProblem(r.s.Name, err)
 			failed++
-			v.Skip -= max(0, row.Change)
-			v.Reread -= max(0, -row.Change)
+			result.Skip -= max(0, row.Change)
+			result.Reread -= max(0, -row.Change)
 		}
 	}
 
@@ -357,9 +356,9 @@ func (r *reset) commit(v *ResetResult) error {
 		return problems[slices.SortedFunc(maps.Keys(problems), clusterinfo.ComparePartitions)[0]]
 	}
 
-	v.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
-		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(v.Reread), "record"), v.Skip)
-	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
+	result.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
+		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(result.Reread), "record"), result.Skip)
+	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + result.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil
 }

@@ -29,94 +29,95 @@ const (
 )
 
 // skipRecords moves a committed offset past some records, after their dead letters have been acknowledged.
-func (c *Operation) skipRecords(group string, in *Skip) (none ResetResult, _ error) {
-	if in == nil {
+func (op *Operation) skipRecords(group string, skip *Skip) (none ResetResult, _ error) {
+	if skip == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
 	}
-	if c.Cluster.AuthorizedOperations(c, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
+	if op.Cluster.AuthorizedOperations(op, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
 		return none, failure.Forbidden(failure.Need("READ", "group "+group))
 	}
-	if err := c.checkCommitted(group, in); err != nil {
+	if err := op.checkCommitted(group, skip); err != nil {
 		return none, err
 	}
 
-	records, previews, err := c.readSkipped(in)
+	skipped, previews, err := op.readSkipped(skip)
 	if err != nil {
 		return none, err
 	}
-	copies, err := c.deadLettersOf(group, in, records)
+	copies, err := op.deadLettersOf(group, skip, skipped)
 	if err != nil {
 		return none, err
 	}
 
 	// The dry run finds out whether the reset would be rejected before any dead letter is written.
-	move := Reset{To: ResetPlan, Offsets: []PlannedOffset{{Topic: in.Topic, Partition: in.Partition, Offset: *in.Through + 1}}}
-	check := *c
-	check.DryRun = true
-	result, err := check.ResetGroup(group, move)
+	move := Reset{To: ResetPlan, Offsets: []PlannedOffset{{Topic: skip.Topic, Partition: skip.Partition, Offset: *skip.Through + 1}}}
+	dryRun := *op
+	dryRun.DryRun = true
+	result, err := dryRun.ResetGroup(group, move)
 	switch {
-	case err != nil, c.DryRun:
+	case err != nil, op.DryRun:
 	case result.Blocked != "":
 		err = &failure.Error{Status: http.StatusConflict, Code: kerr.NonEmptyGroup.Message, Message: result.Blocked}
 	default:
-		result, err = c.commitSkip(group, in, copies, move)
+		result, err = op.commitSkip(group, skip, copies, move)
 	}
 	if err != nil {
 		return none, err
 	}
 
-	line := c.Cluster.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", in.Topic, in.Partition))
-	line.Add("--skip-through", fmt.Sprint(*in.Through))
+	line := op.Cluster.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", skip.Topic, skip.Partition))
+	line.Add("--skip-through", fmt.Sprint(*skip.Through))
 	action := "skipped"
-	if in.DeadLetterTopic != "" {
-		action = "copied to " + in.DeadLetterTopic + " and skipped"
-		line.Add("--dead-letter-topic", in.DeadLetterTopic)
+	if skip.DeadLetterTopic != "" {
+		action = "copied to " + skip.DeadLetterTopic + " and skipped"
+		line.Add("--dead-letter-topic", skip.DeadLetterTopic)
 	}
-	if c.DryRun {
+	if op.DryRun {
 		action = "will be " + action
 	}
 	result.Message = fmt.Sprintf("%s of %s-%d %s. The group continues at offset %d.",
-		wording.Count(len(records), "record"), in.Topic, in.Partition, action, *in.Through+1)
+		wording.Count(len(skipped), "record"), skip.Topic, skip.Partition, action, *skip.Through+1)
 	result.Records, result.Command = previews, line.String()
 	return result, nil
 }
 
-// checkCommitted fails unless the committed offset is in.From, which it fills in if it is nil. It bypasses the samples, which may be old.
-func (c *Operation) checkCommitted(group string, in *Skip) error {
-	offsets, err := c.Cluster.Admin.FetchOffsets(c, group)
+// checkCommitted fails unless the committed offset is skip.From, which it fills in if it is nil. It bypasses the samples, which may
+// be old.
+func (op *Operation) checkCommitted(group string, skip *Skip) error {
+	offsets, err := op.Cluster.Admin.FetchOffsets(op, group)
 	if err != nil {
 		return err
 	}
 
-	switch o, ok := offsets.Lookup(in.Topic, in.Partition); {
-	case !ok || o.Err != nil || o.At < 0:
-		return failure.Invalid("", fmt.Sprintf("The group has no committed offset for %s-%d, or is a share group.", in.Topic, in.Partition))
-	case in.From == nil:
-		in.From = new(jsontype.Int64(o.At))
-	case o.At != int64(*in.From):
+	switch committed, ok := offsets.Lookup(skip.Topic, skip.Partition); {
+	case !ok || committed.Err != nil || committed.At < 0:
+		return failure.Invalid("", fmt.Sprintf("The group has no committed offset for %s-%d, or is a share group.", skip.Topic, skip.Partition))
+	case skip.From == nil:
+		skip.From = new(jsontype.Int64(committed.At))
+	case committed.At != int64(*skip.From):
 		return &failure.Error{Status: http.StatusConflict, Code: failure.CodeInvalid,
-			Message: fmt.Sprintf("The committed offset of %s-%d is no longer %d.", in.Topic, in.Partition, *in.From),
+			Message: fmt.Sprintf("The committed offset of %s-%d is no longer %d.", skip.Topic, skip.Partition, *skip.From),
 			Hint:    "Check whether the group is still late, and start again."}
 	}
 	return nil
 }
 
-// readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of in.Through. Aborted records
-// are left out, because a redrive would bring them to life.
-func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipRecord, _ error) {
-	p, err := c.Cluster.Records.StrictPlan(c, in.Topic, records.MessageQuery{
-		Position: records.PositionOffset, Partitions: []int32{in.Partition}, Offset: in.From, Isolation: records.ReadCommitted,
+// readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of skip.Through. Aborted
+// records are left out, because a redrive would bring them to life.
+func (op *Operation) readSkipped(skip *Skip) (batch []*kgo.Record, previews []SkipRecord, _ error) {
+	plan, err := op.Cluster.Records.StrictPlan(op, skip.Topic, records.MessageQuery{
+		Position: records.PositionOffset, Partitions: []int32{skip.Partition}, Offset: skip.From, Isolation: records.ReadCommitted,
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s, size := p.Scan(records.ShortBudget), 0
-	err = s.Run(c, func(r *kgo.Record) error {
-		in.Through = cmp.Or(in.Through, new(jsontype.Int64(r.Offset)))
-		skipped := r.Offset <= int64(*in.Through)
+	scan, size := plan.Scan(records.ShortBudget), 0
+	err = scan.Run(op, func(record *kgo.Record) error {
+		skip.Through = cmp.Or(skip.Through, new(jsontype.Int64(record.Offset)))
+		skipped := record.Offset <= int64(*skip.Through)
 		if skipped {
-			batch, size = append(batch, r), size+records.RecordBytes(r)
+			batch, size = append(batch, record), size+records.RecordBytes(record)
 		}
 
 		switch {
@@ -126,61 +127,61 @@ func (c *Operation) readSkipped(in *Skip) (batch []*kgo.Record, previews []SkipR
 			return records.ErrStopScan
 		}
 
-		previews = append(previews, SkipRecord{Offset: jsontype.Int64(r.Offset), Skipped: skipped,
-			Key: records.PayloadOf(p.Decoder.Part(r, true), skipPreviewBytes), Value: records.PayloadOf(p.Decoder.Part(r, false), skipPreviewBytes)})
+		previews = append(previews, SkipRecord{Offset: jsontype.Int64(record.Offset), Skipped: skipped,
+			Key: records.PayloadOf(plan.Decoder.Part(record, true), skipPreviewBytes), Value: records.PayloadOf(plan.Decoder.Part(record, false), skipPreviewBytes)})
 		return nil
 	})
-	if err = cmp.Or(err, s.CheckFinished()); err != nil {
+	if err = cmp.Or(err, scan.CheckFinished()); err != nil {
 		return nil, nil, err
 	}
 
-	switch first, end := max(int64(*in.From), p.Bounds[in.Partition].Start), p.Bounds[in.Partition].End; {
+	switch first, end := max(int64(*skip.From), plan.Bounds[skip.Partition].Start), plan.Bounds[skip.Partition].End; {
 	case len(previews) == 0:
 		return nil, nil, failure.Invalid("", "The partition has no committed records at or after the group's offset.")
-	case int64(*in.Through) < first || int64(*in.Through) >= end:
+	case int64(*skip.Through) < first || int64(*skip.Through) >= end:
 		return nil, nil, failure.Invalid("through", fmt.Sprintf("The offset must be between %d and %d.", first, end-1))
 	}
 	return batch, previews, nil
 }
 
 // deadLettersOf returns the copies of the skipped records, if a dead-letter topic was selected.
-func (c *Operation) deadLettersOf(group string, in *Skip, records []*kgo.Record) (copies []*kgo.Record, _ error) {
-	switch in.DeadLetterTopic {
+func (op *Operation) deadLettersOf(group string, skip *Skip, skipped []*kgo.Record) (copies []*kgo.Record, _ error) {
+	switch skip.DeadLetterTopic {
 	case "":
 		return nil, nil
-	case in.Topic:
+	case skip.Topic:
 		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
 	}
 
-	_, to, err := c.Cluster.FindTopic(c, in.DeadLetterTopic)
+	_, to, err := op.Cluster.FindTopic(op, skip.DeadLetterTopic)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.checkDeadLetterTopic(to); err != nil {
+	if err := op.checkDeadLetterTopic(to); err != nil {
 		return nil, err
 	}
 
-	for _, r := range records {
+	for _, r := range skipped {
 		copies = append(copies, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Skipped(r, group),
-			Partition: in.Partition % int32(len(to.Partitions))}) // one partition keeps them in order
+			Partition: skip.Partition % int32(len(to.Partitions))}) // one partition keeps them in order
 	}
 	return copies, nil
 }
 
 // checkDeadLetterTopic fails unless the topic accepts the copies and keeps them all.
-func (c *Operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
-	if t.IsInternal() {
-		return failure.Invalid("deadLetterTopic", t.Name+" is an internal topic.")
+func (op *Operation) checkDeadLetterTopic(topic *clusterinfo.Topic) error {
+	if topic.IsInternal() {
+		return failure.Invalid("deadLetterTopic", topic.Name+" is an internal topic.")
 	}
-	if err := cmp.Or(c.Cluster.CheckTopic(c, auth.Write, t.Name), c.Cluster.CheckTopic(c, auth.DescribeConfigs, t.Name)); err != nil {
+	if err := cmp.Or(op.Cluster.CheckTopic(op, auth.Write, topic.Name), op.Cluster.CheckTopic(op, auth.DescribeConfigs, topic.Name)); err != nil {
 		return err
 	}
 
-	configs, err := c.Cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, []string{"cleanup.policy"})
+	configs, err := op.Cluster.DescribeConfigs(op, kmsg.ConfigResourceTypeTopic, []string{topic.Name}, []string{"cleanup.policy"})
 	if err != nil {
 		return err
 	}
-	for _, entry := range configs[t.Name] {
+	for _, entry := range configs[topic.Name] {
 		if entry.Name == "cleanup.policy" && entry.Value != nil && !strings.Contains(*entry.Value, "compact") {
 			return nil
 		}
@@ -189,32 +190,32 @@ func (c *Operation) checkDeadLetterTopic(t *clusterinfo.Topic) error {
 }
 
 // commitSkip writes the dead letters and then moves the offset.
-func (c *Operation) commitSkip(group string, in *Skip, copies []*kgo.Record, move Reset) (result ResetResult, err error) {
+func (op *Operation) commitSkip(group string, skip *Skip, copies []*kgo.Record, move Reset) (result ResetResult, err error) {
 	var written records.Produced
 	if len(copies) > 0 {
-		err = records.Write(c, c.Cluster.Producers, copies, records.ProducerOptions{}, &written)
+		err = records.Write(op, op.Cluster.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
-		c.LogChange(history.Event{Topic: in.DeadLetterTopic,
-			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), in.Topic, in.DeadLetterTopic)})
+		op.LogChange(history.Event{Topic: skip.DeadLetterTopic,
+			Sentence: fmt.Sprintf("%s copied from %s to %s.", wording.Count(written.Written, "record"), skip.Topic, skip.DeadLetterTopic)})
 	}
 
 	if err == nil && written.Failed > 0 {
 		err = failure.Invalid("", written.Problem)
 	}
 	if err == nil {
-		err = c.checkCommitted(group, in) // writing takes time, during which the group may have committed
+		err = op.checkCommitted(group, skip) // writing takes time, during which the group may have committed
 	}
 	if err == nil {
-		result, err = c.ResetGroup(group, move)
+		result, err = op.ResetGroup(group, move)
 	}
 
 	// The copies cannot be taken back, so the error must mention them.
 	if err != nil && written.Written > 0 {
-		f, _ := failure.Explain(err)
-		partial := *f
+		explained, _ := failure.Explain(err)
+		partial := *explained
 		partial.Message = fmt.Sprintf("%s copied to %s, but the skip failed. %s",
-			wording.CountThat(written.Written, "record", "was", "were"), in.DeadLetterTopic, f.Message)
+			wording.CountThat(written.Written, "record", "was", "were"), skip.DeadLetterTopic, explained.Message)
 		return result, &partial
 	}
 	return result, err

@@ -36,10 +36,10 @@ func (d TableDescription) Queries() []TableQuery {
 		return nil
 	}
 
-	s := d.Settings
+	settings := d.Settings
 	setup, source := d.duckDBSource("ATTACH")
 	duckDB := TableQuery{"DuckDB", setup + "SELECT * FROM " + source + " LIMIT 10;"}
-	if s.CatalogURL == "" {
+	if settings.CatalogURL == "" {
 		return []TableQuery{duckDB, {"Python", fmt.Sprintf(pythonDirectory, d.Table.Location)}}
 	}
 
@@ -48,14 +48,14 @@ func (d TableDescription) Queries() []TableQuery {
 		python += fmt.Sprintf(", %s=%q", option, value)
 		spark += " " + CommandLine("--conf", "spark.sql.catalog.lake."+option+"="+value)
 	}
-	if warehouse := s.Configs["tables.catalog.warehouse"]; warehouse != "" {
+	if warehouse := settings.Configs["tables.catalog.warehouse"]; warehouse != "" {
 		set("warehouse", warehouse)
 	}
 	if token := d.tokenPlaceholder(); token != "" {
 		set("token", token)
 	}
 
-	fill := strings.NewReplacer("{catalog}", s.CatalogURL, "{namespace}", s.Configs["tables.namespace"],
+	fill := strings.NewReplacer("{catalog}", settings.CatalogURL, "{namespace}", settings.Configs["tables.namespace"],
 		"{topic}", d.Table.Topic, "{python}", python, "{spark}", spark).Replace
 	return []TableQuery{duckDB, {"Python", fill(pythonCatalog)}, {"Spark", fill(sparkCatalog)}}
 }
@@ -73,15 +73,15 @@ func (d TableDescription) tokenPlaceholder() string {
 
 // duckDBSource returns the lines that connect DuckDB to the table, and the table's name in a query. attach is the form of that statement.
 func (d TableDescription) duckDBSource(attach string) (setup, source string) {
-	s := d.Settings
+	settings := d.Settings
 	literal := func(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 	if strings.HasPrefix(d.Table.Location, "s3:") { // a comment, because the reader has other credentials and may need another address
 		setup = "-- First give DuckDB access to the files. Only a store other than Amazon S3 needs the last three options.\n" +
 			"-- CREATE SECRET (TYPE s3, KEY_ID 'YOUR_KEY', SECRET 'YOUR_SECRET', ENDPOINT 'HOST:PORT', URL_STYLE 'path', USE_SSL " +
-			fmt.Sprint(!strings.HasPrefix(s.Configs["storage.s3.endpoint"], "http:")) + ");\n"
+			fmt.Sprint(!strings.HasPrefix(settings.Configs["storage.s3.endpoint"], "http:")) + ");\n"
 	}
 
-	if s.CatalogURL == "" {
+	if settings.CatalogURL == "" {
 		return setup, "iceberg_scan(" + literal(d.Table.Location) + ")"
 	}
 
@@ -90,8 +90,8 @@ func (d TableDescription) duckDBSource(attach string) (setup, source string) {
 		login = "TOKEN " + literal(token)
 	}
 	setup += fmt.Sprintf("%s %s AS lake (TYPE iceberg, ENDPOINT %s, %s);\n",
-		attach, literal(s.Configs["tables.catalog.warehouse"]), literal(s.CatalogURL), login)
-	return setup, fmt.Sprintf("lake.%q.%q", s.Configs["tables.namespace"], d.Table.Topic)
+		attach, literal(settings.Configs["tables.catalog.warehouse"]), literal(settings.CatalogURL), login)
+	return setup, fmt.Sprintf("lake.%q.%q", settings.Configs["tables.namespace"], d.Table.Topic)
 }
 
 // Warnings returns everything that is wrong with the table, or that may make its description incomplete.
@@ -104,17 +104,17 @@ func (d TableDescription) Warnings() (all []string) {
 
 	add("The description may be incomplete: ", d.StoreError)
 	add("", d.Settings.Warning)
-	if t := d.Table; t != nil {
-		add("This cluster cannot copy all records: ", t.Problem)
-		add("Maintenance is failing: ", t.MaintenanceProblem)
-		if t.Lost {
-			add("The table was lost: ", adminapi.TableLoss+". To accept that, run brolga table reset "+t.Topic+" --to current.")
+	if table := d.Table; table != nil {
+		add("This cluster cannot copy all records: ", table.Problem)
+		add("Maintenance is failing: ", table.MaintenanceProblem)
+		if table.Lost {
+			add("The table was lost: ", adminapi.TableLoss+". To accept that, run brolga table reset "+table.Topic+" --to current.")
 		}
-		for _, gap := range t.Gaps {
+		for _, gap := range table.Gaps {
 			add("The table has a gap: ", gap.String())
 		}
-		all = append(all, t.Omissions...)
-		for _, split := range t.Splits {
+		all = append(all, table.Omissions...)
+		for _, split := range table.Splits {
 			add("", split.String())
 		}
 	}
@@ -128,8 +128,8 @@ const viewHeader = `-- The latest row of each key, without deleted keys. Rows wi
 // Views returns the SQL that creates the view of the table's current state in DuckDB and in Spark, with ViewWarnings as comments. It
 // returns none if the description has no view, as for a user who may not read the topic.
 func (d TableDescription) Views() []TableQuery {
-	t := d.Table
-	if t == nil || t.View == nil || t.View.DuckDB == "" {
+	table := d.Table
+	if table == nil || table.View == nil || table.View.DuckDB == "" {
 		return nil
 	}
 
@@ -139,28 +139,28 @@ func (d TableDescription) Views() []TableQuery {
 		header.WriteString(sqlComment("Warning: " + warning))
 	}
 
-	name := strings.NewReplacer(".", "_", "-", "_").Replace(t.Topic) + "_current"
+	name := strings.NewReplacer(".", "_", "-", "_").Replace(table.Topic) + "_current"
 	setup, source := d.duckDBSource("ATTACH IF NOT EXISTS")
 	return []TableQuery{
 		{"DuckDB", fmt.Sprintf("%s%sCREATE OR REPLACE VIEW \"%s\" AS\nWITH records AS (SELECT * FROM %s),\n%s;",
-			&header, setup, name, source, t.View.DuckDB)},
+			&header, setup, name, source, table.View.DuckDB)},
 		{"Spark", fmt.Sprintf("%s-- The session needs the Iceberg catalog of the table under the name lake.\n"+
 			"CREATE OR REPLACE TEMPORARY VIEW `%s` AS\nWITH records AS (SELECT * FROM lake.`%s`.`%s`),\n%s;",
-			&header, name, d.Settings.Configs["tables.namespace"], t.Topic, t.View.Spark)},
+			&header, name, d.Settings.Configs["tables.namespace"], table.Topic, table.View.Spark)},
 	}
 }
 
 // ViewWarnings returns the reasons why the view may differ from the current state of the topic's keys. The table must have a view.
 func (d TableDescription) ViewWarnings() []string {
-	t := d.Table
-	all := slices.Concat(t.View.Warnings, t.Omissions)
-	if t.Retention {
+	table := d.Table
+	all := slices.Concat(table.View.Warnings, table.Omissions)
+	if table.Retention {
 		all = append(all, "table.retention.ms drops or has dropped old rows, so keys that have not changed since are missing.")
 	}
-	if t.Behind || t.Problem != "" || t.State == adminapi.TableStopped {
+	if table.Behind || table.Problem != "" || table.State == adminapi.TableStopped {
 		all = append(all, "The brokers are not keeping the table current, so it may lack recent changes.")
 	}
-	for _, split := range t.Splits {
+	for _, split := range table.Splits {
 		if split.Expression == "" {
 			all = append(all, split.String())
 		}

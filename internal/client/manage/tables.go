@@ -56,11 +56,11 @@ func DescribeTable(ctx context.Context, kafka *kgo.Client, topic string) (TableD
 		err = failure.NeedOnTopic("DESCRIBE", topic)
 	}
 
-	d := TableDescription{TableNotes: list.TableNotes}
+	description := TableDescription{TableNotes: list.TableNotes}
 	if len(list.Tables) > 0 {
-		d.Table = &list.Tables[0]
+		description.Table = &list.Tables[0]
 	}
-	return d, err
+	return description, err
 }
 
 // queryTables queries all brokers about the tables that they write, and then one of them about the store. An empty topic selects all.
@@ -70,7 +70,7 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 		return list, err
 	}
 
-	ask := func(i int, stored bool, timeout time.Duration) (*adminapi.TableStatus, error) {
+	query := func(i int, stored bool, timeout time.Duration) (*adminapi.TableStatus, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		broker := kafka.Broker(int(cluster.Brokers[i].NodeID))
@@ -81,18 +81,18 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 	errs := make([]error, len(cluster.Brokers))
 	var requests sync.WaitGroup
 	for i := range statuses {
-		requests.Go(func() { statuses[i], errs[i] = ask(i, false, tableStatusTimeout) })
+		requests.Go(func() { statuses[i], errs[i] = query(i, false, tableStatusTimeout) })
 	}
 	requests.Wait()
 
 	// For the query about the store, prefer the leader, and then a broker that is able to export.
 	source := -1
-	for i, s := range statuses {
-		if s == nil {
+	for i, status := range statuses {
+		if status == nil {
 			continue
 		}
-		list.Tables = append(list.Tables, s.Tables...)
-		if source < 0 || s.Leader || (!statuses[source].Leader && s.Refusal == "") {
+		list.Tables = append(list.Tables, status.Tables...)
+		if source < 0 || status.Leader || (!statuses[source].Leader && status.Refusal == "") {
 			source = i
 		}
 	}
@@ -100,7 +100,7 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 		return list, cmp.Or(cmp.Or(errs...), error(kerr.BrokerNotAvailable))
 	}
 
-	stored, err := ask(source, true, storedTablesTimeout)
+	stored, err := query(source, true, storedTablesTimeout)
 	if err != nil {
 		return TableList{}, err
 	}

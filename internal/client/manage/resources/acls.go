@@ -12,21 +12,21 @@ import (
 )
 
 // ACLs returns all ACLs. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c Admin) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
+func (a Admin) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 	req := &kmsg.DescribeACLsRequest{
 		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 	}
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, r := range resp.Resources {
-		for _, a := range r.ACLs {
+		for _, acl := range r.ACLs {
 			all = append(all, auth.ACL{
 				ResourceType: auth.ResourceType(r.ResourceType), PatternType: auth.PatternType(r.ResourcePatternType), ResourceName: r.ResourceName,
-				Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation), Permission: auth.Permission(a.PermissionType),
+				Principal: acl.Principal, Host: acl.Host, Operation: auth.Operation(acl.Operation), Permission: auth.Permission(acl.PermissionType),
 			})
 		}
 	}
@@ -34,24 +34,24 @@ func (c Admin) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 }
 
 // CreateACLs creates ACLs in one request. It returns those that it has created, and the first error.
-func (c Admin) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.ACL, _ error) {
+func (a Admin) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.ACL, _ error) {
 	req := kmsg.NewPtrCreateACLsRequest()
-	for _, a := range acls {
+	for _, acl := range acls {
 		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{
-			ResourceType: kmsg.ACLResourceType(a.ResourceType), ResourcePatternType: kmsg.ACLResourcePatternType(a.PatternType),
-			ResourceName: a.ResourceName, Principal: a.Principal, Host: a.Host,
-			Operation: kmsg.ACLOperation(a.Operation), PermissionType: kmsg.ACLPermissionType(a.Permission),
+			ResourceType: kmsg.ACLResourceType(acl.ResourceType), ResourcePatternType: kmsg.ACLResourcePatternType(acl.PatternType),
+			ResourceName: acl.ResourceName, Principal: acl.Principal, Host: acl.Host,
+			Operation: kmsg.ACLOperation(acl.Operation), PermissionType: kmsg.ACLPermissionType(acl.Permission),
 		})
 	}
 
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil || len(resp.Results) != len(acls) {
 		return nil, cmp.Or(err, errOmitted)
 	}
 
-	for i, r := range resp.Results {
-		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
-		if r.ErrorCode == 0 {
+	for i, result := range resp.Results {
+		err = cmp.Or(err, failure.BrokerError(result.ErrorCode, result.ErrorMessage))
+		if result.ErrorCode == 0 {
 			created = append(created, acls[i])
 		}
 	}
@@ -60,24 +60,24 @@ func (c Admin) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.
 
 // DeleteACLs deletes exactly these ACLs in one request. It returns those that it has deleted, and the first error. An ACL that
 // does not exist is not an error.
-func (c Admin) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []auth.ACL, _ error) {
+func (a Admin) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []auth.ACL, _ error) {
 	req := kmsg.NewPtrDeleteACLsRequest()
-	for _, a := range acls {
+	for _, acl := range acls {
 		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{
-			ResourceType: kmsg.ACLResourceType(a.ResourceType), ResourcePatternType: kmsg.ACLResourcePatternType(a.PatternType),
-			ResourceName: &a.ResourceName, Principal: &a.Principal, Host: &a.Host,
-			Operation: kmsg.ACLOperation(a.Operation), PermissionType: kmsg.ACLPermissionType(a.Permission),
+			ResourceType: kmsg.ACLResourceType(acl.ResourceType), ResourcePatternType: kmsg.ACLResourcePatternType(acl.PatternType),
+			ResourceName: &acl.ResourceName, Principal: &acl.Principal, Host: &acl.Host,
+			Operation: kmsg.ACLOperation(acl.Operation), PermissionType: kmsg.ACLPermissionType(acl.Permission),
 		})
 	}
 
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil || len(resp.Results) != len(acls) {
 		return nil, cmp.Or(err, errOmitted)
 	}
 
-	for i, r := range resp.Results {
-		err = cmp.Or(err, failure.BrokerError(r.ErrorCode, r.ErrorMessage))
-		for _, match := range r.MatchingACLs {
+	for i, result := range resp.Results {
+		err = cmp.Or(err, failure.BrokerError(result.ErrorCode, result.ErrorMessage))
+		for _, match := range result.MatchingACLs {
 			err = cmp.Or(err, failure.BrokerError(match.ErrorCode, match.ErrorMessage))
 			if match.ErrorCode == 0 {
 				deleted = append(deleted, acls[i])

@@ -26,24 +26,24 @@ type Admin struct {
 type Risks []string
 
 // Limit applies the timeout to a context.
-func (c Admin) Limit(ctx context.Context) (context.Context, context.CancelFunc) {
-	if c.Timeout == 0 {
+func (a Admin) Limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if a.Timeout == 0 {
 		return context.WithCancel(ctx)
 	}
-	return context.WithTimeout(ctx, c.Timeout)
+	return context.WithTimeout(ctx, a.Timeout)
 }
 
 // timeoutMillis is how long a broker may wait for the controller.
-func (c Admin) timeoutMillis() int32 {
-	return int32(cmp.Or(c.Timeout, 10*time.Second).Milliseconds())
+func (a Admin) timeoutMillis() int32 {
+	return int32(cmp.Or(a.Timeout, 10*time.Second).Milliseconds())
 }
 
 // Request implements kmsg.Requestor. Unlike kadm, it never returns cached metadata.
-func (c Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	ctx, cancel := c.Limit(ctx)
+func (a Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	ctx, cancel := a.Limit(ctx)
 	defer cancel()
 
-	resp, err := c.Kafka.Request(ctx, req)
+	resp, err := a.Kafka.Request(ctx, req)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("no response to %s: %w", kmsg.NameForKey(req.Key()), err)
 	} else if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed { // the library's message suspects the security settings

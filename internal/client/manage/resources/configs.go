@@ -22,12 +22,12 @@ type Configs struct {
 }
 
 // Configs describes topics, groups or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
-func (c Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
-	return describeConfigs(ctx, c, kind, names...)
+func (a Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+	return describeConfigs(ctx, a, kind, names...)
 }
 
 // describeConfigs is Admin.Configs with the requests sent through a given broker or client.
-func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+func describeConfigs(ctx context.Context, broker kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
 	if kind != kmsg.ConfigResourceTypeBroker {
 		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig, kmsg.ConfigSourceGroupConfig}
@@ -40,36 +40,36 @@ func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigReso
 			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
 		}
 
-		resp, err := req.RequestWith(ctx, c)
+		resp, err := req.RequestWith(ctx, broker)
 		if err != nil || len(resp.Resources) != len(batch) {
 			return nil, cmp.Or(err, errOmitted)
 		}
 
-		for _, r := range resp.Resources {
-			if err := failure.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
-				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(r.ResourceName, "the cluster"), err)
+		for _, resource := range resp.Resources {
+			if err := failure.BrokerError(resource.ErrorCode, resource.ErrorMessage); err != nil {
+				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(resource.ResourceName, "the cluster"), err)
 			}
 
-			set := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
-			for _, entry := range r.Configs {
+			configs := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
+			for _, entry := range resource.Configs {
 				if entry.Value != nil {
-					set.Effective[entry.Name] = *entry.Value
+					configs.Effective[entry.Name] = *entry.Value
 				}
 				if slices.Contains(dynamic, entry.Source) {
-					set.Dynamic[entry.Name] = set.Effective[entry.Name]
+					configs.Dynamic[entry.Name] = configs.Effective[entry.Name]
 				}
 			}
-			all[r.ResourceName] = set
+			all[resource.ResourceName] = configs
 		}
 	}
 	return all, nil
 }
 
 // ConfiguredGroups returns the sorted names of the groups that have configs. It returns errors.ErrUnsupported for Kafka before 4.1.
-func (c Admin) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
+func (a Admin) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
 	req := kmsg.NewPtrListConfigResourcesRequest()
 	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 
 	switch {
 	// The client library does not export its error. Version 0 of the request lists only client metrics subscriptions.
@@ -95,17 +95,17 @@ type ConfigChange struct {
 }
 
 // AlterConfigs makes a change. A dry run returns its ConfigRisks.
-func (c Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
-	r := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
+func (a Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
 	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
-		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
 	}
 	for _, key := range change.Unset {
-		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
 	}
 
-	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{r}, ValidateOnly: dryRun}
-	resp, err := req.RequestWith(ctx, c)
+	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}, ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil || len(resp.Resources) != 1 {
 		return nil, cmp.Or(err, errOmitted)
 	}
@@ -113,5 +113,5 @@ func (c Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun boo
 	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
 		return nil, err
 	}
-	return c.ConfigRisks(ctx, change)
+	return a.ConfigRisks(ctx, change)
 }

@@ -23,7 +23,7 @@ const (
 // meets the conditions of node.deadLetters, apart from the ACLs of the brokers' own identity, which a client does not know.
 //
 // newBroker and newTopic are configs that are about to be set. Unless newTopic is nil, the topic will also be created if it is missing.
-func (c Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
+func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
 	const prefixKey, createKey = "errors.deadletterqueue.topic.name.prefix", "errors.deadletterqueue.auto.create.topics.enable"
 	if topic = strings.TrimSpace(topic); topic == "" {
 		return ""
@@ -31,17 +31,17 @@ func (c Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 
 	// The configs of the brokers and of the topic are merged, with the new ones on top of the current ones.
 	configs, caveat := map[string]string{prefixKey: "dlq."}, " This assumes the brokers' defaults, because their configs could not be read."
-	if brokers, _ := c.brokerConfigs(ctx, ""); len(brokers) > 0 {
+	if brokers, _ := a.brokerConfigs(ctx, ""); len(brokers) > 0 {
 		configs, caveat = brokers[0].Effective, ""
 	}
 
-	topics, err := c.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
+	topics, err := a.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
 	missing := errors.Is(err, kerr.UnknownTopicOrPartition)
 	maps.Copy(configs, newBroker)
 	maps.Copy(configs, topics[topic].Effective)
 	maps.Copy(configs, newTopic)
 
-	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c)
+	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a)
 	tooOld := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == "share.version" && f.MaxVersionLevel < 2
 	}

@@ -11,13 +11,13 @@ import (
 )
 
 // AlterQuota sets and removes limits of one entity. A dry run returns the risks.
-func (c Admin) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry, dryRun bool) (risks Risks, _ error) {
-	ctx, cancel := c.Limit(ctx)
+func (a Admin) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry, dryRun bool) (risks Risks, _ error) {
+	ctx, cancel := a.Limit(ctx)
 	defer cancel()
 
-	alter := kadm.NewClient(c.Kafka).AlterClientQuotas
+	alter := kadm.NewClient(a.Kafka).AlterClientQuotas
 	if dryRun {
-		alter = kadm.NewClient(c.Kafka).ValidateAlterClientQuotas
+		alter = kadm.NewClient(a.Kafka).ValidateAlterClientQuotas
 	}
 	results, err := alter(ctx, []kadm.AlterClientQuotaEntry{entry})
 	if err != nil || len(results) != 1 {

@@ -53,14 +53,14 @@ func discards(before, after map[string]string) []string {
 
 // ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
 // describe the configs, the only risk is that the others are unknown.
-func (c Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
+func (a Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
 	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
 		return nil, nil
 	}
 
-	read, compare := c.replicaConfigs, discards
+	read, compare := a.replicaConfigs, discards
 	if change.Kind == kmsg.ConfigResourceTypeBroker {
-		read, compare = c.brokerConfigs, defaultsDiscard
+		read, compare = a.brokerConfigs, defaultsDiscard
 	}
 	views, err := read(ctx, change.Name)
 	if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
@@ -83,8 +83,8 @@ func (c Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risk
 }
 
 // brokerConfigs returns the configs of a broker, or those of all live brokers if name is "".
-func (c Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
-	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, c)
+func (a Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
+	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -96,16 +96,16 @@ func (c Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error
 	if name != "" {
 		ids = []string{name}
 	}
-	all, err := c.Configs(ctx, kmsg.ConfigResourceTypeBroker, ids...)
+	all, err := a.Configs(ctx, kmsg.ConfigResourceTypeBroker, ids...)
 	return slices.Collect(maps.Values(all)), err
 }
 
 // replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
 // If all of those are down, it returns the view of any broker.
-func (c Admin) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
+func (a Admin) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -119,14 +119,14 @@ func (c Admin) replicaConfigs(ctx context.Context, topic string) (views []Config
 	var brokers []kmsg.Requestor
 	for _, b := range resp.Brokers {
 		if slices.Contains(replicas, b.NodeID) {
-			brokers = append(brokers, c.Kafka.Broker(int(b.NodeID)))
+			brokers = append(brokers, a.Kafka.Broker(int(b.NodeID)))
 		}
 	}
 	if len(brokers) == 0 {
-		brokers = append(brokers, c)
+		brokers = append(brokers, a)
 	}
 
-	ctx, cancel := c.Limit(ctx)
+	ctx, cancel := a.Limit(ctx)
 	defer cancel()
 	for _, broker := range brokers {
 		found, err := describeConfigs(ctx, broker, kmsg.ConfigResourceTypeTopic, topic)

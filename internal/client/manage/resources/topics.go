@@ -23,7 +23,7 @@ type NewTopic struct {
 }
 
 // CreateTopic creates a topic. The result has its effective settings if the user may describe them.
-func (c Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
+func (a Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
 	topic := kmsg.CreateTopicsRequestTopic{
 		Topic: t.Name, NumPartitions: cmp.Or(t.Partitions, -1), ReplicationFactor: cmp.Or(t.ReplicationFactor, -1),
 	}
@@ -31,8 +31,8 @@ func (c Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (create
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(t.Configs[key])})
 	}
 
-	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
-	resp, err := req.RequestWith(ctx, c)
+	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil || len(resp.Topics) != 1 {
 		return created, cmp.Or(err, errOmitted)
 	}
@@ -40,10 +40,10 @@ func (c Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (create
 }
 
 // AddPartitions increases the partition count of a topic to total.
-func (c Admin) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
-	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
+func (a Admin) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
+	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: a.timeoutMillis(), ValidateOnly: dryRun}
 	req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: total}}
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil || len(resp.Topics) != 1 {
 		return cmp.Or(err, errOmitted)
 	}
@@ -52,9 +52,9 @@ func (c Admin) AddPartitions(ctx context.Context, topic string, total int32, dry
 
 // DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
 // that ID if the brokers support it, which spares a later topic of the same name.
-func (c Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
+func (a Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
 	// Versions before 6 send TopicNames, and later ones Topics.
-	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: c.timeoutMillis()}
+	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: a.timeoutMillis()}
 	results := map[string]error{}
 	nameOf := map[[16]byte]string{}
 	for _, name := range names {
@@ -67,7 +67,7 @@ func (c Admin) DeleteTopics(ctx context.Context, names []string, ids map[string]
 		nameOf[topic.TopicID] = name
 	}
 
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err != nil {
 		return nil, err
 	}

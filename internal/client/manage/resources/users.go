@@ -24,12 +24,12 @@ const (
 )
 
 // Users returns the iteration count of each SCRAM credential, by user and mechanism.
-func (c Admin) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]int32, error) {
+func (a Admin) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]int32, error) {
 	// Both null and an empty list select all users, but Apache Kafka does not respond if it denies a request with null.
 	req := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
-	resp, err := req.RequestWith(ctx, c)
+	resp, err := req.RequestWith(ctx, a)
 	if err == nil && resp.ErrorCode == 0 && len(resp.Results) == 0 { // other implementations take an empty list literally
-		resp, err = kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(ctx, c)
+		resp, err = kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(ctx, a)
 	}
 	if err != nil {
 		return nil, err
@@ -48,8 +48,8 @@ func (c Admin) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]in
 }
 
 // ConfiguredUsers returns the users that one broker's configuration defines. Apache Kafka does not reveal them, so it has none.
-func (c Admin) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, error) {
-	users, err := adminapi.Call[adminapi.ConfiguredUsers](ctx, c, adminapi.ConfiguredUsersOperation, nil)
+func (a Admin) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, error) {
+	users, err := adminapi.Call[adminapi.ConfiguredUsers](ctx, a, adminapi.ConfiguredUsersOperation, nil)
 	if adminapi.IsUnsupported(err) {
 		return adminapi.ConfiguredUsers{}, nil
 	} else if err != nil {
@@ -59,20 +59,20 @@ func (c Admin) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, e
 }
 
 // SetCredential creates or replaces one credential. An iteration count of 0 selects 4096, as in kafka-configs.
-func (c Admin) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
-	return c.alterUser(ctx, credential.User, nil, []kadm.UpsertSCRAM{credential})
+func (a Admin) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
+	return a.alterUser(ctx, credential.User, nil, []kadm.UpsertSCRAM{credential})
 }
 
 // DeleteCredential deletes one credential. Kafka rejects two changes to a user in one request.
-func (c Admin) DeleteCredential(ctx context.Context, user string, mechanism kadm.ScramMechanism) error {
-	return c.alterUser(ctx, user, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
+func (a Admin) DeleteCredential(ctx context.Context, user string, mechanism kadm.ScramMechanism) error {
+	return a.alterUser(ctx, user, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
 }
 
 // alterUser sends changes of one user's credentials, and returns the result for that user.
-func (c Admin) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
-	ctx, cancel := c.Limit(ctx)
+func (a Admin) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+	ctx, cancel := a.Limit(ctx)
 	defer cancel()
-	results, err := kadm.NewClient(c.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
+	results, err := kadm.NewClient(a.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
 	result, found := results[user]
 	if !found {
 		return cmp.Or(err, errOmitted)
@@ -81,15 +81,15 @@ func (c Admin) alterUser(ctx context.Context, user string, deletions []kadm.Dele
 }
 
 // UserDeletionRisks returns the risks of deleting the credentials of a user for some mechanisms.
-func (c Admin) UserDeletionRisks(ctx context.Context, user string, mechanisms ...kadm.ScramMechanism) (risks Risks, _ error) {
+func (a Admin) UserDeletionRisks(ctx context.Context, user string, mechanisms ...kadm.ScramMechanism) (risks Risks, _ error) {
 	for _, mechanism := range mechanisms {
 		risks = append(risks, fmt.Sprintf("clients can no longer authenticate as %s with %s", user, mechanism))
 	}
-	if c.authenticatesAs(ctx, user) {
+	if a.authenticatesAs(ctx, user) {
 		risks = append(risks, RiskOwnUser)
 	}
 
-	isNode, err := c.mayActAsNode(ctx, user)
+	isNode, err := a.mayActAsNode(ctx, user)
 	if err != nil {
 		return risks, fmt.Errorf("failed to check whether the nodes depend on user %s: %w", user, err)
 	}
@@ -100,9 +100,9 @@ func (c Admin) UserDeletionRisks(ctx context.Context, user string, mechanisms ..
 }
 
 // authenticatesAs looks for the name in the client's first SCRAM message (RFC 5802), which is built without a connection.
-func (c Admin) authenticatesAs(ctx context.Context, name string) bool {
+func (a Admin) authenticatesAs(ctx context.Context, name string) bool {
 	attribute := ",n=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(name) + ","
-	mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism)
+	mechanisms, _ := a.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism)
 	for _, mechanism := range mechanisms {
 		if strings.HasPrefix(mechanism.Name(), "SCRAM-") {
 			_, first, err := mechanism.Authenticate(ctx, "")
@@ -114,8 +114,8 @@ func (c Admin) authenticatesAs(ctx context.Context, name string) bool {
 
 // mayActAsNode reports whether a user is a super user, or has an ACL for inter-broker requests from any host. Apache Kafka does not
 // reveal that.
-func (c Admin) mayActAsNode(ctx context.Context, name string) (bool, error) {
-	answer, err := adminapi.Call[adminapi.Explanation](ctx, c, adminapi.ExplainOperation, adminapi.AccessQuery{
+func (a Admin) mayActAsNode(ctx context.Context, name string) (bool, error) {
+	decision, err := adminapi.Call[adminapi.Explanation](ctx, a, adminapi.ExplainOperation, adminapi.AccessQuery{
 		Principal: auth.User(name).String(), Operation: int8(kmsg.ACLOperationClusterAction),
 		ResourceType: int8(kmsg.ACLResourceTypeCluster), ResourceName: auth.ClusterName,
 	})
@@ -126,12 +126,12 @@ func (c Admin) mayActAsNode(ctx context.Context, name string) (bool, error) {
 	}
 
 	// An ACL for all users says nothing about this one.
-	isOwn := func(a adminapi.ACL) bool {
-		role, isRole := strings.CutPrefix(a.Principal, auth.RoleType+":")
-		return a.Principal == answer.Principal || (isRole && slices.Contains(answer.Roles, role))
+	isOwn := func(acl adminapi.ACL) bool {
+		role, isRole := strings.CutPrefix(acl.Principal, auth.RoleType+":")
+		return acl.Principal == decision.Principal || (isRole && slices.Contains(decision.Roles, role))
 	}
-	if !answer.Allowed {
-		return slices.ContainsFunc(answer.Conditional, isOwn), nil
+	if !decision.Allowed {
+		return slices.ContainsFunc(decision.Conditional, isOwn), nil
 	}
-	return answer.Reason == adminapi.ReasonSuperUser || (answer.Rule != nil && isOwn(*answer.Rule)), nil
+	return decision.Reason == adminapi.ReasonSuperUser || (decision.Rule != nil && isOwn(*decision.Rule)), nil
 }
