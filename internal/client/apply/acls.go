@@ -103,7 +103,7 @@ func (t Target) acls(ctx context.Context) ([]auth.ACL, error) {
 
 // planACLs plans the creation of the ACLs that the cluster lacks, and the deletion of those that are pruned.
 func (p *Plan) planACLs(ctx context.Context) error {
-	have, err := p.cluster.acls(ctx)
+	have, err := p.target.acls(ctx)
 	switch {
 	case errors.Is(err, kerr.SecurityDisabled) && len(p.file.ACLs) == 0:
 		return nil
@@ -119,8 +119,7 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 
 	lines := map[auth.ACL]int{} // the line of each ACL in the file
-	missing, extra := map[auth.Permission][]auth.ACL{}, map[auth.Permission][]auth.ACL{}
-	var administrators []auth.ACL
+	missing := map[auth.Permission][]auth.ACL{}
 	for _, entry := range p.file.ACLs {
 		var ineffective error
 		for _, operation := range entry.Operations {
@@ -137,6 +136,8 @@ func (p *Plan) planACLs(ctx context.Context) error {
 	}
 
 	// The ACLs that let a principal change ACLs are deleted after the other grants, because the client may depend on them.
+	var administrators []auth.ACL
+	extra := map[auth.Permission][]auth.ACL{}
 	for _, acl := range have {
 		switch {
 		case lines[acl] > 0 || !p.prunes(ACLs, describeACL(acl)):
@@ -157,9 +158,9 @@ func (p *Plan) planACLs(ctx context.Context) error {
 
 // addACLs changes ACLs in batches. One at a time, the first ACL of the cluster resource could lock out the client.
 func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[auth.ACL]int) {
-	send := p.cluster.admin().CreateACLs
+	send := p.target.admin().CreateACLs
 	if action == Delete {
-		send = p.cluster.admin().DeleteACLs
+		send = p.target.admin().DeleteACLs
 	}
 	for batch := range slices.Chunk(acls, resources.BatchSize) {
 		var changes []*Change
@@ -171,7 +172,7 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 			changes = append(changes, change)
 		}
 
-		p.steps = append(p.steps, step{when, changes, func(ctx context.Context) error {
+		p.steps = append(p.steps, step{phase: when, changes: changes, run: func(ctx context.Context) error {
 			done, err := send(ctx, batch)
 			for i, acl := range batch {
 				changes[i].Applied = slices.Contains(done, acl)
@@ -183,7 +184,7 @@ func (p *Plan) addACLs(when phase, action Action, acls []auth.ACL, lines map[aut
 
 // exportACLs writes one entry for each scope. The sort order puts the ACLs of a scope next to each other.
 func (e *exporter) exportACLs(ctx context.Context) error {
-	have, err := e.cluster.acls(ctx)
+	have, err := e.target.acls(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil
 	}

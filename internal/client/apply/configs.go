@@ -83,7 +83,10 @@ type configChange struct {
 
 // compareConfigs returns the change that gives a resource the configs in want. It unsets others only if they are pruned.
 func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want map[string]string, have resources.Configs) configChange {
-	change := configChange{resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}}, map[string]string{}}
+	change := configChange{
+		ConfigChange: resources.ConfigChange{Kind: kind, Name: name, Set: map[string]string{}},
+		details:      map[string]string{},
+	}
 	for _, key := range sortedKeys(want) {
 		// A value that is inherited is set even if it is the same.
 		before, isSet := have.Dynamic[key]
@@ -101,7 +104,9 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 	for _, key := range sortedKeys(have.Dynamic) {
 		_, listed := want[key]
 		_, err := checkConfig(kind, key, have.Dynamic[key])
-		if listed || err != nil || isToolState(key) || (name == "" && key == minISR) {
+		unmanaged := err != nil || isToolState(key) // a file cannot contain it, or does not own it
+		permanent := name == "" && key == minISR
+		if listed || unmanaged || permanent {
 			continue
 		}
 
@@ -141,7 +146,7 @@ func (c configChange) pruningRisk() string {
 // planConfigs plans the cluster-wide defaults in two parts. Those that cannot discard records are set before the topics are changed.
 // The rest follow afterwards, when the topic configs that override them are in place.
 func (p *Plan) planConfigs(ctx context.Context) error {
-	admin := p.cluster.admin()
+	admin := p.target.admin()
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, admin)
 	if err != nil {
 		return err
@@ -167,7 +172,8 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 		isSafe[key] = isNew || len(risks) == 0
 	}
 
-	safe, rest := all.only(func(key string) bool { return isSafe[key] }), all.only(func(key string) bool { return !isSafe[key] })
+	safe := all.only(func(key string) bool { return isSafe[key] })
+	rest := all.only(func(key string) bool { return !isSafe[key] })
 	risks, err := admin.ConfigRisks(ctx, rest.ConfigChange)
 	if err != nil {
 		return err
@@ -216,7 +222,7 @@ func (e *exporter) exportable(kind kmsg.ConfigResourceType, name string, have re
 }
 
 func (e *exporter) exportConfigs(ctx context.Context) error {
-	have, err := e.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeBroker, "")
+	have, err := e.target.admin().Configs(ctx, kmsg.ConfigResourceTypeBroker, "")
 	e.Configs = e.exportable(kmsg.ConfigResourceTypeBroker, "the cluster", have[""])
 	return err
 }

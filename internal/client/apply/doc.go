@@ -4,7 +4,7 @@
 //
 // A Loader validates a file without a cluster. NewPlan compares it with a cluster, which validates the changes without
 // making them, and Plan.Execute makes them. Each kind of resource has a source file with its parser, planner and exporter.
-// Package manage sends the changes and determines their risks.
+// Package manage/resources sends the changes and determines their risks.
 //
 // # Invariants
 //

@@ -20,7 +20,7 @@ import (
 // exporter collects the resources of a cluster in a document.
 type exporter struct {
 	document
-	cluster  Target
+	target   Target
 	warnings []string
 }
 
@@ -31,7 +31,7 @@ func (e *exporter) warnf(format string, args ...any) {
 // Export returns a YAML file with the given kinds of resources, in a stable order. The warnings name what a file cannot
 // describe. It fails if a kind cannot be read, except that brokers hide the topics and subjects that the client may not describe.
 func Export(ctx context.Context, target Target, kinds []Kind) (text []byte, warnings []string, err error) {
-	e := &exporter{cluster: target}
+	e := &exporter{target: target}
 	exporters := map[Kind]func(context.Context) error{
 		Configs: e.exportConfigs, Topics: e.exportTopics, Users: e.exportUsers, Roles: e.exportRoles, ACLs: e.exportACLs,
 		Quotas: e.exportQuotas, Schemas: e.exportSchemas, Groups: e.exportGroups,
@@ -55,23 +55,23 @@ func Export(ctx context.Context, target Target, kinds []Kind) (text []byte, warn
 
 // exportSchemas exports the latest version of each subject, and the versions that those reference.
 func (e *exporter) exportSchemas(ctx context.Context) error {
-	if e.cluster.Registry == nil {
+	if e.target.Registry == nil {
 		return errNoRegistry
 	}
 
 	var subjects []string
-	if err := e.cluster.Registry.Do(ctx, http.MethodGet, "/subjects", nil, &subjects); err != nil {
+	if err := e.target.Registry.Do(ctx, http.MethodGet, "/subjects", nil, &subjects); err != nil {
 		return err
 	}
 	slices.Sort(subjects)
 
 	versions := schemaVersions{}
 	for _, subject := range subjects {
-		latest, err := versions.fetch(ctx, e.cluster.Registry, subject, schemaclient.Latest)
+		latest, err := versions.fetch(ctx, e.target.Registry, subject, schemaclient.Latest)
 		if err != nil {
 			return err
 		}
-		latest.Compatibility, err = e.cluster.ownLevel(ctx, subject)
+		latest.Compatibility, err = e.target.ownLevel(ctx, subject)
 		if err != nil {
 			return err
 		}
@@ -122,13 +122,15 @@ func (e *exporter) warnAboutSettings(ctx context.Context, subjects []string) err
 		settings := map[string]any{}
 		for _, name := range []string{"config", "mode"} {
 			// Other errors mean that the scope has no settings of its own, or that the registry does not have this kind.
-			if err := e.cluster.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath(name, scope), nil, &settings); schemaclient.IsOutage(err) {
+			err := e.target.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath(name, scope), nil, &settings)
+			if schemaclient.IsOutage(err) {
 				return err
 			}
 		}
 
 		// The level of a subject is exported with its schema, and BACKWARD is the registry's default.
-		if _, isSubject := slices.BinarySearch(subjects, scope); isSubject || (scope == "" && settings["compatibilityLevel"] == "BACKWARD") {
+		_, isSubject := slices.BinarySearch(subjects, scope)
+		if isSubject || (scope == "" && settings["compatibilityLevel"] == "BACKWARD") {
 			delete(settings, "compatibilityLevel")
 		}
 

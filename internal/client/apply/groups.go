@@ -29,7 +29,8 @@ func parseGroup(o *object) group {
 
 // planGroups compares the configs of groups. It lists the other groups only to prune them, because that requires a cluster permission.
 func (p *Plan) planGroups(ctx context.Context) error {
-	admin, groups := p.cluster.admin(), slices.Clone(p.file.Groups)
+	admin := p.target.admin()
+	groups := slices.Clone(p.file.Groups)
 	if slices.Contains(p.options.Prune, Groups) {
 		names, err := admin.ConfiguredGroups(ctx)
 		if err != nil {
@@ -53,7 +54,8 @@ func (p *Plan) planGroups(ctx context.Context) error {
 			continue
 		}
 
-		change := &Change{Action: Update, Resource: "group", Name: entry.Name, Details: diff.describe(), Risk: diff.pruningRisk(), Line: entry.line}
+		change := &Change{Action: Update, Resource: "group", Name: entry.Name, Details: diff.describe(), Line: entry.line}
+		change.Risk = diff.pruningRisk()
 		if len(have[entry.Name].Dynamic) == 0 {
 			change.Action = Create
 		}
@@ -75,13 +77,13 @@ func (p *Plan) checkDeadLetters(ctx context.Context, g group) {
 	if i := slices.IndexFunc(p.file.Topics, func(t topic) bool { return t.Name == name }); i >= 0 {
 		configs = maps.Collect(maps.All(p.file.Topics[i].Configs))
 	}
-	if warning := p.cluster.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
+	if warning := p.target.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
 		p.Warnings = append(p.Warnings, "Group "+g.Name+": "+warning)
 	}
 }
 
 func (e *exporter) exportGroups(ctx context.Context) error {
-	admin := e.cluster.admin()
+	admin := e.target.admin()
 	names, err := admin.ConfiguredGroups(ctx)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil

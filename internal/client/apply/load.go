@@ -84,7 +84,8 @@ func (l Loader) sources(path string) ([]source, error) {
 func (l Loader) walk(top string) (all []source, err error) {
 	err = fs.WalkDir(os.DirFS(top), ".", func(name string, entry fs.DirEntry, err error) error {
 		path := filepath.Join(top, name)
-		switch extension := strings.ToLower(filepath.Ext(name)); {
+		extension := strings.ToLower(filepath.Ext(name))
+		switch {
 		case err != nil || name == ".":
 			return err
 		case strings.HasPrefix(entry.Name(), ".") && entry.IsDir():
@@ -105,7 +106,9 @@ func (l Loader) walk(top string) (all []source, err error) {
 // dirOf returns the directory of a file, or "" for a stream such as /dev/stdin, whose directory has nothing to do with it.
 func dirOf(path string) string {
 	dir := filepath.Dir(path)
-	if resolved, err := realPath(dir); err != nil || resolved == "/dev" || resolved == "/dev/fd" || strings.HasPrefix(resolved, "/proc/") {
+	resolved, err := realPath(dir)
+	isStream := resolved == "/dev" || resolved == "/dev/fd" || strings.HasPrefix(resolved, "/proc/")
+	if err != nil || isStream {
 		return ""
 	}
 	return dir

@@ -144,8 +144,8 @@ func (o *object) scalar(n *yaml.Node, field string) string {
 	return ""
 }
 
-// variable matches ${NAME}, and $${NAME}, which stands for that text itself.
-var variable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$?\$\{[^}]*\}?`) })
+// variablePattern matches ${NAME}, and $${NAME}, which stands for that text itself.
+var variablePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$?\$\{[^}]*\}?`) })
 
 // expand substitutes the variables in a scalar. The YAML has been parsed by now, so a value cannot add fields or entries.
 func (p *parser) expand(n *yaml.Node) string {
@@ -157,7 +157,7 @@ func (p *parser) expand(n *yaml.Node) string {
 		return n.Value
 	}
 
-	return variable().ReplaceAllStringFunc(n.Value, func(text string) string {
+	return variablePattern().ReplaceAllStringFunc(n.Value, func(text string) string {
 		if strings.HasPrefix(text, "$$") {
 			return text[1:]
 		}

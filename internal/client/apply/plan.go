@@ -98,7 +98,7 @@ type Plan struct {
 	Unlisted map[Kind][]string `json:"unlisted"`
 
 	file     *File
-	cluster  Target
+	target   Target
 	options  Options
 	steps    []step
 	problems problems
@@ -107,7 +107,7 @@ type Plan struct {
 // NewPlan compares a file with a cluster. It reads only the kinds of resources for which the file has a section, so it
 // needs no other permissions. As with Load, the error lists all problems with their lines.
 func NewPlan(ctx context.Context, file *File, target Target, opts Options) (*Plan, error) {
-	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: file, cluster: target, options: opts}
+	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: file, target: target, options: opts}
 	p.problems.sources = file.sources
 	if err := opts.check(file); err != nil {
 		return nil, err
@@ -127,8 +127,8 @@ func NewPlan(ctx context.Context, file *File, target Target, opts Options) (*Pla
 		}
 	}
 
-	// The phases from addDenials on change ACLs, roles and users. The cluster has not validated those, so the permission is checked here.
 	slices.SortStableFunc(p.steps, func(a, b step) int { return cmp.Compare(a.phase, b.phase) })
+	// The phases from addDenials on change ACLs, roles and users. The cluster has not validated those, so the permission is checked here.
 	if i := slices.IndexFunc(p.steps, func(s step) bool { return s.phase >= addDenials }); i >= 0 {
 		if err := target.checkAlter(ctx); err != nil {
 			p.problems.addf(p.steps[i].changes[0].Line, "%w", err)
@@ -157,10 +157,11 @@ func NewPlan(ctx context.Context, file *File, target Target, opts Options) (*Pla
 // check rejects the kinds in Prune that cannot be pruned with this file.
 func (o Options) check(f *File) error {
 	for _, kind := range o.Prune {
+		prunesNestedConfigs := kind == Configs && (f.has(Topics) || f.has(Groups))
 		switch {
 		case kind == Schemas:
 			return errors.New("schemas cannot be pruned, because records may still refer to them")
-		case !f.has(kind) && (kind != Configs || (!f.has(Topics) && !f.has(Groups))):
+		case !f.has(kind) && !prunesNestedConfigs:
 			return fmt.Errorf("cannot prune %s: %s has no %[1]s section; to delete all of them, add an empty one", kind, f.name)
 		}
 	}
@@ -182,7 +183,7 @@ func (p *Plan) skips(c *Change) bool {
 
 // add adds a step with a single change, without validating it.
 func (p *Plan) add(when phase, c *Change, run func(context.Context) error) {
-	p.steps = append(p.steps, step{when, []*Change{c}, run})
+	p.steps = append(p.steps, step{phase: when, changes: []*Change{c}, run: run})
 }
 
 // sender sends a change, or only has the cluster validate it and returns its risks.
@@ -251,10 +252,14 @@ func (p *Plan) Execute(ctx context.Context) error {
 
 // verify waits until a new plan is empty. Brokers learn of a change shortly after the controller has accepted it.
 func (p *Plan) verify(ctx context.Context) error {
-	const patience, pause = 10 * time.Second, 100 * time.Millisecond
+	const (
+		patience = 10 * time.Second
+		pause    = 100 * time.Millisecond
+	)
+
 	opts := Options{Prune: p.options.Prune, CreateOnly: p.options.CreateOnly, KeepPasswords: true}
 	for start := time.Now(); ; {
-		again, err := NewPlan(ctx, p.file, p.cluster, opts)
+		again, err := NewPlan(ctx, p.file, p.target, opts)
 		if err == nil && len(again.Changes) > 0 {
 			err = fmt.Errorf("it is still necessary to %s; another client may be changing it", again.Changes[0])
 		}

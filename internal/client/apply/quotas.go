@@ -54,7 +54,7 @@ func formatLimit(limit float64) string { return strconv.FormatFloat(limit, 'f', 
 
 func parseQuota(o *object) quotaEntry {
 	o.require("limits")
-	entry := quotaEntry{Entity: quotaEntity{o.text("user"), o.text("clientId"), o.text("ip")}, line: o.node.Line}
+	entry := quotaEntry{Entity: quotaEntity{User: o.text("user"), ClientID: o.text("clientId"), IP: o.text("ip")}, line: o.node.Line}
 	if o.has("ip") == (o.has("user") || o.has("clientId")) {
 		o.reject("ip", "a quota applies either to a user, a clientId or both, or to an ip")
 	}
@@ -88,7 +88,8 @@ func (t Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		for _, part := range entry.Entity {
 			name := *cmp.Or(part.Name, new(defaultEntity)) // the protocol uses null for the default entity
 			field := found.Entity.parts()[part.Type]
-			if field == nil || name == "" || (name == defaultEntity && part.Name != nil) {
+			looksLikeDefault := name == defaultEntity && part.Name != nil
+			if field == nil || name == "" || looksLikeDefault {
 				return nil, fmt.Errorf("a file cannot describe the quota of the %s named %q; remove it with kafka-configs", part.Type, name)
 			}
 			*field = name
@@ -103,7 +104,7 @@ func (t Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 }
 
 func (p *Plan) planQuotas(ctx context.Context) error {
-	have, err := p.cluster.quotas(ctx)
+	have, err := p.target.quotas(ctx)
 	if err != nil {
 		return err
 	}
@@ -164,12 +165,12 @@ func (p *Plan) planQuota(ctx context.Context, want quotaEntry, have map[string]s
 	}
 
 	return p.addValidated(ctx, changeQuotas, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		return p.cluster.admin().AlterQuota(ctx, entry, dryRun)
+		return p.target.admin().AlterQuota(ctx, entry, dryRun)
 	})
 }
 
 func (e *exporter) exportQuotas(ctx context.Context) error {
-	have, err := e.cluster.quotas(ctx)
+	have, err := e.target.quotas(ctx)
 	for _, name := range sortedKeys(have) {
 		e.Quotas = append(e.Quotas, have[name])
 	}

@@ -54,7 +54,7 @@ func hasNoRoles(err error) bool {
 }
 
 func (p *Plan) planRoles(ctx context.Context) error {
-	have, err := p.cluster.roles(ctx)
+	have, err := p.target.roles(ctx)
 	// An empty roles section is valid even for a cluster that does not support roles.
 	if err != nil && (len(p.file.Roles) > 0 || !hasNoRoles(err)) {
 		return err
@@ -98,15 +98,15 @@ func (p *Plan) addRoleChange(when phase, change *Change, req adminapi.RoleChange
 	}
 
 	p.add(when, change, func(ctx context.Context) error {
-		ctx, cancel := p.cluster.admin().Limit(ctx)
+		ctx, cancel := p.target.admin().Limit(ctx)
 		defer cancel()
-		_, err := adminapi.Call[adminapi.RoleChanged](ctx, p.cluster.Kafka, adminapi.RoleChangeOperation, req)
+		_, err := adminapi.Call[adminapi.RoleChanged](ctx, p.target.Kafka, adminapi.RoleChangeOperation, req)
 		return err
 	})
 }
 
 func (e *exporter) exportRoles(ctx context.Context) error {
-	have, err := e.cluster.roles(ctx)
+	have, err := e.target.roles(ctx)
 	if hasNoRoles(err) {
 		return nil
 	}

@@ -63,11 +63,17 @@ func (t Target) ownLevel(ctx context.Context, subject string) (string, error) {
 }
 
 func (p *Plan) planSchemas(ctx context.Context) error {
-	if p.file.HasSchemas() && p.cluster.Registry == nil {
+	if p.file.HasSchemas() && p.target.Registry == nil {
 		return errNoRegistry
 	}
 
-	planner := schemaPlanner{p, p.cluster.Registry, map[string]*subjectState{}, map[*schemaEntry]schema.Source{}, map[*schemaEntry]int{}}
+	planner := schemaPlanner{
+		Plan:     p,
+		registry: p.target.Registry,
+		subjects: map[string]*subjectState{},
+		sources:  map[*schemaEntry]schema.Source{},
+		versions: map[*schemaEntry]int{},
+	}
 	for _, entry := range p.file.Schemas {
 		err := planner.planEntry(ctx, entry)
 		if schemaclient.IsOutage(err) {
@@ -79,7 +85,8 @@ func (p *Plan) planSchemas(ctx context.Context) error {
 
 	for _, name := range sortedKeys(planner.subjects) {
 		state := planner.subjects[name]
-		if version := planner.versions[state.last]; version > 0 && slices.ContainsFunc(state.versions, func(v int) bool { return v > version }) {
+		version := planner.versions[state.last]
+		if version > 0 && slices.ContainsFunc(state.versions, func(v int) bool { return v > version }) {
 			p.notef("The file has version %d of subject %s, whose latest version remains %d.", version, name, slices.Max(state.versions))
 		}
 	}
@@ -97,7 +104,7 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 	if err != nil && !schemaclient.IsNotFound(err) {
 		return nil, err
 	}
-	state.level, err = s.cluster.setting(ctx, "config", name)
+	state.level, err = s.target.setting(ctx, "config", name)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +115,7 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 		return state, nil
 	}
 	level := s.file.Schemas[i].Compatibility
-	own, err := s.cluster.ownLevel(ctx, name)
+	own, err := s.target.ownLevel(ctx, name)
 	if err != nil || own == level {
 		return state, err
 	}
@@ -120,7 +127,8 @@ func (s schemaPlanner) subject(ctx context.Context, name string) (*subjectState,
 	}
 
 	if !s.skips(change) {
-		state.level, state.levelChanges = level, level != state.level
+		state.levelChanges = level != state.level
+		state.level = level
 		s.add(registerSchemas, change, func(ctx context.Context) error {
 			return s.registry.Do(ctx, http.MethodPut, schemaclient.SettingPath("config", name), map[string]string{"compatibility": level}, nil)
 		})
@@ -186,7 +194,7 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 		}
 	}
 
-	if mode, err := s.cluster.setting(ctx, "mode", entry.Subject); err == nil && mode != "READWRITE" {
+	if mode, err := s.target.setting(ctx, "mode", entry.Subject); err == nil && mode != "READWRITE" {
 		return fmt.Errorf("the subject is in %s mode", mode)
 	}
 	parsed, err := schema.Parse(s.sources[entry])
@@ -196,10 +204,11 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 
 	// The registry can check compatibility only against its current state, without the earlier changes of the plan.
 	var reasons []string
-	if complete && !state.levelChanges && len(state.pending) == 0 && len(state.versions) > 0 {
-		reasons, err = s.askRegistry(ctx, entry.Subject, definition)
+	dependsOnPlan := !complete || state.levelChanges || len(state.pending) > 0
+	if !dependsOnPlan && len(state.versions) > 0 {
+		reasons, err = s.checkWithRegistry(ctx, entry.Subject, definition)
 	} else {
-		reasons, err = s.predict(ctx, entry.Subject, parsed)
+		reasons, err = s.checkLocally(ctx, entry.Subject, parsed)
 	}
 	if err != nil {
 		return err
@@ -226,8 +235,8 @@ func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error 
 	return nil
 }
 
-// askRegistry returns the reasons why a schema is incompatible with a subject.
-func (s schemaPlanner) askRegistry(ctx context.Context, subject string, d schemaclient.Definition) ([]string, error) {
+// checkWithRegistry returns the reasons why a schema is incompatible with a subject.
+func (s schemaPlanner) checkWithRegistry(ctx context.Context, subject string, d schemaclient.Definition) ([]string, error) {
 	var result sr.CheckCompatibilityResult
 	path := "/compatibility" + schemaclient.SubjectPath(subject) + "/versions"
 	if err := s.registry.Do(sr.WithParams(ctx, sr.Verbose), http.MethodPost, path, d, &result); err != nil || result.Is {
@@ -236,8 +245,9 @@ func (s schemaPlanner) askRegistry(ctx context.Context, subject string, d schema
 	return append(result.Messages, "the registry gives no reason"), nil // the caller needs at least one reason
 }
 
-// predict is like askRegistry for a schema that depends on earlier changes of the plan, which the registry does not know yet.
-func (s schemaPlanner) predict(ctx context.Context, subject string, next *schema.Schema) ([]string, error) {
+// checkLocally is like checkWithRegistry for a new subject, or for a schema that depends on earlier changes of the plan, which the
+// registry does not know yet.
+func (s schemaPlanner) checkLocally(ctx context.Context, subject string, next *schema.Schema) ([]string, error) {
 	state := s.subjects[subject]
 	direction, transitive := strings.CutSuffix(state.level, "_TRANSITIVE")
 

@@ -43,7 +43,8 @@ func parseTopic(o *object) topic {
 
 	key := "topic " + strings.ReplaceAll(entry.Name, ".", "_")
 	if line, ok := o.defined[key]; ok && entry.Name != "" {
-		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`, entry.Name, o.sources.describe(line))
+		o.reject("name", `topic %s is already defined on %s (Kafka treats "." and "_" in topic names as equal)`,
+			entry.Name, o.sources.describe(line))
 	}
 	o.defined[key] = entry.line
 	return entry
@@ -104,7 +105,7 @@ func (t Target) reassigning(ctx context.Context) (map[string]bool, error) {
 }
 
 func (p *Plan) planTopics(ctx context.Context) error {
-	have, err := p.cluster.topics(ctx)
+	have, err := p.target.topics(ctx)
 	if err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 			existing = append(existing, t.Name)
 		}
 	}
-	configs, err := p.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, existing...)
+	configs, err := p.target.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, existing...)
 	if err != nil {
 		return err
 	}
@@ -136,7 +137,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
 		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
 			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
-			p.add(deleteTopics, change, func(ctx context.Context) error { return p.cluster.deleteTopic(ctx, have[name]) })
+			p.add(deleteTopics, change, func(ctx context.Context) error { return p.target.deleteTopic(ctx, have[name]) })
 		}
 	}
 	return nil
@@ -158,7 +159,7 @@ func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {
 		Name: want.Name, Partitions: int32(want.Partitions), ReplicationFactor: int16(want.ReplicationFactor), Configs: want.Configs,
 	}
 	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		_, err := p.cluster.admin().CreateTopic(ctx, create, dryRun)
+		_, err := p.target.admin().CreateTopic(ctx, create, dryRun)
 		return nil, err
 	})
 }
@@ -174,7 +175,7 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs re
 		change := want.update(diff.describe()...)
 		change.Risk = diff.pruningRisk()
 		send := func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-			return p.cluster.admin().AlterConfigs(ctx, diff.ConfigChange, dryRun)
+			return p.target.admin().AlterConfigs(ctx, diff.ConfigChange, dryRun)
 		}
 		if err := p.addValidated(ctx, changeTopics, change, send); err != nil {
 			return err
@@ -193,7 +194,7 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs re
 
 	change.Details[0] += " (new records of a key may go to another partition)"
 	return p.addValidated(ctx, changeTopics, change, func(ctx context.Context, dryRun bool) (resources.Risks, error) {
-		return nil, p.cluster.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
+		return nil, p.target.admin().AddPartitions(ctx, want.Name, int32(want.Partitions), dryRun)
 	})
 }
 
@@ -208,13 +209,13 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 		return
 	}
 
-	if moving, err := p.cluster.reassigning(ctx); err == nil && moving[want.Name] {
+	if moving, err := p.target.reassigning(ctx); err == nil && moving[want.Name] {
 		p.notef("The replication factor of topic %s was not compared, because its partitions are being reassigned.", want.Name)
 		return
 	}
 
-	p.problems.addf(want.line, "the replication factor of topic %s is %s, not %d; correct the file, or move the replicas with "+
-		"kafka-reassign-partitions", want.Name, current, want.ReplicationFactor)
+	p.problems.addf(want.line, "the replication factor of topic %s is %s, not %d; "+
+		"correct the file, or move the replicas with kafka-reassign-partitions", want.Name, current, want.ReplicationFactor)
 }
 
 // deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
@@ -224,16 +225,16 @@ func (t Target) deleteTopic(ctx context.Context, existing topic) error {
 }
 
 func (e *exporter) exportTopics(ctx context.Context) error {
-	have, err := e.cluster.topics(ctx)
+	have, err := e.target.topics(ctx)
 	if err != nil {
 		return err
 	}
-	configs, err := e.cluster.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, sortedKeys(have)...)
+	configs, err := e.target.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, sortedKeys(have)...)
 	if err != nil {
 		return err
 	}
 
-	moving, err := e.cluster.reassigning(ctx)
+	moving, err := e.target.reassigning(ctx)
 	if err != nil {
 		e.warnf("Failed to list the reassignments, during which replication factors are temporarily higher: %v", err)
 	}

@@ -78,11 +78,11 @@ func (t Target) credentials(ctx context.Context) (map[string]map[string]int32, e
 }
 
 func (p *Plan) planUsers(ctx context.Context) error {
-	have, err := p.cluster.credentials(ctx)
+	have, err := p.target.credentials(ctx)
 	if err != nil {
 		return err
 	}
-	configured, err := p.cluster.admin().ConfiguredUsers(ctx)
+	configured, err := p.target.admin().ConfiguredUsers(ctx)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (p *Plan) planUsers(ctx context.Context) error {
 		}
 		listed[entry.Name] = entry.Mechanisms
 
-		outdated, err := p.isOutdated(ctx, entry, existing)
+		outdated, err := p.isPasswordOutdated(ctx, entry, existing)
 		if errors.Is(err, errNoSCRAM) {
 			unknown = append(unknown, entry.Name)
 		} else if err != nil {
@@ -138,7 +138,7 @@ func isBuiltIn(name string) bool { return name == provision.NodeUser }
 
 // planCredentialDeletion plans the deletion of a credential, unless this client or the nodes may depend on the user.
 func (p *Plan) planCredentialDeletion(ctx context.Context, name, mechanism string) error {
-	admin := p.cluster.admin()
+	admin := p.target.admin()
 	switch risks, err := admin.UserDeletionRisks(ctx, name, scramMechanism(mechanism)); {
 	case slices.Contains(risks, resources.RiskOwnUser):
 		p.notef("User %s is not pruned, because this command authenticates as that user.", name)
@@ -171,7 +171,7 @@ func (p *Plan) planCredentials(entry user, have map[string]int32, outdated bool)
 		}
 
 		upsert := kadm.UpsertSCRAM{User: entry.Name, Mechanism: scramMechanism(mechanism), Iterations: iterations, Password: entry.password}
-		p.add(setCredentials, change, func(ctx context.Context) error { return p.cluster.admin().SetCredential(ctx, upsert) })
+		p.add(setCredentials, change, func(ctx context.Context) error { return p.target.admin().SetCredential(ctx, upsert) })
 	}
 }
 
@@ -181,9 +181,9 @@ func scramMechanism(name string) kadm.ScramMechanism {
 
 var errNoSCRAM = errors.New("this listener does not accept their SCRAM mechanisms")
 
-// isOutdated reports whether the password of an existing user must be set. No API reveals a credential, so the only way to
+// isPasswordOutdated reports whether the password of an existing user must be set. No API reveals a credential, so the only way to
 // compare a password is to authenticate with it. The error is errNoSCRAM if that is impossible.
-func (p *Plan) isOutdated(ctx context.Context, entry user, existing []string) (bool, error) {
+func (p *Plan) isPasswordOutdated(ctx context.Context, entry user, existing []string) (bool, error) {
 	switch {
 	case entry.password == "" || len(existing) == 0 || p.options.KeepPasswords || p.options.CreateOnly:
 		return false, nil
@@ -194,7 +194,7 @@ func (p *Plan) isOutdated(ctx context.Context, entry user, existing []string) (b
 	// A mechanism that the listener does not accept says nothing about the password, so one that it does accept is enough.
 	result := errNoSCRAM
 	for _, mechanism := range existing {
-		switch err := p.cluster.authenticate(ctx, entry, mechanism); {
+		switch err := p.target.authenticate(ctx, entry, mechanism); {
 		case err == nil:
 			result = nil
 		case errors.Is(err, kerr.SaslAuthenticationFailed):
@@ -223,12 +223,13 @@ func (t Target) authenticate(ctx context.Context, entry user, mechanism string) 
 	}
 	defer client.Close()
 
-	_, err = Target{Kafka: client, Timeout: t.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	admin := Target{Kafka: client, Timeout: t.Timeout}.admin()
+	_, err = admin.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	return err
 }
 
 func (e *exporter) exportUsers(ctx context.Context) error {
-	have, err := e.cluster.credentials(ctx)
+	have, err := e.target.credentials(ctx)
 	for _, name := range sortedKeys(have) {
 		if !isBuiltIn(name) {
 			e.Users = append(e.Users, user{Name: name, Mechanisms: sortedKeys(have[name])})

@@ -20,7 +20,11 @@ import (
 // PartitionMemory returns the per-partition limit, in bytes, on the decoded records that a reader of the topic may
 // hold.
 func (t *Topic) PartitionMemory() int {
-	const total, minimum, limit = 32 << 20, 16 << 10, 4 << 20
+	const (
+		total   = 32 << 20 // shared by all partitions
+		minimum = 16 << 10
+		limit   = 4 << 20
+	)
 	return min(max(total/max(1, len(t.Partitions)), minimum), limit)
 }
 

@@ -104,12 +104,14 @@ type Task struct {
 
 // Worker returns the version and Kafka cluster ID of the worker that handles the request.
 func (c Cluster) Worker(ctx context.Context) (w Worker, err error) {
-	return w, c.do(ctx, Request{Method: http.MethodGet, Path: "/"}, &w)
+	err = c.do(ctx, Request{Method: http.MethodGet, Path: "/"}, &w)
+	return w, err
 }
 
 // List returns all connectors by name.
 func (c Cluster) List(ctx context.Context) (all map[string]Connector, err error) {
-	return all, c.do(ctx, Request{Method: http.MethodGet, Path: "/connectors?expand=status&expand=info"}, &all)
+	err = c.do(ctx, Request{Method: http.MethodGet, Path: "/connectors?expand=status&expand=info"}, &all)
+	return all, err
 }
 
 // Request is a request to a worker.
@@ -147,7 +149,8 @@ const (
 
 // do sends a request and decodes the JSON response into result, unless that is nil. A status of 400 or more is returned as an *Error.
 func (c Cluster) do(ctx context.Context, request Request, result any) (err error) {
-	limit, body := timeout, []byte(nil)
+	limit := timeout
+	var body []byte
 	if request.Body != nil {
 		limit = validationTimeout
 		if body, err = json.Marshal(request.Body); err != nil {
@@ -193,7 +196,7 @@ func (c Cluster) do(ctx context.Context, request Request, result any) (err error
 		if json.Unmarshal(b, &errorBody) != nil || errorBody.Message == "" {
 			errorBody.Message = resp.Status
 		}
-		return &Error{resp.StatusCode, errorBody.Message}
+		return &Error{Status: resp.StatusCode, Message: errorBody.Message}
 	}
 
 	if result == nil {

@@ -72,7 +72,11 @@ func DialFrom(ctx context.Context, from netip.Addr, network, address string) (ne
 
 	// The first connection shows which addresses are in use. If it must come from another address, a second one replaces it.
 	local, ok := conn.LocalAddr().(*net.TCPAddr)
-	if !ok || !local.IP.IsLoopback() || local.IP.Equal(from.AsSlice()) || (local.IP.To4() != nil) != from.Is4() {
+	if !ok || !local.IP.IsLoopback() {
+		return conn, nil
+	}
+	sameFamily := (local.IP.To4() != nil) == from.Is4()
+	if !sameFamily || local.IP.Equal(from.AsSlice()) {
 		return conn, nil
 	}
 

@@ -109,7 +109,7 @@ type Optional func(context.Context, kmsg.Request) (kmsg.Response, error)
 func (send Optional) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	for range 2 {
 		resp, err := send(ctx, copyRequest(req))
-		if !closed(err) {
+		if !connectionClosed(err) {
 			return resp, cmp.Or(err, checkWithheld(req, resp))
 		}
 		if _, pingErr := send(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}); pingErr != nil {
@@ -124,15 +124,15 @@ func (p *Pool) RequestOptional(ctx context.Context, req kmsg.Request) []kgo.Resp
 	shards := p.Client.RequestSharded(ctx, req)
 	for i, s := range shards {
 		shards[i].Err = cmp.Or(s.Err, checkWithheld(s.Req, s.Resp))
-		if closed(s.Err) {
+		if connectionClosed(s.Err) {
 			shards[i].Resp, shards[i].Err = Optional(p.Client.Broker(int(s.Meta.NodeID)).Request).Request(ctx, s.Req)
 		}
 	}
 	return shards
 }
 
-// closed reports whether a request failed because its connection broke, rather than because it timed out.
-func closed(err error) bool {
+// connectionClosed reports whether a request failed because its connection broke, rather than because it timed out.
+func connectionClosed(err error) bool {
 	var network net.Error
 	timeout := errors.As(err, &network) && network.Timeout()
 	return (kgo.IsRetryableBrokerErr(err) && !timeout) || errors.As(err, new(*kgo.ErrFirstReadEOF))
@@ -144,7 +144,8 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 	var empty bool
 	switch r := resp.(type) {
 	case *kmsg.DescribeLogDirsResponse:
-		code, empty = r.ErrorCode, len(r.Dirs) == 0 && req.(*kmsg.DescribeLogDirsRequest).Topics == nil
+		code = r.ErrorCode
+		empty = len(r.Dirs) == 0 && req.(*kmsg.DescribeLogDirsRequest).Topics == nil
 		if code == 0 && len(r.Dirs) > 0 {
 			code = r.Dirs[0].ErrorCode // before version 3, only directories have error codes
 			if code == kerr.ClusterAuthorizationFailed.Code {
@@ -152,7 +153,8 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 			}
 		}
 	case *kmsg.DescribeQuorumResponse:
-		code, empty = r.ErrorCode, len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0
+		code = r.ErrorCode
+		empty = len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0
 		if code == 0 && !empty {
 			code = r.Topics[0].Partitions[0].ErrorCode
 		}
@@ -165,7 +167,8 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 		}
 	}
 
-	if (code == 0 && empty) || code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code {
+	rejected := code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code
+	if rejected || (code == 0 && empty) {
 		return failure.ErrWithheld
 	}
 	return nil

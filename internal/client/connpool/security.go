@@ -31,7 +31,7 @@ func VisitorSecurity(props map[string]string) (settings clientsecurity.Settings,
 		return settings, nil
 	}
 
-	// The error does not identify its property, so the first one that its text mentions is blamed.
+	// The error does not identify its property, so one that its text mentions is blamed.
 	field := "properties"
 	if i := slices.IndexFunc(visitorProperties, func(key string) bool { return strings.Contains(err.Error(), key) }); i >= 0 {
 		field += "." + visitorProperties[i]

@@ -116,7 +116,7 @@ func Explain(err error) (f *Error, ok bool) {
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline,
 			Message: "The server sent a malformed response. Check that its address is that of a Kafka listener."}, true
 	case Unreachable(err):
-		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + reachProblem(err),
+		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + connectionProblem(err),
 			Hint:        "Check that the brokers are running and that the console can reach their advertised addresses.",
 			CommandHint: "Check that the brokers are running and that this client can reach their advertised addresses."}, true
 	}

@@ -31,13 +31,13 @@ func BrokerError(code int16, message *string) error {
 	if code == 0 {
 		return nil
 	}
-	return Rejection{kerr.TypedErrorForCode(code), *cmp.Or(message, new(""))}
+	return Rejection{Code: kerr.TypedErrorForCode(code), Message: *cmp.Or(message, new(""))}
 }
 
 // WithMessage returns the Rejection for an error code and a message that kadm has returned separately. It keeps any other error.
 func WithMessage(err error, message string) error {
 	if code, ok := errors.AsType[*kerr.Error](err); ok {
-		return Rejection{code, message}
+		return Rejection{Code: code, Message: message}
 	}
 	return err
 }
@@ -57,8 +57,8 @@ func Unsupported(err error) bool {
 	return strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown")
 }
 
-// reachProblem explains why a connection failed.
-func reachProblem(err error) string {
+// connectionProblem explains why a connection failed.
+func connectionProblem(err error) string {
 	var dns *net.DNSError
 	var op *net.OpError
 	switch {

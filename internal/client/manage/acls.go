@@ -85,7 +85,8 @@ func DescribeACL(acl auth.ACL) string {
 		from = " from " + acl.Host
 	}
 
-	return fmt.Sprintf("%s%s %s %s %s", acl.Principal, from, verb, acl.Operation, DescribeResource(acl.ResourceType, acl.ResourceName, acl.PatternType))
+	resource := DescribeResource(acl.ResourceType, acl.ResourceName, acl.PatternType)
+	return fmt.Sprintf("%s%s %s %s %s", acl.Principal, from, verb, acl.Operation, resource)
 }
 
 // DescribeResource returns a human-readable description of an ACL's resource pattern.
@@ -182,8 +183,8 @@ func ParseACL(view ACL) (auth.ACL, error) {
 	case acl.ResourceName == "":
 		return acl, failure.Invalid("name", "Resource name is required. Use * to match all resources.")
 	case acl.PatternType == auth.Prefixed && acl.ResourceName == auth.Wildcard:
-		return acl, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. To match all resources, use * with "+
-			"the Literal pattern type.")
+		return acl, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. "+
+			"To match all resources, use * with the Literal pattern type.")
 	case view.Permission != PermissionAllow && view.Permission != PermissionDeny:
 		return acl, failure.Invalid("permission", "The permission must be ALLOW or DENY.")
 	case !validHost(acl.Host):
@@ -220,7 +221,6 @@ func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 		return ACLPresetResult{}, err
 	}
 
-	result := ACLPresetResult{Done: jsontype.Done{DryRun: op.DryRun}}
 	members, err := manager.RoleMembers(op, existing)
 	if err != nil {
 		return ACLPresetResult{}, err
@@ -228,6 +228,7 @@ func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 	// The index evaluates the existing ACLs locally, to find a DENY that would override a new ALLOW.
 	index := new(auth.Index).Change(nil, existing).ChangeRoles(nil, members)
 
+	result := ACLPresetResult{Done: jsontype.Done{DryRun: op.DryRun}}
 	var missing []auth.ACL
 	for _, acl := range acls {
 		if err := CheckEffective(acl); err != nil {
@@ -242,7 +243,8 @@ func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 		}
 
 		if deny := overridingDeny(index, acl); deny != nil && acl.Permission == auth.Allow {
-			if warning := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."; !slices.Contains(result.Warnings, warning) {
+			warning := "An existing DENY ACL takes precedence: " + DescribeACL(*deny) + "."
+			if !slices.Contains(result.Warnings, warning) {
 				result.Warnings = append(result.Warnings, warning)
 			}
 		}
@@ -264,7 +266,9 @@ func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 func overridingDeny(index *auth.Index, allow auth.ACL) *auth.ACL {
 	principal, _ := auth.ParsePrincipal(allow.Principal) // validated by ParseACL
 	from, _ := ParseACLHost(allow.Host)                  // the wildcard has no address, so only ACLs for all hosts match
-	decision := index.Decide(&auth.Request{Principal: principal, Host: from.Addr(), Operation: allow.Operation, Resource: allow.ResourceType, Name: allow.ResourceName})
+	decision := index.Decide(&auth.Request{
+		Principal: principal, Host: from.Addr(), Operation: allow.Operation, Resource: allow.ResourceType, Name: allow.ResourceName,
+	})
 	if decision.Allowed {
 		return nil
 	}
@@ -304,10 +308,12 @@ func PresetACLs(preset ACLPreset) (acls []auth.ACL, options []string, err error)
 
 	var onTopic []ACLOperation
 	if preset.Producer {
-		onTopic, options = append(onTopic, "WRITE", "DESCRIBE", "CREATE"), append(options, "--producer")
+		onTopic = append(onTopic, "WRITE", "DESCRIBE", "CREATE")
+		options = append(options, "--producer")
 	}
 	if preset.Consumer {
-		onTopic, options = append(onTopic, "READ", "DESCRIBE"), append(options, "--consumer")
+		onTopic = append(onTopic, "READ", "DESCRIBE")
+		options = append(options, "--consumer")
 	}
 
 	for _, topic := range preset.Topics {

@@ -44,7 +44,7 @@ type Client struct {
 	DryRun bool
 
 	ctx      context.Context
-	k        *Manager
+	manager  *Manager
 	timeout  time.Duration
 	registry func() (*codec.Registry, error)
 }
@@ -68,7 +68,7 @@ func NewClient(ctx context.Context, opts ClientOptions) (*Client, error) {
 		return nil, err
 	}
 
-	c := &Client{ctx: ctx, k: NewManager(snapshots, nil), timeout: opts.Timeout}
+	c := &Client{ctx: ctx, manager: NewManager(snapshots, nil), timeout: opts.Timeout}
 	c.registry = sync.OnceValues(func() (*codec.Registry, error) {
 		client, err := opts.Registry()
 		if err != nil {
@@ -80,14 +80,14 @@ func NewClient(ctx context.Context, opts ClientOptions) (*Client, error) {
 }
 
 // Kafka returns the connection, for requests that are not operations.
-func (c *Client) Kafka() *kgo.Client { return c.k.Client }
+func (c *Client) Kafka() *kgo.Client { return c.manager.Client }
 
 // Close closes the connections.
-func (c *Client) Close() { c.k.Close() }
+func (c *Client) Close() { c.manager.Close() }
 
 // operation returns an operation without a timeout.
 func (c *Client) operation(target Target) *Operation {
-	return &Operation{Context: c.ctx, Cluster: c.k, DryRun: c.DryRun, Target: target, Log: c.k.Log}
+	return &Operation{Context: c.ctx, Cluster: c.manager, DryRun: c.DryRun, Target: target, Log: c.manager.Log}
 }
 
 // invoke loads the group of the target or, if it has none, its topic, and calls run within the timeout.
@@ -101,7 +101,7 @@ func invoke[R any](c *Client, target Target, run func(*Operation) (R, error)) (r
 	case target.group != "":
 		_, err = c.loadGroups(op, target.group)
 	case target.topic != "":
-		_, err = c.k.LoadTopics(op, target.topic)
+		_, err = c.manager.LoadTopics(op, target.topic)
 	}
 	if err == nil {
 		result, err = run(op)
@@ -130,13 +130,14 @@ func (op *Operation) commandError(err error) error {
 	}
 
 	explained = op.Target.nameMissingACL(explained)
-	return &CommandError{Code: explained.Code, Message: strings.TrimSpace(explained.Message + " " + cmp.Or(explained.CommandHint, explained.Hint))}
+	hint := cmp.Or(explained.CommandHint, explained.Hint)
+	return &CommandError{Code: explained.Code, Message: strings.TrimSpace(explained.Message + " " + hint)}
 }
 
 // Topics returns the topics that the user may describe, sorted by name.
 func (c *Client) Topics() ([]*clusterinfo.Topic, error) {
 	return invoke(c, Target{Name: "listTopics"}, func(op *Operation) (all []*clusterinfo.Topic, _ error) {
-		meta, err := c.k.LoadTopics(op)
+		meta, err := c.manager.LoadTopics(op)
 		if err != nil {
 			return nil, err
 		}
@@ -150,11 +151,11 @@ func (c *Client) Topics() ([]*clusterinfo.Topic, error) {
 // Topic returns a topic with the replicas and offsets of its partitions. Rates, sizes and groups are not set.
 func (c *Client) Topic(name string) (Topic, error) {
 	return invoke(c, Target{Name: "getTopic"}, func(op *Operation) (Topic, error) {
-		ends, err := c.k.LoadEnds(op, name)
+		ends, err := c.manager.LoadEnds(op, name)
 		if err != nil {
 			return Topic{}, err
 		}
-		topic, err := c.k.Meta.Newest.Load().Topic(name)
+		topic, err := c.manager.Meta.Newest.Load().Topic(name)
 		if err != nil {
 			return Topic{}, err
 		}
@@ -203,11 +204,12 @@ func (c *Client) DeleteRecords(topic string, in DeleteRecords) (DeletedRecords, 
 // DeleteTopics deletes topics, which can fail individually. If ifExists is set, missing ones are left out.
 func (c *Client) DeleteTopics(names []string, ifExists bool) (BulkResult, error) {
 	return invoke(c, Target{Name: "bulkTopics"}, func(op *Operation) (BulkResult, error) {
-		meta, err := c.k.LoadTopics(op, names...)
+		meta, err := c.manager.LoadTopics(op, names...)
 		if err != nil {
 			return BulkResult{}, err
 		}
-		return op.DeleteTopics(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && meta.Topics[name] == nil }))
+		selected := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ifExists && meta.Topics[name] == nil })
+		return op.DeleteTopics(selected)
 	})
 }
 
@@ -227,12 +229,12 @@ func (c *Client) TopicUsage(names ...string) (_ map[string]TopicUsage, usageErr 
 	defer cancel()
 
 	incomplete := errors.New("some record counts or sizes are missing, because a broker did not respond; run brolga doctor to find out why")
-	meta, err := c.k.LoadTopics(ctx, names...)
+	meta, err := c.manager.LoadTopics(ctx, names...)
 	if err != nil {
 		return nil, incomplete
 	}
 
-	ends, dirs, noResponse := c.k.LoadUsage(ctx)
+	ends, dirs, noResponse := c.manager.LoadUsage(ctx)
 	if noResponse {
 		usageErr = incomplete
 	}
@@ -255,7 +257,7 @@ func (c *Client) TopicUsage(names ...string) (_ map[string]TopicUsage, usageErr 
 // ACLs returns all ACLs, sorted by resource.
 func (c *Client) ACLs() ([]ACL, error) {
 	return invoke(c, Target{Name: "listAcls"}, func(op *Operation) ([]ACL, error) {
-		acls, err := c.k.DescribeACLs(op)
+		acls, err := c.manager.DescribeACLs(op)
 		all := aclViews(acls)
 		slices.SortFunc(all, CompareACLs)
 		return all, err
@@ -320,7 +322,7 @@ func aclsOf(in []ACL) (acls []auth.ACL) {
 // Users returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
 func (c *Client) Users() (UserList, error) {
 	return invoke(c, Target{Name: "listUsers"}, func(op *Operation) (UserList, error) {
-		if _, err := c.k.LoadTopics(op); err != nil { // for the brokers, whose configs have the mechanisms
+		if _, err := c.manager.LoadTopics(op); err != nil { // for the brokers, whose configs have the mechanisms
 			return UserList{}, err
 		}
 		return op.ListUsers()
@@ -330,7 +332,7 @@ func (c *Client) Users() (UserList, error) {
 // AdviseOnUser returns an error that ends with usual, or with other advice if the configuration defines the user.
 func (c *Client) AdviseOnUser(user, usual string) error {
 	configured, err := invoke(c, Target{Name: "listUsers"}, func(op *Operation) (adminapi.ConfiguredUsers, error) {
-		return c.k.Resources().ConfiguredUsers(op)
+		return c.manager.Resources().ConfiguredUsers(op)
 	})
 	advice, _ := configured.Advice(user)
 	return cmp.Or(err, errors.New(cmp.Or(advice, "user "+user+" "+usual)))
@@ -356,14 +358,15 @@ func (c *Client) Registry() (*codec.Registry, error) { return c.registry() }
 func (c *Client) Producer(topic string, options records.ProducerOptions) (*records.Producer, error) {
 	return invoke(c, Target{Name: "produceMessages", topic: topic}, func(op *Operation) (*records.Producer, error) {
 		opts := records.StreamOptions{ProducerOptions: options, Timeout: c.timeout, DryRun: op.DryRun, Explain: op.commandError}
-		return c.k.Records.NewProducer(op, topic, opts)
+		return c.manager.Records.NewProducer(op, topic, opts)
 	})
 }
 
 // Reader validates a selection. It fails if a selected partition is unavailable.
 func (c *Client) Reader(selection records.Selection) (*records.Reader, error) {
 	return invoke(c, Target{topic: selection.Topic}, func(op *Operation) (*records.Reader, error) {
-		return c.k.Records.NewReader(op, selection, records.ReaderOptions{Patience: c.timeout, Registry: c.registry, Explain: op.commandError})
+		opts := records.ReaderOptions{Patience: c.timeout, Registry: c.registry, Explain: op.commandError}
+		return c.manager.Records.NewReader(op, selection, opts)
 	})
 }
 
@@ -375,16 +378,16 @@ func (c *Client) Read(readers []*records.Reader, follow bool, each records.Recor
 	}
 
 	// Each reader has loaded only its own topic, and the others would appear to have been deleted.
-	if _, err := c.k.LoadTopics(c.ctx, topics...); err != nil {
+	if _, err := c.manager.LoadTopics(c.ctx, topics...); err != nil {
 		return c.operation(Target{topic: topics[0]}).commandError(err)
 	}
-	return c.k.Records.Read(c.ctx, readers, follow, each)
+	return c.manager.Records.Read(c.ctx, readers, follow, each)
 }
 
 // Resume makes a reader start at the committed offsets of a consumer group, which must have no members.
 func (c *Client) Resume(reader *records.Reader, group string) error {
 	state, err := invoke(c, Target{group: group}, func(*Operation) (*sampler.Group, error) {
-		state := cmp.Or(c.k.Groups.Newest.Load().Get(group), &sampler.Group{})
+		state := cmp.Or(c.manager.Groups.Newest.Load().Get(group), &sampler.Group{})
 		switch {
 		case state.Kind == sampler.KindShare:
 			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
@@ -414,7 +417,7 @@ func (c *Client) Commit(ctx context.Context, reader *records.Reader, group strin
 		return nil
 	}
 
-	failed, err := c.k.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
+	failed, err := c.manager.setOffsets(ctx, &sampler.Group{Name: group}, offsets)
 	for _, problem := range failed {
 		err = cmp.Or(err, problem)
 	}
@@ -430,5 +433,7 @@ func (c *Client) Redrive(reader *records.Reader, opts records.RedriveOptions) (r
 	if err == nil {
 		err = job.Run()
 	}
-	return job.Result(), c.operation(Target{Name: "redrive", topic: reader.Topic()}).commandError(cmp.Or(err, job.Incomplete()))
+
+	op := c.operation(Target{Name: "redrive", topic: reader.Topic()})
+	return job.Result(), op.commandError(cmp.Or(err, job.Incomplete()))
 }

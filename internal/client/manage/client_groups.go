@@ -31,7 +31,7 @@ type GroupState struct {
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
 func (c *Client) loadGroups(op *Operation, names ...string) (*sampler.Groups, error) {
-	groups, err := c.k.LoadGroups(op, names...)
+	groups, err := c.manager.LoadGroups(op, names...)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (c *Client) groupProblem(group *sampler.Group) error {
 // Groups returns the groups that the user may list, sorted by name. missing is "" or a clause that says which groups could not be listed.
 func (c *Client) Groups() (all []GroupState, missing string, err error) {
 	all, err = invoke(c, Target{Name: "listGroups"}, func(op *Operation) ([]GroupState, error) {
-		groups, err := c.k.LoadGroups(op)
+		groups, err := c.manager.LoadGroups(op)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +75,7 @@ func (c *Client) Group(name string) (GroupState, error) {
 		if _, _, err := op.FindGroup(name); err != nil {
 			return GroupState{}, err
 		}
-		all, err := c.groupStates(op, c.k.Groups.Newest.Load())
+		all, err := c.groupStates(op, c.manager.Groups.Newest.Load())
 		if err != nil {
 			return GroupState{}, err
 		}
@@ -86,14 +86,14 @@ func (c *Client) Group(name string) (GroupState, error) {
 // groupStates describes groups with their lag. It requests the end offsets after the committed ones, so that no group appears to be
 // ahead of a log.
 func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []GroupState, _ error) {
-	reported := c.k.ReportedWaits(op, groups)
+	reported := c.manager.ReportedWaits(op, groups)
 
 	var topics []string
 	for _, group := range groups.Groups {
 		topics = append(topics, group.Topics()...)
 	}
 	slices.Sort(topics)
-	ends, err := c.k.LoadEnds(op, slices.Compact(topics)...)
+	ends, err := c.manager.LoadEnds(op, slices.Compact(topics)...)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []Group
 		group := groups.Groups[name]
 		group.Progress.Report = reported.Groups[name]
 		state := GroupState{Problem: c.groupProblem(group), Report: group.Progress.Report, Group: Group{
-			GroupRow: c.k.GroupRow(group, ends), Assignor: group.Assignor, Offsets: OffsetRows(group, ends), MemberList: Members(group, ends),
+			GroupRow: c.manager.GroupRow(group, ends), Assignor: group.Assignor, Offsets: OffsetRows(group, ends), MemberList: Members(group, ends),
 		}}
 
 		for i, row := range state.Offsets {
@@ -111,7 +111,8 @@ func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []Group
 				state.Queue = append(state.Queue, QueueRow(p, group.Commits[p]))
 			}
 			if row.Committed != nil && row.Lag == nil {
-				state.Offsets[i].Problem, state.LagUnknown = "The partition is unavailable.", true
+				state.Offsets[i].Problem = "The partition is unavailable."
+				state.LagUnknown = true
 			}
 		}
 
@@ -127,7 +128,7 @@ func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []Group
 // GroupConfigs returns the configs that are set on a group, which does not have to exist.
 func (c *Client) GroupConfigs(group string) (map[string]string, error) {
 	return invoke(c, Target{Name: "getGroupConfigs", group: group}, func(op *Operation) (map[string]string, error) {
-		all, err := c.k.Resources().Configs(op, kmsg.ConfigResourceTypeGroupConfig, group)
+		all, err := c.manager.Resources().Configs(op, kmsg.ConfigResourceTypeGroupConfig, group)
 		return all[group].Dynamic, err
 	})
 }
@@ -142,7 +143,7 @@ func (c *Client) ChangeGroupConfigs(group string, change ConfigChange) (jsontype
 
 // DeadLetterWarning is resources.Admin.DeadLetterWarning with the timeout for each request.
 func (c *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
-	return resources.Admin{Kafka: c.k.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, newTopic)
+	return resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, newTopic)
 }
 
 // PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if
@@ -183,7 +184,7 @@ func (c *Client) ResetGroup(group string, req Reset) (ResetResult, error) {
 			}
 		}
 
-		isNew := c.k.Groups.Newest.Load().Get(group) == nil
+		isNew := c.manager.Groups.Newest.Load().Get(group) == nil
 		if isNew && req.Skip == nil && len(req.Scope)+len(req.Offsets) == 0 {
 			return ResetResult{}, failure.NotFound("Group " + group + " does not exist. To create it, select its topics.")
 		}

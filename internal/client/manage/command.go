@@ -23,10 +23,10 @@ func (c *Command) AddResource(kind auth.ResourceType, name string) *Command {
 // Command is a shell command line under construction. Every command that the console offers is built with it.
 type Command struct {
 	Words []string
-	// names are positional arguments that follow "--", and must therefore come last (see On).
-	names      []string
-	Connection []string
-	impossible bool // the command could not work, so none is offered
+	// trailingArgs are positional arguments that follow "--", and must therefore come last (see On).
+	trailingArgs []string
+	Connection   []string
+	impossible   bool // the command could not work, so none is offered
 }
 
 // BrolgaCommand starts the command line of one of brolga's own commands.
@@ -37,11 +37,19 @@ func (m *Manager) BrolgaCommand(words ...string) *Command {
 // RegistryCommand is BrolgaCommand for a command that also uses the schema registry.
 func (m *Manager) RegistryCommand(words ...string) *Command {
 	line := m.BrolgaCommand(words...)
-	line.impossible = words[0] == "schema" && m.Records.Registry != nil && len(m.Records.Registry.URLs) == 0           // it is not listening
-	if r := m.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && m.Source != sampler.SourceBuiltIn { // else brolga finds it
-		line.Connection = append(line.Connection, "--registry", strings.Join(r.ClientURLs(), ","))
-		if r.User != "" {
-			line.Connection = append(line.Connection, "--registry-user", r.User)
+	registry := m.Records.Registry
+	if registry == nil {
+		return line
+	}
+
+	listening := len(registry.URLs) > 0
+	line.impossible = words[0] == "schema" && !listening
+
+	foundByCommand := registry.BuiltIn != nil || m.Source == sampler.SourceBuiltIn
+	if listening && !foundByCommand {
+		line.Connection = append(line.Connection, "--registry", strings.Join(registry.ClientURLs(), ","))
+		if registry.User != "" {
+			line.Connection = append(line.Connection, "--registry-user", registry.User)
 		}
 	}
 	return line
@@ -55,7 +63,8 @@ func (m *Manager) ToolCommand(tool string, words ...string) *Command {
 // ConnectionFlags returns the options with which a user connects. The Connect card explains client.properties.
 func (m *Manager) ConnectionFlags(bootstrapFlag string) []string {
 	flags := []string{bootstrapFlag, m.UserBootstrap()}
-	if m.Login != nil || !strings.EqualFold(cmp.Or(m.Protocol, m.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
+	protocol := cmp.Or(m.Protocol, m.Properties["security.protocol"], "PLAINTEXT")
+	if m.Login != nil || !strings.EqualFold(protocol, "PLAINTEXT") {
 		flags = append(flags, "--command-config", "client.properties")
 	}
 	return flags
@@ -80,7 +89,7 @@ func (m *Manager) PublishedAddresses() sampler.Published {
 // On adds positional arguments that users have chosen, and that could therefore look like options.
 func (c *Command) On(names ...string) *Command {
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "-") }) {
-		c.names = append([]string{"--"}, names...)
+		c.trailingArgs = append([]string{"--"}, names...)
 		return c
 	}
 	return c.Add(names...)
@@ -136,7 +145,7 @@ func (c *Command) String() string {
 	if c.impossible {
 		return ""
 	}
-	return CommandLine(slices.Concat(c.Words, c.Connection, c.names)...)
+	return CommandLine(slices.Concat(c.Words, c.Connection, c.trailingArgs)...)
 }
 
 // CommandLine joins words into a command for a POSIX shell, and quotes those that need it.

@@ -67,7 +67,7 @@ func sourceName(s kmsg.ConfigSource) ConfigSource {
 		kmsg.ConfigSourceDynamicTopicConfig: "topic", kmsg.ConfigSourceDynamicBrokerConfig: "broker",
 		kmsg.ConfigSourceDynamicDefaultBrokerConfig: "cluster", kmsg.ConfigSourceStaticBrokerConfig: "static",
 		kmsg.ConfigSourceDefaultConfig: "default", kmsg.ConfigSourceDynamicBrokerLoggerConfig: "logger",
-		7: "client-metrics", 8: "group",
+		kmsg.ConfigSourceClientMetricsConfig: "client-metrics", kmsg.ConfigSourceGroupConfig: "group",
 	}
 	if name, ok := names[s]; ok {
 		return name
@@ -83,7 +83,7 @@ func (m *Manager) AlterConfigs(
 	return RiskSentences(found...), withConfigField(err, change)
 }
 
-// withConfigField sets the field of a broker error to the config that its message mentions, or to the last one if it mentions several.
+// withConfigField sets the field of a broker error to the config that its message mentions, or to one of them if it mentions several.
 func withConfigField(err error, change ConfigChange) error {
 	if !errors.As(err, new(failure.Rejection)) {
 		return err
@@ -136,8 +136,10 @@ func findConfigDoc(kind kmsg.ConfigResourceType, name string) ConfigDoc {
 
 // NewConfigDoc returns the documentation of a config key.
 func NewConfigDoc(def config.Def) ConfigDoc {
-	doc := ConfigDoc{Name: def.Name, Subject: configSubject(def.Name), Type: strings.ToLower(def.Type.String()), Doc: def.Doc, Unit: unit(def.Name),
-		Rule: ruleText(def.Rule), Sensitive: def.Sensitive()}
+	doc := ConfigDoc{
+		Name: def.Name, Subject: configSubject(def.Name), Type: strings.ToLower(def.Type.String()),
+		Doc: def.Doc, Unit: unit(def.Name), Rule: ruleText(def.Rule), Sensitive: def.Sensitive(),
+	}
 
 	if def.HasDefault() && !def.Null && !doc.Sensitive {
 		value := def.Default

@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// deleteTargets returns the new and the current start offset of each selected partition.
-func (op *Operation) deleteTargets(topic *clusterinfo.Topic, req DeleteRecords) (to, from map[int32]int64, err error) {
+// newStartOffsets returns the new and the current start offset of each selected partition.
+func (op *Operation) newStartOffsets(topic *clusterinfo.Topic, req DeleteRecords) (to, from map[int32]int64, err error) {
 	selections := 0
 	for _, given := range []bool{req.All, req.Timestamp != nil, len(req.Offsets) > 0} {
 		if given {
@@ -44,7 +44,7 @@ func (op *Operation) deleteTargets(topic *clusterinfo.Topic, req DeleteRecords) 
 		}
 	}
 
-	bounds, err := op.Cluster.TopicBounds(op, topic.Name, partitions, 0)
+	bounds, err := op.Cluster.TopicBounds(op, topic.Name, partitions, readUncommitted)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -56,23 +56,24 @@ func (op *Operation) deleteTargets(topic *clusterinfo.Topic, req DeleteRecords) 
 	}
 	switch {
 	case req.Timestamp != nil:
-		err = op.deleteBefore(topic.Name, int64(*req.Timestamp), to, from)
+		err = op.applyTimestamp(topic.Name, int64(*req.Timestamp), to, from)
 	case len(req.Offsets) > 0:
-		err = deleteAt(req.Offsets, to, from)
+		err = applyOffsets(req.Offsets, to, from)
 	}
 	return to, from, err
 }
 
-// deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
-func (op *Operation) deleteBefore(topic string, timestamp int64, to, from map[int32]int64) error {
+// applyTimestamp sets each new start offset to the offset of the first record at or after timestamp.
+func (op *Operation) applyTimestamp(topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
 		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
+
 	want := map[clusterinfo.TopicPartition]int64{}
 	for p := range to {
 		want[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = timestamp
 	}
-	for p, listed := range op.Cluster.ListOffsets(op, 0, want) {
+	for p, listed := range op.Cluster.ListOffsets(op, readUncommitted, want) {
 		switch {
 		case listed.Err != nil:
 			return failure.OfPartition(topic, p.Partition, listed.Err)
@@ -83,8 +84,8 @@ func (op *Operation) deleteBefore(topic string, timestamp int64, to, from map[in
 	return nil
 }
 
-// deleteAt sets the new start offsets to those that the user has given. On entry, to has the end offsets.
-func deleteAt(offsets []BeforeOffset, to, from map[int32]int64) error {
+// applyOffsets sets the new start offsets to those that the user has given. On entry, to has the end offsets.
+func applyOffsets(offsets []BeforeOffset, to, from map[int32]int64) error {
 	for _, o := range offsets {
 		at := int64(o.Offset)
 		switch {
@@ -131,7 +132,7 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 		return DeletedRecords{}, err
 	}
 
-	targets, from, err := op.deleteTargets(topic, req)
+	targets, from, err := op.newStartOffsets(topic, req)
 	if err != nil {
 		return DeletedRecords{}, err
 	}
@@ -143,7 +144,7 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 	if !op.DryRun {
 		offsets := kadm.Offsets{}
 		for p, at := range targets {
-			offsets.AddOffset(topic.Name, p, at, -1)
+			offsets.AddOffset(topic.Name, p, at, noLeaderEpoch)
 		}
 		// Responses that come with an error are still reported below, partition by partition.
 		if responses, err = manager.Admin.DeleteRecords(op, offsets); err != nil && len(responses) == 0 {

@@ -54,11 +54,6 @@ func OffsetRows(group *sampler.Group, ends *sampler.Ends) []GroupOffset {
 	for p := range group.Commits {
 		partitions[p] = true
 	}
-	all := make([]clusterinfo.TopicPartition, 0, len(partitions))
-	for p := range partitions {
-		all = append(all, p)
-	}
-	slices.SortFunc(all, clusterinfo.ComparePartitions)
 
 	waits := map[clusterinfo.TopicPartition]health.Wait{}
 	for _, w := range group.Progress.Report.Waits {
@@ -68,19 +63,21 @@ func OffsetRows(group *sampler.Group, ends *sampler.Ends) []GroupOffset {
 	}
 
 	var late, rows []GroupOffset
-	for _, p := range all {
+	for _, p := range clusterinfo.SortedPartitions(partitions) {
 		offsets := ends.Get(p.Topic, p.Partition)
-		row := GroupOffset{Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(offsets.Start), End: jsontype.Int64(offsets.End), In: offsets.In}
+		row := GroupOffset{
+			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(offsets.Start), End: jsontype.Int64(offsets.End), In: offsets.In,
+		}
 		if member, ok := owner[p]; ok {
 			row.Member, row.ClientID, row.Host = member.ID, member.ClientID, member.Host
 		}
 
 		if commit, ok := group.Commits[p]; ok {
-			at := jsontype.Int64(commit.Offset)
-			row.Committed, row.Metadata, row.Out = &at, wording.Clip(commit.Metadata, 200), commit.Out
+			row.Committed = new(jsontype.Int64(commit.Offset))
+			row.Metadata = wording.Clip(commit.Metadata, 200)
+			row.Out = commit.Out
 			if lag, ok := commit.Lag(offsets); ok {
-				v := jsontype.Int64(lag)
-				row.Lag = &v
+				row.Lag = new(jsontype.Int64(lag))
 			}
 			if commit.Out > 0 && offsets.End >= 0 && ends.SampledBefore(group.At) { // a group that keeps up commits past the sampled end
 				offsets.End = max(offsets.End, commit.Offset)
@@ -89,7 +86,8 @@ func OffsetRows(group *sampler.Group, ends *sampler.Ends) []GroupOffset {
 			row.Problem = offsetProblem(offsets, commit.Offset)
 		}
 
-		row.Wait, row.Late = waitMillis(waits[p].Duration), group.Progress.Report.Exceeds(waits[p])
+		row.Wait = waitMillis(waits[p].Duration)
+		row.Late = group.Progress.Report.Exceeds(waits[p])
 		row.Stopped = waits[p].Stopped > 0
 		if row.Late {
 			late = append(late, row)
@@ -133,15 +131,17 @@ func offsetProblem(ends sampler.PartitionEnds, committed int64) string {
 func Members(group *sampler.Group, ends *sampler.Ends) []Member {
 	var all []Member
 	for _, member := range group.Members {
-		view := Member{ID: member.ID, InstanceID: member.Instance, ClientID: member.ClientID, Host: member.Host, Rack: member.Rack, Partitions: len(member.Assigned),
-			Epoch: member.Epoch, Subscribed: member.Subscribed, WaitsFor: waitingViews(group, member), Lag: -1}
+		view := Member{
+			ID: member.ID, InstanceID: member.Instance, ClientID: member.ClientID, Host: member.Host, Rack: member.Rack,
+			Partitions: len(member.Assigned), Epoch: member.Epoch, Subscribed: member.Subscribed, WaitsFor: waitingViews(group, member), Lag: -1,
+		}
 		for _, p := range member.Assigned {
 			if n := len(view.Assignment); n == 0 || view.Assignment[n-1].Topic != p.Topic {
 				view.Assignment = append(view.Assignment, TopicPartitions{Topic: p.Topic})
 			}
-
 			last := &view.Assignment[len(view.Assignment)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
+
 			if commit, ok := group.Commits[p]; ok {
 				if lag, known := commit.Lag(ends.Get(p.Topic, p.Partition)); known {
 					view.Lag = max(view.Lag, 0) + jsontype.Int64(lag) // the first known lag replaces the -1
@@ -205,8 +205,8 @@ func (op *Operation) DeleteGroupOffsets(name string, req DeleteOffsets) (Deleted
 		return DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
 
-	result := DeletedOffsets{Done: jsontype.Done{DryRun: op.DryRun,
-		Command: manager.BrolgaCommand("group", "delete-offsets").On(group.Name).Add("--topic", topicScope(req.Topic, req.Partitions), "--yes").String()}}
+	line := manager.BrolgaCommand("group", "delete-offsets").On(group.Name).Add("--topic", topicScope(req.Topic, req.Partitions), "--yes")
+	result := DeletedOffsets{Done: jsontype.Done{DryRun: op.DryRun, Command: line.String()}}
 	if op.DryRun {
 		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[req.Topic]), "committed offset"))
 		for _, p := range slices.Sorted(maps.Keys(set[req.Topic])) {
@@ -249,14 +249,16 @@ func waitingViews(group *sampler.Group, member sampler.Member) []Waiting {
 
 // setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
 // per-partition errors.
-func (m *Manager) setOffsets(ctx context.Context, group *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
+func (m *Manager) setOffsets(
+	ctx context.Context, group *sampler.Group, offsets kadm.Offsets,
+) (map[clusterinfo.TopicPartition]error, error) {
 	failed := map[clusterinfo.TopicPartition]error{}
 	if group.Kind == sampler.KindShare {
 		responses, err := m.Admin.AlterShareGroupOffsets(ctx, group.Name, offsets)
 		for topic, partitions := range responses {
-			for partition, o := range partitions {
-				if o != nil {
-					failed[clusterinfo.TopicPartition{Topic: topic, Partition: partition}] = o
+			for partition, problem := range partitions {
+				if problem != nil {
+					failed[clusterinfo.TopicPartition{Topic: topic, Partition: partition}] = problem
 				}
 			}
 		}
@@ -301,15 +303,18 @@ func (op *Operation) LatestGroups() (*sampler.Groups, *sampler.Ends, error) {
 
 // NoResponseYet returns the error used until the cluster has responded for the first time.
 func (op *Operation) NoResponseYet() error {
-	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
-		"yet.", Hint: "Try again in a moment."}
+	return &failure.Error{
+		Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded yet.", Hint: "Try again in a moment.",
+	}
 }
 
 // GroupRow summarizes a group, with its lag behind the given end offsets.
 func (m *Manager) GroupRow(group *sampler.Group, ends *sampler.Ends) GroupRow {
-	return GroupRow{Name: group.Name, Type: group.Kind, State: group.State, Protocol: group.ProtocolType, Coordinator: group.Coordinator,
+	return GroupRow{
+		Name: group.Name, Type: group.Kind, State: group.State, Protocol: group.ProtocolType, Coordinator: group.Coordinator,
 		Members: group.MemberCount(), Topics: len(group.Topics()), Lag: jsontype.Int64(group.Lag(ends, "")), Trend: group.Trend(""),
-		Wait: waitMillis(group.Wait("")), Finding: m.GroupFinding(group, "")}
+		Wait: waitMillis(group.Wait("")), Finding: m.GroupFinding(group, ""),
+	}
 }
 
 // GroupFinding returns the phrase for a group's warning in one topic, or in all topics if topic is empty.

@@ -21,6 +21,12 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
+// Values in Kafka requests.
+const (
+	readUncommitted = 0 // an isolation level
+	noLeaderEpoch   = -1
+)
+
 // Manager has what the operations of one principal need: the sampler's snapshots and clients, and access to the records.
 type Manager struct {
 	*sampler.Sampler
@@ -83,7 +89,7 @@ type Target struct{ Name, topic, group string }
 // and is not sent to the client.
 func (op *Operation) Explain(err error, topic, group string) (*failure.Error, failure.Problem) {
 	explained, expected := failure.Explain(err)
-	explained = Target{op.Target.Name, topic, group}.nameMissingACL(explained)
+	explained = Target{Name: op.Target.Name, topic: topic, group: group}.nameMissingACL(explained)
 	if op.Auditor != nil {
 		op.Auditor.Failed(explained)
 	}
@@ -134,7 +140,8 @@ func (op *Operation) Audit(sentence string) {
 	if op.Auditor != nil {
 		op.Auditor.Changed(sentence)
 	}
-	manager.Log.Info("Changed through the console", "change", wording.Clip(sentence, 256), "user", op.Caller.Name, "address", op.Caller.Address)
+	manager.Log.Info("Changed through the console",
+		"change", wording.Clip(sentence, 256), "user", op.Caller.Name, "address", op.Caller.Address)
 }
 
 // requiredOperations are the operations that a route needs on each resource type. Unlisted routes need

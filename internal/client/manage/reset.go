@@ -49,7 +49,7 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 	if err != nil {
 		return ResetResult{}, err
 	}
-	r := &reset{c: op, k: manager, s: group, in: req, partitions: partitions}
+	r := &reset{op: op, manager: manager, group: group, req: req, partitions: partitions}
 	if err := r.findOffsets(); err != nil {
 		return ResetResult{}, err
 	}
@@ -66,15 +66,17 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 	case group.MemberCount() != 0:
 		return ResetResult{}, NonEmptyGroup(group)
 	}
-	return result, r.commit(&result)
+
+	err = r.commit(&result)
+	return result, err
 }
 
 // reset is a reset in progress.
 type reset struct {
-	c          *Operation
-	k          *Manager
-	s          *sampler.Group
-	in         Reset
+	op         *Operation
+	manager    *Manager
+	group      *sampler.Group
+	req        Reset
 	partitions []clusterinfo.TopicPartition
 	bounds     map[clusterinfo.TopicPartition]clusterinfo.Bounds
 	after      map[clusterinfo.TopicPartition]int64 // the new offsets; a partition without one is left unchanged
@@ -130,8 +132,9 @@ func (op *Operation) resetPartitions(group *sampler.Group, req Reset) ([]cluster
 
 // findOffsets determines the new offsets.
 func (r *reset) findOffsets() error {
-	r.after, r.notes, r.bounds = map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]string{},
-		map[clusterinfo.TopicPartition]clusterinfo.Bounds{}
+	r.after = map[clusterinfo.TopicPartition]int64{}
+	r.notes = map[clusterinfo.TopicPartition]string{}
+	r.bounds = map[clusterinfo.TopicPartition]clusterinfo.Bounds{}
 
 	starts, ends := r.listOffsets(clusterinfo.AtStart), r.listOffsets(clusterinfo.AtEnd)
 	for _, p := range r.partitions {
@@ -167,12 +170,12 @@ func (r *reset) listOffsets(timestamp int64) map[clusterinfo.TopicPartition]clus
 	for _, p := range r.partitions {
 		want[p] = timestamp
 	}
-	return r.k.ListOffsets(r.c, 0, want)
+	return r.manager.ListOffsets(r.op, readUncommitted, want)
 }
 
 // targetOffsets returns the requested offsets, which may be outside the log.
 func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
-	req := r.in
+	req := r.req
 	switch req.To {
 	case ResetEarliest:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].Start }), nil
@@ -180,7 +183,7 @@ func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 { return r.bounds[p].End }), nil
 	case ResetCurrent:
 		return r.forEach(func(p clusterinfo.TopicPartition) int64 {
-			if commit, ok := r.s.Commits[p]; ok {
+			if commit, ok := r.group.Commits[p]; ok {
 				return commit.Offset
 			}
 			return r.bounds[p].End
@@ -201,7 +204,7 @@ func (r *reset) targetOffsets() (map[clusterinfo.TopicPartition]int64, error) {
 		if req.DurationMs == nil || *req.DurationMs < 0 {
 			return nil, failure.Invalid("durationMs", "A duration is required.")
 		}
-		return r.offsetsForTime(max(0, r.k.Now().UnixMilli()-int64(*req.DurationMs)))
+		return r.offsetsForTime(max(0, r.manager.Now().UnixMilli()-int64(*req.DurationMs)))
 	case ResetGroup:
 		return r.offsetsOfGroup()
 	case ResetPlan:
@@ -225,17 +228,17 @@ func (r *reset) forEach(offset func(clusterinfo.TopicPartition) int64) map[clust
 
 // shiftedOffsets adds the shift to each committed offset.
 func (r *reset) shiftedOffsets() (map[clusterinfo.TopicPartition]int64, error) {
-	if r.in.Shift == nil {
+	if r.req.Shift == nil {
 		return nil, failure.Invalid("shift", "The number of records to shift by is required.")
 	}
 
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range r.partitions {
-		commit, ok := r.s.Commits[p]
+		commit, ok := r.group.Commits[p]
 		if !ok {
 			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
 		}
-		want[p] = commit.Offset + min(int64(*r.in.Shift), math.MaxInt64-commit.Offset) // saturates instead of overflowing
+		want[p] = commit.Offset + min(int64(*r.req.Shift), math.MaxInt64-commit.Offset) // saturates instead of overflowing
 	}
 	return want, nil
 }
@@ -260,12 +263,12 @@ func (r *reset) offsetsForTime(timestamp int64) (map[clusterinfo.TopicPartition]
 
 // offsetsOfGroup returns the offsets that the source group has committed in the partitions of the reset.
 func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
-	groups, _, err := r.c.LatestGroups()
+	groups, _, err := r.op.LatestGroups()
 	if err != nil {
 		return nil, err
 	}
 
-	source := r.k.CurrentGroups(r.c, groups, r.in.FromGroup).Get(r.in.FromGroup)
+	source := r.manager.CurrentGroups(r.op, groups, r.req.FromGroup).Get(r.req.FromGroup)
 	if source == nil {
 		return nil, failure.Invalid("fromGroup", "Group not found.")
 	}
@@ -289,14 +292,14 @@ func (r *reset) offsetsOfGroup() (map[clusterinfo.TopicPartition]int64, error) {
 
 // result builds the response from the old and new offsets.
 func (r *reset) result() ResetResult {
-	result := ResetResult{Done: jsontype.Done{DryRun: r.c.DryRun, Command: r.command()}}
+	result := ResetResult{Done: jsontype.Done{DryRun: r.op.DryRun, Command: r.command()}}
 	for _, p := range r.partitions {
 		after, moves := r.after[p]
 		row := ResetRow{
 			Topic: p.Topic, Partition: p.Partition, Start: jsontype.Int64(r.bounds[p].Start), End: jsontype.Int64(r.bounds[p].End), Note: r.notes[p],
 		}
 
-		before, wasCommitted := r.s.Commits[p]
+		before, wasCommitted := r.group.Commits[p]
 		if wasCommitted {
 			at := jsontype.Int64(before.Offset)
 			row.Before = &at
@@ -310,7 +313,8 @@ func (r *reset) result() ResetResult {
 			after = before.Offset
 		}
 
-		row.After, row.Lag = jsontype.Int64(after), jsontype.Int64(max(0, r.bounds[p].End-after))
+		row.After = jsontype.Int64(after)
+		row.Lag = jsontype.Int64(max(0, r.bounds[p].End-after))
 		if wasCommitted {
 			// An offset outside the log stands for no records, so both are clamped before they are compared.
 			row.Change = jsontype.Int64(records.Clamp(after, r.bounds[p]) - records.Clamp(before.Offset, r.bounds[p]))
@@ -332,9 +336,9 @@ func (r *reset) result() ResetResult {
 func (r *reset) commit(result *ResetResult) error {
 	offsets := kadm.Offsets{}
 	for p, at := range r.after {
-		offsets.AddOffset(p.Topic, p.Partition, at, -1)
+		offsets.AddOffset(p.Topic, p.Partition, at, noLeaderEpoch)
 	}
-	problems, err := r.k.setOffsets(r.c, r.s, offsets)
+	problems, err := r.manager.setOffsets(r.op, r.group, offsets)
 	if err != nil {
 		return err
 	}
@@ -345,7 +349,7 @@ func (r *reset) commit(result *ResetResult) error {
 			if errors.Is(err, kerr.TopicAuthorizationFailed) {
 				err = failure.NeedOnTopic("READ", row.Topic)
 			}
-			result.Partitions[i].Problem = r.c.itemProblem(r.s.Name, err)
+			result.Partitions[i].Problem = r.op.itemProblem(r.group.Name, err)
 			failed++
 			result.Skip -= max(0, row.Change)
 			result.Reread -= max(0, -row.Change)
@@ -353,30 +357,30 @@ func (r *reset) commit(result *ResetResult) error {
 	}
 
 	if failed > 0 && failed == len(r.after) {
-		return problems[slices.SortedFunc(maps.Keys(problems), clusterinfo.ComparePartitions)[0]]
+		return problems[clusterinfo.SortedPartitions(problems)[0]]
 	}
 
 	result.Message = fmt.Sprintf("%s reset: %s will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), wording.Count(int(result.Reread), "record"), result.Skip)
-	r.c.LogChange(history.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + result.Message})
-	r.k.AwaitRefresh(r.c, r.k.Groups)
+	r.op.LogChange(history.Event{Group: r.group.Name, Sentence: "Group " + r.group.Name + ": " + result.Message})
+	r.manager.AwaitRefresh(r.op, r.manager.Groups)
 	return nil
 }
 
 // command returns the equivalent command line. If no option selects the same offsets, it reads them from standard input.
 func (r *reset) command() string {
-	line := r.k.BrolgaCommand("group", "reset-offsets").On(r.s.Name)
-	switch r.in.To {
+	line := r.manager.BrolgaCommand("group", "reset-offsets").On(r.group.Name)
+	switch r.req.To {
 	case ResetEarliest, ResetLatest:
-		line.Add("--to-" + string(r.in.To))
+		line.Add("--to-" + string(r.req.To))
 	case ResetOffset:
-		line.Add("--to-offset", fmt.Sprint(*r.in.Offset))
+		line.Add("--to-offset", fmt.Sprint(*r.req.Offset))
 	case ResetShift:
-		line.Add("--shift-by", fmt.Sprint(*r.in.Shift))
+		line.Add("--shift-by", fmt.Sprint(*r.req.Shift))
 	case ResetTime:
-		line.Add("--to-time", TimeFlag(*r.in.Timestamp))
+		line.Add("--to-time", TimeFlag(*r.req.Timestamp))
 	case ResetDuration:
-		line.Add("--to-time", fmt.Sprintf("%ds", *r.in.DurationMs/1000))
+		line.Add("--to-time", fmt.Sprintf("%ds", *r.req.DurationMs/1000))
 	default:
 		var plan []string
 		for _, p := range r.partitions {
@@ -387,7 +391,7 @@ func (r *reset) command() string {
 		return line.Add("--from-file", "/dev/stdin", "--yes").Reading(plan...)
 	}
 
-	for _, part := range r.in.Scope {
+	for _, part := range r.req.Scope {
 		line.Add("--topic", topicScope(part.Topic, part.Partitions))
 	}
 	return line.Add("--yes").String()

@@ -112,12 +112,14 @@ func (op *Operation) readSkipped(skip *Skip) (batch []*kgo.Record, previews []Sk
 		return nil, nil, err
 	}
 
-	scan, size := plan.Scan(records.ShortBudget), 0
+	scan := plan.Scan(records.ShortBudget)
+	size := 0
 	err = scan.Run(op, func(record *kgo.Record) error {
 		skip.Through = cmp.Or(skip.Through, new(jsontype.Int64(record.Offset)))
 		skipped := record.Offset <= int64(*skip.Through)
 		if skipped {
-			batch, size = append(batch, record), size+records.RecordBytes(record)
+			batch = append(batch, record)
+			size += records.RecordBytes(record)
 		}
 
 		switch {
@@ -127,15 +129,21 @@ func (op *Operation) readSkipped(skip *Skip) (batch []*kgo.Record, previews []Sk
 			return records.ErrStopScan
 		}
 
-		previews = append(previews, SkipRecord{Offset: jsontype.Int64(record.Offset), Skipped: skipped,
-			Key: records.PayloadOf(plan.Decoder.Part(record, true), skipPreviewBytes), Value: records.PayloadOf(plan.Decoder.Part(record, false), skipPreviewBytes)})
+		previews = append(previews, SkipRecord{
+			Offset:  jsontype.Int64(record.Offset),
+			Skipped: skipped,
+			Key:     records.PayloadOf(plan.Decoder.Part(record, true), skipPreviewBytes),
+			Value:   records.PayloadOf(plan.Decoder.Part(record, false), skipPreviewBytes),
+		})
 		return nil
 	})
 	if err = cmp.Or(err, scan.CheckFinished()); err != nil {
 		return nil, nil, err
 	}
 
-	switch first, end := max(int64(*skip.From), plan.Bounds[skip.Partition].Start), plan.Bounds[skip.Partition].End; {
+	bounds := plan.Bounds[skip.Partition]
+	first, end := max(int64(*skip.From), bounds.Start), bounds.End
+	switch {
 	case len(previews) == 0:
 		return nil, nil, failure.Invalid("", "The partition has no committed records at or after the group's offset.")
 	case int64(*skip.Through) < first || int64(*skip.Through) >= end:
@@ -173,7 +181,10 @@ func (op *Operation) checkDeadLetterTopic(topic *clusterinfo.Topic) error {
 	if topic.IsInternal() {
 		return failure.Invalid("deadLetterTopic", topic.Name+" is an internal topic.")
 	}
-	if err := cmp.Or(op.Cluster.CheckTopic(op, auth.Write, topic.Name), op.Cluster.CheckTopic(op, auth.DescribeConfigs, topic.Name)); err != nil {
+
+	writeErr := op.Cluster.CheckTopic(op, auth.Write, topic.Name)
+	describeErr := op.Cluster.CheckTopic(op, auth.DescribeConfigs, topic.Name)
+	if err := cmp.Or(writeErr, describeErr); err != nil {
 		return err
 	}
 

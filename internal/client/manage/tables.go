@@ -117,5 +117,6 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 	// Of several entries for a topic, the first is the best informed.
 	all := slices.Concat(stored.Tables, list.Tables, stored.Others)
 	slices.SortStableFunc(all, func(a, b adminapi.Table) int { return cmp.Compare(a.Topic, b.Topic) })
-	return TableList{slices.CompactFunc(all, func(a, b adminapi.Table) bool { return a.Topic == b.Topic }), stored.TableNotes}, nil
+	all = slices.CompactFunc(all, func(a, b adminapi.Table) bool { return a.Topic == b.Topic })
+	return TableList{Tables: all, TableNotes: stored.TableNotes}, nil
 }

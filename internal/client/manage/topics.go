@@ -30,10 +30,10 @@ import (
 
 // The consequences of changing SchemasTopic.
 const (
-	LosesSchemas = "Records that use a lost schema can no longer be decoded. Save the schemas first with brolga schema export."
-	risksSchemas = "Unless cleanup.policy is compact, the registry rejects changes and retention deletes schemas. Unclean leader " +
+	LosesSchemas         = "Records that use a lost schema can no longer be decoded. Save the schemas first with brolga schema export."
+	schemasConfigWarning = "Unless cleanup.policy is compact, the registry rejects changes and retention deletes schemas. Unclean leader " +
 		"elections can also lose schemas."
-	splitsSchemas = "With more than one partition, the registry rejects all changes, and partitions cannot be removed."
+	schemasPartitionsWarning = "With more than one partition, the registry rejects all changes, and partitions cannot be removed."
 )
 
 // TopicID formats a topic ID as the Kafka tools do. It returns "" for the zero ID.
@@ -48,10 +48,12 @@ func TopicID(id [16]byte) string {
 func NewPartition(topic *clusterinfo.Topic, number int32, ends *sampler.Ends, dirs *sampler.LogDirs) Partition {
 	partition := topic.Partitions[number]
 	offsets := ends.Get(topic.Name, number)
+	tp := clusterinfo.TopicPartition{Topic: topic.Name, Partition: number}
 	view := Partition{
-		Partition: number, Leader: partition.Leader, LeaderEpoch: partition.Epoch, Preferred: len(partition.Replicas) > 0 && partition.Leader == partition.Replicas[0],
-		Start: jsontype.Int64(offsets.Start), End: jsontype.Int64(offsets.End), Records: -1, In: offsets.In,
-		Bytes: jsontype.Int64(dirs.Replica(clusterinfo.TopicPartition{Topic: topic.Name, Partition: number}, partition.Leader).Bytes),
+		Partition: number, Leader: partition.Leader, LeaderEpoch: partition.Epoch,
+		Preferred: len(partition.Replicas) > 0 && partition.Leader == partition.Replicas[0],
+		Start:     jsontype.Int64(offsets.Start), End: jsontype.Int64(offsets.End), Records: -1, In: offsets.In,
+		Bytes: jsontype.Int64(dirs.Replica(tp, partition.Leader).Bytes),
 	}
 	if offsets.Start >= 0 && offsets.End >= 0 {
 		view.Records = jsontype.Int64(max(0, offsets.End-offsets.Start))
@@ -66,9 +68,11 @@ func NewPartition(topic *clusterinfo.Topic, number int32, ends *sampler.Ends, di
 	}
 
 	for _, id := range partition.Replicas {
-		size := dirs.Replica(clusterinfo.TopicPartition{Topic: topic.Name, Partition: number}, id)
-		view.Replicas = append(view.Replicas, Replica{Broker: id, InSync: slices.Contains(partition.ISR, id), Offline: slices.Contains(partition.Offline, id),
-			Bytes: jsontype.Int64(size.Bytes), Lag: jsontype.Int64(size.Lag)})
+		size := dirs.Replica(tp, id)
+		view.Replicas = append(view.Replicas, Replica{
+			Broker: id, InSync: slices.Contains(partition.ISR, id), Offline: slices.Contains(partition.Offline, id),
+			Bytes: jsontype.Int64(size.Bytes), Lag: jsontype.Int64(size.Lag),
+		})
 	}
 	return view
 }
@@ -100,12 +104,13 @@ func (op *Operation) ChangeTopicConfigs(name string, change ConfigChange) (jsont
 
 	line := manager.BrolgaCommand("topic", "alter").On(topic.Name).addMap("--set", change.Set)
 	line.AddIf(len(change.Unset) > 0, "--unset", strings.Join(change.Unset, ","))
-	done := jsontype.Done{Command: line.Add("--yes").String(), DryRun: op.DryRun,
-		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(change.Set)+len(change.Unset), "config"), topic.Name), Risks: risks}
-	done.Warnings = records.SchemasWarning(risksSchemas, topic.Name)
+	configs := wording.Count(len(change.Set)+len(change.Unset), "config")
+	done := jsontype.Done{Command: line.Add("--yes").String(), DryRun: op.DryRun, Risks: risks}
+	done.Message = fmt.Sprintf("%s of %s will be changed.", configs, topic.Name)
+	done.Warnings = records.SchemasWarning(schemasConfigWarning, topic.Name)
 
 	if !op.DryRun {
-		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(change.Set)+len(change.Unset), "config"), topic.Name)
+		done.Message = fmt.Sprintf("%s of %s changed.", configs, topic.Name)
 		op.LogChange(history.Event{Topic: topic.Name, Sentence: done.Message})
 		manager.TopicConfigs.Invalidate(topic.Name)
 	}
@@ -120,9 +125,8 @@ func (op *Operation) AddPartitions(name string, req AddPartitions) (jsontype.Don
 		return jsontype.Done{}, err
 	}
 	if req.Total <= len(topic.Partitions) {
-		return jsontype.Done{}, failure.Invalid("total",
-			fmt.Sprintf("Topic %s already has %s. The partition count can only be "+
-				"increased.", topic.Name, wording.Count(len(topic.Partitions), "partition")))
+		return jsontype.Done{}, failure.Invalid("total", fmt.Sprintf("Topic %s already has %s. The partition count can only be increased.",
+			topic.Name, wording.Count(len(topic.Partitions), "partition")))
 	}
 
 	if err := manager.Resources().AddPartitions(op, topic.Name, int32(min(req.Total, math.MaxInt32)), op.DryRun); err != nil {
@@ -130,10 +134,10 @@ func (op *Operation) AddPartitions(name string, req AddPartitions) (jsontype.Don
 	}
 
 	line := manager.BrolgaCommand("topic", "add-partitions").On(topic.Name).Add("--total", strconv.Itoa(req.Total), "--yes")
-	done := jsontype.Done{Command: line.String(),
-		DryRun: op.DryRun, Message: fmt.Sprintf("Topic %s will have %s.", topic.Name, wording.Count(req.Total, "partition")),
-		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
-	done.Warnings = append(records.SchemasWarning(splitsSchemas, topic.Name), done.Warnings...)
+	done := jsontype.Done{Command: line.String(), DryRun: op.DryRun}
+	done.Message = fmt.Sprintf("Topic %s will have %s.", topic.Name, wording.Count(req.Total, "partition"))
+	done.Warnings = append(records.SchemasWarning(schemasPartitionsWarning, topic.Name),
+		"Keys may map to different partitions after this change. Existing records are not moved.")
 
 	if !op.DryRun {
 		done.Message = fmt.Sprintf("Topic %s now has %s.", topic.Name, wording.Count(req.Total, "partition"))
@@ -154,21 +158,24 @@ type TopicReaders struct {
 func NewTopicRow(topic *clusterinfo.Topic, ends *sampler.Ends, dirs *sampler.LogDirs, readers map[string]*TopicReaders) TopicRow {
 	row := TopicRow{
 		Name: topic.Name, Internal: topic.IsInternal(), Partitions: len(topic.Partitions), ReplicationFactor: topic.ReplicationFactor,
-		UnderReplicated: topic.UnderReplicated, Offline: topic.Offline, Bytes: jsontype.Int64(dirs.TopicBytes(topic.Name, len(topic.Partitions))), Lag: -1,
+		UnderReplicated: topic.UnderReplicated, Offline: topic.Offline,
+		Bytes: jsontype.Int64(dirs.TopicBytes(topic.Name, len(topic.Partitions))), Lag: -1,
 	}
+
 	count, in, ok := ends.Records(topic.Name, len(topic.Partitions))
 	row.Records, row.In = jsontype.Int64(count), in
 	if !ok {
 		row.Records = -1
 	}
+
 	if r := readers[topic.Name]; r != nil {
 		row.Groups, row.Lag = len(r.Names), jsontype.Int64(r.Lag)
 	}
 	return row
 }
 
-// topicName matches valid topic names (Kafka's class Topic).
-var topicName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9._-]+$`) })
+// topicNamePattern matches valid topic names (Kafka's class Topic).
+var topicNamePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9._-]+$`) })
 
 const maxTopicName = 249
 
@@ -181,7 +188,7 @@ func CheckTopicName(name string) error {
 		return failure.Invalid("name", "The topic name cannot be \".\" or \"..\".")
 	case len(name) > maxTopicName:
 		return failure.Invalid("name", fmt.Sprintf("The name is %d characters long; the maximum is %d.", len(name), maxTopicName))
-	case !topicName().MatchString(name):
+	case !topicNamePattern().MatchString(name):
 		return failure.Invalid("name", "The name may contain only letters, digits, periods, underscores and hyphens.")
 	}
 	return nil
@@ -214,7 +221,8 @@ func (op *Operation) CreateTopic(topic resources.NewTopic) (jsontype.Done, error
 		if created.NumPartitions > 1 {
 			replicas += " each"
 		}
-		done.Message = fmt.Sprintf("Topic %s was created with %s and %s.", topic.Name, wording.Count(int(created.NumPartitions), "partition"), replicas)
+		partitions := wording.Count(int(created.NumPartitions), "partition")
+		done.Message = fmt.Sprintf("Topic %s was created with %s and %s.", topic.Name, partitions, replicas)
 	}
 
 	op.LogObservedChange(history.TopicCreated, done.Message, topic.Name)
@@ -226,11 +234,12 @@ func checkNewTopic(topic resources.NewTopic) error {
 	if err := CheckTopicName(topic.Name); err != nil {
 		return err
 	}
+
 	const maxPartitionCount = 100_000
 	switch {
 	case topic.Partitions < -1 || topic.Partitions > maxPartitionCount:
-		return failure.Invalid("partitions", fmt.Sprintf("The partition count must be between 1 and %d, or -1 for the broker "+
-			"default.", maxPartitionCount))
+		return failure.Invalid("partitions",
+			fmt.Sprintf("The partition count must be between 1 and %d, or -1 for the broker default.", maxPartitionCount))
 	case topic.ReplicationFactor < -1:
 		return failure.Invalid("replicationFactor", "The replication factor must be at least 1, or -1 for the broker default.")
 	}
@@ -253,11 +262,18 @@ func topicWarnings(topic resources.NewTopic) []string {
 	if strings.Contains(topic.Name, ".") || strings.Contains(topic.Name, "_") {
 		all = append(all, "Periods and underscores can collide in metric names. Use one or the other in topic names, but not both.")
 	}
-	if isr, err := strconv.Atoi(topic.Configs["min.insync.replicas"]); err == nil && topic.ReplicationFactor > 0 && isr > int(topic.ReplicationFactor) {
+
+	isr, err := strconv.Atoi(topic.Configs["min.insync.replicas"])
+	if err == nil && topic.ReplicationFactor > 0 && isr > int(topic.ReplicationFactor) {
 		all = append(all, fmt.Sprintf("min.insync.replicas is %d but the replication factor is %d, so writes with acks=all would fail.",
 			isr, topic.ReplicationFactor))
 	}
 	return all
+}
+
+// isAvailable reports whether a topic, which may be nil, has been described and has no offline partition.
+func isAvailable(topic *clusterinfo.Topic) bool {
+	return topic != nil && topic.Problem == nil && topic.Offline == 0
 }
 
 // awaitTopic waits until a new topic appears in the metadata with all its partitions online, for a bounded number of
@@ -272,7 +288,7 @@ func (m *Manager) awaitTopic(ctx context.Context, name string) {
 			return
 		}
 
-		if t := meta.Topics[name]; t != nil && ((t.Problem == nil && t.Offline == 0) || failure.Denied(t.Problem)) {
+		if topic := meta.Topics[name]; isAvailable(topic) || (topic != nil && failure.Denied(topic.Problem)) {
 			break
 		}
 		if sched.Sleep(ctx, backoff.Next()) != nil {
@@ -320,17 +336,15 @@ func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 		}
 	}
 
-	result := BulkResult{
-		Done: jsontype.Done{DryRun: op.DryRun, Command: manager.BrolgaCommand("topic", "delete").On(names...).Add("--if-exists", "--yes").String()},
-	}
+	line := manager.BrolgaCommand("topic", "delete").On(names...).Add("--if-exists", "--yes")
+	result := BulkResult{Done: jsontype.Done{DryRun: op.DryRun, Command: line.String()}}
 	result.Warnings = records.SchemasWarning(LosesSchemas, existing...)
 	if op.DryRun && len(problems) < len(names) {
 		result.Risks = RiskSentences(resources.RiskTopicDeletion)
 	}
 	if internal > 0 && op.DryRun {
 		result.Warnings = append(result.Warnings,
-			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
-				"state.", wording.Count(internal, "topic")))
+			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction state.", wording.Count(internal, "topic")))
 	}
 
 	for _, name := range names {
@@ -380,7 +394,7 @@ func (m *Manager) awaitTopicsGone(ctx context.Context, names []string) {
 			return
 		}
 
-		if !slices.ContainsFunc(names, func(n string) bool { t := meta.Topics[n]; return t != nil && t.Problem == nil && t.Offline == 0 }) {
+		if !slices.ContainsFunc(names, func(name string) bool { return isAvailable(meta.Topics[name]) }) {
 			break
 		}
 	}

@@ -157,7 +157,7 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 
-	// For a user that only the configuration defines, the advice is more useful than the error of the lookup, so it comes first.
+	// The lookup can fail for a user that only the configuration defines. The advice explains that, so it comes before the errors.
 	configured, err := manager.Resources().ConfiguredUsers(op)
 	advice, _ := configured.Advice(name)
 	if advice != "" && len(users[name].CredInfos) == 0 {

@@ -27,7 +27,9 @@ func (a Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names 
 }
 
 // describeConfigs is Admin.Configs with the requests sent through a given broker or client.
-func describeConfigs(ctx context.Context, broker kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+func describeConfigs(
+	ctx context.Context, broker kmsg.Requestor, kind kmsg.ConfigResourceType, names ...string,
+) (map[string]Configs, error) {
 	dynamic := []kmsg.ConfigSource{kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig}
 	if kind != kmsg.ConfigResourceTypeBroker {
 		dynamic = []kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig, kmsg.ConfigSourceGroupConfig}
@@ -101,7 +103,9 @@ func (a Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun boo
 		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})
 	}
 	for _, key := range change.Unset {
-		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
+			Name: key, Op: kmsg.IncrementalAlterConfigOpDelete,
+		})
 	}
 
 	req := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}, ValidateOnly: dryRun}
@@ -110,8 +114,12 @@ func (a Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun boo
 		return nil, cmp.Or(err, errOmitted)
 	}
 
-	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil || !dryRun {
+	if err := failure.BrokerError(resp.Resources[0].ErrorCode, resp.Resources[0].ErrorMessage); err != nil {
 		return nil, err
+	}
+
+	if !dryRun {
+		return nil, nil
 	}
 	return a.ConfigRisks(ctx, change)
 }

@@ -24,13 +24,17 @@ const (
 //
 // newBroker and newTopic are configs that are about to be set. Unless newTopic is nil, the topic will also be created if it is missing.
 func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
-	const prefixKey, createKey = "errors.deadletterqueue.topic.name.prefix", "errors.deadletterqueue.auto.create.topics.enable"
+	const (
+		prefixKey = "errors.deadletterqueue.topic.name.prefix"
+		createKey = "errors.deadletterqueue.auto.create.topics.enable"
+	)
 	if topic = strings.TrimSpace(topic); topic == "" {
 		return ""
 	}
 
 	// The configs of the brokers and of the topic are merged, with the new ones on top of the current ones.
-	configs, caveat := map[string]string{prefixKey: "dlq."}, " This assumes the brokers' defaults, because their configs could not be read."
+	configs := map[string]string{prefixKey: "dlq."}
+	caveat := " This assumes the brokers' defaults, because their configs could not be read."
 	if brokers, _ := a.brokerConfigs(ctx, ""); len(brokers) > 0 {
 		configs, caveat = brokers[0].Effective, ""
 	}
@@ -41,7 +45,7 @@ func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	maps.Copy(configs, topics[topic].Effective)
 	maps.Copy(configs, newTopic)
 
-	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a)
+	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a) // after an error, the feature is not checked
 	tooOld := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == "share.version" && f.MaxVersionLevel < 2
 	}

@@ -54,7 +54,8 @@ func discards(before, after map[string]string) []string {
 // ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
 // describe the configs, the only risk is that the others are unknown.
 func (a Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
-	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
+	keys := slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset)
+	if !slices.ContainsFunc(keys, affectsRetention) {
 		return nil, nil
 	}
 
