@@ -103,7 +103,7 @@ func (p *parser) linkSchemas(all []*schemaEntry) {
 	for i, entry := range all {
 		// A schema that is already registered may have mistakes. NewPlan is strict with the others.
 		source := schema.Source{Type: entry.schemaType(), Text: entry.Schema, Lenient: true}
-		// A schema can be parsed now only if all that it imports are in the file and have been parsed.
+		// A schema can be parsed now only if the schemas that it imports are all in the file and have been parsed.
 		complete := entry.Schema != "" && entry.Type != ""
 		for j := range entry.References {
 			ref := &entry.References[j]

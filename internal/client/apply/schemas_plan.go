@@ -171,7 +171,8 @@ func (s schemaPlanner) definition(entry *schemaEntry, refs []reference) (d schem
 	return d, !slices.ContainsFunc(d.References, func(r sr.SchemaReference) bool { return r.Version == 0 })
 }
 
-// planEntry plans the registration of a schema unless the subject already has it. It fails if the registry would reject the schema.
+// planEntry plans the registration of a schema unless the subject already has it. It fails if the schema is invalid or
+// incompatible, or if the subject is known not to be in READWRITE mode.
 func (s schemaPlanner) planEntry(ctx context.Context, entry *schemaEntry) error {
 	state, err := s.subject(ctx, entry.Subject)
 	if err != nil {

@@ -150,11 +150,11 @@ func (c *Client) DeadLetterWarning(topic string, newTopic map[string]string) str
 // that would not be enough. The message is empty if there is nothing to do.
 func (c *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
 	configs := map[string]string{resources.DeadLetterEnableKey: "true"}
+
 	// The first check is of the topic as it is, and the second of the topic as it would be after the change.
 	if c.DeadLetterWarning(topic, nil) == "" {
 		return jsontype.Done{}, nil
 	}
-
 	if warning := c.DeadLetterWarning(topic, configs); warning != "" {
 		return jsontype.Done{}, &CommandError{Code: failure.CodeInvalid, Message: warning + " Nothing was changed."}
 	}

@@ -40,7 +40,6 @@ func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
 	if group == nil {
 		group = &sampler.Group{Name: name, State: "Empty", Commits: map[clusterinfo.TopicPartition]sampler.Commit{}}
 	}
-
 	if err := group.Problem(); err != nil && !failure.Denied(err) {
 		return ResetResult{}, err // its offsets may be out of date
 	}

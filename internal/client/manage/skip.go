@@ -49,7 +49,7 @@ func (op *Operation) skipRecords(group string, skip *Skip) (none ResetResult, _ 
 		return none, err
 	}
 
-	// The dry run finds out whether the reset would be rejected before any dead letter is written.
+	// Before any dead letter is written, a dry run finds out whether the reset would be rejected.
 	move := Reset{To: ResetPlan, Offsets: []PlannedOffset{{Topic: skip.Topic, Partition: skip.Partition, Offset: *skip.Through + 1}}}
 	dryRun := *op
 	dryRun.DryRun = true

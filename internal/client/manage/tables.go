@@ -85,7 +85,7 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 	}
 	requests.Wait()
 
-	// For the query about the store, prefer the leader, and then a broker that is able to export.
+	// For the query about the store, prefer the leader of the topic's partition 0, and then a broker that is able to export.
 	source := -1
 	for i, status := range statuses {
 		if status == nil {

@@ -72,7 +72,6 @@ func (a Admin) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
 	req := kmsg.NewPtrListConfigResourcesRequest()
 	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
 	resp, err := req.RequestWith(ctx, a)
-
 	switch {
 	// The client library does not export its error. Version 0 of the request lists only client metrics subscriptions.
 	case err != nil && strings.Contains(err.Error(), "broker is too old"), err == nil && resp.Version == 0:
