@@ -29,6 +29,9 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil {
 		return view.AbortedTransaction{}, err
 	}
+
+	// A real abort must not act on an old snapshot. The epoch and the start time then show whether the open transaction is still the one
+	// that the user saw.
 	if !c.DryRun {
 		k.AwaitRefresh(c, k.Transactions)
 	}
@@ -36,10 +39,12 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil {
 		return view.AbortedTransaction{}, err
 	}
+
 	s := t.Get(id)
 	if s == nil || s.Epoch != in.Epoch || (!s.Hanging() && in.Began != nil && int64(*in.Began) != s.Began) {
 		return view.AbortedTransaction{}, transactionEnded()
 	}
+
 	var done view.AbortedTransaction
 	if s.Hanging() {
 		done, err = c.abortHanging(k, s)
@@ -50,6 +55,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	if err != nil || c.DryRun || done.Blocked != "" {
 		return done, err
 	}
+
 	c.LogChange(history.Event{Sentence: done.Message})
 	k.AwaitRefresh(c, k.Transactions)
 	return done, nil
@@ -82,6 +88,7 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 	if c.DryRun {
 		return done, nil
 	}
+
 	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(s)))
 	ended, err := k.fence(c, s)
 	if !ended {
@@ -96,6 +103,7 @@ func (k *cluster) explainPendingCompletion(s *sampler.Transaction) string {
 	word := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[s.State]
 	text := fmt.Sprintf("The transaction is already being %s (%s). It completes once a marker has been written to every "+
 		"partition.", word, s.State)
+
 	m := k.Meta.Newest.Load()
 	for _, p := range s.Partitions {
 		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
@@ -111,10 +119,12 @@ func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &s.ID, s.TimeoutMs
 	req.ProducerID, req.ProducerEpoch = s.Producer, int16(s.Epoch)
+
 	resp, err := k.Client.Request(ctx, req)
 	if err != nil {
 		return false, err
 	}
+
 	err = kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
 	switch {
 	case errors.Is(err, kerr.ConcurrentTransactions):
@@ -131,6 +141,8 @@ func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 	const timeout, pause = 5 * time.Second, 100 * time.Millisecond
 	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
+	// An ongoing transaction with another epoch is a new one, so the old one has ended.
 	for sched.Sleep(waitCtx, pause) == nil {
 		now := sampler.Transaction{ID: s.ID, Coordinator: s.Coordinator, State: s.State, Epoch: s.Epoch}
 		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&now})
@@ -146,7 +158,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 	var done view.AbortedTransaction
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	var commands []string
-	youngest := int64(0)
+	youngest := int64(0) // the time of the latest write to a hanging partition, in Unix milliseconds
 	for _, p := range s.Partitions {
 		if p.Hanging == nil {
 			continue
@@ -155,6 +167,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic,
 			"--partition", strconv.Itoa(int(p.Partition)),
 			"--start-offset", strconv.FormatInt(p.From, 10)).String())
+		// The marker is an abort marker, because Committed is left false.
 		m := kmsg.NewWriteTxnMarkersRequestMarker()
 		m.ProducerID, m.ProducerEpoch = p.Hanging.Producer, int16(p.Hanging.Epoch)
 		m.CoordinatorEpoch = max(0, p.Hanging.CoordinatorEpoch) // unknown before the producer's first marker
@@ -163,8 +176,10 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		m.Topics = append(m.Topics, t)
 		req.Markers = append(req.Markers, m)
 	}
+
 	done.Command = strings.Join(commands, " && ")
 	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
+
 	maxMs := k.MaxTransactionMs.Load()
 	if k.Now().UnixMilli()-youngest <= maxMs {
 		done.Blocked = fmt.Sprintf(
@@ -177,6 +192,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 	if c.DryRun {
 		return done, nil
 	}
+
 	ended := 0
 	for _, r := range k.writeMarkers(c, req) {
 		if r.OK {
@@ -188,6 +204,7 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "Failed to abort the " +
 			"transaction: " + done.Partitions[0].Problem}
 	}
+
 	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(s)), wording.Count(ended, "partition"))
 	if failed := len(done.Partitions) - ended; failed > 0 {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("The transaction is still open in %s.", wording.Count(failed, "partition")))
@@ -206,6 +223,7 @@ func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersReq
 		}
 		results = append(results, r)
 	}
+
 	for _, shard := range k.Client.RequestSharded(ctx, req) {
 		if shard.Err != nil {
 			for _, m := range shard.Req.(*kmsg.WriteTxnMarkersRequest).Markers {

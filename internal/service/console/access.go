@@ -24,16 +24,18 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	switch {
 	case a.resource == 0:
 		return view.Access{}, failure.Invalid("resource", "Select a resource type.")
-	case a.operation < auth.Read:
+	case a.operation < auth.Read: // UNKNOWN, ANY or ALL
 		return view.Access{}, failure.Invalid("operation", "Select a single operation.")
 	case a.name == "":
 		return view.Access{}, failure.Invalid("name", "Resource name is required.")
 	}
+
 	var err error
 	if a.host, err = netip.ParseAddr(q.Host); q.Host != "" && err != nil {
 		return view.Access{}, failure.Invalid("host", "Invalid IP address.")
 	}
 	a.host = a.host.Unmap().WithZone("")
+
 	if q.Principal != "" {
 		if a.only, err = auth.ParsePrincipal(q.Principal); err != nil {
 			return view.Access{}, failure.Invalid("principal", "The principal must have the form User:name.")
@@ -45,10 +47,12 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if q.Groups != "" && q.Principal == "" {
 		return view.Access{}, failure.Invalid("principal", "Enter the user who has these groups.")
 	}
+
 	all, err := k.DescribeACLs(c)
 	if err != nil {
 		return view.Access{}, err
 	}
+
 	result := view.Access{
 		Command: k.BrolgaCommand("acl", "list").AddResource(a.resource, a.name).String(),
 	}
@@ -58,6 +62,7 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if a.members, err = k.RoleMembers(c, all); err != nil {
 		return view.Access{}, err
 	}
+
 	a.index = new(auth.Index).Change(nil, all).ChangeRoles(nil, a.members)
 	for _, acl := range all {
 		if acl.ResourceType == a.resource && ((acl.PatternType == auth.Prefixed && strings.HasPrefix(a.name, acl.ResourceName)) ||
@@ -65,12 +70,14 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 			a.relevant = append(a.relevant, acl)
 		}
 	}
+
 	result.DependsOnGroups = slices.ContainsFunc(a.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
 	// If groups matter, they could be why the brokers authorize the user.
 	if !result.Complete && !result.DependsOnGroups && k.Login != nil && !a.host.IsValid() &&
 		k.AuthorizedOperations(c, a.resource, a.name).Allows(a.operation) {
 		a.confirmed = auth.User(k.Login.User)
 	}
+
 	result.Verdicts = a.decisions()
 	return result, nil
 }
@@ -96,6 +103,8 @@ type accessCheck struct {
 // otherUsers represents all users that no ACL names explicitly.
 var otherUsers = auth.User(auth.Wildcard)
 
+// decisions evaluates the requested principal. Without one, it evaluates the super users, the principals that the ACLs name, and
+// finally all other users.
 func (a *accessCheck) decisions() []view.AccessVerdict {
 	who := []auth.Principal{a.only}
 	if a.only.Name == "" {
@@ -106,6 +115,7 @@ func (a *accessCheck) decisions() []view.AccessVerdict {
 		others := slices.DeleteFunc(a.named(), func(p auth.Principal) bool { return slices.ContainsFunc(who, p.Is) || p.Is(otherUsers) })
 		who = append(append(who, others...), otherUsers)
 	}
+
 	var all []view.AccessVerdict
 	for _, p := range who {
 		all = append(all, a.of(p)...)
@@ -124,6 +134,7 @@ func (a *accessCheck) named() (all []auth.Principal) {
 			names[m.Member] = true
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if p, err := auth.ParsePrincipal(name); err == nil {
 			all = append(all, p)
@@ -137,11 +148,14 @@ func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
 		return []view.AccessVerdict{a.decide(p, a.host, a.host.String())}
 	}
+
+	// With the zero address, the ACLs for specific hosts do not match.
 	usual := a.decide(p, netip.Addr{}, auth.Wildcard)
 	all := []view.AccessVerdict{usual}
 	if usual.By == view.BySuperUser {
 		return all
 	}
+
 	applies := a.index.ACLPrincipals(p)
 	var ranges []netip.Prefix
 	for _, acl := range a.relevant {
@@ -153,6 +167,7 @@ func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
 		}
 	}
 	slices.SortFunc(ranges, netip.Prefix.Compare)
+
 	for _, r := range ranges {
 		from, ok := addressOf(r, ranges)
 		if !ok {
@@ -187,6 +202,7 @@ func addressOf(r netip.Prefix, all []netip.Prefix) (addr netip.Addr, ok bool) {
 			narrower = append(narrower, n)
 		}
 	}
+
 	for addr = r.Addr(); r.Contains(addr); {
 		i := slices.IndexFunc(narrower, func(n netip.Prefix) bool { return n.Contains(addr) })
 		if i < 0 {
@@ -207,10 +223,12 @@ func lastOf(r netip.Prefix) netip.Addr {
 	return last
 }
 
+// decide evaluates one principal at one address, and explains the decision. host is the label under which the address is shown.
 func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) view.AccessVerdict {
 	q := auth.Request{Principal: p, Host: from, Operation: a.operation, Resource: a.resource, Name: a.name}
 	found := a.settings.Decide(a.index, &q)
 	v := view.AccessVerdict{Principal: p.String(), Host: host, Allowed: found.Allowed}
+
 	resource := manage.DescribeResource(a.resource, a.name, auth.Literal)
 	switch {
 	case a.settings.IsSuper(p):

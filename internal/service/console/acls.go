@@ -20,6 +20,7 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 	if err != nil {
 		return view.ACLPage{}, err
 	}
+
 	page := view.ACLPage{Total: len(all), Command: c.k.BrolgaCommand("acl", "list").String()}
 	search := strings.ToLower(q.Search)
 	var matched []manage.ACL
@@ -29,8 +30,10 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 			matched = append(matched, v)
 		}
 	}
+
 	slices.SortFunc(matched, manage.CompareACLs)
 	page.Matched = len(matched)
+
 	const usual = 100
 	from := min(max(0, q.Offset), len(matched))
 	limit := min(cmp.Or(max(0, q.Limit), usual), pageSize)
@@ -43,6 +46,7 @@ func (c *call) addACL(in manage.ACL) (jsontype.Done, error) {
 	if err != nil {
 		return done, err
 	}
+
 	if err := manage.CheckEffective(a); err != nil || c.DryRun {
 		return done, err
 	}
@@ -55,6 +59,7 @@ func (c *call) removeACL(in manage.ACL) (jsontype.Done, error) {
 		done.Risks = manage.RiskSentences(resources.ACLDeletionRisks(a)...)
 		return done, err
 	}
+
 	removed, err := c.DeleteACLs(a)
 	if err == nil && removed == 0 {
 		err = failure.NotFound("The ACL no longer exists.")
@@ -68,6 +73,7 @@ func (c *call) aclChange(verb string, in manage.ACL) (auth.ACL, jsontype.Done, e
 	if err != nil {
 		return a, jsontype.Done{}, err
 	}
+
 	done := jsontype.Done{
 		DryRun: c.DryRun, Command: c.k.aclCommand(verb, a).String(),
 		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
@@ -92,8 +98,10 @@ func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error)
 	if err != nil {
 		return manage.ACLPresetResult{}, err
 	}
+
 	v, err := c.AddMissingACLs(acls)
 	v.Command = c.k.BrolgaCommand("acl", "create").Add(options...).String()
+	// The options do not cover IDEMPOTENT_WRITE, which is the last of the ACLs.
 	if in.Idempotent {
 		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
 	}
@@ -102,7 +110,7 @@ func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error)
 
 // setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in manage.NewPassword) (jsontype.Done, error) {
-	done, err := c.SetCredential(in, 0)
+	done, err := c.SetCredential(in, 0) // with the default number of iterations
 	c.recheckSessions(in.Name, err)
 	return done, err
 }
@@ -120,6 +128,7 @@ func (c *call) recheckSessions(user string, err error) {
 	}
 }
 
+// deniedAmong returns those of the given operations that are known to be denied.
 func deniedAmong(o sampler.Operations, among ...auth.Operation) []manage.ACLOperation {
 	var denied []manage.ACLOperation
 	for _, op := range among {
@@ -138,6 +147,7 @@ func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
 	if onCluster.Allows(auth.Describe) {
 		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
 	}
+
 	if q.Topic != "" {
 		v.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, q.Topic),
 			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)

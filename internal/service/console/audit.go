@@ -33,6 +33,7 @@ func (t *auditTrail) Changed(sentence string) {
 	if t == nil {
 		return
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.changes) < maxAuditedChanges {
@@ -57,14 +58,18 @@ func (c *call) auditRequest() {
 	if c.s.o.Audit == nil || !c.route.Changes || c.DryRun {
 		return
 	}
+
 	t := c.trail
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	fields := []slog.Attr{slog.String("path", logging.Clip(c.r.URL.Path))}
 	var body struct{ Name string }
 	if json.Unmarshal(c.body, &body) == nil && body.Name != "" {
 		fields = append(fields, slog.String("resourceName", logging.Clip(body.Name)))
 	}
+
+	// A request can fail after it has made some changes, and a successful response can contain failed results.
 	outcome := logging.Succeeded
 	if t.problem != nil {
 		outcome = logging.HTTPOutcome(t.problem.Status)
@@ -82,6 +87,7 @@ func (c *call) auditRequest() {
 	case failed > 0 && t.problem == nil:
 		outcome = logging.Failed
 	}
+
 	logging.AuditChange(c.s.o.Audit, c.auditClient(c.identity.name), c.route.ID, outcome, fields...)
 }
 
@@ -92,6 +98,7 @@ func countResults(response []byte) (succeeded, failed int) {
 		Written, Failed     int
 	}
 	_ = json.Unmarshal(response, &r) // fields with these names and other types are not results
+
 	for _, item := range slices.Concat(r.Results, r.Partitions) {
 		if item.Problem == "" {
 			succeeded++

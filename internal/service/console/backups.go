@@ -66,6 +66,7 @@ func adminError(err error) error {
 	if !ok {
 		return err
 	}
+
 	err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	if f, ok := errors.AsType[*failure.Error](err); ok {
 		f.NamesACL = true
@@ -84,12 +85,13 @@ func callAdmin[T any](ctx context.Context, k *cluster, broker int32, operation s
 func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metadata, operation string) (result *T, broker int32, err error) {
 	const maxTries = 3
 	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b clusterinfo.Broker) bool { return !b.Online })
-	err = context.DeadlineExceeded
+
+	err = context.DeadlineExceeded // the result if no broker is online
 	for _, b := range online[:min(len(online), maxTries)] {
 		broker = b.ID
 		result, err = callAdmin[T](ctx, k, b.ID, operation, nil)
 		if _, rejected := errors.AsType[*failure.Error](err); err == nil || rejected {
-			break
+			break // a rejection is also a response
 		}
 	}
 	return result, broker, err
@@ -102,15 +104,18 @@ func readBackup[T any](c *call, k *cluster, coordinator int32, operation string,
 	if c.s.backupReads.Add(1) > maxBackupReads {
 		return nil, failure.TooMany("The console is reading too many backups. Try again in a moment.")
 	}
+
 	client, err := kgo.NewClient(append(adminapi.ClientOptions(), k.ClientOptions...)...)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	// httptest.ResponseRecorder does not support deadlines
+
+	// The response may be written much later than usual. The error is ignored for httptest.ResponseRecorder, which has no deadlines.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(backupReadTimeout + responseTimeout))
 	ctx, cancel := context.WithTimeout(c, backupReadTimeout)
 	defer cancel()
+
 	result, err := adminapi.Call[T](ctx, client.Broker(int(coordinator)), operation, arguments)
 	return result, adminError(err)
 }
@@ -125,6 +130,7 @@ type backupState struct {
 	coordinatorErr error
 }
 
+// findBackups returns the backup status, from the storage coordinator if it responds, and otherwise from another broker.
 func (c *call) findBackups() (s backupState, err error) {
 	s.k = c.k
 	if s.m, err = s.k.Metadata(c); err != nil {
@@ -134,6 +140,7 @@ func (c *call) findBackups() (s backupState, err error) {
 	if err != nil || s.Coordinator < 0 || s.Coordinator == s.broker {
 		return s, err
 	}
+
 	status, err := callAdmin[adminapi.BackupStatus](c, s.k, s.Coordinator, adminapi.BackupStatusOperation, nil)
 	s.coordinatorErr = err
 	if err == nil {
@@ -162,6 +169,7 @@ func (c *call) backups() (v view.Backups, _ error) {
 	} else if err != nil {
 		return v, err
 	}
+
 	v = view.Backups{URL: s.URL, Unavailable: s.Unavailable, IntervalMs: jsontype.Int64(s.IntervalMs)}
 	if b := s.LastGood(); b != nil {
 		v.LastGood = jsontype.Millis(b.TimeMs)
@@ -169,6 +177,8 @@ func (c *call) backups() (v view.Backups, _ error) {
 	for _, b := range slices.Backward(s.Backups) {
 		v.Backups = append(v.Backups, backupView(b))
 	}
+
+	// The page shows the running jobs, and the last finished one if it has failed.
 	for _, j := range s.Jobs {
 		if j.Done {
 			v.Jobs = slices.DeleteFunc(v.Jobs, func(earlier view.BackupJob) bool { return earlier.Done })
@@ -180,6 +190,7 @@ func (c *call) backups() (v view.Backups, _ error) {
 			})
 		}
 	}
+
 	if s.coordinatorErr != nil {
 		v.Warnings = []string{fmt.Sprintf("Broker %d, which takes the backups, did not report its jobs.", s.Coordinator)}
 	}
@@ -194,6 +205,7 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 	const concurrency = 8
 	ctx, cancel := context.WithTimeout(c, backupStatusTimeout)
 	defer cancel()
+
 	statuses := make([]*adminapi.RestoreStatus, len(s.m.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
@@ -206,6 +218,7 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 		}
 	}
 	_ = calls.Wait() // a broker that failed has no status
+
 	total := &v.Restore
 	var missing []string
 	for i, r := range statuses {
@@ -222,6 +235,7 @@ func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
 			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, r.Error))
 		}
 	}
+
 	if total.Partitions > 0 && !total.Lazy {
 		v.Warnings = append(v.Warnings, missing...)
 	}
@@ -235,6 +249,7 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 		}
 		words = append(words, in.Name)
 	}
+
 	s, err := c.findBackupCoordinator()
 	switch {
 	case err != nil:
@@ -244,13 +259,16 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	case slices.ContainsFunc(s.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
 		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
 	if c.DryRun {
 		return done, nil
 	}
+
 	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done.Message = "A backup was started."
 	if in.Name != "" {
 		done.Message = fmt.Sprintf("Backup %s was started.", in.Name)
@@ -260,13 +278,15 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 }
 
 func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ error) {
-	if err := checkPlainName("backup", q.Backup); q.Backup != "" && err != nil {
+	if err := checkPlainName("backup", q.Backup); q.Backup != "" && err != nil { // the name is optional
 		return v, err
 	}
+
 	s, err := c.findBackupCoordinator()
 	if err != nil {
 		return v, err
 	}
+
 	// The page asks for the list as soon as it opens, so spare the broker from logging a denial.
 	if s.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
 		return v, failure.Forbidden(failure.Need("ALTER", "the cluster"))
@@ -275,6 +295,7 @@ func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ err
 	if err != nil {
 		return v, err
 	}
+
 	for _, t := range result.Topics {
 		v.Topics = append(v.Topics, view.BackupTopic{
 			Name: t.Topic, Partitions: t.Partitions, Bytes: jsontype.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
@@ -292,14 +313,17 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	if err != nil {
 		return done, err
 	}
+
 	line := s.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
 	if in.WithOffsets {
 		line.Add("--with-offsets")
 	}
+	// Without the separator, such a name would be parsed as an option.
 	if strings.HasPrefix(in.Topic, "-") {
 		line.Add("--")
 	}
 	done.Done = jsontype.Done{DryRun: c.DryRun, Command: line.Add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
+
 	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
 	if c.DryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
@@ -310,21 +334,25 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		if err != nil {
 			return done, err
 		}
+
 		for _, fact := range plan.Facts() {
 			done.Facts = append(done.Facts, view.RestoreFact{Label: fact[0], Value: fact[1]})
 		}
 		done.Blocked, done.Warnings = plan.Blocked, plan.Warnings
 		return done, nil
 	}
+
 	result, err := readBackup[adminapi.RestoredTopic](c, s.k, s.broker, adminapi.RestoreTopicOperation, q)
 	if err != nil {
 		return done, err
 	}
+
 	done.Message = fmt.Sprintf("Topic %s was restored from backup %s (%s).", in.As, result.Backup.Name, wording.FormatBytes(result.Bytes))
 	if in.WithOffsets {
 		done.Message += fmt.Sprintf(" Groups with restored offsets: %d.", len(result.Groups))
 	}
 	done.Warnings = result.Warnings
+
 	c.LogChange(history.Event{Sentence: done.Message, Topic: in.As})
 	s.k.AwaitRefresh(c, s.k.Meta)
 	return done, nil
@@ -335,15 +363,18 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 	if err != nil {
 		return done, err
 	}
+
 	done.Done = jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
 	if c.DryRun {
 		done.Deletions = c.restoreDeletions(&s)
 		return done, nil
 	}
+
 	if _, err := callAdmin[adminapi.RestoreFinished](c, s.k, s.broker, adminapi.RestoreFinishOperation, nil); err != nil {
 		return done, err
 	}
+
 	done.Message = "Retention has resumed for all restored topics."
 	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
@@ -363,6 +394,7 @@ func (c *call) restoreDeletions(s *backupState) []string {
 		}
 	}
 	_ = calls.Wait() // a broker that failed has no report
+
 	return adminapi.DescribeExpiry(slices.DeleteFunc(reports, func(r *adminapi.RestoreExpiry) bool { return r == nil }))
 }
 

@@ -43,10 +43,12 @@ func (c *call) balancing() (view.Balancing, error) {
 	} else if err != nil {
 		return view.Balancing{}, balancerError(err)
 	}
+
 	v := view.Balancing{
 		Automatic: s.Automatic, AutomaticMessage: s.AutomaticMessage, DeadBrokerTimeoutMs: jsontype.Int64(s.DeadBrokerTimeoutMs),
 		DefaultThrottle: jsontype.Int64(s.DefaultThrottle),
 	}
+
 	dirs := k.LogDirs.Fresh(c, k.Now, k.LogDirs.Interval())
 	for _, b := range s.Brokers {
 		load := view.BalancingLoad{Bytes: -1, Replicas: b.Replicas, Leaders: b.Leaders}
@@ -60,11 +62,13 @@ func (c *call) balancing() (view.Balancing, error) {
 		}
 		v.Brokers = append(v.Brokers, view.BalancingBroker{ID: b.ID, Rack: b.Rack, Mode: b.Mode, Online: b.Online, Load: load})
 	}
+
 	if j := s.Job; j != nil {
 		v.Job = &view.BalancingJob{
 			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: jsontype.Millis(j.StartedMs),
 			Ended:    jsontype.Millis(j.EndedMs),
 			Throttle: jsontype.Int64(j.Throttle), Partitions: j.Partitions, Moved: j.Moved, Skipped: j.Skipped, Bytes: jsontype.Int64(j.Bytes),
+			// A remaining time of -1 means that there is no estimate, in either unit.
 			Copied: jsontype.Int64(j.CopiedBytes), RemainingMs: jsontype.Int64(max(1000*j.RemainingSeconds, -1)), Moving: balancingMoves(j.Moving),
 		}
 	}
@@ -99,11 +103,13 @@ func (k *cluster) clusterCommand(words ...string) *manage.Command {
 	return k.BrolgaCommand(append([]string{"cluster"}, words...)...)
 }
 
+// balancingCommand returns the command line that performs the same operation.
 func (k *cluster) balancingCommand(in view.BalancingQuery) string {
-	words := []string{strings.TrimPrefix(in.Kind, "end-")}
+	words := []string{strings.TrimPrefix(in.Kind, "end-")} // end-maintenance is "maintenance --end"
 	for _, id := range in.Brokers {
 		words = append(words, fmt.Sprint(id))
 	}
+
 	line := k.clusterCommand(words...)
 	switch kind := adminapi.BalanceKind(in.Kind); {
 	case kind == adminapi.EndMaintenance:
@@ -121,15 +127,18 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 	if err := checkBalancingQuery(in); err != nil {
 		return view.BalancingPlan{}, err
 	}
+
 	kind := adminapi.BalanceKind(in.Kind)
 	p, err := k.balancer().Plan(c, adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
 	if err != nil {
 		return view.BalancingPlan{}, balancerError(err)
 	}
+
 	v := view.BalancingPlan{
 		Done: jsontype.Done{Message: strings.Join(p.Steps, " "), Command: k.balancingCommand(in), DryRun: true, Warnings: p.Warnings},
 		ID:   p.ID, Steps: p.Steps, Partitions: p.Partitions, Moves: balancingMoves(p.Moves),
 	}
+
 	load := func(l adminapi.BrokerLoad) view.BalancingLoad {
 		if !kind.IsJob() {
 			l.Bytes = -1
@@ -155,14 +164,18 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 	case in.Plan == "" || len(in.Plan) > maxBalancingID:
 		return jsontype.Done{}, failure.Invalid("plan", "Specify the ID of a plan.")
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
 	if c.DryRun {
 		return done, nil
 	}
+
 	s, err := k.balancer().Start(c, in.Plan)
 	if err != nil {
 		return jsontype.Done{}, balancerError(err)
 	}
+
+	// A plan that has not started a job is reported by the modes that the brokers now have.
 	if s.Job != nil && s.Job.ID == in.Plan {
 		done.Message = fmt.Sprintf("The %s has started.", s.Job.Title())
 	} else {
@@ -177,6 +190,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
 		}
 	}
+
 	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }
@@ -189,6 +203,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	case !in.Cancel && in.Throttle < adminapi.MinThrottle:
 		return jsontype.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
 	if !in.Cancel {
 		done.Command = k.clusterCommand("throttle", text(in.Throttle)).String()
@@ -196,6 +211,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	if c.DryRun {
 		return done, nil
 	}
+
 	var s *adminapi.BalanceStatus
 	var err error
 	if in.Cancel {
@@ -203,6 +219,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	} else {
 		s, err = k.balancer().SetThrottle(c, in.Job, int64(in.Throttle))
 	}
+
 	switch {
 	case err != nil:
 		return jsontype.Done{}, balancerError(err)
@@ -213,6 +230,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 	default:
 		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), wording.FormatBytes(s.Job.Throttle))
 	}
+
 	c.LogChange(history.Event{Sentence: done.Message})
 	return done, nil
 }

@@ -30,6 +30,7 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	if m == nil || m.Brokers[id] == nil {
 		return view.BrokerMetrics{}, nil
 	}
+
 	samples := m.Brokers[id]
 	v := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
@@ -49,7 +50,7 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 	byAPI := map[string]*view.RequestMetrics{}
 	for name, n := range samples {
 		rest, ok := strings.CutPrefix(name, requestMetrics)
-		if !ok || n != n {
+		if !ok || n != n { // n != n holds for NaN
 			continue
 		}
 		metric, labels, _ := strings.Cut(rest, "{")
@@ -57,11 +58,13 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 		if api == "" {
 			continue
 		}
+
 		r := byAPI[api]
 		if r == nil {
 			r = &view.RequestMetrics{API: api}
 			byAPI[api] = r
 		}
+
 		switch metric {
 		case "requests_total":
 			r.Count += n // one series per API version
@@ -80,6 +83,7 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 			}
 		}
 	}
+
 	var all []view.RequestMetrics
 	for _, api := range slices.Sorted(maps.Keys(byAPI)) {
 		all = append(all, *byAPI[api])

@@ -25,19 +25,23 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 	if err != nil {
 		return view.BrokerList{}, err
 	}
+
 	return view.BrokerList{Brokers: k.brokerRows(m), Controller: k.ActiveController(m), ClusterID: m.ClusterID,
 		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
+// brokerRows returns a row for each broker, in the order of m.Brokers.
 func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
 	rows := make([]view.BrokerRow, 0, len(m.Brokers))
 	at, fresh := map[int32]int{}, k.Freshness()
 	tiles := k.brokerTiles(m, d)
+
 	leaders := 0 // fewer than the partitions if some are offline
 	for _, tile := range tiles {
 		leaders += tile.Leaders
 	}
+
 	for i, tile := range tiles {
 		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
 		if leaders > 0 {
@@ -50,6 +54,8 @@ func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 		at[tile.ID] = i
 		rows = append(rows, row)
 	}
+
+	// A broker's rate is the sum over the partitions that it leads, so it is unknown if one of those is stale.
 	for _, t := range m.Topics {
 		for number, p := range t.Partitions {
 			if i, ok := at[p.Leader]; ok && rows[i].In != unknownRate {
@@ -68,12 +74,14 @@ func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 	return rows
 }
 
+// addDirs adds the capacity and the problems of a broker's log directories to its row. A size of -1 stays if no directory reports one.
 func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 	row.LogDirs = len(b.Dirs)
 	if b.Err != nil && !failure.Hidden(b.Err) {
 		f, _ := failure.Explain(b.Err)
 		row.Problem = f.Message
 	}
+
 	for _, dir := range b.Dirs {
 		if dir.Err != nil {
 			row.Problem = fmt.Sprintf("Log directory %s is offline.", dir.Path)
@@ -90,13 +98,16 @@ func (c *call) broker() (view.Broker, error) {
 	if err != nil {
 		return view.Broker{}, err
 	}
+
 	rows := k.brokerRows(m)
 	i := slices.IndexFunc(rows, func(r view.BrokerRow) bool { return r.ID == id })
 	v := view.Broker{BrokerRow: rows[i], AsOf: jsontype.Millis(m.At.UnixMilli())}
+
 	d := k.LogDirs.Newest.Load()
 	if d == nil || k.Freshness().Sizes(id).Stale {
 		return v, nil
 	}
+
 	const largest = 50
 	for _, dir := range d.Brokers[id].Dirs {
 		row := view.LogDir{Path: dir.Path, FreeBytes: jsontype.Int64(dir.Free), TotalBytes: jsontype.Int64(dir.Total), Replicas: len(dir.Logs)}
@@ -138,6 +149,7 @@ func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartiti
 	if err != nil {
 		return view.BrokerPartitions{}, err
 	}
+
 	words := strings.Fields(strings.ToLower(q.Search))
 	var all []view.BrokerPartition
 	for _, name := range m.Names {
@@ -153,6 +165,7 @@ func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartiti
 	return view.BrokerPartitions{Partitions: pageOf(all, q.Offset, q.Limit), Matched: len(all)}, nil
 }
 
+// inRole reports whether a broker that has a replica of p has the given role. Any other role, such as "", matches every replica.
 func inRole(p clusterinfo.Partition, id int32, role string) bool {
 	switch role {
 	case "leader":
@@ -191,10 +204,12 @@ func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error
 	if err := manage.CheckConfigChange(in); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	risks, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	who, entity := "broker "+name, []string{"--entity-type", "brokers", "--entity-name", name}
 	if name == "" {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
@@ -211,10 +226,12 @@ func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error
 // alterConfigsCommand returns the kafka-configs command that makes the same change.
 func (k *cluster) alterConfigsCommand(in manage.ConfigChange, entity ...string) *manage.Command {
 	line := k.ToolCommand("kafka-configs", "--alter").Add(entity...)
+
 	if len(in.Set) > 0 {
 		var pairs []string
 		for _, key := range slices.Sorted(maps.Keys(in.Set)) {
 			value := in.Set[key]
+			// kafka-configs would otherwise take the comma for the end of the entry.
 			if strings.Contains(value, ",") {
 				value = "[" + value + "]"
 			}

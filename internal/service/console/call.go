@@ -43,6 +43,7 @@ func (c *call) selectCluster(id string) (err error) {
 	return err
 }
 
+// setIdentity sets the caller for both the console and the embedded operation.
 func (c *call) setIdentity(id identity) {
 	c.identity, c.Caller = id, manage.Caller{Name: id.name, Address: id.address, IP: id.ip}
 }
@@ -55,6 +56,7 @@ func (c *call) readBody(into any) error {
 	if err := d.Decode(into); err != nil {
 		return badBody(err)
 	}
+
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return failure.Invalid("", "Unexpected data after the JSON body.")
 	}
@@ -65,6 +67,7 @@ func tooLarge(message string) error {
 	return &failure.Error{Status: http.StatusRequestEntityTooLarge, Code: failure.CodeInvalid, Message: message}
 }
 
+// badBody converts an error from reading or decoding a request body to a user-facing error.
 func badBody(err error) error {
 	var exceeded *http.MaxBytesError
 	var typed *json.UnmarshalTypeError
@@ -100,11 +103,13 @@ func (c *call) respond(a any, err error) error {
 	if c.trail != nil {
 		c.trail.response = b
 	}
+
 	// The response stays in memory until the client has read it, so it counts against the budget. The result of a
 	// change is sent even if the budget is exhausted.
 	if err := c.memory.add(int64(cap(b))); err != nil && !c.route.Changes {
 		return err
 	}
+
 	c.w.Header().Set("Content-Type", "application/json; charset=utf-8")
 	_, err = c.w.Write(b)
 	return ignoreDisconnect(err)
@@ -120,6 +125,7 @@ func (c *call) respondError(err error) {
 	if err != nil {
 		b = []byte("{}")
 	}
+
 	c.w.Header().Set("Content-Type", "application/json; charset=utf-8")
 	c.w.WriteHeader(f.Status)
 	_ = ignoreDisconnect(writeAll(c.w, b))
@@ -172,7 +178,7 @@ func (c *call) visibleClusters() []*cluster {
 // viewOf returns the caller's view of k, which may be nil. Every request must obtain its cluster through viewOf.
 func (c *call) viewOf(k *cluster) (*cluster, error) {
 	switch {
-	case k == nil || (k.Owner != "" && k.Owner != c.identity.name):
+	case k == nil || (k.Owner != "" && k.Owner != c.identity.name): // reported below as not found
 	case k.anonymous != nil:
 		return k.anonymous.at(c.identity.ip)
 	case len(k.Mechanisms) > 0:

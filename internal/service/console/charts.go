@@ -73,6 +73,7 @@ func (c *call) addSparklines(k *cluster, rows []manage.GroupRow) {
 	for i, r := range rows {
 		names[i] = r.Name
 	}
+
 	charts := c.groupCharts(k, time.Hour, names...)
 	for i, r := range rows {
 		const points = 30

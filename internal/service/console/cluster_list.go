@@ -38,6 +38,7 @@ func (k *cluster) row() view.Cluster {
 	if v.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
 		v.Problem += " " + loopbackHint
 	}
+
 	if m := k.Meta.Newest.Load(); m != nil {
 		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
 		v.Partitions = m.Partitions - m.InternalPartitions
@@ -45,6 +46,7 @@ func (k *cluster) row() view.Cluster {
 			v.Status, v.Problem = sampler.StatusDegraded, r.Summary
 		}
 	}
+
 	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
 	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
 	return v
@@ -54,16 +56,20 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	if c.s.o.FixedClusters {
 		return jsontype.Done{}, failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
 	}
+
 	// The console would connect from its own host, which may reach listeners that the user cannot.
 	if err := c.requireClusterAlter("You need ALTER on this cluster to add other clusters."); err != nil {
+		// The check also fails if the cluster is down, which the error should then say.
 		if home, _ := c.viewOf(c.homeCluster()); home != nil {
 			err = home.nameOutage(c, err)
 		}
 		return jsontype.Done{}, err
 	}
+
 	if err := checkNewCluster(&in); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	note := c.resolveLoopback(&in)
 	servers := strings.Join(in.BootstrapServers, ",")
 	done := jsontype.Done{DryRun: c.DryRun, Command: manage.CommandLine("brolga", "console", "--bootstrap-server", servers)}
@@ -72,11 +78,13 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	} else if registry.Configured() {
 		done.Command += " --schema-registry " + wording.ShellQuote(strings.Join(registry.URLs, ","))
 	}
+
 	if c.DryRun {
 		sentence, err := c.tryCluster(in)
 		done.Message = sentence + note
 		return done, explainLoopback(in.BootstrapServers, err)
 	}
+
 	owner := ""
 	if c.s.clusters.secured() != nil {
 		owner = c.identity.name // other users must not use this user's credentials
@@ -85,6 +93,7 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name) + note
 	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
@@ -98,6 +107,7 @@ func checkNewCluster(in *view.NewCluster) error {
 	if in.Name == "" || len(in.Name) > maxNameLength {
 		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", maxNameLength))
 	}
+
 	var servers []string
 	for _, list := range in.BootstrapServers {
 		for s := range strings.SplitSeq(list, ",") {
@@ -109,6 +119,7 @@ func checkNewCluster(in *view.NewCluster) error {
 	if len(servers) == 0 || len(servers) > maxServers {
 		return failure.Invalid("bootstrapServers", fmt.Sprintf("Enter between 1 and %d addresses in the form host:port.", maxServers))
 	}
+
 	for _, s := range servers {
 		host, port, err := net.SplitHostPort(s)
 		n, err2 := strconv.Atoi(port)
@@ -116,6 +127,7 @@ func checkNewCluster(in *view.NewCluster) error {
 			return failure.Invalid("bootstrapServers", fmt.Sprintf("Invalid address %q: expected host:port.", wording.Clip(s, 100)))
 		}
 	}
+
 	in.BootstrapServers = servers
 	_, err := connpool.VisitorSecurity(in.Properties)
 	return err
@@ -126,6 +138,7 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
+
 	o, err := c.s.clusters.addedOptions(in)
 	if err != nil {
 		return "", err
@@ -135,14 +148,17 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 		return "", err
 	}
 	defer k.Close()
+
 	m, err := k.FetchMetadata(ctx, nil)
 	if err != nil {
 		return "", err
 	}
+
 	brokers, topics := wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")
 	if k.Records.Registry == nil {
 		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
 	}
+
 	subjects, err := subjects.Admin{Registry: k.Records.Registry}.Subjects(ctx, false)
 	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
 }
@@ -157,6 +173,7 @@ func (c *call) removeCluster() (jsontype.Done, error) {
 	if c.DryRun {
 		return done, nil
 	}
+
 	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)
 	c.s.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)

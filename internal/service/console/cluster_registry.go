@@ -25,7 +25,9 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*codec.Reg
 	if !o.Registry.Configured() {
 		return nil, nil
 	}
+
 	var dial, dialTLS codec.Dialer
+	// A nil dialer selects the default.
 	if o.Source == sampler.SourceAdded || o.Registry.UseLogin {
 		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
 	}
@@ -35,6 +37,7 @@ func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*codec.Reg
 			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
 		}
 	}
+
 	return codec.Open(ctx, o.Registry, dial, dialTLS, s.now)
 }
 
@@ -47,6 +50,7 @@ func addedRegistry(in *view.NewSchemaRegistry) (codec.Config, error) {
 	if err != nil || !c.Configured() {
 		return c, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
 	}
+
 	if in.Username != "" {
 		c.User, c.Password = in.Username, in.Password
 	}
@@ -74,6 +78,7 @@ func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) 
 	o.Deserializers = records.Deserializers{
 		KeyDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTKEYSERDE")), ValueDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTVALUESERDE")),
 	}
+
 	r := &o.Registry
 	if *r, err = codec.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
 		return err
@@ -81,6 +86,7 @@ func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) 
 	if user := s.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
 		r.User, r.Password = user, s.Get(prefix+"SCHEMAREGISTRYAUTHPASSWORD")
 	}
+
 	r.KeyTemplate, r.ValueTemplate = s.Get(prefix+"KEYSCHEMANAMETEMPLATE"), s.Get(prefix+"SCHEMANAMETEMPLATE")
 	r.TLS = kafkaUITLS(s, prefix, "SCHEMAREGISTRYSSL")
 	return cmp.Or(codec.CheckTemplate(r.KeyTemplate), codec.CheckTemplate(r.ValueTemplate))
@@ -109,6 +115,7 @@ func ReadProtobufTypes(list []string) ([]codec.TopicType, error) {
 	return compileTypes(types)
 }
 
+// compileTypes compiles the Protobuf files and the topic pattern of each type.
 func compileTypes(list []kafkaui.ProtobufType) (types []codec.TopicType, _ error) {
 	for _, t := range list {
 		topics, badPattern := pattern.Compile("^(?:" + t.Topics + ")$")

@@ -41,6 +41,7 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if o.Login != nil {
 		o.Reads = s.reads.For(o.Login.User)
 	}
+
 	registry, err := s.openRegistry(ctx, o)
 	if err != nil {
 		return nil, err
@@ -48,10 +49,12 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if o.Connect, err = withConnectTLS(o); err != nil {
 		return nil, err
 	}
+
 	k, err := sampler.Open(ctx, id, o, s.log, s.now)
 	if err != nil {
 		return nil, err
 	}
+
 	opened := &cluster{Manager: manage.NewManager(k, registry)}
 	opened.Records.CheckSubject = opened.checkSubject
 	return opened, nil
@@ -73,6 +76,7 @@ type clusters struct {
 // maxClusters is the maximum number of clusters.
 const maxClusters = 50
 
+// openClusters opens the configured clusters and those in the state file, without starting to poll them.
 func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 	cs := &clusters{s: s, ctx: ctx, file: s.o.StateFile}
 	fixed := s.o.Clusters
@@ -80,6 +84,7 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, o := range append(slices.Clone(fixed), saved...) {
 		if first := cs.secured(); first != nil && len(o.Mechanisms) > 0 {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
@@ -110,10 +115,12 @@ type savedCluster struct {
 
 const stateVersion = 1
 
+// load reads the state file, if there is one. It sets cs.searches, and returns the options of the saved clusters.
 func (cs *clusters) load() ([]ClusterOptions, error) {
 	if cs.file == "" {
 		return nil, nil
 	}
+
 	b, err := os.ReadFile(cs.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -121,6 +128,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the console state file: %w", err)
 	}
+
 	var saved savedState
 	if err := json.Unmarshal(b, &saved); err != nil {
 		return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
@@ -129,6 +137,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version "+
 			"%d", cs.file, saved.Version, stateVersion)
 	}
+
 	cs.searches = saved.Searches
 	var all []ClusterOptions
 	for _, c := range saved.Clusters {
@@ -136,6 +145,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 			cs.s.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
 			continue
 		}
+
 		o, err := cs.addedOptions(c.NewCluster)
 		if err != nil {
 			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
@@ -147,6 +157,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 	return all, nil
 }
 
+// addedOptions returns the options for a cluster that a user has entered.
 func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		return connpool.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
@@ -161,6 +172,7 @@ func (cs *clusters) saveLocked() error {
 	if cs.file == "" {
 		return nil
 	}
+
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
 	for _, k := range cs.all {
 		if k.Source == sampler.SourceAdded {
@@ -169,6 +181,7 @@ func (cs *clusters) saveLocked() error {
 			}, k.Owner})
 		}
 	}
+
 	b, err := json.MarshalIndent(saved, "", "  ")
 	if err != nil {
 		return err
@@ -182,6 +195,7 @@ func replaceFile(path string, b []byte) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+
 	f, err := os.CreateTemp(dir, filepath.Base(path)+".*.tmp") // mode 0600
 	if err != nil {
 		return err
@@ -194,6 +208,8 @@ func replaceFile(path string, b []byte) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
+
+	// The rename is durable only once the directory has been flushed.
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
@@ -209,6 +225,7 @@ func (cs *clusters) idFor(name string) string {
 	if base == "" {
 		base = "cluster"
 	}
+
 	id := base
 	for n := 2; cs.has(id); n++ {
 		id = fmt.Sprintf("%s-%d", base, n)
@@ -216,12 +233,15 @@ func (cs *clusters) idFor(name string) string {
 	return id
 }
 
+// has reports whether an ID is in use. Like idFor, it does not lock cs.mu.
 func (cs *clusters) has(id string) bool {
 	return slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.ID == id })
 }
 
+// open opens a cluster and appends it to the list. The caller holds cs.mu, unless the console is still being created.
 func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 	id := cs.idFor(o.Name)
+	// The history file belongs to the collector if there is one, and otherwise to a cluster whose connections all users share.
 	if o.CollectAs != nil {
 		as := *o.CollectAs
 		as.HistoryFile = cs.s.historyFile(o)
@@ -233,6 +253,7 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
 		o.HistoryFile = cs.s.historyFile(o)
 	}
+
 	k, err := cs.s.openCluster(cs.ctx, id, o)
 	if err != nil {
 		if o.Collector != nil {
@@ -240,6 +261,7 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 		}
 		return nil, err
 	}
+
 	if o.Visit != nil && len(o.Mechanisms) == 0 {
 		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: o, limit: maxAnonymousAddresses}
 	}
@@ -250,6 +272,7 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 	return k, nil
 }
 
+// start starts polling the collectors and the clusters that are not templates. A locked console polls nothing.
 func (cs *clusters) start() {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -311,6 +334,7 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
+
 	o, err := cs.addedOptions(in)
 	if err != nil {
 		return nil, err
@@ -320,11 +344,13 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := cs.saveLocked(); err != nil {
 		cs.all = cs.all[:len(cs.all)-1]
 		k.Close()
 		return nil, err
 	}
+
 	if cs.started {
 		k.Start()
 	}
@@ -342,6 +368,7 @@ func (cs *clusters) remove(k *cluster) error {
 	cs.all = slices.Delete(cs.all, i, i+1)
 	err := cs.saveLocked()
 	cs.mu.Unlock()
+
 	k.Close()
 	if k.HistoryFile != "" {
 		if err := os.Remove(k.HistoryFile); err != nil && !errors.Is(err, fs.ErrNotExist) {

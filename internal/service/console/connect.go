@@ -21,6 +21,7 @@ func (c *call) connect() (view.Connect, error) {
 		return view.Connect{}, err
 	}
 	k.Published.Fresh(c, k.Now, 10*time.Second)
+
 	v := view.Connect{Flags: manage.CommandLine(k.ConnectionFlags("-b")...)}
 	for _, l := range k.Listeners {
 		l.Note = "Listener " + l.Note + ": " + reachability(l.Host)
@@ -34,12 +35,15 @@ func (c *call) connect() (view.Connect, error) {
 			}
 		}
 	}
+
 	host, inside := k.addresses(v.Advertised)
 	if len(k.PublishedAddresses()) > 0 {
 		host = k.UserBootstrap()
 	}
 	v.Bootstrap = host
+	// The first two flags are -b and the address, for which the snippets have a placeholder.
 	v.Snippets = snippets(host, inside, manage.CommandLine(k.ConnectionFlags("-b")[2:]...))
+
 	if k.Login != nil {
 		v.Bootstrap = k.UserBootstrap()
 		v.Snippets = loginSnippets(k)
@@ -57,6 +61,7 @@ func (k *cluster) addresses(all []sampler.Advertised) (host, inside string) {
 			inside = cmp.Or(inside, address)
 		}
 	}
+
 	first := strings.Join(k.Bootstrap, ",")
 	return cmp.Or(host, cmp.Or(inside, first)), cmp.Or(inside, cmp.Or(host, first))
 }
@@ -104,6 +109,7 @@ func loginSnippets(k *cluster) []view.Snippet {
 	if k.Login.Mechanism == auth.Plain {
 		module = "plain.PlainLoginModule"
 	}
+
 	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
 	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
 		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
@@ -111,6 +117,7 @@ func loginSnippets(k *cluster) []view.Snippet {
 	if k.Login.Mechanism == auth.OAuthBearer {
 		settings = "security.protocol=" + k.Protocol + snippetOAuth
 	}
+
 	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", manage.CommandLine(k.ConnectionFlags("-b")...))
 	return []view.Snippet{
 		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},

@@ -35,6 +35,7 @@ func (c *call) listConnectorPlugins() (view.ConnectorPlugins, error) {
 	if err != nil {
 		return view.ConnectorPlugins{}, connectProblem(err)
 	}
+
 	var v view.ConnectorPlugins
 	for _, p := range all {
 		v.Plugins = append(v.Plugins, view.ConnectorPlugin(p))
@@ -49,11 +50,13 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
+
 	name := strings.TrimSpace(in.Name)
 	if len(name) > maxConnectorNameBytes || name == "." || name == ".." || strings.ContainsFunc(name, unicode.IsControl) {
 		return view.ConnectorResult{}, failure.Invalid("name",
 			fmt.Sprintf("The name must have at most %d bytes and no control characters, and cannot be . or ..", maxConnectorNameBytes))
 	}
+
 	config := connectors.Config{}
 	for key, value := range in.Config {
 		config[key] = &value
@@ -63,19 +66,23 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 	if err != nil {
 		return v, err
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(in.Config)) {
 		if in.Config[key] == connectors.Hidden {
 			v.Warnings = append(v.Warnings, fmt.Sprintf("The value of %s is %q, which is the console's placeholder for a secret.",
 				wording.Clip(key, 100), connectors.Hidden))
 		}
 	}
+
 	v.Message, v.Command = "Connector "+name+" will be created.", curl(at, connectors.Create(name, secrets.Mask(config)))
 	if c.DryRun {
 		return v, nil
 	}
+
 	if err := at.Do(c, connectors.Create(name, config)); err != nil {
 		return v, editProblem(err, secrets)
 	}
+
 	v.Message = "Connector " + name + " was created."
 	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
 	return v, nil
@@ -87,13 +94,15 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
+
 	name := c.pathValue("connector")
 	current, err := at.Config(c, name)
 	if err != nil {
 		return view.ConnectorResult{}, connectProblem(err)
 	}
+
 	stored := at.Secrets(c, current.Strings())
-	patch := connectors.Config{}
+	patch := connectors.Config{} // a nil value removes a config
 	for _, key := range in.Remove {
 		patch[key] = nil
 	}
@@ -105,11 +114,13 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	if value, renamed := patch["name"]; renamed && (value == nil || *value != name) {
 		return view.ConnectorResult{}, failure.Invalid("name", "A connector cannot be renamed.")
 	}
+
 	complete := current.Patched(patch)
 	v, secrets, err := c.validateConnector(at, complete, stored)
 	if err != nil {
 		return v, err
 	}
+
 	v.Message, v.Command = "Connector "+name+" will be updated.", curl(at, connectors.Patch(name, secrets.Mask(patch)))
 	if len(patch) == 0 {
 		v.Message = "The configuration of connector " + name + " is unchanged."
@@ -117,9 +128,11 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	if c.DryRun || len(patch) == 0 {
 		return v, nil
 	}
+
 	if err := at.Update(c, name, patch, complete); err != nil {
 		return v, editProblem(err, secrets)
 	}
+
 	v.Message = "Connector " + name + " was updated."
 	keys := wording.Clip(strings.Join(slices.Sorted(maps.Keys(patch)), ", "), 500)
 	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
@@ -135,13 +148,16 @@ func (c *call) deleteConnector() (jsontype.Done, error) {
 	if _, err := at.Config(c, name); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
 	if c.DryRun {
 		return done, nil
 	}
+
 	if err := at.Do(c, connectors.Delete(name)); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
+
 	done.Message = "Connector " + name + " was deleted."
 	c.LogChange(history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
 	return done, nil
@@ -159,6 +175,8 @@ func (c *call) validateConnector(
 	case len(config) > maxConnectorFields:
 		return v, nil, failure.Invalid("config", fmt.Sprintf("A connector can have at most %d configs.", maxConnectorFields))
 	}
+
+	// The error is handled below, because the secrets are needed to redact it.
 	results, err := at.Validate(c, config)
 	var definitions []connectors.Definition
 	for _, r := range results {
@@ -171,6 +189,7 @@ func (c *call) validateConnector(
 	if err != nil {
 		return v, nil, editProblem(err, secrets)
 	}
+
 	var first error
 	for _, r := range results {
 		f := connectorField(r, secrets)
@@ -182,6 +201,7 @@ func (c *call) validateConnector(
 			v.Fields = append(v.Fields, f)
 		}
 	}
+
 	if c.DryRun {
 		first = nil
 	}
@@ -201,6 +221,7 @@ func connectorField(r connectors.Validated, secrets connectors.Secrets) view.Con
 		f.Default = wording.Clip(d.Default, maxConnectorTextBytes)
 		f.Options = r.Value.Recommended[:min(len(r.Value.Recommended), maxConnectorOptions)]
 	}
+
 	for _, text := range r.Value.Errors {
 		if len(f.Errors) > 0 && strings.HasPrefix(text, "Invalid value null ") {
 			continue // a value that cannot be parsed is then also validated as null

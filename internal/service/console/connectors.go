@@ -44,16 +44,19 @@ func (t *routeTable) connectors() {
 func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
 	trust := maps.Clone(o.Properties)
 	maps.DeleteFunc(trust, func(key, _ string) bool { return !strings.HasPrefix(key, "ssl.truststore.") })
+
 	all := slices.Clone(o.Connect)
 	for i, at := range all {
 		if !strings.HasPrefix(at.URL, "https:") || len(at.TLS)+len(trust) == 0 {
 			continue
 		}
+
 		props := map[string]string{}
 		if at.TLS[trustStore] == "" {
 			maps.Copy(props, trust)
 		}
 		maps.Copy(props, at.TLS)
+
 		dial, err := connpool.TLSDialer(nil, props)
 		if err != nil {
 			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
@@ -77,6 +80,7 @@ func (c *call) findConnectCluster() (connectors.Cluster, error) {
 	if err != nil {
 		return connectors.Cluster{}, err
 	}
+
 	i := slices.IndexFunc(all, func(a connectors.Cluster) bool { return a.Name == c.pathValue("connect") })
 	if i < 0 {
 		return connectors.Cluster{}, failure.NotFound("Connect cluster not found.")
@@ -89,6 +93,7 @@ func (c *call) listConnectors() (view.ConnectClusters, error) {
 	if err != nil {
 		return view.ConnectClusters{}, err
 	}
+
 	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	var running sync.WaitGroup
 	for i, at := range all {
@@ -98,6 +103,7 @@ func (c *call) listConnectors() (view.ConnectClusters, error) {
 	return v, nil
 }
 
+// connectCluster describes a Connect cluster, with the connectors that have the most failures first. An error becomes its Problem.
 func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
 	v := view.ConnectCluster{Name: at.Name, URL: at.URL}
 	worker, err := at.Worker(c)
@@ -114,6 +120,7 @@ func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
 		f, _ := failure.Explain(connectProblem(err))
 		v.Problem = f.Message
 	}
+
 	slices.SortStableFunc(v.Connectors, func(a, b view.Connector) int { return cmp.Compare(b.Failed, a.Failed) })
 	return v
 }
@@ -125,6 +132,7 @@ func (c *call) traceSecrets(
 	if one.Status.Connector.Trace == "" && !slices.ContainsFunc(one.Status.Tasks, func(t connectors.Task) bool { return t.Trace != "" }) {
 		return nil
 	}
+
 	class := one.Info.Config[connectors.ClassKey]
 	if _, known := definitions[class]; !known {
 		definitions[class], _ = at.Definitions(c, class) // without them, secrets are recognized by name and form
@@ -138,12 +146,14 @@ func connectorView(name string, c connectors.Connector, secrets connectors.Secre
 	trace := func(t connectors.Task) string {
 		return wording.Clip(secrets.Redact(t.Trace), maxTrace)
 	}
+
 	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"],
 		State: s.Connector.State, Worker: s.Connector.Worker,
 		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: trace(s.Connector)}
 	if s.Connector.State == "FAILED" {
 		v.Failed++
 	}
+
 	for _, t := range s.Tasks {
 		switch t.State {
 		case "RUNNING":
@@ -179,6 +189,7 @@ func (c *call) connectorConfig() (view.ConnectorConfig, error) {
 	if err != nil {
 		return view.ConnectorConfig{}, err
 	}
+
 	all, err := at.List(c)
 	if err != nil {
 		return view.ConnectorConfig{}, connectProblem(err)
@@ -187,6 +198,7 @@ func (c *call) connectorConfig() (view.ConnectorConfig, error) {
 	if !ok {
 		return view.ConnectorConfig{}, failure.NotFound("Connector not found.")
 	}
+
 	secrets := at.Secrets(c, one.Info.Config)
 	return view.ConnectorConfig{Config: secrets.Hide(one.Info.Config), Secrets: slices.Sorted(maps.Keys(secrets))}, nil
 }
@@ -196,6 +208,7 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	name := c.pathValue("connector")
 	var r connectors.Request
 	message := "Connector " + name + " "
@@ -215,10 +228,12 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 	default:
 		return jsontype.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: message, Command: curl(at, r)}
 	if c.DryRun {
 		return done, nil
 	}
+
 	if err := at.Do(c, r); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}

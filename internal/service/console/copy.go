@@ -28,10 +28,12 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
+
 	const maxMessages = 1000
 	if len(in.Messages) == 0 || len(in.Messages) > maxMessages {
 		return records.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
 	}
+
 	to := t
 	if in.Topic != "" {
 		if to, err = m.Topic(in.Topic); err != nil {
@@ -44,6 +46,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 	if err := k.CheckTopic(c, auth.Write, to.Name); err != nil {
 		return records.Produced{}, err
 	}
+
 	var batch []*kgo.Record
 	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
@@ -60,6 +63,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: c.s.now(), Partition: k.Records.ChoosePartition(to, in.Partition, r.Key)})
 	}
+
 	producer := k.rawProducer(to.Name, options.Compression)
 	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: resendCommand(k, t.Name, producer, in)}}
 	result.Warnings = records.SchemasWarning(records.AltersSchemas, to.Name)
@@ -70,6 +74,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		}
 		return result, nil
 	}
+
 	if err := records.Write(c, k.Producers, batch, options, &result); err != nil {
 		return records.Produced{}, err
 	}
@@ -84,6 +89,7 @@ func resendCommand(k *cluster, from string, producer *manage.Command, in view.Re
 		q := records.MessageQuery{Position: records.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
 		reads = append(reads, k.consumeCommand(from, q).Add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
 	}
+
 	if in.Partition != nil {
 		producer.Add("--partition", fmt.Sprint(*in.Partition))
 	}
@@ -104,28 +110,33 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	if err != nil {
 		return err
 	}
+
 	j := &copyJob{c: c, p: p, to: to, in: in, send: write}
 	if in.PerSecond > 0 {
 		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
+
 	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.DryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
 		producer := c.k.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
 		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
 	}
+
 	s := p.Scan(records.LongBudget)
 	if c.DryRun {
 		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.Progress.Total, p.Topic.Name, to.Name)
 		end.Progress = s.Progress
 		return write(view.CopyEvent{End: &end})
 	}
+
 	if err := j.run(s); err != nil {
 		if j.written > 0 {
 			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
 		}
 		return j.explainStop(err)
 	}
+
 	end.Warnings = append(end.Warnings, s.Warnings()...)
 	end.Progress, end.Written = s.Progress, j.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
@@ -141,6 +152,7 @@ func (c *call) copyTarget(p *records.Plan, in view.CopyRange) (*clusterinfo.Topi
 	if err != nil {
 		return nil, err
 	}
+
 	to, err := m.Topic(in.To)
 	switch {
 	case err != nil:
@@ -172,15 +184,18 @@ type copyJob struct {
 // copyBatch is the number of records produced at a time.
 const copyBatch = 500
 
+// run copies the records of a scan, and reports the progress.
 func (j *copyJob) run(s *records.Scan) error {
 	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	s.Report = func(p records.Progress) error {
 		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
 	}
+
 	err = s.Run(j.c, func(r *kgo.Record) error {
 		if j.in.Limit > 0 && j.count == j.in.Limit {
 			return records.ErrStopScan
@@ -188,13 +203,16 @@ func (j *copyJob) run(s *records.Scan) error {
 		if r.Attrs.IsControl() {
 			return nil
 		}
+
 		j.count++
 		j.batch = append(j.batch, j.record(r))
+		// With a rate limit, each record is produced on its own.
 		if (len(j.batch) < copyBatch && j.limiter == nil) || len(j.batch) < 1 {
 			return nil
 		}
 		return j.flush(client, s)
 	})
+
 	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
 	return cmp.Or(j.flush(client, s), err, s.CheckFinished())
 }
@@ -205,21 +223,25 @@ func (j *copyJob) explainStop(err error) error {
 	if !ok || j.written == 0 {
 		return err
 	}
+
 	stopped := *f
 	stopped.Message = fmt.Sprintf("The copy stopped after %s. %s", wording.Count(int(j.written), "record"), f.Message)
 	return &stopped
 }
 
+// record returns the copy of r for the destination topic.
 func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	n := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.s.now()}
 	if j.in.KeepTimestamp {
 		n.Timestamp = r.Timestamp
 	}
+
 	var requested *int32
 	if j.in.KeepPartition {
 		requested = &r.Partition
 	}
 	n.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
+
 	if j.in.AddOriginHeads {
 		n.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
 			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},
@@ -229,20 +251,24 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	return n
 }
 
+// flush produces the current batch, and then waits for the rate limit.
 func (j *copyJob) flush(client *kgo.Client, s *records.Scan) error {
 	if len(j.batch) == 0 {
 		return nil
 	}
+
 	if err := client.ProduceSync(j.c, j.batch...).FirstErr(); err != nil {
-		j.batch = nil
+		j.batch = nil // the final flush must not produce it again
 		return records.ExplainProduceError(err)
 	}
 	j.written += jsontype.Int64(len(j.batch))
+
 	var wait time.Duration
 	if j.limiter != nil {
 		wait = j.limiter.Take(len(j.batch))
 	}
 	j.batch = j.batch[:0]
+
 	if err := s.CheckBudget(); err != nil {
 		return err
 	}

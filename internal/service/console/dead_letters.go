@@ -33,10 +33,12 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}
+
 	limit := q.Limit
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
+
 	page := view.DeadLetterPage{Memory: records.RedriveGroup(p.Topic.Name)}
 	memory, err := p.LoadRedriveLog(c)
 	if err != nil {
@@ -47,6 +49,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		page.Total += jsontype.Int64(b.End - b.Start)
 		page.SentBack += jsontype.Int64(memory.Count(partition, b.Start))
 	}
+
 	s := p.Scan(records.ShortBudget)
 	err = s.Run(c, func(r *kgo.Record) error {
 		if len(page.Letters) == limit {
@@ -58,6 +61,8 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}
+
+	// The cursors are those of a page of records.
 	var cursors view.MessagePage
 	addCursors(&cursors, p, s)
 	page.Progress, page.Next, page.Previous = s.Progress, cursors.Next, cursors.Previous
@@ -83,6 +88,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
+
 	var distinct []records.RecordRef
 	for _, ref := range in.Records {
 		if !slices.Contains(distinct, ref) {
@@ -90,17 +96,20 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 		}
 	}
 	in.Records = distinct
+
 	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,
 	})
 	if err != nil {
 		return err
 	}
+
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
 	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
 	if err := j.Run(); err != nil {
 		return err
 	}
+
 	end := j.Result()
 	end.Command = c.k.redriveCommand(p.Topic.Name, in)
 	if !c.DryRun && end.Sent > 0 {

@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
+// listDenials lists the recent failed authorizations.
 func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
 	if c.k.Unrestricted {
 		return view.DenialList{}, manage.ErrNoAuthorizer()
@@ -29,6 +30,7 @@ func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
 	return c.collectDenials(q, adminapi.ClientErrorsQuery{Controller: true})
 }
 
+// listClientErrors lists all recent client errors, including failed authorizations.
 func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 	// The page of every topic and group asks, which must not cause a denial each time.
 	if q.Topic != "" || q.Group != "" {
@@ -37,6 +39,7 @@ func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 			return view.DenialList{Warnings: []string{"No broker reports client errors to you."}}, nil
 		}
 	}
+
 	// Without a controller, the request would hold up the others on its connection.
 	return c.collectDenials(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: c.k.ObserveBrokers().Quorum.Value.Leader >= 0})
 }
@@ -48,29 +51,34 @@ func (c *call) collectDenials(q view.DenialQuery, query adminapi.ClientErrorsQue
 	if err != nil {
 		return view.DenialList{}, err
 	}
+
 	brokers := map[int32]kmsg.Requestor{}
 	for _, b := range m.Brokers {
-		brokers[b.ID] = nil
+		brokers[b.ID] = nil // nil stands for a broker that is offline
 		if b.Online {
 			brokers[b.ID] = c.k.Client.Broker(int(b.ID))
 		}
 	}
+
 	query.Topic, query.Group = q.Topic, q.Group
 	collector := adminapi.ClientErrorCollector{Query: query, Timeout: 3 * time.Second, Reserve: c.memory.add}
 	all, err := collector.Collect(c, brokers)
 	if err != nil {
 		return view.DenialList{}, denialProblem(err)
 	}
+
 	v := view.DenialList{AsOf: jsontype.Millis(c.s.now().UnixMilli()), Total: len(all)}
 	for _, node := range slices.Sorted(maps.Keys(collector.Missing)) {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, denialProblem(collector.Missing[node]).Message))
 	}
+
 	search := strings.ToLower(q.Search)
 	matched := slices.DeleteFunc(all, func(d adminapi.ClientError) bool {
 		text := strings.ToLower(strings.Join([]string{d.Principal, d.Host, d.ResourceName, d.ClientID, d.Error, d.PrintedAs}, "\n"))
 		return !strings.Contains(text, search) || (q.HideConsole && d.Console)
 	})
 	v.Matched = len(matched)
+
 	for _, d := range matched[:min(len(matched), pageSize)] {
 		if shown, ok := denialView(d); ok {
 			v.Denials = append(v.Denials, shown)
@@ -79,6 +87,7 @@ func (c *call) collectDenials(q view.DenialQuery, query adminapi.ClientErrorsQue
 	return v, nil
 }
 
+// denialProblem converts a failure to collect client errors to a user-facing error.
 func denialProblem(err error) *failure.Error {
 	rejected, ok := errors.AsType[*wire.Error](err)
 	switch {
@@ -93,11 +102,13 @@ func denialProblem(err error) *failure.Error {
 	case ok:
 		return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable, Message: rejected.Message}
 	}
+
 	f, _ := failure.Explain(err)
 	return f
 }
 
-// denialView explains a denial. ok is false if its resource type or operation is unknown to this release.
+// denialView explains a client error and, for a denial, suggests the missing ACL if that is safe. ok is false for a denial whose
+// resource type or operation is unknown to this release.
 func denialView(d adminapi.ClientError) (v view.Denial, ok bool) {
 	lacked := auth.ACL{
 		ResourceType: auth.ResourceType(d.ResourceType), PatternType: auth.Literal, ResourceName: d.ResourceName, Principal: d.Principal,
@@ -109,10 +120,12 @@ func denialView(d adminapi.ClientError) (v view.Denial, ok bool) {
 		Request: d.Request, ClientID: d.ClientID, Console: d.Console, Count: jsontype.Int64(d.Count),
 		First: jsontype.Millis(d.FirstMs), Last: jsontype.Millis(d.LastMs), Error: d.Error, PrintedAs: d.PrintedAs, Failing: d.Failing(),
 	}
-	if d.Operation == 0 {
+
+	if d.Operation == 0 { // not a denial
 		v.Status, v.Operation, v.Sentence = view.DenialOther, "", d.Advice
 		return v, true
 	}
+
 	var rule auth.ACL
 	if r := d.Rule; r != nil {
 		rule = auth.ACL{
@@ -122,6 +135,7 @@ func denialView(d adminapi.ClientError) (v view.Denial, ok bool) {
 		shown, _ := manage.NewACL(rule)
 		v.ACL = &shown
 	}
+
 	switch {
 	case d.Allowed:
 		v.Status, v.Sentence = view.DenialAllowed, "The current ACLs allow this operation."

@@ -26,6 +26,7 @@ func diff(before, now any, path []any) []view.Op {
 		if !ok {
 			break
 		}
+
 		var ops []view.Op
 		for _, name := range slices.Sorted(maps.Keys(n)) {
 			if before, ok := w[name]; ok {
@@ -45,12 +46,15 @@ func diff(before, now any, path []any) []view.Op {
 		if !ok || len(w) != len(n) {
 			break
 		}
+
 		var ops []view.Op
 		for i := range n {
 			ops = append(ops, diff(w[i], n[i], appendStep(path, i))...)
 		}
 		return ops
 	}
+
+	// What remains are scalars, and values whose type or length has changed.
 	if reflect.DeepEqual(before, now) {
 		return nil
 	}

@@ -8,9 +8,11 @@ import (
 
 // encode encodes a response as JSON. Nil slices and maps are encoded as empty, never as null.
 func encode(a any) ([]byte, error) {
+	// The copy is addressable, so that fillLists can set its fields.
 	v := reflect.New(reflect.TypeOf(a)).Elem()
 	v.Set(reflect.ValueOf(a))
 	fillLists(v)
+
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

@@ -21,6 +21,7 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 	if _, err := s.Check(); err != nil {
 		return err
 	}
+
 	for _, prefix := range s.List("KAFKA_CLUSTERS") {
 		k, err := kafkaUICluster(s, prefix)
 		if err != nil {
@@ -35,15 +36,19 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		}
 		o.Clusters = append(o.Clusters, k)
 	}
+
 	// A visitor could add a read-only cluster again under another name.
 	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !s.On("DYNAMIC_CONFIG_ENABLED"))
+
 	if !s.LoginForm() {
 		return nil
 	}
+
 	password := strings.TrimPrefix(s.Get("SPRING_SECURITY_USER_PASSWORD"), "{noop}")
-	if (password == "") == (o.UsersFile == "") {
+	if (password == "") == (o.UsersFile == "") { // both or neither
 		return errors.New("AUTH_TYPE=LOGIN_FORM needs either SPRING_SECURITY_USER_PASSWORD or KAFKA_CONSOLE_USERS_FILE. Set one of them")
 	}
+
 	hash, hashed := strings.CutPrefix(password, "{bcrypt}")
 	if !hashed {
 		if hash, err = login.HashPassword([]byte(password)); err != nil {
@@ -68,9 +73,11 @@ func kafkaUICluster(s kafkaui.Settings, prefix string) (ClusterOptions, error) {
 	if len(o.Bootstrap) == 0 {
 		return o, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
 	}
+
 	o.Name = cmp.Or(s.Get(prefix+"NAME"), o.Bootstrap[0])
 	o.Properties = kafkaUITLS(s, prefix, "SSL")
 	maps.Copy(o.Properties, s.Properties(prefix+"PROPERTIES", ""))
+
 	for _, connect := range s.List(prefix + "KAFKACONNECT") {
 		at, err := connectors.Parse(s.Get(connect + "ADDRESS"))
 		if err != nil {
@@ -83,6 +90,7 @@ func kafkaUICluster(s kafkaui.Settings, prefix string) (ClusterOptions, error) {
 		at.TLS = kafkaUITLS(s, prefix, strings.TrimPrefix(connect, prefix))
 		o.Connect = append(o.Connect, at)
 	}
+
 	if err := applyKafkaUIRegistry(s, prefix, &o); err != nil {
 		return o, fmt.Errorf("invalid settings for %sSCHEMAREGISTRY: %w", prefix, err)
 	}
@@ -102,6 +110,7 @@ func kafkaUITLS(s kafkaui.Settings, cluster, service string) map[string]string {
 			props[trustStore] = location
 		}
 	}
+
 	if s.Off(cluster+"SSL_VERIFYSSL") || s.Off(cluster+"SSL_VERIFY") {
 		props["ssl.endpoint.identification.algorithm"] = ""
 	}
@@ -117,10 +126,13 @@ func UseClusterLogin(o *ClusterOptions) {
 	if !ok || (only != "" && !slices.Contains(auth.Mechanisms, only)) { // opening the cluster explains what such a mechanism lacks
 		return
 	}
+
 	o.Protocol, o.Mechanisms = "SASL_"+below, connpool.LoginMechanisms
 	if only != "" {
 		o.Mechanisms = []string{only}
 	}
+
+	// The cluster keeps the protocol below SASL. Each user's connections add their own login.
 	delete(o.Properties, mechanism)
 	delete(o.Properties, "sasl.jaas.config")
 	o.Properties[protocol] = below

@@ -34,6 +34,7 @@ func (s *Server) historyFile(o ClusterOptions) string {
 	case o.Source == sampler.SourceBuiltIn:
 		return filepath.Join(s.o.HistoryDir, "console-history.dat")
 	}
+
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Source, o.Owner, o.Name))
 	return filepath.Join(s.o.HistoryDir, fmt.Sprintf("console-history-%x.dat", digest[:8]))
 }

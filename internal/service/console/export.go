@@ -27,26 +27,32 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	if err != nil {
 		return err
 	}
+
 	p.Strict = true // once the headers are sent, the file cannot be marked as partial
 	p.Decoder.Schemas.Wait = codec.ExportWait
+
 	name := p.Topic.Name
 	if len(p.Unavailable) > 0 {
 		name += "-partial"
 		c.w.Header().Set("Brolga-Warning", p.Unavailable.Summary().Warning)
 	}
+
 	extension, kind := ".ndjson", "application/x-ndjson; charset=utf-8"
 	if q.Format == "csv" {
 		extension, kind = ".csv", "text/csv; charset=utf-8"
 	}
 	c.w.Header().Set("Content-Type", kind)
 	c.w.Header().Set("Content-Disposition", attachment(name+extension))
+
 	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: q.Format == "csv"}
 	if out.csv {
+		// The CSV writer buffers, and returns an error of the connection from a later Write.
 		_ = out.table.Write([]string{
 			"partition", "offset", "timestamp", "key", "value", "headers", "encoding", "keyDeserializer", "valueDeserializer",
 			"keyError", "valueError",
 		})
 	}
+
 	s := p.Scan(records.LongBudget)
 	s.KeepUndecodable = true
 	if s.Times != nil {
@@ -63,6 +69,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 			seen := p.Decoder.Decode(r)
 			decoded.Key.Problem, decoded.Value.Problem = seen.Key.Problem, seen.Value.Problem
 		}
+
 		encoded := exportMemory(decoded)
 		if err := c.memory.add(encoded); err != nil {
 			return err
@@ -70,21 +77,25 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		defer c.memory.release(encoded)
 		return out.write(decoded)
 	})
+
 	err = cmp.Or(err, s.CheckFinished())
 	if err == nil && s.Deleted.Count > 0 {
 		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.Progress.Warning}
 	}
+
 	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
+	// Nothing has been sent yet, so the client can still get an ordinary error response.
 	if err != nil && out.written == 0 {
 		c.w.Header().Del("Content-Disposition")
 		return err
 	}
+
 	out.table.Flush()
 	if err != nil {
 		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
 		// download.
 		c.s.log.Warn("Export aborted", "topic", p.Topic.Name, "err", err)
-		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0)))
+		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0))) // a deadline in the past
 	}
 	return nil
 }
@@ -104,11 +115,13 @@ func exportMemory(d records.DecodedRecord) int64 {
 			}
 		}
 	}
+
 	count(d.Key)
 	count(d.Value)
 	for _, header := range d.Headers {
 		count(header)
 	}
+
 	usual := escapedFactor * int64(d.Size()+16*len(d.Record.Headers))
 	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
 }
@@ -126,6 +139,7 @@ type exporter struct {
 
 func (e *exporter) write(d records.DecodedRecord) error {
 	r := d.Record
+
 	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
 	if time.Since(e.extended) > time.Second {
 		e.extended = time.Now()
@@ -133,6 +147,7 @@ func (e *exporter) write(d records.DecodedRecord) error {
 			return err
 		}
 	}
+
 	e.written++
 	e.line = records.NewExportedRecord(d)
 	if !e.csv {
@@ -140,6 +155,7 @@ func (e *exporter) write(d records.DecodedRecord) error {
 		out.SetEscapeHTML(false)
 		return out.Encode(&e.line)
 	}
+
 	headers := ""
 	if len(r.Headers) > 0 {
 		b, err := encode(e.line.Headers)
@@ -148,11 +164,13 @@ func (e *exporter) write(d records.DecodedRecord) error {
 		}
 		headers = string(b)
 	}
+
 	return e.table.Write([]string{strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
 		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding),
 		e.line.KeyDeserializer, e.line.ValueDeserializer, safeCell(e.line.KeyError), safeCell(e.line.ValueError)})
 }
 
+// cell returns the CSV cell for an optional text.
 func cell(s *string) string {
 	if s == nil {
 		return ""
@@ -168,7 +186,7 @@ func safeCell(s string) string {
 	return s
 }
 
-// text formats a value for a CSV cell.
+// text formats a value, such as a number, for a CSV cell, a command line or a message.
 func text(v any) string { return fmt.Sprint(v) }
 
 // attachment returns a Content-Disposition value that makes a browser save the response as a file.

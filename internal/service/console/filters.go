@@ -20,11 +20,13 @@ func (c *call) checkFilter(in view.FilterCheck) (view.FilterVerdict, error) {
 	if err != nil {
 		return view.FilterVerdict{}, err
 	}
+
 	v := view.FilterVerdict{OK: true, Meaning: program.String()}
 	record, err := c.sampleRecord(in)
 	if err != nil || record == nil {
 		return v, err
 	}
+
 	v.Tried = true
 	if v.Matches, err = program.Match(record); err != nil {
 		v.Problem = err.Error()
@@ -47,9 +49,11 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 		}
 		return &record, nil
 	}
+
 	if in.Offset == nil || in.Topic == "" {
 		return nil, nil
 	}
+
 	k, err := c.findCluster(in.Cluster)
 	if err != nil {
 		return nil, err
@@ -62,6 +66,7 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	decoder, err := records.NewDecoder(c, k.Records, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err

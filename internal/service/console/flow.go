@@ -35,19 +35,23 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if len(search.Search) > adminapi.MaxFlowSearchBytes {
 		return v, failure.Invalid("q", "The search text is too long.")
 	}
+
 	k := c.k
 	m, err := k.Metadata(c)
 	if err != nil {
 		return v, err
 	}
+
 	groups, ends, err := c.LatestGroups()
 	if err != nil || groups.Incomplete {
 		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}
+
 	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
 	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.GroupFinding}
 	fresh := k.Freshness()
 	b.markStale = func(s *sampler.Group, row *manage.GroupRow) { markGroupRow(fresh, s, row) }
+
 	var rows []manage.TopicRow
 	if q.Topic == "" {
 		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
@@ -59,6 +63,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	} else if t := m.Topics[q.Topic]; t != nil {
 		rows = k.describeTopics([]*clusterinfo.Topic{t})
 	}
+
 	const defaultLimit = 20
 	v.Matched = len(rows)
 	if q.Graph {
@@ -66,6 +71,7 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	} else {
 		rows = pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
 	}
+
 	unattributed, err := c.addFlows(&v, &b, survey, rows)
 	if err != nil {
 		return view.DataFlow{}, err
@@ -73,6 +79,8 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 	if unattributed {
 		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
 	}
+
+	// A graph has links in place of the clients and groups of each topic.
 	if q.Graph {
 		apps := applicationsOf(groups)
 		for i, t := range v.Topics {
@@ -83,6 +91,8 @@ func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
 			v.Links = apps.attributeDeadLetters(v.Links, c.deadLetterSources(groups))
 		}
 	}
+
+	// The feature is unsupported if every broker has failed, and at least one because it lacks the operation.
 	v.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
 	if !v.Unsupported {
 		v.Warnings = append(survey.warnings(), v.Warnings...)
@@ -95,17 +105,20 @@ func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
 	if groups == nil {
 		return nil
 	}
+
 	names := slices.DeleteFunc(slices.Clone(groups.Names), func(name string) bool { return groups.Groups[name].Kind != sampler.KindShare })
 	const maxGroups = 1000
 	if len(names) > maxGroups {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(c, time.Second)
 	defer cancel()
 	configs, err := c.k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
 	if err != nil || len(configs) < len(names) {
 		return nil
 	}
+
 	sources := map[string][]string{}
 	for _, name := range names {
 		if all := configs[name]; len(all) == 1 && all[0].Value != nil {
@@ -123,11 +136,13 @@ func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, ro
 		for _, row := range batch {
 			query.Topics = append(query.Topics, row.Name)
 		}
+
 		b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
 		b.complete = len(b.reports) == len(survey.brokers)
 		if b.complete {
 			c.k.addPolicies(c, batch)
 		}
+
 		for _, row := range batch {
 			t := b.topic(row, adminapi.MaxFlows/len(batch))
 			if err := c.memory.add(flowBytes(&t)); err != nil {
@@ -135,6 +150,7 @@ func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, ro
 			}
 			v.Topics = append(v.Topics, t)
 		}
+
 		for _, r := range b.reports {
 			v.Restricted = v.Restricted || r.Restricted
 			unattributed = unattributed || r.Unattributed
@@ -157,7 +173,7 @@ func flowBytes(t *view.TopicFlow) int64 {
 type flowSurvey struct {
 	k       *cluster
 	brokers []clusterinfo.Broker
-	errs    []error
+	errs    []error // by index in brokers
 }
 
 // askBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
@@ -165,6 +181,7 @@ func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arg
 	const timeout = 2 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	results := make([]*T, len(s.brokers))
 	var calls sync.WaitGroup
 	for i, b := range s.brokers {
@@ -181,6 +198,7 @@ func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arg
 	return slices.DeleteFunc(results, func(r *T) bool { return r == nil })
 }
 
+// warnings returns a sentence for each reason why the clients of some brokers are missing.
 func (s *flowSurvey) warnings() []string {
 	ids := map[string][]string{}
 	for i, err := range s.errs {
@@ -192,6 +210,7 @@ func (s *flowSurvey) warnings() []string {
 			ids[reason] = append(ids[reason], text(s.brokers[i].ID))
 		}
 	}
+
 	var all []string
 	for _, reason := range slices.Sorted(maps.Keys(ids)) {
 		noun := "broker"

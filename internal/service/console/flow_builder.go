@@ -26,10 +26,12 @@ type flowBuilder struct {
 	complete  bool // every broker has reported
 }
 
+// matches reports whether one of the texts contains the search text.
 func (b *flowBuilder) matches(texts ...string) bool {
 	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), b.search) })
 }
 
+// groupMatches reports whether the search text is in a group's name, or in the client ID or host of one of its members.
 func (b *flowBuilder) groupMatches(name string) bool {
 	return b.matches(name) || slices.ContainsFunc(b.groups.Groups[name].Members, func(m sampler.Member) bool {
 		return b.matches(m.ClientID, memberHost(m))
@@ -48,18 +50,23 @@ func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.F
 	traffic := map[string]int64{} // positive if the topic has a matching client
 	for _, r := range reports {
 		for topic, n := range r.Bytes {
+			// The sum starts at 1, so 1 means that there are clients but no bytes.
 			traffic[topic] = max(traffic[topic], 1) + n
 		}
 	}
+
 	rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool {
 		return traffic[t.Name] == 0 && !b.matches(t.Name) && !slices.ContainsFunc(b.groupNames(t.Name), b.groupMatches)
 	})
+
+	// The rank is that of the first condition that holds: the topic has traffic, has clients, or has groups.
 	activity := func(t manage.TopicRow) int {
 		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
 	}
 	if q.Graph {
 		rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
 	}
+
 	slices.SortStableFunc(rows, func(x, y manage.TopicRow) int {
 		switch q.Sort {
 		case "traffic":
@@ -87,6 +94,7 @@ func flowRate(parts []flowPart) *view.FlowRate {
 	for _, p := range parts {
 		ageMs = max(ageMs, p.AgeMs)
 	}
+
 	var rate view.FlowRate
 	for _, p := range parts {
 		seconds := float64(min(ageMs, max(p.windowMs, minAgeMs))) / 1000
@@ -106,6 +114,7 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
 	v.Partial = !b.complete || (first.Combined == "" && mayHaveOverflowed(parts, all))
+
 	lag, known := int64(0), !v.Partial
 	for _, p := range parts {
 		v.IdleMs = min(v.IdleMs, jsontype.Millis(p.IdleMs))
@@ -131,6 +140,7 @@ func mayHaveOverflowed(parts []flowPart, all map[adminapi.FlowClient][]flowPart)
 	sums := func(principal, host string) []flowPart {
 		return all[adminapi.FlowClient{API: parts[0].API, Principal: principal, Host: host, Combined: adminapi.FlowOverflow}]
 	}
+
 	for _, sum := range slices.Concat(sums("", ""), sums(parts[0].Principal, ""), sums(parts[0].Principal, parts[0].Host)) {
 		if !slices.ContainsFunc(parts, func(p flowPart) bool { return p.report == sum.report }) {
 			return true
@@ -154,6 +164,7 @@ type memberKey struct{ api, clientID, host string }
 // topic describes a topic with at most about limit groups, and as many of their clients.
 func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 	v := view.TopicFlow{Topic: row}
+
 	byClient := map[adminapi.FlowClient][]flowPart{}
 	var written []flowPart
 	for i, r := range b.reports {
@@ -165,9 +176,12 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 			}
 		}
 	}
+
 	if b.complete {
 		v.Written = flowRate(written)
 	}
+
+	// Consumers that may belong to a group are set aside. Those that no group claims are listed on their own.
 	consumers := map[memberKey][]view.FlowClient{}
 	for c, parts := range byClient {
 		client := b.client(parts, byClient)
@@ -181,12 +195,14 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 			consumers[key] = append(consumers[key], client)
 		}
 	}
+
 	claims := b.addGroups(&v, consumers, limit)
 	for key, clients := range consumers {
 		if claims[key] == 0 {
 			v.Consumers = append(v.Consumers, clients...)
 		}
 	}
+
 	b.sortClients(v.Producers)
 	b.sortClients(v.Consumers)
 	return v
@@ -199,6 +215,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 	for key := range consumers {
 		hosts[key.clientID] = append(hosts[key.clientID], key.host)
 	}
+
 	for _, name := range b.groupNames(v.Topic.Name) {
 		s := b.groups.Groups[name]
 		v.Groups = append(v.Groups, b.group(s, v.Topic.Name))
@@ -207,10 +224,12 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 			claims[key]++
 		}
 	}
+
 	slices.SortStableFunc(v.Groups, func(x, y view.FlowGroup) int {
 		return cmp.Or(trueFirst(matching[x.Name], matching[y.Name]), trueFirst(len(members[x.Name]) > 0, len(members[y.Name]) > 0))
 	})
 	v.Groups, v.OmittedGroups = firstOf(v.Groups, limit)
+
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		for key, n := range members[g.Name] {
@@ -218,6 +237,7 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 				g.Clients = append(g.Clients, view.FlowClient{ClientID: key.clientID, Host: key.host, Members: n})
 			}
 			for _, c := range consumers[key] {
+				// The traffic is shared if it could belong to several groups, or if the key fits several clients.
 				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
 				// A group that is catching up commits what it fetches.
 				c.Rereading = c.Rereading && !c.Shared && g.Committed >= 0 && g.Committed < c.Rate.Records/2
@@ -230,16 +250,19 @@ func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]vie
 	return claims
 }
 
+// group describes a group's progress in a topic, without its clients.
 func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
 	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Trend(topic)}
 	b.markStale(s, &row)
 	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
 		Trend: row.Trend, Finding: b.finding(s, topic)}
+
 	for p, commit := range s.Commits {
 		if p.Topic == topic {
 			g.Committed += commit.Out
 		}
 	}
+
 	if g.StaleSince != nil {
 		g.Committed = -1
 	}
@@ -252,6 +275,7 @@ func topicMembers(s *sampler.Group, topic string, hosts map[string][]string) map
 	if s.Kind == sampler.KindShare {
 		api = adminapi.FlowShareFetch
 	}
+
 	for _, m := range s.Members {
 		assigned := slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
 		rebalancing := s.State != "Stable" && len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
@@ -279,6 +303,7 @@ func (b *flowBuilder) sortClients(all []view.FlowClient) {
 	})
 }
 
+// trueFirst is a comparison function that sorts true before false.
 func trueFirst(x, y bool) int {
 	switch {
 	case x == y:

@@ -41,6 +41,7 @@ func applicationsOf(groups *sampler.Groups) applications {
 	if groups == nil {
 		return apps
 	}
+
 	for _, name := range groups.Names {
 		var stems []string
 		for _, m := range groups.Groups[name].Members {
@@ -50,10 +51,13 @@ func applicationsOf(groups *sampler.Groups) applications {
 			}
 			stems = append(stems, stem)
 		}
+
+		// Compact leaves one stem only if all are equal.
 		app := name
 		if stems = slices.Compact(stems); len(stems) == 1 && stems[0] != "" {
 			app = stems[0]
 		}
+
 		if _, named := apps[app]; !named {
 			apps[app] = app
 		}
@@ -70,8 +74,10 @@ func (apps applications) ofClient(id string) string {
 	if strings.HasPrefix(id, wire.NodeClientPrefix) { // such as the brokers that write a share group's dead letters
 		return "brolga"
 	}
+
 	id = strings.TrimPrefix(id, "producer-") // Java's default ID for a transactional producer continues with the transactional ID
 	stem := clientStem(id)
+	// The longest prefix that ends at a separator is tried first.
 	for end := len(id); end > 0; end = strings.LastIndexAny(id[:end], "-_.") {
 		// A mere prefix is weak evidence: it does not lead to an application with a different name.
 		if app, ok := apps[id[:end]]; ok && (end >= len(stem) || app == id[:end]) {
@@ -91,9 +97,12 @@ func (apps applications) links(t *view.TopicFlow) []view.FlowLink {
 			addClient(&link, c)
 			measured = measured && c.Rate != nil && !c.Shared && !c.Partial
 		}
+
+		// Unless the traffic of all its clients can be attributed to the group, the link has the commit rate.
 		if !measured {
 			link.Records, link.Partial = g.Committed, false
 		}
+
 		// The brokers remember a member for some minutes after it has left, and it then looks like a consumer without a group.
 		i := slices.IndexFunc(links, func(l view.FlowLink) bool { return l.Application == link.Application && l.Group == "" && !l.Writes })
 		if i >= 0 {
@@ -111,6 +120,7 @@ func mergeReader(link *view.FlowLink, reader view.FlowLink, measured bool) {
 	if reader.Records == 0 {
 		return
 	}
+
 	switch {
 	case measured:
 		link.Records += reader.Records
@@ -120,11 +130,13 @@ func mergeReader(link *view.FlowLink, reader view.FlowLink, measured bool) {
 	default:
 		link.Records = max(link.Records, reader.Records)
 	}
+
 	for _, id := range reader.ClientIDs {
 		addClient(link, view.FlowClient{ClientID: id, Partial: reader.Partial, Rereading: reader.Rereading})
 	}
 }
 
+// writtenByBrokers reports whether all producers of a link have the client ID of a node.
 func writtenByBrokers(link view.FlowLink) bool {
 	isClient := func(id string) bool { return !strings.HasPrefix(id, wire.NodeClientPrefix) }
 	return link.Writes && len(link.ClientIDs) > 0 && !slices.ContainsFunc(link.ClientIDs, isClient)
@@ -139,6 +151,7 @@ func (apps applications) attributeDeadLetters(links []view.FlowLink, sources map
 			attributed = append(attributed, link)
 			continue
 		}
+
 		if len(groups) > 1 {
 			link.Records = unknownRate // the brokers measure only the sum
 		}
@@ -157,12 +170,14 @@ func (apps applications) clientLinks(topic string, clients []view.FlowClient, wr
 		if c.ClientID == adminapi.ConsoleClientID {
 			continue
 		}
+
 		app := apps.ofClient(c.ClientID)
 		i := slices.IndexFunc(links, func(l view.FlowLink) bool { return app != "" && l.Application == app })
 		if i < 0 {
 			i = len(links)
 			links = append(links, view.FlowLink{Application: app, Topic: topic, Writes: writes, Trend: sampler.TrendUnknown})
 		}
+
 		if app == "" {
 			links[i].Client = &c
 		}
@@ -171,6 +186,7 @@ func (apps applications) clientLinks(topic string, clients []view.FlowClient, wr
 	return links
 }
 
+// addClient adds a client's rate, flags and ID to a link.
 func addClient(link *view.FlowLink, c view.FlowClient) {
 	if c.Rate != nil {
 		link.Records += c.Rate.Records

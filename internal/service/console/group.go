@@ -27,10 +27,12 @@ func (c *call) group() (manage.Group, error) {
 	if err != nil {
 		return manage.Group{}, err
 	}
+
 	v := manage.Group{GroupRow: k.GroupRow(s, e), Assignor: s.Assignor, Epoch: s.Epoch,
 		Out: s.Out(), AsOf: jsontype.Millis(s.At.UnixMilli())}
 	v.Offsets = c.groupOffsets(k, s, e)
 	v.MemberList = manage.Members(s, e)
+
 	oldest := jsontype.Millis(-1)
 	for _, o := range v.Offsets {
 		v.In += o.In
@@ -41,6 +43,7 @@ func (c *call) group() (manage.Group, error) {
 	if oldest >= 0 {
 		v.TimeBehind = &oldest
 	}
+
 	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	markGroup(k.Freshness(), s, &v)
 	v.Why = explainLag(k, s, e, manage.BlockingTransactions(c.Cluster, s), &v)
@@ -60,6 +63,7 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []man
 			want[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = int64(max(*r.Committed, r.Start))
 		}
 	}
+
 	ages := k.RecordAges(c, want)
 	for i, r := range rows {
 		if age, ok := ages[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}]; ok {
@@ -78,15 +82,18 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Command: k.BrolgaCommand("group", "delete").On(s.Name).Add("--yes").String(),
 		Message: fmt.Sprintf("Group %s was deleted.", s.Name)}
 	if s.MemberCount() != 0 {
 		return jsontype.Done{}, manage.NonEmptyGroup(s)
 	}
+
 	if c.DryRun {
 		done.Message = fmt.Sprintf("Group %s and its %s will be deleted.", s.Name, wording.Count(len(s.Commits), "committed offset"))
 		return done, nil
 	}
+
 	r, err := k.Admin.DeleteGroup(c, s.Name)
 	if err == nil {
 		err = failure.WithMessage(r.Err, r.ErrMessage)
@@ -94,6 +101,7 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	c.LogObservedChange(history.GroupDeleted, done.Message, s.Name)
 	k.AwaitRefresh(c, k.Groups)
 	return done, nil
@@ -122,10 +130,13 @@ func (c *call) queue(q view.QueueQuery) (view.Queue, error) {
 	if s.Kind != sampler.KindShare {
 		return view.Queue{}, failure.Invalid("group", "The group is not a share group.")
 	}
+
 	partitions := slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
+
 	var v view.Queue
 	var returned map[clusterinfo.TopicPartition]int64
+	// Brokers log every denial, so a request that was recently denied is not repeated.
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
 	if err = k.Denials.Recent(key, k.Now()); err == nil {
 		returned, err = k.Returned(c, s.Name, partitions)
@@ -137,6 +148,7 @@ func (c *call) queue(q view.QueueQuery) (view.Queue, error) {
 		f, _ := failure.Explain(err)
 		v.Problem = "Failed to count released records: " + f.Message
 	}
+
 	for _, p := range partitions {
 		row := manage.QueueRow(p, s.Commits[p])
 		if n, ok := returned[p]; ok {
@@ -144,6 +156,7 @@ func (c *call) queue(q view.QueueQuery) (view.Queue, error) {
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
+
 	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{s.Name}, []string{resources.DeadLetterTopicKey})
 	if all := configs[s.Name]; err == nil && len(all) == 1 && all[0].Value != nil {
 		v.DeadLetters = *all[0].Value

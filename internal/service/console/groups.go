@@ -21,11 +21,14 @@ func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 	if err != nil {
 		return view.GroupPage{}, err
 	}
+
 	rows, states := k.groupRows(g, e, q)
+	// Time lags are expensive. They are computed before the page is selected only if the order depends on them.
 	if q.Sort == "timeBehind" {
 		c.addTimesBehind(k, g, rows)
 	}
 	sortGroups(rows, q.Sort, q.Desc)
+
 	page := view.GroupPage{Total: countUserGroups(g), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli())}
 	page.Groups = pageOf(rows, q.Offset, q.Limit)
 	shown := c.refreshRows(k, g, e, page.Groups)
@@ -50,6 +53,7 @@ func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows 
 	for _, row := range rows {
 		names = append(names, row.Name)
 	}
+
 	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
 	for i, name := range names {
 		if s := shown.Get(name); s != g.Get(name) {
@@ -66,19 +70,23 @@ func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
 	if err != nil {
 		return view.GroupPage{}, err
 	}
+
 	g, e, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
+
 	q.Topic = t.Name
 	rows, states := k.groupRows(g, e, q)
 	first := rows[:min(len(rows), pageSize)]
 	shown := c.refreshRows(k, g, e, first)
+
 	for i, row := range rows {
 		if row.Lag >= 0 {
 			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
 		}
 	}
+
 	c.addTimesBehind(k, shown, first)
 	sortGroups(rows, q.Sort, q.Desc)
 	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli()),
@@ -93,14 +101,17 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 		if name == adminapi.TableGroup && q.Search == "" && q.Topic == "" {
 			continue
 		}
+
 		if s.State != "" && !slices.Contains(states, s.State) {
 			states = append(states, s.State)
 		}
+
 		topics := s.Topics()
 		inState := q.State == "" || strings.EqualFold(q.State, s.State) || (q.State == "late" && strings.HasPrefix(k.GroupFinding(s, ""), "late"))
 		if !containsAll(name, words) || !inState || (q.Type != "" && q.Type != s.Kind) || (q.Topic != "" && !slices.Contains(topics, q.Topic)) {
 			continue
 		}
+
 		row := k.GroupRow(s, e)
 		row.Topics = len(topics)
 		markGroupRow(fresh, s, &row)
@@ -129,6 +140,7 @@ func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
 		}
 		return cmp.Compare(a.Name, b.Name)
 	}
+
 	slices.SortStableFunc(rows, func(a, b manage.GroupRow) int {
 		if desc {
 			return column(b, a)
@@ -149,6 +161,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.Group
 			behind = append(behind, r.Name)
 		}
 	}
+
 	ages := c.timesBehind(k, g, behind)
 	for i, r := range rows {
 		if age, ok := ages[r.Name]; ok {
@@ -164,6 +177,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.Group
 // with the largest lag.
 func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]jsontype.Millis {
 	e := k.Ends.Newest.Load()
+
 	worst := map[string]clusterinfo.TopicPartition{}
 	for _, name := range names {
 		s := g.Groups[name]
@@ -175,6 +189,7 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 			}
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(c, time.Second)
 	defer cancel()
 	times := map[string]jsontype.Millis{}
@@ -183,9 +198,10 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 		for name, p := range worst {
 			want[p] = g.Groups[name].Commits[p].Offset
 		}
+
 		ages := k.RecordAges(ctx, want)
 		for name, p := range worst {
-			if want[p] != g.Groups[name].Commits[p].Offset {
+			if want[p] != g.Groups[name].Commits[p].Offset { // its offset is read in a later round
 				continue
 			}
 			delete(worst, name)
@@ -202,9 +218,12 @@ func (c *call) exportGroups(q view.GroupQuery) error {
 	if err != nil {
 		return err
 	}
+
 	rows, _ := c.k.groupRows(g, e, q)
 	sortGroups(rows, q.Sort, q.Desc)
+
 	w := c.newCSV("groups")
+	// Errors of the writer are sticky, and are discarded below.
 	_ = w.Write([]string{"group", "type", "state", "protocol", "coordinator", "members", "topics", "lag"})
 	for _, r := range rows {
 		_ = w.Write([]string{

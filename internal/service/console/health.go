@@ -32,6 +32,7 @@ func (c *call) canSeeConnectors(o health.Observations) bool {
 	if o.Quorum.Denied {
 		return false // ALTER implies DESCRIBE, so the check would be denied and logged
 	}
+
 	ctx, cancel := context.WithTimeout(c, time.Second)
 	defer cancel()
 	check := *c
@@ -45,6 +46,7 @@ func explainOutage(r health.Report, err error) error {
 	if r.Find(health.ClusterUnreachable) == nil {
 		return err
 	}
+
 	f := r.Findings[0]
 	if expired := r.Find(health.CertificateExpired); expired != nil {
 		f = *expired
@@ -58,6 +60,7 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 	if len(r.Unchecked) > 0 {
 		v.Status = history.LevelInfo
 	}
+
 	bootstrap := k.workingBootstrap(r)
 	for _, f := range r.Cards() {
 		if cause := r.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
@@ -65,12 +68,14 @@ func (k *cluster) verdict(r health.Report) view.Verdict {
 		}
 		v.Findings = append(v.Findings, k.finding(f, bootstrap))
 	}
+
 	if len(v.Findings) > 0 && r.Findings[0].Name.Severity() != health.Notice {
 		v.Status = v.Findings[0].Status
 	}
 	return v
 }
 
+// finding converts a finding for the API. Its command connects to the bootstrap addresses.
 func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
 	v := manage.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
 		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
@@ -82,16 +87,19 @@ func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
 		v.Status = history.LevelUnknown
 	case health.Notice:
 		v.Status = history.LevelInfo
-	case health.Warning:
+	case health.Warning: // already set
 	}
+
 	if len(f.Brokers) > 0 {
 		v.Broker = &f.Brokers[0]
 	}
+
 	page, words := findingSubject(f)
 	v.Command = k.findingCommand(f, words, bootstrap)
 	if page == "connect" {
 		v.Command = k.connectStatusCommand()
 	}
+
 	if page != "" {
 		addAffected(&v, "page", []string{page})
 	}
@@ -118,7 +126,7 @@ func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {
 func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) string {
 	line := k.BrolgaCommand(words...)
 	switch {
-	case f.Command == nil:
+	case f.Command == nil: // the command of the subject
 	case slices.Contains(f.Command, "--group"):
 		line = k.BrolgaCommand("group", "describe").On(f.Groups[0])
 	case f.Command[0] == "kafka-topics":
@@ -127,6 +135,8 @@ func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) st
 	default:
 		line = k.ToolCommand(f.Command[0], f.Command[1:]...)
 	}
+
+	// The command was built with the configured addresses, which may be those of failed brokers.
 	if line.Connection != nil {
 		line.Connection[1] = strings.Join(bootstrap, ",")
 	} else {
@@ -135,6 +145,7 @@ func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) st
 	return line.String()
 }
 
+// addAffected links a finding to the first of the affected items of one kind, and counts the rest as omitted.
 func addAffected[T any](v *manage.Finding, kind string, all []T) {
 	const limit = 20
 	listed, omitted := firstOf(all, limit)
@@ -192,6 +203,7 @@ func (k *cluster) workingBootstrap(r health.Report) []string {
 			failed = append(failed, f.Brokers...)
 		}
 	}
+
 	m := k.Meta.Newest.Load()
 	if len(failed) == 0 || m == nil {
 		return []string{k.UserBootstrap()}

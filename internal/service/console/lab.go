@@ -39,16 +39,19 @@ func (c *call) requireClusterAlter(deniedMessage string) error {
 	if home == nil {
 		return nil
 	}
+
 	k, err := c.viewOf(home)
 	if err != nil {
 		return err
 	}
+
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
 	resp, err := req.RequestWith(c, k.Client)
 	if err != nil {
 		return err
 	}
+
 	allowed := resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations&(1<<auth.Alter) != 0
 	k.lastAlterAllowed.Store(allowed)
 	if !allowed {
@@ -65,6 +68,7 @@ func (c *call) requireLabControl(action view.LabVerb) error {
 	if err == nil || errors.As(err, &denied) || (action != view.LabStart && action != view.LabResume) {
 		return err
 	}
+
 	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {
 		return nil
 	}
@@ -77,12 +81,14 @@ func (c *call) labControl(in view.LabAction) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	if !slices.Contains(in.Action.Values(), string(in.Action)) {
 		return jsontype.Done{}, failure.Invalid("action", "The action must be one of start, stop, kill, pause or resume.")
 	}
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return jsontype.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
+
 	event := history.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
 	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.s.o.Lab.Control(c, id, in.Action) })
 }
@@ -96,6 +102,7 @@ func (c *call) demoControl(in view.LabAction) (jsontype.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
 	}
+
 	event := history.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
 	return c.labChange(name, in.Action, event, func() error { return c.s.o.Lab.ControlDemo(c, name, in.Action) })
 }
@@ -105,14 +112,17 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	if err := c.requireLabControl(action); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	event.Sentence = "Lab: " + event.Sentence
 	done := jsontype.Done{DryRun: c.DryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
 	if c.DryRun {
 		return done, nil
 	}
+
 	if err := perform(); err != nil {
 		return jsontype.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
+
 	for _, k := range c.visibleClusters() {
 		if k.Source == sampler.SourceBuiltIn {
 			op := c.Operation // the route names no cluster

@@ -20,6 +20,7 @@ import (
 // consumer has some lag between commits.
 func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
 	all := lagReasons(k, s, blocked, v)
+
 	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
 	for i := range all {
 		line := k.BrolgaCommand("group", "describe").On(s.Name)
@@ -29,6 +30,8 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)
 	}
+
+	// What the health model knows about this group's progress comes first, and replaces the general reasons.
 	report := s.Progress.Report
 	var own manage.Finding
 	if f := report.Finding(); f != nil {
@@ -43,17 +46,20 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	} else {
 		return all
 	}
+
 	all = slices.DeleteFunc(all, func(f manage.Finding) bool {
 		return f.Code == "behind" || f.Code == "caught_up" || (f.Code == "no_members" && own.Status == history.LevelWarning)
 	})
 	return slices.Insert(all, 0, own)
 }
 
+// lagReasons returns the reasons that follow from the group's state, without their commands and affected topics.
 func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
 	all := blockedFindings(blocked)
 	add := func(level history.Level, code, fix, sentence string, args ...any) {
 		all = append(all, manage.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
+
 	if s.Dropping("") {
 		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
 	}
@@ -61,6 +67,7 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
 	}
+
 	if v.StaleSince != nil {
 		add(history.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
 			"The current lag is unknown, because the group's coordinator or a partition leader is not responding.")
@@ -69,6 +76,7 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 	if s.State == "NotReady" {
 		return append(all, notReadyFinding(s, k.Meta.Newest.Load()))
 	}
+
 	switch {
 	case len(all) > 0 && v.Lag <= 0:
 		return all
@@ -80,6 +88,7 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 		add(history.LevelGood, "caught_up", "", "The group is caught up.")
 		return all
 	}
+
 	assigned, idle := 0, 0
 	for _, m := range s.Members {
 		assigned += len(m.Assigned)
@@ -87,6 +96,7 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 			idle++
 		}
 	}
+
 	switch {
 	case s.Name == adminapi.TableGroup:
 		add(history.LevelInfo, "internal", "", "This internal group shows how far the tables have been written. It never has members.")
@@ -94,10 +104,11 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 		add(history.LevelInfo, "no_members", manage.OvertakenRemedy(v.GroupRow, v.Offsets)+"Start the application that uses this group.",
 			"The group has no active members.")
 	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
-		idle = 0
+		idle = 0 // assignments are incomplete during a rebalance
 		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
 			"The group is rebalancing (%s).", s.State)
 	}
+
 	if problem, _ := s.Progress.Report.Problem(); problem == health.GroupLate && s.Progress.Report.Waits[0].Stopped == 0 {
 		if n := len(s.Members); n > 0 && n < assigned {
 			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))

@@ -29,6 +29,7 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 	if len(key) > maxKeyBytes {
 		return view.Partitioner{}, failure.Invalid("key", "The key is too long to display.")
 	}
+
 	n := q.Partitions
 	if n == 0 && q.Topic != "" {
 		k := c.find(q.Cluster)
@@ -48,6 +49,7 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 	if n < 1 || n > maxPartitionCount {
 		return view.Partitioner{}, failure.Invalid("partitions", "Specify a partition count or a topic.")
 	}
+
 	return explainPartition(key, n), nil
 }
 
@@ -68,11 +70,14 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	if err != nil {
 		return view.LearnFacts{}, err
 	}
+
 	q.Topic = cmp.Or(q.Topic, tourTopic)
 	q.Group = cmp.Or(q.Group, tourGroup)
 	q.Key = cmp.Or(q.Key, tourKey)
+
 	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1,
 		AsOf: jsontype.Millis(m.At.UnixMilli())}
+
 	e := k.Ends.Fresh(c, k.Now, sampler.LiveAge)
 	t := m.Topics[q.Topic]
 	if t != nil && len(t.Partitions) > 0 {
@@ -89,6 +94,7 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	} else {
 		v.Partitioner = explainPartition([]byte(q.Key), 5)
 	}
+
 	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
 	if s := g.Get(q.Group); s != nil {
 		v.GroupExists, v.GroupState, v.GroupMembers = true, s.State, len(s.Members)
@@ -99,7 +105,9 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 			}
 		}
 	}
+
 	v.Readers = g.Readers(q.Topic)
+	// The appended values make the maximum at least 0 and the current lag.
 	v.LagWas = jsontype.Int64(slices.Max(append(c.groupCharts(k, 10*time.Minute, q.Group)[q.Group].Lag.Values, 0, float64(v.GroupLag))))
 	return v, nil
 }
@@ -123,10 +131,12 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 	for p := range ends {
 		ends[p] = e.Get(t.Name, int32(p)).End
 	}
+
 	name := t.Name + "\x00" + key
 	k.messageCounts.mu.Lock()
 	known, ok := k.messageCounts.byName[name]
 	k.messageCounts.mu.Unlock()
+
 	if !ok || !slices.Equal(known.ends, ends) {
 		facts, err := c.countMessages(t, key)
 		if err != nil {
@@ -140,6 +150,7 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 		k.messageCounts.byName[name] = known
 		k.messageCounts.mu.Unlock()
 	}
+
 	for i, f := range known.partitions {
 		p := t.Partitions[i]
 		f.Leader, f.InSync, f.Replicas = p.Leader, len(p.ISR), len(p.Replicas)
@@ -154,15 +165,18 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 	return nil
 }
 
+// countMessages counts the newest records of each partition, and how many of them have no key, a key, or the given key.
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
 	p, err := c.k.Records.Plan(c, t.Name, records.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}
+
 	facts := make([]view.PartitionTally, len(t.Partitions))
 	for i := range facts {
 		facts[i].Partition = int32(i)
 	}
+
 	n := 0
 	err = p.Scan(records.ShortBudget).Run(c, func(r *kgo.Record) error {
 		if n++; n > tourMessages {
@@ -171,6 +185,7 @@ func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.Partition
 		if int(r.Partition) >= len(facts) {
 			return nil
 		}
+
 		f := &facts[r.Partition]
 		f.Records++
 		switch {
@@ -194,11 +209,13 @@ func explainPartition(key []byte, partitions int32) view.Partitioner {
 		Key: records.ValidUTF8(string(key)), Bytes: hex.EncodeToString(key[:min(len(key), 1024)]), Length: len(key), Partitions: partitions,
 	}
 	v.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", records.MurmurSeed, len(key), records.MurmurSeed^uint32(len(key)))
+
 	v.Hash = records.Murmur2(key, func(part []byte, k, h uint32) {
 		s := view.Murmur2Step{What: hex.EncodeToString(part), H: fmt.Sprintf("0x%08x", h)}
 		if len(part) == 4 {
 			s.K = fmt.Sprintf("0x%08x", k)
 		}
+
 		if len(v.Steps) == maxSteps-1 {
 			v.Steps[maxSteps-2] = s // keep only the latest step once the list is full
 			return
@@ -206,6 +223,7 @@ func explainPartition(key []byte, partitions int32) view.Partitioner {
 		v.Steps = append(v.Steps, s)
 	})
 	v.Steps = append(v.Steps, view.Murmur2Step{What: "h ^= h>>>13, h *= m, h ^= h>>>15", H: fmt.Sprintf("0x%08x", uint32(v.Hash))})
+
 	v.Positive = v.Hash & 0x7fffffff
 	v.Partition = v.Positive % partitions
 	v.Formula = fmt.Sprintf("murmur2(%q) = %d; %d & 0x7fffffff = %d; %d %% %d = %d",

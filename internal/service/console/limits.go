@@ -37,6 +37,7 @@ const (
 	maxBodyValues = 200_000
 )
 
+// bodyLimit returns the maximum size of the route's request body, in bytes.
 func (rt *route) bodyLimit() int64 {
 	switch rt.ID {
 	case "login", "beginSingleSignOn":
@@ -68,6 +69,8 @@ type lease struct {
 func (l *lease) add(n int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	// Only the part above the allowance is taken from the pool.
 	charge := max(0, l.bytes+n-perRequestAllowance) - max(0, l.bytes-perRequestAllowance)
 	if charge < 0 {
 		l.pool.Release(l.owner, -charge)
@@ -89,6 +92,7 @@ func (c *call) receiveBody() error {
 	if c.r.ContentLength > limit {
 		return badBody(&http.MaxBytesError{Limit: limit})
 	}
+
 	body := http.MaxBytesReader(c.w, c.r.Body, limit)
 	var b bytes.Buffer
 	for {
@@ -104,10 +108,12 @@ func (c *call) receiveBody() error {
 			break
 		}
 	}
+
 	values := int64(web.CountJSONValues(b.Bytes()))
 	if values*bodyValueCost > userMemory || (limit != maxBodyBytes && values > maxBodyValues) {
 		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
+
 	c.body = b.Bytes()
 	return c.memory.add(values * bodyValueCost)
 }

@@ -42,6 +42,7 @@ func (c *call) resolveLoopback(in *view.NewCluster) (note string) {
 	if !allLoopback(in.BootstrapServers) || len(in.Properties) > 0 { // credentials must go only where the user sent them
 		return ""
 	}
+
 	ctx, cancel := context.WithTimeout(c, 3*time.Second)
 	defer cancel()
 	for _, address := range in.BootstrapServers {
@@ -50,6 +51,7 @@ func (c *call) resolveLoopback(in *view.NewCluster) (note string) {
 			return ""
 		}
 	}
+
 	entered := in.BootstrapServers[0]
 	for _, k := range c.visibleClusters() {
 		if status, _ := k.Status(); status != sampler.StatusOffline && k.advertisesLoopback(ctx, loopbackPort(entered)) {
@@ -66,10 +68,12 @@ func (k *cluster) advertisesLoopback(ctx context.Context, port string) bool {
 	if err != nil {
 		return false
 	}
+
 	for _, b := range m.Brokers {
 		if !b.Online {
 			continue
 		}
+
 		id := strconv.Itoa(int(b.ID))
 		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{"advertised.listeners"}) // best effort
 		for _, entry := range configs[id] {
@@ -89,6 +93,7 @@ func explainLoopback(addresses []string, err error) error {
 	if err == nil || !allLoopback(addresses) {
 		return err
 	}
+
 	f, _ := failure.Explain(err)
 	if f.Code != failure.CodeOffline {
 		return err

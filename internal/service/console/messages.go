@@ -20,10 +20,12 @@ func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
 	if err != nil {
 		return view.MessagePage{}, err
 	}
+
 	limit := q.Limit
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
+
 	s := p.Scan(records.ShortBudget)
 	page := view.MessagePage{Ranges: p.Ranges()}
 	txnOutcomes := newOutcomes(c.k, p.Topic)
@@ -39,6 +41,7 @@ func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
 	if err != nil {
 		return view.MessagePage{}, err
 	}
+
 	page.Progress = s.Progress
 	page.Progress.Matched = jsontype.Int64(len(page.Messages))
 	if s.Times != nil {
@@ -68,6 +71,7 @@ func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) e
 	if err != nil {
 		return err
 	}
+
 	s := p.Scan(records.LongBudget)
 	s.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
 	sent, txnOutcomes := 0, newOutcomes(c.k, p.Topic)
@@ -83,6 +87,7 @@ func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) e
 	if err != nil {
 		return err
 	}
+
 	end := view.ScanEnd{Progress: s.Progress}
 	end.Progress.Matched = jsontype.Int64(sent)
 	if next, left := s.Cursor(); left {
@@ -97,6 +102,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	number, err := strconv.ParseInt(c.pathValue("partition"), 10, 32)
 	if err != nil {
 		return nil, failure.NotFound("Partition not found.")
@@ -105,6 +111,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 	if err != nil || offset < 0 {
 		return nil, failure.NotFound("Invalid offset.")
 	}
+
 	return k.Records.ReadRecord(c, t, int32(number), offset)
 }
 
@@ -122,6 +129,7 @@ func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
 	if err != nil {
 		return records.Message{}, err
 	}
+
 	decoder, err := records.NewDecoder(c, k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return records.Message{}, err
@@ -130,15 +138,18 @@ func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
 	if err != nil {
 		return records.Message{}, err
 	}
+
 	n := q.MaxBytes
 	if n <= 0 {
 		n = fullBytes
 	}
 	n = min(n, maxFullBytes)
+
 	decoded := decoder.Decode(r)
 	if err := c.memory.add(escapedFactor * int64(min(decoded.Size(), 4*n))); err != nil {
 		return records.Message{}, err
 	}
+
 	m := records.MessageOf(decoded, n)
 	m.Key.Editable, m.Value.Editable = editable(decoded.Key, n), editable(decoded.Value, n)
 	m.Outcome = newOutcomes(k, t).outcome(c, r)
@@ -163,6 +174,7 @@ func (c *call) downloadPayload(struct{}) error {
 	if err != nil {
 		return err
 	}
+
 	part := c.pathValue("part")
 	var b []byte
 	switch {
@@ -177,6 +189,7 @@ func (c *call) downloadPayload(struct{}) error {
 		}
 		b = r.Headers[n].Value
 	}
+
 	h := c.w.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Disposition", attachment(r.Topic+"-"+c.pathValue("partition")+"-"+c.pathValue("offset")+"-"+part+".bin"))

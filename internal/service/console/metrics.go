@@ -47,7 +47,7 @@ func (s *Server) serveMetrics(address string) (*web.Server, error) {
 	registry := prometheus.NewRegistry()
 	for _, k := range s.clusters.list() {
 		switch {
-		case k.Source == sampler.SourceAdded:
+		case k.Source == sampler.SourceAdded: // not exported
 		case s.isCollected(k):
 			observed := metrics.ObservedCluster{Lags: k.Collecting().Lags, Findings: k.Collecting().Findings}
 			prometheus.WrapRegistererWith(prometheus.Labels{"cluster": k.ID}, registry).MustRegister(observed)
@@ -55,5 +55,6 @@ func (s *Server) serveMetrics(address string) (*web.Server, error) {
 			return nil, fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", k.Name)
 		}
 	}
+
 	return web.ServeMetrics(address, web.Options{TLS: s.o.TLS, Log: s.log}, s.o.Hosts, "--allowed-host", registry)
 }

@@ -45,6 +45,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
+
 	c := s.newCall(&route{}, w, r)
 	if err := s.admit(c); err != nil {
 		c.respondError(err)
@@ -65,6 +66,7 @@ func (s *Server) admit(c *call) error {
 	case "/actuator/health/liveness":
 		return c.health(s.o.Unhealthy, true)
 	}
+
 	if !s.isAllowedHost(c.r.Host) {
 		return &failure.Error{Status: http.StatusMisdirectedRequest, Code: failure.CodeForbidden,
 			Message: "This host name is not allowed.",
@@ -74,12 +76,14 @@ func (s *Server) admit(c *call) error {
 		http.Redirect(c.w, c.r, s.o.BasePath+"/", http.StatusFound)
 		return nil
 	}
+
 	switch path {
 	case "/healthz":
 		return c.health(s.o.Unhealthy, false)
 	case "/readyz":
 		return c.health(s.o.Unready, false)
 	}
+
 	rest, isAPI := strings.CutPrefix(path, apiRoot)
 	if s.o.Locked {
 		return c.locked(isAPI)
@@ -98,10 +102,12 @@ func (s *Server) serveAPI(c *call, path string) error {
 	if err := checkSameSite(c.r); err != nil {
 		return err
 	}
+
 	r, ok := muxRequest(c.r, path)
 	if !ok {
 		return failure.NotFound("Not found.")
 	}
+	// The route is looked up first, because the mux's own responses for unknown paths and methods are not JSON.
 	switch rt, known := findRoute(s.routes(), r); {
 	case known && rt == nil:
 		return &failure.Error{
@@ -111,6 +117,7 @@ func (s *Server) serveAPI(c *call, path string) error {
 	case rt == nil:
 		return failure.NotFound("Not found.")
 	}
+
 	s.routes().ServeHTTP(c.w, r)
 	return nil
 }
@@ -132,25 +139,31 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 func (c *call) serve() error {
 	s, rt := c.s, c.route
 	c.DryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
+
 	c.setIdentity(s.identify(c.r))
 	owner := c.identity.owner()
 	c.memory.owner = owner
 	anonymous := s.LoginRequired() && c.identity.session == nil
+	// These routes are what the login page needs.
 	if anonymous && rt.ID != "getMeta" && rt.ID != "login" && rt.ID != "beginSingleSignOn" {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
 	}
+
 	if err := c.requireWritable(); err != nil {
 		return err
 	}
+	// An HTML form on another site cannot send this content type.
 	if rt.Method != http.MethodGet && !jsonBody(c.r) {
 		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "Content-Type must be " +
 			"application/json."}
 	}
+
 	if rt.Body != nil {
 		if err := c.receiveBody(); err != nil {
 			return err
 		}
 	}
+
 	if !anonymous { // unauthenticated clients must not use up the slots of logged-in users
 		if !s.inFlight.TryAcquire(owner, 1) {
 			return failure.TooMany("The console is handling too many requests. Try again in a moment.")
@@ -158,6 +171,7 @@ func (c *call) serve() error {
 		defer s.inFlight.Release(owner, 1)
 		defer web.KeepConn(c)()
 	}
+
 	// httptest.ResponseRecorder does not support deadlines
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout))
 	return c.serveUnlessOutage()
@@ -180,6 +194,7 @@ func (c *call) requireWritable() error {
 			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("User %s has read-only access.", c.identity.name), Hint: hint,
 		}
 	}
+	// A cluster that the caller cannot see must not be revealed by this error.
 	if k := c.s.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
 		return &failure.Error{
 			Status: http.StatusForbidden, Code: code, Message: "Cluster " + k.Name + " is configured as read-only.", Hint: hint,
@@ -192,10 +207,11 @@ func (c *call) requireWritable() error {
 func checkSameSite(r *http.Request) error {
 	rejected := failure.Forbidden("Cross-site requests are not allowed.")
 	switch r.Header.Get("Sec-Fetch-Site") {
-	case "", "same-origin", "none":
+	case "", "same-origin", "none": // "" if the client does not send it, and "none" if the user started the request
 	default:
 		return rejected
 	}
+
 	origin := r.Header.Get("Origin")
 	if origin == "" {
 		return nil
@@ -204,12 +220,14 @@ func checkSameSite(r *http.Request) error {
 	if err != nil || u.Host == "" {
 		return rejected
 	}
+	// A proxy may have rewritten Host, so the browser's own statement takes precedence.
 	if u.Host != r.Host && r.Header.Get("Sec-Fetch-Site") != "same-origin" {
 		return rejected
 	}
 	return nil
 }
 
+// jsonBody reports whether a request declares its body as JSON.
 func jsonBody(r *http.Request) bool {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	return err == nil && kind == "application/json"
@@ -226,21 +244,23 @@ func (s *Server) trimBasePath(path string) (rest string, ok bool) {
 	case !ok || rest == "":
 		return "", false
 	case rest[0] != '/':
-		return path, true
+		return path, true // the base path is only a prefix of the first segment
 	}
 	return rest, true
 }
 
-// health serves /healthz, /readyz and the Spring Boot actuator health endpoint.
+// health serves /healthz, /readyz and the Spring Boot actuator health endpoint. reason may be nil, and returns "" if the check passes.
 func (c *call) health(reason func() string, actuator bool) error {
 	why := ""
 	if reason != nil {
 		why = reason()
 	}
+
 	status := http.StatusOK
 	if why != "" {
 		status = http.StatusServiceUnavailable
 	}
+
 	if actuator {
 		word := map[bool]string{true: "UP", false: "DOWN"}[why == ""]
 		b, err := encode(view.Health{Status: word})
@@ -251,6 +271,7 @@ func (c *call) health(reason func() string, actuator bool) error {
 		c.w.WriteHeader(status)
 		return ignoreDisconnect(writeAll(c.w, b))
 	}
+
 	if why == "" {
 		why = "ok"
 	}

@@ -25,12 +25,14 @@ func (c *call) mirrors() (v view.Mirrors, _ error) {
 	if err != nil {
 		return v, err
 	}
+
 	status, _, err := callAnyBroker[adminapi.MirrorStatus](c, c.k, m, adminapi.MirrorStatusOperation)
 	if f, ok := errors.AsType[*failure.Error](err); ok && f.Status == http.StatusNotImplemented {
 		return view.Mirrors{Unsupported: true}, nil
 	} else if err != nil {
 		return v, err
 	}
+
 	for _, mirror := range status.Mirrors {
 		v.Mirrors = append(v.Mirrors, c.k.mirrorView(&mirror))
 	}
@@ -46,6 +48,7 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 	if m.Settings.Throttle != nil {
 		v.Throttle = jsontype.Int64(*m.Settings.Throttle)
 	}
+
 	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups) {
 		v.Remarks = append(v.Remarks, "Not copied: "+issue.String())
 	}
@@ -55,6 +58,7 @@ func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
 	for _, issue := range m.OffsetObstacles {
 		v.Remarks = append(v.Remarks, "Group offsets are delayed: "+issue.String())
 	}
+
 	for _, t := range m.Topics {
 		v.Topics = append(v.Topics, mirrorTopicView(&t))
 	}
@@ -67,17 +71,20 @@ func mirrorLagView(lag adminapi.MirrorLag) view.MirrorLag {
 
 func mirrorTopicView(t *adminapi.MirrorTopic) view.MirrorTopic {
 	v := view.MirrorTopic{Name: t.Topic, State: t.State, Lag: mirrorLagView(t.MirrorLag)}
+
 	caughtUp := t.LagRecords != nil && *t.LagRecords == 0
 	if caughtUp {
 		v.Percent = new(100.0)
 	} else if t.LagRecords != nil && t.CopiedRecords != nil {
 		v.Percent = new(100 * float64(*t.CopiedRecords) / float64(max(1, *t.CopiedRecords+*t.LagRecords)))
 	}
+
 	for _, o := range t.Obstacles {
-		o.Topic = ""
+		o.Topic = "" // the row already names it
 		v.Problems = append(v.Problems, o.String())
 	}
 	for _, text := range []string{t.Cause, t.Error, t.Unverified} {
+		// This skips the empty texts too.
 		if !strings.Contains(strings.Join(v.Problems, "\n"), text) {
 			v.Problems = append(v.Problems, text)
 		}
@@ -85,6 +92,7 @@ func mirrorTopicView(t *adminapi.MirrorTopic) view.MirrorTopic {
 	if t.SourceGrowth != nil && *t.SourceGrowth > 0 {
 		v.Problems = append(v.Problems, fmt.Sprintf("the source's end offsets have grown by %d since the promotion", *t.SourceGrowth))
 	}
+
 	v.Ready = t.State == adminapi.MirrorMirroring && caughtUp && len(v.Problems) == 0
 	return v
 }

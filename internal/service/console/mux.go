@@ -33,6 +33,7 @@ func muxRequest(r *http.Request, escaped string) (at *http.Request, ok bool) {
 	if err != nil || strings.Contains(path, "\x00") {
 		return nil, false
 	}
+
 	u := *r.URL
 	u.Path, u.RawPath = path, escaped
 	at = new(http.Request)
@@ -46,6 +47,7 @@ func findRoute(mux *http.ServeMux, r *http.Request) (rt *route, known bool) {
 	if h, _ := mux.Handler(r); isRoute(h) {
 		return h.(routeHandler).route, true
 	}
+
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete} {
 		other := *r
 		other.Method = method

@@ -22,9 +22,11 @@ func (c *call) serveUnlessOutage() error {
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
 	c.Context = ctx
+
 	if !strings.Contains(c.route.Path, "{cluster}") {
 		return c.route.serve(c)
 	}
+
 	err := c.selectCluster(c.pathValue("cluster"))
 	if err != nil {
 		return err
@@ -33,6 +35,7 @@ func (c *call) serveUnlessOutage() error {
 	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
 	}
+
 	needs := []health.Name{health.NoQuorum}
 	if c.route.Tag == backupsTag {
 		needs = append(needs, health.StorageUnavailable)
@@ -43,6 +46,7 @@ func (c *call) serveUnlessOutage() error {
 		}
 	})
 	defer watchdog.Stop()
+
 	err = c.withOutage(c.route.serve(c))
 	if err == nil || ctx.Err() != nil {
 		return err
@@ -71,6 +75,7 @@ func (c *call) withOutage(err error) error {
 	return err
 }
 
+// outageError returns the error for a request that was canceled because of an outage.
 func (c *call) outageError(f *health.Finding) error {
 	message := f.Title() + ". " + f.Cause
 	if c.route.Changes && !c.DryRun {

@@ -40,11 +40,13 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) records.Outcome {
 	if !r.Attrs.IsTransactional() || r.Attrs.IsControl() {
 		return ""
 	}
+
 	c, ok := o.known[r.Partition]
 	if !ok || r.Offset < c.from || r.Offset >= c.next {
 		c = o.fetchCommitted(ctx, r.Partition, max(0, r.Offset-outcomeLookback), r.Offset)
 		o.known[r.Partition] = c
 	}
+
 	switch {
 	case c.offsets[r.Offset]:
 		return records.OutcomeCommitted
@@ -60,15 +62,18 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) records.Outcome {
 func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, upTo int64) committed {
 	f := o.k.Reader(o.topic, 1<<20)
 	f.Committed = true
+
 	c := committed{from: from, next: from, offsets: map[int64]bool{}}
 	for c.next <= upTo {
 		got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: c.next}})[partition]
+		// If retention has deleted only records before upTo, the read continues at the new start of the log.
 		if got.Err != nil && !(errors.Is(got.Err, rangeread.ErrDeleted) && got.Next <= upTo) {
 			return committed{next: math.MaxInt64} // spares the other records the wait
 		}
 		if got.Err != nil {
 			c.from = got.Next
 		}
+
 		for _, r := range got.Records {
 			c.offsets[r.Offset] = true
 		}

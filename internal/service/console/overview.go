@@ -22,11 +22,13 @@ func (c *call) overview() (view.Overview, error) {
 	if err != nil {
 		return view.Overview{}, explainOutage(report, err)
 	}
+
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
 		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
 		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
+
 	var nonEmpty []manage.TopicRow
 	for _, name := range m.Names {
 		t := m.Topics[name]
@@ -37,6 +39,7 @@ func (c *call) overview() (view.Overview, error) {
 		}
 		records, in, _ := e.Records(name, len(t.Partitions))
 		v.Records += jsontype.Int64(records)
+		// One row more than a page is enough for allCountsExact to give up.
 		if records > 0 && len(nonEmpty) <= pageSize {
 			nonEmpty = append(nonEmpty, manage.TopicRow{Name: name, Records: jsontype.Int64(records)})
 		}
@@ -45,9 +48,11 @@ func (c *call) overview() (view.Overview, error) {
 		}
 	}
 	v.RecordsExact = k.allCountsExact(c, nonEmpty)
+
 	const top = 5
 	slices.SortStableFunc(v.TopTopics, func(a, b view.TopicRate) int { return cmp.Compare(b.In, a.In) })
 	v.TopTopics = v.TopTopics[:min(top, len(v.TopTopics))]
+
 	if d != nil {
 		for id := range d.Brokers {
 			if n := d.BrokerBytes(id); n >= 0 {
@@ -55,13 +60,16 @@ func (c *call) overview() (view.Overview, error) {
 			}
 		}
 	}
+
 	if g != nil {
 		v.Groups = countUserGroups(g)
 		v.LaggingGroups = c.laggingGroups(k, g, e, top)
 	}
+
 	const newest = 20
 	v.Events = k.Store.Events(c.viewer(k), k.Now(), history.EventQuery{Limit: newest}).Events
 	v.FailingClients = k.ClientErrors(30 * time.Second).Failing
+
 	v.FirstRun = v.Topics == 0
 	v.Verdict, v.Controller = k.verdict(report), k.ActiveController(m)
 	k.markOverview(m, report, &v)
@@ -78,8 +86,10 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 				Finding: k.GroupFinding(s, "")})
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b view.GroupLag) int { return cmp.Compare(b.Lag, a.Lag) })
 	all = all[:min(top, len(all))]
+
 	names := make([]string, len(all))
 	for i, l := range all {
 		names[i] = l.Group
@@ -102,6 +112,7 @@ func (k *cluster) brokerTiles(m *clusterinfo.Metadata, d *sampler.LogDirs) []vie
 			Bytes: jsontype.Int64(d.BrokerBytes(b.ID))}
 		at[b.ID] = &tiles[i]
 	}
+
 	for _, t := range m.Topics {
 		for _, p := range t.Partitions {
 			if b := at[p.Leader]; b != nil {

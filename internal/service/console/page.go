@@ -14,6 +14,7 @@ func (s *Server) page(c *call, path string) error {
 	if c.r.Method != http.MethodGet && c.r.Method != http.MethodHead {
 		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Only GET and HEAD are allowed."}
 	}
+
 	name, ok := unescape(path)
 	if !ok || !s.pages.Serve(c.w, c.r, name, s.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix"))) {
 		return failure.NotFound("Not found.")

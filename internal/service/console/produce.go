@@ -29,6 +29,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
+
 	d, err := records.NewDecoder(c, k.Records, t.Name, records.Deserializers{ValueMessage: in.ValueMessage, ProtoSubject: in.ProtoSubject})
 	if err != nil {
 		return records.Produced{}, err
@@ -38,14 +39,18 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
+
 	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
 		return records.Produced{}, err
 	}
+
 	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: produceCommand(k, t.Name, in, batch)}}
 	result.Warnings = records.SchemasWarning(records.AltersSchemas, t.Name)
 	if len(encoder.encoders) > 0 {
+		// A command that shows the JSON is preferred to one with the serialized bytes.
 		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
 	}
+
 	if c.DryRun {
 		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(batch), "record"))
 		for _, r := range batch {
@@ -53,6 +58,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 		}
 		return result, nil
 	}
+
 	if err := records.Write(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
 		&result); err != nil {
 		return records.Produced{}, err
@@ -78,6 +84,7 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 	case len(t.Partitions) == 0:
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
+
 	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
 	total := int64(0)
 	for i, m := range in.Messages {
@@ -95,36 +102,42 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 			}
 			return nil, err
 		}
+
 		if r.Timestamp.IsZero() {
 			r.Timestamp = c.s.now()
 		}
 		if total += int64(copies) * int64(records.RecordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
 			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
 		}
+
 		for range copies {
 			copied := *r
 			copied.Partition = k.Records.ChoosePartition(t, m.Partition, r.Key)
 			batch = append(batch, &copied)
 		}
 	}
+
 	// Copies share their bytes until the producer puts them into batches.
 	const copyOverhead = 400
 	extra := int64(len(batch)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*records.MaxBatchBytes)
 	return batch, c.memory.add(extra)
 }
 
+// newRecord converts a record of the request, without applying its schemas or choosing its partition.
 func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*kgo.Record, error) {
 	r := &kgo.Record{Topic: t.Name}
 	var err error
 	if m.Partition != nil && (*m.Partition < 0 || int(*m.Partition) >= len(t.Partitions)) {
 		return nil, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", t.Name, len(t.Partitions)-1))
 	}
+
 	if r.Key, err = bytesOf(m.Key, m.Encoding); err != nil {
 		return nil, failure.Invalid("key", err.Error())
 	}
 	if r.Value, err = bytesOf(m.Value, m.Encoding); err != nil {
 		return nil, failure.Invalid("value", err.Error())
 	}
+
 	for i, h := range m.Headers {
 		value, err := bytesOf(h.Value, m.Encoding)
 		if err != nil {
@@ -132,12 +145,14 @@ func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*
 		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: value})
 	}
+
 	if m.Timestamp != nil {
 		if *m.Timestamp < 0 {
 			return nil, failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 		}
 		r.Timestamp = time.UnixMilli(int64(*m.Timestamp))
 	}
+
 	return r, c.copyKeptParts(k, t, m, r)
 }
 
@@ -149,6 +164,7 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 		}
 		return nil
 	}
+
 	old, err := k.Records.ReadRecord(c, t, m.From.Partition, int64(m.From.Offset))
 	if err != nil {
 		return err
@@ -156,6 +172,7 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 	if old.Attrs.IsControl() {
 		return failure.Invalid("from", "Transaction markers cannot be resent.")
 	}
+
 	for _, part := range m.Keep {
 		switch part {
 		case codec.PartKey:
@@ -166,6 +183,7 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")
 		}
 	}
+
 	for i, h := range m.Headers {
 		switch {
 		case h.Keep == nil:
@@ -186,12 +204,13 @@ func bytesOf(s *string, e records.Encoding) ([]byte, error) {
 	if e != records.EncodingBase64 {
 		return []byte(*s), nil
 	}
+
 	b, err := base64.StdEncoding.DecodeString(*s)
 	if err != nil {
 		return nil, fmt.Errorf("Invalid base64.")
 	}
 	if b == nil {
-		b = []byte{}
+		b = []byte{} // an empty value is not null
 	}
 	return b, nil
 }

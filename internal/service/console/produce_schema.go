@@ -43,6 +43,7 @@ func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 			return err
 		}
 	}
+
 	if e.named == nil || m.ValueSchema != nil || keeps(m, codec.PartValue) {
 		return nil
 	}
@@ -52,10 +53,12 @@ func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 	return e.named.Encode(r, false)
 }
 
+// keeps reports whether a part of m is copied from an existing record.
 func keeps(m view.NewMessage, part codec.PayloadPart) bool {
 	return m.From != nil && slices.Contains(m.Keep, part)
 }
 
+// encoder returns the encoder for a schema, which it loads at most once per request.
 func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (encoder *codec.Encoder, err error) {
 	if encoder = e.encoders[in]; encoder != nil {
 		return encoder, nil
@@ -63,12 +66,14 @@ func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (
 	if len(e.encoders) == maxProduceSchemas {
 		return nil, failure.Invalid("", fmt.Sprintf("At most %d different schemas can be used per request.", maxProduceSchemas))
 	}
+
 	if e.registry == nil {
 		if e.registry, err = e.c.registryOf(e.k); err != nil {
 			return nil, err
 		}
 		e.encoders = map[codec.RecordSchema]*codec.Encoder{}
 	}
+
 	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
 		return nil, e.registry.denied
 	}
@@ -86,6 +91,7 @@ func (e *recordEncoder) command(topic string, in view.Produce) string {
 		m.ValueSchema.InHeader || m.Encoding == records.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
 		return ""
 	}
+
 	encoder := e.encoders[*m.ValueSchema]
 	var text bytes.Buffer
 	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {

@@ -23,6 +23,7 @@ func (c *call) readQuery(into any) error {
 	return fillQuery(reflect.ValueOf(into).Elem(), values)
 }
 
+// fillQuery sets the fields of the struct v, including those of embedded structs. An empty parameter counts as absent.
 func fillQuery(v reflect.Value, values url.Values) error {
 	t := v.Type()
 	for i := range t.NumField() {
@@ -32,6 +33,7 @@ func fillQuery(v reflect.Value, values url.Values) error {
 			}
 			continue
 		}
+
 		name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
 		given := values[name]
 		if len(given) == 0 || (given[0] == "" && len(given) == 1) {
@@ -44,6 +46,7 @@ func fillQuery(v reflect.Value, values url.Values) error {
 	return nil
 }
 
+// setField sets a slice from all values of a parameter, and any other field from the first one.
 func setField(v reflect.Value, given []string) error {
 	if v.Kind() == reflect.Slice {
 		list := reflect.MakeSlice(v.Type(), len(given), len(given))
@@ -58,17 +61,20 @@ func setField(v reflect.Value, given []string) error {
 	return setValue(v, given[0])
 }
 
+// setValue parses text into v.
 func setValue(v reflect.Value, text string) error {
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
 		return setValue(v.Elem(), text)
 	}
+
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		return u.UnmarshalText([]byte(text))
 	}
 	if e, ok := v.Interface().(jsontype.Enum); ok && !slices.Contains(e.Values(), text) {
 		return fmt.Errorf("invalid value %q: must be one of %s", wording.Clip(text, 50), strings.Join(e.Values(), ", "))
 	}
+
 	switch v.Kind() {
 	case reflect.String:
 		v.SetString(text)

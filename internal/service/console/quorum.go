@@ -16,14 +16,18 @@ func (c *call) quorum() (view.Quorum, error) {
 	if err != nil {
 		return view.Quorum{}, err
 	}
+
 	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: jsontype.Int64(p.HighWatermark),
 		Command: c.k.quorumCommand()}
+
+	// The leader's last caught-up time serves as the current time, so that the clocks of other hosts do not matter.
 	var end, now int64 // of the leader
 	for _, s := range p.CurrentVoters {
 		if s.ReplicaID == p.LeaderID {
 			end, now = s.LogEndOffset, s.LastCaughtUpTimestamp
 		}
 	}
+
 	for _, s := range p.CurrentVoters {
 		n := quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp)
 		n.Lagging = now > 0 && s.ReplicaID != p.LeaderID && health.NewVoter(s.ReplicaID, s.LastCaughtUpTimestamp, now).Lagging()
@@ -32,6 +36,7 @@ func (c *call) quorum() (view.Quorum, error) {
 	for _, s := range p.Observers {
 		v.Observers = append(v.Observers, quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp))
 	}
+
 	for _, n := range resp.Nodes {
 		for _, l := range n.Listeners {
 			v.Listeners = append(v.Listeners, view.QuorumPlace{Node: n.NodeID, Name: l.Name, Host: l.Host, Port: int32(l.Port)})

@@ -34,7 +34,7 @@ func (t *routeTable) quotas() {
 
 // quotaPart is one component of a view.QuotaEntity, with its names in the protocol, in kafka-configs and in messages.
 type quotaPart struct {
-	name                     **string
+	name                     **string // points to the field of the entity, which is nil if the component is absent, and "" for the default
 	entityType, option, noun string
 }
 
@@ -54,6 +54,7 @@ func quotaEntityOf(names map[string]string) (e view.QuotaEntity) {
 
 // compareQuotaEntities orders entities by precedence and then by name.
 func compareQuotaEntities(a, b view.QuotaEntity) int {
+	// A specific name takes precedence over the default, and the default over an absent component.
 	rank := func(name *string) int {
 		switch {
 		case name == nil:
@@ -63,6 +64,7 @@ func compareQuotaEntities(a, b view.QuotaEntity) int {
 		}
 		return 0
 	}
+
 	var ranks, names int
 	others := quotaParts(&b)
 	for i, p := range quotaParts(&a) {
@@ -76,10 +78,11 @@ func compareQuotaEntities(a, b view.QuotaEntity) int {
 }
 
 func (c *call) listQuotas() (view.QuotaList, error) {
-	all, err := c.k.Admin.DescribeClientQuotas(c, false, nil)
+	all, err := c.k.Admin.DescribeClientQuotas(c, false, nil) // not strict and without filters, so it matches all entities
 	if err != nil {
 		return view.QuotaList{}, err
 	}
+
 	var list view.QuotaList
 	for _, q := range all {
 		names := map[string]string{}
@@ -99,6 +102,7 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 		list.Quotas = append(list.Quotas, row)
 	}
 	slices.SortFunc(list.Quotas, func(a, b view.Quota) int { return compareQuotaEntities(a.Entity, b.Entity) })
+
 	var commands []string // the tool lists one combination of entity types at a time
 	for _, types := range [][]string{{"users", "clients"}, {"users"}, {"clients"}, {"ips"}} {
 		describe := c.k.ToolCommand("kafka-configs", "--describe")
@@ -129,6 +133,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 			subject, command = append(subject, p.noun+" "+*name), command.Add("--entity-type", p.option, "--entity-name", *name)
 		}
 	}
+
 	for _, v := range in.Set {
 		entry.Ops = append(entry.Ops, kadm.AlterClientQuotaOp{Key: string(v.Key), Value: v.Value})
 		set = append(set, string(v.Key)+"="+strconv.FormatFloat(v.Value, 'f', -1, 64))
@@ -140,6 +145,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	if err := checkQuotaChange(entry); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	changes := slices.Clone(set)
 	if len(set) > 0 {
 		command = command.Add("--add-config", strings.Join(set, ","))
@@ -147,6 +153,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	if len(removed) > 0 {
 		command, changes = command.Add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
 	}
+
 	risks, err := c.k.Resources().AlterQuota(c, entry, c.DryRun)
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		f, _ := failure.Explain(err)
@@ -155,6 +162,7 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	message := "Quotas of " + strings.Join(subject, " with ") + " changed: " + strings.Join(changes, ", ") + "."
 	if !c.DryRun {
 		c.LogChange(history.Event{Sentence: message})
@@ -193,6 +201,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	if err != nil {
 		return view.QuotaUsage{}, err
 	}
+
 	ctx, cancel := context.WithTimeout(c, quotaUsageTimeout)
 	defer cancel()
 	reports, errs := make([]*adminapi.QuotaUsage, len(m.Brokers)), make([]error, len(m.Brokers))
@@ -205,9 +214,11 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 		}
 	}
 	requests.Wait()
+
 	if errors.Is(errors.Join(errs...), wire.ClusterAuthorizationFailed) {
 		return view.QuotaUsage{}, kerr.ClusterAuthorizationFailed
 	}
+
 	usage := view.QuotaUsage{Unsupported: slices.ContainsFunc(errs, adminapi.IsUnsupported)}
 	for i, report := range reports {
 		if errs[i] != nil {
@@ -216,11 +227,14 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 		if report == nil {
 			continue
 		}
+		// One broker that reports is enough for the feature to count as supported.
 		usage.Unsupported, usage.Omitted = false, usage.Omitted+report.Omitted
 		for _, b := range report.Buckets {
 			usage.Clients = append(usage.Clients, quotaClientOf(m.Brokers[i].ID, b))
 		}
 	}
+
+	// Throttled clients come first, and then those that are closest to their limits.
 	slices.SortStableFunc(usage.Clients, func(a, b view.QuotaClient) int {
 		switch {
 		case a.Throttled == b.Throttled:
@@ -230,6 +244,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 		}
 		return 1
 	})
+
 	if extra := len(usage.Clients) - maxQuotaClients; extra > 0 {
 		usage.Clients, usage.Omitted = usage.Clients[:maxQuotaClients], usage.Omitted+extra
 	}

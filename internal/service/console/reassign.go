@@ -27,6 +27,7 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 	if err := k.Denials.Recent(key, k.Now()); err != nil {
 		return nil, err
 	}
+
 	set := kadm.TopicsSet{}
 	m := k.Meta.Newest.Load()
 	if len(topics) == 0 && m != nil {
@@ -40,6 +41,7 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 			}
 		}
 	}
+
 	responses, err := k.Admin.ListPartitionReassignments(ctx, set)
 	if err != nil {
 		k.Denials.Record(key, k.Now(), err)
@@ -54,6 +56,7 @@ func (c *call) reassignments() (view.Reassignments, error) {
 	if err != nil {
 		return view.Reassignments{}, err
 	}
+
 	d := k.LogDirs.Newest.Load()
 	v := view.Reassignments{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	for _, m := range moves {
@@ -72,6 +75,7 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 		Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas,
 		Bytes: -1, Copied: -1,
 	}
+
 	p := clusterinfo.TopicPartition{Topic: m.Topic, Partition: m.Partition}
 	if size := d.Largest(p); size >= 0 {
 		v.Bytes, v.Copied = jsontype.Int64(size), jsontype.Int64(size)
@@ -82,6 +86,7 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 			v.Done = float64(v.Copied) / float64(size)
 		}
 	}
+
 	if meta == nil || meta.Topics[m.Topic] == nil || int(m.Partition) >= len(meta.Topics[m.Topic].Partitions) || len(m.AddingReplicas) == 0 {
 		return v
 	}
@@ -101,6 +106,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	if len(in.Topics) == 0 {
 		return view.Plan{}, failure.Invalid("topics", "Select at least one topic.")
 	}
+
 	const sizesAge = 5 * time.Second
 	d := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
 	var cluster planner.Input
@@ -111,6 +117,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	for _, b := range cluster.Brokers {
 		listed[b.ID] = true
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(in.Topics))) {
 		t, err := m.Topic(name)
@@ -128,6 +135,8 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 			cluster.Partitions = append(cluster.Partitions, planner.Partition{
 				Replicas: p.Replicas, Bytes: max(d.Largest(at), 0), ReplicationFactor: factor,
 			})
+
+			// The planner must also know the brokers that have replicas but were not chosen, in order to move those away.
 			for _, id := range p.Replicas {
 				if b, _ := m.Broker(id); !listed[id] {
 					cluster.Brokers, listed[id] = append(cluster.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
@@ -135,20 +144,24 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 			}
 		}
 	}
+
 	result := planner.Plan(cluster)
 	if len(result.Failures) > 0 {
 		at := partitions[result.Failures[0].Partition]
 		return view.Plan{}, failure.Invalid("brokers", fmt.Sprintf("Cannot place %s-%d: %v.", at.Topic, at.Partition, result.Failures[0].Err))
 	}
+
 	v, plan := view.Plan{MovedBytes: jsontype.Int64(result.MovedBytes)}, view.Reassign{}
 	for _, move := range result.Moves {
 		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
 		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
 		plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: at.Topic, Partition: at.Partition, Replicas: move.Replicas})
+		// The total is unknown if a partition of unknown size gets a new replica.
 		if d.Largest(at) < 0 && len(without(move.Replicas, before)) > 0 {
 			v.MovedBytes = -1
 		}
 	}
+
 	v.JSON = reassignmentJSON(plan)
 	return v, nil
 }
@@ -165,6 +178,7 @@ func chooseBrokers(m *clusterinfo.Metadata, d *sampler.LogDirs, chosen []int32) 
 			brokers = append(brokers, planner.Broker{ID: b.ID, Rack: b.Rack, FreeBytes: int64(row.FreeBytes)})
 		}
 	}
+
 	if len(chosen) > 0 && len(brokers) < len(chosen) {
 		return nil, failure.Invalid("brokers", "Some of the selected brokers are offline.")
 	}
@@ -184,16 +198,19 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if err := checkReassign(m, in); err != nil {
 		return view.Reassigned{}, err
 	}
+
 	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(k, in),
 		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
 	if c.DryRun {
 		return result, nil
 	}
+
 	if in.Throttle > 0 {
 		if err := k.setThrottle(c, m, in); err != nil {
 			return view.Reassigned{}, err
 		}
 	}
+
 	req := kadm.AlterPartitionAssignmentsReq{}
 	for _, p := range in.Partitions {
 		if len(p.Replicas) == 0 {
@@ -206,6 +223,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	if err != nil {
 		return view.Reassigned{}, err
 	}
+
 	started := 0
 	for _, a := range responses.Sorted() {
 		row := manage.PartitionResult{Topic: a.Topic, Partition: a.Partition, OK: a.Err == nil}
@@ -217,10 +235,13 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
+
 	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(started, "partition"))
+	// The first partition decides whether the request is described as a cancellation.
 	if len(in.Partitions[0].Replicas) == 0 {
 		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}
+
 	c.LogChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
@@ -234,6 +255,7 @@ func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
 	if len(in.Partitions) == 0 || len(in.Partitions) > maxPartitions {
 		return failure.Invalid("partitions", fmt.Sprintf("Select between 1 and %d partitions.", maxPartitions))
 	}
+
 	for i, p := range in.Partitions {
 		t, err := m.Topic(p.Topic)
 		if err != nil {
@@ -243,6 +265,7 @@ func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
 		if p.Partition < 0 || int(p.Partition) >= len(t.Partitions) {
 			return failure.Invalid("partitions", fmt.Sprintf("Topic %s has no partition %d.", t.Name, p.Partition))
 		}
+
 		sorted := slices.Sorted(slices.Values(p.Replicas))
 		if len(slices.Compact(sorted)) != len(p.Replicas) {
 			return failure.Invalid(field, "The replica list contains a duplicate broker.")
@@ -267,12 +290,14 @@ func reassignmentJSON(in view.Reassign) string {
 		Version    int         `json:"version"`
 		Partitions []partition `json:"partitions"`
 	}{Version: 1, Partitions: []partition{}}
+
 	for _, p := range in.Partitions {
 		plan.Partitions = append(plan.Partitions, partition{p.Topic, p.Partition, p.Replicas})
 	}
 	slices.SortFunc(plan.Partitions, func(a, b partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
+
 	b, err := json.Marshal(plan)
 	if err != nil {
 		panic("BUG: " + err.Error()) // numbers and strings always encode successfully

@@ -22,8 +22,9 @@ func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Re
 	copies := max(1, in.Copies)
 	var lines []string
 	for i, m := range in.Messages {
-		lines = append(lines, recordLine(m, records[i*copies]))
+		lines = append(lines, recordLine(m, records[i*copies])) // the copies of each record are adjacent
 	}
+
 	source := `printf '%s\n' ` + manage.CommandLine(lines...)
 	if len(source) > maxCommandText {
 		return ""
@@ -50,18 +51,21 @@ func recordLine(m view.NewMessage, r *kgo.Record) string {
 		}
 		return object
 	}
+
 	record := set(set(map[string]any{}, "key", r.Key), "value", r.Value)
 	var headers []any
 	for _, h := range r.Headers {
 		headers = append(headers, set(set(map[string]any{}, "name", []byte(h.Key)), "value", h.Value))
 		record["headers"] = headers
 	}
+
 	if m.Partition != nil {
 		record["partition"] = r.Partition
 	}
 	if m.Timestamp != nil {
 		record["timestamp"] = r.Timestamp.UnixMilli()
 	}
+
 	line, _ := json.Marshal(record) // strings and numbers can always be encoded
 	return string(line)
 }
@@ -78,6 +82,7 @@ func (k *cluster) consumeCommand(topic string, q records.MessageQuery) *manage.C
 	if q.Until != nil {
 		line.Add("--until", manage.TimeFlag(*q.Until))
 	}
+
 	k.addType(line, topic, q.Deserializers)
 	return line.AddSearch(q.Filter, q.Search, q.Deserializers).AddIf(q.Isolation != records.ReadCommitted, "--isolation", "read_uncommitted")
 }

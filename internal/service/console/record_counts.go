@@ -36,11 +36,12 @@ type markerCache struct {
 	results map[string]markerResult
 }
 
+// markerResult is the outcome of the last check of a topic.
 type markerResult struct {
 	topicID [16]byte
-	records jsontype.Int64
+	records jsontype.Int64 // the topic's record count at that time
 	at      time.Time
-	absent  bool
+	absent  bool // the topic is known to contain no markers
 }
 
 // markExactCounts sets Exact in rows whose cleanup policy has been filled in.
@@ -55,15 +56,19 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 			candidates = append(candidates, r)
 		}
 	}
+
+	// Without __transaction_state, the cluster has never had a transaction. An authorizer could be hiding that topic.
 	if len(candidates) == 0 || (k.Unrestricted && m.Topics["__transaction_state"] == nil) {
 		return
 	}
+
 	cache, now := &k.markers, k.Now()
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	if cache.results == nil || len(cache.results) > maxMarkerResults {
 		cache.results = map[string]markerResult{}
 	}
+
 	var due []*clusterinfo.Topic
 	partitions := 0
 	for _, r := range candidates {
@@ -73,19 +78,24 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 		if last.absent {
 			maxAge = sampler.LiveAge
 		}
+		// A topic without markers need not be checked again while its record count is unchanged.
 		if known && last.topicID == t.ID && (now.Sub(last.at) < maxAge || (last.absent && last.records == r.Records)) {
 			continue
 		}
+
+		// A topic that no longer fits within the limit is not checked, and its count stays inexact until the retry.
 		cache.results[r.Name] = markerResult{topicID: t.ID, records: r.Records, at: now}
 		if partitions+len(t.Partitions) <= maxMarkerPartitions {
 			due, partitions = append(due, t), partitions+len(t.Partitions)
 		}
 	}
+
 	for _, name := range k.topicsWithoutMarkers(ctx, due) {
 		result := cache.results[name]
 		result.absent = true
 		cache.results[name] = result
 	}
+
 	for _, r := range candidates {
 		r.Exact = cache.results[r.Name].absent
 	}
@@ -99,12 +109,15 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 	}
 	ctx, cancel := context.WithTimeout(ctx, markerCheckTimeout)
 	defer cancel()
+
 	names := make([]string, len(topics))
 	for i, t := range topics {
 		names[i] = t.Name
 	}
 	permitted := k.TopicOperations(ctx, names...)
+
 	req := kmsg.NewPtrDescribeProducersRequest()
+	// unchecked counts the partitions of each topic that have not been shown to be free of markers.
 	unchecked, since := map[string]int{}, map[clusterinfo.TopicPartition]int64{}
 	for _, t := range topics {
 		if ops, ok := permitted[t.Name]; !ok || ops.Denies(auth.Read) {
@@ -120,7 +133,9 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 	if len(req.Topics) == 0 {
 		return nil
 	}
+
 	recent, ends := k.ListOffsets(ctx, 0, since), k.Ends.Newest.Load()
+	// A producer has a coordinator epoch once a marker has been written for it.
 	transactional := func(p kmsg.DescribeProducersResponseTopicPartitionActiveProducer) bool {
 		return p.CoordinatorEpoch >= 0 || p.CurrentTxnStartOffset >= 0
 	}
@@ -138,6 +153,7 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 			}
 		}
 	}
+
 	maps.DeleteFunc(unchecked, func(_ string, n int) bool { return n != 0 })
 	return slices.Collect(maps.Keys(unchecked))
 }

@@ -21,6 +21,7 @@ func (c *call) listRoles() (view.RoleList, error) {
 	if err != nil {
 		return view.RoleList{}, manage.RoleProblem(err)
 	}
+
 	list := view.RoleList{Command: c.k.BrolgaCommand("role", "list").String()}
 	for _, r := range all.Roles {
 		list.Roles = append(list.Roles, view.AccessRole(r))
@@ -37,6 +38,7 @@ func (c *call) changeRole(in view.RoleChange) (jsontype.Done, error) {
 			return jsontype.Done{}, failure.Invalid("members", fmt.Sprintf("Invalid member %.100q: %v.", member, err))
 		}
 	}
+
 	members := wording.Clip(strings.Join(in.Members, ", "), 200)
 	if in.Remove {
 		sentence := fmt.Sprintf("Removed %s from role %s.", members, in.Name)
@@ -55,11 +57,13 @@ func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (js
 	if err := auth.CheckRoleName(q.Role); err != nil {
 		return jsontype.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
 	}
+
 	line := c.k.BrolgaCommand("role", verb).On(slices.Concat([]string{q.Role}, q.Add, q.Remove)...)
 	done := jsontype.Done{DryRun: c.DryRun, Message: sentence, Command: line.String()}
 	if c.DryRun {
 		return done, nil
 	}
+
 	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
 		return jsontype.Done{}, manage.RoleProblem(err)
 	}
@@ -72,6 +76,7 @@ func parseGroups(text string) (groups auth.Groups, _ error) {
 	if text = strings.TrimRight(text, ", "); text == "" {
 		return groups, nil
 	}
+
 	r := csv.NewReader(strings.NewReader(text))
 	r.TrimLeadingSpace = true
 	names, err := r.Read()

@@ -38,7 +38,7 @@ func (t *routeTable) add(method, path, id, doc string, e endpoint) *spec.Route {
 }
 
 func (t *routeTable) get(path, id, doc string, e endpoint) *spec.Route {
-	e.changes = false
+	e.changes = false // a GET route is never treated as a change
 	return t.add(http.MethodGet, path, id, doc, e)
 }
 

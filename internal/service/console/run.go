@@ -52,6 +52,7 @@ func Command(stdout, stderr io.Writer) *cobra.Command {
 	return consoleCommand(os.Environ(), os.Getenv, func(a *arguments) error { return a.serve(stdout, stderr) })
 }
 
+// serve runs the console until a stop signal arrives.
 func (a *arguments) serve(stdout, stderr io.Writer) error {
 	a.Log = slog.New(slog.NewTextHandler(stderr, nil))
 	for _, warning := range a.ignored {
@@ -59,6 +60,7 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 			a.Log.Warn(warning)
 		}
 	}
+
 	if a.StateFile != "" {
 		a.HistoryDir = filepath.Dir(a.StateFile)
 		if err := os.MkdirAll(a.HistoryDir, 0o700); err != nil {
@@ -66,6 +68,7 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 			a.HistoryDir = ""
 		}
 	}
+
 	if a.auditFile != "" {
 		audit, err := logging.OpenAuditFile(a.auditFile, -1, a.Log)
 		if err != nil {
@@ -74,14 +77,17 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 		defer audit.Close()
 		a.Audit = audit.Logger()
 	}
+
 	signals := make(chan os.Signal, 2)
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
+
 	s, where, err := Listen(a.listener, a.Options)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+
 	if a.metrics != web.Off {
 		l, err := s.serveMetrics(a.metrics)
 		if err != nil {
@@ -90,6 +96,7 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 		defer l.Close()
 		a.Log.Info("Metrics are available at " + l.Address().String() + "/metrics")
 	}
+
 	fmt.Fprintf(stdout, "The console is available at %s\n", where)
 	<-signals
 	return nil
@@ -112,11 +119,13 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 			return run(a)
 		},
 	}
+
 	cmd.AddCommand(&cobra.Command{
 		Use: "hash-password", Short: "Read a password from standard input and print its hash", Args: cobra.NoArgs,
 		Example: "brolga console hash-password < password.txt",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return hashPassword(cmd.InOrStdin(), cmd.OutOrStdout()) },
 	})
+
 	f := cmd.Flags()
 	f.SortFlags = false
 	a.addClusterFlags(f)
@@ -140,6 +149,7 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 	return cmd
 }
 
+// setLagWarning parses the value of --group-lag-warning.
 func (a *arguments) setLagWarning(v string) error {
 	v, err := config.ExpandUnits(sampler.LagWarningKey, v)
 	ms, invalid := strconv.ParseInt(v, 10, 64)
@@ -150,6 +160,7 @@ func (a *arguments) setLagWarning(v string) error {
 	return nil
 }
 
+// addCluster adds a cluster with the given bootstrap servers. The options that follow apply to it.
 func (a *arguments) addCluster(list string) error {
 	servers := splitServers(list)
 	if len(servers) == 0 {
@@ -166,6 +177,7 @@ func (a *arguments) ensureCluster() bool {
 	return len(a.Clusters) > 0 || a.addCluster(a.fileServers) == nil
 }
 
+// addClusterFlags defines the options that add and configure clusters.
 func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", a.addCluster)
 	f.Func("command-config", "client properties `file` with the security settings of the preceding cluster", func(v string) (err error) {
@@ -176,6 +188,8 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 		a.commandConfigs[i], a.fileServers, err = cmdline.ReadSecurity(v)
 		return err
 	})
+
+	// add defines an option that applies to the preceding cluster. Its error is kept in a.invalid, which complete returns.
 	add := func(name, usage string, set func(o *ClusterOptions, v string) error) {
 		f.Func(name, usage, func(v string) error {
 			err := errors.New("must follow --bootstrap-server")
@@ -188,6 +202,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 			return nil // the parser would print a rejected value, which may contain a password
 		})
 	}
+
 	add("property", "client property of the preceding cluster, as `key=value`", func(o *ClusterOptions, v string) error {
 		key, value, ok := strings.Cut(v, "=")
 		if !ok {
@@ -236,6 +251,7 @@ func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(str
 	if a.invalid != nil {
 		return a.invalid
 	}
+
 	for i, props := range a.commandConfigs {
 		if !a.ensureCluster() {
 			return errors.New("--command-config requires --bootstrap-server, unless the file sets bootstrap.servers")
@@ -243,14 +259,17 @@ func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(str
 		maps.Copy(props, a.Clusters[i].Properties) // --property overrides the file
 		a.Clusters[i].Properties = props
 	}
+
 	for i := range a.Clusters {
 		if err := a.completeCluster(&a.Clusters[i]); err != nil {
 			return err
 		}
 	}
+
 	if err := a.applyEnvironment(f, environ); err != nil {
 		return err
 	}
+
 	a.SSO.ClientSecret = cmp.Or(getenv("KAFKA_CONSOLE_OIDC_CLIENT_SECRET"), getenv("BROLGA_OIDC_CLIENT_SECRET"))
 	for i := range a.Clusters {
 		o := &a.Clusters[i]
@@ -259,6 +278,7 @@ func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(str
 		}
 		o.Registry.UseLogin = a.registryLogin && len(o.Mechanisms) > 0 && o.Registry.Configured() && o.Registry.User == ""
 	}
+
 	if a.registryLogin && !slices.ContainsFunc(a.Clusters, func(o ClusterOptions) bool { return o.Registry.UseLogin }) {
 		return errors.New("--schema-registry-login requires a cluster that users log in to, and a --schema-registry without credentials")
 	}
@@ -283,12 +303,13 @@ var variableFlags = map[string]string{
 
 // applyEnvironment applies the variables of a broker's console, and the settings of Kafka UI.
 func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
-	s, err := kafkaui.Load(environ)
+	s, err := kafkaui.Load(environ) // the error is returned below
 	for variable, flag := range variableFlags {
 		values := []string{strings.TrimSpace(s.Get(variable))}
 		if values[0] == "" || f.Changed(flag) {
 			continue
 		}
+
 		if _, list := f.Lookup(flag).Value.(pflag.SliceValue); list {
 			values = config.SplitList(values[0])
 		}
@@ -326,12 +347,15 @@ func (a *arguments) completeCluster(o *ClusterOptions) error {
 	if a.registryCA != "" {
 		o.Registry.TLS = map[string]string{"ssl.truststore.type": "PEM", "ssl.truststore.location": a.registryCA}
 	}
+
+	// The collector connects like the cluster, with the properties of --history-config on top.
 	if o.CollectAs != nil {
 		collector := *o
 		collector.CollectAs, collector.Registry, collector.Properties = nil, codec.Config{}, maps.Clone(o.Properties)
 		maps.Copy(collector.Properties, o.CollectAs.Properties)
 		o.CollectAs = &collector
 	}
+
 	if o.Properties["sasl.jaas.config"] == "" {
 		UseClusterLogin(o)
 	}
@@ -380,6 +404,7 @@ func hashPassword(in io.Reader, stdout io.Writer) error {
 	if (err != nil && !errors.Is(err, io.EOF)) || password == "" {
 		return errors.New("No password was provided on standard input.")
 	}
+
 	hash, err := login.HashPassword([]byte(password))
 	if err != nil {
 		return err

@@ -34,10 +34,12 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	case in.Records < 0 || in.Records > maxCheckRecords:
 		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
 	}
+
 	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
 	if err != nil {
 		return none, err
 	}
+
 	a, err := c.registryOf(c.k)
 	if err != nil {
 		return none, err
@@ -45,15 +47,18 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	if slices.ContainsFunc(in.References, func(ref view.SchemaReference) bool { return !a.visible(ref.Subject) }) {
 		return none, a.denied
 	}
+
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
 		return none, err
 	}
+
 	ctx, cancel := context.WithTimeout(c, 2*checkTime)
 	defer cancel()
 	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == codec.PartKey)
 	if err != nil {
 		return none, err
 	}
+
 	s := p.Scan(records.Budget{Time: checkTime, Bytes: checkBytes})
 	err = s.Run(ctx, func(r *kgo.Record) error {
 		if check.Checked() == cmp.Or(in.Records, checkRecords) {
@@ -61,6 +66,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		}
 		return cmp.Or(ctx.Err(), check.Add(ctx, r))
 	})
+
 	v := check.Result()
 	switch {
 	case errors.Is(err, subjects.ErrTooManyIDs):
@@ -73,9 +79,11 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	if s.Progress.Warning != "" {
 		v.Warnings = append(v.Warnings, s.Progress.Warning)
 	}
+
 	if k, _, _, err := c.findTopic(); err == nil {
 		k.AwaitRefresh(c, k.Groups) // unlike a page, the result is not updated when the next sample arrives
 	}
+
 	groups, err := c.topicGroups(view.GroupQuery{Limit: pageSize})
 	if err != nil {
 		f, _ := failure.Explain(err)

@@ -67,9 +67,11 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 			return nil, searchTopic{}, err
 		}
 	}
+
 	if err := manage.CheckTopicName(name); err != nil {
 		return nil, searchTopic{}, err
 	}
+
 	// The cached metadata may still have the ID of a deleted topic with the same name.
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics, req.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
@@ -77,6 +79,7 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 	if err != nil {
 		return nil, searchTopic{}, err
 	}
+
 	topic, allowed := searchTopic{Topic: name}, sampler.UnknownOperations
 	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == 0 {
 		topic, allowed = newSearchTopic(name, resp.Topics[0].TopicID), sampler.Operations(resp.Topics[0].AuthorizedOperations)
@@ -101,6 +104,7 @@ func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	in.Name = strings.TrimSpace(in.Name)
 	switch {
 	case in.Name == "" || len(in.Name) > maxSearchNameBytes:
@@ -108,6 +112,7 @@ func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 	case len(in.Query) > maxSearchQueryBytes:
 		return jsontype.Done{}, errSearchTooLong()
 	}
+
 	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
@@ -119,10 +124,12 @@ func (c *call) removeSearch() (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	name := c.pathValue("search")
 	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("Saved search not found.")
 	}
+
 	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
@@ -141,6 +148,7 @@ func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
 	} else {
 		all = c.s.clusters.localSearches(k.Name, topic)
 	}
+
 	slices.SortFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
@@ -154,9 +162,11 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	} else {
 		err = c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
 	}
+	// After errSearchNotVisible, the change has been committed, so it is logged.
 	if err != nil && !errors.Is(err, errSearchNotVisible) {
 		return err
 	}
+
 	verb := "Saved"
 	if search == nil {
 		verb = "Removed"
@@ -165,6 +175,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	return err
 }
 
+// localSearches returns a topic's searches in the state file.
 func (cs *clusters) localSearches(cluster string, topic searchTopic) []view.SavedSearch {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -177,9 +188,11 @@ func (cs *clusters) localSearches(cluster string, topic searchTopic) []view.Save
 	return all
 }
 
+// changeLocalSearch is changeSearch for the state file. It also drops the searches of an earlier topic with the same name.
 func (cs *clusters) changeLocalSearch(cluster string, topic searchTopic, name string, search *view.SavedSearch) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+
 	before, ofTopic := cs.searches, 0
 	var after []storedSearch
 	for _, s := range before {
@@ -191,6 +204,7 @@ func (cs *clusters) changeLocalSearch(cluster string, topic searchTopic, name st
 		}
 		after = append(after, s)
 	}
+
 	switch {
 	case search == nil && len(after) == len(before):
 		return nil
@@ -200,6 +214,7 @@ func (cs *clusters) changeLocalSearch(cluster string, topic searchTopic, name st
 	default:
 		after = append(after, storedSearch{cluster, topic, *search})
 	}
+
 	cs.searches = after
 	if err := cs.saveLocked(); err != nil {
 		cs.searches = before

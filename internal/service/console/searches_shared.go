@@ -53,11 +53,14 @@ type sharedSearches struct {
 func (s *sharedSearches) allow(now func() time.Time, user string) bool {
 	s.usersMu.Lock()
 	defer s.usersMu.Unlock()
+
 	limiter := s.users[user]
 	if (limiter != nil && limiter.Available() == 0) || !s.changes.Allow() {
 		return false
 	}
+
 	if limiter == nil {
+		// A limiter that has refilled is the same as a new one, so it can be forgotten.
 		maps.DeleteFunc(s.users, func(_ string, l *ratelimit.Limiter) bool { return l.Available() >= userSearchChangesPerHour })
 		limiter = ratelimit.New(now, userSearchChangesPerHour/time.Hour.Seconds(), time.Hour)
 		s.users[user] = limiter
@@ -91,11 +94,13 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	if !shared.allow(c.s.now, cmp.Or(c.identity.name, c.identity.address)) {
 		return failure.TooMany("Saved searches were changed too often. Try again in a minute.")
 	}
+
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
-	if err := c.Err(); err != nil {
+	if err := c.Err(); err != nil { // the client may have left while the request waited for the lock
 		return err
 	}
+
 	key, value := searchConfigKey(topic.Topic, name), ""
 	change := manage.ConfigChange{Unset: []string{key}}
 	if search != nil {
@@ -114,6 +119,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 			return err
 		}
 	}
+
 	writer := manage.NewManager(k.Collecting(), nil)
 	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
 	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
@@ -121,6 +127,8 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	if _, err := writer.AlterConfigs(writeCtx, kmsg.ConfigResourceTypeBroker, "", change, false); err != nil {
 		return err
 	}
+
+	// The next list is read from this node's metadata, so the response waits until that has the change.
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)
 	defer cancel()
 	for k.SavedSearches()[key] != value {
@@ -138,6 +146,7 @@ func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key stri
 	configs := k.SavedSearches()
 	others := decodeSearches(configs)
 	delete(others, key)
+
 	fits := func() bool {
 		ofTopic, topicBytes, bytes := 0, size, size
 		for key, s := range others {
@@ -153,6 +162,7 @@ func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key stri
 	if fits() {
 		return nil, nil
 	}
+
 	// Only current metadata of a principal that sees all topics shows that another topic was deleted.
 	collector := k.Collecting()
 	collector.AwaitRefresh(ctx, collector.Meta)
@@ -164,6 +174,7 @@ func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key stri
 		}
 		return complete && (m.Topics[s.Topic] == nil || !s.matches(newSearchTopic(s.Topic, m.Topics[s.Topic].ID)))
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(others)) {
 		if isObsolete(others[key]) {
 			obsolete = append(obsolete, key)

@@ -54,16 +54,19 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	o.BasePath = base
+
 	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
 	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), o.Lab != nil, s.serveRoute) })
 	if s.pages, err = ui.Open(o.UIDir); err != nil {
 		return nil, err
 	}
+
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
 	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
+
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.logins, err = login.New(ctx, login.Options[*userViews]{
@@ -88,6 +91,7 @@ func (s *Server) listen(a web.Address) (err error) {
 	if err != nil {
 		return err
 	}
+
 	s.clusters.start()
 	if s.logins.SSO != nil && !s.o.Locked {
 		s.logins.Go(s.logins.CheckSSO)
@@ -113,11 +117,13 @@ func Listen(address string, o Options) (s *Server, where string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("invalid console listener %s: %w", address, err)
 	}
+
 	o.BasePath = cmp.Or(o.BasePath, a.Path)
 	o.Hosts = append(o.Hosts, a.Host)
 	if s, err = New(o); err != nil {
 		return nil, "", err
 	}
+
 	if err := s.listen(a); err != nil {
 		s.Close()
 		return nil, "", err

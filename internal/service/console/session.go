@@ -37,10 +37,13 @@ func (c *call) meta() (view.Meta, error) {
 		},
 	}
 	m.PasswordLogin, m.SingleSignOn, m.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
+
+	// A visitor who has not logged in learns neither the versions nor the clusters.
 	if c.s.LoginRequired() && c.identity.session == nil {
 		m.Version, m.KafkaVersion = "", ""
 		return m, nil
 	}
+
 	if all := c.visibleClusters(); len(all) > 0 {
 		m.DefaultCluster = all[0].ID
 	}
@@ -53,6 +56,7 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 	if err != nil {
 		return view.Session{}, err
 	}
+
 	c.setCookie(n.Token, int(login.SessionTime.Seconds()))
 	return view.Session{User: in.User, ReadOnly: readOnly || c.s.o.ReadOnly}, nil
 }
@@ -63,6 +67,7 @@ func (s *Server) identify(r *http.Request) identity {
 	if ip, err := netip.ParseAddr(who.address); err == nil {
 		who.ip = ip.Unmap().WithZone("")
 	}
+
 	if cookie, err := r.Cookie(cookieName); err == nil && s.LoginRequired() {
 		who.session, who.readOnly = s.logins.Identify(cookie.Value)
 	}
@@ -88,11 +93,13 @@ func (c *call) logout() (view.LoggedOut, error) {
 	if tokens := c.identity.session.Tokens(); tokens != nil {
 		out.URL = tokens.LogoutURL()
 	}
+
 	c.s.logins.LogOut(c.identity.session)
 	c.setCookie("", -1)
 	return out, nil
 }
 
+// setCookie sets the session cookie. maxAge is in seconds, and -1 deletes the cookie.
 func (c *call) setCookie(token string, maxAge int) {
 	c.writeCookie(cookieName, token, maxAge, http.SameSiteStrictMode)
 }

@@ -24,6 +24,7 @@ func (c *call) beginSSO(in view.SSORequest) (view.SSORedirect, error) {
 	if c.s.logins.SSO == nil {
 		return view.SSORedirect{}, failure.NotFound("Single sign-on is not configured.")
 	}
+
 	scheme := "http://"
 	if c.isHTTPS() {
 		scheme = "https://"
@@ -32,10 +33,12 @@ func (c *call) beginSSO(in view.SSORequest) (view.SSORedirect, error) {
 	if sent := c.r.Header.Get("Origin"); sent != "" { // validated by checkSameSite, and correct even if a proxy rewrites Host
 		origin = sent
 	}
+
 	to, pending, err := c.s.logins.SSO.Begin(origin+c.basePath(), in.Next)
 	if err != nil {
 		return view.SSORedirect{}, err
 	}
+
 	// The provider's redirect is a cross-site navigation, which would not carry a Strict cookie.
 	c.writeCookie(loginCookie, pending, int(sso.LoginTime.Seconds()), http.SameSiteLaxMode)
 	return view.SSORedirect{URL: to}, nil
@@ -46,22 +49,26 @@ func (c *call) finishSSO() error {
 	if c.r.Method != http.MethodGet {
 		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Only GET is allowed."}
 	}
+
 	c.setIdentity(c.s.identify(c.r))
 	pending := ""
 	if cookie, err := c.r.Cookie(loginCookie); err == nil {
 		pending = cookie.Value
 	}
+
 	tokens, next, err := c.s.logins.SSO.Finish(c, pending, c.r.URL.Query())
 	var session *login.Session[*userViews]
 	if err == nil {
 		c.writeCookie(loginCookie, "", -1, http.SameSiteLaxMode)
 		session, err = c.s.logins.LogInWithToken(tokens, c.identity.ip, c.identity.session)
 	}
+
 	user := ""
 	if tokens != nil {
 		user = tokens.User
 	}
 	c.auditLogin("OIDC", user, err)
+
 	if err == nil {
 		c.setCookie(session.Token, int(login.SessionTime.Seconds()))
 	} else {
@@ -72,6 +79,7 @@ func (c *call) finishSSO() error {
 		}
 		c.writeCookie(loginErrorCookie, c.s.logins.SSO.Seal(loginErrorCookie, problem), 60, http.SameSiteStrictMode)
 	}
+
 	c.w.Header().Set("Location", c.basePath()+next)
 	c.w.WriteHeader(http.StatusSeeOther)
 	return nil
@@ -84,6 +92,7 @@ func (c *call) takeLoginError() *failure.Problem {
 	if err != nil || c.s.logins.SSO == nil || !c.s.logins.SSO.Open(loginErrorCookie, cookie.Value, &problem) {
 		return nil
 	}
+
 	c.writeCookie(loginErrorCookie, "", -1, http.SameSiteStrictMode)
 	return &problem
 }

@@ -33,7 +33,7 @@ func markTopicRow(f *sampler.Freshness, t *clusterinfo.Topic, row *manage.TopicR
 		row.In = unknownRate
 	}
 	if row.StaleSince != nil && row.Lag == 0 {
-		row.Lag = -1
+		row.Lag = -1 // 0 would claim that its groups are caught up
 	}
 }
 
@@ -62,6 +62,7 @@ func markGroup(f *sampler.Freshness, s *sampler.Group, v *manage.Group) {
 	if v.StaleSince == nil {
 		return
 	}
+
 	v.In, v.Out = unknownRate, unknownRate
 	for i := range v.Offsets {
 		o := &v.Offsets[i]
@@ -81,6 +82,7 @@ func (k *cluster) markHistory(h *history.ClusterHistory) {
 	if n := len(h.Times); n == 0 || h.Times[n-1] >= now || !k.Freshness().Interrupted() {
 		return
 	}
+
 	h.Times = append(h.Times, now)
 	for _, line := range []*[]float64{&h.RecordsIn, &h.RecordsOut, &h.Lag, &h.LogGrowth, &h.BytesIn, &h.BytesOut, &h.ProduceMs, &h.FetchMs} {
 		*line = append(*line, unknownRate)
@@ -107,6 +109,7 @@ func (k *cluster) markBrokerRow(f *sampler.Freshness, b clusterinfo.Broker, row 
 	}
 }
 
+// markOverview marks the stale totals of the overview. A total of 0 that rests on stale or incomplete samples becomes -1 (unknown).
 func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view.Overview) {
 	f := k.Freshness()
 	records, bytes := f.UserTopics(), sampler.Staleness{}
@@ -117,6 +120,7 @@ func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view
 			bytes = bytes.With(sampler.Staleness{Stale: true})
 		}
 	}
+
 	v.Stale = view.OverviewStaleness{Records: staleSince(records), Groups: staleSince(f.GroupList())}
 	if records.Stale && v.Records == 0 {
 		v.Records = -1
@@ -124,10 +128,12 @@ func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view
 	if g := k.Groups.Newest.Load(); g == nil || (g.Incomplete && v.Groups == 0) {
 		v.Groups = -1
 	}
+
 	v.BytesIncomplete = bytes.Stale
 	if bytes.Stale && v.Bytes == 0 {
 		v.Bytes = -1
 	}
+
 	v.TopTopics = slices.DeleteFunc(v.TopTopics, func(t view.TopicRate) bool { return f.Topic(m.Topics[t.Topic]).Stale })
 	for i := range v.LaggingGroups {
 		l := &v.LaggingGroups[i]
@@ -137,5 +143,6 @@ func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view
 			}
 		}
 	}
+
 	v.Verdict.StaleSince = staleSince(f.Metadata(r))
 }

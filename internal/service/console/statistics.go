@@ -39,6 +39,7 @@ type statisticsScan struct {
 // statisticsPartitions is the number of partitions fetched at a time. It bounds memory use.
 const statisticsPartitions = 16
 
+// countRecords scans a topic, and streams the statistics so far until it has the final ones.
 func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEvent) error) error {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -47,6 +48,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if q.Newest < 0 {
 		return failure.Invalid("newest", "The number of records must not be negative.")
 	}
+
 	all, err := records.ChoosePartitions(t, nil)
 	if err != nil {
 		return err
@@ -59,13 +61,16 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
+
 	n := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
 	n.v.Oldest, n.v.Newest = -1, -1
 	n.decoder, n.v.Unavailable = decoder, skipped.Summary()
+
 	var positions []rangeread.Position
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
 		if q.Newest > 0 {
+			// Each partition contributes an equal share of the newest records, rounded up.
 			b.Start = max(b.Start, b.End-(int64(q.Newest)+int64(len(bounds))-1)/int64(len(bounds)))
 		}
 		n.partitions[p] = &view.PartitionCount{Partition: p}
@@ -74,6 +79,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 			positions = append(positions, rangeread.Position{Partition: p, Offset: b.Start, End: b.End})
 		}
 	}
+
 	fetch := k.Reader(t, 1<<20)
 	const reportEvery = 500 * time.Millisecond
 	reported := n.started
@@ -84,6 +90,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 			return err
 		}
 		positions = append(rest, positions[now:]...)
+
 		if at := c.s.now(); at.Sub(reported) >= reportEvery {
 			reported = at
 			progress := n.statistics(at)
@@ -92,6 +99,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 			}
 		}
 	}
+
 	end := n.statistics(c.s.now())
 	return write(view.StatisticsEvent{End: &end})
 }
@@ -105,6 +113,7 @@ func (n *statisticsScan) read(
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	var rest []rangeread.Position
 	for _, at := range positions {
 		f := got[at.Partition]
@@ -114,6 +123,7 @@ func (n *statisticsScan) read(
 		case f.Err != nil:
 			return nil, failure.OfPartition(fetch.Name, at.Partition, f.Err)
 		}
+
 		for _, r := range f.Records {
 			n.add(r)
 		}
@@ -126,8 +136,10 @@ func (n *statisticsScan) read(
 	return rest, nil
 }
 
+// add counts one record.
 func (n *statisticsScan) add(r *kgo.Record) {
 	n.v.Records++
+
 	headers := 0
 	for _, h := range r.Headers {
 		headers += len(h.Key) + len(h.Value)
@@ -135,6 +147,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	if len(r.Headers) > 0 {
 		n.sizes.headers.Add(int64(headers))
 	}
+
 	if r.Key == nil {
 		n.v.NullKeys++
 	} else {
@@ -147,6 +160,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	case r.Key != nil:
 		n.v.Tombstones++
 	}
+
 	if ms := jsontype.Int64(r.Timestamp.UnixMilli()); ms >= 0 {
 		n.times.Add(int64(ms))
 		if n.v.Oldest < 0 || ms < n.v.Oldest {
@@ -154,6 +168,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 		}
 		n.v.Newest = max(n.v.Newest, ms)
 	}
+
 	p := n.partitions[r.Partition]
 	p.Records++
 	p.Bytes += jsontype.Int64(len(r.Key) + len(r.Value) + headers)
@@ -166,6 +181,7 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	v.Unavailable = n.deleted.AddWarning(v.Unavailable)
 	v.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
 	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
+
 	distinct, exact := n.keys.Distinct()
 	v.Distinct, v.Estimated = jsontype.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
@@ -174,11 +190,13 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 			Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
 		})
 	}
+
 	v.StepMs = jsontype.Millis(n.times.StepMs())
 	at, counts := n.times.Series()
 	for i := range at {
 		v.Times.Times, v.Times.Values = append(v.Times.Times, jsontype.Millis(at[i])), append(v.Times.Values, float64(counts[i]))
 	}
+
 	for _, p := range slices.Sorted(maps.Keys(n.partitions)) {
 		v.Partitions = append(v.Partitions, *n.partitions[p])
 	}

@@ -28,17 +28,19 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 	if len(q.Topic) > maxTopicName {
 		return v, failure.Invalid("topic", "The topic name is too long.")
 	}
+
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return v, err
 	}
+
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
 	statuses, errs := make([]*adminapi.StorageStatus, len(m.Brokers)), make([]error, len(m.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
 	for i, b := range m.Brokers {
-		errs[i] = errors.New("the broker is down or fenced")
+		errs[i] = errors.New("the broker is down or fenced") // replaced by the result of the call
 		if b.Online {
 			calls.Go(func() error {
 				statuses[i], errs[i] = connpool.CallBroker[adminapi.StorageStatus](ctx, c.k.Pool, b, adminapi.StorageStatusOperation,
@@ -48,6 +50,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 		}
 	}
 	_ = calls.Wait() // the errors are in errs
+
 	for i, b := range m.Brokers {
 		switch s, err := statuses[i], errs[i]; {
 		case errors.Is(err, wire.ClusterAuthorizationFailed):
@@ -58,6 +61,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 			addStorageStatus(&v, b.ID, s)
 		}
 	}
+
 	statuses = slices.DeleteFunc(statuses, func(s *adminapi.StorageStatus) bool { return s == nil })
 	v.Unsupported = len(statuses) == 0 && slices.ContainsFunc(errs, adminapi.IsUnsupported)
 	for _, t := range adminapi.SumTopics(statuses) {
@@ -65,6 +69,7 @@ func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
 			v.Topics = append(v.Topics, view.StorageTopic{Name: t.Topic, Partitions: t.Partitions, Sizes: storageSizes(t.TieredSizes)})
 		}
 	}
+
 	slices.SortStableFunc(v.Replicas, func(a, b view.StorageReplica) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})

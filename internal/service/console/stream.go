@@ -58,14 +58,17 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 		return err
 	}
 	defer end()
+
 	if err := out.begin(); err != nil {
 		return ignoreDisconnect(err)
 	}
+
 	ch := &pushStream{c: c, out: out, tails: newStreamTails(st.ctx, c)}
 	defer ch.tails.end()
 	if err := ch.send(view.StreamEvent{Hello: &view.StreamHello{ID: st.id}}); err != nil {
 		return ignoreDisconnect(err)
 	}
+
 	tick := time.NewTicker(pushEvery)
 	defer tick.Stop()
 	heartbeat := time.NewTicker(heartbeatEvery)
@@ -95,6 +98,7 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 	}
 }
 
+// send numbers an event and writes it to the client.
 func (ch *pushStream) send(e view.StreamEvent) error {
 	ch.seq++
 	e.Seq = jsontype.Int64(ch.seq)
@@ -102,6 +106,7 @@ func (ch *pushStream) send(e view.StreamEvent) error {
 	if err != nil {
 		return err
 	}
+
 	started := ch.c.s.now()
 	err = ch.out.event(strconv.FormatInt(ch.seq, 10), b)
 	ch.waited += ch.c.s.now().Sub(started)
@@ -114,11 +119,13 @@ type subscribeRequest struct {
 	reply chan []string
 }
 
+// updateSubscriptions applies a subscribeRequest, and replies with the names of the resulting subscriptions.
 func (ch *pushStream) updateSubscriptions(request any) {
 	s, ok := request.(subscribeRequest)
 	if !ok {
 		return // the request was for a tail
 	}
+
 	gone := func(name string) {
 		ch.subs = slices.DeleteFunc(ch.subs, func(have *subscription) bool {
 			if have.Name == name {
@@ -127,10 +134,12 @@ func (ch *pushStream) updateSubscriptions(request any) {
 			return have.Name == name
 		})
 	}
+
 	for _, name := range s.Remove {
 		gone(name)
 		ch.tails.remove(name)
 	}
+
 	for _, f := range s.Follow {
 		if !ch.tails.add(f) {
 			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream can tail at most %d topics. Close a live tail "+
@@ -139,12 +148,14 @@ func (ch *pushStream) updateSubscriptions(request any) {
 			_ = ch.send(view.StreamEvent{Tail: &view.TailPush{Sub: f.Name, Event: view.TailEvent{Error: &p}}})
 		}
 	}
+
 	for _, add := range s.Add {
 		gone(add.Name)
 		if len(ch.subs) < maxSubs {
-			ch.subs = append(ch.subs, &subscription{Subscription: add, changes: -1})
+			ch.subs = append(ch.subs, &subscription{Subscription: add, changes: -1}) // -1 forces the first update
 		}
 	}
+
 	names := []string{}
 	for _, have := range ch.subs {
 		names = append(names, have.Name)
@@ -158,6 +169,7 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 	if len(in.Add) > maxSubs || len(in.Remove) > 2*maxSubs || len(in.Follow) > maxSubs {
 		return view.Subscribed{}, failure.Invalid("add", fmt.Sprintf("A stream can have at most %d subscriptions.", maxSubs))
 	}
+
 	for i, f := range in.Follow {
 		if f.Name == "" || len(f.Name) > maxNameLength {
 			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i),
@@ -167,6 +179,7 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 			return view.Subscribed{}, err
 		}
 	}
+
 	for i, s := range in.Add {
 		field := fmt.Sprintf("add.%d", i)
 		switch {
@@ -180,6 +193,7 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 			return view.Subscribed{}, err
 		}
 	}
+
 	reply := make(chan []string, 1)
 	if err := c.sendToStream(subscribeRequest{in, reply}); err != nil {
 		return view.Subscribed{}, err
@@ -201,6 +215,7 @@ func (ch *pushStream) push() error {
 		now := ch.c.s.now()
 		ch.next = now.Add(min(pauseFactor*(now.Sub(started)-ch.waited), maxPause))
 	}()
+
 	for _, s := range ch.subs {
 		if err := ch.update(s); err != nil {
 			return err
@@ -229,10 +244,13 @@ func (ch *pushStream) update(s *subscription) error {
 		k.Touch()
 		changes = k.Changes.Load()
 	}
+
 	now := ch.c.s.now()
+	// Nothing is computed if no change is known and no refresh is due.
 	if k == s.cluster && changes == s.changes && now.Sub(s.updated) < refreshEvery {
 		return nil
 	}
+
 	if k != nil {
 		state := k.state()
 		if k == s.cluster && state == s.state && now.Sub(s.updated) < minUpdateInterval(k, s.Kind) {
@@ -241,6 +259,7 @@ func (ch *pushStream) update(s *subscription) error {
 		s.state = state
 	}
 	s.cluster, s.changes, s.updated = k, changes, now
+
 	data, err := ch.c.subscriptionData(s.Subscription)
 	if err == nil {
 		err = ch.charge(s, decodedFactor*int64(len(data)))
@@ -248,20 +267,24 @@ func (ch *pushStream) update(s *subscription) error {
 	if err != nil {
 		return ch.sendProblem(s, err)
 	}
+
 	s.problem = ""
 	shown, err := decodeAny(data)
 	if err != nil {
 		return err
 	}
+
 	was := s.sent
 	s.sent = shown
 	if was == nil {
 		return ch.send(view.StreamEvent{Snapshot: &view.Snapshot{Sub: s.Name, Data: data}})
 	}
+
 	ops := diff(was, shown, []any{})
 	if len(ops) == 0 {
 		return nil
 	}
+	// Replacing the whole value is cheaper than a delta that is larger.
 	if cost(ops) > len(data) {
 		ops = []view.Op{{Path: []any{}, Value: data}}
 	}
@@ -369,6 +392,7 @@ func (c *call) forSubscription(s view.Subscription) *call {
 	}}
 }
 
+// subscriptionView calls the handler that computes the data of a subscription.
 func (c *call) subscriptionView(s view.Subscription) (any, error) {
 	switch s.Kind {
 	case view.SubClusters:

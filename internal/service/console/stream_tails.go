@@ -31,18 +31,20 @@ func (ts streamTails) add(f view.Follow) bool {
 	if len(ts.stop) >= maxStreamsPerUser {
 		return false
 	}
+
 	ctx, cancel := context.WithCancel(ts.ctx)
 	ts.stop[f.Name] = cancel
 	c := ts.c.forSubscription(view.Subscription{Cluster: f.Cluster, Topic: f.Topic})
 	c.Context = ctx
 	out := sharedTail{ctx, f.Name, ts.events}
+
 	ts.running.Go(func() {
 		for ctx.Err() == nil && !c.sessionEnded() {
 			if err := c.follow(f.Query, out); err != nil {
 				_, p := c.explainError(err)
 				_ = out.send(view.TailEvent{Error: &p}) // fails only if the client has disconnected
 			}
-			_ = sched.Sleep(ctx, tailRetry)
+			_ = sched.Sleep(ctx, tailRetry) // the loop's condition notices a cancellation
 		}
 	})
 	return true
@@ -91,6 +93,7 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 	if len(in.At) > maxSubs {
 		return view.Looks{}, failure.Invalid("at", fmt.Sprintf("At most %d subscriptions can be requested at a time.", maxSubs))
 	}
+
 	var all view.Looks
 	for _, s := range in.At {
 		if k := c.find(s.Cluster); k != nil {
@@ -99,6 +102,7 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 		if err := c.Err(); err != nil {
 			return view.Looks{}, err
 		}
+
 		data, err := c.subscriptionData(s)
 		if err == nil {
 			err = c.memory.add(2 * int64(len(data))) // the response encodes it a second time

@@ -43,6 +43,7 @@ func (c *call) owner() string {
 func (ss *streams) open(c *call) (*stream, func(), error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
+
 	owner := c.owner()
 	switch {
 	case len(ss.byID) >= maxStreams:
@@ -50,12 +51,14 @@ func (ss *streams) open(c *call) (*stream, func(), error) {
 	case ss.byUser[owner] >= maxStreamsPerUser:
 		return nil, nil, failure.TooMany("You have reached your limit of open streams. Close a browser tab.")
 	}
+
 	ctx, cancel := context.WithCancel(c.Context)
 	if c.identity.session != nil {
 		stopAfter := context.AfterFunc(c.identity.session.Context(), cancel)
 		was := cancel
 		cancel = func() { stopAfter(); was() }
 	}
+
 	s := &stream{id: newToken(12), owner: owner, ctx: ctx, requests: make(chan any)}
 	ss.byID[s.id] = s
 	ss.byUser[owner]++
@@ -81,9 +84,11 @@ func (c *call) sendToStream(request any) error {
 	c.s.streams.mu.Lock()
 	s := c.s.streams.byID[c.pathValue("stream")]
 	c.s.streams.mu.Unlock()
+
 	if s == nil || s.owner != c.owner() {
 		return failure.NotFound("Stream not found. It may have been closed.")
 	}
+
 	select {
 	case s.requests <- request:
 		return nil

@@ -61,10 +61,12 @@ func errNoRegistry() error {
 	return &failure.Error{Status: http.StatusNotFound, Code: failure.CodeNotAvailable, Message: "This cluster has no schema registry."}
 }
 
+// registryOf returns a cluster's registry with the caller's restrictions. Lacking ALTER is not an error, but sets denied.
 func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 	if k.Records.Registry == nil {
 		return nil, errNoRegistry()
 	}
+
 	a := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, k: k}
 	if !a.AuthorizesUsers() {
 		a.denied = c.requireClusterAlter("You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
@@ -72,11 +74,12 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 			return nil, a.denied
 		}
 	}
+
 	if a.denied == nil {
 		a.metadata = k.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
 	}
 	if a.metadata == nil || k.Meta.Problem() == nil {
-		a.metadata, _ = k.Metadata(c)
+		a.metadata, _ = k.Metadata(c) // without metadata, no subject belongs to a topic
 	}
 	return a, nil
 }
@@ -90,12 +93,14 @@ func (k *cluster) checkSubject(ctx context.Context, subject string) error {
 	return err
 }
 
-// findSubject returns the registry and the subject in the request path, which is "" for the routes without one.
+// findSubject returns the registry and the subject in the request path, which is "" for the routes without one. It fails if a
+// restricted caller wants to make a change, or may not see the subject.
 func (c *call) findSubject() (*registryAccess, string, error) {
 	a, err := c.registryOf(c.k)
 	if err != nil {
 		return nil, "", err
 	}
+
 	subject := c.pathValue("subject")
 	if c.route.Changes || !a.visible(subject) {
 		err = a.denied
@@ -103,10 +108,12 @@ func (c *call) findSubject() (*registryAccess, string, error) {
 	return a, subject, err
 }
 
+// topicOf returns the topic and the part of its records that a subject is named after. The topic is "" if the caller can see none.
 func (a *registryAccess) topicOf(subject string) (string, codec.PayloadPart) {
 	return a.TopicOf(subject, func(topic string) bool { return a.metadata != nil && a.metadata.Topics[topic] != nil })
 }
 
+// visible reports whether the caller may read a subject.
 func (a *registryAccess) visible(subject string) bool {
 	if a.denied == nil {
 		return true
@@ -123,6 +130,7 @@ func (a *registryAccess) restrict(v view.SchemaRegistry) view.SchemaRegistry {
 	return v
 }
 
+// withTopics sets the topic and the part in each row, and returns the rows.
 func (a *registryAccess) withTopics(rows []view.SubjectRow) []view.SubjectRow {
 	for i := range rows {
 		rows[i].Topic, rows[i].Part = a.topicOf(rows[i].Name)
@@ -136,6 +144,7 @@ func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 	if k.Records.Registry == nil {
 		return page, nil
 	}
+
 	a, err := c.registryOf(k)
 	if err != nil {
 		return page, err
@@ -146,12 +155,14 @@ func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !a.visible(name) })
 	page.Total = len(names)
+
 	words := strings.Fields(strings.ToLower(q.Search))
 	names = slices.DeleteFunc(names, func(name string) bool {
 		lower := strings.ToLower(name)
 		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(lower, word) })
 	})
 	page.Matched = len(names)
+
 	if q.Limit <= 0 {
 		q.Limit = subjectPage
 	}
@@ -163,6 +174,7 @@ func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 		}
 		return page, nil
 	}
+
 	page.Registry = a.restrict(a.Describe(c, ""))
 	page.Subjects = a.withTopics(a.Rows(c, names, page.Registry.Compatibility))
 	return page, nil
@@ -174,21 +186,27 @@ func (c *call) topicSubjects() (view.TopicSubjects, error) {
 	if err != nil || k.Records.Registry == nil {
 		return v, err
 	}
+
 	a, err := c.registryOf(k)
 	if err != nil {
 		return v, err
 	}
+
 	names, err := a.Subjects(c, false)
 	if err != nil {
 		return v, err
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { topic, _ := a.topicOf(name); return topic != t.Name })
+
 	v.Registry, v.KeySubject, v.ValueSubject = a.restrict(a.Describe(c, "")), a.SubjectOf(t.Name, true), a.SubjectOf(t.Name, false)
 	v.ValueNamed = k.Records.TypeOf(t.Name) != nil
+
+	// The topic's default subjects must be among those that are kept.
 	if len(names) > maxSubjectPage {
 		names = slices.DeleteFunc(names, func(name string) bool { return name == v.KeySubject || name == v.ValueSubject })[:maxSubjectPage-2]
 		names = append(names, v.KeySubject, v.ValueSubject)
 	}
+
 	v.Subjects = a.withTopics(a.Rows(c, names, v.Registry.Compatibility))
 	return v, nil
 }
@@ -230,9 +248,11 @@ func (c *call) schemaExample(q view.ExampleQuery) (view.SchemaExample, error) {
 	if err != nil {
 		return view.SchemaExample{}, err
 	}
+
 	if err := c.memory.add(pattern.MaxBytes); err != nil { // it evaluates the patterns of a JSON Schema
 		return view.SchemaExample{}, err
 	}
+
 	text, err := a.Example(c, subject, version, q.Message)
 	return view.SchemaExample{JSON: text}, err
 }
@@ -248,10 +268,12 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
 		return view.Registered{}, err
 	}
+
 	v, err := a.Register(c, subject, in, c.DryRun)
 	if err != nil {
 		return view.Registered{}, err
 	}
+
 	line := a.k.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
 	for _, r := range in.References {
 		line.Add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
@@ -259,6 +281,7 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 	if len(in.Schema) <= maxCommandText {
 		v.Command = line.Add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).Reading(in.Schema)
 	}
+
 	if !c.DryRun && !v.Existing {
 		c.logSchemaChange(a, subject, v.Message)
 	}
@@ -274,6 +297,7 @@ func (c *call) setCompatibility(in view.CompatibilityChange) (jsontype.Done, err
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done.Command = a.curl(request)
 	if !c.DryRun {
 		c.logSchemaChange(a, subject, done.Message)
@@ -290,6 +314,7 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	line := a.k.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
 	done.Command = line.AddIf(in.Permanent, "--permanent").Add("--yes").String()
 	if !c.DryRun {
@@ -310,10 +335,12 @@ func (a *registryAccess) curl(q subjects.Request) string {
 	if len(a.URLs) == 0 {
 		return ""
 	}
+
 	user := a.User
 	if a.BuiltIn != nil && a.k.Login != nil {
 		user = a.k.Login.User
 	}
+
 	line := new(manage.Command).Add("curl", "-X", q.Method).AddIf(user != "", "-u", user)
 	body, _ := json.Marshal(q.Body) // a compatibility level can always be encoded
 	return line.AddIf(q.Body != nil, "--json", string(body)).Add(a.ClientURLs()[0] + q.Path).String()

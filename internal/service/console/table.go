@@ -19,11 +19,13 @@ func (c *call) topicTable() (v view.TopicTable, _ error) {
 	if c.s.tableReads.Add(1) > maxTableReads {
 		return v, failure.TooMany("The console is reading too many tables. Try again in a moment.")
 	}
+
 	client, err := kgo.NewClient(append(adminapi.ClientOptions(), c.k.ClientOptions...)...)
 	if err != nil {
 		return v, err
 	}
 	defer client.Close()
+
 	d, err := manage.DescribeTable(c, client, c.pathValue("topic"))
 	if adminapi.IsUnsupported(err) {
 		return view.TopicTable{Refusal: "these brokers cannot write tables, but brolga table-writer can"}, nil
@@ -32,6 +34,7 @@ func (c *call) topicTable() (v view.TopicTable, _ error) {
 	if t == nil {
 		return view.TopicTable{Refusal: d.Refusal, Warnings: d.Warnings()}, err
 	}
+
 	v = view.TopicTable{
 		State: string(t.State), Behind: t.Behind, Refusal: d.Refusal, Warnings: d.Warnings(), Location: t.Location,
 		Rows: jsontype.Int64(t.Rows), Bytes: jsontype.Int64(t.Bytes), ErrorRows: jsontype.Int64(t.ErrorRows), LastError: t.LastError,

@@ -23,9 +23,9 @@ import (
 
 // Limits of a tail.
 const (
-	tailRate        = 500
+	tailRate        = 500 // default records per second
 	maxTailRate     = 5000
-	maxTailBack     = 1000
+	maxTailBack     = 1000 // existing records that a tail can start with
 	maxPendingBytes = 4 << 20
 )
 
@@ -77,6 +77,7 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if err := c.selectCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
 		return err
 	}
+
 	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
 		Deserializers: q.Deserializers,
@@ -84,22 +85,26 @@ func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
 	if err != nil {
 		return err
 	}
+
 	rate := q.PerSecond
 	if rate <= 0 {
 		rate = tailRate
 	}
 	t := &tail{c: c, query: p, k: c.k, topic: p.Topic.Name, out: out, filter: p.Filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+
 	st, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
 	}
 	defer end()
+
 	t.next, t.started = map[int32]int64{}, c.s.now()
 	t.status.Unavailable = p.Unavailable.Summary()
 	for number, b := range p.Bounds {
 		t.next[number] = b.End
 	}
 	defer t.dropPending()
+
 	if err := out.begin(); err != nil {
 		return ignoreDisconnect(err)
 	}
@@ -127,6 +132,7 @@ func (t *tail) sendRecent(p *records.Plan, n int) error {
 	if n <= 0 {
 		return nil
 	}
+
 	defer t.dropPending()
 	var newest []records.Message
 	s := p.Scan(records.ShortBudget)
@@ -141,6 +147,7 @@ func (t *tail) sendRecent(p *records.Plan, n int) error {
 	if err != nil {
 		return t.sendError(err)
 	}
+
 	slices.Reverse(newest)
 	t.status.Sent += jsontype.Int64(len(newest))
 	if len(newest) == 0 {
@@ -159,6 +166,7 @@ func (t *tail) follow(st *stream) error {
 	defer second.Stop()
 	heartbeat := time.NewTicker(heartbeatEvery)
 	defer heartbeat.Stop()
+
 	for {
 		var err error
 		select {
@@ -197,6 +205,7 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	if t.status.Paused {
 		return pushEvery, nil
 	}
+
 	started, seen := t.c.s.now(), t.status.Seen
 	failed := t.fetch(ctx)
 	switch {
@@ -204,13 +213,13 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 		return sampler.DeniedPause, t.sendError(failed)
 	case failed == nil && t.status.Seen > seen:
 		return min(t.c.s.now().Sub(started), pushEvery), nil // leave CPU time for the broker
-	case failed == nil:
+	case failed == nil: // there were no new records
 		return pushEvery / 2, nil
 	case ctx.Err() == nil && t.problem != failed.Error():
 		t.problem = failed.Error()
 		return errorBackoff, t.sendError(failed)
 	case t.status.Seen > seen:
-		return pushEvery, nil
+		return pushEvery, nil // some partitions work, and the error needs no new report
 	}
 	return errorBackoff, nil
 }
@@ -225,6 +234,7 @@ func (t *tail) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if k != t.k { // discard the schemas that were loaded with the old permissions
 		decoder, err := records.NewDecoder(t.c, k.Records, t.topic, t.query.Query.Deserializers)
 		if err != nil {
@@ -232,6 +242,7 @@ func (t *tail) fetch(ctx context.Context) error {
 		}
 		t.k, t.query.Decoder = k, decoder
 	}
+
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.Unavailable)
 	var positions []rangeread.Position
@@ -242,9 +253,10 @@ func (t *tail) fetch(ctx context.Context) error {
 		}
 		positions = append(positions, rangeread.Position{Partition: number, Offset: offset})
 	}
+
 	f := k.Reader(topic, 1<<20)
 	f.Committed = t.query.Query.Isolation == records.ReadCommitted
-	f.MaxWait = 0
+	f.MaxWait = 0 // the tail's goroutine must not block in a long poll
 	for number, got := range f.Poll(ctx, positions) {
 		switch {
 		case errors.Is(got.Err, rangeread.ErrDeleted):
@@ -260,6 +272,7 @@ func (t *tail) fetch(ctx context.Context) error {
 			t.add(got.Records)
 		}
 	}
+
 	t.status.Unavailable = skipped.Summary()
 	return err
 }
@@ -273,6 +286,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 			want[clusterinfo.TopicPartition{Topic: t.topic, Partition: number}] = clusterinfo.AtEnd
 		}
 	}
+
 	// The end is read first, so that no record is missed between the two requests.
 	ends := t.k.ListOffsets(ctx, 0, want)
 	for p, end := range ends {
@@ -281,10 +295,12 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 			delete(want, p)
 		}
 	}
+
 	for p, first := range t.k.ListOffsets(ctx, 0, want) {
 		if first.Err != nil {
 			continue
 		}
+		// No record has been written since the tail began.
 		if first.Offset < 0 {
 			first = ends[p]
 		}
@@ -299,6 +315,7 @@ func (t *tail) add(batch []*kgo.Record) {
 	for _, r := range batch {
 		t.problem = ""
 		t.status.Seen++
+
 		if t.filter != nil {
 			hit, err := t.filter.Match(t.query.Decoder.Decode(r).ForFilter())
 			if err != nil {
@@ -308,6 +325,7 @@ func (t *tail) add(batch []*kgo.Record) {
 				continue
 			}
 		}
+
 		t.status.Matched++
 		m := t.query.Message(r)
 		for len(t.pending) > 0 && (len(t.pending) >= most || t.charged+messageBytes(&m) > maxPendingBytes) {
@@ -337,19 +355,22 @@ func (t *tail) reserve(m *records.Message) bool {
 	return true
 }
 
+// dropPending discards the pending records, and releases all memory reserved by reserve.
 func (t *tail) dropPending() {
 	t.c.memory.release(pendingFactor * t.charged)
 	t.pending, t.charged = nil, 0
 }
 
+// flush sends the pending records.
 func (t *tail) flush() error {
 	if len(t.pending) == 0 {
 		return nil
 	}
+
 	batch := t.pending
 	defer t.dropPending()
 	t.status.Sent += jsontype.Int64(len(batch))
-	t.limit.Take(len(batch))
+	t.limit.Take(len(batch)) // the rate is enforced by add, which drops records instead of waiting
 	return t.out.send(view.TailEvent{Messages: batch})
 }
 
@@ -371,11 +392,13 @@ func (t *tail) skip() {
 	t.seekToEnd(slices.Collect(maps.Keys(t.next))...)
 }
 
+// seekToEnd moves partitions to the end of their logs. One whose lookup fails keeps its position.
 func (t *tail) seekToEnd(partitions ...int32) {
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
 		want[clusterinfo.TopicPartition{Topic: t.topic, Partition: p}] = clusterinfo.AtEnd
 	}
+
 	for p, l := range t.k.ListOffsets(t.c, 0, want) {
 		if l.Err == nil {
 			t.next[p.Partition] = l.Offset

@@ -47,6 +47,7 @@ func (c *call) telemetry(q view.TelemetryQuery) (view.Telemetry, error) {
 	if len(q.Search) > maxSubscriptionBytes {
 		return view.Telemetry{}, failure.Invalid("q", "The search text is too long.")
 	}
+
 	v := view.Telemetry{Command: c.k.ToolCommand("kafka-client-metrics", "--describe").String()}
 	var err error
 	if v.Subscriptions, err = c.k.subscriptions(c); err != nil {
@@ -66,6 +67,7 @@ func (k *cluster) subscriptions(ctx context.Context) ([]view.MetricsSubscription
 	if err != nil || len(listed.ConfigResources) == 0 {
 		return nil, err
 	}
+
 	var names []string
 	for _, r := range listed.ConfigResources {
 		names = append(names, r.Name)
@@ -75,6 +77,7 @@ func (k *cluster) subscriptions(ctx context.Context) ([]view.MetricsSubscription
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]view.MetricsSubscription, len(names))
 	for i, name := range names {
 		values := map[string]string{}
@@ -97,6 +100,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, telemetryTimeout)
 	defer cancel()
 	results, errs := make([]*adminapi.TelemetryClients, len(m.Brokers)), make([]error, len(m.Brokers))
@@ -110,6 +114,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 		}
 	}
 	wg.Wait()
+
 	latest := map[adminapi.TelemetryInstance]view.TelemetryClient{}
 	for i, b := range m.Brokers {
 		switch {
@@ -126,6 +131,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 			}
 		}
 	}
+
 	v.Clients = slices.SortedFunc(maps.Values(latest), func(a, b view.TelemetryClient) int {
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.InstanceID, b.InstanceID), cmp.Compare(a.Principal, b.Principal))
 	})
@@ -144,6 +150,7 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	if q.InstanceID == "" || len(q.Principal)+len(q.Address)+len(q.InstanceID) > maxSubscriptionBytes {
 		return view.ClientSeries{}, failure.Invalid("instanceId", "Select a client.")
 	}
+
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.ClientSeries{}, err
@@ -151,6 +158,7 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	if !slices.ContainsFunc(m.Brokers, func(b clusterinfo.Broker) bool { return b.ID == q.Broker && b.Online }) {
 		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", q.Broker))
 	}
+
 	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,
 		adminapi.TelemetryInstance{Principal: q.Principal, Address: q.Address, InstanceID: q.InstanceID})
 	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
@@ -159,6 +167,7 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	if err != nil {
 		return view.ClientSeries{}, err
 	}
+
 	var v view.ClientSeries
 	for _, s := range result.Series {
 		v.Series = append(v.Series, view.ClientValue(s))
@@ -178,11 +187,13 @@ func (c *call) saveSubscription(in view.MetricsSubscription) (jsontype.Done, err
 	case slices.ContainsFunc(in.Match, func(entry string) bool { return strings.Contains(entry, ",") }):
 		return jsontype.Done{}, failure.Invalid("match", "A pattern cannot contain a comma.")
 	}
+
 	change := manage.ConfigChange{Set: map[string]string{"metrics": metrics, "interval.ms": text(in.IntervalMs), "match": match}}
 	if match == "" {
 		delete(change.Set, "match")
 		change.Unset = []string{"match"}
 	}
+
 	line := c.k.ToolCommand("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
 	return c.changeSubscription(c.k, in.Name, change, "saved", line.Add("--match", match))
 }
@@ -196,12 +207,14 @@ func (c *call) deleteSubscription() (jsontype.Done, error) {
 	return c.changeSubscription(c.k, name, change, "deleted", c.k.ToolCommand("kafka-client-metrics", "--delete", "--name", name))
 }
 
+// changeSubscription applies a change to the configs of a subscription. outcome is the verb for the message, such as "saved".
 func (c *call) changeSubscription(
 	k *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command,
 ) (jsontype.Done, error) {
 	if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Subscription %s was %s.", name, outcome), Command: line.String()}
 	if !c.DryRun {
 		c.LogChange(history.Event{Sentence: done.Message})

@@ -40,6 +40,7 @@ func (c *call) throttle() (view.Throttle, error) {
 	if err != nil {
 		return view.Throttle{}, err
 	}
+
 	var names []string
 	for _, b := range m.Brokers {
 		if b.Online {
@@ -50,6 +51,7 @@ func (c *call) throttle() (view.Throttle, error) {
 	if err != nil {
 		return view.Throttle{}, err
 	}
+
 	v := view.Throttle{BytesPerSecond: -1}
 	for _, name := range names {
 		set := false
@@ -74,6 +76,7 @@ func (c *call) throttle() (view.Throttle, error) {
 
 // setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
 func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in view.Reassign) error {
+	// On the leader's side, all current replicas are throttled. On the follower's side, only the new ones are.
 	from, to := map[string][]string{}, map[string][]string{}
 	brokers := map[int32]bool{}
 	for _, p := range in.Partitions {
@@ -87,6 +90,7 @@ func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in v
 			to[p.Topic] = append(to[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
 		}
 	}
+
 	for _, topic := range slices.Sorted(maps.Keys(from)) {
 		change := manage.ConfigChange{
 			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
@@ -95,9 +99,11 @@ func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in v
 			return err
 		}
 	}
+
 	return k.setRates(ctx, slices.Sorted(maps.Keys(brokers)), int64(in.Throttle))
 }
 
+// setRates sets the leader and follower rates of the brokers.
 func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond int64) error {
 	limit := strconv.FormatInt(bytesPerSecond, 10)
 	for _, id := range brokers {
@@ -122,10 +128,12 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	case len(now.Brokers) == 0 && in.BytesPerSecond > 0:
 		return jsontype.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
 	}
+
 	names := make([]string, len(now.Brokers))
 	for i, id := range now.Brokers {
 		names[i] = strconv.Itoa(int(id))
 	}
+
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
 		done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
@@ -138,6 +146,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 		}
 		return done, nil
 	}
+
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
 		"%s.", wording.Count(len(names), "broker"))}
 	unset := manage.ConfigChange{Unset: []string{leaderRate, followerRate}}
@@ -145,6 +154,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	if c.DryRun {
 		return done, nil
 	}
+
 	for _, name := range names {
 		if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
 			return jsontype.Done{}, err
@@ -154,6 +164,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	return done, k.clearThrottledReplicas(c)
 }
 
+// forEachBroker returns the commands that make a change on each of the brokers, one per line.
 func (k *cluster) forEachBroker(names []string, change manage.ConfigChange) string {
 	var lines []string
 	for _, name := range names {
@@ -168,6 +179,7 @@ func (k *cluster) clearThrottledReplicas(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	const perRequest = 1000
 	for names := range slices.Chunk(m.Names, perRequest) {
 		all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeTopic, names, []string{leaderReplicas, followerReplicas})

@@ -33,16 +33,20 @@ func (c *call) topic() (manage.Topic, error) {
 	if err != nil {
 		return manage.Topic{}, err
 	}
+
 	k.AwaitSamples(c)
 	e, d, g := k.Ends.Fresh(c, k.Now, sampler.LiveAge), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	if e.Get(t.Name, 0).End < 0 && len(t.Partitions) > 0 && t.Offline == 0 {
 		k.AwaitRefresh(c, k.Ends) // the topic is newer than the cached offsets
 		e = k.Ends.Newest.Load()
 	}
+
 	readers := readersByTopic(g, e)
+	// The group poll may have skipped some of the topic's groups.
 	if r := readers[t.Name]; r != nil && len(r.Names) <= pageSize {
 		readers = readersByTopic(k.CurrentGroups(c, g, r.Names...), e)
 	}
+
 	v := manage.Topic{TopicRow: manage.NewTopicRow(t, e, d, readers), ID: manage.TopicID(t.ID), AsOf: jsontype.Millis(m.At.UnixMilli())}
 	if r := readers[t.Name]; r != nil {
 		v.GroupNames = r.Names
@@ -50,6 +54,7 @@ func (c *call) topic() (manage.Topic, error) {
 	for p := range t.Partitions {
 		v.PartitionList = append(v.PartitionList, manage.NewPartition(t, int32(p), e, d))
 	}
+
 	markTopic(k.Freshness(), t, &v)
 	c.addTopicConfigs(k, &v)
 	c.addReassignments(k, t, &v)
@@ -63,6 +68,7 @@ func (c *call) addReassignments(k *cluster, t *clusterinfo.Topic, v *manage.Topi
 	if t.UnderReplicated == 0 {
 		return
 	}
+
 	const timeout = time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
@@ -70,6 +76,7 @@ func (c *call) addReassignments(k *cluster, t *clusterinfo.Topic, v *manage.Topi
 	if err != nil {
 		return // the page is still useful without reassignment details
 	}
+
 	for _, m := range moves {
 		if m.Topic != t.Name || int(m.Partition) >= len(v.PartitionList) {
 			continue
@@ -102,6 +109,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	if err != nil {
 		return view.Elected{}, err
 	}
+
 	how, word := kadm.ElectPreferredReplica, "preferred"
 	result := view.Elected{Done: jsontype.Done{DryRun: c.DryRun}}
 	if in.Unclean {
@@ -109,6 +117,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
 		result.Warnings = append(result.Warnings, records.SchemasWarning(manage.LosesSchemas, t.Name)...)
 	}
+
 	var elections []string
 	for _, p := range partitions {
 		elections = append(elections, fmt.Sprintf(`{"topic":%q,"partition":%d}`, t.Name, p))
@@ -119,12 +128,14 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		result.Message = fmt.Sprintf("A leader election will be triggered for %s.", wording.Count(len(partitions), "partition"))
 		return result, nil
 	}
+
 	set := kadm.TopicsSet{}
 	set.Add(t.Name, partitions...)
 	responses, err := k.Admin.ElectLeaders(c, how, set)
 	if err != nil {
 		return view.Elected{}, err
 	}
+
 	moved, unchanged := 0, 0
 	for _, p := range partitions {
 		row := manage.PartitionResult{Topic: t.Name, Partition: p, OK: true}
@@ -138,6 +149,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
+
 	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
 	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
@@ -153,6 +165,7 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	if err := k.CheckTopic(c, auth.Read, t.Name); err != nil {
 		return view.ProducerList{}, err
 	}
+
 	set := kadm.TopicsSet{}
 	all, err := records.ChoosePartitions(t, nil)
 	if err != nil {
@@ -160,9 +173,11 @@ func (c *call) topicProducers() (view.ProducerList, error) {
 	}
 	set.Add(t.Name, all...)
 	described, err := k.Admin.DescribeProducers(c, set)
+	// The partitions that have responded are shown even if others have failed.
 	if err != nil && len(described) == 0 {
 		return view.ProducerList{}, err
 	}
+
 	var list view.ProducerList
 	for _, p := range described.SortedProducers() {
 		row := view.Producer{Partition: p.Partition, ProducerID: jsontype.Int64(p.ProducerID), Epoch: int32(p.ProducerEpoch),
@@ -191,6 +206,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
+
 	d := view.TopicDefaults{Brokers: m.Online(), Partitions: max(1, made.NumPartitions), ReplicationFactor: max(1, made.ReplicationFactor)}
 	inForce := map[string]*string{}
 	for _, cfg := range made.Configs {
@@ -208,6 +224,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 		}
 		d.Configs = append(d.Configs, doc)
 	}
+
 	slices.SortFunc(d.Configs, func(a, b manage.ConfigDoc) int { return cmp.Compare(a.Name, b.Name) })
 	return d, nil
 }
@@ -222,6 +239,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
 	if failure.Denied(err) {
 		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
@@ -229,6 +247,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	own := map[string]string{}
 	for _, cfg := range configs[t.Name] {
 		if cfg.Source == kmsg.ConfigSourceDynamicTopicConfig && cfg.Value != nil {
@@ -251,17 +270,20 @@ func (c *call) deleteTopic() (jsontype.Done, error) {
 	if err != nil {
 		return jsontype.Done{}, err
 	}
+
 	done := jsontype.Done{Command: k.BrolgaCommand("topic", "delete").On(t.Name).Add("--yes").String(), DryRun: c.DryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
 	done.Warnings = records.SchemasWarning(manage.LosesSchemas, t.Name)
 	if t.IsInternal() && t.Name != records.SchemasTopic {
 		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
+
 	if c.DryRun {
 		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
 		done.Risks = manage.RiskSentences(resources.RiskTopicDeletion)
 		return done, nil
 	}
+
 	problems := map[string]error{}
 	err = c.RemoveTopics([]string{t.Name}, problems)
 	return done, cmp.Or(err, problems[t.Name])
@@ -283,9 +305,11 @@ func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
 	case !slices.Contains(in.Action.Values(), string(in.Action)):
 		return manage.BulkResult{}, failure.Invalid("action", "The action must be delete, purge or config.")
 	}
+
 	if in.Action == view.ActionDelete {
 		return c.DeleteTopics(in.Topics)
 	}
+
 	var result manage.BulkResult
 	result.DryRun = c.DryRun
 	failed := 0
@@ -307,11 +331,13 @@ func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
 		}
 		result.Results = append(result.Results, item)
 	}
+
 	verb := map[view.TopicAction]string{view.ActionPurge: "purged", view.ActionConfig: "changed"}[in.Action]
 	result.Message = manage.BulkMessage(c.DryRun, "topic", verb, len(in.Topics), failed)
 	return result, nil
 }
 
+// bulkOne purges or reconfigures one topic of a bulk action.
 func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
 	if in.Action == view.ActionPurge {
 		done, err := c.DeleteRecords(name, manage.DeleteRecords{All: true})

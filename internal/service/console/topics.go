@@ -22,9 +22,11 @@ func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 	if err != nil {
 		return view.TopicPage{}, err
 	}
+
 	k.AwaitSamples(c)
 	topics, total := matchingTopics(m, q)
 	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: jsontype.Millis(m.At.UnixMilli())}
+
 	if q.Sort == "" || q.Sort == "name" { // only the rows of the page are needed
 		if q.Desc {
 			slices.Reverse(topics)
@@ -35,6 +37,7 @@ func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 		sortTopics(rows, q.Sort, q.Desc)
 		page.Topics = pageOf(rows, q.Offset, q.Limit)
 	}
+
 	k.addPolicies(c, page.Topics)
 	return page, nil
 }
@@ -72,6 +75,7 @@ func (k *cluster) topicRows(m *clusterinfo.Metadata, q view.TopicQuery) (rows []
 	return rows, total
 }
 
+// describeTopics returns a row for each topic, from cached samples.
 func (k *cluster) describeTopics(topics []*clusterinfo.Topic) []manage.TopicRow {
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	readers, fresh := readersByTopic(g, e), k.Freshness()
@@ -83,14 +87,17 @@ func (k *cluster) describeTopics(topics []*clusterinfo.Topic) []manage.TopicRow 
 	return rows
 }
 
+// containsAll reports whether text contains each of the words, which must be in lower case.
 func containsAll(text string, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
 	text = strings.ToLower(text)
+
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
 }
 
+// readersByTopic returns the groups that use each topic, and the largest of their lags in it. g may be nil.
 func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*manage.TopicReaders {
 	all := map[string]*manage.TopicReaders{}
 	if g == nil {
@@ -98,6 +105,7 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*manage.Topic
 	}
 	for _, name := range g.Names {
 		s := g.Groups[name]
+
 		lags := map[string]int64{}
 		for _, topic := range s.Topics() {
 			lags[topic] = 0
@@ -107,6 +115,7 @@ func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*manage.Topic
 				lags[p.Topic] += l
 			}
 		}
+
 		for topic, lag := range lags {
 			r := all[topic]
 			if r == nil {
@@ -148,6 +157,7 @@ func sortTopics(rows []manage.TopicRow, by view.TopicSort, desc bool) {
 		}
 		return // the rows are already sorted by name
 	}
+
 	slices.SortStableFunc(rows, func(a, b manage.TopicRow) int {
 		if desc {
 			return column(b, a)
@@ -162,7 +172,9 @@ func (c *call) exportTopics(q view.TopicQuery) error {
 		return err
 	}
 	rows, _ := c.k.topicRows(m, q)
+
 	w := c.newCSV("topics")
+	// Errors of the writer are sticky, and are discarded below.
 	_ = w.Write([]string{
 		"topic", "partitions", "replication factor", "under-replicated", "offline", "records", "bytes", "records per second", "groups", "lag",
 	})
@@ -188,6 +200,7 @@ func (k *cluster) addPolicies(ctx context.Context, rows []manage.TopicRow) {
 	for i, r := range rows {
 		names[i] = r.Name
 	}
+
 	known := k.TopicConfigs.Get(ctx, k.Now(), names)
 	for i, r := range rows {
 		rows[i].CleanupPolicy, rows[i].RetentionMs = known[r.Name].Cleanup, known[r.Name].RetentionMs

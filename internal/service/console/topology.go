@@ -27,6 +27,7 @@ func (c *call) topology() (view.Topology, error) {
 	if s.Kind != sampler.KindStreams {
 		return view.Topology{}, failure.Invalid("group", "The group is not a streams group.")
 	}
+
 	meta := c.k.Meta.Newest.Load()
 	if s.Topology == nil && s.Problem() != nil {
 		return view.Topology{}, s.Problem()
@@ -34,6 +35,7 @@ func (c *call) topology() (view.Topology, error) {
 	if s.Topology == nil || meta == nil {
 		return view.Topology{}, c.NoResponseYet()
 	}
+
 	v := topologyView(s, meta, e)
 	var row manage.GroupRow
 	markGroupRow(c.k.Freshness(), s, &row)
@@ -46,6 +48,7 @@ func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends)
 	for _, m := range s.Members {
 		v.Members = append(v.Members, view.TopologyMember{ID: m.ID, ClientID: m.ClientID, Host: m.Host, Process: m.Streams.Process})
 	}
+
 	topics := func(names []string, role view.TopicRole) (all []view.TopologyTopic) {
 		for _, name := range names {
 			topic := view.TopologyTopic{Name: name, Role: role}
@@ -56,13 +59,16 @@ func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends)
 		}
 		return all
 	}
+
 	assigned, listed := taskAssignments(s.Members), 0
 	for _, sub := range s.Topology.Subtopologies {
 		row := view.Subtopology{ID: sub.ID, Writes: sub.RepartitionSinks, Changelogs: topics(sub.Changelogs, view.RoleChangelog),
 			Inputs: slices.Concat(topics(sub.Sources, view.RoleSource), topics(sub.RepartitionSources, view.RoleRepartition))}
+		// A subtopology has a task for each partition of its widest input.
 		for _, input := range row.Inputs {
 			row.TaskCount = max(row.TaskCount, input.Partitions)
 		}
+
 		for partition := range int32(row.TaskCount) {
 			task := assigned[sampler.Task{Subtopology: sub.ID, Partition: partition}]
 			task.Partition = partition
@@ -72,6 +78,7 @@ func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends)
 					task.Lag, row.Lag = addLag(task.Lag, lag), addLag(row.Lag, lag)
 				}
 			}
+			// Omitted tasks still count toward the lag of the subtopology.
 			if listed++; listed > maxTopologyTasks {
 				v.OmittedTasks++
 			} else {
@@ -102,6 +109,7 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 			tasks[id] = task
 		}
 	}
+
 	for i, m := range members {
 		standby := func(warmup bool) func(sampler.Task, *view.StreamsTask) {
 			return func(id sampler.Task, t *view.StreamsTask) {
@@ -115,6 +123,7 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 		update(m.Streams.TargetActive, func(_ sampler.Task, t *view.StreamsTask) { t.NextOwner = &i })
 		update(m.Streams.Active, func(_ sampler.Task, t *view.StreamsTask) {
 			t.Owner = &i
+			// A task that is already where it should be has no next owner.
 			if t.NextOwner != nil && *t.NextOwner == i {
 				t.NextOwner = nil
 			}
@@ -132,6 +141,7 @@ func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) manage.Findin
 	if s.Topology == nil || meta == nil {
 		return f
 	}
+
 	var sources, internal []string
 	missing := func(names ...[]string) []string {
 		return slices.DeleteFunc(slices.Concat(names...), func(name string) bool { return meta.Topics[name] != nil })
@@ -139,6 +149,7 @@ func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) manage.Findin
 	for _, sub := range s.Topology.Subtopologies {
 		sources, internal = append(sources, missing(sub.Sources)...), append(internal, missing(sub.RepartitionSources, sub.Changelogs)...)
 	}
+
 	sentence := func(topics []string, kind string) string {
 		return fmt.Sprintf("No tasks are assigned, because %s missing: %s.", wording.CountThat(len(topics), kind+" topic", "is", "are"),
 			wording.Clip(strings.Join(topics, ", "), 200))

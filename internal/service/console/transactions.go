@@ -32,6 +32,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 	if t.TooOld {
 		return view.TransactionPage{}, kerr.UnsupportedVersion
 	}
+
 	all, missing := t.Open, t.Missing
 	if q.All {
 		ids := k.TransactionalIDs.Fresh(c, k.Now, k.TransactionalIDs.Interval())
@@ -40,11 +41,13 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 		}
 		all, missing = t.WithIdle(ids), cmp.Or(missing, ids.Missing)
 	}
+
 	page := view.TransactionPage{Total: len(all), AsOf: jsontype.Millis(t.At.UnixMilli())}
 	if missing != nil {
 		f, _ := failure.Explain(missing)
 		page.Problem = "Some transactions may be missing: " + f.Message
 	}
+
 	rows := findTxns(all, q)
 	sortTxns(rows, q.Sort, q.Desc)
 	page.Matched = len(rows)
@@ -52,6 +55,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 	if q.All {
 		rows = k.WithDetails(c, rows)
 	}
+
 	e := k.Ends.Newest.Load()
 	blocking := k.BlockingTransactions(t, e)
 	groups := c.blockedGroups()
@@ -62,6 +66,7 @@ func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, 
 	return page, nil
 }
 
+// findTxns returns the transactions that match the search text, by transactional ID or producer ID, and the topic of a query.
 func findTxns(all []*sampler.Transaction, q view.TransactionQuery) []*sampler.Transaction {
 	words := strings.Fields(strings.ToLower(q.Search))
 	var found []*sampler.Transaction
@@ -92,14 +97,16 @@ func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 		}
 		return cmp.Compare(b.Began, a.Began)
 	}
+
 	byAge := by == "" || by == "age"
-	desc = desc || by == ""
+	desc = desc || by == "" // by default, the oldest comes first
 	idle := func(s *sampler.Transaction) int {
 		if byAge && !s.Open() && !s.Hanging() {
 			return 1
 		}
 		return 0
 	}
+
 	slices.SortStableFunc(rows, func(a, b *sampler.Transaction) int {
 		order := column(a, b)
 		if desc {
@@ -122,6 +129,7 @@ func transactionView(
 		began := jsontype.Millis(s.Began)
 		v.Began = &began
 	}
+
 	for _, p := range s.Partitions {
 		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil && !s.MayBeHidden}
 		if p.From >= 0 {
@@ -136,6 +144,7 @@ func transactionView(
 			v.PartitionList = append(v.PartitionList, row)
 		}
 	}
+
 	slices.Sort(v.Groups)
 	v.Groups = slices.Compact(v.Groups)
 	return v
@@ -157,6 +166,7 @@ func (c *call) transaction() (view.Transaction, error) {
 	if err != nil {
 		return view.Transaction{}, err
 	}
+
 	t, err := c.latestTransactions(k)
 	if err != nil {
 		return view.Transaction{}, err
@@ -167,6 +177,7 @@ func (c *call) transaction() (view.Transaction, error) {
 			return view.Transaction{}, err
 		}
 	}
+
 	blocking := k.BlockingTransactions(t, k.Ends.Newest.Load())
 	const maxPartitions = 1000
 	return transactionView(s, t, "", maxPartitions, blocking, c.blockedGroups()), nil

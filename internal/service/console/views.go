@@ -52,6 +52,8 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	if err := vs.updateGroups(); err != nil {
 		return nil, err
 	}
+
+	// The view is taken out of the list, and put back at the end if it is still valid.
 	if i := slices.IndexFunc(vs.all, func(v *userView) bool { return v.from == from }); i >= 0 {
 		v := vs.all[i]
 		vs.all = slices.Delete(vs.all, i, i+1)
@@ -61,10 +63,12 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		}
 		time.AfterFunc(staleViewGrace, v.close)
 	}
+
 	if len(vs.all) >= vs.limit {
 		vs.all[0].close()
 		vs.all = slices.Delete(vs.all, 0, 1)
 	}
+
 	o, visitor := login.VisitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
@@ -73,12 +77,14 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		stop()
 		return nil, err
 	}
+
 	k.Start()
-	if !vs.s.logins.Go(func() { <-ctx.Done(); k.Close() }) {
+	if !vs.s.logins.Go(func() { <-ctx.Done(); k.Close() }) { // the console is closing
 		stop()
 		k.Close()
 		return nil, context.Canceled
 	}
+
 	v.cluster, v.close = k, stop
 	vs.all = append(vs.all, v)
 	return k, nil
@@ -91,10 +97,12 @@ func (vs *userViews) updateGroups() error {
 	if o.Login == nil || o.Login.Tokens == nil || o.TokenListener == nil {
 		return nil
 	}
+
 	token, err := o.Login.Tokens.Token()
 	if err != nil || token == vs.token {
 		return err
 	}
+
 	user, _, err := o.TokenListener.Check(token)
 	if err != nil {
 		return o.Login.Tokens.Rejected()

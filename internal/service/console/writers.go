@@ -26,12 +26,14 @@ func (l *lineWriter) write(event any) error {
 	if err != nil {
 		return err
 	}
+
 	if !l.started {
 		l.started = true
 		h := l.c.w.Header()
 		h.Set("Content-Type", "application/x-ndjson; charset=utf-8")
-		h.Set("X-Accel-Buffering", "no")
+		h.Set("X-Accel-Buffering", "no") // keeps nginx from buffering the stream
 	}
+
 	if err := l.control.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
@@ -47,6 +49,7 @@ func (l *lineWriter) finish(err error) error {
 	if err == nil || !l.started || l.c.r.Context().Err() != nil {
 		return err
 	}
+
 	_, p := l.c.explainError(l.c.withOutage(err))
 	return ignoreDisconnect(l.write(map[string]any{"error": p}))
 }
@@ -66,7 +69,7 @@ func newEventWriter(c *call) *eventWriter {
 func (e *eventWriter) begin() error {
 	h := e.c.w.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
-	h.Set("X-Accel-Buffering", "no")
+	h.Set("X-Accel-Buffering", "no") // keeps nginx from buffering the stream
 	e.started = true
 	return e.write([]byte(": hello\n\n"))
 }
