@@ -24,8 +24,8 @@ import (
 // abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
 // tracks, is aborted by writing the markers directly.
 func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransaction, error) {
-	k := c.k
-	id, err := c.producerID()
+	cluster := c.k
+	producer, err := c.producerID()
 	if err != nil {
 		return view.AbortedTransaction{}, err
 	}
@@ -33,23 +33,23 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	// A real abort must not act on an old snapshot. The epoch and the start time then show whether the open transaction is still the one
 	// that the user saw.
 	if !c.DryRun {
-		k.AwaitRefresh(c, k.Transactions)
+		cluster.AwaitRefresh(c, cluster.Transactions)
 	}
-	t, err := c.latestTransactions(k)
+	snapshot, err := c.latestTransactions(cluster)
 	if err != nil {
 		return view.AbortedTransaction{}, err
 	}
 
-	s := t.Get(id)
-	if s == nil || s.Epoch != in.Epoch || (!s.Hanging() && in.Began != nil && int64(*in.Began) != s.Began) {
+	txn := snapshot.Get(producer)
+	if txn == nil || txn.Epoch != in.Epoch || (!txn.Hanging() && in.Began != nil && int64(*in.Began) != txn.Began) {
 		return view.AbortedTransaction{}, transactionEnded()
 	}
 
 	var done view.AbortedTransaction
-	if s.Hanging() {
-		done, err = c.abortHanging(k, s)
+	if txn.Hanging() {
+		done, err = c.abortHanging(cluster, txn)
 	} else {
-		done, err = c.abortAtCoordinator(k, s)
+		done, err = c.abortAtCoordinator(cluster, txn)
 	}
 	done.DryRun = c.DryRun
 	if err != nil || c.DryRun || done.Blocked != "" {
@@ -57,7 +57,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	}
 
 	c.LogChange(history.Event{Sentence: done.Message})
-	k.AwaitRefresh(c, k.Transactions)
+	cluster.AwaitRefresh(c, cluster.Transactions)
 	return done, nil
 }
 
@@ -76,21 +76,21 @@ func transactionName(s *sampler.Transaction) string {
 
 // abortAtCoordinator sends InitProducerId for the transactional ID, as a new producer would. The coordinator then
 // aborts the open transaction and fences the old producer.
-func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
+func (c *call) abortAtCoordinator(k *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
 	done := view.AbortedTransaction{Done: jsontype.Done{
-		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
-		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
+		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", txn.ID).String(),
+		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(txn)), wording.Count(len(txn.Partitions), "partition")),
 	}}
-	if s.State != sampler.Ongoing {
-		done.Blocked = k.explainPendingCompletion(s)
+	if txn.State != sampler.Ongoing {
+		done.Blocked = k.explainPendingCompletion(txn)
 		return done, nil
 	}
 	if c.DryRun {
 		return done, nil
 	}
 
-	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(s)))
-	ended, err := k.fence(c, s)
+	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(txn)))
+	ended, err := k.fence(c, txn)
 	if !ended {
 		done.Warnings = append(done.Warnings, "Some abort markers have not been written yet. read_committed consumers will resume once "+
 			"every partition has its marker.")
@@ -99,26 +99,26 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 }
 
 // explainPendingCompletion explains why a transaction is still open although its outcome is decided.
-func (k *cluster) explainPendingCompletion(s *sampler.Transaction) string {
-	word := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[s.State]
+func (k *cluster) explainPendingCompletion(txn *sampler.Transaction) string {
+	outcome := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[txn.State]
 	text := fmt.Sprintf("The transaction is already being %s (%s). It completes once a marker has been written to every "+
-		"partition.", word, s.State)
+		"partition.", outcome, txn.State)
 
-	m := k.Meta.Newest.Load()
-	for _, p := range s.Partitions {
-		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
+	meta := k.Meta.Newest.Load()
+	for _, p := range txn.Partitions {
+		if t := meta.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
 			return text + fmt.Sprintf(" Partition %s-%d has no leader. Start the brokers that host its replicas.", p.Topic, p.Partition)
 		}
 	}
 	return text
 }
 
-// fence sends InitProducerId with the producer ID and epoch of s, so that it only affects the transaction that was
+// fence sends InitProducerId with the producer ID and epoch of txn, so that it only affects the transaction that was
 // shown to the user. ended is false if the abort has started but some markers have not been written yet.
-func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool, err error) {
+func (k *cluster) fence(ctx context.Context, txn *sampler.Transaction) (ended bool, err error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
-	req.TransactionalID, req.TransactionTimeoutMillis = &s.ID, s.TimeoutMs
-	req.ProducerID, req.ProducerEpoch = s.Producer, int16(s.Epoch)
+	req.TransactionalID, req.TransactionTimeoutMillis = &txn.ID, txn.TimeoutMs
+	req.ProducerID, req.ProducerEpoch = txn.Producer, int16(txn.Epoch)
 
 	resp, err := k.Client.Request(ctx, req)
 	if err != nil {
@@ -128,7 +128,7 @@ func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool
 	err = kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
 	switch {
 	case errors.Is(err, kerr.ConcurrentTransactions):
-		return k.awaitEnd(ctx, s), nil
+		return k.awaitEnd(ctx, txn), nil
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch), errors.Is(err, kerr.InvalidProducerIDMapping):
 		return false, transactionEnded()
 	}
@@ -137,16 +137,16 @@ func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool
 
 // awaitEnd waits up to five seconds for all markers of a completing transaction to be written, and reports whether they
 // were.
-func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
+func (k *cluster) awaitEnd(ctx context.Context, txn *sampler.Transaction) bool {
 	const timeout, pause = 5 * time.Second, 100 * time.Millisecond
 	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	// An ongoing transaction with another epoch is a new one, so the old one has ended.
 	for sched.Sleep(waitCtx, pause) == nil {
-		now := sampler.Transaction{ID: s.ID, Coordinator: s.Coordinator, State: s.State, Epoch: s.Epoch}
-		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&now})
-		if !now.Open() || (now.State == sampler.Ongoing && now.Epoch != s.Epoch) {
+		current := sampler.Transaction{ID: txn.ID, Coordinator: txn.Coordinator, State: txn.State, Epoch: txn.Epoch}
+		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&current})
+		if !current.Open() || (current.State == sampler.Ongoing && current.Epoch != txn.Epoch) {
 			return true
 		}
 	}
@@ -154,34 +154,34 @@ func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 }
 
 // abortHanging writes abort markers for a transaction that no coordinator tracks.
-func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
+func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
 	var done view.AbortedTransaction
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	var commands []string
-	youngest := int64(0) // the time of the latest write to a hanging partition, in Unix milliseconds
-	for _, p := range s.Partitions {
-		if p.Hanging == nil {
+	lastWrite := int64(0) // the time of the latest write to a hanging partition, in Unix milliseconds
+	for _, partition := range txn.Partitions {
+		if partition.Hanging == nil {
 			continue
 		}
-		youngest = max(youngest, p.Last)
-		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", p.Topic,
-			"--partition", strconv.Itoa(int(p.Partition)),
-			"--start-offset", strconv.FormatInt(p.From, 10)).String())
+		lastWrite = max(lastWrite, partition.Last)
+		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", partition.Topic,
+			"--partition", strconv.Itoa(int(partition.Partition)),
+			"--start-offset", strconv.FormatInt(partition.From, 10)).String())
 		// The marker is an abort marker, because Committed is left false.
-		m := kmsg.NewWriteTxnMarkersRequestMarker()
-		m.ProducerID, m.ProducerEpoch = p.Hanging.Producer, int16(p.Hanging.Epoch)
-		m.CoordinatorEpoch = max(0, p.Hanging.CoordinatorEpoch) // unknown before the producer's first marker
-		t := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
-		t.Topic, t.Partitions = p.Topic, []int32{p.Partition}
-		m.Topics = append(m.Topics, t)
-		req.Markers = append(req.Markers, m)
+		marker := kmsg.NewWriteTxnMarkersRequestMarker()
+		marker.ProducerID, marker.ProducerEpoch = partition.Hanging.Producer, int16(partition.Hanging.Epoch)
+		marker.CoordinatorEpoch = max(0, partition.Hanging.CoordinatorEpoch) // unknown before the producer's first marker
+		topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
+		topic.Topic, topic.Partitions = partition.Topic, []int32{partition.Partition}
+		marker.Topics = append(marker.Topics, topic)
+		req.Markers = append(req.Markers, marker)
 	}
 
 	done.Command = strings.Join(commands, " && ")
-	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
+	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(txn)), wording.Count(len(req.Markers), "partition"))
 
 	maxMs := k.MaxTransactionMs.Load()
-	if k.Now().UnixMilli()-youngest <= maxMs {
+	if k.Now().UnixMilli()-lastWrite <= maxMs {
 		done.Blocked = fmt.Sprintf(
 			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
 				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
@@ -193,20 +193,20 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		return done, nil
 	}
 
-	ended := 0
-	for _, r := range k.writeMarkers(c, req) {
-		if r.OK {
-			ended++
+	aborted := 0
+	for _, result := range k.writeMarkers(c, req) {
+		if result.OK {
+			aborted++
 		}
-		done.Partitions = append(done.Partitions, r)
+		done.Partitions = append(done.Partitions, result)
 	}
-	if ended == 0 && len(done.Partitions) > 0 {
+	if aborted == 0 && len(done.Partitions) > 0 {
 		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "Failed to abort the " +
 			"transaction: " + done.Partitions[0].Problem}
 	}
 
-	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(s)), wording.Count(ended, "partition"))
-	if failed := len(done.Partitions) - ended; failed > 0 {
+	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(txn)), wording.Count(aborted, "partition"))
+	if failed := len(done.Partitions) - aborted; failed > 0 {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("The transaction is still open in %s.", wording.Count(failed, "partition")))
 	}
 	return done, nil

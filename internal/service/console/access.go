@@ -15,70 +15,70 @@ import (
 
 // access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with
 // the broker's authorizer code, which makes the same decisions as Kafka's StandardAuthorizer.
-func (c *call) access(q view.AccessQuery) (view.Access, error) {
-	k := c.k
-	a := accessCheck{resource: manage.ParseResource(q.Resource), name: q.Name, operation: manage.ParseOperation(q.Operation)}
-	if a.resource == auth.Cluster {
-		a.name = auth.ClusterName
+func (c *call) access(query view.AccessQuery) (view.Access, error) {
+	cluster := c.k
+	check := accessCheck{resource: manage.ParseResource(query.Resource), name: query.Name, operation: manage.ParseOperation(query.Operation)}
+	if check.resource == auth.Cluster {
+		check.name = auth.ClusterName
 	}
 	switch {
-	case a.resource == 0:
+	case check.resource == 0:
 		return view.Access{}, failure.Invalid("resource", "Select a resource type.")
-	case a.operation < auth.Read: // UNKNOWN, ANY or ALL
+	case check.operation < auth.Read: // UNKNOWN, ANY or ALL
 		return view.Access{}, failure.Invalid("operation", "Select a single operation.")
-	case a.name == "":
+	case check.name == "":
 		return view.Access{}, failure.Invalid("name", "Resource name is required.")
 	}
 
 	var err error
-	if a.host, err = netip.ParseAddr(q.Host); q.Host != "" && err != nil {
+	if check.host, err = netip.ParseAddr(query.Host); query.Host != "" && err != nil {
 		return view.Access{}, failure.Invalid("host", "Invalid IP address.")
 	}
-	a.host = a.host.Unmap().WithZone("")
+	check.host = check.host.Unmap().WithZone("")
 
-	if q.Principal != "" {
-		if a.only, err = auth.ParsePrincipal(q.Principal); err != nil {
+	if query.Principal != "" {
+		if check.only, err = auth.ParsePrincipal(query.Principal); err != nil {
 			return view.Access{}, failure.Invalid("principal", "The principal must have the form User:name.")
 		}
 	}
-	if a.only.Groups, err = parseGroups(q.Groups); err != nil {
+	if check.only.Groups, err = parseGroups(query.Groups); err != nil {
 		return view.Access{}, err
 	}
-	if q.Groups != "" && q.Principal == "" {
+	if query.Groups != "" && query.Principal == "" {
 		return view.Access{}, failure.Invalid("principal", "Enter the user who has these groups.")
 	}
 
-	all, err := k.DescribeACLs(c)
+	acls, err := cluster.DescribeACLs(c)
 	if err != nil {
 		return view.Access{}, err
 	}
 
 	result := view.Access{
-		Command: k.BrolgaCommand("acl", "list").AddResource(a.resource, a.name).String(),
+		Command: cluster.BrolgaCommand("acl", "list").AddResource(check.resource, check.name).String(),
 	}
-	if k.Authorizer != nil {
-		a.settings, result.Complete = *k.Authorizer, true
+	if cluster.Authorizer != nil {
+		check.settings, result.Complete = *cluster.Authorizer, true
 	}
-	if a.members, err = k.RoleMembers(c, all); err != nil {
+	if check.members, err = cluster.RoleMembers(c, acls); err != nil {
 		return view.Access{}, err
 	}
 
-	a.index = new(auth.Index).Change(nil, all).ChangeRoles(nil, a.members)
-	for _, acl := range all {
-		if acl.ResourceType == a.resource && ((acl.PatternType == auth.Prefixed && strings.HasPrefix(a.name, acl.ResourceName)) ||
-			(acl.PatternType == auth.Literal && (acl.ResourceName == a.name || acl.ResourceName == auth.Wildcard))) {
-			a.relevant = append(a.relevant, acl)
+	check.index = new(auth.Index).Change(nil, acls).ChangeRoles(nil, check.members)
+	for _, acl := range acls {
+		if acl.ResourceType == check.resource && ((acl.PatternType == auth.Prefixed && strings.HasPrefix(check.name, acl.ResourceName)) ||
+			(acl.PatternType == auth.Literal && (acl.ResourceName == check.name || acl.ResourceName == auth.Wildcard))) {
+			check.relevant = append(check.relevant, acl)
 		}
 	}
 
-	result.DependsOnGroups = slices.ContainsFunc(a.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
+	result.DependsOnGroups = slices.ContainsFunc(check.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
 	// If groups matter, they could be why the brokers authorize the user.
-	if !result.Complete && !result.DependsOnGroups && k.Login != nil && !a.host.IsValid() &&
-		k.AuthorizedOperations(c, a.resource, a.name).Allows(a.operation) {
-		a.confirmed = auth.User(k.Login.User)
+	if !result.Complete && !result.DependsOnGroups && cluster.Login != nil && !check.host.IsValid() &&
+		cluster.AuthorizedOperations(c, check.resource, check.name).Allows(check.operation) {
+		check.confirmed = auth.User(cluster.Login.User)
 	}
 
-	result.Verdicts = a.decisions()
+	result.Verdicts = check.decisions()
 	return result, nil
 }
 
@@ -106,18 +106,18 @@ var otherUsers = auth.User(auth.Wildcard)
 // decisions evaluates the requested principal. Without one, it evaluates the super users, the principals that the ACLs name, and
 // finally all other users.
 func (a *accessCheck) decisions() []view.AccessVerdict {
-	who := []auth.Principal{a.only}
+	principals := []auth.Principal{a.only}
 	if a.only.Name == "" {
-		who = slices.Clone(a.settings.Super)
+		principals = slices.Clone(a.settings.Super)
 		if a.confirmed.Name != "" {
-			who = append(who, a.confirmed)
+			principals = append(principals, a.confirmed)
 		}
-		others := slices.DeleteFunc(a.named(), func(p auth.Principal) bool { return slices.ContainsFunc(who, p.Is) || p.Is(otherUsers) })
-		who = append(append(who, others...), otherUsers)
+		others := slices.DeleteFunc(a.named(), func(p auth.Principal) bool { return slices.ContainsFunc(principals, p.Is) || p.Is(otherUsers) })
+		principals = append(append(principals, others...), otherUsers)
 	}
 
 	var all []view.AccessVerdict
-	for _, p := range who {
+	for _, p := range principals {
 		all = append(all, a.of(p)...)
 	}
 	return all
@@ -144,40 +144,40 @@ func (a *accessCheck) named() (all []auth.Principal) {
 }
 
 // of returns the decision for a principal, plus one for each address range in which the decision differs.
-func (a *accessCheck) of(p auth.Principal) []view.AccessVerdict {
+func (a *accessCheck) of(principal auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
-		return []view.AccessVerdict{a.decide(p, a.host, a.host.String())}
+		return []view.AccessVerdict{a.decide(principal, a.host, a.host.String())}
 	}
 
 	// With the zero address, the ACLs for specific hosts do not match.
-	usual := a.decide(p, netip.Addr{}, auth.Wildcard)
+	usual := a.decide(principal, netip.Addr{}, auth.Wildcard)
 	all := []view.AccessVerdict{usual}
 	if usual.By == view.BySuperUser {
 		return all
 	}
 
-	applies := a.index.ACLPrincipals(p)
+	applies := a.index.ACLPrincipals(principal)
 	var ranges []netip.Prefix
 	for _, acl := range a.relevant {
 		if acl.Host == auth.Wildcard || !applies[acl.Principal] {
 			continue
 		}
-		if r, err := manage.ParseACLHost(acl.Host); err == nil && !slices.Contains(ranges, r) {
-			ranges = append(ranges, r)
+		if hosts, err := manage.ParseACLHost(acl.Host); err == nil && !slices.Contains(ranges, hosts) {
+			ranges = append(ranges, hosts)
 		}
 	}
 	slices.SortFunc(ranges, netip.Prefix.Compare)
 
-	for _, r := range ranges {
-		from, ok := addressOf(r, ranges)
+	for _, hosts := range ranges {
+		from, ok := addressOf(hosts, ranges)
 		if !ok {
 			continue
 		}
-		name := r.String()
-		if r.IsSingleIP() {
-			name = r.Addr().String()
+		name := hosts.String()
+		if hosts.IsSingleIP() {
+			name = hosts.Addr().String()
 		}
-		if v := a.decide(p, from, name); v.Allowed != usual.Allowed {
+		if v := a.decide(principal, from, name); v.Allowed != usual.Allowed {
 			all = append(all, v)
 		}
 	}
@@ -224,33 +224,33 @@ func lastOf(r netip.Prefix) netip.Addr {
 }
 
 // decide evaluates one principal at one address, and explains the decision. host is the label under which the address is shown.
-func (a *accessCheck) decide(p auth.Principal, from netip.Addr, host string) view.AccessVerdict {
-	q := auth.Request{Principal: p, Host: from, Operation: a.operation, Resource: a.resource, Name: a.name}
-	found := a.settings.Decide(a.index, &q)
-	v := view.AccessVerdict{Principal: p.String(), Host: host, Allowed: found.Allowed}
+func (a *accessCheck) decide(principal auth.Principal, from netip.Addr, host string) view.AccessVerdict {
+	req := auth.Request{Principal: principal, Host: from, Operation: a.operation, Resource: a.resource, Name: a.name}
+	decision := a.settings.Decide(a.index, &req)
+	verdict := view.AccessVerdict{Principal: principal.String(), Host: host, Allowed: decision.Allowed}
 
 	resource := manage.DescribeResource(a.resource, a.name, auth.Literal)
 	switch {
-	case a.settings.IsSuper(p):
-		v.By, v.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
-	case !found.Allowed && !from.IsValid() && a.confirmed.Name != "" && p.Is(a.confirmed) && !a.hasHostRules():
-		v.Allowed, v.By = true, view.BySuperUser
-		v.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
-	case found.By != nil:
-		rule, _ := manage.NewACL(*found.By)
-		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+manage.DescribeACL(*found.By)+"."
-		if why := a.index.ExplainMembership(p, found.By); why != "" {
-			v.Sentence += " " + why
+	case a.settings.IsSuper(principal):
+		verdict.By, verdict.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
+	case !decision.Allowed && !from.IsValid() && a.confirmed.Name != "" && principal.Is(a.confirmed) && !a.hasHostRules():
+		verdict.Allowed, verdict.By = true, view.BySuperUser
+		verdict.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
+	case decision.By != nil:
+		rule, _ := manage.NewACL(*decision.By)
+		verdict.By, verdict.Rule, verdict.Sentence = view.ByACL, &rule, "Matching ACL: "+manage.DescribeACL(*decision.By)+"."
+		if why := a.index.ExplainMembership(principal, decision.By); why != "" {
+			verdict.Sentence += " " + why
 		}
-		if !found.Allowed {
-			v.Sentence += " DENY takes precedence over ALLOW."
+		if !decision.Allowed {
+			verdict.Sentence += " DENY takes precedence over ALLOW."
 		}
-	case found.NoACLs && found.Allowed:
-		v.By, v.Sentence = view.ByEveryone, fmt.Sprintf("No ACL matches %s, and allow.everyone.if.no.acl.found is true.", resource)
-	case found.NoACLs:
-		v.By, v.Sentence = view.ByNothing, fmt.Sprintf("No ACL matches %s.", resource)
+	case decision.NoACLs && decision.Allowed:
+		verdict.By, verdict.Sentence = view.ByEveryone, fmt.Sprintf("No ACL matches %s, and allow.everyone.if.no.acl.found is true.", resource)
+	case decision.NoACLs:
+		verdict.By, verdict.Sentence = view.ByNothing, fmt.Sprintf("No ACL matches %s.", resource)
 	default:
-		v.By, v.Sentence = view.ByNoACL, fmt.Sprintf("ACLs exist for %s, but none allows this operation.", resource)
+		verdict.By, verdict.Sentence = view.ByNoACL, fmt.Sprintf("ACLs exist for %s, but none allows this operation.", resource)
 	}
-	return v
+	return verdict
 }

@@ -15,19 +15,20 @@ import (
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
-func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
+func (c *call) listACLs(query view.ACLQuery) (view.ACLPage, error) {
 	all, err := c.k.DescribeACLs(c)
 	if err != nil {
 		return view.ACLPage{}, err
 	}
 
 	page := view.ACLPage{Total: len(all), Command: c.k.BrolgaCommand("acl", "list").String()}
-	search := strings.ToLower(q.Search)
+	search := strings.ToLower(query.Search)
 	var matched []manage.ACL
 	for _, a := range all {
-		v, ok := manage.NewACL(a)
-		if ok && (q.Resource == "" || v.Resource == q.Resource) && strings.Contains(strings.ToLower(v.Name+"\n"+v.Principal), search) {
-			matched = append(matched, v)
+		shown, ok := manage.NewACL(a)
+		if ok && (query.Resource == "" || shown.Resource == query.Resource) &&
+			strings.Contains(strings.ToLower(shown.Name+"\n"+shown.Principal), search) {
+			matched = append(matched, shown)
 		}
 	}
 
@@ -35,32 +36,32 @@ func (c *call) listACLs(q view.ACLQuery) (view.ACLPage, error) {
 	page.Matched = len(matched)
 
 	const usual = 100
-	from := min(max(0, q.Offset), len(matched))
-	limit := min(cmp.Or(max(0, q.Limit), usual), pageSize)
+	from := min(max(0, query.Offset), len(matched))
+	limit := min(cmp.Or(max(0, query.Limit), usual), pageSize)
 	page.ACLs = matched[from:min(len(matched), from+limit)]
 	return page, nil
 }
 
 func (c *call) addACL(in manage.ACL) (jsontype.Done, error) {
-	a, done, err := c.aclChange("create", in)
+	acl, done, err := c.aclChange("create", in)
 	if err != nil {
 		return done, err
 	}
 
-	if err := manage.CheckEffective(a); err != nil || c.DryRun {
+	if err := manage.CheckEffective(acl); err != nil || c.DryRun {
 		return done, err
 	}
-	return done, c.CreateACLs(a)
+	return done, c.CreateACLs(acl)
 }
 
 func (c *call) removeACL(in manage.ACL) (jsontype.Done, error) {
-	a, done, err := c.aclChange("delete", in)
+	acl, done, err := c.aclChange("delete", in)
 	if err != nil || c.DryRun {
-		done.Risks = manage.RiskSentences(resources.ACLDeletionRisks(a)...)
+		done.Risks = manage.RiskSentences(resources.ACLDeletionRisks(acl)...)
 		return done, err
 	}
 
-	removed, err := c.DeleteACLs(a)
+	removed, err := c.DeleteACLs(acl)
 	if err == nil && removed == 0 {
 		err = failure.NotFound("The ACL no longer exists.")
 	}
@@ -69,19 +70,19 @@ func (c *call) removeACL(in manage.ACL) (jsontype.Done, error) {
 
 // aclChange validates an ACL and builds the response for adding or removing it. verb is create or delete.
 func (c *call) aclChange(verb string, in manage.ACL) (auth.ACL, jsontype.Done, error) {
-	a, err := manage.ParseACL(in)
+	acl, err := manage.ParseACL(in)
 	if err != nil {
-		return a, jsontype.Done{}, err
+		return acl, jsontype.Done{}, err
 	}
 
 	done := jsontype.Done{
-		DryRun: c.DryRun, Command: c.k.aclCommand(verb, a).String(),
+		DryRun: c.DryRun, Command: c.k.aclCommand(verb, acl).String(),
 		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
 	}
 	if c.DryRun {
-		done.Message = manage.DescribeACL(a) + "."
+		done.Message = manage.DescribeACL(acl) + "."
 	}
-	return a, done, nil
+	return acl, done, nil
 }
 
 // aclCommand returns the command that creates or deletes an ACL.
@@ -140,23 +141,23 @@ func deniedAmong(o sampler.Operations, among ...auth.Operation) []manage.ACLOper
 }
 
 // permissions returns the operations whose controls the UI disables.
-func (c *call) permissions(q view.PermissionQuery) (view.Permissions, error) {
+func (c *call) permissions(query view.PermissionQuery) (view.Permissions, error) {
 	onCluster := c.k.AuthorizedOperations(c, auth.Cluster, "")
 	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
-	v := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
+	result := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
 	if onCluster.Allows(auth.Describe) {
-		v.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
+		result.DeniedOnCluster = deniedAmong(onCluster, auth.Alter, auth.Create, auth.DescribeConfigs, auth.AlterConfigs, auth.ClusterAction)
 	}
 
-	if q.Topic != "" {
-		v.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, q.Topic),
+	if query.Topic != "" {
+		result.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, query.Topic),
 			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
 	}
-	if q.Group != "" {
-		v.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, q.Group),
+	if query.Group != "" {
+		result.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, query.Group),
 			auth.Describe, auth.Read, auth.Delete)
 	}
-	return v, nil
+	return result, nil
 }
 
 // requestedTopic returns the topic that a request creates or changes, or "" if there is no single one.

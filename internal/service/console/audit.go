@@ -59,9 +59,9 @@ func (c *call) auditRequest() {
 		return
 	}
 
-	t := c.trail
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	trail := c.trail
+	trail.mu.Lock()
+	defer trail.mu.Unlock()
 
 	fields := []slog.Attr{slog.String("path", logging.Clip(c.r.URL.Path))}
 	var body struct{ Name string }
@@ -71,20 +71,20 @@ func (c *call) auditRequest() {
 
 	// A request can fail after it has made some changes, and a successful response can contain failed results.
 	outcome := logging.Succeeded
-	if t.problem != nil {
-		outcome = logging.HTTPOutcome(t.problem.Status)
-		fields = append(fields, slog.String("error", string(t.problem.Code)))
+	if trail.problem != nil {
+		outcome = logging.HTTPOutcome(trail.problem.Status)
+		fields = append(fields, slog.String("error", string(trail.problem.Code)))
 	}
-	if len(t.changes) > 0 {
-		fields = append(fields, slog.Any("changes", t.changes))
-		if t.problem != nil {
+	if len(trail.changes) > 0 {
+		fields = append(fields, slog.Any("changes", trail.changes))
+		if trail.problem != nil {
 			outcome = logging.Partial
 		}
 	}
-	switch succeeded, failed := countResults(t.response); {
+	switch succeeded, failed := countResults(trail.response); {
 	case failed > 0 && succeeded > 0:
 		outcome = logging.Partial
-	case failed > 0 && t.problem == nil:
+	case failed > 0 && trail.problem == nil:
 		outcome = logging.Failed
 	}
 

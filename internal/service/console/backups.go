@@ -131,22 +131,22 @@ type backupState struct {
 }
 
 // findBackups returns the backup status, from the storage coordinator if it responds, and otherwise from another broker.
-func (c *call) findBackups() (s backupState, err error) {
-	s.k = c.k
-	if s.m, err = s.k.Metadata(c); err != nil {
-		return s, err
+func (c *call) findBackups() (state backupState, err error) {
+	state.k = c.k
+	if state.m, err = state.k.Metadata(c); err != nil {
+		return state, err
 	}
-	s.BackupStatus, s.broker, err = callAnyBroker[adminapi.BackupStatus](c, s.k, s.m, adminapi.BackupStatusOperation)
-	if err != nil || s.Coordinator < 0 || s.Coordinator == s.broker {
-		return s, err
+	state.BackupStatus, state.broker, err = callAnyBroker[adminapi.BackupStatus](c, state.k, state.m, adminapi.BackupStatusOperation)
+	if err != nil || state.Coordinator < 0 || state.Coordinator == state.broker {
+		return state, err
 	}
 
-	status, err := callAdmin[adminapi.BackupStatus](c, s.k, s.Coordinator, adminapi.BackupStatusOperation, nil)
-	s.coordinatorErr = err
+	status, err := callAdmin[adminapi.BackupStatus](c, state.k, state.Coordinator, adminapi.BackupStatusOperation, nil)
+	state.coordinatorErr = err
 	if err == nil {
-		s.BackupStatus, s.broker = status, s.Coordinator
+		state.BackupStatus, state.broker = status, state.Coordinator
 	}
-	return s, nil
+	return state, nil
 }
 
 // findBackupCoordinator is like findBackups, but fails unless the storage coordinator responds.
@@ -162,82 +162,82 @@ func backupView(b adminapi.Backup) view.Backup {
 	return view.Backup{Name: b.Name, Named: b.Named, At: jsontype.Millis(b.TimeMs), Complete: b.Complete, Damaged: b.Damaged}
 }
 
-func (c *call) backups() (v view.Backups, _ error) {
-	s, err := c.findBackups()
+func (c *call) backups() (result view.Backups, _ error) {
+	state, err := c.findBackups()
 	if f, ok := errors.AsType[*failure.Error](err); ok && f.Status == http.StatusNotImplemented {
 		return view.Backups{Unsupported: true}, nil
 	} else if err != nil {
-		return v, err
+		return result, err
 	}
 
-	v = view.Backups{URL: s.URL, Unavailable: s.Unavailable, IntervalMs: jsontype.Int64(s.IntervalMs)}
-	if b := s.LastGood(); b != nil {
-		v.LastGood = jsontype.Millis(b.TimeMs)
+	result = view.Backups{URL: state.URL, Unavailable: state.Unavailable, IntervalMs: jsontype.Int64(state.IntervalMs)}
+	if b := state.LastGood(); b != nil {
+		result.LastGood = jsontype.Millis(b.TimeMs)
 	}
-	for _, b := range slices.Backward(s.Backups) {
-		v.Backups = append(v.Backups, backupView(b))
+	for _, b := range slices.Backward(state.Backups) {
+		result.Backups = append(result.Backups, backupView(b))
 	}
 
 	// The page shows the running jobs, and the last finished one if it has failed.
-	for _, j := range s.Jobs {
-		if j.Done {
-			v.Jobs = slices.DeleteFunc(v.Jobs, func(earlier view.BackupJob) bool { return earlier.Done })
+	for _, job := range state.Jobs {
+		if job.Done {
+			result.Jobs = slices.DeleteFunc(result.Jobs, func(earlier view.BackupJob) bool { return earlier.Done })
 		}
-		if !j.Done || j.Error != "" {
-			v.Jobs = append(v.Jobs, view.BackupJob{
-				ID: j.ID, Name: j.Name, Started: jsontype.Millis(j.StartedMs), Phase: j.Phase, Attempt: j.Attempt, Partitions: j.Partitions,
-				PartitionsDone: j.PartitionsDone, UploadedBytes: jsontype.Int64(j.UploadedBytes), Done: j.Done, Error: j.Error,
+		if !job.Done || job.Error != "" {
+			result.Jobs = append(result.Jobs, view.BackupJob{
+				ID: job.ID, Name: job.Name, Started: jsontype.Millis(job.StartedMs), Phase: job.Phase, Attempt: job.Attempt, Partitions: job.Partitions,
+				PartitionsDone: job.PartitionsDone, UploadedBytes: jsontype.Int64(job.UploadedBytes), Done: job.Done, Error: job.Error,
 			})
 		}
 	}
 
-	if s.coordinatorErr != nil {
-		v.Warnings = []string{fmt.Sprintf("Broker %d, which takes the backups, did not report its jobs.", s.Coordinator)}
+	if state.coordinatorErr != nil {
+		result.Warnings = []string{fmt.Sprintf("Broker %d, which takes the backups, did not report its jobs.", state.Coordinator)}
 	}
-	if s.StorageID != "" { // otherwise, nothing has ever been restored
-		c.addRestoreProgress(&v, &s)
+	if state.StorageID != "" { // otherwise, nothing has ever been restored
+		c.addRestoreProgress(&result, &state)
 	}
-	return v, nil
+	return result, nil
 }
 
 // addRestoreProgress combines the brokers' views. Of the values that every broker reports, it takes the least advanced.
-func (c *call) addRestoreProgress(v *view.Backups, s *backupState) {
+func (c *call) addRestoreProgress(result *view.Backups, state *backupState) {
 	const concurrency = 8
 	ctx, cancel := context.WithTimeout(c, backupStatusTimeout)
 	defer cancel()
 
-	statuses := make([]*adminapi.RestoreStatus, len(s.m.Brokers))
+	statuses := make([]*adminapi.RestoreStatus, len(state.m.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
-	for i, b := range s.m.Brokers {
+	for i, b := range state.m.Brokers {
 		if b.Online {
 			calls.Go(func() (err error) {
-				statuses[i], err = callAdmin[adminapi.RestoreStatus](ctx, s.k, b.ID, adminapi.RestoreStatusOperation, nil)
+				statuses[i], err = callAdmin[adminapi.RestoreStatus](ctx, state.k, b.ID, adminapi.RestoreStatusOperation, nil)
 				return err
 			})
 		}
 	}
 	_ = calls.Wait() // a broker that failed has no status
 
-	total := &v.Restore
+	total := &result.Restore
 	var missing []string
-	for i, r := range statuses {
-		id := s.m.Brokers[i].ID
-		if r == nil {
+	for i, status := range statuses {
+		id := state.m.Brokers[i].ID
+		if status == nil {
 			missing = append(missing, fmt.Sprintf("Broker %d did not report its downloads.", id))
 			continue
 		}
-		total.Source, total.Lazy = cmp.Or(total.Source, r.SourceURL), total.Lazy || r.Lazy
-		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, r.SuspendedTopics), max(total.Partitions, r.Partitions)
-		total.DownloadBytes += jsontype.Int64(r.DownloadBytes)
-		total.CopyBytes = max(total.CopyBytes, jsontype.Int64(r.CopyBytes))
-		if r.Error != "" {
-			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, r.Error))
+		total.Source, total.Lazy = cmp.Or(total.Source, status.SourceURL), total.Lazy || status.Lazy
+		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, status.SuspendedTopics), max(total.Partitions, status.Partitions)
+		total.DownloadBytes += jsontype.Int64(status.DownloadBytes)
+		total.CopyBytes = max(total.CopyBytes, jsontype.Int64(status.CopyBytes))
+		if status.Error != "" {
+			total.Errors = append(total.Errors, fmt.Sprintf("Broker %d: %s.", id, status.Error))
 		}
 	}
 
 	if total.Partitions > 0 && !total.Lazy {
-		v.Warnings = append(v.Warnings, missing...)
+		result.Warnings = append(result.Warnings, missing...)
 	}
 }
 
@@ -250,22 +250,23 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 		words = append(words, in.Name)
 	}
 
-	s, err := c.findBackupCoordinator()
+	state, err := c.findBackupCoordinator()
 	switch {
 	case err != nil:
 		return jsontype.Done{}, err
-	case s.Unavailable != "":
-		return jsontype.Done{}, failure.Invalid("", s.Unavailable)
-	case slices.ContainsFunc(s.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
+	case state.Unavailable != "":
+		return jsontype.Done{}, failure.Invalid("", state.Unavailable)
+	case slices.ContainsFunc(state.Backups, func(b adminapi.Backup) bool { return b.Name == in.Name }):
 		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
+	done := jsontype.Done{DryRun: c.DryRun, Command: state.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
 	if c.DryRun {
 		return done, nil
 	}
 
-	if _, err := callAdmin[adminapi.BackupJob](c, s.k, s.broker, adminapi.BackupCreateOperation, adminapi.CreateBackup(in)); err != nil {
+	if _, err := callAdmin[adminapi.BackupJob](c, state.k, state.broker, adminapi.BackupCreateOperation,
+		adminapi.CreateBackup(in)); err != nil {
 		return jsontype.Done{}, err
 	}
 
@@ -277,44 +278,45 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 	return done, nil
 }
 
-func (c *call) backupTopics(q view.BackupTopicQuery) (v view.BackupTopics, _ error) {
-	if err := checkPlainName("backup", q.Backup); q.Backup != "" && err != nil { // the name is optional
-		return v, err
+func (c *call) backupTopics(query view.BackupTopicQuery) (list view.BackupTopics, _ error) {
+	if err := checkPlainName("backup", query.Backup); query.Backup != "" && err != nil { // the name is optional
+		return list, err
 	}
 
-	s, err := c.findBackupCoordinator()
+	state, err := c.findBackupCoordinator()
 	if err != nil {
-		return v, err
+		return list, err
 	}
 
 	// The page asks for the list as soon as it opens, so spare the broker from logging a denial.
-	if s.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
-		return v, failure.Forbidden(failure.Need("ALTER", "the cluster"))
+	if state.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
+		return list, failure.Forbidden(failure.Need("ALTER", "the cluster"))
 	}
-	result, err := readBackup[adminapi.BackupTopics](c, s.k, s.broker, adminapi.BackupTopicsOperation, adminapi.BackupQuery{Name: q.Backup})
+	result, err := readBackup[adminapi.BackupTopics](c, state.k, state.broker, adminapi.BackupTopicsOperation,
+		adminapi.BackupQuery{Name: query.Backup})
 	if err != nil {
-		return v, err
+		return list, err
 	}
 
 	for _, t := range result.Topics {
-		v.Topics = append(v.Topics, view.BackupTopic{
+		list.Topics = append(list.Topics, view.BackupTopic{
 			Name: t.Topic, Partitions: t.Partitions, Bytes: jsontype.Int64(t.Bytes), Deleted: t.Deleted, Excluded: t.Excluded,
 			Backup: backupView(t.Backup), ID: t.TopicID,
 		})
 	}
-	return v, nil
+	return list, nil
 }
 
 func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ error) {
 	if err := cmp.Or(checkPlainName("backup", in.Backup), checkPlainName("topic", in.Topic), checkPlainName("as", in.As)); err != nil {
 		return done, err
 	}
-	s, err := c.findBackupCoordinator()
+	state, err := c.findBackupCoordinator()
 	if err != nil {
 		return done, err
 	}
 
-	line := s.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
+	line := state.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
 	if in.WithOffsets {
 		line.Add("--with-offsets")
 	}
@@ -324,13 +326,13 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	}
 	done.Done = jsontype.Done{DryRun: c.DryRun, Command: line.Add(in.Topic).String(), Message: fmt.Sprintf("Topic %s will be created.", in.As)}
 
-	q := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
+	req := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
 	if c.DryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
-		if _, err := s.m.Topic(in.As); err == nil {
+		if _, err := state.m.Topic(in.As); err == nil {
 			return done, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
 		}
-		plan, err := readBackup[adminapi.RestorePlan](c, s.k, s.broker, adminapi.RestorePlanOperation, q)
+		plan, err := readBackup[adminapi.RestorePlan](c, state.k, state.broker, adminapi.RestorePlanOperation, req)
 		if err != nil {
 			return done, err
 		}
@@ -342,7 +344,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		return done, nil
 	}
 
-	result, err := readBackup[adminapi.RestoredTopic](c, s.k, s.broker, adminapi.RestoreTopicOperation, q)
+	result, err := readBackup[adminapi.RestoredTopic](c, state.k, state.broker, adminapi.RestoreTopicOperation, req)
 	if err != nil {
 		return done, err
 	}
@@ -354,24 +356,24 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	done.Warnings = result.Warnings
 
 	c.LogChange(history.Event{Sentence: done.Message, Topic: in.As})
-	s.k.AwaitRefresh(c, s.k.Meta)
+	state.k.AwaitRefresh(c, state.k.Meta)
 	return done, nil
 }
 
 func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
-	s, err := c.findBackups()
+	state, err := c.findBackups()
 	if err != nil {
 		return done, err
 	}
 
-	done.Done = jsontype.Done{DryRun: c.DryRun, Command: s.k.BrolgaCommand("restore", "finish").String(),
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: state.k.BrolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
 	if c.DryRun {
-		done.Deletions = c.restoreDeletions(&s)
+		done.Deletions = c.restoreDeletions(&state)
 		return done, nil
 	}
 
-	if _, err := callAdmin[adminapi.RestoreFinished](c, s.k, s.broker, adminapi.RestoreFinishOperation, nil); err != nil {
+	if _, err := callAdmin[adminapi.RestoreFinished](c, state.k, state.broker, adminapi.RestoreFinishOperation, nil); err != nil {
 		return done, err
 	}
 
@@ -381,14 +383,14 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 }
 
 // restoreDeletions describes what retention will delete. The partitions of a broker that does not report are shown as unavailable.
-func (c *call) restoreDeletions(s *backupState) []string {
-	reports := make([]*adminapi.RestoreExpiry, len(s.m.Brokers))
+func (c *call) restoreDeletions(state *backupState) []string {
+	reports := make([]*adminapi.RestoreExpiry, len(state.m.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(maxBackupReads)
-	for i, b := range s.m.Brokers {
+	for i, b := range state.m.Brokers {
 		if b.Online {
 			calls.Go(func() (err error) {
-				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, s.k, b.ID, adminapi.RestoreExpiryOperation, nil)
+				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, state.k, b.ID, adminapi.RestoreExpiryOperation, nil)
 				return err
 			})
 		}

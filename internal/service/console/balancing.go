@@ -36,35 +36,36 @@ func balancerError(err error) error {
 }
 
 func (c *call) balancing() (view.Balancing, error) {
-	k := c.k
-	s, err := k.balancer().Status(c)
+	cluster := c.k
+	status, err := cluster.balancer().Status(c)
 	if errors.Is(err, wire.UnsupportedVersion) {
 		return view.Balancing{Unsupported: err.Error()}, nil
 	} else if err != nil {
 		return view.Balancing{}, balancerError(err)
 	}
 
-	v := view.Balancing{
-		Automatic: s.Automatic, AutomaticMessage: s.AutomaticMessage, DeadBrokerTimeoutMs: jsontype.Int64(s.DeadBrokerTimeoutMs),
-		DefaultThrottle: jsontype.Int64(s.DefaultThrottle),
+	result := view.Balancing{
+		Automatic: status.Automatic, AutomaticMessage: status.AutomaticMessage, DeadBrokerTimeoutMs: jsontype.Int64(status.DeadBrokerTimeoutMs),
+		DefaultThrottle: jsontype.Int64(status.DefaultThrottle),
 	}
 
-	dirs := k.LogDirs.Fresh(c, k.Now, k.LogDirs.Interval())
-	for _, b := range s.Brokers {
-		load := view.BalancingLoad{Bytes: -1, Replicas: b.Replicas, Leaders: b.Leaders}
-		if dirs != nil && len(dirs.Brokers[b.ID].Dirs) > 0 {
+	dirs := cluster.LogDirs.Fresh(c, cluster.Now, cluster.LogDirs.Interval())
+	for _, broker := range status.Brokers {
+		load := view.BalancingLoad{Bytes: -1, Replicas: broker.Replicas, Leaders: broker.Leaders}
+		if dirs != nil && len(dirs.Brokers[broker.ID].Dirs) > 0 {
 			load.Bytes = 0
-			for _, dir := range dirs.Brokers[b.ID].Dirs {
+			for _, dir := range dirs.Brokers[broker.ID].Dirs {
 				for _, l := range dir.Logs {
 					load.Bytes += jsontype.Int64(l.Bytes)
 				}
 			}
 		}
-		v.Brokers = append(v.Brokers, view.BalancingBroker{ID: b.ID, Rack: b.Rack, Mode: b.Mode, Online: b.Online, Load: load})
+		result.Brokers = append(result.Brokers,
+			view.BalancingBroker{ID: broker.ID, Rack: broker.Rack, Mode: broker.Mode, Online: broker.Online, Load: load})
 	}
 
-	if j := s.Job; j != nil {
-		v.Job = &view.BalancingJob{
+	if j := status.Job; j != nil {
+		result.Job = &view.BalancingJob{
 			ID: j.ID, Title: j.Title(), State: string(j.State), Message: j.Message, Started: jsontype.Millis(j.StartedMs),
 			Ended:    jsontype.Millis(j.EndedMs),
 			Throttle: jsontype.Int64(j.Throttle), Partitions: j.Partitions, Moved: j.Moved, Skipped: j.Skipped, Bytes: jsontype.Int64(j.Bytes),
@@ -72,7 +73,7 @@ func (c *call) balancing() (view.Balancing, error) {
 			Copied: jsontype.Int64(j.CopiedBytes), RemainingMs: jsontype.Int64(max(1000*j.RemainingSeconds, -1)), Moving: balancingMoves(j.Moving),
 		}
 	}
-	return v, nil
+	return result, nil
 }
 
 func balancingMoves(moves []adminapi.Move) (rows []view.BalancingMove) {
@@ -123,20 +124,21 @@ func (k *cluster) balancingCommand(in view.BalancingQuery) string {
 }
 
 func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error) {
-	k := c.k
+	cluster := c.k
 	if err := checkBalancingQuery(in); err != nil {
 		return view.BalancingPlan{}, err
 	}
 
 	kind := adminapi.BalanceKind(in.Kind)
-	p, err := k.balancer().Plan(c, adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
+	plan, err := cluster.balancer().Plan(c,
+		adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
 	if err != nil {
 		return view.BalancingPlan{}, balancerError(err)
 	}
 
-	v := view.BalancingPlan{
-		Done: jsontype.Done{Message: strings.Join(p.Steps, " "), Command: k.balancingCommand(in), DryRun: true, Warnings: p.Warnings},
-		ID:   p.ID, Steps: p.Steps, Partitions: p.Partitions, Moves: balancingMoves(p.Moves),
+	result := view.BalancingPlan{
+		Done: jsontype.Done{Message: strings.Join(plan.Steps, " "), Command: cluster.balancingCommand(in), DryRun: true, Warnings: plan.Warnings},
+		ID:   plan.ID, Steps: plan.Steps, Partitions: plan.Partitions, Moves: balancingMoves(plan.Moves),
 	}
 
 	load := func(l adminapi.BrokerLoad) view.BalancingLoad {
@@ -145,19 +147,19 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 		}
 		return view.BalancingLoad{Bytes: jsontype.Int64(l.Bytes), Replicas: l.Replicas, Leaders: l.Leaders}
 	}
-	for _, b := range p.Brokers {
-		v.Brokers = append(v.Brokers, view.BalancingBroker{
+	for _, b := range plan.Brokers {
+		result.Brokers = append(result.Brokers, view.BalancingBroker{
 			ID: b.ID, Rack: b.Rack, Mode: b.Mode, Online: b.Online, Load: load(b.Before), After: new(load(b.After)),
 		})
 	}
-	return v, nil
+	return result, nil
 }
 
 // maxBalancingID is longer than any ID of a plan or a job.
 const maxBalancingID = 64
 
 func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
-	k := c.k
+	cluster := c.k
 	switch err := checkBalancingQuery(in.Query); {
 	case err != nil:
 		return jsontype.Done{}, err
@@ -165,29 +167,29 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 		return jsontype.Done{}, failure.Invalid("plan", "Specify the ID of a plan.")
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Command: k.balancingCommand(in.Query), Message: "The plan will be executed."}
+	done := jsontype.Done{DryRun: c.DryRun, Command: cluster.balancingCommand(in.Query), Message: "The plan will be executed."}
 	if c.DryRun {
 		return done, nil
 	}
 
-	s, err := k.balancer().Start(c, in.Plan)
+	status, err := cluster.balancer().Start(c, in.Plan)
 	if err != nil {
 		return jsontype.Done{}, balancerError(err)
 	}
 
 	// A plan that has not started a job is reported by the modes that the brokers now have.
-	if s.Job != nil && s.Job.ID == in.Plan {
-		done.Message = fmt.Sprintf("The %s has started.", s.Job.Title())
+	if status.Job != nil && status.Job.ID == in.Plan {
+		done.Message = fmt.Sprintf("The %s has started.", status.Job.Title())
 	} else {
-		var resting []int32
-		for _, b := range s.Brokers {
+		var inMaintenance []int32
+		for _, b := range status.Brokers {
 			if b.Mode == string(adminapi.Maintenance) {
-				resting = append(resting, b.ID)
+				inMaintenance = append(inMaintenance, b.ID)
 			}
 		}
 		done.Message = "The plan was executed. No broker is in maintenance."
-		if len(resting) > 0 {
-			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(resting))
+		if len(inMaintenance) > 0 {
+			done.Message = fmt.Sprintf("The plan was executed. In maintenance: %s.", adminapi.BrokersText(inMaintenance))
 		}
 	}
 
@@ -196,7 +198,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 }
 
 func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
-	k := c.k
+	cluster := c.k
 	switch {
 	case in.Job == "" || len(in.Job) > maxBalancingID:
 		return jsontype.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
@@ -204,31 +206,31 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 		return jsontype.Done{}, failure.Invalid("throttle", "The throttle must be at least 1 KiB/s.")
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Command: k.clusterCommand("cancel").String(), Message: "The operation will be changed."}
+	done := jsontype.Done{DryRun: c.DryRun, Command: cluster.clusterCommand("cancel").String(), Message: "The operation will be changed."}
 	if !in.Cancel {
-		done.Command = k.clusterCommand("throttle", text(in.Throttle)).String()
+		done.Command = cluster.clusterCommand("throttle", text(in.Throttle)).String()
 	}
 	if c.DryRun {
 		return done, nil
 	}
 
-	var s *adminapi.BalanceStatus
+	var status *adminapi.BalanceStatus
 	var err error
 	if in.Cancel {
-		s, err = k.balancer().Cancel(c, in.Job)
+		status, err = cluster.balancer().Cancel(c, in.Job)
 	} else {
-		s, err = k.balancer().SetThrottle(c, in.Job, int64(in.Throttle))
+		status, err = cluster.balancer().SetThrottle(c, in.Job, int64(in.Throttle))
 	}
 
 	switch {
 	case err != nil:
 		return jsontype.Done{}, balancerError(err)
-	case s.Job == nil:
+	case status.Job == nil:
 		return jsontype.Done{}, failure.NotFound("No operation is running.")
 	case in.Cancel:
-		done.Message = strings.TrimSpace(fmt.Sprintf("The %s was canceled. %s", s.Job.Title(), s.Job.Message))
+		done.Message = strings.TrimSpace(fmt.Sprintf("The %s was canceled. %s", status.Job.Title(), status.Job.Message))
 	default:
-		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", s.Job.Title(), wording.FormatBytes(s.Job.Throttle))
+		done.Message = fmt.Sprintf("The %s is throttled to %s/s per broker.", status.Job.Title(), wording.FormatBytes(status.Job.Throttle))
 	}
 
 	c.LogChange(history.Event{Sentence: done.Message})

@@ -32,25 +32,25 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	}
 
 	samples := m.Brokers[id]
-	v := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
+	result := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
 		// DESCRIBE_CONFIGS on the cluster does not allow the caller to see the names of groups and topics.
 		if _, labels, _ := strings.Cut(name, "{"); label(labels, "group") != "" || label(labels, "topic") != "" {
 			continue
 		}
 		if n := samples[name]; n == n { // skip NaN, which means no recent samples
-			v.Values = append(v.Values, view.Metric{Name: name, Value: n})
+			result.Values = append(result.Values, view.Metric{Name: name, Value: n})
 		}
 	}
-	return v, nil
+	return result, nil
 }
 
 // requestTimes returns the statistics of each API that has received requests, in descending order of total time.
 func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 	byAPI := map[string]*view.RequestMetrics{}
-	for name, n := range samples {
+	for name, value := range samples {
 		rest, ok := strings.CutPrefix(name, requestMetrics)
-		if !ok || n != n { // n != n holds for NaN
+		if !ok || value != value { // skip NaN
 			continue
 		}
 		metric, labels, _ := strings.Cut(rest, "{")
@@ -59,27 +59,27 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 			continue
 		}
 
-		r := byAPI[api]
-		if r == nil {
-			r = &view.RequestMetrics{API: api}
-			byAPI[api] = r
+		stats := byAPI[api]
+		if stats == nil {
+			stats = &view.RequestMetrics{API: api}
+			byAPI[api] = stats
 		}
 
 		switch metric {
 		case "requests_total":
-			r.Count += n // one series per API version
+			stats.Count += value // one series per API version
 		case "errors_total":
 			if label(labels, "error") != "NONE" {
-				r.Errors += n
+				stats.Errors += value
 			}
 		case "totaltimems_sum":
-			r.SumMs = n
+			stats.SumMs = value
 		case "totaltimems":
 			switch label(labels, "quantile") {
 			case "0.5":
-				r.MedianMs = &n
+				stats.MedianMs = &value
 			case "0.99":
-				r.P99Ms = &n
+				stats.P99Ms = &value
 			}
 		}
 	}

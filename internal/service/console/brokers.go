@@ -30,12 +30,12 @@ func (c *call) listBrokers() (view.BrokerList, error) {
 		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
-// brokerRows returns a row for each broker, in the order of m.Brokers.
-func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
-	e, d := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
-	rows := make([]view.BrokerRow, 0, len(m.Brokers))
-	at, fresh := map[int32]int{}, k.Freshness()
-	tiles := k.brokerTiles(m, d)
+// brokerRows returns a row for each broker, in the order of meta.Brokers.
+func (k *cluster) brokerRows(meta *clusterinfo.Metadata) []view.BrokerRow {
+	ends, dirs := k.Ends.Newest.Load(), k.LogDirs.Newest.Load()
+	rows := make([]view.BrokerRow, 0, len(meta.Brokers))
+	rowIndex, fresh := map[int32]int{}, k.Freshness()
+	tiles := k.brokerTiles(meta, dirs)
 
 	leaders := 0 // fewer than the partitions if some are offline
 	for _, tile := range tiles {
@@ -47,25 +47,25 @@ func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 		if leaders > 0 {
 			row.LeaderShare = float64(tile.Leaders) / float64(leaders)
 		}
-		if d != nil {
-			addDirs(&row, d.Brokers[tile.ID])
+		if dirs != nil {
+			addDirs(&row, dirs.Brokers[tile.ID])
 		}
-		k.markBrokerRow(fresh, m.Brokers[i], &row)
-		at[tile.ID] = i
+		k.markBrokerRow(fresh, meta.Brokers[i], &row)
+		rowIndex[tile.ID] = i
 		rows = append(rows, row)
 	}
 
 	// A broker's rate is the sum over the partitions that it leads, so it is unknown if one of those is stale.
-	for _, t := range m.Topics {
-		for number, p := range t.Partitions {
-			if i, ok := at[p.Leader]; ok && rows[i].In != unknownRate {
-				rows[i].In += e.Get(t.Name, int32(number)).In
-				if fresh.Partition(t, int32(number)).Stale {
+	for _, topic := range meta.Topics {
+		for number, partition := range topic.Partitions {
+			if i, ok := rowIndex[partition.Leader]; ok && rows[i].In != unknownRate {
+				rows[i].In += ends.Get(topic.Name, int32(number)).In
+				if fresh.Partition(topic, int32(number)).Stale {
 					rows[i].In = unknownRate
 				}
 			}
-			if len(p.Replicas) > 0 {
-				if i, ok := at[p.Replicas[0]]; ok {
+			if len(partition.Replicas) > 0 {
+				if i, ok := rowIndex[partition.Replicas[0]]; ok {
 					rows[i].Preferred++
 				}
 			}
@@ -94,22 +94,22 @@ func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 }
 
 func (c *call) broker() (view.Broker, error) {
-	k, m, id, err := c.findBroker()
+	cluster, meta, id, err := c.findBroker()
 	if err != nil {
 		return view.Broker{}, err
 	}
 
-	rows := k.brokerRows(m)
+	rows := cluster.brokerRows(meta)
 	i := slices.IndexFunc(rows, func(r view.BrokerRow) bool { return r.ID == id })
-	v := view.Broker{BrokerRow: rows[i], AsOf: jsontype.Millis(m.At.UnixMilli())}
+	result := view.Broker{BrokerRow: rows[i], AsOf: jsontype.Millis(meta.At.UnixMilli())}
 
-	d := k.LogDirs.Newest.Load()
-	if d == nil || k.Freshness().Sizes(id).Stale {
-		return v, nil
+	dirs := cluster.LogDirs.Newest.Load()
+	if dirs == nil || cluster.Freshness().Sizes(id).Stale {
+		return result, nil
 	}
 
 	const largest = 50
-	for _, dir := range d.Brokers[id].Dirs {
+	for _, dir := range dirs.Brokers[id].Dirs {
 		row := view.LogDir{Path: dir.Path, FreeBytes: jsontype.Int64(dir.Free), TotalBytes: jsontype.Int64(dir.Total), Replicas: len(dir.Logs)}
 		if dir.Err != nil {
 			f, _ := failure.Explain(dir.Err)
@@ -123,9 +123,9 @@ func (c *call) broker() (view.Broker, error) {
 				})
 			}
 		}
-		v.LogDirList = append(v.LogDirList, row)
+		result.LogDirList = append(result.LogDirList, row)
 	}
-	return v, nil
+	return result, nil
 }
 
 // findBroker looks up the broker named in the request path.
@@ -144,25 +144,25 @@ func (c *call) findBroker() (*cluster, *clusterinfo.Metadata, int32, error) {
 	return c.k, m, id, nil
 }
 
-func (c *call) brokerPartitions(q view.BrokerPartitionQuery) (view.BrokerPartitions, error) {
-	_, m, id, err := c.findBroker()
+func (c *call) brokerPartitions(query view.BrokerPartitionQuery) (view.BrokerPartitions, error) {
+	_, meta, id, err := c.findBroker()
 	if err != nil {
 		return view.BrokerPartitions{}, err
 	}
 
-	words := strings.Fields(strings.ToLower(q.Search))
+	words := strings.Fields(strings.ToLower(query.Search))
 	var all []view.BrokerPartition
-	for _, name := range m.Names {
+	for _, name := range meta.Names {
 		if !containsAll(name, words) {
 			continue
 		}
-		for number, p := range m.Topics[name].Partitions {
-			if slices.Contains(p.Replicas, id) && inRole(p, id, q.Role) {
+		for number, p := range meta.Topics[name].Partitions {
+			if slices.Contains(p.Replicas, id) && inRole(p, id, query.Role) {
 				all = append(all, view.BrokerPartition{Topic: name, Partition: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR})
 			}
 		}
 	}
-	return view.BrokerPartitions{Partitions: pageOf(all, q.Offset, q.Limit), Matched: len(all)}, nil
+	return view.BrokerPartitions{Partitions: pageOf(all, query.Offset, query.Limit), Matched: len(all)}, nil
 }
 
 // inRole reports whether a broker that has a replica of p has the given role. Any other role, such as "", matches every replica.
@@ -197,7 +197,7 @@ func (c *call) brokerConfigs() (manage.ConfigList, error) {
 }
 
 func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error) {
-	k, name, err := c.brokerResource()
+	cluster, name, err := c.brokerResource()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -205,7 +205,7 @@ func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error
 		return jsontype.Done{}, err
 	}
 
-	risks, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.DryRun)
+	risks, err := cluster.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -214,7 +214,7 @@ func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error
 	if name == "" {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
 	}
-	done := jsontype.Done{DryRun: c.DryRun, Risks: risks, Command: k.alterConfigsCommand(in, entity...).String(),
+	done := jsontype.Done{DryRun: c.DryRun, Risks: risks, Command: cluster.alterConfigsCommand(in, entity...).String(),
 		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.DryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)

@@ -13,31 +13,31 @@ import (
 )
 
 // clusterHistory returns the charts of the overview.
-func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, error) {
-	k := c.k
-	period, err := historyPeriod(q)
+func (c *call) clusterHistory(query view.HistoryQuery) (history.ClusterHistory, error) {
+	cluster := c.k
+	period, err := historyPeriod(query)
 	if err != nil {
 		return history.ClusterHistory{}, err
 	}
 
-	viewer := c.viewer(k)
-	h := k.Store.Cluster(viewer, k.Now(), period)
-	k.markHistory(&h)
+	viewer := c.viewer(cluster)
+	result := cluster.Store.Cluster(viewer, cluster.Now(), period)
+	cluster.markHistory(&result)
 
-	metrics := k.Collecting().BrokerMetrics
+	metrics := cluster.Collecting().BrokerMetrics
 	switch newest := metrics.Newest.Load(); {
 	case !viewer.DescribeConfigs:
-		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
-	case k.Source == sampler.SourceAdded:
-		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
+		result.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
+	case cluster.Source == sampler.SourceAdded:
+		result.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
 	case metrics.Problem() != nil:
-		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. In a secured container, set " +
+		result.LatencyProblem = "No broker has a metrics.listener that the console can reach. In a secured container, set " +
 			"KAFKA_METRICS_LISTENER. Apache Kafka does not support this setting."
 	case newest != nil && newest.Missing:
-		h.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, and bytes in and out are unknown. " +
+		result.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, and bytes in and out are unknown. " +
 			"Set their metrics.listener (KAFKA_METRICS_LISTENER in a container) to an address that it can reach."
 	}
-	return h, nil
+	return result, nil
 }
 
 // groupHistory returns the charts of a group.

@@ -30,26 +30,26 @@ func (c *call) listClusters() (view.ClusterList, error) {
 
 // row returns the cluster's entry in the cluster list, based on cached data.
 func (k *cluster) row() view.Cluster {
-	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
-	v.Status, v.Problem = k.Status()
+	row := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
+	row.Status, row.Problem = k.Status()
 	if len(k.PublishedAddresses()) > 0 {
-		v.ContainerServers = manage.CommandLine(strings.Join(k.Bootstrap, ","))
+		row.ContainerServers = manage.CommandLine(strings.Join(k.Bootstrap, ","))
 	}
-	if v.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
-		v.Problem += " " + loopbackHint
+	if row.Status == sampler.StatusOffline && k.Source == sampler.SourceAdded && allLoopback(k.Bootstrap) {
+		row.Problem += " " + loopbackHint
 	}
 
 	if m := k.Meta.Newest.Load(); m != nil {
-		v.ClusterID, v.Brokers, v.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
-		v.Partitions = m.Partitions - m.InternalPartitions
-		if r := health.Evaluate(k.ObserveBrokers()); v.Status == sampler.StatusOnline && r.Critical() {
-			v.Status, v.Problem = sampler.StatusDegraded, r.Summary
+		row.ClusterID, row.Brokers, row.Topics = m.ClusterID, k.OnlineBrokers(m), len(m.Names)-m.Internal
+		row.Partitions = m.Partitions - m.InternalPartitions
+		if r := health.Evaluate(k.ObserveBrokers()); row.Status == sampler.StatusOnline && r.Critical() {
+			row.Status, row.Problem = sampler.StatusDegraded, r.Summary
 		}
 	}
 
-	v.Version, v.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
-	v.Connect, v.SchemaRegistry, v.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
-	return v
+	row.Version, row.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
+	row.Connect, row.SchemaRegistry, row.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
+	return row
 }
 
 func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
@@ -89,13 +89,13 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	if c.s.clusters.secured() != nil {
 		owner = c.identity.name // other users must not use this user's credentials
 	}
-	k, err := c.s.clusters.add(in, owner)
+	cluster, err := c.s.clusters.add(in, owner)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name) + note
-	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+	done.Message = fmt.Sprintf("Cluster %s was added.", cluster.Name) + note
+	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(cluster.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
 	return done, nil
 }
@@ -122,8 +122,8 @@ func checkNewCluster(in *view.NewCluster) error {
 
 	for _, s := range servers {
 		host, port, err := net.SplitHostPort(s)
-		n, err2 := strconv.Atoi(port)
-		if err != nil || err2 != nil || host == "" || n < 1 || n > 65535 {
+		n, portErr := strconv.Atoi(port)
+		if err != nil || portErr != nil || host == "" || n < 1 || n > 65535 {
 			return failure.Invalid("bootstrapServers", fmt.Sprintf("Invalid address %q: expected host:port.", wording.Clip(s, 100)))
 		}
 	}
@@ -139,28 +139,28 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
 
-	o, err := c.s.clusters.addedOptions(in)
+	opts, err := c.s.clusters.addedOptions(in)
 	if err != nil {
 		return "", err
 	}
-	k, err := c.s.openCluster(ctx, "trial", o)
+	cluster, err := c.s.openCluster(ctx, "trial", opts)
 	if err != nil {
 		return "", err
 	}
-	defer k.Close()
+	defer cluster.Close()
 
-	m, err := k.FetchMetadata(ctx, nil)
+	m, err := cluster.FetchMetadata(ctx, nil)
 	if err != nil {
 		return "", err
 	}
 
 	brokers, topics := wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")
-	if k.Records.Registry == nil {
+	if cluster.Records.Registry == nil {
 		return fmt.Sprintf("Connection successful: found %s and %s.", brokers, topics), nil
 	}
 
-	subjects, err := subjects.Admin{Registry: k.Records.Registry}.Subjects(ctx, false)
-	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(subjects), "subject")), err
+	names, err := subjects.Admin{Registry: cluster.Records.Registry}.Subjects(ctx, false)
+	return fmt.Sprintf("Connection successful: found %s, %s and %s.", brokers, topics, wording.Count(len(names), "subject")), err
 }
 
 func (c *call) removeCluster() (jsontype.Done, error) {

@@ -21,24 +21,24 @@ import (
 const trustStore, trustedCertificates = "ssl.truststore.location", "ssl.truststore.certificates"
 
 // openRegistry returns the schema registry of a cluster, or nil if it has none.
-func (s *Server) openRegistry(ctx context.Context, o ClusterOptions) (*codec.Registry, error) {
-	if !o.Registry.Configured() {
+func (s *Server) openRegistry(ctx context.Context, opts ClusterOptions) (*codec.Registry, error) {
+	if !opts.Registry.Configured() {
 		return nil, nil
 	}
 
 	var dial, dialTLS codec.Dialer
 	// A nil dialer selects the default.
-	if o.Source == sampler.SourceAdded || o.Registry.UseLogin {
-		dial = o.Dial // rejects forbidden addresses, or connects from the user's address
+	if opts.Source == sampler.SourceAdded || opts.Registry.UseLogin {
+		dial = opts.Dial // rejects forbidden addresses, or connects from the user's address
 	}
-	if o.Registry.BuiltIn == nil {
+	if opts.Registry.BuiltIn == nil {
 		var err error
-		if dialTLS, err = connpool.TLSDialer(dial, o.Registry.TLS); err != nil {
-			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", o.Name, err)
+		if dialTLS, err = connpool.TLSDialer(dial, opts.Registry.TLS); err != nil {
+			return nil, fmt.Errorf("invalid TLS settings for the schema registry of cluster %s: %w", opts.Name, err)
 		}
 	}
 
-	return codec.Open(ctx, o.Registry, dial, dialTLS, s.now)
+	return codec.Open(ctx, opts.Registry, dial, dialTLS, s.now)
 }
 
 // addedRegistry validates the registry of a cluster entered by a user. in may be nil.
@@ -46,21 +46,21 @@ func addedRegistry(in *view.NewSchemaRegistry) (codec.Config, error) {
 	if in == nil {
 		return codec.Config{}, nil
 	}
-	c, err := codec.ParseURLs(in.URL)
-	if err != nil || !c.Configured() {
-		return c, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
+	registry, err := codec.ParseURLs(in.URL)
+	if err != nil || !registry.Configured() {
+		return registry, failure.Invalid("schemaRegistry.url", "Enter up to 10 schema registry URLs in the form http://host:port.")
 	}
 
 	if in.Username != "" {
-		c.User, c.Password = in.Username, in.Password
+		registry.User, registry.Password = in.Username, in.Password
 	}
 	if in.Certificates != "" {
-		c.TLS = map[string]string{trustedCertificates: in.Certificates}
-		if _, err := connpool.TLSDialer(nil, c.TLS); err != nil {
-			return c, failure.Invalid("schemaRegistry.certificates", "The value contains no PEM certificate.")
+		registry.TLS = map[string]string{trustedCertificates: in.Certificates}
+		if _, err := connpool.TLSDialer(nil, registry.TLS); err != nil {
+			return registry, failure.Invalid("schemaRegistry.certificates", "The value contains no PEM certificate.")
 		}
 	}
-	return c, nil
+	return registry, nil
 }
 
 // savedRegistry is the inverse of addedRegistry.
@@ -74,22 +74,23 @@ func savedRegistry(c codec.Config) *view.NewSchemaRegistry {
 }
 
 // applyKafkaUIRegistry configures the registry and the default deserializers of the cluster whose settings start with prefix.
-func applyKafkaUIRegistry(s kafkaui.Settings, prefix string, o *ClusterOptions) (err error) {
-	o.Deserializers = records.Deserializers{
-		KeyDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTKEYSERDE")), ValueDeserializer: kafkaUISerde(s.Get(prefix + "DEFAULTVALUESERDE")),
+func applyKafkaUIRegistry(settings kafkaui.Settings, prefix string, opts *ClusterOptions) (err error) {
+	opts.Deserializers = records.Deserializers{
+		KeyDeserializer:   kafkaUISerde(settings.Get(prefix + "DEFAULTKEYSERDE")),
+		ValueDeserializer: kafkaUISerde(settings.Get(prefix + "DEFAULTVALUESERDE")),
 	}
 
-	r := &o.Registry
-	if *r, err = codec.ParseURLs(s.Get(prefix + "SCHEMAREGISTRY")); err != nil {
+	registry := &opts.Registry
+	if *registry, err = codec.ParseURLs(settings.Get(prefix + "SCHEMAREGISTRY")); err != nil {
 		return err
 	}
-	if user := s.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
-		r.User, r.Password = user, s.Get(prefix+"SCHEMAREGISTRYAUTHPASSWORD")
+	if user := settings.Get(prefix + "SCHEMAREGISTRYAUTHUSERNAME"); user != "" {
+		registry.User, registry.Password = user, settings.Get(prefix+"SCHEMAREGISTRYAUTHPASSWORD")
 	}
 
-	r.KeyTemplate, r.ValueTemplate = s.Get(prefix+"KEYSCHEMANAMETEMPLATE"), s.Get(prefix+"SCHEMANAMETEMPLATE")
-	r.TLS = kafkaUITLS(s, prefix, "SCHEMAREGISTRYSSL")
-	return cmp.Or(codec.CheckTemplate(r.KeyTemplate), codec.CheckTemplate(r.ValueTemplate))
+	registry.KeyTemplate, registry.ValueTemplate = settings.Get(prefix+"KEYSCHEMANAMETEMPLATE"), settings.Get(prefix+"SCHEMANAMETEMPLATE")
+	registry.TLS = kafkaUITLS(settings, prefix, "SCHEMAREGISTRYSSL")
+	return cmp.Or(codec.CheckTemplate(registry.KeyTemplate), codec.CheckTemplate(registry.ValueTemplate))
 }
 
 // kafkaUISerde returns the deserializer that corresponds to one of Kafka UI's serdes, or "" if there is none.

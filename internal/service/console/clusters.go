@@ -36,21 +36,21 @@ type cluster struct {
 // perUser reports whether the cluster is only a template from which per-user views are created.
 func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
-func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
-	o.Reads, o.LagWarning = s.reads, s.o.LagWarning
-	if o.Login != nil {
-		o.Reads = s.reads.For(o.Login.User)
+func (s *Server) openCluster(ctx context.Context, id string, opts ClusterOptions) (*cluster, error) {
+	opts.Reads, opts.LagWarning = s.reads, s.o.LagWarning
+	if opts.Login != nil {
+		opts.Reads = s.reads.For(opts.Login.User)
 	}
 
-	registry, err := s.openRegistry(ctx, o)
+	registry, err := s.openRegistry(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
-	if o.Connect, err = withConnectTLS(o); err != nil {
+	if opts.Connect, err = withConnectTLS(opts); err != nil {
 		return nil, err
 	}
 
-	k, err := sampler.Open(ctx, id, o, s.log, s.now)
+	k, err := sampler.Open(ctx, id, opts, s.log, s.now)
 	if err != nil {
 		return nil, err
 	}
@@ -85,16 +85,16 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 		return nil, err
 	}
 
-	for _, o := range append(slices.Clone(fixed), saved...) {
-		if first := cs.secured(); first != nil && len(o.Mechanisms) > 0 {
+	for _, opts := range append(slices.Clone(fixed), saved...) {
+		if first := cs.secured(); first != nil && len(opts.Mechanisms) > 0 {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
-				"cluster %s", o.Name, first.Name)
+				"cluster %s", opts.Name, first.Name)
 		}
-		if len(o.Mechanisms) > 0 && s.o.formUser != "" {
+		if len(opts.Mechanisms) > 0 && s.o.formUser != "" {
 			return nil, fmt.Errorf("AUTH_TYPE=LOGIN_FORM is not supported: users log in with their own credentials for cluster %s. "+
-				"Remove it, or run a separate console with sasl.jaas.config for that cluster", o.Name)
+				"Remove it, or run a separate console with sasl.jaas.config for that cluster", opts.Name)
 		}
-		if _, err := cs.open(o); err != nil {
+		if _, err := cs.open(opts); err != nil {
 			return nil, err
 		}
 	}
@@ -239,31 +239,31 @@ func (cs *clusters) has(id string) bool {
 }
 
 // open opens a cluster and appends it to the list. The caller holds cs.mu, unless the console is still being created.
-func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
-	id := cs.idFor(o.Name)
+func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
+	id := cs.idFor(opts.Name)
 	// The history file belongs to the collector if there is one, and otherwise to a cluster whose connections all users share.
-	if o.CollectAs != nil {
-		as := *o.CollectAs
-		as.HistoryFile = cs.s.historyFile(o)
-		collector, err := cs.s.openCluster(cs.ctx, id, as)
+	if opts.CollectAs != nil {
+		collectorOpts := *opts.CollectAs
+		collectorOpts.HistoryFile = cs.s.historyFile(opts)
+		collector, err := cs.s.openCluster(cs.ctx, id, collectorOpts)
 		if err != nil {
 			return nil, err
 		}
-		o.Collector = collector.Manager.Sampler
-	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
-		o.HistoryFile = cs.s.historyFile(o)
+		opts.Collector = collector.Manager.Sampler
+	} else if opts.Visit == nil && len(opts.Mechanisms) == 0 {
+		opts.HistoryFile = cs.s.historyFile(opts)
 	}
 
-	k, err := cs.s.openCluster(cs.ctx, id, o)
+	k, err := cs.s.openCluster(cs.ctx, id, opts)
 	if err != nil {
-		if o.Collector != nil {
-			o.Collector.Close()
+		if opts.Collector != nil {
+			opts.Collector.Close()
 		}
 		return nil, err
 	}
 
-	if o.Visit != nil && len(o.Mechanisms) == 0 {
-		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: o, limit: maxAnonymousAddresses}
+	if opts.Visit != nil && len(opts.Mechanisms) == 0 {
+		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: opts, limit: maxAnonymousAddresses}
 	}
 	if k.perUser() {
 		k.Client.Close() // k is only a template, but its client would refresh its metadata without credentials
@@ -335,12 +335,12 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 
-	o, err := cs.addedOptions(in)
+	opts, err := cs.addedOptions(in)
 	if err != nil {
 		return nil, err
 	}
-	o.Owner = owner
-	k, err := cs.open(o)
+	opts.Owner = owner
+	k, err := cs.open(opts)
 	if err != nil {
 		return nil, err
 	}

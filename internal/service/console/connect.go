@@ -15,40 +15,40 @@ import (
 
 // connect returns the addresses and code examples for connecting a client to the cluster.
 func (c *call) connect() (view.Connect, error) {
-	k := c.k
-	m, err := k.Metadata(c)
+	cluster := c.k
+	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.Connect{}, err
 	}
-	k.Published.Fresh(c, k.Now, 10*time.Second)
+	cluster.Published.Fresh(c, cluster.Now, 10*time.Second)
 
-	v := view.Connect{Flags: manage.CommandLine(k.ConnectionFlags("-b")...)}
-	for _, l := range k.Listeners {
+	result := view.Connect{Flags: manage.CommandLine(cluster.ConnectionFlags("-b")...)}
+	for _, l := range cluster.Listeners {
 		l.Note = "Listener " + l.Note + ": " + reachability(l.Host)
-		v.Advertised = append(v.Advertised, l)
+		result.Advertised = append(result.Advertised, l)
 	}
-	if len(k.Listeners) == 0 {
-		for _, b := range m.Brokers {
+	if len(cluster.Listeners) == 0 {
+		for _, b := range meta.Brokers {
 			if b.Online {
 				note := "It is " + reachability(b.Host)
-				v.Advertised = append(v.Advertised, sampler.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
+				result.Advertised = append(result.Advertised, sampler.Advertised{Broker: b.ID, Host: b.Host, Port: b.Port, Note: note})
 			}
 		}
 	}
 
-	host, inside := k.addresses(v.Advertised)
-	if len(k.PublishedAddresses()) > 0 {
-		host = k.UserBootstrap()
+	host, inside := cluster.addresses(result.Advertised)
+	if len(cluster.PublishedAddresses()) > 0 {
+		host = cluster.UserBootstrap()
 	}
-	v.Bootstrap = host
+	result.Bootstrap = host
 	// The first two flags are -b and the address, for which the snippets have a placeholder.
-	v.Snippets = snippets(host, inside, manage.CommandLine(k.ConnectionFlags("-b")[2:]...))
+	result.Snippets = snippets(host, inside, manage.CommandLine(cluster.ConnectionFlags("-b")[2:]...))
 
-	if k.Login != nil {
-		v.Bootstrap = k.UserBootstrap()
-		v.Snippets = loginSnippets(k)
+	if cluster.Login != nil {
+		result.Bootstrap = cluster.UserBootstrap()
+		result.Snippets = loginSnippets(cluster)
 	}
-	return v, nil
+	return result, nil
 }
 
 // addresses returns the bootstrap addresses for clients on the host and for clients in containers.

@@ -27,11 +27,11 @@ const (
 )
 
 func (c *call) listConnectorPlugins() (view.ConnectorPlugins, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorPlugins{}, err
 	}
-	all, err := at.Plugins(c)
+	all, err := connect.Plugins(c)
 	if err != nil {
 		return view.ConnectorPlugins{}, connectProblem(err)
 	}
@@ -46,7 +46,7 @@ func (c *call) listConnectorPlugins() (view.ConnectorPlugins, error) {
 }
 
 func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
@@ -62,46 +62,47 @@ func (c *call) createConnector(in view.NewConnector) (view.ConnectorResult, erro
 		config[key] = &value
 	}
 	config["name"] = &name
-	v, secrets, err := c.validateConnector(at, config, nil)
+	result, secrets, err := c.validateConnector(connect, config, nil)
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(in.Config)) {
 		if in.Config[key] == connectors.Hidden {
-			v.Warnings = append(v.Warnings, fmt.Sprintf("The value of %s is %q, which is the console's placeholder for a secret.",
+			result.Warnings = append(result.Warnings, fmt.Sprintf("The value of %s is %q, which is the console's placeholder for a secret.",
 				wording.Clip(key, 100), connectors.Hidden))
 		}
 	}
 
-	v.Message, v.Command = "Connector "+name+" will be created.", curl(at, connectors.Create(name, secrets.Mask(config)))
+	result.Message, result.Command = "Connector "+name+" will be created.", curl(connect, connectors.Create(name, secrets.Mask(config)))
 	if c.DryRun {
-		return v, nil
+		return result, nil
 	}
 
-	if err := at.Do(c, connectors.Create(name, config)); err != nil {
-		return v, editProblem(err, secrets)
+	if err := connect.Do(c, connectors.Create(name, config)); err != nil {
+		return result, editProblem(err, secrets)
 	}
 
-	v.Message = "Connector " + name + " was created."
-	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.", name, in.Config[connectors.ClassKey], at.Name)})
-	return v, nil
+	result.Message = "Connector " + name + " was created."
+	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s (%s) was created on %s.",
+		name, in.Config[connectors.ClassKey], connect.Name)})
+	return result, nil
 }
 
 // editConnector sends only the configs that change, so the browser never needs the stored secrets.
 func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorResult{}, err
 	}
 
 	name := c.pathValue("connector")
-	current, err := at.Config(c, name)
+	current, err := connect.Config(c, name)
 	if err != nil {
 		return view.ConnectorResult{}, connectProblem(err)
 	}
 
-	stored := at.Secrets(c, current.Strings())
+	stored := connect.Secrets(c, current.Strings())
 	patch := connectors.Config{} // a nil value removes a config
 	for _, key := range in.Remove {
 		patch[key] = nil
@@ -116,68 +117,69 @@ func (c *call) editConnector(in view.ConnectorEdit) (view.ConnectorResult, error
 	}
 
 	complete := current.Patched(patch)
-	v, secrets, err := c.validateConnector(at, complete, stored)
+	result, secrets, err := c.validateConnector(connect, complete, stored)
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
-	v.Message, v.Command = "Connector "+name+" will be updated.", curl(at, connectors.Patch(name, secrets.Mask(patch)))
+	result.Message, result.Command = "Connector "+name+" will be updated.", curl(connect, connectors.Patch(name, secrets.Mask(patch)))
 	if len(patch) == 0 {
-		v.Message = "The configuration of connector " + name + " is unchanged."
+		result.Message = "The configuration of connector " + name + " is unchanged."
 	}
 	if c.DryRun || len(patch) == 0 {
-		return v, nil
+		return result, nil
 	}
 
-	if err := at.Update(c, name, patch, complete); err != nil {
-		return v, editProblem(err, secrets)
+	if err := connect.Update(c, name, patch, complete); err != nil {
+		return result, editProblem(err, secrets)
 	}
 
-	v.Message = "Connector " + name + " was updated."
+	result.Message = "Connector " + name + " was updated."
 	keys := wording.Clip(strings.Join(slices.Sorted(maps.Keys(patch)), ", "), 500)
-	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, at.Name, keys)})
-	return v, nil
+	c.LogChange(history.Event{Sentence: fmt.Sprintf("Connector %s on %s was updated: %s.", name, connect.Name, keys)})
+	return result, nil
 }
 
 func (c *call) deleteConnector() (jsontype.Done, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 	name := c.pathValue("connector")
-	if _, err := at.Config(c, name); err != nil {
+	if _, err := connect.Config(c, name); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Message: "Connector " + name + " will be deleted.", Command: curl(at, connectors.Delete(name))}
+	done := jsontype.Done{DryRun: c.DryRun, Message: "Connector " + name + " will be deleted.",
+		Command: curl(connect, connectors.Delete(name))}
 	if c.DryRun {
 		return done, nil
 	}
 
-	if err := at.Do(c, connectors.Delete(name)); err != nil {
+	if err := connect.Do(c, connectors.Delete(name)); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
 
 	done.Message = "Connector " + name + " was deleted."
-	c.LogChange(history.Event{Sentence: "Connector " + name + " was deleted from " + at.Name + "."})
+	c.LogChange(history.Event{Sentence: "Connector " + name + " was deleted from " + connect.Name + "."})
 	return done, nil
 }
 
 // validateConnector has a worker validate a configuration, and returns the result and the configuration's secrets. Those
 // in stored remain secret even if the new plug-in does not declare them. Invalid configs are an error, except in a dry run.
 func (c *call) validateConnector(
-	at connectors.Cluster, config connectors.Config, stored connectors.Secrets,
+	connect connectors.Cluster, config connectors.Config, stored connectors.Secrets,
 ) (view.ConnectorResult, connectors.Secrets, error) {
-	v, values := view.ConnectorResult{Done: jsontype.Done{DryRun: c.DryRun}}, config.Strings()
+	result, values := view.ConnectorResult{Done: jsontype.Done{DryRun: c.DryRun}}, config.Strings()
 	switch {
 	case strings.Trim(values[connectors.ClassKey], ". ") == "":
-		return v, nil, failure.Invalid("config."+connectors.ClassKey, "Select a plug-in (connector.class).")
+		return result, nil, failure.Invalid("config."+connectors.ClassKey, "Select a plug-in (connector.class).")
 	case len(config) > maxConnectorFields:
-		return v, nil, failure.Invalid("config", fmt.Sprintf("A connector can have at most %d configs.", maxConnectorFields))
+		return result, nil, failure.Invalid("config", fmt.Sprintf("A connector can have at most %d configs.", maxConnectorFields))
 	}
 
 	// The error is handled below, because the secrets are needed to redact it.
-	results, err := at.Validate(c, config)
+	results, err := connect.Validate(c, config)
 	var definitions []connectors.Definition
 	for _, r := range results {
 		definitions = append(definitions, r.Definition)
@@ -187,52 +189,52 @@ func (c *call) validateConnector(
 		secrets[key] = values[key]
 	}
 	if err != nil {
-		return v, nil, editProblem(err, secrets)
+		return result, nil, editProblem(err, secrets)
 	}
 
-	var first error
+	var firstErr error
 	for _, r := range results {
-		f := connectorField(r, secrets)
-		if len(f.Errors) > 0 {
-			v.Errors++
-			first = cmp.Or(first, failure.Invalid("config."+f.Name, f.Name+": "+f.Errors[0]))
+		field := connectorField(r, secrets)
+		if len(field.Errors) > 0 {
+			result.Errors++
+			firstErr = cmp.Or(firstErr, failure.Invalid("config."+field.Name, field.Name+": "+field.Errors[0]))
 		}
-		if f.Name != "" && len(v.Fields) < maxConnectorFields {
-			v.Fields = append(v.Fields, f)
+		if field.Name != "" && len(result.Fields) < maxConnectorFields {
+			result.Fields = append(result.Fields, field)
 		}
 	}
 
 	if c.DryRun {
-		first = nil
+		firstErr = nil
 	}
-	return v, secrets, first
+	return result, secrets, firstErr
 }
 
 // connectorField describes a validated config. It omits the value, in which the worker has resolved config providers.
-func connectorField(r connectors.Validated, secrets connectors.Secrets) view.ConnectorField {
-	d := r.Definition
-	name := cmp.Or(d.Name, r.Value.Name)
+func connectorField(validated connectors.Validated, secrets connectors.Secrets) view.ConnectorField {
+	def := validated.Definition
+	name := cmp.Or(def.Name, validated.Value.Name)
 	_, secret := secrets[name]
-	f := view.ConnectorField{
-		Name: name, Type: d.Type, Required: d.Required, Importance: d.Importance, Group: d.Group, Secret: secret || d.IsPassword(),
-		Doc: wording.Clip(d.Documentation, maxConnectorTextBytes),
+	field := view.ConnectorField{
+		Name: name, Type: def.Type, Required: def.Required, Importance: def.Importance, Group: def.Group, Secret: secret || def.IsPassword(),
+		Doc: wording.Clip(def.Documentation, maxConnectorTextBytes),
 	}
-	if !f.Secret {
-		f.Default = wording.Clip(d.Default, maxConnectorTextBytes)
-		f.Options = r.Value.Recommended[:min(len(r.Value.Recommended), maxConnectorOptions)]
+	if !field.Secret {
+		field.Default = wording.Clip(def.Default, maxConnectorTextBytes)
+		field.Options = validated.Value.Recommended[:min(len(validated.Value.Recommended), maxConnectorOptions)]
 	}
 
-	for _, text := range r.Value.Errors {
-		if len(f.Errors) > 0 && strings.HasPrefix(text, "Invalid value null ") {
+	for _, text := range validated.Value.Errors {
+		if len(field.Errors) > 0 && strings.HasPrefix(text, "Invalid value null ") {
 			continue // a value that cannot be parsed is then also validated as null
 		}
 		// A name such as key.converter, followed by a colon, would be mistaken for the start of a secret.
 		text = wording.Clip(secrets.Redact(strings.Replace(text, " for configuration "+name+":", ":", 1)), maxConnectorTextBytes)
-		if !slices.Contains(f.Errors, text) {
-			f.Errors = append(f.Errors, text)
+		if !slices.Contains(field.Errors, text) {
+			field.Errors = append(field.Errors, text)
 		}
 	}
-	return f
+	return field
 }
 
 // editProblem is like connectProblem for a request that contained secrets, which the worker may quote.

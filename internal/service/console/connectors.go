@@ -41,25 +41,25 @@ func (t *routeTable) connectors() {
 }
 
 // withConnectTLS returns the Connect clusters of a cluster, with their transports. One without a trust store uses that for the brokers.
-func withConnectTLS(o ClusterOptions) ([]connectors.Cluster, error) {
-	trust := maps.Clone(o.Properties)
+func withConnectTLS(opts ClusterOptions) ([]connectors.Cluster, error) {
+	trust := maps.Clone(opts.Properties)
 	maps.DeleteFunc(trust, func(key, _ string) bool { return !strings.HasPrefix(key, "ssl.truststore.") })
 
-	all := slices.Clone(o.Connect)
-	for i, at := range all {
-		if !strings.HasPrefix(at.URL, "https:") || len(at.TLS)+len(trust) == 0 {
+	all := slices.Clone(opts.Connect)
+	for i, connect := range all {
+		if !strings.HasPrefix(connect.URL, "https:") || len(connect.TLS)+len(trust) == 0 {
 			continue
 		}
 
 		props := map[string]string{}
-		if at.TLS[trustStore] == "" {
+		if connect.TLS[trustStore] == "" {
 			maps.Copy(props, trust)
 		}
-		maps.Copy(props, at.TLS)
+		maps.Copy(props, connect.TLS)
 
 		dial, err := connpool.TLSDialer(nil, props)
 		if err != nil {
-			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", at.Name, err)
+			return nil, fmt.Errorf("invalid TLS settings for Kafka Connect cluster %s: %w", connect.Name, err)
 		}
 		all[i].Transport = &http.Transport{DialTLSContext: dial, IdleConnTimeout: time.Minute}
 	}
@@ -96,74 +96,75 @@ func (c *call) listConnectors() (view.ConnectClusters, error) {
 
 	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	var running sync.WaitGroup
-	for i, at := range all {
-		running.Go(func() { v.Clusters[i] = c.connectCluster(at) })
+	for i, connect := range all {
+		running.Go(func() { v.Clusters[i] = c.connectCluster(connect) })
 	}
 	running.Wait()
 	return v, nil
 }
 
 // connectCluster describes a Connect cluster, with the connectors that have the most failures first. An error becomes its Problem.
-func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
-	v := view.ConnectCluster{Name: at.Name, URL: at.URL}
-	worker, err := at.Worker(c)
+func (c *call) connectCluster(connect connectors.Cluster) view.ConnectCluster {
+	result := view.ConnectCluster{Name: connect.Name, URL: connect.URL}
+	worker, err := connect.Worker(c)
 	if err == nil {
-		v.Version = wording.Clip(worker.Version, 100)
+		result.Version = wording.Clip(worker.Version, 100)
 		var all map[string]connectors.Connector
-		all, err = at.List(c)
+		all, err = connect.List(c)
 		definitions := map[string][]connectors.Definition{}
 		for _, name := range slices.Sorted(maps.Keys(all)) {
-			v.Connectors = append(v.Connectors, connectorView(name, all[name], c.traceSecrets(at, all[name], definitions)))
+			result.Connectors = append(result.Connectors, connectorView(name, all[name], c.traceSecrets(connect, all[name], definitions)))
 		}
 	}
 	if err != nil {
 		f, _ := failure.Explain(connectProblem(err))
-		v.Problem = f.Message
+		result.Problem = f.Message
 	}
 
-	slices.SortStableFunc(v.Connectors, func(a, b view.Connector) int { return cmp.Compare(b.Failed, a.Failed) })
-	return v
+	slices.SortStableFunc(result.Connectors, func(a, b view.Connector) int { return cmp.Compare(b.Failed, a.Failed) })
+	return result
 }
 
 // traceSecrets returns the secrets to remove from a connector's stack traces. definitions caches those of each plug-in.
 func (c *call) traceSecrets(
-	at connectors.Cluster, one connectors.Connector, definitions map[string][]connectors.Definition,
+	connect connectors.Cluster, connector connectors.Connector, definitions map[string][]connectors.Definition,
 ) connectors.Secrets {
-	if one.Status.Connector.Trace == "" && !slices.ContainsFunc(one.Status.Tasks, func(t connectors.Task) bool { return t.Trace != "" }) {
+	if connector.Status.Connector.Trace == "" &&
+		!slices.ContainsFunc(connector.Status.Tasks, func(t connectors.Task) bool { return t.Trace != "" }) {
 		return nil
 	}
 
-	class := one.Info.Config[connectors.ClassKey]
+	class := connector.Info.Config[connectors.ClassKey]
 	if _, known := definitions[class]; !known {
-		definitions[class], _ = at.Definitions(c, class) // without them, secrets are recognized by name and form
+		definitions[class], _ = connect.Definitions(c, class) // without them, secrets are recognized by name and form
 	}
-	return connectors.FindSecrets(one.Info.Config, definitions[class])
+	return connectors.FindSecrets(connector.Info.Config, definitions[class])
 }
 
-func connectorView(name string, c connectors.Connector, secrets connectors.Secrets) view.Connector {
+func connectorView(name string, connector connectors.Connector, secrets connectors.Secrets) view.Connector {
 	const maxTrace = 16 << 10
-	s := c.Status
+	status := connector.Status
 	trace := func(t connectors.Task) string {
 		return wording.Clip(secrets.Redact(t.Trace), maxTrace)
 	}
 
-	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"],
-		State: s.Connector.State, Worker: s.Connector.Worker,
-		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: trace(s.Connector)}
-	if s.Connector.State == "FAILED" {
-		v.Failed++
+	result := view.Connector{Name: name, Type: cmp.Or(status.Type, connector.Info.Type), Class: connector.Info.Config["connector.class"],
+		State: status.Connector.State, Worker: status.Connector.Worker,
+		Topics: cmp.Or(connector.Info.Config["topics"], connector.Info.Config["topics.regex"]), Trace: trace(status.Connector)}
+	if status.Connector.State == "FAILED" {
+		result.Failed++
 	}
 
-	for _, t := range s.Tasks {
+	for _, t := range status.Tasks {
 		switch t.State {
 		case "RUNNING":
-			v.Running++
+			result.Running++
 		case "FAILED":
-			v.Failed++
+			result.Failed++
 		}
-		v.Tasks = append(v.Tasks, view.ConnectorTask{ID: t.ID, State: t.State, Worker: t.Worker, Trace: trace(t)})
+		result.Tasks = append(result.Tasks, view.ConnectorTask{ID: t.ID, State: t.State, Worker: t.Worker, Trace: trace(t)})
 	}
-	return v
+	return result
 }
 
 // connectProblem converts the error of a Connect request to a user-facing error.
@@ -185,56 +186,56 @@ func connectProblem(err error) error {
 }
 
 func (c *call) connectorConfig() (view.ConnectorConfig, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return view.ConnectorConfig{}, err
 	}
 
-	all, err := at.List(c)
+	all, err := connect.List(c)
 	if err != nil {
 		return view.ConnectorConfig{}, connectProblem(err)
 	}
-	one, ok := all[c.pathValue("connector")]
+	connector, ok := all[c.pathValue("connector")]
 	if !ok {
 		return view.ConnectorConfig{}, failure.NotFound("Connector not found.")
 	}
 
-	secrets := at.Secrets(c, one.Info.Config)
-	return view.ConnectorConfig{Config: secrets.Hide(one.Info.Config), Secrets: slices.Sorted(maps.Keys(secrets))}, nil
+	secrets := connect.Secrets(c, connector.Info.Config)
+	return view.ConnectorConfig{Config: secrets.Hide(connector.Info.Config), Secrets: slices.Sorted(maps.Keys(secrets))}, nil
 }
 
 func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
-	at, err := c.findConnectCluster()
+	connect, err := c.findConnectCluster()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
 	name := c.pathValue("connector")
-	var r connectors.Request
+	var req connectors.Request
 	message := "Connector " + name + " "
 	switch {
 	case in.Action == view.ConnectorRestart && in.Task != nil:
-		r, message = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
+		req, message = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
 	case in.Action == view.ConnectorRestart:
-		r, message = connectors.Restart(name, false), message+"and all its tasks will be restarted."
+		req, message = connectors.Restart(name, false), message+"and all its tasks will be restarted."
 	case in.Action == view.ConnectorRestartFailed:
-		r, message = connectors.Restart(name, true), message+"will restart its failed tasks."
+		req, message = connectors.Restart(name, true), message+"will restart its failed tasks."
 	case in.Action == view.ConnectorPause:
-		r, message = connectors.Put(name, "pause"), message+"will be paused."
+		req, message = connectors.Put(name, "pause"), message+"will be paused."
 	case in.Action == view.ConnectorResume:
-		r, message = connectors.Put(name, "resume"), message+"will be resumed."
+		req, message = connectors.Put(name, "resume"), message+"will be resumed."
 	case in.Action == view.ConnectorStop:
-		r, message = connectors.Put(name, "stop"), message+"will be stopped."
+		req, message = connectors.Put(name, "stop"), message+"will be stopped."
 	default:
 		return jsontype.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Message: message, Command: curl(at, r)}
+	done := jsontype.Done{DryRun: c.DryRun, Message: message, Command: curl(connect, req)}
 	if c.DryRun {
 		return done, nil
 	}
 
-	if err := at.Do(c, r); err != nil {
+	if err := connect.Do(c, req); err != nil {
 		return jsontype.Done{}, connectProblem(err)
 	}
 	c.LogChange(history.Event{Sentence: message})
@@ -242,14 +243,14 @@ func (c *call) changeConnector(in view.ConnectorChange) (jsontype.Done, error) {
 }
 
 // curl returns the curl command for a request. It omits the password, so curl prompts for it.
-func curl(at connectors.Cluster, r connectors.Request) string {
-	line := (&manage.Command{}).Add("curl", "-X", r.Method)
-	if at.User != "" {
-		line.Add("-u", at.User)
+func curl(connect connectors.Cluster, req connectors.Request) string {
+	line := (&manage.Command{}).Add("curl", "-X", req.Method)
+	if connect.User != "" {
+		line.Add("-u", connect.User)
 	}
-	if r.Body != nil {
-		body, _ := json.Marshal(r.Body) // maps of strings can always be encoded
+	if req.Body != nil {
+		body, _ := json.Marshal(req.Body) // maps of strings can always be encoded
 		line.Add("-H", "Content-Type: application/json", "-d", string(body))
 	}
-	return line.Add(at.URL + r.Path).String()
+	return line.Add(connect.URL + req.Path).String()
 }

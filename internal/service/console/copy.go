@@ -24,7 +24,7 @@ import (
 
 // resend produces copies of existing records.
 func (c *call) resend(in view.Resend) (records.Produced, error) {
-	k, m, t, err := c.findTopic()
+	cluster, meta, from, err := c.findTopic()
 	if err != nil {
 		return records.Produced{}, err
 	}
@@ -34,23 +34,23 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		return records.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
 	}
 
-	to := t
+	to := from
 	if in.Topic != "" {
-		if to, err = m.Topic(in.Topic); err != nil {
+		if to, err = meta.Topic(in.Topic); err != nil {
 			return records.Produced{}, err
 		}
 	}
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
 		return records.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
 	}
-	if err := k.CheckTopic(c, auth.Write, to.Name); err != nil {
+	if err := cluster.CheckTopic(c, auth.Write, to.Name); err != nil {
 		return records.Produced{}, err
 	}
 
 	var batch []*kgo.Record
 	var options records.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
-		r, err := k.Records.ReadRecord(c, t, ref.Partition, int64(ref.Offset))
+		r, err := cluster.Records.ReadRecord(c, from, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return records.Produced{}, err
 		}
@@ -61,11 +61,11 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 			options.Compression = records.CodecName(r.Attrs.CompressionType())
 		}
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
-			Timestamp: c.s.now(), Partition: k.Records.ChoosePartition(to, in.Partition, r.Key)})
+			Timestamp: c.s.now(), Partition: cluster.Records.ChoosePartition(to, in.Partition, r.Key)})
 	}
 
-	producer := k.rawProducer(to.Name, options.Compression)
-	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: resendCommand(k, t.Name, producer, in)}}
+	producer := cluster.rawProducer(to.Name, options.Compression)
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: resendCommand(cluster, from.Name, producer, in)}}
 	result.Warnings = records.SchemasWarning(records.AltersSchemas, to.Name)
 	if c.DryRun {
 		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(batch), "record"), to.Name)
@@ -75,10 +75,10 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 		return result, nil
 	}
 
-	if err := records.Write(c, k.Producers, batch, options, &result); err != nil {
+	if err := records.Write(c, cluster.Producers, batch, options, &result); err != nil {
 		return records.Produced{}, err
 	}
-	k.Ends.PollNow()
+	cluster.Ends.PollNow()
 	return result, nil
 }
 
@@ -102,44 +102,44 @@ func resendCommand(k *cluster, from string, producer *manage.Command, in view.Re
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
+	plan, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
 	}
-	to, err := c.copyTarget(p, in)
+	to, err := c.copyTarget(plan, in)
 	if err != nil {
 		return err
 	}
 
-	j := &copyJob{c: c, p: p, to: to, in: in, send: write}
+	job := &copyJob{c: c, p: plan, to: to, in: in, send: write}
 	if in.PerSecond > 0 {
-		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
+		job.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
 
 	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.DryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
 	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
 		producer := c.k.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
-		end.Command = c.k.consumeCommand(p.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
+		end.Command = c.k.consumeCommand(plan.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
 	}
 
-	s := p.Scan(records.LongBudget)
+	scan := plan.Scan(records.LongBudget)
 	if c.DryRun {
-		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.Progress.Total, p.Topic.Name, to.Name)
-		end.Progress = s.Progress
+		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", scan.Progress.Total, plan.Topic.Name, to.Name)
+		end.Progress = scan.Progress
 		return write(view.CopyEvent{End: &end})
 	}
 
-	if err := j.run(s); err != nil {
-		if j.written > 0 {
-			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(j.written), "record"), to.Name))
+	if err := job.run(scan); err != nil {
+		if job.written > 0 {
+			c.trail.Changed(fmt.Sprintf("%s copied to %s.", wording.Count(int(job.written), "record"), to.Name))
 		}
-		return j.explainStop(err)
+		return job.explainStop(err)
 	}
 
-	end.Warnings = append(end.Warnings, s.Warnings()...)
-	end.Progress, end.Written = s.Progress, j.written
-	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.Topic.Name, to.Name)
+	end.Warnings = append(end.Warnings, scan.Warnings()...)
+	end.Progress, end.Written = scan.Progress, job.written
+	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(job.written), "record"), plan.Topic.Name, to.Name)
 	c.LogChange(history.Event{Topic: to.Name, Sentence: end.Message})
 	c.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
@@ -147,7 +147,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
-func (c *call) copyTarget(p *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
+func (c *call) copyTarget(plan *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return nil, err
@@ -157,9 +157,9 @@ func (c *call) copyTarget(p *records.Plan, in view.CopyRange) (*clusterinfo.Topi
 	switch {
 	case err != nil:
 		return nil, err
-	case to.Name == p.Topic.Name:
+	case to.Name == plan.Topic.Name:
 		return nil, failure.Invalid("to", "A topic cannot be copied to itself.")
-	case in.KeepPartition && len(to.Partitions) < len(p.Topic.Partitions):
+	case in.KeepPartition && len(to.Partitions) < len(plan.Topic.Partitions):
 		return nil, failure.Invalid("keepPartition", fmt.Sprintf("Topic %s has only "+
 			"%s.", to.Name, wording.Count(len(to.Partitions), "partition")))
 	case in.PerSecond < 0:
@@ -185,18 +185,18 @@ type copyJob struct {
 const copyBatch = 500
 
 // run copies the records of a scan, and reports the progress.
-func (j *copyJob) run(s *records.Scan) error {
+func (j *copyJob) run(scan *records.Scan) error {
 	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 
-	s.Report = func(p records.Progress) error {
+	scan.Report = func(p records.Progress) error {
 		return j.send(view.CopyEvent{Progress: &view.CopyProgress{Progress: p, Written: j.written}})
 	}
 
-	err = s.Run(j.c, func(r *kgo.Record) error {
+	err = scan.Run(j.c, func(r *kgo.Record) error {
 		if j.in.Limit > 0 && j.count == j.in.Limit {
 			return records.ErrStopScan
 		}
@@ -210,11 +210,11 @@ func (j *copyJob) run(s *records.Scan) error {
 		if (len(j.batch) < copyBatch && j.limiter == nil) || len(j.batch) < 1 {
 			return nil
 		}
-		return j.flush(client, s)
+		return j.flush(client, scan)
 	})
 
 	// The records that were read before a failure are still copied, so that the offset in the error is where to continue.
-	return cmp.Or(j.flush(client, s), err, s.CheckFinished())
+	return cmp.Or(j.flush(client, scan), err, scan.CheckFinished())
 }
 
 // explainStop adds the number of copied records to the error that ended a copy.
@@ -231,28 +231,28 @@ func (j *copyJob) explainStop(err error) error {
 
 // record returns the copy of r for the destination topic.
 func (j *copyJob) record(r *kgo.Record) *kgo.Record {
-	n := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.s.now()}
+	copied := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.s.now()}
 	if j.in.KeepTimestamp {
-		n.Timestamp = r.Timestamp
+		copied.Timestamp = r.Timestamp
 	}
 
 	var requested *int32
 	if j.in.KeepPartition {
 		requested = &r.Partition
 	}
-	n.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
+	copied.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
 
 	if j.in.AddOriginHeads {
-		n.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
+		copied.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),
 			kgo.RecordHeader{Key: "brolga-origin-topic", Value: []byte(r.Topic)},
 			kgo.RecordHeader{Key: "brolga-origin-partition", Value: []byte(strconv.Itoa(int(r.Partition)))},
 			kgo.RecordHeader{Key: "brolga-origin-offset", Value: []byte(strconv.FormatInt(r.Offset, 10))})
 	}
-	return n
+	return copied
 }
 
 // flush produces the current batch, and then waits for the rate limit.
-func (j *copyJob) flush(client *kgo.Client, s *records.Scan) error {
+func (j *copyJob) flush(client *kgo.Client, scan *records.Scan) error {
 	if len(j.batch) == 0 {
 		return nil
 	}
@@ -269,7 +269,7 @@ func (j *copyJob) flush(client *kgo.Client, s *records.Scan) error {
 	}
 	j.batch = j.batch[:0]
 
-	if err := s.CheckBudget(); err != nil {
+	if err := scan.CheckBudget(); err != nil {
 		return err
 	}
 	return sched.Sleep(j.c, wait)

@@ -26,36 +26,36 @@ func (t *routeTable) deadLetters() {
 		ndjson[records.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
-func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
-		Position: records.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers,
+func (c *call) listDeadLetters(query view.DeadLetterQuery) (view.DeadLetterPage, error) {
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Search: query.Search, Cursor: query.Cursor, Deserializers: query.Deserializers,
 	})
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}
 
-	limit := q.Limit
+	limit := query.Limit
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
 
-	page := view.DeadLetterPage{Memory: records.RedriveGroup(p.Topic.Name)}
-	memory, err := p.LoadRedriveLog(c)
+	page := view.DeadLetterPage{Memory: records.RedriveGroup(plan.Topic.Name)}
+	redriven, err := plan.LoadRedriveLog(c)
 	if err != nil {
 		f, _ := failure.Explain(err)
 		page.Problem = f.Message
 	}
-	for partition, b := range p.Bounds {
+	for partition, b := range plan.Bounds {
 		page.Total += jsontype.Int64(b.End - b.Start)
-		page.SentBack += jsontype.Int64(memory.Count(partition, b.Start))
+		page.SentBack += jsontype.Int64(redriven.Count(partition, b.Start))
 	}
 
-	s := p.Scan(records.ShortBudget)
-	err = s.Run(c, func(r *kgo.Record) error {
+	scan := plan.Scan(records.ShortBudget)
+	err = scan.Run(c, func(r *kgo.Record) error {
 		if len(page.Letters) == limit {
 			return records.ErrStopScan
 		}
-		page.Letters = append(page.Letters, deadLetter(r, p.Decoder, memory))
+		page.Letters = append(page.Letters, deadLetter(r, plan.Decoder, redriven))
 		return c.memory.add(int64(min(records.RecordBytes(r), 20<<10))) // a dead letter can include a stack trace
 	})
 	if err != nil {
@@ -64,15 +64,15 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 
 	// The cursors are those of a page of records.
 	var cursors view.MessagePage
-	addCursors(&cursors, p, s)
-	page.Progress, page.Next, page.Previous = s.Progress, cursors.Next, cursors.Previous
+	addCursors(&cursors, plan, scan)
+	page.Progress, page.Next, page.Previous = scan.Progress, cursors.Next, cursors.Previous
 	return page, nil
 }
 
-func deadLetter(r *kgo.Record, d records.Decoder, memory *records.RedriveLog) view.DeadLetter {
+func deadLetter(r *kgo.Record, d records.Decoder, redriven *records.RedriveLog) view.DeadLetter {
 	v := view.DeadLetter{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
 		Key: records.PayloadOf(d.Part(r, true), records.PreviewBytes), Value: records.PayloadOf(d.Part(r, false), records.PreviewBytes),
-		SentBack: memory.Has(r.Partition, r.Offset)}
+		SentBack: redriven.Has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
 		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
@@ -97,7 +97,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 	in.Records = distinct
 
-	p, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
+	plan, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,
 	})
 	if err != nil {
@@ -105,15 +105,15 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 
 	report := func(now records.RedriveProgress) error { return write(view.RedriveEvent{Progress: &now}) }
-	j := p.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
-	if err := j.Run(); err != nil {
+	job := plan.NewRedrive(c, records.RedriveOptions{Redrive: in, DryRun: c.DryRun, Budget: records.LongBudget, Progress: report})
+	if err := job.Run(); err != nil {
 		return err
 	}
 
-	end := j.Result()
-	end.Command = c.k.redriveCommand(p.Topic.Name, in)
+	end := job.Result()
+	end.Command = c.k.redriveCommand(plan.Topic.Name, in)
 	if !c.DryRun && end.Sent > 0 {
-		c.LogChange(history.Event{Topic: p.Topic.Name, Sentence: end.Message})
+		c.LogChange(history.Event{Topic: plan.Topic.Name, Sentence: end.Message})
 		c.k.Ends.PollNow()
 	}
 	return write(view.RedriveEvent{End: &end})

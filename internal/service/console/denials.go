@@ -46,50 +46,50 @@ func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 
 // collectDenials returns the recent entries of all brokers and of the active controller. It uses the caller's own
 // connections and caches nothing, so the nodes authorize every request.
-func (c *call) collectDenials(q view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
-	m, err := c.k.Metadata(c)
+func (c *call) collectDenials(filter view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return view.DenialList{}, err
 	}
 
 	brokers := map[int32]kmsg.Requestor{}
-	for _, b := range m.Brokers {
+	for _, b := range meta.Brokers {
 		brokers[b.ID] = nil // nil stands for a broker that is offline
 		if b.Online {
 			brokers[b.ID] = c.k.Client.Broker(int(b.ID))
 		}
 	}
 
-	query.Topic, query.Group = q.Topic, q.Group
+	query.Topic, query.Group = filter.Topic, filter.Group
 	collector := adminapi.ClientErrorCollector{Query: query, Timeout: 3 * time.Second, Reserve: c.memory.add}
 	all, err := collector.Collect(c, brokers)
 	if err != nil {
 		return view.DenialList{}, denialProblem(err)
 	}
 
-	v := view.DenialList{AsOf: jsontype.Millis(c.s.now().UnixMilli()), Total: len(all)}
+	list := view.DenialList{AsOf: jsontype.Millis(c.s.now().UnixMilli()), Total: len(all)}
 	for _, node := range slices.Sorted(maps.Keys(collector.Missing)) {
-		v.Warnings = append(v.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, denialProblem(collector.Missing[node]).Message))
+		list.Warnings = append(list.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, denialProblem(collector.Missing[node]).Message))
 	}
 
-	search := strings.ToLower(q.Search)
+	search := strings.ToLower(filter.Search)
 	matched := slices.DeleteFunc(all, func(d adminapi.ClientError) bool {
 		text := strings.ToLower(strings.Join([]string{d.Principal, d.Host, d.ResourceName, d.ClientID, d.Error, d.PrintedAs}, "\n"))
-		return !strings.Contains(text, search) || (q.HideConsole && d.Console)
+		return !strings.Contains(text, search) || (filter.HideConsole && d.Console)
 	})
-	v.Matched = len(matched)
+	list.Matched = len(matched)
 
 	for _, d := range matched[:min(len(matched), pageSize)] {
 		if shown, ok := denialView(d); ok {
-			v.Denials = append(v.Denials, shown)
+			list.Denials = append(list.Denials, shown)
 		}
 	}
-	return v, nil
+	return list, nil
 }
 
 // denialProblem converts a failure to collect client errors to a user-facing error.
 func denialProblem(err error) *failure.Error {
-	rejected, ok := errors.AsType[*wire.Error](err)
+	rejected, isRejection := errors.AsType[*wire.Error](err)
 	switch {
 	case adminapi.IsUnsupported(err):
 		return &failure.Error{
@@ -99,7 +99,7 @@ func denialProblem(err error) *failure.Error {
 		}
 	case errors.Is(err, wire.ClusterAuthorizationFailed):
 		err = kerr.ClusterAuthorizationFailed
-	case ok:
+	case isRejection:
 		return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable, Message: rejected.Message}
 	}
 
@@ -109,51 +109,54 @@ func denialProblem(err error) *failure.Error {
 
 // denialView explains a client error and, for a denial, suggests the missing ACL if that is safe. ok is false for a denial whose
 // resource type or operation is unknown to this release.
-func denialView(d adminapi.ClientError) (v view.Denial, ok bool) {
+func denialView(entry adminapi.ClientError) (result view.Denial, ok bool) {
 	lacked := auth.ACL{
-		ResourceType: auth.ResourceType(d.ResourceType), PatternType: auth.Literal, ResourceName: d.ResourceName, Principal: d.Principal,
-		Host: auth.Wildcard, Operation: auth.Operation(d.Operation), Permission: auth.Allow,
+		ResourceType: auth.ResourceType(entry.ResourceType), PatternType: auth.Literal, ResourceName: entry.ResourceName,
+		Principal: entry.Principal,
+		Host:      auth.Wildcard, Operation: auth.Operation(entry.Operation), Permission: auth.Allow,
 	}
 	missing, ok := manage.NewACL(lacked)
-	v = view.Denial{
-		Principal: d.Principal, Host: d.Host, Resource: missing.Resource, Name: d.ResourceName, Operation: missing.Operation,
-		Request: d.Request, ClientID: d.ClientID, Console: d.Console, Count: jsontype.Int64(d.Count),
-		First: jsontype.Millis(d.FirstMs), Last: jsontype.Millis(d.LastMs), Error: d.Error, PrintedAs: d.PrintedAs, Failing: d.Failing(),
+	result = view.Denial{
+		Principal: entry.Principal, Host: entry.Host, Resource: missing.Resource, Name: entry.ResourceName, Operation: missing.Operation,
+		Request: entry.Request, ClientID: entry.ClientID, Console: entry.Console, Count: jsontype.Int64(entry.Count),
+		First: jsontype.Millis(entry.FirstMs), Last: jsontype.Millis(entry.LastMs),
+		Error: entry.Error, PrintedAs: entry.PrintedAs, Failing: entry.Failing(),
 	}
 
-	if d.Operation == 0 { // not a denial
-		v.Status, v.Operation, v.Sentence = view.DenialOther, "", d.Advice
-		return v, true
+	if entry.Operation == 0 { // not a denial
+		result.Status, result.Operation, result.Sentence = view.DenialOther, "", entry.Advice
+		return result, true
 	}
 
 	var rule auth.ACL
-	if r := d.Rule; r != nil {
+	if r := entry.Rule; r != nil {
 		rule = auth.ACL{
 			ResourceType: auth.ResourceType(r.ResourceType), PatternType: auth.PatternType(r.PatternType), ResourceName: r.ResourceName,
 			Principal: r.Principal, Host: r.Host, Operation: auth.Operation(r.Operation), Permission: auth.Permission(r.Permission),
 		}
 		shown, _ := manage.NewACL(rule)
-		v.ACL = &shown
+		result.ACL = &shown
 	}
 
 	switch {
-	case d.Allowed:
-		v.Status, v.Sentence = view.DenialAllowed, "The current ACLs allow this operation."
-	case d.Rule != nil:
-		v.Status, v.Sentence = view.DenialByRule, ruleSentence(rule)
-	case d.Inexact || d.ResourceName == "":
-		v.Status, v.Sentence = view.DenialMissingACL, "No ACL is suggested, because a name is empty, too long or not valid UTF-8."
-	case d.ResourceName == auth.Wildcard || strings.HasSuffix(d.Principal, ":"+auth.Wildcard):
+	case entry.Allowed:
+		result.Status, result.Sentence = view.DenialAllowed, "The current ACLs allow this operation."
+	case entry.Rule != nil:
+		result.Status, result.Sentence = view.DenialByRule, ruleSentence(rule)
+	case entry.Inexact || entry.ResourceName == "":
+		result.Status, result.Sentence = view.DenialMissingACL, "No ACL is suggested, because a name is empty, too long or not valid UTF-8."
+	case entry.ResourceName == auth.Wildcard || strings.HasSuffix(entry.Principal, ":"+auth.Wildcard):
 		// A client can choose such a name to trick an administrator into granting access to everything.
-		v.Status, v.Sentence = view.DenialMissingACL, "No ACL is suggested, because the name * would act as a wildcard."
-	case isMisleading(d.ResourceName) || isMisleading(d.Principal):
-		v.Status, v.Sentence = view.DenialMissingACL, "No ACL is suggested, because a name has surrounding spaces or invisible characters."
-	case lacked.Operation == auth.IdempotentWrite && d.Advice != "": // that ACL alone would only lead to the next denial
-		v.Status, v.Sentence = view.DenialMissingACL, d.Advice
+		result.Status, result.Sentence = view.DenialMissingACL, "No ACL is suggested, because the name * would act as a wildcard."
+	case isMisleading(entry.ResourceName) || isMisleading(entry.Principal):
+		result.Status, result.Sentence = view.DenialMissingACL,
+			"No ACL is suggested, because a name has surrounding spaces or invisible characters."
+	case lacked.Operation == auth.IdempotentWrite && entry.Advice != "": // that ACL alone would only lead to the next denial
+		result.Status, result.Sentence = view.DenialMissingACL, entry.Advice
 	default:
-		v.Status, v.ACL, v.Sentence = view.DenialMissingACL, &missing, ruleSentence(lacked)
+		result.Status, result.ACL, result.Sentence = view.DenialMissingACL, &missing, ruleSentence(lacked)
 	}
-	return v, ok
+	return result, ok
 }
 
 // isMisleading reports whether a name can be mistaken for another one, or becomes another one when a form trims it.

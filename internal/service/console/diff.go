@@ -20,36 +20,36 @@ func decodeAny(b []byte) (any, error) {
 
 // diff returns the operations that transform before into now. An array whose length has changed is replaced as a whole.
 func diff(before, now any, path []any) []view.Op {
-	switch n := now.(type) {
+	switch current := now.(type) {
 	case map[string]any:
-		w, ok := before.(map[string]any)
+		previous, ok := before.(map[string]any)
 		if !ok {
 			break
 		}
 
 		var ops []view.Op
-		for _, name := range slices.Sorted(maps.Keys(n)) {
-			if before, ok := w[name]; ok {
-				ops = append(ops, diff(before, n[name], appendStep(path, name))...)
+		for _, name := range slices.Sorted(maps.Keys(current)) {
+			if before, ok := previous[name]; ok {
+				ops = append(ops, diff(before, current[name], appendStep(path, name))...)
 			} else {
-				ops = append(ops, setOp(appendStep(path, name), n[name]))
+				ops = append(ops, setOp(appendStep(path, name), current[name]))
 			}
 		}
-		for _, name := range slices.Sorted(maps.Keys(w)) {
-			if _, ok := n[name]; !ok {
+		for _, name := range slices.Sorted(maps.Keys(previous)) {
+			if _, ok := current[name]; !ok {
 				ops = append(ops, view.Op{Path: appendStep(path, name), Remove: true})
 			}
 		}
 		return ops
 	case []any:
-		w, ok := before.([]any)
-		if !ok || len(w) != len(n) {
+		previous, ok := before.([]any)
+		if !ok || len(previous) != len(current) {
 			break
 		}
 
 		var ops []view.Op
-		for i := range n {
-			ops = append(ops, diff(w[i], n[i], appendStep(path, i))...)
+		for i := range current {
+			ops = append(ops, diff(previous[i], current[i], appendStep(path, i))...)
 		}
 		return ops
 	}

@@ -17,17 +17,17 @@ import (
 )
 
 // ApplyKafkaUI adds the clusters and the login of Kafka UI's settings. It fails if they ask for a protection that it cannot apply.
-func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
-	if _, err := s.Check(); err != nil {
+func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) (err error) {
+	if _, err := settings.Check(); err != nil {
 		return err
 	}
 
-	for _, prefix := range s.List("KAFKA_CLUSTERS") {
-		k, err := kafkaUICluster(s, prefix)
+	for _, prefix := range settings.List("KAFKA_CLUSTERS") {
+		k, err := kafkaUICluster(settings, prefix)
 		if err != nil {
 			return err
 		}
-		if k.Types, err = compileTypes(s.ProtobufTypes(prefix)); err != nil {
+		if k.Types, err = compileTypes(settings.ProtobufTypes(prefix)); err != nil {
 			return err
 		}
 		if len(k.Mechanisms) > 0 && o.UsersFile != "" {
@@ -38,13 +38,13 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 	}
 
 	// A visitor could add a read-only cluster again under another name.
-	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !s.On("DYNAMIC_CONFIG_ENABLED"))
+	o.FixedClusters = settings.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !settings.On("DYNAMIC_CONFIG_ENABLED"))
 
-	if !s.LoginForm() {
+	if !settings.LoginForm() {
 		return nil
 	}
 
-	password := strings.TrimPrefix(s.Get("SPRING_SECURITY_USER_PASSWORD"), "{noop}")
+	password := strings.TrimPrefix(settings.Get("SPRING_SECURITY_USER_PASSWORD"), "{noop}")
 	if (password == "") == (o.UsersFile == "") { // both or neither
 		return errors.New("AUTH_TYPE=LOGIN_FORM needs either SPRING_SECURITY_USER_PASSWORD or KAFKA_CONSOLE_USERS_FILE. Set one of them")
 	}
@@ -56,7 +56,7 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		}
 	}
 	if password != "" {
-		o.formUser = cmp.Or(s.Get("SPRING_SECURITY_USER_NAME"), "user") + ":" + hash + ":connectors"
+		o.formUser = cmp.Or(settings.Get("SPRING_SECURITY_USER_NAME"), "user") + ":" + hash + ":connectors"
 	}
 	return nil
 }
@@ -67,37 +67,37 @@ func (o *Options) HasReadOnlyCluster() bool {
 }
 
 // kafkaUICluster returns the cluster whose settings start with prefix.
-func kafkaUICluster(s kafkaui.Settings, prefix string) (ClusterOptions, error) {
-	o := ClusterOptions{Source: sampler.SourceEnvironment, ReadOnly: s.On(prefix + "READONLY")}
-	o.Bootstrap = splitServers(s.Get(prefix + "BOOTSTRAPSERVERS"))
-	if len(o.Bootstrap) == 0 {
-		return o, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
+func kafkaUICluster(settings kafkaui.Settings, prefix string) (ClusterOptions, error) {
+	opts := ClusterOptions{Source: sampler.SourceEnvironment, ReadOnly: settings.On(prefix + "READONLY")}
+	opts.Bootstrap = splitServers(settings.Get(prefix + "BOOTSTRAPSERVERS"))
+	if len(opts.Bootstrap) == 0 {
+		return opts, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
 	}
 
-	o.Name = cmp.Or(s.Get(prefix+"NAME"), o.Bootstrap[0])
-	o.Properties = kafkaUITLS(s, prefix, "SSL")
-	maps.Copy(o.Properties, s.Properties(prefix+"PROPERTIES", ""))
+	opts.Name = cmp.Or(settings.Get(prefix+"NAME"), opts.Bootstrap[0])
+	opts.Properties = kafkaUITLS(settings, prefix, "SSL")
+	maps.Copy(opts.Properties, settings.Properties(prefix+"PROPERTIES", ""))
 
-	for _, connect := range s.List(prefix + "KAFKACONNECT") {
-		at, err := connectors.Parse(s.Get(connect + "ADDRESS"))
+	for _, connectPrefix := range settings.List(prefix + "KAFKACONNECT") {
+		connect, err := connectors.Parse(settings.Get(connectPrefix + "ADDRESS"))
 		if err != nil {
-			return o, fmt.Errorf("%sADDRESS: %w", connect, err)
+			return opts, fmt.Errorf("%sADDRESS: %w", connectPrefix, err)
 		}
-		at.Name = cmp.Or(s.Get(connect+"NAME"), at.Name)
-		if user := s.Get(connect + "USERNAME"); user != "" {
-			at.User, at.Password = user, s.Get(connect+"PASSWORD")
+		connect.Name = cmp.Or(settings.Get(connectPrefix+"NAME"), connect.Name)
+		if user := settings.Get(connectPrefix + "USERNAME"); user != "" {
+			connect.User, connect.Password = user, settings.Get(connectPrefix+"PASSWORD")
 		}
-		at.TLS = kafkaUITLS(s, prefix, strings.TrimPrefix(connect, prefix))
-		o.Connect = append(o.Connect, at)
+		connect.TLS = kafkaUITLS(settings, prefix, strings.TrimPrefix(connectPrefix, prefix))
+		opts.Connect = append(opts.Connect, connect)
 	}
 
-	if err := applyKafkaUIRegistry(s, prefix, &o); err != nil {
-		return o, fmt.Errorf("invalid settings for %sSCHEMAREGISTRY: %w", prefix, err)
+	if err := applyKafkaUIRegistry(settings, prefix, &opts); err != nil {
+		return opts, fmt.Errorf("invalid settings for %sSCHEMAREGISTRY: %w", prefix, err)
 	}
-	if o.Properties["sasl.jaas.config"] == "" {
-		UseClusterLogin(&o)
+	if opts.Properties["sasl.jaas.config"] == "" {
+		UseClusterLogin(&opts)
 	}
-	return o, nil
+	return opts, nil
 }
 
 // kafkaUITLS returns the TLS properties for one of a cluster's services. As in Kafka UI, the trust store defaults to the cluster's, and
@@ -119,23 +119,23 @@ func kafkaUITLS(s kafkaui.Settings, cluster, service string) map[string]string {
 
 // UseClusterLogin configures a SASL cluster so that console users log in with their own credentials. Any credentials in
 // the client properties are discarded.
-func UseClusterLogin(o *ClusterOptions) {
+func UseClusterLogin(opts *ClusterOptions) {
 	const protocol, mechanism = "security.protocol", "sasl.mechanism"
-	below, ok := strings.CutPrefix(strings.ToUpper(o.Properties[protocol]), "SASL_")
-	only := strings.ToUpper(o.Properties[mechanism])
+	transport, ok := strings.CutPrefix(strings.ToUpper(opts.Properties[protocol]), "SASL_")
+	only := strings.ToUpper(opts.Properties[mechanism])
 	if !ok || (only != "" && !slices.Contains(auth.Mechanisms, only)) { // opening the cluster explains what such a mechanism lacks
 		return
 	}
 
-	o.Protocol, o.Mechanisms = "SASL_"+below, connpool.LoginMechanisms
+	opts.Protocol, opts.Mechanisms = "SASL_"+transport, connpool.LoginMechanisms
 	if only != "" {
-		o.Mechanisms = []string{only}
+		opts.Mechanisms = []string{only}
 	}
 
 	// The cluster keeps the protocol below SASL. Each user's connections add their own login.
-	delete(o.Properties, mechanism)
-	delete(o.Properties, "sasl.jaas.config")
-	o.Properties[protocol] = below
+	delete(opts.Properties, mechanism)
+	delete(opts.Properties, "sasl.jaas.config")
+	opts.Properties[protocol] = transport
 }
 
 func splitServers(list string) (addresses []string) {

@@ -22,29 +22,29 @@ import (
 )
 
 // exportMessages downloads all records that match a query, without truncating them.
-func (c *call) exportMessages(q view.ExportQuery) error {
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q.MessageQuery)
+func (c *call) exportMessages(query view.ExportQuery) error {
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query.MessageQuery)
 	if err != nil {
 		return err
 	}
 
-	p.Strict = true // once the headers are sent, the file cannot be marked as partial
-	p.Decoder.Schemas.Wait = codec.ExportWait
+	plan.Strict = true // once the headers are sent, the file cannot be marked as partial
+	plan.Decoder.Schemas.Wait = codec.ExportWait
 
-	name := p.Topic.Name
-	if len(p.Unavailable) > 0 {
+	name := plan.Topic.Name
+	if len(plan.Unavailable) > 0 {
 		name += "-partial"
-		c.w.Header().Set("Brolga-Warning", p.Unavailable.Summary().Warning)
+		c.w.Header().Set("Brolga-Warning", plan.Unavailable.Summary().Warning)
 	}
 
-	extension, kind := ".ndjson", "application/x-ndjson; charset=utf-8"
-	if q.Format == "csv" {
-		extension, kind = ".csv", "text/csv; charset=utf-8"
+	extension, contentType := ".ndjson", "application/x-ndjson; charset=utf-8"
+	if query.Format == "csv" {
+		extension, contentType = ".csv", "text/csv; charset=utf-8"
 	}
-	c.w.Header().Set("Content-Type", kind)
+	c.w.Header().Set("Content-Type", contentType)
 	c.w.Header().Set("Content-Disposition", attachment(name+extension))
 
-	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: q.Format == "csv"}
+	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: query.Format == "csv"}
 	if out.csv {
 		// The CSV writer buffers, and returns an error of the connection from a later Write.
 		_ = out.table.Write([]string{
@@ -53,20 +53,20 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		})
 	}
 
-	s := p.Scan(records.LongBudget)
-	s.KeepUndecodable = true
-	if s.Times != nil {
-		s.Times.Exhaustive = true // a file cannot name the offsets that were not read
+	scan := plan.Scan(records.LongBudget)
+	scan.KeepUndecodable = true
+	if scan.Times != nil {
+		scan.Times.Exhaustive = true // a file cannot name the offsets that were not read
 	}
-	err = s.Run(c, func(r *kgo.Record) error {
-		if q.Limit > 0 && out.written == q.Limit {
+	err = scan.Run(c, func(r *kgo.Record) error {
+		if query.Limit > 0 && out.written == query.Limit {
 			return records.ErrStopScan
 		}
 		decoded := records.RawRecord(r)
-		if !q.Raw {
-			decoded = p.Decoder.Decode(r)
-		} else if p.Filter != nil { // mark the records that are included only because they might match
-			seen := p.Decoder.Decode(r)
+		if !query.Raw {
+			decoded = plan.Decoder.Decode(r)
+		} else if plan.Filter != nil { // mark the records that are included only because they might match
+			seen := plan.Decoder.Decode(r)
 			decoded.Key.Problem, decoded.Value.Problem = seen.Key.Problem, seen.Value.Problem
 		}
 
@@ -78,9 +78,9 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		return out.write(decoded)
 	})
 
-	err = cmp.Or(err, s.CheckFinished())
-	if err == nil && s.Deleted.Count > 0 {
-		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: s.Progress.Warning}
+	err = cmp.Or(err, scan.CheckFinished())
+	if err == nil && scan.Deleted.Count > 0 {
+		err = &failure.Error{Status: http.StatusConflict, Code: failure.CodeNotAvailable, Message: scan.Progress.Warning}
 	}
 
 	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
@@ -94,7 +94,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	if err != nil {
 		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
 		// download.
-		c.s.log.Warn("Export aborted", "topic", p.Topic.Name, "err", err)
+		c.s.log.Warn("Export aborted", "topic", plan.Topic.Name, "err", err)
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0))) // a deadline in the past
 	}
 	return nil
@@ -102,7 +102,7 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 
 // exportMemory estimates the memory for writing a record. Escapes make the encoder's buffer grow repeatedly, which leaves several
 // copies of it. That surcharge is limited, so that it prevents concurrent exports of such a record but not a single one.
-func exportMemory(d records.DecodedRecord) int64 {
+func exportMemory(decoded records.DecodedRecord) int64 {
 	const bytesPerEscape, exclusive = 12, requestMemory * 3 / 4
 	var escapes int64
 	count := func(part codec.Part) {
@@ -116,13 +116,13 @@ func exportMemory(d records.DecodedRecord) int64 {
 		}
 	}
 
-	count(d.Key)
-	count(d.Value)
-	for _, header := range d.Headers {
+	count(decoded.Key)
+	count(decoded.Value)
+	for _, header := range decoded.Headers {
 		count(header)
 	}
 
-	usual := escapedFactor * int64(d.Size()+16*len(d.Record.Headers))
+	usual := escapedFactor * int64(decoded.Size()+16*len(decoded.Record.Headers))
 	return max(usual, min(usual+bytesPerEscape*escapes, exclusive))
 }
 
@@ -138,7 +138,7 @@ type exporter struct {
 }
 
 func (e *exporter) write(d records.DecodedRecord) error {
-	r := d.Record
+	record := d.Record
 
 	// A slow store or a quota can make the wait for a record longer than the timeout for writing it.
 	if time.Since(e.extended) > time.Second {
@@ -157,7 +157,7 @@ func (e *exporter) write(d records.DecodedRecord) error {
 	}
 
 	headers := ""
-	if len(r.Headers) > 0 {
+	if len(record.Headers) > 0 {
 		b, err := encode(e.line.Headers)
 		if err != nil {
 			return err
@@ -165,8 +165,9 @@ func (e *exporter) write(d records.DecodedRecord) error {
 		headers = string(b)
 	}
 
-	return e.table.Write([]string{strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
-		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding),
+	return e.table.Write([]string{strconv.Itoa(int(record.Partition)), strconv.FormatInt(record.Offset, 10),
+		record.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers),
+		string(e.line.Encoding),
 		e.line.KeyDeserializer, e.line.ValueDeserializer, safeCell(e.line.KeyError), safeCell(e.line.ValueError)})
 }
 

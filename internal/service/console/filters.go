@@ -13,25 +13,25 @@ import (
 // checkFilter compiles a filter and, if the request includes a sample record, evaluates the filter against it.
 func (c *call) checkFilter(in view.FilterCheck) (view.FilterVerdict, error) {
 	program, err := filter.Compile(in.Filter)
-	var wrong *filter.Error
-	if errors.As(err, &wrong) {
-		return view.FilterVerdict{Problem: wrong.Text, Position: wrong.Pos, Length: wrong.Len}, nil
+	var invalid *filter.Error
+	if errors.As(err, &invalid) {
+		return view.FilterVerdict{Problem: invalid.Text, Position: invalid.Pos, Length: invalid.Len}, nil
 	}
 	if err != nil {
 		return view.FilterVerdict{}, err
 	}
 
-	v := view.FilterVerdict{OK: true, Meaning: program.String()}
+	result := view.FilterVerdict{OK: true, Meaning: program.String()}
 	record, err := c.sampleRecord(in)
 	if err != nil || record == nil {
-		return v, err
+		return result, err
 	}
 
-	v.Tried = true
-	if v.Matches, err = program.Match(record); err != nil {
-		v.Problem = err.Error()
+	result.Tried = true
+	if result.Matches, err = program.Match(record); err != nil {
+		result.Problem = err.Error()
 	}
-	return v, nil
+	return result, nil
 }
 
 // sampleRecord returns the record to test a filter against, or nil if the request has none.
@@ -54,20 +54,20 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 		return nil, nil
 	}
 
-	k, err := c.findCluster(in.Cluster)
+	cluster, err := c.findCluster(in.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	_, t, err := k.FindTopic(c, in.Topic)
+	_, t, err := cluster.FindTopic(c, in.Topic)
 	if err != nil {
 		return nil, err
 	}
-	r, err := k.Records.ReadRecord(c, t, in.Partition, int64(*in.Offset))
+	r, err := cluster.Records.ReadRecord(c, t, in.Partition, int64(*in.Offset))
 	if err != nil {
 		return nil, err
 	}
 
-	decoder, err := records.NewDecoder(c, k.Records, t.Name, in.Deserializers)
+	decoder, err := records.NewDecoder(c, cluster.Records, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err
 	}

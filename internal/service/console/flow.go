@@ -30,74 +30,76 @@ func (t *routeTable) dataFlow() {
 }
 
 // dataFlow first asks the brokers which topics are in use, and then for the clients of one page of topics.
-func (c *call) dataFlow(q view.DataFlowQuery) (v view.DataFlow, err error) {
-	search := adminapi.FlowSearch{Search: strings.ToLower(strings.TrimSpace(q.Search))}
+func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err error) {
+	search := adminapi.FlowSearch{Search: strings.ToLower(strings.TrimSpace(query.Search))}
 	if len(search.Search) > adminapi.MaxFlowSearchBytes {
-		return v, failure.Invalid("q", "The search text is too long.")
+		return result, failure.Invalid("q", "The search text is too long.")
 	}
 
-	k := c.k
-	m, err := k.Metadata(c)
+	cluster := c.k
+	meta, err := cluster.Metadata(c)
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
 	groups, ends, err := c.LatestGroups()
 	if err != nil || groups.Incomplete {
-		v.Warnings = append(v.Warnings, "Some groups may be missing, because their coordinator did not respond.")
+		result.Warnings = append(result.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}
 
-	survey := &flowSurvey{k: k, brokers: m.Brokers, errs: make([]error, len(m.Brokers))}
-	b := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends), search: search.Search, finding: k.GroupFinding}
-	fresh := k.Freshness()
-	b.markStale = func(s *sampler.Group, row *manage.GroupRow) { markGroupRow(fresh, s, row) }
+	survey := &flowSurvey{k: cluster, brokers: meta.Brokers, errs: make([]error, len(meta.Brokers))}
+	builder := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends),
+		search: search.Search, finding: cluster.GroupFinding}
+	fresh := cluster.Freshness()
+	builder.markStale = func(s *sampler.Group, row *manage.GroupRow) { markGroupRow(fresh, s, row) }
 
 	var rows []manage.TopicRow
-	if q.Topic == "" {
-		topics, _ := matchingTopics(m, view.TopicQuery{Internal: q.Internal})
+	if query.Topic == "" {
+		topics, _ := matchingTopics(meta, view.TopicQuery{Internal: query.Internal})
 		used := askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
-		if b.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
-			v.Warnings = append(v.Warnings, "The search may miss clients, because there are more than the brokers can track.")
+		if builder.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
+			result.Warnings = append(result.Warnings, "The search may miss clients, because there are more than the brokers can track.")
 		}
-		rows = b.selectTopics(k.describeTopics(topics), used, q)
-	} else if t := m.Topics[q.Topic]; t != nil {
-		rows = k.describeTopics([]*clusterinfo.Topic{t})
+		rows = builder.selectTopics(cluster.describeTopics(topics), used, query)
+	} else if t := meta.Topics[query.Topic]; t != nil {
+		rows = cluster.describeTopics([]*clusterinfo.Topic{t})
 	}
 
 	const defaultLimit = 20
-	v.Matched = len(rows)
-	if q.Graph {
+	result.Matched = len(rows)
+	if query.Graph {
 		rows, _ = firstOf(rows, maxGraphTopics)
 	} else {
-		rows = pageOf(rows, q.Offset, min(cmp.Or(max(q.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
+		rows = pageOf(rows, query.Offset, min(cmp.Or(max(query.Limit, 0), defaultLimit), adminapi.MaxFlowTopics))
 	}
 
-	unattributed, err := c.addFlows(&v, &b, survey, rows)
+	unattributed, err := c.addFlows(&result, &builder, survey, rows)
 	if err != nil {
 		return view.DataFlow{}, err
 	}
 	if unattributed {
-		v.Warnings = append(v.Warnings, "Some of your clients may be missing, because there are more clients than the brokers can track.")
+		result.Warnings = append(result.Warnings,
+			"Some of your clients may be missing, because there are more clients than the brokers can track.")
 	}
 
 	// A graph has links in place of the clients and groups of each topic.
-	if q.Graph {
+	if query.Graph {
 		apps := applicationsOf(groups)
-		for i, t := range v.Topics {
-			v.Links = append(v.Links, apps.links(&t)...)
-			v.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
+		for i, t := range result.Topics {
+			result.Links = append(result.Links, apps.links(&t)...)
+			result.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
 		}
-		if slices.ContainsFunc(v.Links, writtenByBrokers) {
-			v.Links = apps.attributeDeadLetters(v.Links, c.deadLetterSources(groups))
+		if slices.ContainsFunc(result.Links, writtenByBrokers) {
+			result.Links = apps.attributeDeadLetters(result.Links, c.deadLetterSources(groups))
 		}
 	}
 
 	// The feature is unsupported if every broker has failed, and at least one because it lacks the operation.
-	v.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
-	if !v.Unsupported {
-		v.Warnings = append(survey.warnings(), v.Warnings...)
+	result.Unsupported = !slices.Contains(survey.errs, nil) && slices.ContainsFunc(survey.errs, adminapi.IsUnsupported)
+	if !result.Unsupported {
+		result.Warnings = append(survey.warnings(), result.Warnings...)
 	}
-	return v, nil
+	return result, nil
 }
 
 // deadLetterSources returns the share groups by their dead-letter topics, or nil unless the topics of all of them are known.
@@ -130,29 +132,31 @@ func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
 }
 
 // addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.
-func (c *call) addFlows(v *view.DataFlow, b *flowBuilder, survey *flowSurvey, rows []manage.TopicRow) (unattributed bool, err error) {
+func (c *call) addFlows(
+	result *view.DataFlow, builder *flowBuilder, survey *flowSurvey, rows []manage.TopicRow,
+) (unattributed bool, err error) {
 	for batch := range slices.Chunk(rows, adminapi.MaxFlowTopics) {
-		query := adminapi.FlowQuery{FlowSearch: adminapi.FlowSearch{Search: b.search}}
+		query := adminapi.FlowQuery{FlowSearch: adminapi.FlowSearch{Search: builder.search}}
 		for _, row := range batch {
 			query.Topics = append(query.Topics, row.Name)
 		}
 
-		b.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
-		b.complete = len(b.reports) == len(survey.brokers)
-		if b.complete {
+		builder.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
+		builder.complete = len(builder.reports) == len(survey.brokers)
+		if builder.complete {
 			c.k.addPolicies(c, batch)
 		}
 
 		for _, row := range batch {
-			t := b.topic(row, adminapi.MaxFlows/len(batch))
+			t := builder.topic(row, adminapi.MaxFlows/len(batch))
 			if err := c.memory.add(flowBytes(&t)); err != nil {
 				return false, err
 			}
-			v.Topics = append(v.Topics, t)
+			result.Topics = append(result.Topics, t)
 		}
 
-		for _, r := range b.reports {
-			v.Restricted = v.Restricted || r.Restricted
+		for _, r := range builder.reports {
+			result.Restricted = result.Restricted || r.Restricted
 			unattributed = unattributed || r.Unattributed
 		}
 	}
@@ -177,20 +181,20 @@ type flowSurvey struct {
 }
 
 // askBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
-func askBrokers[T any](ctx context.Context, s *flowSurvey, operation string, arguments any) []*T {
+func askBrokers[T any](ctx context.Context, survey *flowSurvey, operation string, arguments any) []*T {
 	const timeout = 2 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	results := make([]*T, len(s.brokers))
+	results := make([]*T, len(survey.brokers))
 	var calls sync.WaitGroup
-	for i, b := range s.brokers {
+	for i, b := range survey.brokers {
 		if !b.Online {
-			s.errs[i] = wire.BrokerNotAvailable
+			survey.errs[i] = wire.BrokerNotAvailable
 		}
-		if s.errs[i] == nil {
+		if survey.errs[i] == nil {
 			calls.Go(func() {
-				results[i], s.errs[i] = connpool.CallBroker[T](ctx, s.k.Pool, b, operation, arguments)
+				results[i], survey.errs[i] = connpool.CallBroker[T](ctx, survey.k.Pool, b, operation, arguments)
 			})
 		}
 	}

@@ -46,7 +46,7 @@ func (b *flowBuilder) groupNames(topic string) []string {
 }
 
 // selectTopics filters and orders rows that are sorted by name.
-func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.FlowTopics, q view.DataFlowQuery) []manage.TopicRow {
+func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.FlowTopics, query view.DataFlowQuery) []manage.TopicRow {
 	traffic := map[string]int64{} // positive if the topic has a matching client
 	for _, r := range reports {
 		for topic, n := range r.Bytes {
@@ -63,12 +63,12 @@ func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.F
 	activity := func(t manage.TopicRow) int {
 		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
 	}
-	if q.Graph {
+	if query.Graph {
 		rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
 	}
 
 	slices.SortStableFunc(rows, func(x, y manage.TopicRow) int {
-		switch q.Sort {
+		switch query.Sort {
 		case "traffic":
 			return cmp.Or(cmp.Compare(y.In, x.In), cmp.Compare(traffic[y.Name], traffic[x.Name]))
 		case "lag":
@@ -107,24 +107,24 @@ func flowRate(parts []flowPart) *view.FlowRate {
 // client adds up the parts of one client. all holds the parts of every client of the topic.
 func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flowPart) view.FlowClient {
 	first := parts[0]
-	v := view.FlowClient{
+	client := view.FlowClient{
 		ClientID: first.ClientID, Principal: first.Principal, Host: first.Host, Combined: first.Combined,
 		Library: strings.TrimSpace(first.SoftwareName + " " + first.SoftwareVersion), Rate: flowRate(parts),
 		IdleMs:  jsontype.Millis(first.IdleMs),
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
-	v.Partial = !b.complete || (first.Combined == "" && mayHaveOverflowed(parts, all))
+	client.Partial = !b.complete || (first.Combined == "" && mayHaveOverflowed(parts, all))
 
-	lag, known := int64(0), !v.Partial
+	lag, known := int64(0), !client.Partial
 	for _, p := range parts {
-		v.IdleMs = min(v.IdleMs, jsontype.Millis(p.IdleMs))
+		client.IdleMs = min(client.IdleMs, jsontype.Millis(p.IdleMs))
 		lag, known = lag+p.Lag, known && p.Lag >= 0
-		v.LagPartitions += p.LagPartitions
+		client.LagPartitions += p.LagPartitions
 	}
-	if known && v.LagPartitions > 0 {
-		v.Lag = new(jsontype.Int64(lag))
+	if known && client.LagPartitions > 0 {
+		client.Lag = new(jsontype.Int64(lag))
 	}
-	return v
+	return client
 }
 
 // outpaces reports whether a consumer has been fetching far more than the topic receives. The minimum age excuses a short read
@@ -163,7 +163,7 @@ type memberKey struct{ api, clientID, host string }
 
 // topic describes a topic with at most about limit groups, and as many of their clients.
 func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
-	v := view.TopicFlow{Topic: row}
+	topic := view.TopicFlow{Topic: row}
 
 	byClient := map[adminapi.FlowClient][]flowPart{}
 	var written []flowPart
@@ -178,7 +178,7 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 	}
 
 	if b.complete {
-		v.Written = flowRate(written)
+		topic.Written = flowRate(written)
 	}
 
 	// Consumers that may belong to a group are set aside. Those that no group claims are listed on their own.
@@ -187,101 +187,102 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 		client := b.client(parts, byClient)
 		switch key := (memberKey{c.API, c.ClientID, c.Host}); {
 		case c.API == adminapi.FlowProduce:
-			v.Producers = append(v.Producers, client)
+			topic.Producers = append(topic.Producers, client)
 		case c.Combined != "":
-			v.Consumers = append(v.Consumers, client)
+			topic.Consumers = append(topic.Consumers, client)
 		default:
-			client.Rereading = b.complete && outpaces(parts, max(row.In, v.Written.Records))
+			client.Rereading = b.complete && outpaces(parts, max(row.In, topic.Written.Records))
 			consumers[key] = append(consumers[key], client)
 		}
 	}
 
-	claims := b.addGroups(&v, consumers, limit)
+	claims := b.addGroups(&topic, consumers, limit)
 	for key, clients := range consumers {
 		if claims[key] == 0 {
-			v.Consumers = append(v.Consumers, clients...)
+			topic.Consumers = append(topic.Consumers, clients...)
 		}
 	}
 
-	b.sortClients(v.Producers)
-	b.sortClients(v.Consumers)
-	return v
+	b.sortClients(topic.Producers)
+	b.sortClients(topic.Consumers)
+	return topic
 }
 
 // addGroups lists the groups of a topic, and returns the number of groups that have a member with each key.
-func (b *flowBuilder) addGroups(v *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
+func (b *flowBuilder) addGroups(topic *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
 	claims, members, matching := map[memberKey]int{}, map[string]map[memberKey]int{}, map[string]bool{}
 	hosts := map[string][]string{}
 	for key := range consumers {
 		hosts[key.clientID] = append(hosts[key.clientID], key.host)
 	}
 
-	for _, name := range b.groupNames(v.Topic.Name) {
+	for _, name := range b.groupNames(topic.Topic.Name) {
 		s := b.groups.Groups[name]
-		v.Groups = append(v.Groups, b.group(s, v.Topic.Name))
-		members[name], matching[name] = topicMembers(s, v.Topic.Name, hosts), b.groupMatches(name)
+		topic.Groups = append(topic.Groups, b.group(s, topic.Topic.Name))
+		members[name], matching[name] = topicMembers(s, topic.Topic.Name, hosts), b.groupMatches(name)
 		for key := range members[name] {
 			claims[key]++
 		}
 	}
 
-	slices.SortStableFunc(v.Groups, func(x, y view.FlowGroup) int {
+	slices.SortStableFunc(topic.Groups, func(x, y view.FlowGroup) int {
 		return cmp.Or(trueFirst(matching[x.Name], matching[y.Name]), trueFirst(len(members[x.Name]) > 0, len(members[y.Name]) > 0))
 	})
-	v.Groups, v.OmittedGroups = firstOf(v.Groups, limit)
+	topic.Groups, topic.OmittedGroups = firstOf(topic.Groups, limit)
 
-	for i := range v.Groups {
-		g := &v.Groups[i]
-		for key, n := range members[g.Name] {
+	for i := range topic.Groups {
+		group := &topic.Groups[i]
+		for key, n := range members[group.Name] {
 			if len(consumers[key]) == 0 {
-				g.Clients = append(g.Clients, view.FlowClient{ClientID: key.clientID, Host: key.host, Members: n})
+				group.Clients = append(group.Clients, view.FlowClient{ClientID: key.clientID, Host: key.host, Members: n})
 			}
 			for _, c := range consumers[key] {
 				// The traffic is shared if it could belong to several groups, or if the key fits several clients.
 				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
 				// A group that is catching up commits what it fetches.
-				c.Rereading = c.Rereading && !c.Shared && g.Committed >= 0 && g.Committed < c.Rate.Records/2
-				g.Clients = append(g.Clients, c)
+				c.Rereading = c.Rereading && !c.Shared && group.Committed >= 0 && group.Committed < c.Rate.Records/2
+				group.Clients = append(group.Clients, c)
 			}
 		}
-		b.sortClients(g.Clients)
-		g.Clients, g.OmittedClients = firstOf(g.Clients, limit/len(v.Groups))
+		b.sortClients(group.Clients)
+		group.Clients, group.OmittedClients = firstOf(group.Clients, limit/len(topic.Groups))
 	}
 	return claims
 }
 
 // group describes a group's progress in a topic, without its clients.
-func (b *flowBuilder) group(s *sampler.Group, topic string) view.FlowGroup {
-	row := manage.GroupRow{Lag: jsontype.Int64(s.Lag(b.ends, topic)), Trend: s.Trend(topic)}
-	b.markStale(s, &row)
-	g := view.FlowGroup{Name: s.Name, Type: s.Kind, State: s.State, Lag: row.Lag, StaleSince: row.StaleSince,
-		Trend: row.Trend, Finding: b.finding(s, topic)}
+func (b *flowBuilder) group(group *sampler.Group, topic string) view.FlowGroup {
+	row := manage.GroupRow{Lag: jsontype.Int64(group.Lag(b.ends, topic)), Trend: group.Trend(topic)}
+	b.markStale(group, &row)
+	result := view.FlowGroup{Name: group.Name, Type: group.Kind, State: group.State, Lag: row.Lag, StaleSince: row.StaleSince,
+		Trend: row.Trend, Finding: b.finding(group, topic)}
 
-	for p, commit := range s.Commits {
+	for p, commit := range group.Commits {
 		if p.Topic == topic {
-			g.Committed += commit.Out
+			result.Committed += commit.Out
 		}
 	}
 
-	if g.StaleSince != nil {
-		g.Committed = -1
+	if result.StaleSince != nil {
+		result.Committed = -1
 	}
-	return g
+	return result
 }
 
 // topicMembers counts the members of a group that may be reading a topic. hosts lists where each client ID fetches from.
-func topicMembers(s *sampler.Group, topic string, hosts map[string][]string) map[memberKey]int {
+func topicMembers(group *sampler.Group, topic string, hosts map[string][]string) map[memberKey]int {
 	api, members := adminapi.FlowFetch, map[memberKey]int{}
-	if s.Kind == sampler.KindShare {
+	if group.Kind == sampler.KindShare {
 		api = adminapi.FlowShareFetch
 	}
 
-	for _, m := range s.Members {
-		assigned := slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
-		rebalancing := s.State != "Stable" && len(m.Assigned)+len(m.Subscribed) == 0 // a classic group describes neither until it is stable
-		if assigned || rebalancing || slices.Contains(m.Subscribed, topic) {
-			key := memberKey{api, adminapi.ClipFlowText(m.ClientID), memberHost(m)}
-			if seen := hosts[key.clientID]; m.Instance != "" && len(seen) == 1 {
+	for _, member := range group.Members {
+		assigned := slices.ContainsFunc(member.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
+		// A classic group describes neither until it is stable.
+		rebalancing := group.State != "Stable" && len(member.Assigned)+len(member.Subscribed) == 0
+		if assigned || rebalancing || slices.Contains(member.Subscribed, topic) {
+			key := memberKey{api, adminapi.ClipFlowText(member.ClientID), memberHost(member)}
+			if seen := hosts[key.clientID]; member.Instance != "" && len(seen) == 1 {
 				key.host = seen[0] // a static member that has restarted elsewhere is described with its first host
 			}
 			members[key]++

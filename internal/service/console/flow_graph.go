@@ -88,19 +88,20 @@ func (apps applications) ofClient(id string) string {
 }
 
 // links returns the edges between a topic and its applications.
-func (apps applications) links(t *view.TopicFlow) []view.FlowLink {
-	links := slices.Concat(apps.clientLinks(t.Topic.Name, t.Producers, true), apps.clientLinks(t.Topic.Name, t.Consumers, false))
-	for _, g := range t.Groups {
-		link := view.FlowLink{Application: apps[g.Name], Topic: t.Topic.Name, Group: g.Name, Lag: &g.Lag, Trend: g.Trend}
-		measured := len(g.Clients) > 0 && g.OmittedClients == 0
-		for _, c := range g.Clients {
+func (apps applications) links(topic *view.TopicFlow) []view.FlowLink {
+	links := slices.Concat(apps.clientLinks(topic.Topic.Name, topic.Producers, true),
+		apps.clientLinks(topic.Topic.Name, topic.Consumers, false))
+	for _, group := range topic.Groups {
+		link := view.FlowLink{Application: apps[group.Name], Topic: topic.Topic.Name, Group: group.Name, Lag: &group.Lag, Trend: group.Trend}
+		measured := len(group.Clients) > 0 && group.OmittedClients == 0
+		for _, c := range group.Clients {
 			addClient(&link, c)
 			measured = measured && c.Rate != nil && !c.Shared && !c.Partial
 		}
 
 		// Unless the traffic of all its clients can be attributed to the group, the link has the commit rate.
 		if !measured {
-			link.Records, link.Partial = g.Committed, false
+			link.Records, link.Partial = group.Committed, false
 		}
 
 		// The brokers remember a member for some minutes after it has left, and it then looks like a consumer without a group.

@@ -22,32 +22,32 @@ import (
 )
 
 func (c *call) group() (manage.Group, error) {
-	k := c.k
-	s, e, err := c.FindGroup(c.pathValue("group"))
+	cluster := c.k
+	group, ends, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return manage.Group{}, err
 	}
 
-	v := manage.Group{GroupRow: k.GroupRow(s, e), Assignor: s.Assignor, Epoch: s.Epoch,
-		Out: s.Out(), AsOf: jsontype.Millis(s.At.UnixMilli())}
-	v.Offsets = c.groupOffsets(k, s, e)
-	v.MemberList = manage.Members(s, e)
+	result := manage.Group{GroupRow: cluster.GroupRow(group, ends), Assignor: group.Assignor, Epoch: group.Epoch,
+		Out: group.Out(), AsOf: jsontype.Millis(group.At.UnixMilli())}
+	result.Offsets = c.groupOffsets(cluster, group, ends)
+	result.MemberList = manage.Members(group, ends)
 
 	oldest := jsontype.Millis(-1)
-	for _, o := range v.Offsets {
-		v.In += o.In
+	for _, o := range result.Offsets {
+		result.In += o.In
 		if o.TimeBehind != nil {
 			oldest = max(oldest, *o.TimeBehind)
 		}
 	}
 	if oldest >= 0 {
-		v.TimeBehind = &oldest
+		result.TimeBehind = &oldest
 	}
 
-	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
-	markGroup(k.Freshness(), s, &v)
-	v.Why = explainLag(k, s, e, manage.BlockingTransactions(c.Cluster, s), &v)
-	return v, nil
+	result.History = c.groupCharts(cluster, time.Hour, group.Name)[group.Name].Lag
+	markGroup(cluster.Freshness(), group, &result)
+	result.Why = explainLag(cluster, group, ends, manage.BlockingTransactions(c.Cluster, group), &result)
+	return result, nil
 }
 
 // maxTimedPartitions is the maximum number of a group's partitions for which the age of the
@@ -77,24 +77,24 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []man
 }
 
 func (c *call) deleteGroup() (jsontype.Done, error) {
-	k := c.k
-	s, _, err := c.FindGroup(c.pathValue("group"))
+	cluster := c.k
+	group, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Command: k.BrolgaCommand("group", "delete").On(s.Name).Add("--yes").String(),
-		Message: fmt.Sprintf("Group %s was deleted.", s.Name)}
-	if s.MemberCount() != 0 {
-		return jsontype.Done{}, manage.NonEmptyGroup(s)
+	done := jsontype.Done{DryRun: c.DryRun, Command: cluster.BrolgaCommand("group", "delete").On(group.Name).Add("--yes").String(),
+		Message: fmt.Sprintf("Group %s was deleted.", group.Name)}
+	if group.MemberCount() != 0 {
+		return jsontype.Done{}, manage.NonEmptyGroup(group)
 	}
 
 	if c.DryRun {
-		done.Message = fmt.Sprintf("Group %s and its %s will be deleted.", s.Name, wording.Count(len(s.Commits), "committed offset"))
+		done.Message = fmt.Sprintf("Group %s and its %s will be deleted.", group.Name, wording.Count(len(group.Commits), "committed offset"))
 		return done, nil
 	}
 
-	r, err := k.Admin.DeleteGroup(c, s.Name)
+	r, err := cluster.Admin.DeleteGroup(c, group.Name)
 	if err == nil {
 		err = failure.WithMessage(r.Err, r.ErrMessage)
 	}
@@ -102,8 +102,8 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 
-	c.LogObservedChange(history.GroupDeleted, done.Message, s.Name)
-	k.AwaitRefresh(c, k.Groups)
+	c.LogObservedChange(history.GroupDeleted, done.Message, group.Name)
+	cluster.AwaitRefresh(c, cluster.Groups)
 	return done, nil
 }
 
@@ -121,48 +121,49 @@ func waitingRecords(s *sampler.Group) (n int64) {
 }
 
 // queue returns the number of records in each delivery state, for each partition of a share group.
-func (c *call) queue(q view.QueueQuery) (view.Queue, error) {
-	k := c.k
-	s, _, err := c.FindGroup(c.pathValue("group"))
+func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
+	cluster := c.k
+	group, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Queue{}, err
 	}
-	if s.Kind != sampler.KindShare {
+	if group.Kind != sampler.KindShare {
 		return view.Queue{}, failure.Invalid("group", "The group is not a share group.")
 	}
 
-	partitions := slices.SortedFunc(maps.Keys(s.Commits), clusterinfo.ComparePartitions)
+	partitions := slices.SortedFunc(maps.Keys(group.Commits), clusterinfo.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
 
-	var v view.Queue
+	var result view.Queue
 	var returned map[clusterinfo.TopicPartition]int64
 	// Brokers log every denial, so a request that was recently denied is not repeated.
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
-	if err = k.Denials.Recent(key, k.Now()); err == nil {
-		returned, err = k.Returned(c, s.Name, partitions)
-		k.Denials.Record(key, k.Now(), err)
+	if err = cluster.Denials.Recent(key, cluster.Now()); err == nil {
+		returned, err = cluster.Returned(c, group.Name, partitions)
+		cluster.Denials.Record(key, cluster.Now(), err)
 	}
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		v.Problem = "You need CLUSTER_ACTION on the cluster to see released records."
+		result.Problem = "You need CLUSTER_ACTION on the cluster to see released records."
 	} else if err != nil {
 		f, _ := failure.Explain(err)
-		v.Problem = "Failed to count released records: " + f.Message
+		result.Problem = "Failed to count released records: " + f.Message
 	}
 
 	for _, p := range partitions {
-		row := manage.QueueRow(p, s.Commits[p])
+		row := manage.QueueRow(p, group.Commits[p])
 		if n, ok := returned[p]; ok {
 			row.Again = new(jsontype.Int64(n))
 		}
-		v.Partitions = append(v.Partitions, row)
+		result.Partitions = append(result.Partitions, row)
 	}
 
-	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{s.Name}, []string{resources.DeadLetterTopicKey})
-	if all := configs[s.Name]; err == nil && len(all) == 1 && all[0].Value != nil {
-		v.DeadLetters = *all[0].Value
+	configs, err := cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{group.Name},
+		[]string{resources.DeadLetterTopicKey})
+	if all := configs[group.Name]; err == nil && len(all) == 1 && all[0].Value != nil {
+		result.DeadLetters = *all[0].Value
 	}
-	if q.Check {
-		v.Warning = k.Resources().DeadLetterWarning(c, v.DeadLetters, nil, nil)
+	if query.Check {
+		result.Warning = cluster.Resources().DeadLetterWarning(c, result.DeadLetters, nil, nil)
 	}
-	return v, nil
+	return result, nil
 }

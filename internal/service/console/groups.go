@@ -15,27 +15,27 @@ import (
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
-func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
-	k := c.k
-	g, e, err := c.LatestGroups()
+func (c *call) listGroups(query view.GroupQuery) (view.GroupPage, error) {
+	cluster := c.k
+	groups, ends, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
 
-	rows, states := k.groupRows(g, e, q)
+	rows, states := cluster.groupRows(groups, ends, query)
 	// Time lags are expensive. They are computed before the page is selected only if the order depends on them.
-	if q.Sort == "timeBehind" {
-		c.addTimesBehind(k, g, rows)
+	if query.Sort == "timeBehind" {
+		c.addTimesBehind(cluster, groups, rows)
 	}
-	sortGroups(rows, q.Sort, q.Desc)
+	sortGroups(rows, query.Sort, query.Desc)
 
-	page := view.GroupPage{Total: countUserGroups(g), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli())}
-	page.Groups = pageOf(rows, q.Offset, q.Limit)
-	shown := c.refreshRows(k, g, e, page.Groups)
-	if q.Sort != "timeBehind" {
-		c.addTimesBehind(k, shown, page.Groups)
+	page := view.GroupPage{Total: countUserGroups(groups), Matched: len(rows), States: states, AsOf: jsontype.Millis(groups.At.UnixMilli())}
+	page.Groups = pageOf(rows, query.Offset, query.Limit)
+	shown := c.refreshRows(cluster, groups, ends, page.Groups)
+	if query.Sort != "timeBehind" {
+		c.addTimesBehind(cluster, shown, page.Groups)
 	}
-	c.addSparklines(k, page.Groups)
+	c.addSparklines(cluster, page.Groups)
 	return page, nil
 }
 
@@ -48,16 +48,16 @@ func countUserGroups(g *sampler.Groups) int {
 }
 
 // refreshRows brings the rows of one page up to date, and returns their groups.
-func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
+func (c *call) refreshRows(k *cluster, groups *sampler.Groups, ends *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
 	var names []string
 	for _, row := range rows {
 		names = append(names, row.Name)
 	}
 
-	shown, fresh := k.CurrentGroups(c, g, names...), k.Freshness()
+	shown, fresh := k.CurrentGroups(c, groups, names...), k.Freshness()
 	for i, name := range names {
-		if s := shown.Get(name); s != g.Get(name) {
-			rows[i] = k.GroupRow(s, e)
+		if s := shown.Get(name); s != groups.Get(name) {
+			rows[i] = k.GroupRow(s, ends)
 			markGroupRow(fresh, s, &rows[i])
 		}
 	}
@@ -65,56 +65,58 @@ func (c *call) refreshRows(k *cluster, g *sampler.Groups, e *sampler.Ends, rows 
 }
 
 // topicGroups returns the groups that use a topic, with their lag in it.
-func (c *call) topicGroups(q view.GroupQuery) (view.GroupPage, error) {
-	k, _, t, err := c.findTopic()
+func (c *call) topicGroups(query view.GroupQuery) (view.GroupPage, error) {
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
 
-	g, e, err := c.LatestGroups()
+	groups, ends, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
 	}
 
-	q.Topic = t.Name
-	rows, states := k.groupRows(g, e, q)
+	query.Topic = topic.Name
+	rows, states := cluster.groupRows(groups, ends, query)
 	first := rows[:min(len(rows), pageSize)]
-	shown := c.refreshRows(k, g, e, first)
+	shown := c.refreshRows(cluster, groups, ends, first)
 
 	for i, row := range rows {
 		if row.Lag >= 0 {
-			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), g.Get(row.Name)).Lag(e, t.Name))
+			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), groups.Get(row.Name)).Lag(ends, topic.Name))
 		}
 	}
 
-	c.addTimesBehind(k, shown, first)
-	sortGroups(rows, q.Sort, q.Desc)
-	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: jsontype.Millis(g.At.UnixMilli()),
-		Groups: pageOf(rows, q.Offset, q.Limit)}, nil
+	c.addTimesBehind(cluster, shown, first)
+	sortGroups(rows, query.Sort, query.Desc)
+	return view.GroupPage{Total: len(rows), Matched: len(rows), States: states, AsOf: jsontype.Millis(groups.At.UnixMilli()),
+		Groups: pageOf(rows, query.Offset, query.Limit)}, nil
 }
 
 // groupRows returns the groups that match, sorted by name, and the states of all groups.
-func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuery) (rows []manage.GroupRow, states []string) {
-	words, fresh := strings.Fields(strings.ToLower(q.Search)), k.Freshness()
-	for _, name := range g.Names {
-		s := g.Groups[name]
-		if name == adminapi.TableGroup && q.Search == "" && q.Topic == "" {
+func (k *cluster) groupRows(groups *sampler.Groups, ends *sampler.Ends, query view.GroupQuery) (rows []manage.GroupRow, states []string) {
+	words, fresh := strings.Fields(strings.ToLower(query.Search)), k.Freshness()
+	for _, name := range groups.Names {
+		group := groups.Groups[name]
+		if name == adminapi.TableGroup && query.Search == "" && query.Topic == "" {
 			continue
 		}
 
-		if s.State != "" && !slices.Contains(states, s.State) {
-			states = append(states, s.State)
+		if group.State != "" && !slices.Contains(states, group.State) {
+			states = append(states, group.State)
 		}
 
-		topics := s.Topics()
-		inState := q.State == "" || strings.EqualFold(q.State, s.State) || (q.State == "late" && strings.HasPrefix(k.GroupFinding(s, ""), "late"))
-		if !containsAll(name, words) || !inState || (q.Type != "" && q.Type != s.Kind) || (q.Topic != "" && !slices.Contains(topics, q.Topic)) {
+		topics := group.Topics()
+		inState := query.State == "" || strings.EqualFold(query.State, group.State) ||
+			(query.State == "late" && strings.HasPrefix(k.GroupFinding(group, ""), "late"))
+		if !containsAll(name, words) || !inState || (query.Type != "" && query.Type != group.Kind) ||
+			(query.Topic != "" && !slices.Contains(topics, query.Topic)) {
 			continue
 		}
 
-		row := k.GroupRow(s, e)
+		row := k.GroupRow(group, ends)
 		row.Topics = len(topics)
-		markGroupRow(fresh, s, &row)
+		markGroupRow(fresh, group, &row)
 		rows = append(rows, row)
 	}
 	slices.Sort(states)
@@ -175,15 +177,15 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.Group
 
 // timesBehind returns the age of the next record that each group will read, in the partition
 // with the largest lag.
-func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[string]jsontype.Millis {
-	e := k.Ends.Newest.Load()
+func (c *call) timesBehind(k *cluster, groups *sampler.Groups, names []string) map[string]jsontype.Millis {
+	ends := k.Ends.Newest.Load()
 
 	worst := map[string]clusterinfo.TopicPartition{}
 	for _, name := range names {
-		s := g.Groups[name]
+		s := groups.Groups[name]
 		most := int64(0)
 		for p, commit := range s.Commits {
-			if l, ok := commit.Lag(e.Get(p.Topic, p.Partition)); ok && l > most {
+			if l, ok := commit.Lag(ends.Get(p.Topic, p.Partition)); ok && l > most {
 				most = l
 				worst[name] = p
 			}
@@ -196,12 +198,12 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 	for len(worst) > 0 { // a round reads one offset per partition, but groups can be at different ones
 		want := map[clusterinfo.TopicPartition]int64{}
 		for name, p := range worst {
-			want[p] = g.Groups[name].Commits[p].Offset
+			want[p] = groups.Groups[name].Commits[p].Offset
 		}
 
 		ages := k.RecordAges(ctx, want)
 		for name, p := range worst {
-			if want[p] != g.Groups[name].Commits[p].Offset { // its offset is read in a later round
+			if want[p] != groups.Groups[name].Commits[p].Offset { // its offset is read in a later round
 				continue
 			}
 			delete(worst, name)
@@ -213,14 +215,14 @@ func (c *call) timesBehind(k *cluster, g *sampler.Groups, names []string) map[st
 	return times
 }
 
-func (c *call) exportGroups(q view.GroupQuery) error {
+func (c *call) exportGroups(query view.GroupQuery) error {
 	g, e, err := c.LatestGroups()
 	if err != nil {
 		return err
 	}
 
-	rows, _ := c.k.groupRows(g, e, q)
-	sortGroups(rows, q.Sort, q.Desc)
+	rows, _ := c.k.groupRows(g, e, query)
+	sortGroups(rows, query.Sort, query.Desc)
 
 	w := c.newCSV("groups")
 	// Errors of the writer are sticky, and are discarded below.

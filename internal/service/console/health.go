@@ -55,61 +55,62 @@ func explainOutage(r health.Report, err error) error {
 }
 
 // verdict converts a health report for the API.
-func (k *cluster) verdict(r health.Report) view.Verdict {
-	v := view.Verdict{Status: history.LevelGood, Sentence: r.Summary, Unchecked: r.Unchecked}
-	if len(r.Unchecked) > 0 {
-		v.Status = history.LevelInfo
+func (k *cluster) verdict(report health.Report) view.Verdict {
+	result := view.Verdict{Status: history.LevelGood, Sentence: report.Summary, Unchecked: report.Unchecked}
+	if len(report.Unchecked) > 0 {
+		result.Status = history.LevelInfo
 	}
 
-	bootstrap := k.workingBootstrap(r)
-	for _, f := range r.Cards() {
-		if cause := r.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
+	bootstrap := k.workingBootstrap(report)
+	for _, f := range report.Cards() {
+		if cause := report.Find(f.CausedBy); cause != nil && !f.Since.IsZero() && f.Since.Before(k.Since(*cause).Add(-time.Minute)) {
 			f.CausedBy = "" // it began well before its supposed cause
 		}
-		v.Findings = append(v.Findings, k.finding(f, bootstrap))
+		result.Findings = append(result.Findings, k.finding(f, bootstrap))
 	}
 
-	if len(v.Findings) > 0 && r.Findings[0].Name.Severity() != health.Notice {
-		v.Status = v.Findings[0].Status
+	if len(result.Findings) > 0 && report.Findings[0].Name.Severity() != health.Notice {
+		result.Status = result.Findings[0].Status
 	}
-	return v
+	return result
 }
 
 // finding converts a finding for the API. Its command connects to the bootstrap addresses.
-func (k *cluster) finding(f health.Finding, bootstrap []string) manage.Finding {
-	v := manage.Finding{Status: history.LevelWarning, Code: string(f.Name), Brief: f.Title(), Sentence: f.Cause, Fix: f.Remedy,
-		Topic: cmp.Or(f.Topics...), Group: cmp.Or(f.Groups...), Producer: (*jsontype.Int64)(f.Producer),
-		Since: new(jsontype.Millis(k.Since(f).UnixMilli())), CausedBy: string(f.CausedBy), Waiting: waitingViews(f.Waits)}
-	switch f.Name.Severity() {
+func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Finding {
+	result := manage.Finding{Status: history.LevelWarning, Code: string(finding.Name), Brief: finding.Title(),
+		Sentence: finding.Cause, Fix: finding.Remedy,
+		Topic: cmp.Or(finding.Topics...), Group: cmp.Or(finding.Groups...), Producer: (*jsontype.Int64)(finding.Producer),
+		Since: new(jsontype.Millis(k.Since(finding).UnixMilli())), CausedBy: string(finding.CausedBy), Waiting: waitingViews(finding.Waits)}
+	switch finding.Name.Severity() {
 	case health.Critical:
-		v.Status = history.LevelBad
+		result.Status = history.LevelBad
 	case health.Unknown:
-		v.Status = history.LevelUnknown
+		result.Status = history.LevelUnknown
 	case health.Notice:
-		v.Status = history.LevelInfo
+		result.Status = history.LevelInfo
 	case health.Warning: // already set
 	}
 
-	if len(f.Brokers) > 0 {
-		v.Broker = &f.Brokers[0]
+	if len(finding.Brokers) > 0 {
+		result.Broker = &finding.Brokers[0]
 	}
 
-	page, words := findingSubject(f)
-	v.Command = k.findingCommand(f, words, bootstrap)
+	page, words := findingSubject(finding)
+	result.Command = k.findingCommand(finding, words, bootstrap)
 	if page == "connect" {
-		v.Command = k.connectStatusCommand()
+		result.Command = k.connectStatusCommand()
 	}
 
 	if page != "" {
-		addAffected(&v, "page", []string{page})
+		addAffected(&result, "page", []string{page})
 	}
-	addAffected(&v, "broker", f.Brokers)
-	addAffected(&v, "topic", f.Topics)
-	addAffected(&v, "group", f.Groups)
-	if len(v.Affects) == 0 {
-		addAffected(&v, "page", []string{"brokers"})
+	addAffected(&result, "broker", finding.Brokers)
+	addAffected(&result, "topic", finding.Topics)
+	addAffected(&result, "group", finding.Groups)
+	if len(result.Affects) == 0 {
+		addAffected(&result, "page", []string{"brokers"})
 	}
-	return v
+	return result
 }
 
 func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {
@@ -123,17 +124,17 @@ func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {
 }
 
 // findingCommand returns the command that shows the details of a finding. words are those of its subject.
-func (k *cluster) findingCommand(f health.Finding, words, bootstrap []string) string {
+func (k *cluster) findingCommand(finding health.Finding, words, bootstrap []string) string {
 	line := k.BrolgaCommand(words...)
 	switch {
-	case f.Command == nil: // the command of the subject
-	case slices.Contains(f.Command, "--group"):
-		line = k.BrolgaCommand("group", "describe").On(f.Groups[0])
-	case f.Command[0] == "kafka-topics":
-		topics, _ := firstOf(f.Topics, 5)
+	case finding.Command == nil: // the command of the subject
+	case slices.Contains(finding.Command, "--group"):
+		line = k.BrolgaCommand("group", "describe").On(finding.Groups[0])
+	case finding.Command[0] == "kafka-topics":
+		topics, _ := firstOf(finding.Topics, 5)
 		line = k.BrolgaCommand("topic", "describe").On(topics...)
 	default:
-		line = k.ToolCommand(f.Command[0], f.Command[1:]...)
+		line = k.ToolCommand(finding.Command[0], finding.Command[1:]...)
 	}
 
 	// The command was built with the configured addresses, which may be those of failed brokers.
@@ -196,19 +197,19 @@ func (k *cluster) connectStatusCommand() string {
 }
 
 // workingBootstrap returns the addresses for the commands of findings. The configured ones may be the very brokers that failed.
-func (k *cluster) workingBootstrap(r health.Report) []string {
+func (k *cluster) workingBootstrap(report health.Report) []string {
 	var failed []int32
 	for _, name := range []health.Name{health.BrokerDown, health.BrokerUnreachable, health.BrokerIsolated} {
-		if f := r.Find(name); f != nil {
+		if f := report.Find(name); f != nil {
 			failed = append(failed, f.Brokers...)
 		}
 	}
 
-	m := k.Meta.Newest.Load()
-	if len(failed) == 0 || m == nil {
+	meta := k.Meta.Newest.Load()
+	if len(failed) == 0 || meta == nil {
 		return []string{k.UserBootstrap()}
 	}
-	for _, b := range m.Brokers {
+	for _, b := range meta.Brokers {
 		if b.Online && !slices.Contains(failed, b.ID) {
 			return []string{cmp.Or(k.PublishedAddresses()[b.ID], b.Address())}
 		}

@@ -40,20 +40,20 @@ func (c *call) requireClusterAlter(deniedMessage string) error {
 		return nil
 	}
 
-	k, err := c.viewOf(home)
+	cluster, err := c.viewOf(home)
 	if err != nil {
 		return err
 	}
 
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
-	resp, err := req.RequestWith(c, k.Client)
+	resp, err := req.RequestWith(c, cluster.Client)
 	if err != nil {
 		return err
 	}
 
 	allowed := resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations&(1<<auth.Alter) != 0
-	k.lastAlterAllowed.Store(allowed)
+	cluster.lastAlterAllowed.Store(allowed)
 	if !allowed {
 		return failure.Forbidden(deniedMessage)
 	}

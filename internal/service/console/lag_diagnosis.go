@@ -18,12 +18,12 @@ import (
 // explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions
 // that block the group. Only conditions that the health model reports are warnings, because a healthy
 // consumer has some lag between commits.
-func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
-	all := lagReasons(k, s, blocked, v)
+func explainLag(k *cluster, group *sampler.Group, ends *sampler.Ends, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
+	all := lagReasons(k, group, blocked, page)
 
-	topics := slices.DeleteFunc(s.Topics(), func(topic string) bool { return v.Lag > 0 && s.Lag(e, topic) <= 0 })
+	topics := slices.DeleteFunc(group.Topics(), func(topic string) bool { return page.Lag > 0 && group.Lag(ends, topic) <= 0 })
 	for i := range all {
-		line := k.BrolgaCommand("group", "describe").On(s.Name)
+		line := k.BrolgaCommand("group", "describe").On(group.Name)
 		if all[i].Code == "open_transaction" {
 			line = k.ToolCommand("kafka-transactions", "list")
 		}
@@ -32,16 +32,16 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	}
 
 	// What the health model knows about this group's progress comes first, and replaces the general reasons.
-	report := s.Progress.Report
+	report := group.Progress.Report
 	var own manage.Finding
 	if f := report.Finding(); f != nil {
 		own = k.finding(*f, []string{k.UserBootstrap()})
 		own.Group = "" // this is its page
 		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
-	} else if len(report.Waits) > 0 && v.StaleSince == nil && len(blocked) == 0 && s.Name != adminapi.TableGroup {
+	} else if len(report.Waits) > 0 && page.StaleSince == nil && len(blocked) == 0 && group.Name != adminapi.TableGroup {
 		own = manage.Finding{Status: history.LevelInfo, Code: "uncommitted", Brief: "Records are waiting", Sentence: report.Explain(),
-			Command: k.BrolgaCommand("group", "describe").On(s.Name).String(),
-			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: s.Name, Type: s.Kind, Limit: report.Limit}})}
+			Command: k.BrolgaCommand("group", "describe").On(group.Name).String(),
+			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: group.Name, Type: group.Kind, Limit: report.Limit}})}
 		addAffected(&own, "topic", topics)
 	} else {
 		return all
@@ -54,43 +54,43 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 }
 
 // lagReasons returns the reasons that follow from the group's state, without their commands and affected topics.
-func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *manage.Group) []manage.Finding {
+func lagReasons(k *cluster, group *sampler.Group, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
 	all := blockedFindings(blocked)
 	add := func(level history.Level, code, fix, sentence string, args ...any) {
-		all = append(all, manage.Finding{Status: level, Code: code, Group: s.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
+		all = append(all, manage.Finding{Status: level, Code: code, Group: group.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
 
-	if s.Dropping("") {
+	if group.Dropping("") {
 		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
 	}
-	if offline := offlinePartitions(k, s); len(offline) > 0 {
+	if offline := offlinePartitions(k, group); len(offline) > 0 {
 		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
 	}
 
-	if v.StaleSince != nil {
+	if page.StaleSince != nil {
 		add(history.LevelUnknown, string(health.StatusUnknown), "See the overview for the cause.",
 			"The current lag is unknown, because the group's coordinator or a partition leader is not responding.")
 		return all
 	}
-	if s.State == "NotReady" {
-		return append(all, notReadyFinding(s, k.Meta.Newest.Load()))
+	if group.State == "NotReady" {
+		return append(all, notReadyFinding(group, k.Meta.Newest.Load()))
 	}
 
 	switch {
-	case len(all) > 0 && v.Lag <= 0:
+	case len(all) > 0 && page.Lag <= 0:
 		return all
-	case v.Lag < 0:
+	case page.Lag < 0:
 		add(history.LevelInfo, "no_offsets", "",
 			"No committed offsets: the group has not committed yet, stores them externally, or reads topics that are hidden from you.")
 		return all
-	case v.Lag == 0:
+	case page.Lag == 0:
 		add(history.LevelGood, "caught_up", "", "The group is caught up.")
 		return all
 	}
 
 	assigned, idle := 0, 0
-	for _, m := range s.Members {
+	for _, m := range group.Members {
 		assigned += len(m.Assigned)
 		if len(m.Assigned) == 0 {
 			idle++
@@ -98,23 +98,23 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 	}
 
 	switch {
-	case s.Name == adminapi.TableGroup:
+	case group.Name == adminapi.TableGroup:
 		add(history.LevelInfo, "internal", "", "This internal group shows how far the tables have been written. It never has members.")
-	case s.MemberCount() == 0:
-		add(history.LevelInfo, "no_members", manage.OvertakenRemedy(v.GroupRow, v.Offsets)+"Start the application that uses this group.",
+	case group.MemberCount() == 0:
+		add(history.LevelInfo, "no_members", manage.OvertakenRemedy(page.GroupRow, page.Offsets)+"Start the application that uses this group.",
 			"The group has no active members.")
-	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
+	case strings.Contains(group.State, "Rebalance") || group.State == "Assigning" || group.State == "Reconciling":
 		idle = 0 // assignments are incomplete during a rebalance
 		add(history.LevelInfo, "rebalancing", "If this persists, check the consumer logs, session.timeout.ms and max.poll.interval.ms.",
-			"The group is rebalancing (%s).", s.State)
+			"The group is rebalancing (%s).", group.State)
 	}
 
-	if problem, _ := s.Progress.Report.Problem(); problem == health.GroupLate && s.Progress.Report.Waits[0].Stopped == 0 {
-		if n := len(s.Members); n > 0 && n < assigned {
+	if problem, _ := group.Progress.Report.Problem(); problem == health.GroupLate && group.Progress.Report.Waits[0].Stopped == 0 {
+		if n := len(group.Members); n > 0 && n < assigned {
 			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
 		}
 	}
-	if waitingRecords(s) > 0 {
+	if waitingRecords(group) > 0 {
 		add(history.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
 	}
 	if idle > 0 {
@@ -123,7 +123,7 @@ func lagReasons(k *cluster, s *sampler.Group, blocked []health.BlockedGroup, v *
 	}
 	if len(all) == 0 {
 		add(history.LevelInfo, "behind", "", "The committed offsets are %s behind. Some lag between commits is normal.",
-			wording.Count(int(v.Lag), "record"))
+			wording.Count(int(page.Lag), "record"))
 	}
 	return all
 }

@@ -20,9 +20,9 @@ import (
 )
 
 // partitioner computes the partition for a key, step by step.
-func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
+func (c *call) partitioner(query view.PartitionerQuery) (view.Partitioner, error) {
 	const maxKeyBytes, maxPartitionCount = 4096, 1_000_000
-	key, err := bytesOf(&q.Key, q.Encoding)
+	key, err := bytesOf(&query.Key, query.Encoding)
 	if err != nil {
 		return view.Partitioner{}, failure.Invalid("key", err.Error())
 	}
@@ -30,9 +30,9 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 		return view.Partitioner{}, failure.Invalid("key", "The key is too long to display.")
 	}
 
-	n := q.Partitions
-	if n == 0 && q.Topic != "" {
-		k := c.find(q.Cluster)
+	partitions := query.Partitions
+	if partitions == 0 && query.Topic != "" {
+		k := c.find(query.Cluster)
 		if k == nil {
 			return view.Partitioner{}, failure.NotFound("Cluster not found.")
 		}
@@ -40,17 +40,17 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 		if err != nil {
 			return view.Partitioner{}, err
 		}
-		t, err := m.Topic(q.Topic)
+		t, err := m.Topic(query.Topic)
 		if err != nil {
 			return view.Partitioner{}, err
 		}
-		n = int32(len(t.Partitions))
+		partitions = int32(len(t.Partitions))
 	}
-	if n < 1 || n > maxPartitionCount {
+	if partitions < 1 || partitions > maxPartitionCount {
 		return view.Partitioner{}, failure.Invalid("partitions", "Specify a partition count or a topic.")
 	}
 
-	return explainPartition(key, n), nil
+	return explainPartition(key, partitions), nil
 }
 
 // Default names used by the guided tour.
@@ -64,52 +64,53 @@ const (
 const tourMessages = 1000
 
 // learnFacts returns the cluster state that the UI uses to mark the steps of the tour as completed.
-func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
-	k := c.k
-	m, err := k.Metadata(c)
+func (c *call) learnFacts(query view.LearnQuery) (view.LearnFacts, error) {
+	cluster := c.k
+	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.LearnFacts{}, err
 	}
 
-	q.Topic = cmp.Or(q.Topic, tourTopic)
-	q.Group = cmp.Or(q.Group, tourGroup)
-	q.Key = cmp.Or(q.Key, tourKey)
+	query.Topic = cmp.Or(query.Topic, tourTopic)
+	query.Group = cmp.Or(query.Group, tourGroup)
+	query.Key = cmp.Or(query.Key, tourKey)
 
-	v := view.LearnFacts{Brokers: m.Online(), BrokersOffline: len(m.Brokers) - m.Online(), GroupLag: -1,
-		AsOf: jsontype.Millis(m.At.UnixMilli())}
+	facts := view.LearnFacts{Brokers: meta.Online(), BrokersOffline: len(meta.Brokers) - meta.Online(), GroupLag: -1,
+		AsOf: jsontype.Millis(meta.At.UnixMilli())}
 
-	e := k.Ends.Fresh(c, k.Now, sampler.LiveAge)
-	t := m.Topics[q.Topic]
-	if t != nil && len(t.Partitions) > 0 {
-		v.TopicExists = true
-		v.Partitions = len(t.Partitions)
-		v.ReplicationFactor = t.ReplicationFactor
-		v.UnderReplicated = t.UnderReplicated
-		records, _, _ := e.Records(t.Name, len(t.Partitions))
-		v.Records = jsontype.Int64(records)
-		v.Partitioner = explainPartition([]byte(q.Key), int32(len(t.Partitions)))
-		if err := c.addCounts(k, t, e, q.Key, &v); err != nil {
+	ends := cluster.Ends.Fresh(c, cluster.Now, sampler.LiveAge)
+	topic := meta.Topics[query.Topic]
+	if topic != nil && len(topic.Partitions) > 0 {
+		facts.TopicExists = true
+		facts.Partitions = len(topic.Partitions)
+		facts.ReplicationFactor = topic.ReplicationFactor
+		facts.UnderReplicated = topic.UnderReplicated
+		records, _, _ := ends.Records(topic.Name, len(topic.Partitions))
+		facts.Records = jsontype.Int64(records)
+		facts.Partitioner = explainPartition([]byte(query.Key), int32(len(topic.Partitions)))
+		if err := c.addCounts(cluster, topic, ends, query.Key, &facts); err != nil {
 			return view.LearnFacts{}, err
 		}
 	} else {
-		v.Partitioner = explainPartition([]byte(q.Key), 5)
+		facts.Partitioner = explainPartition([]byte(query.Key), 5)
 	}
 
-	g := k.Groups.Fresh(c, k.Now, sampler.LiveAge)
-	if s := g.Get(q.Group); s != nil {
-		v.GroupExists, v.GroupState, v.GroupMembers = true, s.State, len(s.Members)
-		v.GroupLag = jsontype.Int64(s.Lag(e, q.Topic))
+	groups := cluster.Groups.Fresh(c, cluster.Now, sampler.LiveAge)
+	if s := groups.Get(query.Group); s != nil {
+		facts.GroupExists, facts.GroupState, facts.GroupMembers = true, s.State, len(s.Members)
+		facts.GroupLag = jsontype.Int64(s.Lag(ends, query.Topic))
 		for p, commit := range s.Commits {
-			if p.Topic == q.Topic {
-				v.GroupCommitted += jsontype.Int64(commit.Offset)
+			if p.Topic == query.Topic {
+				facts.GroupCommitted += jsontype.Int64(commit.Offset)
 			}
 		}
 	}
 
-	v.Readers = g.Readers(q.Topic)
+	facts.Readers = groups.Readers(query.Topic)
 	// The appended values make the maximum at least 0 and the current lag.
-	v.LagWas = jsontype.Int64(slices.Max(append(c.groupCharts(k, 10*time.Minute, q.Group)[q.Group].Lag.Values, 0, float64(v.GroupLag))))
-	return v, nil
+	facts.LagWas = jsontype.Int64(slices.Max(append(c.groupCharts(cluster, 10*time.Minute, query.Group)[query.Group].Lag.Values,
+		0, float64(facts.GroupLag))))
+	return facts, nil
 }
 
 // countCache caches a topic's record counts until its end offsets change.
@@ -126,40 +127,40 @@ type cachedCounts struct {
 const maxCachedCounts = 100
 
 // addCounts counts the recent records of a topic by partition and key.
-func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key string, v *view.LearnFacts) error {
-	ends := make([]int64, len(t.Partitions))
+func (c *call) addCounts(k *cluster, topic *clusterinfo.Topic, sampled *sampler.Ends, key string, facts *view.LearnFacts) error {
+	ends := make([]int64, len(topic.Partitions))
 	for p := range ends {
-		ends[p] = e.Get(t.Name, int32(p)).End
+		ends[p] = sampled.Get(topic.Name, int32(p)).End
 	}
 
-	name := t.Name + "\x00" + key
+	cacheKey := topic.Name + "\x00" + key
 	k.messageCounts.mu.Lock()
-	known, ok := k.messageCounts.byName[name]
+	cached, ok := k.messageCounts.byName[cacheKey]
 	k.messageCounts.mu.Unlock()
 
-	if !ok || !slices.Equal(known.ends, ends) {
-		facts, err := c.countMessages(t, key)
+	if !ok || !slices.Equal(cached.ends, ends) {
+		counts, err := c.countMessages(topic, key)
 		if err != nil {
 			return err
 		}
-		known = cachedCounts{ends, facts}
+		cached = cachedCounts{ends, counts}
 		k.messageCounts.mu.Lock()
 		if k.messageCounts.byName == nil || len(k.messageCounts.byName) >= maxCachedCounts {
 			k.messageCounts.byName = map[string]cachedCounts{}
 		}
-		k.messageCounts.byName[name] = known
+		k.messageCounts.byName[cacheKey] = cached
 		k.messageCounts.mu.Unlock()
 	}
 
-	for i, f := range known.partitions {
-		p := t.Partitions[i]
+	for i, f := range cached.partitions {
+		p := topic.Partitions[i]
 		f.Leader, f.InSync, f.Replicas = p.Leader, len(p.ISR), len(p.Replicas)
-		v.PerPartition = append(v.PerPartition, f)
-		v.Keyless += f.Keyless
-		v.Keyed += f.Keyed
-		v.WithKey += f.WithKey
+		facts.PerPartition = append(facts.PerPartition, f)
+		facts.Keyless += f.Keyless
+		facts.Keyed += f.Keyed
+		facts.WithKey += f.WithKey
 		if f.WithKey > 0 {
-			v.KeyPartitions = append(v.KeyPartitions, f.Partition)
+			facts.KeyPartitions = append(facts.KeyPartitions, f.Partition)
 		}
 	}
 	return nil
@@ -167,66 +168,68 @@ func (c *call) addCounts(k *cluster, t *clusterinfo.Topic, e *sampler.Ends, key 
 
 // countMessages counts the newest records of each partition, and how many of them have no key, a key, or the given key.
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
-	p, err := c.k.Records.Plan(c, t.Name, records.MessageQuery{})
+	plan, err := c.k.Records.Plan(c, t.Name, records.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}
 
-	facts := make([]view.PartitionTally, len(t.Partitions))
-	for i := range facts {
-		facts[i].Partition = int32(i)
+	counts := make([]view.PartitionTally, len(t.Partitions))
+	for i := range counts {
+		counts[i].Partition = int32(i)
 	}
 
-	n := 0
-	err = p.Scan(records.ShortBudget).Run(c, func(r *kgo.Record) error {
-		if n++; n > tourMessages {
+	seen := 0
+	err = plan.Scan(records.ShortBudget).Run(c, func(r *kgo.Record) error {
+		if seen++; seen > tourMessages {
 			return records.ErrStopScan
 		}
-		if int(r.Partition) >= len(facts) {
+		if int(r.Partition) >= len(counts) {
 			return nil
 		}
 
-		f := &facts[r.Partition]
-		f.Records++
+		count := &counts[r.Partition]
+		count.Records++
 		switch {
 		case r.Key == nil:
-			f.Keyless++
+			count.Keyless++
 		case string(r.Key) == key:
-			f.Keyed++
-			f.WithKey++
+			count.Keyed++
+			count.WithKey++
 		default:
-			f.Keyed++
+			count.Keyed++
 		}
 		return nil
 	})
-	return facts, err
+	return counts, err
 }
 
 // explainPartition computes the partition for a key and records each step of the computation.
 func explainPartition(key []byte, partitions int32) view.Partitioner {
 	const maxSteps = 16
-	v := view.Partitioner{
+	result := view.Partitioner{
 		Key: records.ValidUTF8(string(key)), Bytes: hex.EncodeToString(key[:min(len(key), 1024)]), Length: len(key), Partitions: partitions,
 	}
-	v.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", records.MurmurSeed, len(key), records.MurmurSeed^uint32(len(key)))
+	result.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", records.MurmurSeed, len(key), records.MurmurSeed^uint32(len(key)))
 
-	v.Hash = records.Murmur2(key, func(part []byte, k, h uint32) {
+	result.Hash = records.Murmur2(key, func(part []byte, k, h uint32) {
 		s := view.Murmur2Step{What: hex.EncodeToString(part), H: fmt.Sprintf("0x%08x", h)}
 		if len(part) == 4 {
 			s.K = fmt.Sprintf("0x%08x", k)
 		}
 
-		if len(v.Steps) == maxSteps-1 {
-			v.Steps[maxSteps-2] = s // keep only the latest step once the list is full
+		if len(result.Steps) == maxSteps-1 {
+			result.Steps[maxSteps-2] = s // keep only the latest step once the list is full
 			return
 		}
-		v.Steps = append(v.Steps, s)
+		result.Steps = append(result.Steps, s)
 	})
-	v.Steps = append(v.Steps, view.Murmur2Step{What: "h ^= h>>>13, h *= m, h ^= h>>>15", H: fmt.Sprintf("0x%08x", uint32(v.Hash))})
+	result.Steps = append(result.Steps,
+		view.Murmur2Step{What: "h ^= h>>>13, h *= m, h ^= h>>>15", H: fmt.Sprintf("0x%08x", uint32(result.Hash))})
 
-	v.Positive = v.Hash & 0x7fffffff
-	v.Partition = v.Positive % partitions
-	v.Formula = fmt.Sprintf("murmur2(%q) = %d; %d & 0x7fffffff = %d; %d %% %d = %d",
-		wording.Clip(records.ValidUTF8(string(key)), 60), v.Hash, v.Hash, v.Positive, v.Positive, partitions, v.Partition)
-	return v
+	result.Positive = result.Hash & 0x7fffffff
+	result.Partition = result.Positive % partitions
+	result.Formula = fmt.Sprintf("murmur2(%q) = %d; %d & 0x7fffffff = %d; %d %% %d = %d",
+		wording.Clip(records.ValidUTF8(string(key)), 60),
+		result.Hash, result.Hash, result.Positive, result.Positive, partitions, result.Partition)
+	return result
 }

@@ -64,12 +64,12 @@ func (c *call) resolveLoopback(in *view.NewCluster) (note string) {
 
 // advertisesLoopback reports whether a broker advertises the port on the loopback interface.
 func (k *cluster) advertisesLoopback(ctx context.Context, port string) bool {
-	m, err := k.Metadata(ctx)
+	meta, err := k.Metadata(ctx)
 	if err != nil {
 		return false
 	}
 
-	for _, b := range m.Brokers {
+	for _, b := range meta.Brokers {
 		if !b.Online {
 			continue
 		}

@@ -15,25 +15,25 @@ import (
 )
 
 // listMessages returns one page of records.
-func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
+func (c *call) listMessages(query records.MessageQuery) (view.MessagePage, error) {
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query)
 	if err != nil {
 		return view.MessagePage{}, err
 	}
 
-	limit := q.Limit
+	limit := query.Limit
 	if limit <= 0 || limit > pageSize {
 		limit = min(50, pageSize)
 	}
 
-	s := p.Scan(records.ShortBudget)
-	page := view.MessagePage{Ranges: p.Ranges()}
-	txnOutcomes := newOutcomes(c.k, p.Topic)
-	err = s.Run(c, func(r *kgo.Record) error {
+	scan := plan.Scan(records.ShortBudget)
+	page := view.MessagePage{Ranges: plan.Ranges()}
+	txnOutcomes := newOutcomes(c.k, plan.Topic)
+	err = scan.Run(c, func(r *kgo.Record) error {
 		if len(page.Messages) == limit {
 			return records.ErrStopScan
 		}
-		m := p.Message(r)
+		m := plan.Message(r)
 		m.Outcome = txnOutcomes.outcome(c, r)
 		page.Messages = append(page.Messages, m)
 		return c.memory.add(messageBytes(&m))
@@ -42,45 +42,46 @@ func (c *call) listMessages(q records.MessageQuery) (view.MessagePage, error) {
 		return view.MessagePage{}, err
 	}
 
-	page.Progress = s.Progress
+	page.Progress = scan.Progress
 	page.Progress.Matched = jsontype.Int64(len(page.Messages))
-	if s.Times != nil {
-		page.Progress.Total = max(c.estimateInRange(p, s.Times), page.Progress.Matched)
+	if scan.Times != nil {
+		page.Progress.Total = max(c.estimateInRange(plan, scan.Times), page.Progress.Matched)
 	}
-	addCursors(&page, p, s)
+	addCursors(&page, plan, scan)
 	return page, nil
 }
 
 // addCursors adds the cursors of the next and previous page.
-func addCursors(page *view.MessagePage, p *records.Plan, s *records.Scan) {
-	if next, left := s.Cursor(); left {
-		next.Back = append(append([]map[int32]int64{}, p.Cursor.Back...), maps.Clone(p.Cursor.At))
+func addCursors(page *view.MessagePage, plan *records.Plan, scan *records.Scan) {
+	if next, left := scan.Cursor(); left {
+		next.Back = append(append([]map[int32]int64{}, plan.Cursor.Back...), maps.Clone(plan.Cursor.At))
 		if len(next.Back) > records.MaxBack {
 			next.Back = next.Back[1:]
 		}
 		page.Next = next.Encode()
 	}
-	if n := len(p.Cursor.Back); n > 0 {
-		page.Previous = records.Cursor{Forward: p.Cursor.Forward, At: p.Cursor.Back[n-1], Stop: p.Cursor.Stop, Back: p.Cursor.Back[:n-1]}.Encode()
+	if n := len(plan.Cursor.Back); n > 0 {
+		page.Previous = records.Cursor{Forward: plan.Cursor.Forward, At: plan.Cursor.Back[n-1],
+			Stop: plan.Cursor.Stop, Back: plan.Cursor.Back[:n-1]}.Encode()
 	}
 }
 
 // scanMessages searches a topic, streaming matching records and progress events.
-func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) error) error {
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), q)
+func (c *call) scanMessages(query records.MessageQuery, write func(view.ScanEvent) error) error {
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query)
 	if err != nil {
 		return err
 	}
 
-	s := p.Scan(records.LongBudget)
-	s.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
-	sent, txnOutcomes := 0, newOutcomes(c.k, p.Topic)
-	err = s.Run(c, func(r *kgo.Record) error {
-		if q.Limit > 0 && sent == q.Limit {
+	scan := plan.Scan(records.LongBudget)
+	scan.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
+	sent, txnOutcomes := 0, newOutcomes(c.k, plan.Topic)
+	err = scan.Run(c, func(r *kgo.Record) error {
+		if query.Limit > 0 && sent == query.Limit {
 			return records.ErrStopScan
 		}
 		sent++
-		m := p.Message(r)
+		m := plan.Message(r)
 		m.Outcome = txnOutcomes.outcome(c, r)
 		return write(view.ScanEvent{Message: &m})
 	})
@@ -88,9 +89,9 @@ func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) e
 		return err
 	}
 
-	end := view.ScanEnd{Progress: s.Progress}
+	end := view.ScanEnd{Progress: scan.Progress}
 	end.Progress.Matched = jsontype.Int64(sent)
-	if next, left := s.Cursor(); left {
+	if next, left := scan.Cursor(); left {
 		end.Next = next.Encode()
 	}
 	return write(view.ScanEvent{End: &end})
@@ -98,7 +99,7 @@ func (c *call) scanMessages(q records.MessageQuery, write func(view.ScanEvent) e
 
 // findMessage fetches the record identified by the request path.
 func (c *call) findMessage() (*kgo.Record, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, t, err := c.findTopic()
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (c *call) findMessage() (*kgo.Record, error) {
 		return nil, failure.NotFound("Invalid offset.")
 	}
 
-	return k.Records.ReadRecord(c, t, int32(number), offset)
+	return cluster.Records.ReadRecord(c, t, int32(number), offset)
 }
 
 // escapedFactor estimates the memory needed per record byte for JSON encoding, where an escape expands one byte to six.
@@ -125,34 +126,34 @@ const (
 )
 
 func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return records.Message{}, err
 	}
 
-	decoder, err := records.NewDecoder(c, k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(c, cluster.Records, topic.Name, q.Deserializers)
 	if err != nil {
 		return records.Message{}, err
 	}
-	r, err := c.findMessage()
+	record, err := c.findMessage()
 	if err != nil {
 		return records.Message{}, err
 	}
 
-	n := q.MaxBytes
-	if n <= 0 {
-		n = fullBytes
+	maxBytes := q.MaxBytes
+	if maxBytes <= 0 {
+		maxBytes = fullBytes
 	}
-	n = min(n, maxFullBytes)
+	maxBytes = min(maxBytes, maxFullBytes)
 
-	decoded := decoder.Decode(r)
-	if err := c.memory.add(escapedFactor * int64(min(decoded.Size(), 4*n))); err != nil {
+	decoded := decoder.Decode(record)
+	if err := c.memory.add(escapedFactor * int64(min(decoded.Size(), 4*maxBytes))); err != nil {
 		return records.Message{}, err
 	}
 
-	m := records.MessageOf(decoded, n)
-	m.Key.Editable, m.Value.Editable = editable(decoded.Key, n), editable(decoded.Value, n)
-	m.Outcome = newOutcomes(k, t).outcome(c, r)
+	m := records.MessageOf(decoded, maxBytes)
+	m.Key.Editable, m.Value.Editable = editable(decoded.Key, maxBytes), editable(decoded.Value, maxBytes)
+	m.Outcome = newOutcomes(cluster, topic).outcome(c, record)
 	return m, nil
 }
 
@@ -170,7 +171,7 @@ func editable(p codec.Part, n int) string {
 
 // downloadPayload sends the raw bytes of a key, value or header as a file attachment.
 func (c *call) downloadPayload(struct{}) error {
-	r, err := c.findMessage()
+	record, err := c.findMessage()
 	if err != nil {
 		return err
 	}
@@ -179,20 +180,20 @@ func (c *call) downloadPayload(struct{}) error {
 	var b []byte
 	switch {
 	case part == "key":
-		b = r.Key
+		b = record.Key
 	case part == "value":
-		b = r.Value
+		b = record.Value
 	default:
 		n, err := strconv.Atoi(strings.TrimPrefix(part, "header-"))
-		if err != nil || n < 0 || n >= len(r.Headers) {
+		if err != nil || n < 0 || n >= len(record.Headers) {
 			return failure.NotFound("Unknown record part. Use key, value or header-<n>.")
 		}
-		b = r.Headers[n].Value
+		b = record.Headers[n].Value
 	}
 
 	h := c.w.Header()
 	h.Set("Content-Type", "application/octet-stream")
-	h.Set("Content-Disposition", attachment(r.Topic+"-"+c.pathValue("partition")+"-"+c.pathValue("offset")+"-"+part+".bin"))
+	h.Set("Content-Disposition", attachment(record.Topic+"-"+c.pathValue("partition")+"-"+c.pathValue("offset")+"-"+part+".bin"))
 	h.Set("Content-Length", strconv.Itoa(len(b)))
 	return ignoreDisconnect(writeAll(c.w, b))
 }

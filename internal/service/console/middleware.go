@@ -137,15 +137,15 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 
 // serve authenticates and authorizes a request, then calls the route's handler.
 func (c *call) serve() error {
-	s, rt := c.s, c.route
-	c.DryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
+	s, route := c.s, c.route
+	c.DryRun = route.Changes && c.r.URL.Query().Get("dryRun") == "true"
 
 	c.setIdentity(s.identify(c.r))
 	owner := c.identity.owner()
 	c.memory.owner = owner
 	anonymous := s.LoginRequired() && c.identity.session == nil
 	// These routes are what the login page needs.
-	if anonymous && rt.ID != "getMeta" && rt.ID != "login" && rt.ID != "beginSingleSignOn" {
+	if anonymous && route.ID != "getMeta" && route.ID != "login" && route.ID != "beginSingleSignOn" {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
 	}
 
@@ -153,12 +153,12 @@ func (c *call) serve() error {
 		return err
 	}
 	// An HTML form on another site cannot send this content type.
-	if rt.Method != http.MethodGet && !jsonBody(c.r) {
+	if route.Method != http.MethodGet && !jsonBody(c.r) {
 		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "Content-Type must be " +
 			"application/json."}
 	}
 
-	if rt.Body != nil {
+	if route.Body != nil {
 		if err := c.receiveBody(); err != nil {
 			return err
 		}

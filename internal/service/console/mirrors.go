@@ -39,60 +39,62 @@ func (c *call) mirrors() (v view.Mirrors, _ error) {
 	return v, nil
 }
 
-func (k *cluster) mirrorView(m *adminapi.Mirror) view.Mirror {
-	v := view.Mirror{Name: m.Name, SourceClusterID: m.SourceClusterID, State: m.State, Error: m.Error, Lag: mirrorLagView(m.MirrorLag),
-		OffsetAgeSeconds: m.OffsetAgeSeconds, PromoteCommand: k.BrolgaCommand("mirror", "promote", m.Name).String()}
-	if m.Unreachable {
-		v.Error = cmp.Or(m.Error, "the source is unreachable")
+func (k *cluster) mirrorView(mirror *adminapi.Mirror) view.Mirror {
+	result := view.Mirror{Name: mirror.Name, SourceClusterID: mirror.SourceClusterID, State: mirror.State,
+		Error: mirror.Error, Lag: mirrorLagView(mirror.MirrorLag),
+		OffsetAgeSeconds: mirror.OffsetAgeSeconds, PromoteCommand: k.BrolgaCommand("mirror", "promote", mirror.Name).String()}
+	if mirror.Unreachable {
+		result.Error = cmp.Or(mirror.Error, "the source is unreachable")
 	}
-	if m.Settings.Throttle != nil {
-		v.Throttle = jsontype.Int64(*m.Settings.Throttle)
-	}
-
-	for _, issue := range slices.Concat(m.Conflicts, m.SkippedGroups) {
-		v.Remarks = append(v.Remarks, "Not copied: "+issue.String())
-	}
-	for _, issue := range m.Warnings {
-		v.Remarks = append(v.Remarks, "Warning: "+issue.String())
-	}
-	for _, issue := range m.OffsetObstacles {
-		v.Remarks = append(v.Remarks, "Group offsets are delayed: "+issue.String())
+	if mirror.Settings.Throttle != nil {
+		result.Throttle = jsontype.Int64(*mirror.Settings.Throttle)
 	}
 
-	for _, t := range m.Topics {
-		v.Topics = append(v.Topics, mirrorTopicView(&t))
+	for _, issue := range slices.Concat(mirror.Conflicts, mirror.SkippedGroups) {
+		result.Remarks = append(result.Remarks, "Not copied: "+issue.String())
 	}
-	return v
+	for _, issue := range mirror.Warnings {
+		result.Remarks = append(result.Remarks, "Warning: "+issue.String())
+	}
+	for _, issue := range mirror.OffsetObstacles {
+		result.Remarks = append(result.Remarks, "Group offsets are delayed: "+issue.String())
+	}
+
+	for _, t := range mirror.Topics {
+		result.Topics = append(result.Topics, mirrorTopicView(&t))
+	}
+	return result
 }
 
 func mirrorLagView(lag adminapi.MirrorLag) view.MirrorLag {
 	return view.MirrorLag{Records: (*jsontype.Int64)(lag.LagRecords), Seconds: lag.LagSeconds}
 }
 
-func mirrorTopicView(t *adminapi.MirrorTopic) view.MirrorTopic {
-	v := view.MirrorTopic{Name: t.Topic, State: t.State, Lag: mirrorLagView(t.MirrorLag)}
+func mirrorTopicView(topic *adminapi.MirrorTopic) view.MirrorTopic {
+	result := view.MirrorTopic{Name: topic.Topic, State: topic.State, Lag: mirrorLagView(topic.MirrorLag)}
 
-	caughtUp := t.LagRecords != nil && *t.LagRecords == 0
+	caughtUp := topic.LagRecords != nil && *topic.LagRecords == 0
 	if caughtUp {
-		v.Percent = new(100.0)
-	} else if t.LagRecords != nil && t.CopiedRecords != nil {
-		v.Percent = new(100 * float64(*t.CopiedRecords) / float64(max(1, *t.CopiedRecords+*t.LagRecords)))
+		result.Percent = new(100.0)
+	} else if topic.LagRecords != nil && topic.CopiedRecords != nil {
+		result.Percent = new(100 * float64(*topic.CopiedRecords) / float64(max(1, *topic.CopiedRecords+*topic.LagRecords)))
 	}
 
-	for _, o := range t.Obstacles {
+	for _, o := range topic.Obstacles {
 		o.Topic = "" // the row already names it
-		v.Problems = append(v.Problems, o.String())
+		result.Problems = append(result.Problems, o.String())
 	}
-	for _, text := range []string{t.Cause, t.Error, t.Unverified} {
+	for _, text := range []string{topic.Cause, topic.Error, topic.Unverified} {
 		// This skips the empty texts too.
-		if !strings.Contains(strings.Join(v.Problems, "\n"), text) {
-			v.Problems = append(v.Problems, text)
+		if !strings.Contains(strings.Join(result.Problems, "\n"), text) {
+			result.Problems = append(result.Problems, text)
 		}
 	}
-	if t.SourceGrowth != nil && *t.SourceGrowth > 0 {
-		v.Problems = append(v.Problems, fmt.Sprintf("the source's end offsets have grown by %d since the promotion", *t.SourceGrowth))
+	if topic.SourceGrowth != nil && *topic.SourceGrowth > 0 {
+		result.Problems = append(result.Problems,
+			fmt.Sprintf("the source's end offsets have grown by %d since the promotion", *topic.SourceGrowth))
 	}
 
-	v.Ready = t.State == adminapi.MirrorMirroring && caughtUp && len(v.Problems) == 0
-	return v
+	result.Ready = topic.State == adminapi.MirrorMirroring && caughtUp && len(result.Problems) == 0
+	return result
 }

@@ -28,7 +28,7 @@ func newMux(routes []route, lab bool, serve func(*route, http.ResponseWriter, *h
 
 // muxRequest copies a request for the mux and keeps its escaped path, because a name may
 // contain a slash. ok is false if the path is invalid.
-func muxRequest(r *http.Request, escaped string) (at *http.Request, ok bool) {
+func muxRequest(r *http.Request, escaped string) (copied *http.Request, ok bool) {
 	path, err := url.PathUnescape(escaped)
 	if err != nil || strings.Contains(path, "\x00") {
 		return nil, false
@@ -36,10 +36,10 @@ func muxRequest(r *http.Request, escaped string) (at *http.Request, ok bool) {
 
 	u := *r.URL
 	u.Path, u.RawPath = path, escaped
-	at = new(http.Request)
-	*at = *r
-	at.URL = &u
-	return at, true
+	copied = new(http.Request)
+	*copied = *r
+	copied.URL = &u
+	return copied, true
 }
 
 // findRoute returns the route for a request, or nil. known reports whether the path has a route for any method.

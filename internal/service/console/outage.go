@@ -31,7 +31,7 @@ func (c *call) serveUnlessOutage() error {
 	if err != nil {
 		return err
 	}
-	k := c.k
+	cluster := c.k
 	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
 	}
@@ -41,7 +41,7 @@ func (c *call) serveUnlessOutage() error {
 		needs = append(needs, health.StorageUnavailable)
 	}
 	watchdog := time.AfterFunc(outageGrace, func() {
-		if f := k.AwaitOutage(ctx, needs...); f != nil {
+		if f := cluster.AwaitOutage(ctx, needs...); f != nil {
 			cancel(c.outageError(f))
 		}
 	})
@@ -51,7 +51,7 @@ func (c *call) serveUnlessOutage() error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	return k.nameOutage(ctx, err)
+	return cluster.nameOutage(ctx, err)
 }
 
 // nameOutage adds the cluster's outage, if any, to an error that it may have caused.

@@ -16,72 +16,72 @@ import (
 
 // overview returns the cluster's health and totals, mostly from cached samples.
 func (c *call) overview() (view.Overview, error) {
-	k := c.k
-	report := c.evaluateHealth(k)
-	m, err := k.Metadata(c)
+	cluster := c.k
+	report := c.evaluateHealth(cluster)
+	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.Overview{}, explainOutage(report, err)
 	}
 
-	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
-	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(),
-		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
-		InternalPartitions: m.InternalPartitions, Partitions: m.Partitions - m.InternalPartitions,
-		Brokers: k.brokerTiles(m, d), Bytes: -1, AsOf: jsontype.Millis(m.At.UnixMilli())}
+	ends, dirs, groups := cluster.Ends.Newest.Load(), cluster.LogDirs.Newest.Load(), cluster.Groups.Newest.Load()
+	result := view.Overview{ClusterID: meta.ClusterID, Version: cluster.VersionGuess(),
+		InternalTopics: meta.Internal, Topics: len(meta.Names) - meta.Internal,
+		InternalPartitions: meta.InternalPartitions, Partitions: meta.Partitions - meta.InternalPartitions,
+		Brokers: cluster.brokerTiles(meta, dirs), Bytes: -1, AsOf: jsontype.Millis(meta.At.UnixMilli())}
 
 	var nonEmpty []manage.TopicRow
-	for _, name := range m.Names {
-		t := m.Topics[name]
-		v.UnderReplicated += t.UnderReplicated
-		v.Offline += t.Offline
-		if t.IsInternal() {
+	for _, name := range meta.Names {
+		topic := meta.Topics[name]
+		result.UnderReplicated += topic.UnderReplicated
+		result.Offline += topic.Offline
+		if topic.IsInternal() {
 			continue
 		}
-		records, in, _ := e.Records(name, len(t.Partitions))
-		v.Records += jsontype.Int64(records)
+		records, in, _ := ends.Records(name, len(topic.Partitions))
+		result.Records += jsontype.Int64(records)
 		// One row more than a page is enough for allCountsExact to give up.
 		if records > 0 && len(nonEmpty) <= pageSize {
 			nonEmpty = append(nonEmpty, manage.TopicRow{Name: name, Records: jsontype.Int64(records)})
 		}
 		if in > 0 {
-			v.TopTopics = append(v.TopTopics, view.TopicRate{Topic: name, In: in})
+			result.TopTopics = append(result.TopTopics, view.TopicRate{Topic: name, In: in})
 		}
 	}
-	v.RecordsExact = k.allCountsExact(c, nonEmpty)
+	result.RecordsExact = cluster.allCountsExact(c, nonEmpty)
 
 	const top = 5
-	slices.SortStableFunc(v.TopTopics, func(a, b view.TopicRate) int { return cmp.Compare(b.In, a.In) })
-	v.TopTopics = v.TopTopics[:min(top, len(v.TopTopics))]
+	slices.SortStableFunc(result.TopTopics, func(a, b view.TopicRate) int { return cmp.Compare(b.In, a.In) })
+	result.TopTopics = result.TopTopics[:min(top, len(result.TopTopics))]
 
-	if d != nil {
-		for id := range d.Brokers {
-			if n := d.BrokerBytes(id); n >= 0 {
-				v.Bytes = max(0, v.Bytes) + jsontype.Int64(n)
+	if dirs != nil {
+		for id := range dirs.Brokers {
+			if n := dirs.BrokerBytes(id); n >= 0 {
+				result.Bytes = max(0, result.Bytes) + jsontype.Int64(n)
 			}
 		}
 	}
 
-	if g != nil {
-		v.Groups = countUserGroups(g)
-		v.LaggingGroups = c.laggingGroups(k, g, e, top)
+	if groups != nil {
+		result.Groups = countUserGroups(groups)
+		result.LaggingGroups = c.laggingGroups(cluster, groups, ends, top)
 	}
 
 	const newest = 20
-	v.Events = k.Store.Events(c.viewer(k), k.Now(), history.EventQuery{Limit: newest}).Events
-	v.FailingClients = k.ClientErrors(30 * time.Second).Failing
+	result.Events = cluster.Store.Events(c.viewer(cluster), cluster.Now(), history.EventQuery{Limit: newest}).Events
+	result.FailingClients = cluster.ClientErrors(30 * time.Second).Failing
 
-	v.FirstRun = v.Topics == 0
-	v.Verdict, v.Controller = k.verdict(report), k.ActiveController(m)
-	k.markOverview(m, report, &v)
-	return v, nil
+	result.FirstRun = result.Topics == 0
+	result.Verdict, result.Controller = cluster.verdict(report), cluster.ActiveController(meta)
+	cluster.markOverview(meta, report, &result)
+	return result, nil
 }
 
 // laggingGroups returns the groups with the largest lag.
-func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top int) []view.GroupLag {
+func (c *call) laggingGroups(k *cluster, groups *sampler.Groups, ends *sampler.Ends, top int) []view.GroupLag {
 	var all []view.GroupLag
-	for _, name := range g.Names {
-		s := g.Groups[name]
-		if lag := s.Lag(e, ""); lag > 0 && name != adminapi.TableGroup {
+	for _, name := range groups.Names {
+		s := groups.Groups[name]
+		if lag := s.Lag(ends, ""); lag > 0 && name != adminapi.TableGroup {
 			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Trend(""),
 				Finding: k.GroupFinding(s, "")})
 		}
@@ -94,7 +94,7 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 	for i, l := range all {
 		names[i] = l.Group
 	}
-	times := c.timesBehind(k, g, names)
+	times := c.timesBehind(k, groups, names)
 	for i, l := range all {
 		if age, ok := times[l.Group]; ok {
 			all[i].TimeBehind = &age
@@ -104,22 +104,22 @@ func (c *call) laggingGroups(k *cluster, g *sampler.Groups, e *sampler.Ends, top
 }
 
 // brokerTiles counts the leaders and replicas of each broker.
-func (k *cluster) brokerTiles(m *clusterinfo.Metadata, d *sampler.LogDirs) []view.BrokerTile {
-	at := map[int32]*view.BrokerTile{}
-	tiles := make([]view.BrokerTile, len(m.Brokers))
-	for i, b := range m.Brokers {
+func (k *cluster) brokerTiles(meta *clusterinfo.Metadata, dirs *sampler.LogDirs) []view.BrokerTile {
+	byID := map[int32]*view.BrokerTile{}
+	tiles := make([]view.BrokerTile, len(meta.Brokers))
+	for i, b := range meta.Brokers {
 		tiles[i] = view.BrokerTile{ID: b.ID, Host: b.Host, Port: b.Port, Published: k.PublishedAddresses()[b.ID], Rack: b.Rack, Online: b.Online,
-			Bytes: jsontype.Int64(d.BrokerBytes(b.ID))}
-		at[b.ID] = &tiles[i]
+			Bytes: jsontype.Int64(dirs.BrokerBytes(b.ID))}
+		byID[b.ID] = &tiles[i]
 	}
 
-	for _, t := range m.Topics {
+	for _, t := range meta.Topics {
 		for _, p := range t.Partitions {
-			if b := at[p.Leader]; b != nil {
+			if b := byID[p.Leader]; b != nil {
 				b.Leaders++
 			}
 			for _, id := range p.Replicas {
-				if b := at[id]; b != nil {
+				if b := byID[id]; b != nil {
 					b.Replicas++
 					if !slices.Contains(p.ISR, id) {
 						b.OutOfSync++

@@ -25,30 +25,31 @@ import (
 // without a key are distributed round-robin; the Java producer switches partitions per batch, but records entered by
 // hand are not batched.
 func (c *call) produce(in view.Produce) (records.Produced, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return records.Produced{}, err
 	}
 
-	d, err := records.NewDecoder(c, k.Records, t.Name, records.Deserializers{ValueMessage: in.ValueMessage, ProtoSubject: in.ProtoSubject})
+	decoder, err := records.NewDecoder(c, cluster.Records, topic.Name,
+		records.Deserializers{ValueMessage: in.ValueMessage, ProtoSubject: in.ProtoSubject})
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := &recordEncoder{c: c, k: k, named: d.Schemas.ValueType}
-	batch, err := c.newRecords(k, t, in, encoder)
+	encoder := &recordEncoder{c: c, k: cluster, named: decoder.Schemas.ValueType}
+	batch, err := c.newRecords(cluster, topic, in, encoder)
 	if err != nil {
 		return records.Produced{}, err
 	}
 
-	if err := k.CheckTopic(c, auth.Write, t.Name); err != nil {
+	if err := cluster.CheckTopic(c, auth.Write, topic.Name); err != nil {
 		return records.Produced{}, err
 	}
 
-	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: produceCommand(k, t.Name, in, batch)}}
-	result.Warnings = records.SchemasWarning(records.AltersSchemas, t.Name)
+	result := records.Produced{Done: jsontype.Done{DryRun: c.DryRun, Command: produceCommand(cluster, topic.Name, in, batch)}}
+	result.Warnings = records.SchemasWarning(records.AltersSchemas, topic.Name)
 	if len(encoder.encoders) > 0 {
 		// A command that shows the JSON is preferred to one with the serialized bytes.
-		result.Command = cmp.Or(encoder.command(t.Name, in), result.Command)
+		result.Command = cmp.Or(encoder.command(topic.Name, in), result.Command)
 	}
 
 	if c.DryRun {
@@ -59,16 +60,16 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 		return result, nil
 	}
 
-	if err := records.Write(c, k.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+	if err := records.Write(c, cluster.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
 		&result); err != nil {
 		return records.Produced{}, err
 	}
-	k.Ends.PollNow()
+	cluster.Ends.PollNow()
 	return result, nil
 }
 
 // newRecords validates the records in a request and assigns their partitions.
-func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
+func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
 	copies := max(1, in.Copies)
 	switch {
 	case len(in.Messages) == 0:
@@ -79,18 +80,18 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 		return nil, failure.Invalid("compression", "The compression type must be one of "+strings.Join(in.Compression.Values(), ", ")+".")
 	case in.Acks != "" && !slices.Contains(in.Acks.Values(), string(in.Acks)):
 		return nil, failure.Invalid("acks", "acks must be one of "+strings.Join(in.Acks.Values(), ", ")+".")
-	case len(in.Messages) > 1 && slices.ContainsFunc(in.Messages, func(m view.NewMessage) bool { return m.From != nil }):
+	case len(in.Messages) > 1 && slices.ContainsFunc(in.Messages, func(message view.NewMessage) bool { return message.From != nil }):
 		return nil, failure.Invalid("messages", "A record that reuses parts of an existing record must be sent in its own request.")
-	case len(t.Partitions) == 0:
+	case len(topic.Partitions) == 0:
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
 
 	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
 	total := int64(0)
-	for i, m := range in.Messages {
-		r, err := c.newRecord(k, t, m)
+	for i, message := range in.Messages {
+		record, err := c.newRecord(k, topic, message)
 		if err == nil {
-			err = encoder.encode(m, r)
+			err = encoder.encode(message, record)
 		}
 		if err != nil {
 			var f *failure.Error
@@ -103,16 +104,16 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 			return nil, err
 		}
 
-		if r.Timestamp.IsZero() {
-			r.Timestamp = c.s.now()
+		if record.Timestamp.IsZero() {
+			record.Timestamp = c.s.now()
 		}
-		if total += int64(copies) * int64(records.RecordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
+		if total += int64(copies) * int64(records.RecordBytes(record)+8*len(record.Headers)); total > maxProduceBytes {
 			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
 		}
 
 		for range copies {
-			copied := *r
-			copied.Partition = k.Records.ChoosePartition(t, m.Partition, r.Key)
+			copied := *record
+			copied.Partition = k.Records.ChoosePartition(topic, message.Partition, record.Key)
 			batch = append(batch, &copied)
 		}
 	}
@@ -124,48 +125,48 @@ func (c *call) newRecords(k *cluster, t *clusterinfo.Topic, in view.Produce, enc
 }
 
 // newRecord converts a record of the request, without applying its schemas or choosing its partition.
-func (c *call) newRecord(k *cluster, t *clusterinfo.Topic, m view.NewMessage) (*kgo.Record, error) {
-	r := &kgo.Record{Topic: t.Name}
+func (c *call) newRecord(k *cluster, topic *clusterinfo.Topic, message view.NewMessage) (*kgo.Record, error) {
+	record := &kgo.Record{Topic: topic.Name}
 	var err error
-	if m.Partition != nil && (*m.Partition < 0 || int(*m.Partition) >= len(t.Partitions)) {
-		return nil, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", t.Name, len(t.Partitions)-1))
+	if message.Partition != nil && (*message.Partition < 0 || int(*message.Partition) >= len(topic.Partitions)) {
+		return nil, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", topic.Name, len(topic.Partitions)-1))
 	}
 
-	if r.Key, err = bytesOf(m.Key, m.Encoding); err != nil {
+	if record.Key, err = bytesOf(message.Key, message.Encoding); err != nil {
 		return nil, failure.Invalid("key", err.Error())
 	}
-	if r.Value, err = bytesOf(m.Value, m.Encoding); err != nil {
+	if record.Value, err = bytesOf(message.Value, message.Encoding); err != nil {
 		return nil, failure.Invalid("value", err.Error())
 	}
 
-	for i, h := range m.Headers {
-		value, err := bytesOf(h.Value, m.Encoding)
+	for i, h := range message.Headers {
+		value, err := bytesOf(h.Value, message.Encoding)
 		if err != nil {
 			return nil, failure.Invalid(fmt.Sprintf("headers.%d", i), err.Error())
 		}
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: value})
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: h.Name, Value: value})
 	}
 
-	if m.Timestamp != nil {
-		if *m.Timestamp < 0 {
+	if message.Timestamp != nil {
+		if *message.Timestamp < 0 {
 			return nil, failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 		}
-		r.Timestamp = time.UnixMilli(int64(*m.Timestamp))
+		record.Timestamp = time.UnixMilli(int64(*message.Timestamp))
 	}
 
-	return r, c.copyKeptParts(k, t, m, r)
+	return record, c.copyKeptParts(k, topic, message, record)
 }
 
 // copyKeptParts copies the parts that the new record shares with an existing one.
-func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage, r *kgo.Record) error {
-	if m.From == nil {
-		if len(m.Keep) > 0 || slices.ContainsFunc(m.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
+func (c *call) copyKeptParts(k *cluster, topic *clusterinfo.Topic, message view.NewMessage, record *kgo.Record) error {
+	if message.From == nil {
+		if len(message.Keep) > 0 || slices.ContainsFunc(message.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
 			return failure.Invalid("from", "A source record is required to reuse its key, value or headers.")
 		}
 		return nil
 	}
 
-	old, err := k.Records.ReadRecord(c, t, m.From.Partition, int64(m.From.Offset))
+	old, err := k.Records.ReadRecord(c, topic, message.From.Partition, int64(message.From.Offset))
 	if err != nil {
 		return err
 	}
@@ -173,24 +174,24 @@ func (c *call) copyKeptParts(k *cluster, t *clusterinfo.Topic, m view.NewMessage
 		return failure.Invalid("from", "Transaction markers cannot be resent.")
 	}
 
-	for _, part := range m.Keep {
+	for _, part := range message.Keep {
 		switch part {
 		case codec.PartKey:
-			r.Key = old.Key
+			record.Key = old.Key
 		case codec.PartValue:
-			r.Value = old.Value
+			record.Value = old.Value
 		default:
 			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")
 		}
 	}
 
-	for i, h := range m.Headers {
+	for i, h := range message.Headers {
 		switch {
 		case h.Keep == nil:
 		case *h.Keep < 0 || int(*h.Keep) >= len(old.Headers):
 			return failure.Invalid(fmt.Sprintf("headers.%d", i), "The source record has no such header.")
 		default:
-			r.Headers[i] = old.Headers[*h.Keep]
+			record.Headers[i] = old.Headers[*h.Keep]
 		}
 	}
 	return nil

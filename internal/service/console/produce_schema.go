@@ -26,31 +26,31 @@ type recordEncoder struct {
 	named    *codec.Encoder // the type of the values that name no schema, or nil
 }
 
-// encode serializes the parts of r that have a schema or a named type. Parts that are kept from another record are not changed.
-func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
+// encode serializes the parts of record that have a schema or a named type. Parts that are kept from another record are not changed.
+func (e *recordEncoder) encode(message view.NewMessage, record *kgo.Record) error {
 	for _, part := range []struct {
 		name   codec.PayloadPart
 		schema *codec.RecordSchema
-	}{{codec.PartKey, m.KeySchema}, {codec.PartValue, m.ValueSchema}} {
-		if part.schema == nil || keeps(m, part.name) {
+	}{{codec.PartKey, message.KeySchema}, {codec.PartValue, message.ValueSchema}} {
+		if part.schema == nil || keeps(message, part.name) {
 			continue
 		}
-		encoder, err := e.encoder(*part.schema, r.Topic, part.name == codec.PartKey)
+		encoder, err := e.encoder(*part.schema, record.Topic, part.name == codec.PartKey)
 		if err != nil {
 			return err
 		}
-		if err := encoder.Encode(r, part.name == codec.PartKey); err != nil {
+		if err := encoder.Encode(record, part.name == codec.PartKey); err != nil {
 			return err
 		}
 	}
 
-	if e.named == nil || m.ValueSchema != nil || keeps(m, codec.PartValue) {
+	if e.named == nil || message.ValueSchema != nil || keeps(message, codec.PartValue) {
 		return nil
 	}
-	if m.Encoding == records.EncodingBase64 && !json.Valid(r.Value) && e.named.Decode(r.Value).Problem == "" {
+	if message.Encoding == records.EncodingBase64 && !json.Valid(record.Value) && e.named.Decode(record.Value).Problem == "" {
 		return nil // already serialized; base64 alone does not say so, because it applies to all parts
 	}
-	return e.named.Encode(r, false)
+	return e.named.Encode(record, false)
 }
 
 // keeps reports whether a part of m is copied from an existing record.

@@ -12,37 +12,40 @@ func (k *cluster) quorumCommand() string {
 }
 
 func (c *call) quorum() (view.Quorum, error) {
-	resp, p, err := c.k.DescribeQuorum(c)
+	resp, partition, err := c.k.DescribeQuorum(c)
 	if err != nil {
 		return view.Quorum{}, err
 	}
 
-	v := view.Quorum{Leader: p.LeaderID, LeaderEpoch: p.LeaderEpoch, HighWatermark: jsontype.Int64(p.HighWatermark),
-		Command: c.k.quorumCommand()}
+	result := view.Quorum{Leader: partition.LeaderID, LeaderEpoch: partition.LeaderEpoch,
+		HighWatermark: jsontype.Int64(partition.HighWatermark),
+		Command:       c.k.quorumCommand()}
 
 	// The leader's last caught-up time serves as the current time, so that the clocks of other hosts do not matter.
 	var end, now int64 // of the leader
-	for _, s := range p.CurrentVoters {
-		if s.ReplicaID == p.LeaderID {
-			end, now = s.LogEndOffset, s.LastCaughtUpTimestamp
+	for _, replica := range partition.CurrentVoters {
+		if replica.ReplicaID == partition.LeaderID {
+			end, now = replica.LogEndOffset, replica.LastCaughtUpTimestamp
 		}
 	}
 
-	for _, s := range p.CurrentVoters {
-		n := quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp)
-		n.Lagging = now > 0 && s.ReplicaID != p.LeaderID && health.NewVoter(s.ReplicaID, s.LastCaughtUpTimestamp, now).Lagging()
-		v.Voters = append(v.Voters, n)
+	for _, replica := range partition.CurrentVoters {
+		n := quorumNode(replica.ReplicaID, replica.LogEndOffset, end, replica.LastFetchTimestamp, replica.LastCaughtUpTimestamp)
+		n.Lagging = now > 0 && replica.ReplicaID != partition.LeaderID &&
+			health.NewVoter(replica.ReplicaID, replica.LastCaughtUpTimestamp, now).Lagging()
+		result.Voters = append(result.Voters, n)
 	}
-	for _, s := range p.Observers {
-		v.Observers = append(v.Observers, quorumNode(s.ReplicaID, s.LogEndOffset, end, s.LastFetchTimestamp, s.LastCaughtUpTimestamp))
+	for _, replica := range partition.Observers {
+		result.Observers = append(result.Observers,
+			quorumNode(replica.ReplicaID, replica.LogEndOffset, end, replica.LastFetchTimestamp, replica.LastCaughtUpTimestamp))
 	}
 
 	for _, n := range resp.Nodes {
 		for _, l := range n.Listeners {
-			v.Listeners = append(v.Listeners, view.QuorumPlace{Node: n.NodeID, Name: l.Name, Host: l.Host, Port: int32(l.Port)})
+			result.Listeners = append(result.Listeners, view.QuorumPlace{Node: n.NodeID, Name: l.Name, Host: l.Host, Port: int32(l.Port)})
 		}
 	}
-	return v, nil
+	return result, nil
 }
 
 func quorumNode(id int32, at, end, fetched, caughtUp int64) view.QuorumNode {

@@ -84,15 +84,15 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 	}
 
 	var list view.QuotaList
-	for _, q := range all {
+	for _, quota := range all {
 		names := map[string]string{}
-		for _, p := range q.Entity {
+		for _, p := range quota.Entity {
 			names[p.Type] = *cmp.Or(p.Name, new(""))
 		}
 		row := view.Quota{Entity: quotaEntityOf(names)}
 		for _, key := range view.QuotaKey("").Values() {
-			if i := slices.IndexFunc(q.Values, func(v kadm.ClientQuotaValue) bool { return v.Key == key }); i >= 0 {
-				value := q.Values[i].Value
+			if i := slices.IndexFunc(quota.Values, func(v kadm.ClientQuotaValue) bool { return v.Key == key }); i >= 0 {
+				value := quota.Values[i].Value
 				if math.IsNaN(value) || math.IsInf(value, 0) { // JSON has neither
 					value = math.MaxFloat64
 				}
@@ -197,16 +197,16 @@ const (
 )
 
 func (c *call) quotaUsage() (view.QuotaUsage, error) {
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return view.QuotaUsage{}, err
 	}
 
 	ctx, cancel := context.WithTimeout(c, quotaUsageTimeout)
 	defer cancel()
-	reports, errs := make([]*adminapi.QuotaUsage, len(m.Brokers)), make([]error, len(m.Brokers))
+	reports, errs := make([]*adminapi.QuotaUsage, len(meta.Brokers)), make([]error, len(meta.Brokers))
 	var requests sync.WaitGroup
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		if b.Online {
 			requests.Go(func() {
 				reports[i], errs[i] = connpool.CallBroker[adminapi.QuotaUsage](ctx, c.k.Pool, b, adminapi.QuotaUsageOperation, nil)
@@ -222,7 +222,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	usage := view.QuotaUsage{Unsupported: slices.ContainsFunc(errs, adminapi.IsUnsupported)}
 	for i, report := range reports {
 		if errs[i] != nil {
-			usage.Missing = append(usage.Missing, m.Brokers[i].ID)
+			usage.Missing = append(usage.Missing, meta.Brokers[i].ID)
 		}
 		if report == nil {
 			continue
@@ -230,7 +230,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 		// One broker that reports is enough for the feature to count as supported.
 		usage.Unsupported, usage.Omitted = false, usage.Omitted+report.Omitted
 		for _, b := range report.Buckets {
-			usage.Clients = append(usage.Clients, quotaClientOf(m.Brokers[i].ID, b))
+			usage.Clients = append(usage.Clients, quotaClientOf(meta.Brokers[i].ID, b))
 		}
 	}
 

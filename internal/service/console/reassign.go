@@ -29,14 +29,14 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 	}
 
 	set := kadm.TopicsSet{}
-	m := k.Meta.Newest.Load()
-	if len(topics) == 0 && m != nil {
+	meta := k.Meta.Newest.Load()
+	if len(topics) == 0 && meta != nil {
 		// kadm sends no request for an empty set. A reassignment lasts until its new replicas are in sync.
-		topics = slices.DeleteFunc(slices.Clone(m.Names), func(name string) bool { return m.Topics[name].UnderReplicated == 0 })
+		topics = slices.DeleteFunc(slices.Clone(meta.Names), func(name string) bool { return meta.Topics[name].UnderReplicated == 0 })
 	}
 	for _, name := range topics {
-		if m != nil && m.Topics[name] != nil {
-			for p := range m.Topics[name].Partitions {
+		if meta != nil && meta.Topics[name] != nil {
+			for p := range meta.Topics[name].Partitions {
 				set.Add(name, int32(p))
 			}
 		}
@@ -51,55 +51,56 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 }
 
 func (c *call) reassignments() (view.Reassignments, error) {
-	k := c.k
-	moves, err := k.listReassignments(c)
+	cluster := c.k
+	moves, err := cluster.listReassignments(c)
 	if err != nil {
 		return view.Reassignments{}, err
 	}
 
-	d := k.LogDirs.Newest.Load()
+	d := cluster.LogDirs.Newest.Load()
 	v := view.Reassignments{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
 	for _, m := range moves {
-		v.Moves = append(v.Moves, reassignmentView(m, d, k.Meta.Newest.Load()))
+		v.Moves = append(v.Moves, reassignmentView(m, d, cluster.Meta.Newest.Load()))
 	}
 	if len(v.Moves) > 0 {
-		k.LogDirs.PollNow() // progress is derived from the replica sizes
+		cluster.LogDirs.PollNow() // progress is derived from the replica sizes
 	}
 	return v, nil
 }
 
 // reassignmentView estimates the progress of a reassignment: by bytes or, if these are
 // unknown, by the number of replicas that are in sync.
-func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogDirs, meta *clusterinfo.Metadata) view.Move {
-	v := view.Move{
-		Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas,
+func reassignmentView(move kadm.ListPartitionReassignmentsResponse, dirs *sampler.LogDirs, meta *clusterinfo.Metadata) view.Move {
+	result := view.Move{
+		Topic: move.Topic, Partition: move.Partition, Replicas: move.Replicas, Adding: move.AddingReplicas, Removing: move.RemovingReplicas,
 		Bytes: -1, Copied: -1,
 	}
 
-	p := clusterinfo.TopicPartition{Topic: m.Topic, Partition: m.Partition}
-	if size := d.Largest(p); size >= 0 {
-		v.Bytes, v.Copied = jsontype.Int64(size), jsontype.Int64(size)
-		for _, id := range m.AddingReplicas {
-			v.Copied = min(v.Copied, jsontype.Int64(max(0, d.Replica(p, id).Bytes)))
+	p := clusterinfo.TopicPartition{Topic: move.Topic, Partition: move.Partition}
+	if size := dirs.Largest(p); size >= 0 {
+		result.Bytes, result.Copied = jsontype.Int64(size), jsontype.Int64(size)
+		for _, id := range move.AddingReplicas {
+			result.Copied = min(result.Copied, jsontype.Int64(max(0, dirs.Replica(p, id).Bytes)))
 		}
 		if size > 0 {
-			v.Done = float64(v.Copied) / float64(size)
+			result.Done = float64(result.Copied) / float64(size)
 		}
 	}
 
-	if meta == nil || meta.Topics[m.Topic] == nil || int(m.Partition) >= len(meta.Topics[m.Topic].Partitions) || len(m.AddingReplicas) == 0 {
-		return v
+	if meta == nil || meta.Topics[move.Topic] == nil || int(move.Partition) >= len(meta.Topics[move.Topic].Partitions) ||
+		len(move.AddingReplicas) == 0 {
+		return result
 	}
-	if left := without(m.AddingReplicas, meta.Topics[m.Topic].Partitions[m.Partition].ISR); v.Bytes <= 0 {
-		v.Done = 1 - float64(len(left))/float64(len(m.AddingReplicas))
+	if left := without(move.AddingReplicas, meta.Topics[move.Topic].Partitions[move.Partition].ISR); result.Bytes <= 0 {
+		result.Done = 1 - float64(len(left))/float64(len(move.AddingReplicas))
 	}
-	return v
+	return result
 }
 
 // planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
 // already do not move. Unlike planBalancing, it works with any Kafka cluster.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -108,72 +109,73 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	}
 
 	const sizesAge = 5 * time.Second
-	d := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
-	var cluster planner.Input
-	if cluster.Brokers, err = chooseBrokers(m, d, in.Brokers); err != nil {
+	dirs := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
+	var input planner.Input
+	if input.Brokers, err = chooseBrokers(meta, dirs, in.Brokers); err != nil {
 		return view.Plan{}, err
 	}
-	chosen, listed := len(cluster.Brokers), map[int32]bool{}
-	for _, b := range cluster.Brokers {
+	chosen, listed := len(input.Brokers), map[int32]bool{}
+	for _, b := range input.Brokers {
 		listed[b.ID] = true
 	}
 
 	var partitions []clusterinfo.TopicPartition
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(in.Topics))) {
-		t, err := m.Topic(name)
+		topic, err := meta.Topic(name)
 		if err != nil {
 			return view.Plan{}, err
 		}
-		factor := cmp.Or(in.ReplicationFactor, t.ReplicationFactor)
+		factor := cmp.Or(in.ReplicationFactor, topic.ReplicationFactor)
 		if factor < 1 || factor > chosen {
 			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("The replication factor must be between 1 and %d, the number "+
 				"of selected brokers.", chosen))
 		}
-		for number, p := range t.Partitions {
+		for number, p := range topic.Partitions {
 			at := clusterinfo.TopicPartition{Topic: name, Partition: int32(number)}
 			partitions = append(partitions, at)
-			cluster.Partitions = append(cluster.Partitions, planner.Partition{
-				Replicas: p.Replicas, Bytes: max(d.Largest(at), 0), ReplicationFactor: factor,
+			input.Partitions = append(input.Partitions, planner.Partition{
+				Replicas: p.Replicas, Bytes: max(dirs.Largest(at), 0), ReplicationFactor: factor,
 			})
 
 			// The planner must also know the brokers that have replicas but were not chosen, in order to move those away.
 			for _, id := range p.Replicas {
-				if b, _ := m.Broker(id); !listed[id] {
-					cluster.Brokers, listed[id] = append(cluster.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
+				if b, _ := meta.Broker(id); !listed[id] {
+					input.Brokers, listed[id] = append(input.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
 				}
 			}
 		}
 	}
 
-	result := planner.Plan(cluster)
+	result := planner.Plan(input)
 	if len(result.Failures) > 0 {
 		at := partitions[result.Failures[0].Partition]
 		return view.Plan{}, failure.Invalid("brokers", fmt.Sprintf("Cannot place %s-%d: %v.", at.Topic, at.Partition, result.Failures[0].Err))
 	}
 
-	v, plan := view.Plan{MovedBytes: jsontype.Int64(result.MovedBytes)}, view.Reassign{}
+	proposal, plan := view.Plan{MovedBytes: jsontype.Int64(result.MovedBytes)}, view.Reassign{}
 	for _, move := range result.Moves {
-		at, before := partitions[move.Partition], cluster.Partitions[move.Partition].Replicas
-		v.Partitions = append(v.Partitions, view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
+		at, before := partitions[move.Partition], input.Partitions[move.Partition].Replicas
+		proposal.Partitions = append(proposal.Partitions,
+			view.PlannedMove{Topic: at.Topic, Partition: at.Partition, Before: before, After: move.Replicas})
 		plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: at.Topic, Partition: at.Partition, Replicas: move.Replicas})
 		// The total is unknown if a partition of unknown size gets a new replica.
-		if d.Largest(at) < 0 && len(without(move.Replicas, before)) > 0 {
-			v.MovedBytes = -1
+		if dirs.Largest(at) < 0 && len(without(move.Replicas, before)) > 0 {
+			proposal.MovedBytes = -1
 		}
 	}
 
-	v.JSON = reassignmentJSON(plan)
-	return v, nil
+	proposal.JSON = reassignmentJSON(plan)
+	return proposal, nil
 }
 
-// chooseBrokers describes the chosen brokers, or all that are online. d may be nil.
-func chooseBrokers(m *clusterinfo.Metadata, d *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
+// chooseBrokers describes the chosen brokers, or all that are online. dirs may be nil.
+func chooseBrokers(meta *clusterinfo.Metadata, dirs *sampler.LogDirs, chosen []int32) ([]planner.Broker, error) {
 	var brokers []planner.Broker
-	for _, b := range m.Brokers {
+	for _, b := range meta.Brokers {
 		if b.Online && (len(chosen) == 0 || slices.Contains(chosen, b.ID)) {
 			row := view.BrokerRow{FreeBytes: -1}
-			if d != nil {
-				addDirs(&row, d.Brokers[b.ID])
+			if dirs != nil {
+				addDirs(&row, dirs.Brokers[b.ID])
 			}
 			brokers = append(brokers, planner.Broker{ID: b.ID, Rack: b.Rack, FreeBytes: int64(row.FreeBytes)})
 		}
@@ -190,23 +192,23 @@ func chooseBrokers(m *clusterinfo.Metadata, d *sampler.LogDirs, chosen []int32) 
 
 // reassign starts reassignments, or cancels those in progress.
 func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
-	k := c.k
-	m, err := k.Metadata(c)
+	cluster := c.k
+	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.Reassigned{}, err
 	}
-	if err := checkReassign(m, in); err != nil {
+	if err := checkReassign(meta, in); err != nil {
 		return view.Reassigned{}, err
 	}
 
-	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(k, in),
+	result := view.Reassigned{Done: jsontype.Done{DryRun: c.DryRun, Command: reassignCommand(cluster, in),
 		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
 	if c.DryRun {
 		return result, nil
 	}
 
 	if in.Throttle > 0 {
-		if err := k.setThrottle(c, m, in); err != nil {
+		if err := cluster.setThrottle(c, meta, in); err != nil {
 			return view.Reassigned{}, err
 		}
 	}
@@ -219,7 +221,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 			req.Assign(p.Topic, p.Partition, p.Replicas)
 		}
 	}
-	responses, err := k.Admin.AlterPartitionAssignments(c, req)
+	responses, err := cluster.Admin.AlterPartitionAssignments(c, req)
 	if err != nil {
 		return view.Reassigned{}, err
 	}
@@ -243,11 +245,11 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	}
 
 	c.LogChange(history.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
-	k.AwaitRefresh(c, k.Meta)
+	cluster.AwaitRefresh(c, cluster.Meta)
 	return result, nil
 }
 
-func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
+func checkReassign(meta *clusterinfo.Metadata, in view.Reassign) error {
 	if in.Throttle < 0 {
 		return failure.Invalid("throttle", "The throttle must not be negative. Use 0 for no throttle.")
 	}
@@ -256,22 +258,22 @@ func checkReassign(m *clusterinfo.Metadata, in view.Reassign) error {
 		return failure.Invalid("partitions", fmt.Sprintf("Select between 1 and %d partitions.", maxPartitions))
 	}
 
-	for i, p := range in.Partitions {
-		t, err := m.Topic(p.Topic)
+	for i, partition := range in.Partitions {
+		topic, err := meta.Topic(partition.Topic)
 		if err != nil {
 			return err
 		}
 		field := fmt.Sprintf("partitions.%d.replicas", i)
-		if p.Partition < 0 || int(p.Partition) >= len(t.Partitions) {
-			return failure.Invalid("partitions", fmt.Sprintf("Topic %s has no partition %d.", t.Name, p.Partition))
+		if partition.Partition < 0 || int(partition.Partition) >= len(topic.Partitions) {
+			return failure.Invalid("partitions", fmt.Sprintf("Topic %s has no partition %d.", topic.Name, partition.Partition))
 		}
 
-		sorted := slices.Sorted(slices.Values(p.Replicas))
-		if len(slices.Compact(sorted)) != len(p.Replicas) {
+		sorted := slices.Sorted(slices.Values(partition.Replicas))
+		if len(slices.Compact(sorted)) != len(partition.Replicas) {
 			return failure.Invalid(field, "The replica list contains a duplicate broker.")
 		}
-		for _, id := range p.Replicas {
-			if b, ok := m.Broker(id); !ok || !b.Online {
+		for _, id := range partition.Replicas {
+			if b, ok := meta.Broker(id); !ok || !b.Online {
 				return failure.Invalid(field, fmt.Sprintf("Broker %d is not online.", id))
 			}
 		}

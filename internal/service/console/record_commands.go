@@ -18,11 +18,11 @@ import (
 const maxCommandText = 4000
 
 // produceCommand returns a command that writes the same bytes, or "" if they are too long for a command line.
-func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Record) string {
+func produceCommand(k *cluster, topic string, in view.Produce, batch []*kgo.Record) string {
 	copies := max(1, in.Copies)
 	var lines []string
 	for i, m := range in.Messages {
-		lines = append(lines, recordLine(m, records[i*copies])) // the copies of each record are adjacent
+		lines = append(lines, recordLine(m, batch[i*copies])) // the copies of each record are adjacent
 	}
 
 	source := `printf '%s\n' ` + manage.CommandLine(lines...)

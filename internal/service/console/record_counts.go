@@ -46,19 +46,19 @@ type markerResult struct {
 
 // markExactCounts sets Exact in rows whose cleanup policy has been filled in.
 func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
-	m := k.Meta.Newest.Load()
+	meta := k.Meta.Newest.Load()
 	var candidates []*manage.TopicRow
 	for i := range rows {
-		r := &rows[i]
-		r.Exact = r.Records == 0
-		if r.Records > 0 && r.CleanupPolicy == "delete" && m != nil && m.Topics[r.Name] != nil {
-			r.Exact = true
-			candidates = append(candidates, r)
+		row := &rows[i]
+		row.Exact = row.Records == 0
+		if row.Records > 0 && row.CleanupPolicy == "delete" && meta != nil && meta.Topics[row.Name] != nil {
+			row.Exact = true
+			candidates = append(candidates, row)
 		}
 	}
 
 	// Without __transaction_state, the cluster has never had a transaction. An authorizer could be hiding that topic.
-	if len(candidates) == 0 || (k.Unrestricted && m.Topics["__transaction_state"] == nil) {
+	if len(candidates) == 0 || (k.Unrestricted && meta.Topics["__transaction_state"] == nil) {
 		return
 	}
 
@@ -71,22 +71,22 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 
 	var due []*clusterinfo.Topic
 	partitions := 0
-	for _, r := range candidates {
-		t := m.Topics[r.Name]
-		last, known := cache.results[r.Name]
+	for _, row := range candidates {
+		topic := meta.Topics[row.Name]
+		last, known := cache.results[row.Name]
 		maxAge := markerRetryDelay
 		if last.absent {
 			maxAge = sampler.LiveAge
 		}
 		// A topic without markers need not be checked again while its record count is unchanged.
-		if known && last.topicID == t.ID && (now.Sub(last.at) < maxAge || (last.absent && last.records == r.Records)) {
+		if known && last.topicID == topic.ID && (now.Sub(last.at) < maxAge || (last.absent && last.records == row.Records)) {
 			continue
 		}
 
 		// A topic that no longer fits within the limit is not checked, and its count stays inexact until the retry.
-		cache.results[r.Name] = markerResult{topicID: t.ID, records: r.Records, at: now}
-		if partitions+len(t.Partitions) <= maxMarkerPartitions {
-			due, partitions = append(due, t), partitions+len(t.Partitions)
+		cache.results[row.Name] = markerResult{topicID: topic.ID, records: row.Records, at: now}
+		if partitions+len(topic.Partitions) <= maxMarkerPartitions {
+			due, partitions = append(due, topic), partitions+len(topic.Partitions)
 		}
 	}
 
@@ -96,8 +96,8 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 		cache.results[name] = result
 	}
 
-	for _, r := range candidates {
-		r.Exact = cache.results[r.Name].absent
+	for _, row := range candidates {
+		row.Exact = cache.results[row.Name].absent
 	}
 }
 

@@ -82,19 +82,19 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 	stopsignal.Notify(signals)
 	defer signal.Stop(signals)
 
-	s, where, err := Listen(a.listener, a.Options)
+	server, where, err := Listen(a.listener, a.Options)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
+	defer server.Close()
 
 	if a.metrics != web.Off {
-		l, err := s.serveMetrics(a.metrics)
+		listener, err := server.serveMetrics(a.metrics)
 		if err != nil {
 			return fmt.Errorf("--metrics-listener: %w", err)
 		}
-		defer l.Close()
-		a.Log.Info("Metrics are available at " + l.Address().String() + "/metrics")
+		defer listener.Close()
+		a.Log.Info("Metrics are available at " + listener.Address().String() + "/metrics")
 	}
 
 	fmt.Fprintf(stdout, "The console is available at %s\n", where)
@@ -104,7 +104,7 @@ func (a *arguments) serve(stdout, stderr io.Writer) error {
 
 // consoleCommand returns a command that passes the settings from its command line and the environment to run.
 func consoleCommand(environ []string, getenv func(string) string, run func(*arguments) error) *cobra.Command {
-	a := &arguments{commandConfigs: map[int]config.Properties{}}
+	args := &arguments{commandConfigs: map[int]config.Properties{}}
 	cmd := &cobra.Command{
 		Use: "console", Short: "Run the web console for any Kafka cluster", Args: cobra.NoArgs,
 		Example: "brolga console -b localhost:9092\nbrolga console --profile prod --read-only",
@@ -113,10 +113,10 @@ KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
 
 The --oidc options configure single sign-on with OpenID Connect, for a cluster that accepts SASL/OAUTHBEARER.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.complete(cmd.Flags(), environ, getenv); err != nil {
+			if err := args.complete(cmd.Flags(), environ, getenv); err != nil {
 				return err
 			}
-			return run(a)
+			return run(args)
 		},
 	}
 
@@ -126,26 +126,26 @@ The --oidc options configure single sign-on with OpenID Connect, for a cluster t
 		RunE:    func(cmd *cobra.Command, _ []string) error { return hashPassword(cmd.InOrStdin(), cmd.OutOrStdout()) },
 	})
 
-	f := cmd.Flags()
-	f.SortFlags = false
-	a.addClusterFlags(f)
-	f.StringVar(&a.listener, "listener", "http://localhost:8080", "`URL` to listen on, with an optional base path")
-	f.StringVar(&a.metrics, "metrics-listener", web.Off, "`URL` at which Prometheus can scrape the lag of groups and the findings")
-	f.Func("certificate", "PEM `file` with the key and certificate of an https listener; reloaded on change", func(v string) (err error) {
-		a.TLS, err = web.CertificateFile(v)
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	args.addClusterFlags(flags)
+	flags.StringVar(&args.listener, "listener", "http://localhost:8080", "`URL` to listen on, with an optional base path")
+	flags.StringVar(&args.metrics, "metrics-listener", web.Off, "`URL` at which Prometheus can scrape the lag of groups and the findings")
+	flags.Func("certificate", "PEM `file` with the key and certificate of an https listener; reloaded on change", func(v string) (err error) {
+		args.TLS, err = web.CertificateFile(v)
 		return err
 	})
-	f.StringVar(&a.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only][:connectors] per line")
-	f.BoolVar(&a.ReadOnly, "read-only", false, "reject all changes")
-	f.StringSliceVar(&a.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
-	f.StringVar(&a.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console "+
+	flags.StringVar(&args.UsersFile, "users-file", "", "`file` of console users, one name:bcrypt-hash[:read-only][:connectors] per line")
+	flags.BoolVar(&args.ReadOnly, "read-only", false, "reject all changes")
+	flags.StringSliceVar(&args.Hosts, "allowed-host", nil, "host `name` to accept in addition to localhost and IP addresses")
+	flags.StringVar(&args.StateFile, "state-file", defaultStateFile(), "`file` that stores the clusters added in the console "+
 		"(default: in your configuration directory)")
-	f.Lookup("state-file").DefValue = "" // the help is the same for all users
-	f.StringVar(&a.auditFile, "audit-log-file", "", "`file` to which logins and changes are appended as JSON")
-	f.Func("group-lag-warning", "`time` that a record may wait before its group is late, or -1 for no limit; for clusters without "+
-		"group.lag.warning.ms, such as Apache Kafka (default 10m)", a.setLagWarning)
-	f.StringVar(&a.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
-	addSSOFlags(f, &a.SSO)
+	flags.Lookup("state-file").DefValue = "" // the help is the same for all users
+	flags.StringVar(&args.auditFile, "audit-log-file", "", "`file` to which logins and changes are appended as JSON")
+	flags.Func("group-lag-warning", "`time` that a record may wait before its group is late, or -1 for no limit; for clusters without "+
+		"group.lag.warning.ms, such as Apache Kafka (default 10m)", args.setLagWarning)
+	flags.StringVar(&args.UIDir, "ui-dir", "", "serve the UI from a `directory` instead of the embedded files")
+	addSSOFlags(flags, &args.SSO)
 	return cmd
 }
 
@@ -178,9 +178,9 @@ func (a *arguments) ensureCluster() bool {
 }
 
 // addClusterFlags defines the options that add and configure clusters.
-func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
-	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", a.addCluster)
-	f.Func("command-config", "client properties `file` with the security settings of the preceding cluster", func(v string) (err error) {
+func (a *arguments) addClusterFlags(flags *pflag.FlagSet) {
+	flags.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", a.addCluster)
+	flags.Func("command-config", "client properties `file` with the security settings of the preceding cluster", func(v string) (err error) {
 		i := max(0, len(a.Clusters)-1) // as in the other commands, it may come before --bootstrap-server
 		if _, given := a.commandConfigs[i]; given {
 			return errors.New("the cluster already has a file; put each one after its --bootstrap-server")
@@ -191,7 +191,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 
 	// add defines an option that applies to the preceding cluster. Its error is kept in a.invalid, which complete returns.
 	add := func(name, usage string, set func(o *ClusterOptions, v string) error) {
-		f.Func(name, usage, func(v string) error {
+		flags.Func(name, usage, func(v string) error {
 			err := errors.New("must follow --bootstrap-server")
 			if a.ensureCluster() {
 				err = set(&a.Clusters[len(a.Clusters)-1], v)
@@ -236,18 +236,18 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 			o.Types = append(o.Types, types...)
 			return err
 		})
-	f.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
+	flags.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
 	add("history-config", "client properties `file` of the user that collects the preceding cluster's history",
 		func(o *ClusterOptions, v string) error {
 			props, _, err := cmdline.ReadSecurity(v)
 			o.CollectAs = &ClusterOptions{Properties: props}
 			return err
 		})
-	f.StringVar(&a.registryCA, "schema-registry-ca-file", "", "PEM `file` with the certificates to trust for --schema-registry")
+	flags.StringVar(&a.registryCA, "schema-registry-ca-file", "", "PEM `file` with the certificates to trust for --schema-registry")
 }
 
 // complete applies --command-config and the environment, once all options have been parsed.
-func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(string) string) error {
+func (a *arguments) complete(flags *pflag.FlagSet, environ []string, getenv func(string) string) error {
 	if a.invalid != nil {
 		return a.invalid
 	}
@@ -266,7 +266,7 @@ func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(str
 		}
 	}
 
-	if err := a.applyEnvironment(f, environ); err != nil {
+	if err := a.applyEnvironment(flags, environ); err != nil {
 		return err
 	}
 
@@ -302,64 +302,64 @@ var variableFlags = map[string]string{
 }
 
 // applyEnvironment applies the variables of a broker's console, and the settings of Kafka UI.
-func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
-	s, err := kafkaui.Load(environ) // the error is returned below
+func (a *arguments) applyEnvironment(flags *pflag.FlagSet, environ []string) error {
+	settings, err := kafkaui.Load(environ) // the error is returned below
 	for variable, flag := range variableFlags {
-		values := []string{strings.TrimSpace(s.Get(variable))}
-		if values[0] == "" || f.Changed(flag) {
+		values := []string{strings.TrimSpace(settings.Get(variable))}
+		if values[0] == "" || flags.Changed(flag) {
 			continue
 		}
 
-		if _, list := f.Lookup(flag).Value.(pflag.SliceValue); list {
+		if _, list := flags.Lookup(flag).Value.(pflag.SliceValue); list {
 			values = config.SplitList(values[0])
 		}
 		for _, value := range values {
-			if err := f.Set(flag, value); err != nil {
+			if err := flags.Set(flag, value); err != nil {
 				return fmt.Errorf("%s: %w", variable, err)
 			}
 		}
 	}
-	if s.Audits() {
+	if settings.Audits() {
 		a.auditFile = cmp.Or(a.auditFile, "/dev/stdout")
 	}
 
-	a.BasePath = s.BasePath()
-	a.ignored, _ = s.Check() // ApplyKafkaUI returns the error
-	if err = cmp.Or(err, a.ApplyKafkaUI(s)); err != nil || len(a.Clusters) == 0 {
+	a.BasePath = settings.BasePath()
+	a.ignored, _ = settings.Check() // ApplyKafkaUI returns the error
+	if err = cmp.Or(err, a.ApplyKafkaUI(settings)); err != nil || len(a.Clusters) == 0 {
 		return err
 	}
 
 	first := &a.Clusters[0]
-	connect, err := connectors.ParseList(s.Get("KAFKA_CONSOLE_CONNECT_URLS"))
+	connect, err := connectors.ParseList(settings.Get("KAFKA_CONSOLE_CONNECT_URLS"))
 	first.Connect = append(first.Connect, connect...)
-	if urls := s.Get("KAFKA_CONSOLE_SCHEMA_REGISTRY_URL"); err == nil && urls != "" && !first.Registry.Configured() {
+	if urls := settings.Get("KAFKA_CONSOLE_SCHEMA_REGISTRY_URL"); err == nil && urls != "" && !first.Registry.Configured() {
 		trust := first.Registry.TLS
 		first.Registry, err = codec.ParseURLs(urls)
 		first.Registry.TLS = trust
 	}
-	types, badType := ReadProtobufTypes(config.SplitList(s.Get("KAFKA_CONSOLE_PROTOBUF_TYPES")))
+	types, badType := ReadProtobufTypes(config.SplitList(settings.Get("KAFKA_CONSOLE_PROTOBUF_TYPES")))
 	first.Types = append(first.Types, types...)
 	return cmp.Or(err, badType)
 }
 
 // completeCluster derives the settings of a cluster on the command line from one another.
-func (a *arguments) completeCluster(o *ClusterOptions) error {
+func (a *arguments) completeCluster(opts *ClusterOptions) error {
 	if a.registryCA != "" {
-		o.Registry.TLS = map[string]string{"ssl.truststore.type": "PEM", "ssl.truststore.location": a.registryCA}
+		opts.Registry.TLS = map[string]string{"ssl.truststore.type": "PEM", "ssl.truststore.location": a.registryCA}
 	}
 
 	// The collector connects like the cluster, with the properties of --history-config on top.
-	if o.CollectAs != nil {
-		collector := *o
-		collector.CollectAs, collector.Registry, collector.Properties = nil, codec.Config{}, maps.Clone(o.Properties)
-		maps.Copy(collector.Properties, o.CollectAs.Properties)
-		o.CollectAs = &collector
+	if opts.CollectAs != nil {
+		collector := *opts
+		collector.CollectAs, collector.Registry, collector.Properties = nil, codec.Config{}, maps.Clone(opts.Properties)
+		maps.Copy(collector.Properties, opts.CollectAs.Properties)
+		opts.CollectAs = &collector
 	}
 
-	if o.Properties["sasl.jaas.config"] == "" {
-		UseClusterLogin(o)
+	if opts.Properties["sasl.jaas.config"] == "" {
+		UseClusterLogin(opts)
 	}
-	if o.CollectAs != nil && len(o.Mechanisms) == 0 {
+	if opts.CollectAs != nil && len(opts.Mechanisms) == 0 {
 		return errors.New("--history-config is for a cluster that users log in to: in --command-config, set security.protocol to " +
 			"SASL_SSL or SASL_PLAINTEXT, and leave out sasl.jaas.config")
 	}

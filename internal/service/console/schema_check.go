@@ -35,17 +35,17 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
 	}
 
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
 	if err != nil {
 		return none, err
 	}
 
-	a, err := c.registryOf(c.k)
+	registry, err := c.registryOf(c.k)
 	if err != nil {
 		return none, err
 	}
-	if slices.ContainsFunc(in.References, func(ref view.SchemaReference) bool { return !a.visible(ref.Subject) }) {
-		return none, a.denied
+	if slices.ContainsFunc(in.References, func(ref view.SchemaReference) bool { return !registry.visible(ref.Subject) }) {
+		return none, registry.denied
 	}
 
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {
@@ -54,30 +54,30 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 
 	ctx, cancel := context.WithTimeout(c, 2*checkTime)
 	defer cancel()
-	check, err := a.NewCheck(ctx, in.SchemaText, in.Part == codec.PartKey)
+	check, err := registry.NewCheck(ctx, in.SchemaText, in.Part == codec.PartKey)
 	if err != nil {
 		return none, err
 	}
 
-	s := p.Scan(records.Budget{Time: checkTime, Bytes: checkBytes})
-	err = s.Run(ctx, func(r *kgo.Record) error {
+	scan := plan.Scan(records.Budget{Time: checkTime, Bytes: checkBytes})
+	err = scan.Run(ctx, func(r *kgo.Record) error {
 		if check.Checked() == cmp.Or(in.Records, checkRecords) {
 			return records.ErrStopScan
 		}
 		return cmp.Or(ctx.Err(), check.Add(ctx, r))
 	})
 
-	v := check.Result()
+	result := check.Result()
 	switch {
 	case errors.Is(err, subjects.ErrTooManyIDs):
-		v.Warnings = append(v.Warnings, "The check stopped early because the records have too many different schema IDs.")
+		result.Warnings = append(result.Warnings, "The check stopped early because the records have too many different schema IDs.")
 	case err != nil:
 		return none, err
-	case s.Stopped != "" && s.Stopped != "limit":
-		v.Warnings = append(v.Warnings, "The check stopped early because it reached its limit of 30 seconds or 1 GiB.")
+	case scan.Stopped != "" && scan.Stopped != "limit":
+		result.Warnings = append(result.Warnings, "The check stopped early because it reached its limit of 30 seconds or 1 GiB.")
 	}
-	if s.Progress.Warning != "" {
-		v.Warnings = append(v.Warnings, s.Progress.Warning)
+	if scan.Progress.Warning != "" {
+		result.Warnings = append(result.Warnings, scan.Progress.Warning)
 	}
 
 	if k, _, _, err := c.findTopic(); err == nil {
@@ -87,8 +87,8 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 	groups, err := c.topicGroups(view.GroupQuery{Limit: pageSize})
 	if err != nil {
 		f, _ := failure.Explain(err)
-		v.Warnings = append(v.Warnings, "Failed to list the groups that consume the topic. "+f.Message)
+		result.Warnings = append(result.Warnings, "Failed to list the groups that consume the topic. "+f.Message)
 	}
-	v.Groups = groups.Groups
-	return v, nil
+	result.Groups = groups.Groups
+	return result, nil
 }

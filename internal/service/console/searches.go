@@ -100,7 +100,7 @@ func (c *call) listSearches() (view.SavedSearches, error) {
 
 // saveSearch saves a search, replacing any of the same name.
 func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
-	k, topic, err := c.authorizeSearches()
+	cluster, topic, err := c.authorizeSearches()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -116,7 +116,7 @@ func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
-	return jsontype.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(k, topic, in.Name, &in)
+	return jsontype.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(cluster, topic, in.Name, &in)
 }
 
 func (c *call) removeSearch() (jsontype.Done, error) {

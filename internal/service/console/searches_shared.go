@@ -166,13 +166,13 @@ func (k *cluster) reserveSearch(ctx context.Context, topic searchTopic, key stri
 	// Only current metadata of a principal that sees all topics shows that another topic was deleted.
 	collector := k.Collecting()
 	collector.AwaitRefresh(ctx, collector.Meta)
-	m := collector.Meta.Newest.Load()
-	complete := m != nil && collector.Meta.Problem() == nil && (k.Unrestricted || k.Collector != nil)
+	meta := collector.Meta.Newest.Load()
+	complete := meta != nil && collector.Meta.Problem() == nil && (k.Unrestricted || k.Collector != nil)
 	isObsolete := func(s storedSearch) bool {
 		if s.Topic == topic.Topic {
 			return !s.matches(topic)
 		}
-		return complete && (m.Topics[s.Topic] == nil || !s.matches(newSearchTopic(s.Topic, m.Topics[s.Topic].ID)))
+		return complete && (meta.Topics[s.Topic] == nil || !s.matches(newSearchTopic(s.Topic, meta.Topics[s.Topic].ID)))
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(others)) {

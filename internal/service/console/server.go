@@ -45,33 +45,33 @@ type Server struct {
 const maxInFlight = 256
 
 // New creates a console. It sends no requests to clusters until it listens.
-func New(o Options) (*Server, error) {
-	if o.Now == nil {
-		o.Now = time.Now
+func New(opts Options) (*Server, error) {
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
-	base, err := web.CleanBasePath(o.BasePath)
+	base, err := web.CleanBasePath(opts.BasePath)
 	if err != nil {
 		return nil, err
 	}
-	o.BasePath = base
+	opts.BasePath = base
 
-	s := &Server{o: o, log: o.Log, now: o.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
-	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), o.Lab != nil, s.serveRoute) })
-	if s.pages, err = ui.Open(o.UIDir); err != nil {
+	s := &Server{o: opts, log: opts.Log, now: opts.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
+	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), opts.Lab != nil, s.serveRoute) })
+	if s.pages, err = ui.Open(opts.UIDir); err != nil {
 		return nil, err
 	}
 
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
 	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
 	s.streams = newStreams()
-	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
+	s.sharedSearches.changes = ratelimit.New(opts.Now, searchChangesPerSecond, searchChangeWindow)
 	s.sharedSearches.users = map[string]*ratelimit.Limiter{}
 
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.logins, err = login.New(ctx, login.Options[*userViews]{
-		UsersFile: o.UsersFile, Users: o.formUser, SSO: o.SSO, Clusters: o.Clusters, Locked: o.Locked,
-		Secured: s.securedCluster, Connect: s.openUserViews, Now: o.Now, Log: o.Log,
+		UsersFile: opts.UsersFile, Users: opts.formUser, SSO: opts.SSO, Clusters: opts.Clusters, Locked: opts.Locked,
+		Secured: s.securedCluster, Connect: s.openUserViews, Now: opts.Now, Log: opts.Log,
 	})
 	if err == nil {
 		s.clusters, err = openClusters(ctx, s)

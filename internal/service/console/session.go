@@ -27,7 +27,7 @@ const cookieName = "brolga_session"
 
 // meta returns the console settings that the UI loads at startup.
 func (c *call) meta() (view.Meta, error) {
-	m := view.Meta{
+	meta := view.Meta{
 		Version: version.Current().String(), KafkaVersion: version.Kafka,
 		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
 		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
@@ -36,28 +36,28 @@ func (c *call) meta() (view.Meta, error) {
 			PageSize: pageSize, Streams: maxStreamsPerUser, FilterBytes: maxFilterBytes,
 		},
 	}
-	m.PasswordLogin, m.SingleSignOn, m.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
+	meta.PasswordLogin, meta.SingleSignOn, meta.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
 
 	// A visitor who has not logged in learns neither the versions nor the clusters.
 	if c.s.LoginRequired() && c.identity.session == nil {
-		m.Version, m.KafkaVersion = "", ""
-		return m, nil
+		meta.Version, meta.KafkaVersion = "", ""
+		return meta, nil
 	}
 
 	if all := c.visibleClusters(); len(all) > 0 {
-		m.DefaultCluster = all[0].ID
+		meta.DefaultCluster = all[0].ID
 	}
-	return m, nil
+	return meta, nil
 }
 
 func (c *call) login(in view.Credentials) (view.Session, error) {
-	n, readOnly, err := c.s.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
+	session, readOnly, err := c.s.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
 	c.auditLogin("password", in.User, err)
 	if err != nil {
 		return view.Session{}, err
 	}
 
-	c.setCookie(n.Token, int(login.SessionTime.Seconds()))
+	c.setCookie(session.Token, int(login.SessionTime.Seconds()))
 	return view.Session{User: in.User, ReadOnly: readOnly || c.s.o.ReadOnly}, nil
 }
 

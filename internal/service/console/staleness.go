@@ -57,16 +57,16 @@ func markGroupRow(f *sampler.Freshness, s *sampler.Group, row *manage.GroupRow) 
 	}
 }
 
-func markGroup(f *sampler.Freshness, s *sampler.Group, v *manage.Group) {
-	markGroupRow(f, s, &v.GroupRow)
-	if v.StaleSince == nil {
+func markGroup(fresh *sampler.Freshness, group *sampler.Group, page *manage.Group) {
+	markGroupRow(fresh, group, &page.GroupRow)
+	if page.StaleSince == nil {
 		return
 	}
 
-	v.In, v.Out = unknownRate, unknownRate
-	for i := range v.Offsets {
-		o := &v.Offsets[i]
-		stale := f.Commits(s).With(f.End(clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
+	page.In, page.Out = unknownRate, unknownRate
+	for i := range page.Offsets {
+		o := &page.Offsets[i]
+		stale := fresh.Commits(group).With(fresh.End(clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}))
 		o.StaleSince = staleSince(stale)
 		if stale.Stale {
 			o.In, o.Out = unknownRate, unknownRate
@@ -110,39 +110,39 @@ func (k *cluster) markBrokerRow(f *sampler.Freshness, b clusterinfo.Broker, row 
 }
 
 // markOverview marks the stale totals of the overview. A total of 0 that rests on stale or incomplete samples becomes -1 (unknown).
-func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view.Overview) {
-	f := k.Freshness()
-	records, bytes := f.UserTopics(), sampler.Staleness{}
-	for i, b := range m.Brokers {
-		k.markBroker(f, b, &v.Brokers[i])
-		bytes = bytes.With(f.Sizes(b.ID))
+func (k *cluster) markOverview(meta *clusterinfo.Metadata, report health.Report, overview *view.Overview) {
+	fresh := k.Freshness()
+	records, bytes := fresh.UserTopics(), sampler.Staleness{}
+	for i, b := range meta.Brokers {
+		k.markBroker(fresh, b, &overview.Brokers[i])
+		bytes = bytes.With(fresh.Sizes(b.ID))
 		if !b.Online {
 			bytes = bytes.With(sampler.Staleness{Stale: true})
 		}
 	}
 
-	v.Stale = view.OverviewStaleness{Records: staleSince(records), Groups: staleSince(f.GroupList())}
-	if records.Stale && v.Records == 0 {
-		v.Records = -1
+	overview.Stale = view.OverviewStaleness{Records: staleSince(records), Groups: staleSince(fresh.GroupList())}
+	if records.Stale && overview.Records == 0 {
+		overview.Records = -1
 	}
-	if g := k.Groups.Newest.Load(); g == nil || (g.Incomplete && v.Groups == 0) {
-		v.Groups = -1
-	}
-
-	v.BytesIncomplete = bytes.Stale
-	if bytes.Stale && v.Bytes == 0 {
-		v.Bytes = -1
+	if g := k.Groups.Newest.Load(); g == nil || (g.Incomplete && overview.Groups == 0) {
+		overview.Groups = -1
 	}
 
-	v.TopTopics = slices.DeleteFunc(v.TopTopics, func(t view.TopicRate) bool { return f.Topic(m.Topics[t.Topic]).Stale })
-	for i := range v.LaggingGroups {
-		l := &v.LaggingGroups[i]
+	overview.BytesIncomplete = bytes.Stale
+	if bytes.Stale && overview.Bytes == 0 {
+		overview.Bytes = -1
+	}
+
+	overview.TopTopics = slices.DeleteFunc(overview.TopTopics, func(t view.TopicRate) bool { return fresh.Topic(meta.Topics[t.Topic]).Stale })
+	for i := range overview.LaggingGroups {
+		l := &overview.LaggingGroups[i]
 		if s := k.Groups.Newest.Load().Get(l.Group); s != nil {
-			if l.StaleSince = staleSince(f.Lag(s)); l.StaleSince != nil {
+			if l.StaleSince = staleSince(fresh.Lag(s)); l.StaleSince != nil {
 				l.Trend, l.TimeBehind = sampler.TrendUnknown, nil
 			}
 		}
 	}
 
-	v.Verdict.StaleSince = staleSince(f.Metadata(r))
+	overview.Verdict.StaleSince = staleSince(fresh.Metadata(report))
 }

@@ -40,95 +40,95 @@ type statisticsScan struct {
 const statisticsPartitions = 16
 
 // countRecords scans a topic, and streams the statistics so far until it has the final ones.
-func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEvent) error) error {
-	k, _, t, err := c.findTopic()
+func (c *call) countRecords(query view.StatisticsQuery, write func(view.StatisticsEvent) error) error {
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return err
 	}
-	if q.Newest < 0 {
+	if query.Newest < 0 {
 		return failure.Invalid("newest", "The number of records must not be negative.")
 	}
 
-	all, err := records.ChoosePartitions(t, nil)
+	all, err := records.ChoosePartitions(topic, nil)
 	if err != nil {
 		return err
 	}
-	decoder, err := records.NewDecoder(c, k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(c, cluster.Records, topic.Name, query.Deserializers)
 	if err != nil {
 		return err
 	}
-	bounds, skipped, err := k.Records.AvailableBounds(c, t, all, 0)
+	bounds, skipped, err := cluster.Records.AvailableBounds(c, topic, all, 0)
 	if err != nil {
 		return err
 	}
 
-	n := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
-	n.v.Oldest, n.v.Newest = -1, -1
-	n.decoder, n.v.Unavailable = decoder, skipped.Summary()
+	scan := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
+	scan.v.Oldest, scan.v.Newest = -1, -1
+	scan.decoder, scan.v.Unavailable = decoder, skipped.Summary()
 
 	var positions []rangeread.Position
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
-		if q.Newest > 0 {
+		if query.Newest > 0 {
 			// Each partition contributes an equal share of the newest records, rounded up.
-			b.Start = max(b.Start, b.End-(int64(q.Newest)+int64(len(bounds))-1)/int64(len(bounds)))
+			b.Start = max(b.Start, b.End-(int64(query.Newest)+int64(len(bounds))-1)/int64(len(bounds)))
 		}
-		n.partitions[p] = &view.PartitionCount{Partition: p}
-		n.v.Total += jsontype.Int64(b.End - b.Start)
+		scan.partitions[p] = &view.PartitionCount{Partition: p}
+		scan.v.Total += jsontype.Int64(b.End - b.Start)
 		if b.End > b.Start {
 			positions = append(positions, rangeread.Position{Partition: p, Offset: b.Start, End: b.End})
 		}
 	}
 
-	fetch := k.Reader(t, 1<<20)
+	reader := cluster.Reader(topic, 1<<20)
 	const reportEvery = 500 * time.Millisecond
-	reported := n.started
+	reported := scan.started
 	for len(positions) > 0 {
-		now := min(len(positions), statisticsPartitions)
-		rest, err := n.read(c, fetch, positions[:now])
+		count := min(len(positions), statisticsPartitions)
+		rest, err := scan.read(c, reader, positions[:count])
 		if err != nil {
 			return err
 		}
-		positions = append(rest, positions[now:]...)
+		positions = append(rest, positions[count:]...)
 
 		if at := c.s.now(); at.Sub(reported) >= reportEvery {
 			reported = at
-			progress := n.statistics(at)
+			progress := scan.statistics(at)
 			if err := write(view.StatisticsEvent{Progress: &progress}); err != nil {
 				return err
 			}
 		}
 	}
 
-	end := n.statistics(c.s.now())
+	end := scan.statistics(c.s.now())
 	return write(view.StatisticsEvent{End: &end})
 }
 
 // read fetches and counts the records at the given positions. It returns the next position of each partition that has
 // more records.
 func (n *statisticsScan) read(
-	ctx context.Context, fetch *rangeread.Reader, positions []rangeread.Position,
+	ctx context.Context, reader *rangeread.Reader, positions []rangeread.Position,
 ) ([]rangeread.Position, error) {
-	got := fetch.Read(ctx, positions)
+	got := reader.Read(ctx, positions)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 
 	var rest []rangeread.Position
 	for _, at := range positions {
-		f := got[at.Partition]
+		fetched := got[at.Partition]
 		switch {
-		case errors.Is(f.Err, rangeread.ErrDeleted):
-			n.deleted.Add(at.Partition, at.Offset, f.Next)
-		case f.Err != nil:
-			return nil, failure.OfPartition(fetch.Name, at.Partition, f.Err)
+		case errors.Is(fetched.Err, rangeread.ErrDeleted):
+			n.deleted.Add(at.Partition, at.Offset, fetched.Next)
+		case fetched.Err != nil:
+			return nil, failure.OfPartition(reader.Name, at.Partition, fetched.Err)
 		}
 
-		for _, r := range f.Records {
+		for _, r := range fetched.Records {
 			n.add(r)
 		}
-		n.v.Seen += jsontype.Int64(f.Next - at.Offset)
-		at.Offset = f.Next
+		n.v.Seen += jsontype.Int64(fetched.Next - at.Offset)
+		at.Offset = fetched.Next
 		if at.Offset < at.End {
 			rest = append(rest, at)
 		}
@@ -177,30 +177,31 @@ func (n *statisticsScan) add(r *kgo.Record) {
 // statistics returns the results so far.
 func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
-	v := n.v
-	v.Unavailable = n.deleted.AddWarning(v.Unavailable)
-	v.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
-	v.Keys, v.Values, v.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
+	result := n.v
+	result.Unavailable = n.deleted.AddWarning(result.Unavailable)
+	result.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
+	result.Keys, result.Values, result.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
 
 	distinct, exact := n.keys.Distinct()
-	v.Distinct, v.Estimated = jsontype.Int64(distinct), !exact
+	result.Distinct, result.Estimated = jsontype.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
-		v.TopKeys = append(v.TopKeys, view.KeyCount{
+		result.TopKeys = append(result.TopKeys, view.KeyCount{
 			Key:   records.PayloadOf(n.decoder.Part(&kgo.Record{Key: []byte(k.Key)}, true), records.PreviewBytes),
 			Count: jsontype.Int64(k.Count), Over: jsontype.Int64(k.Over),
 		})
 	}
 
-	v.StepMs = jsontype.Millis(n.times.StepMs())
+	result.StepMs = jsontype.Millis(n.times.StepMs())
 	at, counts := n.times.Series()
 	for i := range at {
-		v.Times.Times, v.Times.Values = append(v.Times.Times, jsontype.Millis(at[i])), append(v.Times.Values, float64(counts[i]))
+		result.Times.Times, result.Times.Values = append(result.Times.Times, jsontype.Millis(at[i])),
+			append(result.Times.Values, float64(counts[i]))
 	}
 
 	for _, p := range slices.Sorted(maps.Keys(n.partitions)) {
-		v.Partitions = append(v.Partitions, *n.partitions[p])
+		result.Partitions = append(result.Partitions, *n.partitions[p])
 	}
-	return v
+	return result
 }
 
 func sizeStatistics(s *tally.Sizes) view.SizeStatistics {

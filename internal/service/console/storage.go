@@ -23,57 +23,57 @@ func (t *routeTable) storage() {
 		withQuery((*call).storage))
 }
 
-func (c *call) storage(q view.StorageQuery) (v view.Storage, err error) {
+func (c *call) storage(query view.StorageQuery) (result view.Storage, err error) {
 	const timeout, concurrency, maxTopicName = 5 * time.Second, 8, 249
-	if len(q.Topic) > maxTopicName {
-		return v, failure.Invalid("topic", "The topic name is too long.")
+	if len(query.Topic) > maxTopicName {
+		return result, failure.Invalid("topic", "The topic name is too long.")
 	}
 
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
-	statuses, errs := make([]*adminapi.StorageStatus, len(m.Brokers)), make([]error, len(m.Brokers))
+	statuses, errs := make([]*adminapi.StorageStatus, len(meta.Brokers)), make([]error, len(meta.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		errs[i] = errors.New("the broker is down or fenced") // replaced by the result of the call
 		if b.Online {
 			calls.Go(func() error {
 				statuses[i], errs[i] = connpool.CallBroker[adminapi.StorageStatus](ctx, c.k.Pool, b, adminapi.StorageStatusOperation,
-					adminapi.StorageStatusQuery{Topic: q.Topic})
+					adminapi.StorageStatusQuery{Topic: query.Topic})
 				return nil
 			})
 		}
 	}
 	_ = calls.Wait() // the errors are in errs
 
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		switch s, err := statuses[i], errs[i]; {
 		case errors.Is(err, wire.ClusterAuthorizationFailed):
 			return view.Storage{}, balancerError(err)
 		case err != nil:
-			v.Brokers = append(v.Brokers, view.StorageBroker{ID: b.ID, Unreachable: err.Error()})
+			result.Brokers = append(result.Brokers, view.StorageBroker{ID: b.ID, Unreachable: err.Error()})
 		default:
-			addStorageStatus(&v, b.ID, s)
+			addStorageStatus(&result, b.ID, s)
 		}
 	}
 
 	statuses = slices.DeleteFunc(statuses, func(s *adminapi.StorageStatus) bool { return s == nil })
-	v.Unsupported = len(statuses) == 0 && slices.ContainsFunc(errs, adminapi.IsUnsupported)
+	result.Unsupported = len(statuses) == 0 && slices.ContainsFunc(errs, adminapi.IsUnsupported)
 	for _, t := range adminapi.SumTopics(statuses) {
-		if q.Topic == "" || q.Topic == t.Topic {
-			v.Topics = append(v.Topics, view.StorageTopic{Name: t.Topic, Partitions: t.Partitions, Sizes: storageSizes(t.TieredSizes)})
+		if query.Topic == "" || query.Topic == t.Topic {
+			result.Topics = append(result.Topics, view.StorageTopic{Name: t.Topic, Partitions: t.Partitions, Sizes: storageSizes(t.TieredSizes)})
 		}
 	}
 
-	slices.SortStableFunc(v.Replicas, func(a, b view.StorageReplica) int {
+	slices.SortStableFunc(result.Replicas, func(a, b view.StorageReplica) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	return v, nil
+	return result, nil
 }
 
 func addStorageStatus(v *view.Storage, broker int32, s *adminapi.StorageStatus) {

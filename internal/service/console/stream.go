@@ -53,7 +53,7 @@ const refreshEvery = 2 * time.Second
 
 // openStream serves a push channel until the client disconnects.
 func (c *call) openStream(_ struct{}, out *eventWriter) error {
-	st, end, err := c.s.streams.open(c)
+	stream, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
 	}
@@ -63,9 +63,9 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 		return ignoreDisconnect(err)
 	}
 
-	ch := &pushStream{c: c, out: out, tails: newStreamTails(st.ctx, c)}
-	defer ch.tails.end()
-	if err := ch.send(view.StreamEvent{Hello: &view.StreamHello{ID: st.id}}); err != nil {
+	channel := &pushStream{c: c, out: out, tails: newStreamTails(stream.ctx, c)}
+	defer channel.tails.end()
+	if err := channel.send(view.StreamEvent{Hello: &view.StreamHello{ID: stream.id}}); err != nil {
 		return ignoreDisconnect(err)
 	}
 
@@ -75,16 +75,16 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 	defer heartbeat.Stop()
 	for {
 		select {
-		case <-st.ctx.Done():
+		case <-stream.ctx.Done():
 			return nil
-		case request := <-st.requests:
-			ch.updateSubscriptions(request)
-			err = ch.push()
-		case event := <-ch.tails.events:
-			err = ch.send(view.StreamEvent{Tail: &event})
+		case request := <-stream.requests:
+			channel.updateSubscriptions(request)
+			err = channel.push()
+		case event := <-channel.tails.events:
+			err = channel.send(view.StreamEvent{Tail: &event})
 		case <-tick.C:
-			if !c.s.now().Before(ch.next) {
-				err = ch.push()
+			if !c.s.now().Before(channel.next) {
+				err = channel.push()
 			}
 		case <-heartbeat.C:
 			if c.sessionEnded() {
@@ -121,26 +121,26 @@ type subscribeRequest struct {
 
 // updateSubscriptions applies a subscribeRequest, and replies with the names of the resulting subscriptions.
 func (ch *pushStream) updateSubscriptions(request any) {
-	s, ok := request.(subscribeRequest)
+	change, ok := request.(subscribeRequest)
 	if !ok {
 		return // the request was for a tail
 	}
 
-	gone := func(name string) {
-		ch.subs = slices.DeleteFunc(ch.subs, func(have *subscription) bool {
-			if have.Name == name {
-				ch.c.memory.release(have.charged)
+	unsubscribe := func(name string) {
+		ch.subs = slices.DeleteFunc(ch.subs, func(sub *subscription) bool {
+			if sub.Name == name {
+				ch.c.memory.release(sub.charged)
 			}
-			return have.Name == name
+			return sub.Name == name
 		})
 	}
 
-	for _, name := range s.Remove {
-		gone(name)
+	for _, name := range change.Remove {
+		unsubscribe(name)
 		ch.tails.remove(name)
 	}
 
-	for _, f := range s.Follow {
+	for _, f := range change.Follow {
 		if !ch.tails.add(f) {
 			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream can tail at most %d topics. Close a live tail "+
 				"first.", maxStreamsPerUser)))
@@ -149,18 +149,18 @@ func (ch *pushStream) updateSubscriptions(request any) {
 		}
 	}
 
-	for _, add := range s.Add {
-		gone(add.Name)
+	for _, add := range change.Add {
+		unsubscribe(add.Name)
 		if len(ch.subs) < maxSubs {
 			ch.subs = append(ch.subs, &subscription{Subscription: add, changes: -1}) // -1 forces the first update
 		}
 	}
 
 	names := []string{}
-	for _, have := range ch.subs {
-		names = append(names, have.Name)
+	for _, sub := range ch.subs {
+		names = append(names, sub.Name)
 	}
-	s.reply <- names
+	change.reply <- names
 }
 
 // subscribe changes the subscriptions of a stream.
@@ -237,50 +237,50 @@ func (ch *pushStream) reportDropped(n int64) error {
 }
 
 // update sends the changes to a subscription since its last update.
-func (ch *pushStream) update(s *subscription) error {
+func (ch *pushStream) update(sub *subscription) error {
 	changes := int64(0)
-	k := ch.c.find(s.Cluster)
-	if k != nil {
-		k.Touch()
-		changes = k.Changes.Load()
+	cluster := ch.c.find(sub.Cluster)
+	if cluster != nil {
+		cluster.Touch()
+		changes = cluster.Changes.Load()
 	}
 
 	now := ch.c.s.now()
 	// Nothing is computed if no change is known and no refresh is due.
-	if k == s.cluster && changes == s.changes && now.Sub(s.updated) < refreshEvery {
+	if cluster == sub.cluster && changes == sub.changes && now.Sub(sub.updated) < refreshEvery {
 		return nil
 	}
 
-	if k != nil {
-		state := k.state()
-		if k == s.cluster && state == s.state && now.Sub(s.updated) < minUpdateInterval(k, s.Kind) {
+	if cluster != nil {
+		state := cluster.state()
+		if cluster == sub.cluster && state == sub.state && now.Sub(sub.updated) < minUpdateInterval(cluster, sub.Kind) {
 			return nil
 		}
-		s.state = state
+		sub.state = state
 	}
-	s.cluster, s.changes, s.updated = k, changes, now
+	sub.cluster, sub.changes, sub.updated = cluster, changes, now
 
-	data, err := ch.c.subscriptionData(s.Subscription)
+	data, err := ch.c.subscriptionData(sub.Subscription)
 	if err == nil {
-		err = ch.charge(s, decodedFactor*int64(len(data)))
+		err = ch.charge(sub, decodedFactor*int64(len(data)))
 	}
 	if err != nil {
-		return ch.sendProblem(s, err)
+		return ch.sendProblem(sub, err)
 	}
 
-	s.problem = ""
+	sub.problem = ""
 	shown, err := decodeAny(data)
 	if err != nil {
 		return err
 	}
 
-	was := s.sent
-	s.sent = shown
-	if was == nil {
-		return ch.send(view.StreamEvent{Snapshot: &view.Snapshot{Sub: s.Name, Data: data}})
+	previous := sub.sent
+	sub.sent = shown
+	if previous == nil {
+		return ch.send(view.StreamEvent{Snapshot: &view.Snapshot{Sub: sub.Name, Data: data}})
 	}
 
-	ops := diff(was, shown, []any{})
+	ops := diff(previous, shown, []any{})
 	if len(ops) == 0 {
 		return nil
 	}
@@ -288,7 +288,7 @@ func (ch *pushStream) update(s *subscription) error {
 	if cost(ops) > len(data) {
 		ops = []view.Op{{Path: []any{}, Value: data}}
 	}
-	return ch.send(view.StreamEvent{Delta: &view.Delta{Sub: s.Name, Ops: ops}})
+	return ch.send(view.StreamEvent{Delta: &view.Delta{Sub: sub.Name, Ops: ops}})
 }
 
 // clusterState holds the values whose changes are pushed without regard to minUpdateInterval.
@@ -369,23 +369,23 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 }
 
 // forSubscription returns a call with the parameters of a subscription.
-func (c *call) forSubscription(s view.Subscription) *call {
+func (c *call) forSubscription(sub view.Subscription) *call {
 	op := manage.Operation{Context: c.Context, Target: c.Target, Log: c.Log, Caller: c.Caller}
 	return &call{Operation: op, identity: c.identity, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
-			return s.Cluster
+			return sub.Cluster
 		case "topic":
-			return s.Topic
+			return sub.Topic
 		case "group":
-			return s.Group
+			return sub.Group
 		case "broker":
-			if s.Broker != nil {
-				return strconv.Itoa(int(*s.Broker))
+			if sub.Broker != nil {
+				return strconv.Itoa(int(*sub.Broker))
 			}
 		case "producer":
-			if s.Producer != nil {
-				return strconv.FormatInt(int64(*s.Producer), 10)
+			if sub.Producer != nil {
+				return strconv.FormatInt(int64(*sub.Producer), 10)
 			}
 		}
 		return ""
@@ -393,27 +393,27 @@ func (c *call) forSubscription(s view.Subscription) *call {
 }
 
 // subscriptionView calls the handler that computes the data of a subscription.
-func (c *call) subscriptionView(s view.Subscription) (any, error) {
-	switch s.Kind {
+func (c *call) subscriptionView(sub view.Subscription) (any, error) {
+	switch sub.Kind {
 	case view.SubClusters:
 		return c.listClusters()
 	case view.SubLab:
 		return c.labStatus()
 	}
-	if err := c.selectCluster(s.Cluster); err != nil {
+	if err := c.selectCluster(sub.Cluster); err != nil {
 		return nil, err
 	}
-	switch s.Kind {
+	switch sub.Kind {
 	case view.SubOverview:
 		return c.overview()
 	case view.SubTopics:
-		return c.listTopics(valueOrZero(s.Topics))
+		return c.listTopics(valueOrZero(sub.Topics))
 	case view.SubTopic:
 		return c.topic()
 	case view.SubTopicGroups:
-		return c.topicGroups(valueOrZero(s.Groups))
+		return c.topicGroups(valueOrZero(sub.Groups))
 	case view.SubGroups:
-		return c.listGroups(valueOrZero(s.Groups))
+		return c.listGroups(valueOrZero(sub.Groups))
 	case view.SubGroup:
 		return c.group()
 	case view.SubBrokers:
@@ -423,11 +423,11 @@ func (c *call) subscriptionView(s view.Subscription) (any, error) {
 	case view.SubReassignments:
 		return c.reassignments()
 	case view.SubEvents:
-		return c.listEvents(valueOrZero(s.Events))
+		return c.listEvents(valueOrZero(sub.Events))
 	case view.SubLearn:
-		return c.learnFacts(valueOrZero(s.Learn))
+		return c.learnFacts(valueOrZero(sub.Learn))
 	case view.SubTransactions:
-		return c.listTransactions(valueOrZero(s.Transactions))
+		return c.listTransactions(valueOrZero(sub.Transactions))
 	case view.SubTransaction:
 		return c.transaction()
 	}

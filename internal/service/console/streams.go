@@ -55,8 +55,8 @@ func (ss *streams) open(c *call) (*stream, func(), error) {
 	ctx, cancel := context.WithCancel(c.Context)
 	if c.identity.session != nil {
 		stopAfter := context.AfterFunc(c.identity.session.Context(), cancel)
-		was := cancel
-		cancel = func() { stopAfter(); was() }
+		cancelContext := cancel
+		cancel = func() { stopAfter(); cancelContext() }
 	}
 
 	s := &stream{id: newToken(12), owner: owner, ctx: ctx, requests: make(chan any)}

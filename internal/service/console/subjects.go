@@ -67,21 +67,22 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 		return nil, errNoRegistry()
 	}
 
-	a := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, k: k}
-	if !a.AuthorizesUsers() {
-		a.denied = c.requireClusterAlter("You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
-		if a.denied != nil && !failure.Denied(a.denied) {
-			return nil, a.denied
+	registry := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, k: k}
+	if !registry.AuthorizesUsers() {
+		registry.denied = c.requireClusterAlter(
+			"You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
+		if registry.denied != nil && !failure.Denied(registry.denied) {
+			return nil, registry.denied
 		}
 	}
 
-	if a.denied == nil {
-		a.metadata = k.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
+	if registry.denied == nil {
+		registry.metadata = k.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
 	}
-	if a.metadata == nil || k.Meta.Problem() == nil {
-		a.metadata, _ = k.Metadata(c) // without metadata, no subject belongs to a topic
+	if registry.metadata == nil || k.Meta.Problem() == nil {
+		registry.metadata, _ = k.Metadata(c) // without metadata, no subject belongs to a topic
 	}
-	return a, nil
+	return registry, nil
 }
 
 // checkSubject implements records.ReadWriter.CheckSubject. ctx must be the call.
@@ -138,36 +139,36 @@ func (a *registryAccess) withTopics(rows []view.SubjectRow) []view.SubjectRow {
 	return rows
 }
 
-func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
+func (c *call) listSubjects(query view.SubjectQuery) (view.SubjectPage, error) {
 	var page view.SubjectPage
-	k := c.k
-	if k.Records.Registry == nil {
+	cluster := c.k
+	if cluster.Records.Registry == nil {
 		return page, nil
 	}
 
-	a, err := c.registryOf(k)
+	registry, err := c.registryOf(cluster)
 	if err != nil {
 		return page, err
 	}
-	names, err := a.Subjects(c, q.Deleted)
+	names, err := registry.Subjects(c, query.Deleted)
 	if err != nil {
 		return page, err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return !a.visible(name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !registry.visible(name) })
 	page.Total = len(names)
 
-	words := strings.Fields(strings.ToLower(q.Search))
+	words := strings.Fields(strings.ToLower(query.Search))
 	names = slices.DeleteFunc(names, func(name string) bool {
 		lower := strings.ToLower(name)
 		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(lower, word) })
 	})
 	page.Matched = len(names)
 
-	if q.Limit <= 0 {
-		q.Limit = subjectPage
+	if query.Limit <= 0 {
+		query.Limit = subjectPage
 	}
-	names = pageOf(names, q.Offset, min(q.Limit, maxSubjectPage))
-	if q.NamesOnly {
+	names = pageOf(names, query.Offset, min(query.Limit, maxSubjectPage))
+	if query.NamesOnly {
 		page.Registry.Configured = true
 		for _, name := range names {
 			page.Subjects = append(page.Subjects, view.SubjectRow{Name: name})
@@ -175,40 +176,42 @@ func (c *call) listSubjects(q view.SubjectQuery) (view.SubjectPage, error) {
 		return page, nil
 	}
 
-	page.Registry = a.restrict(a.Describe(c, ""))
-	page.Subjects = a.withTopics(a.Rows(c, names, page.Registry.Compatibility))
+	page.Registry = registry.restrict(registry.Describe(c, ""))
+	page.Subjects = registry.withTopics(registry.Rows(c, names, page.Registry.Compatibility))
 	return page, nil
 }
 
 func (c *call) topicSubjects() (view.TopicSubjects, error) {
-	var v view.TopicSubjects
-	k, _, t, err := c.findTopic()
-	if err != nil || k.Records.Registry == nil {
-		return v, err
+	var result view.TopicSubjects
+	cluster, _, found, err := c.findTopic()
+	if err != nil || cluster.Records.Registry == nil {
+		return result, err
 	}
 
-	a, err := c.registryOf(k)
+	registry, err := c.registryOf(cluster)
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
-	names, err := a.Subjects(c, false)
+	names, err := registry.Subjects(c, false)
 	if err != nil {
-		return v, err
+		return result, err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { topic, _ := a.topicOf(name); return topic != t.Name })
+	names = slices.DeleteFunc(names, func(name string) bool { topic, _ := registry.topicOf(name); return topic != found.Name })
 
-	v.Registry, v.KeySubject, v.ValueSubject = a.restrict(a.Describe(c, "")), a.SubjectOf(t.Name, true), a.SubjectOf(t.Name, false)
-	v.ValueNamed = k.Records.TypeOf(t.Name) != nil
+	result.Registry, result.KeySubject, result.ValueSubject = registry.restrict(registry.Describe(c, "")),
+		registry.SubjectOf(found.Name, true), registry.SubjectOf(found.Name, false)
+	result.ValueNamed = cluster.Records.TypeOf(found.Name) != nil
 
 	// The topic's default subjects must be among those that are kept.
 	if len(names) > maxSubjectPage {
-		names = slices.DeleteFunc(names, func(name string) bool { return name == v.KeySubject || name == v.ValueSubject })[:maxSubjectPage-2]
-		names = append(names, v.KeySubject, v.ValueSubject)
+		names = slices.DeleteFunc(names,
+			func(name string) bool { return name == result.KeySubject || name == result.ValueSubject })[:maxSubjectPage-2]
+		names = append(names, result.KeySubject, result.ValueSubject)
 	}
 
-	v.Subjects = a.withTopics(a.Rows(c, names, v.Registry.Compatibility))
-	return v, nil
+	result.Subjects = registry.withTopics(registry.Rows(c, names, result.Registry.Compatibility))
+	return result, nil
 }
 
 func (c *call) subject() (view.Subject, error) {
@@ -261,7 +264,7 @@ func (c *call) schemaExample(q view.ExampleQuery) (view.SchemaExample, error) {
 const schemaByteCost = 40
 
 func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
-	a, subject, err := c.findSubject()
+	registry, subject, err := c.findSubject()
 	if err != nil {
 		return view.Registered{}, err
 	}
@@ -269,57 +272,57 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 		return view.Registered{}, err
 	}
 
-	v, err := a.Register(c, subject, in, c.DryRun)
+	result, err := registry.Register(c, subject, in, c.DryRun)
 	if err != nil {
 		return view.Registered{}, err
 	}
 
-	line := a.k.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
+	line := registry.k.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
 	for _, r := range in.References {
 		line.Add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
 	}
 	if len(in.Schema) <= maxCommandText {
-		v.Command = line.Add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).Reading(in.Schema)
+		result.Command = line.Add("--type", strings.ToLower(cmp.Or(string(in.Type), "AVRO"))).Reading(in.Schema)
 	}
 
-	if !c.DryRun && !v.Existing {
-		c.logSchemaChange(a, subject, v.Message)
+	if !c.DryRun && !result.Existing {
+		c.logSchemaChange(registry, subject, result.Message)
 	}
-	return v, nil
+	return result, nil
 }
 
 func (c *call) setCompatibility(in view.CompatibilityChange) (jsontype.Done, error) {
-	a, subject, err := c.findSubject()
+	registry, subject, err := c.findSubject()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	done, request, err := a.SetCompatibility(c, subject, in.Compatibility, c.DryRun)
+	done, request, err := registry.SetCompatibility(c, subject, in.Compatibility, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	done.Command = a.curl(request)
+	done.Command = registry.curl(request)
 	if !c.DryRun {
-		c.logSchemaChange(a, subject, done.Message)
+		c.logSchemaChange(registry, subject, done.Message)
 	}
 	return done, nil
 }
 
 func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
-	a, subject, err := c.findSubject()
+	registry, subject, err := c.findSubject()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	done, err := a.Delete(c, subject, in, c.DryRun)
+	done, err := registry.Delete(c, subject, in, c.DryRun)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	line := a.k.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
+	line := registry.k.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
 	done.Command = line.AddIf(in.Permanent, "--permanent").Add("--yes").String()
 	if !c.DryRun {
-		c.logSchemaChange(a, subject, done.Message)
-	} else if topic, _ := a.topicOf(subject); topic != "" && in.Permanent {
+		c.logSchemaChange(registry, subject, done.Message)
+	} else if topic, _ := registry.topicOf(subject); topic != "" && in.Permanent {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("Topic %s exists and may contain records that need this schema.", topic))
 	}
 	return done, nil

@@ -26,22 +26,24 @@ func (c *call) topicTable() (v view.TopicTable, _ error) {
 	}
 	defer client.Close()
 
-	d, err := manage.DescribeTable(c, client, c.pathValue("topic"))
+	description, err := manage.DescribeTable(c, client, c.pathValue("topic"))
 	if adminapi.IsUnsupported(err) {
 		return view.TopicTable{Refusal: "these brokers cannot write tables, but brolga table-writer can"}, nil
 	}
-	t := d.Table
-	if t == nil {
-		return view.TopicTable{Refusal: d.Refusal, Warnings: d.Warnings()}, err
+	table := description.Table
+	if table == nil {
+		return view.TopicTable{Refusal: description.Refusal, Warnings: description.Warnings()}, err
 	}
 
 	v = view.TopicTable{
-		State: string(t.State), Behind: t.Behind, Refusal: d.Refusal, Warnings: d.Warnings(), Location: t.Location,
-		Rows: jsontype.Int64(t.Rows), Bytes: jsontype.Int64(t.Bytes), ErrorRows: jsontype.Int64(t.ErrorRows), LastError: t.LastError,
-		Columns: t.Columns, Queries: d.Queries(), Views: d.Views(),
+		State: string(table.State), Behind: table.Behind, Refusal: description.Refusal, Warnings: description.Warnings(),
+		Location: table.Location,
+		Rows:     jsontype.Int64(table.Rows), Bytes: jsontype.Int64(table.Bytes), ErrorRows: jsontype.Int64(table.ErrorRows),
+		LastError: table.LastError,
+		Columns:   table.Columns, Queries: description.Queries(), Views: description.Views(),
 	}
-	if t.CurrentAsOfMs > 0 {
-		v.StaleMs = new(jsontype.Int64(t.StaleMs))
+	if table.CurrentAsOfMs > 0 {
+		v.StaleMs = new(jsontype.Int64(table.StaleMs))
 	}
 	return v, nil
 }

@@ -73,48 +73,50 @@ func (o dedicatedTail) send(e view.TailEvent) error {
 }
 
 // follow runs a tail. It returns an error only if the tail could not be started.
-func (c *call) follow(q view.TailQuery, out tailOutput) (err error) {
+func (c *call) follow(query view.TailQuery, out tailOutput) (err error) {
 	if err := c.selectCluster(c.pathValue("cluster")); err != nil { // a stream restarts a tail with the same call
 		return err
 	}
 
-	p, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
-		Position: records.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
-		Deserializers: q.Deserializers,
+	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+		Position: records.PositionNewest, Partitions: query.Partitions, Filter: query.Filter, Search: query.Search,
+		Isolation: query.Isolation, Fields: query.Fields,
+		Deserializers: query.Deserializers,
 	})
 	if err != nil {
 		return err
 	}
 
-	rate := q.PerSecond
+	rate := query.PerSecond
 	if rate <= 0 {
 		rate = tailRate
 	}
-	t := &tail{c: c, query: p, k: c.k, topic: p.Topic.Name, out: out, filter: p.Filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+	tailer := &tail{c: c, query: plan, k: c.k, topic: plan.Topic.Name, out: out, filter: plan.Filter,
+		limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
 
-	st, end, err := c.s.streams.open(c)
+	stream, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
 	}
 	defer end()
 
-	t.next, t.started = map[int32]int64{}, c.s.now()
-	t.status.Unavailable = p.Unavailable.Summary()
-	for number, b := range p.Bounds {
-		t.next[number] = b.End
+	tailer.next, tailer.started = map[int32]int64{}, c.s.now()
+	tailer.status.Unavailable = plan.Unavailable.Summary()
+	for number, b := range plan.Bounds {
+		tailer.next[number] = b.End
 	}
-	defer t.dropPending()
+	defer tailer.dropPending()
 
 	if err := out.begin(); err != nil {
 		return ignoreDisconnect(err)
 	}
-	if err := out.send(view.TailEvent{Hello: &view.StreamHello{ID: st.id}}); err != nil {
+	if err := out.send(view.TailEvent{Hello: &view.StreamHello{ID: stream.id}}); err != nil {
 		return ignoreDisconnect(err)
 	}
-	if err := t.sendRecent(p, min(q.Back, maxTailBack)); err != nil {
+	if err := tailer.sendRecent(plan, min(query.Back, maxTailBack)); err != nil {
 		return ignoreDisconnect(err)
 	}
-	return ignoreDisconnect(t.follow(st))
+	return ignoreDisconnect(tailer.follow(stream))
 }
 
 // burstSeconds is the size of a burst, as a multiple of the limit per second.
@@ -207,17 +209,17 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	}
 
 	started, seen := t.c.s.now(), t.status.Seen
-	failed := t.fetch(ctx)
+	err := t.fetch(ctx)
 	switch {
-	case failure.Denied(failed):
-		return sampler.DeniedPause, t.sendError(failed)
-	case failed == nil && t.status.Seen > seen:
+	case failure.Denied(err):
+		return sampler.DeniedPause, t.sendError(err)
+	case err == nil && t.status.Seen > seen:
 		return min(t.c.s.now().Sub(started), pushEvery), nil // leave CPU time for the broker
-	case failed == nil: // there were no new records
+	case err == nil: // there were no new records
 		return pushEvery / 2, nil
-	case ctx.Err() == nil && t.problem != failed.Error():
-		t.problem = failed.Error()
-		return errorBackoff, t.sendError(failed)
+	case ctx.Err() == nil && t.problem != err.Error():
+		t.problem = err.Error()
+		return errorBackoff, t.sendError(err)
 	case t.status.Seen > seen:
 		return pushEvery, nil // some partitions work, and the error needs no new report
 	}
@@ -226,21 +228,21 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 
 // fetch reads every partition once. If any partitions fail, it returns one of their errors.
 func (t *tail) fetch(ctx context.Context) error {
-	k, err := t.c.findCluster(t.c.pathValue("cluster")) // the user's permissions may have changed
+	cluster, err := t.c.findCluster(t.c.pathValue("cluster")) // the user's permissions may have changed
 	if err != nil {
 		return err
 	}
-	_, topic, err := k.FindTopic(t.c, t.topic)
+	_, topic, err := cluster.FindTopic(t.c, t.topic)
 	if err != nil {
 		return err
 	}
 
-	if k != t.k { // discard the schemas that were loaded with the old permissions
-		decoder, err := records.NewDecoder(t.c, k.Records, t.topic, t.query.Query.Deserializers)
+	if cluster != t.k { // discard the schemas that were loaded with the old permissions
+		decoder, err := records.NewDecoder(t.c, cluster.Records, t.topic, t.query.Query.Deserializers)
 		if err != nil {
 			return err
 		}
-		t.k, t.query.Decoder = k, decoder
+		t.k, t.query.Decoder = cluster, decoder
 	}
 
 	t.addRecovered(ctx, topic)
@@ -254,10 +256,10 @@ func (t *tail) fetch(ctx context.Context) error {
 		positions = append(positions, rangeread.Position{Partition: number, Offset: offset})
 	}
 
-	f := k.Reader(topic, 1<<20)
-	f.Committed = t.query.Query.Isolation == records.ReadCommitted
-	f.MaxWait = 0 // the tail's goroutine must not block in a long poll
-	for number, got := range f.Poll(ctx, positions) {
+	reader := cluster.Reader(topic, 1<<20)
+	reader.Committed = t.query.Query.Isolation == records.ReadCommitted
+	reader.MaxWait = 0 // the tail's goroutine must not block in a long poll
+	for number, got := range reader.Poll(ctx, positions) {
 		switch {
 		case errors.Is(got.Err, rangeread.ErrDeleted):
 			t.next[number] = got.Next
@@ -311,13 +313,13 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 
 // add filters new records and appends the matches to pending. If pending is full, the oldest records are dropped.
 func (t *tail) add(batch []*kgo.Record) {
-	most := max(1, t.limit.Available())
-	for _, r := range batch {
+	maxPending := max(1, t.limit.Available())
+	for _, record := range batch {
 		t.problem = ""
 		t.status.Seen++
 
 		if t.filter != nil {
-			hit, err := t.filter.Match(t.query.Decoder.Decode(r).ForFilter())
+			hit, err := t.filter.Match(t.query.Decoder.Decode(record).ForFilter())
 			if err != nil {
 				t.status.Errors++
 			}
@@ -327,15 +329,15 @@ func (t *tail) add(batch []*kgo.Record) {
 		}
 
 		t.status.Matched++
-		m := t.query.Message(r)
-		for len(t.pending) > 0 && (len(t.pending) >= most || t.charged+messageBytes(&m) > maxPendingBytes) {
+		message := t.query.Message(record)
+		for len(t.pending) > 0 && (len(t.pending) >= maxPending || t.charged+messageBytes(&message) > maxPendingBytes) {
 			t.c.memory.release(pendingFactor * messageBytes(&t.pending[0]))
 			t.charged -= messageBytes(&t.pending[0])
 			t.pending[0], t.pending = records.Message{}, t.pending[1:]
 			t.status.Dropped++
 		}
-		if t.reserve(&m) {
-			t.pending = append(t.pending, m)
+		if t.reserve(&message) {
+			t.pending = append(t.pending, message)
 		} else {
 			t.status.Dropped++
 		}

@@ -95,17 +95,17 @@ func (k *cluster) subscriptions(ctx context.Context) ([]view.MetricsSubscription
 }
 
 // addTelemetryClients asks all brokers for their clients. A client that has moved between brokers is listed once.
-func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *view.Telemetry) error {
-	m, err := k.Metadata(ctx)
+func (k *cluster) addTelemetryClients(ctx context.Context, search string, result *view.Telemetry) error {
+	meta, err := k.Metadata(ctx)
 	if err != nil {
 		return err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, telemetryTimeout)
 	defer cancel()
-	results, errs := make([]*adminapi.TelemetryClients, len(m.Brokers)), make([]error, len(m.Brokers))
+	results, errs := make([]*adminapi.TelemetryClients, len(meta.Brokers)), make([]error, len(meta.Brokers))
 	var wg sync.WaitGroup
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		if b.Online {
 			wg.Go(func() {
 				results[i], errs[i] = connpool.CallBroker[adminapi.TelemetryClients](ctx, k.Pool, b,
@@ -116,14 +116,14 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 	wg.Wait()
 
 	latest := map[adminapi.TelemetryInstance]view.TelemetryClient{}
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		switch {
 		case adminapi.IsUnsupported(errs[i]):
-			v.Unsupported = "Brokers that run Apache Kafka or an earlier release of brolga do not report the metrics of their clients."
+			result.Unsupported = "Brokers that run Apache Kafka or an earlier release of brolga do not report the metrics of their clients."
 		case errs[i] != nil:
-			v.Warnings = append(v.Warnings, fmt.Sprintf("The clients of broker %d are missing: %v", b.ID, errs[i]))
+			result.Warnings = append(result.Warnings, fmt.Sprintf("The clients of broker %d are missing: %v", b.ID, errs[i]))
 		case results[i] != nil:
-			v.Truncated = v.Truncated || results[i].Truncated
+			result.Truncated = result.Truncated || results[i].Truncated
 			for _, cl := range results[i].Clients {
 				if old, ok := latest[cl.TelemetryInstance]; !ok || old.Pushed < jsontype.Millis(cl.PushedMs) {
 					latest[cl.TelemetryInstance] = telemetryClient(b.ID, cl)
@@ -132,7 +132,7 @@ func (k *cluster) addTelemetryClients(ctx context.Context, search string, v *vie
 		}
 	}
 
-	v.Clients = slices.SortedFunc(maps.Values(latest), func(a, b view.TelemetryClient) int {
+	result.Clients = slices.SortedFunc(maps.Values(latest), func(a, b view.TelemetryClient) int {
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.InstanceID, b.InstanceID), cmp.Compare(a.Principal, b.Principal))
 	})
 	return nil
@@ -146,8 +146,8 @@ func telemetryClient(broker int32, c adminapi.TelemetryClient) view.TelemetryCli
 	}
 }
 
-func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error) {
-	if q.InstanceID == "" || len(q.Principal)+len(q.Address)+len(q.InstanceID) > maxSubscriptionBytes {
+func (c *call) clientSeries(query view.ClientSeriesQuery) (view.ClientSeries, error) {
+	if query.InstanceID == "" || len(query.Principal)+len(query.Address)+len(query.InstanceID) > maxSubscriptionBytes {
 		return view.ClientSeries{}, failure.Invalid("instanceId", "Select a client.")
 	}
 
@@ -155,12 +155,12 @@ func (c *call) clientSeries(q view.ClientSeriesQuery) (view.ClientSeries, error)
 	if err != nil {
 		return view.ClientSeries{}, err
 	}
-	if !slices.ContainsFunc(m.Brokers, func(b clusterinfo.Broker) bool { return b.ID == q.Broker && b.Online }) {
-		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", q.Broker))
+	if !slices.ContainsFunc(m.Brokers, func(b clusterinfo.Broker) bool { return b.ID == query.Broker && b.Online }) {
+		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", query.Broker))
 	}
 
-	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(q.Broker)), adminapi.TelemetrySeriesOperation,
-		adminapi.TelemetryInstance{Principal: q.Principal, Address: q.Address, InstanceID: q.InstanceID})
+	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(query.Broker)), adminapi.TelemetrySeriesOperation,
+		adminapi.TelemetryInstance{Principal: query.Principal, Address: query.Address, InstanceID: query.InstanceID})
 	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	}

@@ -36,13 +36,13 @@ func (t *routeTable) throttles() {
 
 // throttle returns the lowest replication throttle set on any broker, and the brokers that have a throttle.
 func (c *call) throttle() (view.Throttle, error) {
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return view.Throttle{}, err
 	}
 
 	var names []string
-	for _, b := range m.Brokers {
+	for _, b := range meta.Brokers {
 		if b.Online {
 			names = append(names, strconv.Itoa(int(b.ID)))
 		}
@@ -52,7 +52,7 @@ func (c *call) throttle() (view.Throttle, error) {
 		return view.Throttle{}, err
 	}
 
-	v := view.Throttle{BytesPerSecond: -1}
+	result := view.Throttle{BytesPerSecond: -1}
 	for _, name := range names {
 		set := false
 		for _, config := range all[name] {
@@ -61,39 +61,39 @@ func (c *call) throttle() (view.Throttle, error) {
 			}
 			if n, err := strconv.ParseInt(*config.Value, 10, 64); err == nil {
 				set = true
-				if v.BytesPerSecond < 0 || jsontype.Int64(n) < v.BytesPerSecond {
-					v.BytesPerSecond = jsontype.Int64(n)
+				if result.BytesPerSecond < 0 || jsontype.Int64(n) < result.BytesPerSecond {
+					result.BytesPerSecond = jsontype.Int64(n)
 				}
 			}
 		}
 		if set {
 			id, _ := strconv.ParseInt(name, 10, 32)
-			v.Brokers = append(v.Brokers, int32(id))
+			result.Brokers = append(result.Brokers, int32(id))
 		}
 	}
-	return v, nil
+	return result, nil
 }
 
 // setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
-func (k *cluster) setThrottle(ctx context.Context, m *clusterinfo.Metadata, in view.Reassign) error {
+func (k *cluster) setThrottle(ctx context.Context, meta *clusterinfo.Metadata, in view.Reassign) error {
 	// On the leader's side, all current replicas are throttled. On the follower's side, only the new ones are.
-	from, to := map[string][]string{}, map[string][]string{}
+	leaders, followers := map[string][]string{}, map[string][]string{}
 	brokers := map[int32]bool{}
 	for _, p := range in.Partitions {
-		before := m.Topics[p.Topic].Partitions[p.Partition].Replicas
+		before := meta.Topics[p.Topic].Partitions[p.Partition].Replicas
 		for _, id := range before {
 			brokers[id] = true
-			from[p.Topic] = append(from[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
+			leaders[p.Topic] = append(leaders[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
 		}
 		for _, id := range without(p.Replicas, before) {
 			brokers[id] = true
-			to[p.Topic] = append(to[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
+			followers[p.Topic] = append(followers[p.Topic], fmt.Sprintf("%d:%d", p.Partition, id))
 		}
 	}
 
-	for _, topic := range slices.Sorted(maps.Keys(from)) {
+	for _, topic := range slices.Sorted(maps.Keys(leaders)) {
 		change := manage.ConfigChange{
-			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
+			Set: map[string]string{leaderReplicas: strings.Join(leaders[topic], ","), followerReplicas: strings.Join(followers[topic], ",")},
 		}
 		if _, err := k.AlterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
 			return err
@@ -118,28 +118,28 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 // changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
 // brokers and from all topics.
 func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
-	k := c.k
-	now, err := c.throttle()
+	cluster := c.k
+	current, err := c.throttle()
 	switch {
 	case err != nil:
 		return jsontype.Done{}, err
 	case in.BytesPerSecond < 0:
 		return jsontype.Done{}, failure.Invalid("bytesPerSecond", "The throttle must not be negative. Use 0 to remove it.")
-	case len(now.Brokers) == 0 && in.BytesPerSecond > 0:
+	case len(current.Brokers) == 0 && in.BytesPerSecond > 0:
 		return jsontype.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
 	}
 
-	names := make([]string, len(now.Brokers))
-	for i, id := range now.Brokers {
+	names := make([]string, len(current.Brokers))
+	for i, id := range current.Brokers {
 		names[i] = strconv.Itoa(int(id))
 	}
 
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
 		done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
-		done.Command = k.forEachBroker(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
+		done.Command = cluster.forEachBroker(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
 		if !c.DryRun {
-			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
+			if err := cluster.setRates(c, current.Brokers, int64(in.BytesPerSecond)); err != nil {
 				return jsontype.Done{}, err
 			}
 			c.LogChange(history.Event{Sentence: done.Message})
@@ -150,18 +150,18 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
 		"%s.", wording.Count(len(names), "broker"))}
 	unset := manage.ConfigChange{Unset: []string{leaderRate, followerRate}}
-	done.Command = k.forEachBroker(names, unset)
+	done.Command = cluster.forEachBroker(names, unset)
 	if c.DryRun {
 		return done, nil
 	}
 
 	for _, name := range names {
-		if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
+		if _, err := cluster.AlterConfigs(c, kmsg.ConfigResourceTypeBroker, name, unset, false); err != nil {
 			return jsontype.Done{}, err
 		}
 	}
 	c.LogChange(history.Event{Sentence: done.Message})
-	return done, k.clearThrottledReplicas(c)
+	return done, cluster.clearThrottledReplicas(c)
 }
 
 // forEachBroker returns the commands that make a change on each of the brokers, one per line.

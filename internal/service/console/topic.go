@@ -29,62 +29,63 @@ import (
 
 // topic returns a topic with the current state of its partitions.
 func (c *call) topic() (manage.Topic, error) {
-	k, m, t, err := c.findTopic()
+	cluster, meta, topic, err := c.findTopic()
 	if err != nil {
 		return manage.Topic{}, err
 	}
 
-	k.AwaitSamples(c)
-	e, d, g := k.Ends.Fresh(c, k.Now, sampler.LiveAge), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
-	if e.Get(t.Name, 0).End < 0 && len(t.Partitions) > 0 && t.Offline == 0 {
-		k.AwaitRefresh(c, k.Ends) // the topic is newer than the cached offsets
-		e = k.Ends.Newest.Load()
+	cluster.AwaitSamples(c)
+	ends, dirs, groups := cluster.Ends.Fresh(c, cluster.Now, sampler.LiveAge), cluster.LogDirs.Newest.Load(), cluster.Groups.Newest.Load()
+	if ends.Get(topic.Name, 0).End < 0 && len(topic.Partitions) > 0 && topic.Offline == 0 {
+		cluster.AwaitRefresh(c, cluster.Ends) // the topic is newer than the cached offsets
+		ends = cluster.Ends.Newest.Load()
 	}
 
-	readers := readersByTopic(g, e)
+	readers := readersByTopic(groups, ends)
 	// The group poll may have skipped some of the topic's groups.
-	if r := readers[t.Name]; r != nil && len(r.Names) <= pageSize {
-		readers = readersByTopic(k.CurrentGroups(c, g, r.Names...), e)
+	if r := readers[topic.Name]; r != nil && len(r.Names) <= pageSize {
+		readers = readersByTopic(cluster.CurrentGroups(c, groups, r.Names...), ends)
 	}
 
-	v := manage.Topic{TopicRow: manage.NewTopicRow(t, e, d, readers), ID: manage.TopicID(t.ID), AsOf: jsontype.Millis(m.At.UnixMilli())}
-	if r := readers[t.Name]; r != nil {
-		v.GroupNames = r.Names
+	result := manage.Topic{TopicRow: manage.NewTopicRow(topic, ends, dirs, readers), ID: manage.TopicID(topic.ID),
+		AsOf: jsontype.Millis(meta.At.UnixMilli())}
+	if r := readers[topic.Name]; r != nil {
+		result.GroupNames = r.Names
 	}
-	for p := range t.Partitions {
-		v.PartitionList = append(v.PartitionList, manage.NewPartition(t, int32(p), e, d))
+	for p := range topic.Partitions {
+		result.PartitionList = append(result.PartitionList, manage.NewPartition(topic, int32(p), ends, dirs))
 	}
 
-	markTopic(k.Freshness(), t, &v)
-	c.addTopicConfigs(k, &v)
-	c.addReassignments(k, t, &v)
-	v.DeletionDisabled = k.NoDeletion.Load()
-	return v, nil
+	markTopic(cluster.Freshness(), topic, &result)
+	c.addTopicConfigs(cluster, &result)
+	c.addReassignments(cluster, topic, &result)
+	result.DeletionDisabled = cluster.NoDeletion.Load()
+	return result, nil
 }
 
 // addReassignments marks replicas that are being added or removed. If all replicas are in sync, none
 // is being added.
-func (c *call) addReassignments(k *cluster, t *clusterinfo.Topic, v *manage.Topic) {
-	if t.UnderReplicated == 0 {
+func (c *call) addReassignments(k *cluster, topic *clusterinfo.Topic, result *manage.Topic) {
+	if topic.UnderReplicated == 0 {
 		return
 	}
 
 	const timeout = time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
-	moves, err := k.listReassignments(ctx, t.Name)
+	moves, err := k.listReassignments(ctx, topic.Name)
 	if err != nil {
 		return // the page is still useful without reassignment details
 	}
 
-	for _, m := range moves {
-		if m.Topic != t.Name || int(m.Partition) >= len(v.PartitionList) {
+	for _, move := range moves {
+		if move.Topic != topic.Name || int(move.Partition) >= len(result.PartitionList) {
 			continue
 		}
-		replicas := v.PartitionList[m.Partition].Replicas
+		replicas := result.PartitionList[move.Partition].Replicas
 		for i, r := range replicas {
-			replicas[i].Adding = slices.Contains(m.AddingReplicas, r.Broker)
-			replicas[i].Removing = slices.Contains(m.RemovingReplicas, r.Broker)
+			replicas[i].Adding = slices.Contains(move.AddingReplicas, r.Broker)
+			replicas[i].Removing = slices.Contains(move.RemovingReplicas, r.Broker)
 		}
 	}
 }
@@ -101,28 +102,28 @@ func (c *call) addTopicConfigs(k *cluster, v *manage.Topic) {
 
 // electLeaders triggers a preferred leader election, or an unclean election if in.Unclean is set.
 func (c *call) electLeaders(in view.Election) (view.Elected, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return view.Elected{}, err
 	}
-	partitions, err := records.ChoosePartitions(t, in.Partitions)
+	partitions, err := records.ChoosePartitions(topic, in.Partitions)
 	if err != nil {
 		return view.Elected{}, err
 	}
 
-	how, word := kadm.ElectPreferredReplica, "preferred"
+	how, electionType := kadm.ElectPreferredReplica, "preferred"
 	result := view.Elected{Done: jsontype.Done{DryRun: c.DryRun}}
 	if in.Unclean {
-		how, word = kadm.ElectLiveReplica, "unclean"
+		how, electionType = kadm.ElectLiveReplica, "unclean"
 		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
-		result.Warnings = append(result.Warnings, records.SchemasWarning(manage.LosesSchemas, t.Name)...)
+		result.Warnings = append(result.Warnings, records.SchemasWarning(manage.LosesSchemas, topic.Name)...)
 	}
 
 	var elections []string
 	for _, p := range partitions {
-		elections = append(elections, fmt.Sprintf(`{"topic":%q,"partition":%d}`, t.Name, p))
+		elections = append(elections, fmt.Sprintf(`{"topic":%q,"partition":%d}`, topic.Name, p))
 	}
-	line := k.ToolCommand("kafka-leader-election", "--election-type", word, "--path-to-json-file", "/dev/stdin")
+	line := cluster.ToolCommand("kafka-leader-election", "--election-type", electionType, "--path-to-json-file", "/dev/stdin")
 	result.Command = line.Reading(`{"partitions":[` + strings.Join(elections, ",") + "]}")
 	if c.DryRun {
 		result.Message = fmt.Sprintf("A leader election will be triggered for %s.", wording.Count(len(partitions), "partition"))
@@ -130,16 +131,16 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	}
 
 	set := kadm.TopicsSet{}
-	set.Add(t.Name, partitions...)
-	responses, err := k.Admin.ElectLeaders(c, how, set)
+	set.Add(topic.Name, partitions...)
+	responses, err := cluster.Admin.ElectLeaders(c, how, set)
 	if err != nil {
 		return view.Elected{}, err
 	}
 
 	moved, unchanged := 0, 0
 	for _, p := range partitions {
-		row := manage.PartitionResult{Topic: t.Name, Partition: p, OK: true}
-		switch r := responses[t.Name][p]; {
+		row := manage.PartitionResult{Topic: topic.Name, Partition: p, OK: true}
+		switch r := responses[topic.Name][p]; {
 		case errors.Is(r.Err, kerr.ElectionNotNeeded):
 			unchanged++
 		case r.Err != nil:
@@ -151,28 +152,28 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	}
 
 	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), unchanged)
-	c.LogChange(history.Event{Topic: t.Name, Sentence: result.Message})
-	k.AwaitRefresh(c, k.Meta)
+	c.LogChange(history.Event{Topic: topic.Name, Sentence: result.Message})
+	cluster.AwaitRefresh(c, cluster.Meta)
 	return result, nil
 }
 
 // topicProducers returns the active producers reported by the partition leaders.
 func (c *call) topicProducers() (view.ProducerList, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return view.ProducerList{}, err
 	}
-	if err := k.CheckTopic(c, auth.Read, t.Name); err != nil {
+	if err := cluster.CheckTopic(c, auth.Read, topic.Name); err != nil {
 		return view.ProducerList{}, err
 	}
 
 	set := kadm.TopicsSet{}
-	all, err := records.ChoosePartitions(t, nil)
+	all, err := records.ChoosePartitions(topic, nil)
 	if err != nil {
 		return view.ProducerList{}, err
 	}
-	set.Add(t.Name, all...)
-	described, err := k.Admin.DescribeProducers(c, set)
+	set.Add(topic.Name, all...)
+	described, err := cluster.Admin.DescribeProducers(c, set)
 	// The partitions that have responded are shown even if others have failed.
 	if err != nil && len(described) == 0 {
 		return view.ProducerList{}, err
@@ -198,18 +199,19 @@ func electionProblem(r kadm.ElectLeadersResult) string {
 
 // topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
-	made, err := c.k.Resources().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
+	validated, err := c.k.Resources().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
 
-	d := view.TopicDefaults{Brokers: m.Online(), Partitions: max(1, made.NumPartitions), ReplicationFactor: max(1, made.ReplicationFactor)}
+	defaults := view.TopicDefaults{Brokers: meta.Online(), Partitions: max(1, validated.NumPartitions),
+		ReplicationFactor: max(1, validated.ReplicationFactor)}
 	inForce := map[string]*string{}
-	for _, cfg := range made.Configs {
+	for _, cfg := range validated.Configs {
 		inForce[cfg.Name] = cfg.Value
 	}
 	for _, def := range config.TopicDefs() {
@@ -222,40 +224,40 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 		} else if len(inForce) > 0 {
 			continue // this cluster does not support the config
 		}
-		d.Configs = append(d.Configs, doc)
+		defaults.Configs = append(defaults.Configs, doc)
 	}
 
-	slices.SortFunc(d.Configs, func(a, b manage.ConfigDoc) int { return cmp.Compare(a.Name, b.Name) })
-	return d, nil
+	slices.SortFunc(defaults.Configs, func(a, b manage.ConfigDoc) int { return cmp.Compare(a.Name, b.Name) })
+	return defaults, nil
 }
 
 // cloneTopic creates a topic with the partitions, replicas and configs of another one.
 func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
-	m, err := c.k.Metadata(c)
+	meta, err := c.k.Metadata(c)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
-	t, err := m.Topic(c.pathValue("topic"))
+	source, err := meta.Topic(c.pathValue("topic"))
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
+	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{source.Name}, nil)
 	if failure.Denied(err) {
-		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
+		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", source.Name)
 	}
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
 	own := map[string]string{}
-	for _, cfg := range configs[t.Name] {
+	for _, cfg := range configs[source.Name] {
 		if cfg.Source == kmsg.ConfigSourceDynamicTopicConfig && cfg.Value != nil {
 			own[cfg.Name] = *cfg.Value
 		}
 	}
 	return c.CreateTopic(resources.NewTopic{
-		Name: in.Name, Partitions: int32(len(t.Partitions)), ReplicationFactor: int16(t.ReplicationFactor), Configs: own,
+		Name: in.Name, Partitions: int32(len(source.Partitions)), ReplicationFactor: int16(source.ReplicationFactor), Configs: own,
 	})
 }
 
@@ -266,27 +268,27 @@ func (c *call) findTopic() (*cluster, *clusterinfo.Metadata, *clusterinfo.Topic,
 }
 
 func (c *call) deleteTopic() (jsontype.Done, error) {
-	k, _, t, err := c.findTopic()
+	cluster, _, topic, err := c.findTopic()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
-	done := jsontype.Done{Command: k.BrolgaCommand("topic", "delete").On(t.Name).Add("--yes").String(), DryRun: c.DryRun,
-		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
-	done.Warnings = records.SchemasWarning(manage.LosesSchemas, t.Name)
-	if t.IsInternal() && t.Name != records.SchemasTopic {
+	done := jsontype.Done{Command: cluster.BrolgaCommand("topic", "delete").On(topic.Name).Add("--yes").String(), DryRun: c.DryRun,
+		Message: fmt.Sprintf("Topic %s was deleted.", topic.Name)}
+	done.Warnings = records.SchemasWarning(manage.LosesSchemas, topic.Name)
+	if topic.IsInternal() && topic.Name != records.SchemasTopic {
 		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
 
 	if c.DryRun {
-		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
+		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", topic.Name)
 		done.Risks = manage.RiskSentences(resources.RiskTopicDeletion)
 		return done, nil
 	}
 
 	problems := map[string]error{}
-	err = c.RemoveTopics([]string{t.Name}, problems)
-	return done, cmp.Or(err, problems[t.Name])
+	err = c.RemoveTopics([]string{topic.Name}, problems)
+	return done, cmp.Or(err, problems[topic.Name])
 }
 
 // purgeTopic deletes all records in a topic.

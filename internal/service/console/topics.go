@@ -16,29 +16,29 @@ import (
 
 // listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a
 // request to the cluster.
-func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
-	k := c.k
-	m, err := k.Metadata(c)
+func (c *call) listTopics(query view.TopicQuery) (view.TopicPage, error) {
+	cluster := c.k
+	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.TopicPage{}, err
 	}
 
-	k.AwaitSamples(c)
-	topics, total := matchingTopics(m, q)
-	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: jsontype.Millis(m.At.UnixMilli())}
+	cluster.AwaitSamples(c)
+	topics, total := matchingTopics(meta, query)
+	page := view.TopicPage{Total: total, Matched: len(topics), AsOf: jsontype.Millis(meta.At.UnixMilli())}
 
-	if q.Sort == "" || q.Sort == "name" { // only the rows of the page are needed
-		if q.Desc {
+	if query.Sort == "" || query.Sort == "name" { // only the rows of the page are needed
+		if query.Desc {
 			slices.Reverse(topics)
 		}
-		page.Topics = k.describeTopics(pageOf(topics, q.Offset, q.Limit))
+		page.Topics = cluster.describeTopics(pageOf(topics, query.Offset, query.Limit))
 	} else {
-		rows := k.describeTopics(topics)
-		sortTopics(rows, q.Sort, q.Desc)
-		page.Topics = pageOf(rows, q.Offset, q.Limit)
+		rows := cluster.describeTopics(topics)
+		sortTopics(rows, query.Sort, query.Desc)
+		page.Topics = pageOf(rows, query.Offset, query.Limit)
 	}
 
-	k.addPolicies(c, page.Topics)
+	cluster.addPolicies(c, page.Topics)
 	return page, nil
 }
 
@@ -97,21 +97,21 @@ func containsAll(text string, words []string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
 }
 
-// readersByTopic returns the groups that use each topic, and the largest of their lags in it. g may be nil.
-func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*manage.TopicReaders {
+// readersByTopic returns the groups that use each topic, and the largest of their lags in it. groups may be nil.
+func readersByTopic(groups *sampler.Groups, ends *sampler.Ends) map[string]*manage.TopicReaders {
 	all := map[string]*manage.TopicReaders{}
-	if g == nil {
+	if groups == nil {
 		return all
 	}
-	for _, name := range g.Names {
-		s := g.Groups[name]
+	for _, name := range groups.Names {
+		group := groups.Groups[name]
 
 		lags := map[string]int64{}
-		for _, topic := range s.Topics() {
+		for _, topic := range group.Topics() {
 			lags[topic] = 0
 		}
-		for p, c := range s.Commits {
-			if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok {
+		for p, c := range group.Commits {
+			if l, ok := c.Lag(ends.Get(p.Topic, p.Partition)); ok {
 				lags[p.Topic] += l
 			}
 		}
@@ -166,12 +166,12 @@ func sortTopics(rows []manage.TopicRow, by view.TopicSort, desc bool) {
 	})
 }
 
-func (c *call) exportTopics(q view.TopicQuery) error {
+func (c *call) exportTopics(query view.TopicQuery) error {
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return err
 	}
-	rows, _ := c.k.topicRows(m, q)
+	rows, _ := c.k.topicRows(m, query)
 
 	w := c.newCSV("topics")
 	// Errors of the writer are sticky, and are discarded below.

@@ -20,33 +20,33 @@ const maxTopologyTasks = 10_000
 
 // topology returns the topology of a streams group with the owner, standbys and lag of each task.
 func (c *call) topology() (view.Topology, error) {
-	s, e, err := c.FindGroup(c.pathValue("group"))
+	group, ends, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Topology{}, err
 	}
-	if s.Kind != sampler.KindStreams {
+	if group.Kind != sampler.KindStreams {
 		return view.Topology{}, failure.Invalid("group", "The group is not a streams group.")
 	}
 
 	meta := c.k.Meta.Newest.Load()
-	if s.Topology == nil && s.Problem() != nil {
-		return view.Topology{}, s.Problem()
+	if group.Topology == nil && group.Problem() != nil {
+		return view.Topology{}, group.Problem()
 	}
-	if s.Topology == nil || meta == nil {
+	if group.Topology == nil || meta == nil {
 		return view.Topology{}, c.NoResponseYet()
 	}
 
-	v := topologyView(s, meta, e)
+	v := topologyView(group, meta, ends)
 	var row manage.GroupRow
-	markGroupRow(c.k.Freshness(), s, &row)
+	markGroupRow(c.k.Freshness(), group, &row)
 	v.StaleSince = row.StaleSince
 	return v, nil
 }
 
-func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends) view.Topology {
-	v := view.Topology{Epoch: s.Topology.Epoch}
-	for _, m := range s.Members {
-		v.Members = append(v.Members, view.TopologyMember{ID: m.ID, ClientID: m.ClientID, Host: m.Host, Process: m.Streams.Process})
+func topologyView(group *sampler.Group, meta *clusterinfo.Metadata, ends *sampler.Ends) view.Topology {
+	result := view.Topology{Epoch: group.Topology.Epoch}
+	for _, m := range group.Members {
+		result.Members = append(result.Members, view.TopologyMember{ID: m.ID, ClientID: m.ClientID, Host: m.Host, Process: m.Streams.Process})
 	}
 
 	topics := func(names []string, role view.TopicRole) (all []view.TopologyTopic) {
@@ -60,8 +60,8 @@ func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends)
 		return all
 	}
 
-	assigned, listed := taskAssignments(s.Members), 0
-	for _, sub := range s.Topology.Subtopologies {
+	assigned, listed := taskAssignments(group.Members), 0
+	for _, sub := range group.Topology.Subtopologies {
 		row := view.Subtopology{ID: sub.ID, Writes: sub.RepartitionSinks, Changelogs: topics(sub.Changelogs, view.RoleChangelog),
 			Inputs: slices.Concat(topics(sub.Sources, view.RoleSource), topics(sub.RepartitionSources, view.RoleRepartition))}
 		// A subtopology has a task for each partition of its widest input.
@@ -73,21 +73,21 @@ func topologyView(s *sampler.Group, meta *clusterinfo.Metadata, e *sampler.Ends)
 			task := assigned[sampler.Task{Subtopology: sub.ID, Partition: partition}]
 			task.Partition = partition
 			for _, input := range row.Inputs {
-				commit, committed := s.Commits[clusterinfo.TopicPartition{Topic: input.Name, Partition: partition}]
-				if lag, known := commit.Lag(e.Get(input.Name, partition)); committed && known {
+				commit, committed := group.Commits[clusterinfo.TopicPartition{Topic: input.Name, Partition: partition}]
+				if lag, known := commit.Lag(ends.Get(input.Name, partition)); committed && known {
 					task.Lag, row.Lag = addLag(task.Lag, lag), addLag(row.Lag, lag)
 				}
 			}
 			// Omitted tasks still count toward the lag of the subtopology.
 			if listed++; listed > maxTopologyTasks {
-				v.OmittedTasks++
+				result.OmittedTasks++
 			} else {
 				row.Tasks = append(row.Tasks, task)
 			}
 		}
-		v.Subtopologies = append(v.Subtopologies, row)
+		result.Subtopologies = append(result.Subtopologies, row)
 	}
-	return v
+	return result
 }
 
 // addLag adds to a sum, which is nil while it has no terms.
@@ -110,43 +110,44 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 		}
 	}
 
-	for i, m := range members {
+	for i, member := range members {
 		standby := func(warmup bool) func(sampler.Task, *view.StreamsTask) {
 			return func(id sampler.Task, t *view.StreamsTask) {
 				replica := view.StandbyTask{Member: i, Warmup: warmup}
-				if lag, ok := m.Streams.RestoreLag[id]; ok {
+				if lag, ok := member.Streams.RestoreLag[id]; ok {
 					replica.Lag = new(jsontype.Int64(lag))
 				}
 				t.Standbys = append(t.Standbys, replica)
 			}
 		}
-		update(m.Streams.TargetActive, func(_ sampler.Task, t *view.StreamsTask) { t.NextOwner = &i })
-		update(m.Streams.Active, func(_ sampler.Task, t *view.StreamsTask) {
+		update(member.Streams.TargetActive, func(_ sampler.Task, t *view.StreamsTask) { t.NextOwner = &i })
+		update(member.Streams.Active, func(_ sampler.Task, t *view.StreamsTask) {
 			t.Owner = &i
 			// A task that is already where it should be has no next owner.
 			if t.NextOwner != nil && *t.NextOwner == i {
 				t.NextOwner = nil
 			}
 		})
-		update(m.Streams.Standby, standby(false))
-		update(m.Streams.Warmup, standby(true))
+		update(member.Streams.Standby, standby(false))
+		update(member.Streams.Warmup, standby(true))
 	}
 	return tasks
 }
 
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
-func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) manage.Finding {
-	f := manage.Finding{Status: history.LevelWarning, Code: "not_ready", Group: s.Name, Sentence: "No tasks are assigned, because the " +
-		"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
-	if s.Topology == nil || meta == nil {
-		return f
+func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) manage.Finding {
+	finding := manage.Finding{Status: history.LevelWarning, Code: "not_ready", Group: group.Name,
+		Sentence: "No tasks are assigned, because the " +
+			"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
+	if group.Topology == nil || meta == nil {
+		return finding
 	}
 
 	var sources, internal []string
 	missing := func(names ...[]string) []string {
 		return slices.DeleteFunc(slices.Concat(names...), func(name string) bool { return meta.Topics[name] != nil })
 	}
-	for _, sub := range s.Topology.Subtopologies {
+	for _, sub := range group.Topology.Subtopologies {
 		sources, internal = append(sources, missing(sub.Sources)...), append(internal, missing(sub.RepartitionSources, sub.Changelogs)...)
 	}
 
@@ -156,10 +157,10 @@ func notReadyFinding(s *sampler.Group, meta *clusterinfo.Metadata) manage.Findin
 	}
 	switch {
 	case len(sources) > 0:
-		f.Sentence, f.Fix = sentence(sources, "source"), "Create the source topics, or correct their names in the application."
+		finding.Sentence, finding.Fix = sentence(sources, "source"), "Create the source topics, or correct their names in the application."
 	case len(internal) > 0:
-		f.Sentence = sentence(internal, "internal")
-		f.Fix = "The broker creates internal topics if the application has CREATE permission on them. If this persists, check its log."
+		finding.Sentence = sentence(internal, "internal")
+		finding.Fix = "The broker creates internal topics if the application has CREATE permission on them. If this persists, check its log."
 	}
-	return f
+	return finding
 }

@@ -23,45 +23,45 @@ func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 	return nil, cmp.Or(k.Transactions.Problem(), c.NoResponseYet())
 }
 
-func (c *call) listTransactions(q view.TransactionQuery) (view.TransactionPage, error) {
-	k := c.k
-	t, err := c.latestTransactions(k)
+func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPage, error) {
+	cluster := c.k
+	snapshot, err := c.latestTransactions(cluster)
 	if err != nil {
 		return view.TransactionPage{}, err
 	}
-	if t.TooOld {
+	if snapshot.TooOld {
 		return view.TransactionPage{}, kerr.UnsupportedVersion
 	}
 
-	all, missing := t.Open, t.Missing
-	if q.All {
-		ids := k.TransactionalIDs.Fresh(c, k.Now, k.TransactionalIDs.Interval())
+	all, missing := snapshot.Open, snapshot.Missing
+	if query.All {
+		ids := cluster.TransactionalIDs.Fresh(c, cluster.Now, cluster.TransactionalIDs.Interval())
 		if ids == nil {
-			return view.TransactionPage{}, cmp.Or(k.TransactionalIDs.Problem(), c.NoResponseYet())
+			return view.TransactionPage{}, cmp.Or(cluster.TransactionalIDs.Problem(), c.NoResponseYet())
 		}
-		all, missing = t.WithIdle(ids), cmp.Or(missing, ids.Missing)
+		all, missing = snapshot.WithIdle(ids), cmp.Or(missing, ids.Missing)
 	}
 
-	page := view.TransactionPage{Total: len(all), AsOf: jsontype.Millis(t.At.UnixMilli())}
+	page := view.TransactionPage{Total: len(all), AsOf: jsontype.Millis(snapshot.At.UnixMilli())}
 	if missing != nil {
 		f, _ := failure.Explain(missing)
 		page.Problem = "Some transactions may be missing: " + f.Message
 	}
 
-	rows := findTxns(all, q)
-	sortTxns(rows, q.Sort, q.Desc)
+	rows := findTxns(all, query)
+	sortTxns(rows, query.Sort, query.Desc)
 	page.Matched = len(rows)
-	rows = pageOf(rows, q.Offset, q.Limit)
-	if q.All {
-		rows = k.WithDetails(c, rows)
+	rows = pageOf(rows, query.Offset, query.Limit)
+	if query.All {
+		rows = cluster.WithDetails(c, rows)
 	}
 
-	e := k.Ends.Newest.Load()
-	blocking := k.BlockingTransactions(t, e)
+	ends := cluster.Ends.Newest.Load()
+	blocking := cluster.BlockingTransactions(snapshot, ends)
 	groups := c.blockedGroups()
 	const maxPartitions = 20
-	for _, s := range rows {
-		page.Transactions = append(page.Transactions, transactionView(s, t, q.Topic, maxPartitions, blocking, groups))
+	for _, txn := range rows {
+		page.Transactions = append(page.Transactions, transactionView(txn, snapshot, query.Topic, maxPartitions, blocking, groups))
 	}
 	return page, nil
 }
@@ -119,35 +119,36 @@ func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 // transactionView converts a transaction for the API, listing at most maxPartitions partitions. If topic is not empty,
 // only its partitions are listed.
 func transactionView(
-	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
+	txn *sampler.Transaction, snapshot *sampler.Transactions, topic string, maxPartitions int,
 	blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction, groups map[string][]string,
 ) view.Transaction {
-	v := view.Transaction{ID: s.ID, State: s.State, Coordinator: s.Coordinator, ProducerID: jsontype.Int64(s.Producer),
-		Epoch: s.Epoch, TimeoutMs: jsontype.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: jsontype.Millis(t.At.UnixMilli())}
-	v.Hanging = s.Hanging() && !s.MayBeHidden
-	if s.Began >= 0 {
-		began := jsontype.Millis(s.Began)
-		v.Began = &began
+	result := view.Transaction{ID: txn.ID, State: txn.State, Coordinator: txn.Coordinator, ProducerID: jsontype.Int64(txn.Producer),
+		Epoch: txn.Epoch, TimeoutMs: jsontype.Millis(txn.TimeoutMs), Partitions: len(txn.Partitions),
+		AsOf: jsontype.Millis(snapshot.At.UnixMilli())}
+	result.Hanging = txn.Hanging() && !txn.MayBeHidden
+	if txn.Began >= 0 {
+		began := jsontype.Millis(txn.Began)
+		result.Began = &began
 	}
 
-	for _, p := range s.Partitions {
-		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil && !s.MayBeHidden}
+	for _, p := range txn.Partitions {
+		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil && !txn.MayBeHidden}
 		if p.From >= 0 {
 			from := jsontype.Int64(p.From)
 			row.From = &from
 		}
-		if h, ok := blocking[p.TopicPartition]; ok && h.Transaction == s {
+		if h, ok := blocking[p.TopicPartition]; ok && h.Transaction == txn {
 			row.HoldsUp, row.Waiting, row.Groups = true, jsontype.Int64(h.End-h.Stable), groups[p.Topic+"-"+text(p.Partition)]
-			v.Groups = append(v.Groups, row.Groups...)
+			result.Groups = append(result.Groups, row.Groups...)
 		}
-		if (topic == "" || p.Topic == topic) && len(v.PartitionList) < maxPartitions {
-			v.PartitionList = append(v.PartitionList, row)
+		if (topic == "" || p.Topic == topic) && len(result.PartitionList) < maxPartitions {
+			result.PartitionList = append(result.PartitionList, row)
 		}
 	}
 
-	slices.Sort(v.Groups)
-	v.Groups = slices.Compact(v.Groups)
-	return v
+	slices.Sort(result.Groups)
+	result.Groups = slices.Compact(result.Groups)
+	return result
 }
 
 // producerID parses the producer ID in the request path.
@@ -161,26 +162,26 @@ func (c *call) producerID() (int64, error) {
 
 // transaction returns the details of a producer's open transaction, or of its last transaction if none is open.
 func (c *call) transaction() (view.Transaction, error) {
-	k := c.k
+	cluster := c.k
 	id, err := c.producerID()
 	if err != nil {
 		return view.Transaction{}, err
 	}
 
-	t, err := c.latestTransactions(k)
+	snapshot, err := c.latestTransactions(cluster)
 	if err != nil {
 		return view.Transaction{}, err
 	}
-	s := t.Get(id)
-	if s == nil {
-		if s, err = k.LastTransaction(c, id); err != nil {
+	txn := snapshot.Get(id)
+	if txn == nil {
+		if txn, err = cluster.LastTransaction(c, id); err != nil {
 			return view.Transaction{}, err
 		}
 	}
 
-	blocking := k.BlockingTransactions(t, k.Ends.Newest.Load())
+	blocking := cluster.BlockingTransactions(snapshot, cluster.Ends.Newest.Load())
 	const maxPartitions = 1000
-	return transactionView(s, t, "", maxPartitions, blocking, c.blockedGroups()), nil
+	return transactionView(txn, snapshot, "", maxPartitions, blocking, c.blockedGroups()), nil
 }
 
 // blockedGroups returns the groups that an open transaction has blocked beyond their limits, by partition as in orders-2.

@@ -69,10 +69,10 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 		vs.all = slices.Delete(vs.all, 0, 1)
 	}
 
-	o, visitor := login.VisitorOptions(vs.options, from)
+	opts, visitor := login.VisitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
-	k, err := vs.s.openCluster(ctx, vs.id, o)
+	k, err := vs.s.openCluster(ctx, vs.id, opts)
 	if err != nil {
 		stop()
 		return nil, err
