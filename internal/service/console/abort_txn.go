@@ -24,7 +24,7 @@ import (
 // abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
 // tracks, is aborted by writing the markers directly.
 func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransaction, error) {
-	cluster := c.k
+	cluster := c.cluster
 	producer, err := c.producerID()
 	if err != nil {
 		return view.AbortedTransaction{}, err
@@ -41,8 +41,11 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 	}
 
 	txn := snapshot.Get(producer)
-	if txn == nil || txn.Epoch != in.Epoch || (!txn.Hanging() && in.Began != nil && int64(*in.Began) != txn.Began) {
+	if txn == nil || txn.Epoch != in.Epoch {
 		return view.AbortedTransaction{}, transactionEnded()
+	}
+	if !txn.Hanging() && in.Began != nil && int64(*in.Began) != txn.Began {
+		return view.AbortedTransaction{}, transactionEnded() // the producer has begun another one in the same epoch
 	}
 
 	var done view.AbortedTransaction
@@ -79,7 +82,7 @@ func transactionName(s *sampler.Transaction) string {
 func (c *call) abortAtCoordinator(k *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
 	done := view.AbortedTransaction{Done: jsontype.Done{
 		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", txn.ID).String(),
-		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(txn)), wording.Count(len(txn.Partitions), "partition")),
+		Message: fmt.Sprintf("%s will be aborted in %s.", capitalize(transactionName(txn)), wording.Count(len(txn.Partitions), "partition")),
 	}}
 	if txn.State != sampler.Ongoing {
 		done.Blocked = k.explainPendingCompletion(txn)
@@ -89,7 +92,7 @@ func (c *call) abortAtCoordinator(k *cluster, txn *sampler.Transaction) (view.Ab
 		return done, nil
 	}
 
-	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(txn)))
+	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capitalize(transactionName(txn)))
 	ended, err := k.fence(c, txn)
 	if !ended {
 		done.Warnings = append(done.Warnings, "Some abort markers have not been written yet. read_committed consumers will resume once "+
@@ -178,7 +181,7 @@ func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedT
 	}
 
 	done.Command = strings.Join(commands, " && ")
-	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(txn)), wording.Count(len(req.Markers), "partition"))
+	done.Message = fmt.Sprintf("%s will be aborted in %s.", capitalize(transactionName(txn)), wording.Count(len(req.Markers), "partition"))
 
 	maxMs := k.MaxTransactionMs.Load()
 	if k.Now().UnixMilli()-lastWrite <= maxMs {
@@ -201,11 +204,11 @@ func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedT
 		done.Partitions = append(done.Partitions, result)
 	}
 	if aborted == 0 && len(done.Partitions) > 0 {
-		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "Failed to abort the " +
-			"transaction: " + done.Partitions[0].Problem}
+		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable,
+			Message: "Failed to abort the transaction: " + done.Partitions[0].Problem}
 	}
 
-	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(txn)), wording.Count(aborted, "partition"))
+	done.Message = fmt.Sprintf("%s was aborted in %s.", capitalize(transactionName(txn)), wording.Count(aborted, "partition"))
 	if failed := len(done.Partitions) - aborted; failed > 0 {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("The transaction is still open in %s.", wording.Count(failed, "partition")))
 	}
@@ -246,5 +249,5 @@ func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersReq
 	return results
 }
 
-// capital capitalizes the first letter of s, which must not be empty.
-func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+// capitalize capitalizes the first letter of s, which must not be empty.
+func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -16,7 +16,7 @@ import (
 // access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with
 // the broker's authorizer code, which makes the same decisions as Kafka's StandardAuthorizer.
 func (c *call) access(query view.AccessQuery) (view.Access, error) {
-	cluster := c.k
+	cluster := c.cluster
 	check := accessCheck{resource: manage.ParseResource(query.Resource), name: query.Name, operation: manage.ParseOperation(query.Operation)}
 	if check.resource == auth.Cluster {
 		check.name = auth.ClusterName
@@ -37,11 +37,11 @@ func (c *call) access(query view.AccessQuery) (view.Access, error) {
 	check.host = check.host.Unmap().WithZone("")
 
 	if query.Principal != "" {
-		if check.only, err = auth.ParsePrincipal(query.Principal); err != nil {
+		if check.principal, err = auth.ParsePrincipal(query.Principal); err != nil {
 			return view.Access{}, failure.Invalid("principal", "The principal must have the form User:name.")
 		}
 	}
-	if check.only.Groups, err = parseGroups(query.Groups); err != nil {
+	if check.principal.Groups, err = parseGroups(query.Groups); err != nil {
 		return view.Access{}, err
 	}
 	if query.Groups != "" && query.Principal == "" {
@@ -65,16 +65,17 @@ func (c *call) access(query view.AccessQuery) (view.Access, error) {
 
 	check.index = new(auth.Index).Change(nil, acls).ChangeRoles(nil, check.members)
 	for _, acl := range acls {
-		if acl.ResourceType == check.resource && ((acl.PatternType == auth.Prefixed && strings.HasPrefix(check.name, acl.ResourceName)) ||
-			(acl.PatternType == auth.Literal && (acl.ResourceName == check.name || acl.ResourceName == auth.Wildcard))) {
+		matchesPrefix := acl.PatternType == auth.Prefixed && strings.HasPrefix(check.name, acl.ResourceName)
+		matchesLiteral := acl.PatternType == auth.Literal && (acl.ResourceName == check.name || acl.ResourceName == auth.Wildcard)
+		if acl.ResourceType == check.resource && (matchesPrefix || matchesLiteral) {
 			check.relevant = append(check.relevant, acl)
 		}
 	}
 
-	result.DependsOnGroups = slices.ContainsFunc(check.named(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
+	result.DependsOnGroups = slices.ContainsFunc(check.namedPrincipals(), func(p auth.Principal) bool { return p.Type == auth.GroupType })
 	// If groups matter, they could be why the brokers authorize the user.
-	if !result.Complete && !result.DependsOnGroups && cluster.Login != nil && !check.host.IsValid() &&
-		cluster.AuthorizedOperations(c, check.resource, check.name).Allows(check.operation) {
+	canConfirm := !result.Complete && !result.DependsOnGroups && cluster.Login != nil && !check.host.IsValid()
+	if canConfirm && cluster.AuthorizedOperations(c, check.resource, check.name).Allows(check.operation) {
 		check.confirmed = auth.User(cluster.Login.User)
 	}
 
@@ -87,7 +88,7 @@ type accessCheck struct {
 	resource  auth.ResourceType
 	name      string
 	operation auth.Operation
-	only      auth.Principal // if set, only this principal is evaluated
+	principal auth.Principal // if set, only this principal is evaluated
 	host      netip.Addr     // if valid, the client address to evaluate
 
 	// confirmed is the current user if the brokers report that it is authorized. This identifies a super
@@ -106,25 +107,26 @@ var otherUsers = auth.User(auth.Wildcard)
 // decisions evaluates the requested principal. Without one, it evaluates the super users, the principals that the ACLs name, and
 // finally all other users.
 func (a *accessCheck) decisions() []view.AccessVerdict {
-	principals := []auth.Principal{a.only}
-	if a.only.Name == "" {
+	principals := []auth.Principal{a.principal}
+	if a.principal.Name == "" {
 		principals = slices.Clone(a.settings.Super)
 		if a.confirmed.Name != "" {
 			principals = append(principals, a.confirmed)
 		}
-		others := slices.DeleteFunc(a.named(), func(p auth.Principal) bool { return slices.ContainsFunc(principals, p.Is) || p.Is(otherUsers) })
+		listedElsewhere := func(p auth.Principal) bool { return slices.ContainsFunc(principals, p.Is) || p.Is(otherUsers) }
+		others := slices.DeleteFunc(a.namedPrincipals(), listedElsewhere)
 		principals = append(append(principals, others...), otherUsers)
 	}
 
 	var all []view.AccessVerdict
 	for _, p := range principals {
-		all = append(all, a.of(p)...)
+		all = append(all, a.decisionsFor(p)...)
 	}
 	return all
 }
 
-// named returns the principals of the relevant ACLs and the members of the roles among them, sorted.
-func (a *accessCheck) named() (all []auth.Principal) {
+// namedPrincipals returns the principals of the relevant ACLs and the members of the roles among them, sorted.
+func (a *accessCheck) namedPrincipals() (all []auth.Principal) {
 	names := map[string]bool{}
 	for _, acl := range a.relevant {
 		names[acl.Principal] = true
@@ -143,8 +145,8 @@ func (a *accessCheck) named() (all []auth.Principal) {
 	return all
 }
 
-// of returns the decision for a principal, plus one for each address range in which the decision differs.
-func (a *accessCheck) of(principal auth.Principal) []view.AccessVerdict {
+// decisionsFor returns the decision for a principal, plus one for each address range in which the decision differs.
+func (a *accessCheck) decisionsFor(principal auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
 		return []view.AccessVerdict{a.decide(principal, a.host, a.host.String())}
 	}
@@ -230,10 +232,11 @@ func (a *accessCheck) decide(principal auth.Principal, from netip.Addr, host str
 	verdict := view.AccessVerdict{Principal: principal.String(), Host: host, Allowed: decision.Allowed}
 
 	resource := manage.DescribeResource(a.resource, a.name, auth.Literal)
+	confirmedByBrokers := !from.IsValid() && a.confirmed.Name != "" && principal.Is(a.confirmed)
 	switch {
 	case a.settings.IsSuper(principal):
 		verdict.By, verdict.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
-	case !decision.Allowed && !from.IsValid() && a.confirmed.Name != "" && principal.Is(a.confirmed) && !a.hasHostRules():
+	case !decision.Allowed && confirmedByBrokers && !a.hasHostRules():
 		verdict.Allowed, verdict.By = true, view.BySuperUser
 		verdict.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
 	case decision.By != nil:

@@ -47,7 +47,7 @@ User:*@* no noAcl`
 	if got := formatDecisions(a.decisions()); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	a.only, a.host = auth.User("ada"), netip.MustParseAddr("10.2.3.4")
+	a.principal, a.host = auth.User("ada"), netip.MustParseAddr("10.2.3.4")
 	if got := formatDecisions(a.decisions()); got != "User:ada@10.2.3.4 no acl" {
 		t.Error(got)
 	}

@@ -16,18 +16,18 @@ import (
 )
 
 func (c *call) listACLs(query view.ACLQuery) (view.ACLPage, error) {
-	all, err := c.k.DescribeACLs(c)
+	all, err := c.cluster.DescribeACLs(c)
 	if err != nil {
 		return view.ACLPage{}, err
 	}
 
-	page := view.ACLPage{Total: len(all), Command: c.k.BrolgaCommand("acl", "list").String()}
+	page := view.ACLPage{Total: len(all), Command: c.cluster.BrolgaCommand("acl", "list").String()}
 	search := strings.ToLower(query.Search)
 	var matched []manage.ACL
 	for _, a := range all {
 		shown, ok := manage.NewACL(a)
-		if ok && (query.Resource == "" || shown.Resource == query.Resource) &&
-			strings.Contains(strings.ToLower(shown.Name+"\n"+shown.Principal), search) {
+		ofResource := query.Resource == "" || shown.Resource == query.Resource
+		if ok && ofResource && strings.Contains(strings.ToLower(shown.Name+"\n"+shown.Principal), search) {
 			matched = append(matched, shown)
 		}
 	}
@@ -35,9 +35,9 @@ func (c *call) listACLs(query view.ACLQuery) (view.ACLPage, error) {
 	slices.SortFunc(matched, manage.CompareACLs)
 	page.Matched = len(matched)
 
-	const usual = 100
+	const defaultLimit = 100
 	from := min(max(0, query.Offset), len(matched))
-	limit := min(cmp.Or(max(0, query.Limit), usual), pageSize)
+	limit := min(cmp.Or(max(0, query.Limit), defaultLimit), pageSize)
 	page.ACLs = matched[from:min(len(matched), from+limit)]
 	return page, nil
 }
@@ -76,7 +76,7 @@ func (c *call) aclChange(verb string, in manage.ACL) (auth.ACL, jsontype.Done, e
 	}
 
 	done := jsontype.Done{
-		DryRun: c.DryRun, Command: c.k.aclCommand(verb, acl).String(),
+		DryRun: c.DryRun, Command: c.cluster.aclCommand(verb, acl).String(),
 		Message: "The ACL was " + map[string]string{"create": "added", "delete": "removed"}[verb] + ".",
 	}
 	if c.DryRun {
@@ -101,10 +101,10 @@ func (c *call) addACLPreset(in manage.ACLPreset) (manage.ACLPresetResult, error)
 	}
 
 	v, err := c.AddMissingACLs(acls)
-	v.Command = c.k.BrolgaCommand("acl", "create").Add(options...).String()
+	v.Command = c.cluster.BrolgaCommand("acl", "create").Add(options...).String()
 	// The options do not cover IDEMPOTENT_WRITE, which is the last of the ACLs.
 	if in.Idempotent {
-		v.Command += " &&\n" + c.k.aclCommand("create", acls[len(acls)-1]).String()
+		v.Command += " &&\n" + c.cluster.aclCommand("create", acls[len(acls)-1]).String()
 	}
 	return v, err
 }
@@ -125,7 +125,7 @@ func (c *call) deleteUser() (jsontype.Done, error) {
 // recheckSessions ends the console sessions of a user whose credentials a change has made invalid, unless it failed with err.
 func (c *call) recheckSessions(user string, err error) {
 	if err == nil && !c.DryRun {
-		c.s.logins.Recheck(user)
+		c.server.logins.Recheck(user)
 	}
 }
 
@@ -142,7 +142,7 @@ func deniedAmong(o sampler.Operations, among ...auth.Operation) []manage.ACLOper
 
 // permissions returns the operations whose controls the UI disables.
 func (c *call) permissions(query view.PermissionQuery) (view.Permissions, error) {
-	onCluster := c.k.AuthorizedOperations(c, auth.Cluster, "")
+	onCluster := c.cluster.AuthorizedOperations(c, auth.Cluster, "")
 	// Without DESCRIBE, brokers report no operations at all. Only ALTER implies DESCRIBE.
 	result := view.Permissions{DeniedOnCluster: deniedAmong(onCluster, auth.Describe, auth.Alter)}
 	if onCluster.Allows(auth.Describe) {
@@ -150,11 +150,11 @@ func (c *call) permissions(query view.PermissionQuery) (view.Permissions, error)
 	}
 
 	if query.Topic != "" {
-		result.DeniedOnTopic = deniedAmong(c.k.AuthorizedOperations(c, auth.Topic, query.Topic),
+		result.DeniedOnTopic = deniedAmong(c.cluster.AuthorizedOperations(c, auth.Topic, query.Topic),
 			auth.Read, auth.Write, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs)
 	}
 	if query.Group != "" {
-		result.DeniedOnGroup = deniedAmong(c.k.AuthorizedOperations(c, auth.Group, query.Group),
+		result.DeniedOnGroup = deniedAmong(c.cluster.AuthorizedOperations(c, auth.Group, query.Group),
 			auth.Describe, auth.Read, auth.Delete)
 	}
 	return result, nil

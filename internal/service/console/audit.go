@@ -55,7 +55,7 @@ func (c *call) auditClient(user string) logging.Client {
 // auditRequest records a finished request to a route that makes changes. Bodies and error messages can contain passwords and
 // records, so the event has only the name in the body and the error's code.
 func (c *call) auditRequest() {
-	if c.s.o.Audit == nil || !c.route.Changes || c.DryRun {
+	if c.server.opts.Audit == nil || !c.route.Changes || c.DryRun {
 		return
 	}
 
@@ -88,7 +88,7 @@ func (c *call) auditRequest() {
 		outcome = logging.Failed
 	}
 
-	logging.AuditChange(c.s.o.Audit, c.auditClient(c.identity.name), c.route.ID, outcome, fields...)
+	logging.AuditChange(c.server.opts.Audit, c.auditClient(c.identity.name), c.route.ID, outcome, fields...)
 }
 
 // countResults counts the topics, groups, partitions or records for which a response has separate results.
@@ -112,8 +112,8 @@ func countResults(response []byte) (succeeded, failed int) {
 // auditLogin records an attempt to log in.
 func (c *call) auditLogin(mechanism, user string, err error) {
 	if err != nil {
-		logging.AuditRejectedLogin(c.s.o.Audit, c.auditClient(""), mechanism, user)
+		logging.AuditRejectedLogin(c.server.opts.Audit, c.auditClient(""), mechanism, user)
 		return
 	}
-	logging.AuditLogin(c.s.o.Audit, c.auditClient(user), mechanism)
+	logging.AuditLogin(c.server.opts.Audit, c.auditClient(user), mechanism)
 }

@@ -100,8 +100,8 @@ func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metada
 // readBackup runs a slow operation on the storage coordinator. It uses a connection of its own, because later requests on the
 // cluster's shared one would wait for it.
 func readBackup[T any](c *call, k *cluster, coordinator int32, operation string, arguments any) (*T, error) {
-	defer c.s.backupReads.Add(-1)
-	if c.s.backupReads.Add(1) > maxBackupReads {
+	defer c.server.backupReads.Add(-1)
+	if c.server.backupReads.Add(1) > maxBackupReads {
 		return nil, failure.TooMany("The console is reading too many backups. Try again in a moment.")
 	}
 
@@ -123,8 +123,8 @@ func readBackup[T any](c *call, k *cluster, coordinator int32, operation string,
 // backupState is a cluster and its backups.
 type backupState struct {
 	*adminapi.BackupStatus
-	k *cluster
-	m *clusterinfo.Metadata
+	cluster *cluster
+	meta    *clusterinfo.Metadata
 	// broker reported the status. It is the storage coordinator, unless that is missing or failed with coordinatorErr.
 	broker         int32
 	coordinatorErr error
@@ -132,16 +132,16 @@ type backupState struct {
 
 // findBackups returns the backup status, from the storage coordinator if it responds, and otherwise from another broker.
 func (c *call) findBackups() (state backupState, err error) {
-	state.k = c.k
-	if state.m, err = state.k.Metadata(c); err != nil {
+	state.cluster = c.cluster
+	if state.meta, err = state.cluster.Metadata(c); err != nil {
 		return state, err
 	}
-	state.BackupStatus, state.broker, err = callAnyBroker[adminapi.BackupStatus](c, state.k, state.m, adminapi.BackupStatusOperation)
+	state.BackupStatus, state.broker, err = callAnyBroker[adminapi.BackupStatus](c, state.cluster, state.meta, adminapi.BackupStatusOperation)
 	if err != nil || state.Coordinator < 0 || state.Coordinator == state.broker {
 		return state, err
 	}
 
-	status, err := callAdmin[adminapi.BackupStatus](c, state.k, state.Coordinator, adminapi.BackupStatusOperation, nil)
+	status, err := callAdmin[adminapi.BackupStatus](c, state.cluster, state.Coordinator, adminapi.BackupStatusOperation, nil)
 	state.coordinatorErr = err
 	if err == nil {
 		state.BackupStatus, state.broker = status, state.Coordinator
@@ -206,13 +206,13 @@ func (c *call) addRestoreProgress(result *view.Backups, state *backupState) {
 	ctx, cancel := context.WithTimeout(c, backupStatusTimeout)
 	defer cancel()
 
-	statuses := make([]*adminapi.RestoreStatus, len(state.m.Brokers))
+	statuses := make([]*adminapi.RestoreStatus, len(state.meta.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(concurrency)
-	for i, b := range state.m.Brokers {
+	for i, b := range state.meta.Brokers {
 		if b.Online {
 			calls.Go(func() (err error) {
-				statuses[i], err = callAdmin[adminapi.RestoreStatus](ctx, state.k, b.ID, adminapi.RestoreStatusOperation, nil)
+				statuses[i], err = callAdmin[adminapi.RestoreStatus](ctx, state.cluster, b.ID, adminapi.RestoreStatusOperation, nil)
 				return err
 			})
 		}
@@ -222,13 +222,15 @@ func (c *call) addRestoreProgress(result *view.Backups, state *backupState) {
 	total := &result.Restore
 	var missing []string
 	for i, status := range statuses {
-		id := state.m.Brokers[i].ID
+		id := state.meta.Brokers[i].ID
 		if status == nil {
 			missing = append(missing, fmt.Sprintf("Broker %d did not report its downloads.", id))
 			continue
 		}
-		total.Source, total.Lazy = cmp.Or(total.Source, status.SourceURL), total.Lazy || status.Lazy
-		total.SuspendedTopics, total.Partitions = max(total.SuspendedTopics, status.SuspendedTopics), max(total.Partitions, status.Partitions)
+		total.Source = cmp.Or(total.Source, status.SourceURL)
+		total.Lazy = total.Lazy || status.Lazy
+		total.SuspendedTopics = max(total.SuspendedTopics, status.SuspendedTopics)
+		total.Partitions = max(total.Partitions, status.Partitions)
 		total.DownloadBytes += jsontype.Int64(status.DownloadBytes)
 		total.CopyBytes = max(total.CopyBytes, jsontype.Int64(status.CopyBytes))
 		if status.Error != "" {
@@ -260,13 +262,13 @@ func (c *call) createBackup(in view.NewBackup) (jsontype.Done, error) {
 		return jsontype.Done{}, failure.Invalid("name", "A backup with this name already exists.")
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Command: state.k.BrolgaCommand(words...).String(), Message: "A backup will be started."}
+	done := jsontype.Done{DryRun: c.DryRun, Command: state.cluster.BrolgaCommand(words...).String(), Message: "A backup will be started."}
 	if c.DryRun {
 		return done, nil
 	}
 
-	if _, err := callAdmin[adminapi.BackupJob](c, state.k, state.broker, adminapi.BackupCreateOperation,
-		adminapi.CreateBackup(in)); err != nil {
+	req := adminapi.CreateBackup(in)
+	if _, err := callAdmin[adminapi.BackupJob](c, state.cluster, state.broker, adminapi.BackupCreateOperation, req); err != nil {
 		return jsontype.Done{}, err
 	}
 
@@ -289,10 +291,10 @@ func (c *call) backupTopics(query view.BackupTopicQuery) (list view.BackupTopics
 	}
 
 	// The page asks for the list as soon as it opens, so spare the broker from logging a denial.
-	if state.k.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
+	if state.cluster.AuthorizedOperations(c, auth.Cluster, "").Denies(auth.Alter) {
 		return list, failure.Forbidden(failure.Need("ALTER", "the cluster"))
 	}
-	result, err := readBackup[adminapi.BackupTopics](c, state.k, state.broker, adminapi.BackupTopicsOperation,
+	result, err := readBackup[adminapi.BackupTopics](c, state.cluster, state.broker, adminapi.BackupTopicsOperation,
 		adminapi.BackupQuery{Name: query.Backup})
 	if err != nil {
 		return list, err
@@ -316,7 +318,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		return done, err
 	}
 
-	line := state.k.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
+	line := state.cluster.BrolgaCommand("restore", "topic").Add("--at", in.Backup, "--as="+in.As)
 	if in.WithOffsets {
 		line.Add("--with-offsets")
 	}
@@ -329,10 +331,10 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	req := adminapi.RestoreTopic{Topic: in.Topic, At: in.Backup, As: in.As, WithOffsets: in.WithOffsets}
 	if c.DryRun {
 		// The request itself is left to the broker, which accepts it if it repeats an interrupted one.
-		if _, err := state.m.Topic(in.As); err == nil {
+		if _, err := state.meta.Topic(in.As); err == nil {
 			return done, failure.Invalid("as", "A topic with this name exists, and a restore never overwrites a topic.")
 		}
-		plan, err := readBackup[adminapi.RestorePlan](c, state.k, state.broker, adminapi.RestorePlanOperation, req)
+		plan, err := readBackup[adminapi.RestorePlan](c, state.cluster, state.broker, adminapi.RestorePlanOperation, req)
 		if err != nil {
 			return done, err
 		}
@@ -344,7 +346,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 		return done, nil
 	}
 
-	result, err := readBackup[adminapi.RestoredTopic](c, state.k, state.broker, adminapi.RestoreTopicOperation, req)
+	result, err := readBackup[adminapi.RestoredTopic](c, state.cluster, state.broker, adminapi.RestoreTopicOperation, req)
 	if err != nil {
 		return done, err
 	}
@@ -356,7 +358,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	done.Warnings = result.Warnings
 
 	c.LogChange(history.Event{Sentence: done.Message, Topic: in.As})
-	state.k.AwaitRefresh(c, state.k.Meta)
+	state.cluster.AwaitRefresh(c, state.cluster.Meta)
 	return done, nil
 }
 
@@ -366,14 +368,14 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 		return done, err
 	}
 
-	done.Done = jsontype.Done{DryRun: c.DryRun, Command: state.k.BrolgaCommand("restore", "finish").String(),
+	done.Done = jsontype.Done{DryRun: c.DryRun, Command: state.cluster.BrolgaCommand("restore", "finish").String(),
 		Message: "Restored records and committed offsets that are older than their retention time will be permanently deleted."}
 	if c.DryRun {
 		done.Deletions = c.restoreDeletions(&state)
 		return done, nil
 	}
 
-	if _, err := callAdmin[adminapi.RestoreFinished](c, state.k, state.broker, adminapi.RestoreFinishOperation, nil); err != nil {
+	if _, err := callAdmin[adminapi.RestoreFinished](c, state.cluster, state.broker, adminapi.RestoreFinishOperation, nil); err != nil {
 		return done, err
 	}
 
@@ -384,13 +386,13 @@ func (c *call) finishRestore() (done view.RestoreFinish, _ error) {
 
 // restoreDeletions describes what retention will delete. The partitions of a broker that does not report are shown as unavailable.
 func (c *call) restoreDeletions(state *backupState) []string {
-	reports := make([]*adminapi.RestoreExpiry, len(state.m.Brokers))
+	reports := make([]*adminapi.RestoreExpiry, len(state.meta.Brokers))
 	var calls errgroup.Group
 	calls.SetLimit(maxBackupReads)
-	for i, b := range state.m.Brokers {
+	for i, b := range state.meta.Brokers {
 		if b.Online {
 			calls.Go(func() (err error) {
-				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, state.k, b.ID, adminapi.RestoreExpiryOperation, nil)
+				reports[i], err = callAdmin[adminapi.RestoreExpiry](c, state.cluster, b.ID, adminapi.RestoreExpiryOperation, nil)
 				return err
 			})
 		}

@@ -27,8 +27,9 @@ func (t *routeTable) balancing() {
 
 func (k *cluster) balancer() adminapi.Balancer { return adminapi.Balancer{Kafka: k.Client} }
 
-// balancerError converts a rejection by the balancer to a Kafka error with the balancer's message.
-func balancerError(err error) error {
+// rejectionError converts a rejection by the Admin API to a Kafka error with the broker's message. Unlike adminError, it does not
+// mark the message as naming the missing ACL.
+func rejectionError(err error) error {
 	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		return failure.OfBroker(int16(rejected.Code), &rejected.Message)
 	}
@@ -36,12 +37,12 @@ func balancerError(err error) error {
 }
 
 func (c *call) balancing() (view.Balancing, error) {
-	cluster := c.k
+	cluster := c.cluster
 	status, err := cluster.balancer().Status(c)
 	if errors.Is(err, wire.UnsupportedVersion) {
 		return view.Balancing{Unsupported: err.Error()}, nil
 	} else if err != nil {
-		return view.Balancing{}, balancerError(err)
+		return view.Balancing{}, rejectionError(err)
 	}
 
 	result := view.Balancing{
@@ -88,9 +89,10 @@ func balancingMoves(moves []adminapi.Move) (rows []view.BalancingMove) {
 // checkBalancingQuery bounds what is sent to the cluster and repeated in the command line.
 func checkBalancingQuery(in view.BalancingQuery) error {
 	const maxBrokers = 500
-	switch kinds := []adminapi.BalanceKind{
+	kinds := []adminapi.BalanceKind{
 		adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
-	}; {
+	}
+	switch {
 	case !slices.Contains(kinds, adminapi.BalanceKind(in.Kind)):
 		return failure.Invalid("kind", "Unknown operation.")
 	case len(in.Brokers) > maxBrokers:
@@ -124,16 +126,16 @@ func (k *cluster) balancingCommand(in view.BalancingQuery) string {
 }
 
 func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error) {
-	cluster := c.k
+	cluster := c.cluster
 	if err := checkBalancingQuery(in); err != nil {
 		return view.BalancingPlan{}, err
 	}
 
 	kind := adminapi.BalanceKind(in.Kind)
-	plan, err := cluster.balancer().Plan(c,
-		adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force})
+	opts := adminapi.PlanOptions{Kind: kind, Targets: in.Brokers, Throttle: int64(in.Throttle), Force: in.Force}
+	plan, err := cluster.balancer().Plan(c, opts)
 	if err != nil {
-		return view.BalancingPlan{}, balancerError(err)
+		return view.BalancingPlan{}, rejectionError(err)
 	}
 
 	result := view.BalancingPlan{
@@ -159,7 +161,7 @@ func (c *call) planBalancing(in view.BalancingQuery) (view.BalancingPlan, error)
 const maxBalancingID = 64
 
 func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
-	cluster := c.k
+	cluster := c.cluster
 	switch err := checkBalancingQuery(in.Query); {
 	case err != nil:
 		return jsontype.Done{}, err
@@ -174,7 +176,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 
 	status, err := cluster.balancer().Start(c, in.Plan)
 	if err != nil {
-		return jsontype.Done{}, balancerError(err)
+		return jsontype.Done{}, rejectionError(err)
 	}
 
 	// A plan that has not started a job is reported by the modes that the brokers now have.
@@ -198,7 +200,7 @@ func (c *call) startBalancing(in view.StartBalancing) (jsontype.Done, error) {
 }
 
 func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
-	cluster := c.k
+	cluster := c.cluster
 	switch {
 	case in.Job == "" || len(in.Job) > maxBalancingID:
 		return jsontype.Done{}, failure.Invalid("job", "Specify the ID of the running operation.")
@@ -224,7 +226,7 @@ func (c *call) changeBalancing(in view.ChangeBalancing) (jsontype.Done, error) {
 
 	switch {
 	case err != nil:
-		return jsontype.Done{}, balancerError(err)
+		return jsontype.Done{}, rejectionError(err)
 	case status.Job == nil:
 		return jsontype.Done{}, failure.NotFound("No operation is running.")
 	case in.Cancel:

@@ -26,7 +26,7 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	if err != nil {
 		return view.BrokerMetrics{}, err
 	}
-	m := c.k.AllBrokerMetrics(c)
+	m := c.cluster.AllBrokerMetrics(c)
 	if m == nil || m.Brokers[id] == nil {
 		return view.BrokerMetrics{}, nil
 	}
@@ -35,7 +35,7 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	result := view.BrokerMetrics{Known: true, AsOf: jsontype.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
 		// DESCRIBE_CONFIGS on the cluster does not allow the caller to see the names of groups and topics.
-		if _, labels, _ := strings.Cut(name, "{"); label(labels, "group") != "" || label(labels, "topic") != "" {
+		if _, labels, _ := strings.Cut(name, "{"); labelValue(labels, "group") != "" || labelValue(labels, "topic") != "" {
 			continue
 		}
 		if n := samples[name]; n == n { // skip NaN, which means no recent samples
@@ -54,7 +54,7 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 			continue
 		}
 		metric, labels, _ := strings.Cut(rest, "{")
-		api := label(labels, "request")
+		api := labelValue(labels, "request")
 		if api == "" {
 			continue
 		}
@@ -69,13 +69,13 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 		case "requests_total":
 			stats.Count += value // one series per API version
 		case "errors_total":
-			if label(labels, "error") != "NONE" {
+			if labelValue(labels, "error") != "NONE" {
 				stats.Errors += value
 			}
 		case "totaltimems_sum":
 			stats.SumMs = value
 		case "totaltimems":
-			switch label(labels, "quantile") {
+			switch labelValue(labels, "quantile") {
 			case "0.5":
 				stats.MedianMs = &value
 			case "0.99":
@@ -92,8 +92,8 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 	return all
 }
 
-// label extracts the value of a label from a list such as a="x",b="y"}.
-func label(labels, name string) string {
+// labelValue extracts the value of a label from a list such as a="x",b="y"}.
+func labelValue(labels, name string) string {
 	_, rest, ok := strings.Cut(","+labels, ","+name+`="`)
 	if !ok {
 		return ""

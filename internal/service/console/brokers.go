@@ -19,7 +19,7 @@ import (
 )
 
 func (c *call) listBrokers() (view.BrokerList, error) {
-	k := c.k
+	k := c.cluster
 	k.AwaitSamples(c)
 	m, err := k.Metadata(c)
 	if err != nil {
@@ -134,14 +134,14 @@ func (c *call) findBroker() (*cluster, *clusterinfo.Metadata, int32, error) {
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	m, err := c.k.Metadata(c)
+	m, err := c.cluster.Metadata(c)
 	if err != nil {
 		return nil, nil, 0, err
 	}
 	if _, ok := m.Broker(id); !ok {
 		return nil, nil, 0, failure.NotFound(fmt.Sprintf("Broker %d does not exist.", id))
 	}
-	return c.k, m, id, nil
+	return c.cluster, m, id, nil
 }
 
 func (c *call) brokerPartitions(query view.BrokerPartitionQuery) (view.BrokerPartitions, error) {
@@ -182,7 +182,7 @@ func inRole(p clusterinfo.Partition, id int32, role string) bool {
 // the cluster-wide defaults.
 func (c *call) brokerResource() (*cluster, string, error) {
 	if c.pathValue("broker") == "default" {
-		return c.k, "", nil
+		return c.cluster, "", nil
 	}
 	k, _, id, err := c.findBroker()
 	return k, fmt.Sprint(id), err

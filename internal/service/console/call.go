@@ -21,11 +21,12 @@ import (
 // call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
 	manage.Operation
-	// k is the caller's view of the cluster. It is nil for a request that names no cluster. Set it with selectCluster.
-	k         *cluster
+	// cluster is the caller's view of the cluster, whose Manager is also Operation.Cluster. It is nil for a request that names no
+	// cluster. Set it with selectCluster.
+	cluster   *cluster
 	identity  identity // set it with setIdentity
 	trail     *auditTrail
-	s         *Server
+	server    *Server
 	w         http.ResponseWriter
 	r         *http.Request
 	pathValue func(name string) string
@@ -37,8 +38,8 @@ type call struct {
 // selectCluster makes the call and its operations use the caller's current view of a cluster.
 func (c *call) selectCluster(id string) (err error) {
 	c.Cluster = nil
-	if c.k, err = c.findCluster(id); err == nil {
-		c.Cluster = c.k.Manager
+	if c.cluster, err = c.findCluster(id); err == nil {
+		c.Cluster = c.cluster.Manager
 	}
 	return err
 }
@@ -150,7 +151,7 @@ func newToken(n int) string {
 
 // findCluster returns the caller's current view of a cluster.
 func (c *call) findCluster(id string) (*cluster, error) {
-	k, err := c.viewOf(c.s.clusters.find(id))
+	k, err := c.viewOf(c.server.clusters.find(id))
 	if err != nil {
 		return nil, err
 	}
@@ -160,14 +161,14 @@ func (c *call) findCluster(id string) (*cluster, error) {
 
 // find returns the caller's view of a cluster, or nil if the cluster does not exist or the caller has no access.
 func (c *call) find(id string) *cluster {
-	k, _ := c.viewOf(c.s.clusters.find(id)) // callers that need the error use findCluster
+	k, _ := c.viewOf(c.server.clusters.find(id)) // callers that need the error use findCluster
 	return k
 }
 
 // visibleClusters returns the clusters that are visible to the caller.
 func (c *call) visibleClusters() []*cluster {
 	var all []*cluster
-	for _, listed := range c.s.clusters.list() {
+	for _, listed := range c.server.clusters.list() {
 		if k, err := c.viewOf(listed); err == nil {
 			all = append(all, k)
 		}

@@ -14,7 +14,7 @@ import (
 
 // clusterHistory returns the charts of the overview.
 func (c *call) clusterHistory(query view.HistoryQuery) (history.ClusterHistory, error) {
-	cluster := c.k
+	cluster := c.cluster
 	period, err := historyPeriod(query)
 	if err != nil {
 		return history.ClusterHistory{}, err
@@ -34,7 +34,8 @@ func (c *call) clusterHistory(query view.HistoryQuery) (history.ClusterHistory, 
 		result.LatencyProblem = "No broker has a metrics.listener that the console can reach. In a secured container, set " +
 			"KAFKA_METRICS_LISTENER. Apache Kafka does not support this setting."
 	case newest != nil && newest.Missing:
-		result.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, and bytes in and out are unknown. " +
+		result.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, " +
+			"and bytes in and out are unknown. " +
 			"Set their metrics.listener (KAFKA_METRICS_LISTENER in a container) to an address that it can reach."
 	}
 	return result, nil
@@ -50,7 +51,7 @@ func (c *call) groupHistory(q view.HistoryQuery) (history.GroupHistory, error) {
 	if err != nil {
 		return history.GroupHistory{}, err
 	}
-	return c.groupCharts(c.k, period, s.Name)[s.Name], nil
+	return c.groupCharts(c.cluster, period, s.Name)[s.Name], nil
 }
 
 func historyPeriod(q view.HistoryQuery) (time.Duration, error) {

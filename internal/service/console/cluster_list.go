@@ -53,7 +53,7 @@ func (k *cluster) row() view.Cluster {
 }
 
 func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
-	if c.s.o.FixedClusters {
+	if c.server.opts.FixedClusters {
 		return jsontype.Done{}, failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
 	}
 
@@ -86,16 +86,16 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 	}
 
 	owner := ""
-	if c.s.clusters.secured() != nil {
+	if c.server.clusters.secured() != nil {
 		owner = c.identity.name // other users must not use this user's credentials
 	}
-	cluster, err := c.s.clusters.add(in, owner)
+	cluster, err := c.server.clusters.add(in, owner)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
 	done.Message = fmt.Sprintf("Cluster %s was added.", cluster.Name) + note
-	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(cluster.Name, 100), "user", c.identity.name,
+	c.server.log.Info("Cluster added through the console", "cluster", wording.Clip(cluster.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
 	return done, nil
 }
@@ -123,7 +123,8 @@ func checkNewCluster(in *view.NewCluster) error {
 	for _, s := range servers {
 		host, port, err := net.SplitHostPort(s)
 		n, portErr := strconv.Atoi(port)
-		if err != nil || portErr != nil || host == "" || n < 1 || n > 65535 {
+		validPort := portErr == nil && n >= 1 && n <= 65535
+		if err != nil || host == "" || !validPort {
 			return failure.Invalid("bootstrapServers", fmt.Sprintf("Invalid address %q: expected host:port.", wording.Clip(s, 100)))
 		}
 	}
@@ -139,11 +140,11 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
 
-	opts, err := c.s.clusters.addedOptions(in)
+	opts, err := c.server.clusters.addedOptions(in)
 	if err != nil {
 		return "", err
 	}
-	cluster, err := c.s.openCluster(ctx, "trial", opts)
+	cluster, err := c.server.openCluster(ctx, "trial", opts)
 	if err != nil {
 		return "", err
 	}
@@ -164,18 +165,18 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 }
 
 func (c *call) removeCluster() (jsontype.Done, error) {
-	k := c.k
+	k := c.cluster
 	if k.Source != sampler.SourceAdded {
 		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
-	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
-		"affected.", k.Name)}
+	done := jsontype.Done{DryRun: c.DryRun,
+		Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not affected.", k.Name)}
 	if c.DryRun {
 		return done, nil
 	}
 
 	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)
-	c.s.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+	c.server.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
-	return done, c.s.clusters.remove(k)
+	return done, c.server.clusters.remove(k)
 }

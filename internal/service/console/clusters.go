@@ -37,7 +37,7 @@ type cluster struct {
 func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
 func (s *Server) openCluster(ctx context.Context, id string, opts ClusterOptions) (*cluster, error) {
-	opts.Reads, opts.LagWarning = s.reads, s.o.LagWarning
+	opts.Reads, opts.LagWarning = s.reads, s.opts.LagWarning
 	if opts.Login != nil {
 		opts.Reads = s.reads.For(opts.Login.User)
 	}
@@ -62,9 +62,9 @@ func (s *Server) openCluster(ctx context.Context, id string, opts ClusterOptions
 
 // clusters is the console's list of clusters. Clusters added by users are persisted in the state file.
 type clusters struct {
-	s    *Server
-	ctx  context.Context
-	file string
+	server *Server
+	ctx    context.Context
+	file   string
 
 	mu      sync.Mutex
 	started bool
@@ -78,8 +78,8 @@ const maxClusters = 50
 
 // openClusters opens the configured clusters and those in the state file, without starting to poll them.
 func openClusters(ctx context.Context, s *Server) (*clusters, error) {
-	cs := &clusters{s: s, ctx: ctx, file: s.o.StateFile}
-	fixed := s.o.Clusters
+	cs := &clusters{server: s, ctx: ctx, file: s.opts.StateFile}
+	fixed := s.opts.Clusters
 	saved, err := cs.load()
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
 				"cluster %s", opts.Name, first.Name)
 		}
-		if len(opts.Mechanisms) > 0 && s.o.formUser != "" {
+		if len(opts.Mechanisms) > 0 && s.opts.formUser != "" {
 			return nil, fmt.Errorf("AUTH_TYPE=LOGIN_FORM is not supported: users log in with their own credentials for cluster %s. "+
 				"Remove it, or run a separate console with sasl.jaas.config for that cluster", opts.Name)
 		}
@@ -134,15 +134,15 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 		return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 	}
 	if saved.Version != stateVersion {
-		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version "+
-			"%d", cs.file, saved.Version, stateVersion)
+		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version %d",
+			cs.file, saved.Version, stateVersion)
 	}
 
 	cs.searches = saved.Searches
 	var all []ClusterOptions
 	for _, c := range saved.Clusters {
 		if _, err := connpool.VisitorSecurity(c.Properties); err != nil { // earlier releases accepted malformed JAAS lines
-			cs.s.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
+			cs.server.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
 			continue
 		}
 
@@ -151,7 +151,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 		}
 		o.Owner = c.Owner
-		o.ReadOnly = o.ReadOnly || cs.s.o.FixedClusters // it may be a read-only cluster under another name
+		o.ReadOnly = o.ReadOnly || cs.server.opts.FixedClusters // it may be a read-only cluster under another name
 		all = append(all, o)
 	}
 	return all, nil
@@ -160,7 +160,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 // addedOptions returns the options for a cluster that a user has entered.
 func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return connpool.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
+		return connpool.DialAdded(ctx, network, address, cs.server.opts.IsOwnEndpoint)
 	}
 	registry, err := addedRegistry(c.SchemaRegistry)
 	return ClusterOptions{Name: c.Name, Source: sampler.SourceAdded, Bootstrap: c.BootstrapServers,
@@ -176,9 +176,9 @@ func (cs *clusters) saveLocked() error {
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
 	for _, k := range cs.all {
 		if k.Source == sampler.SourceAdded {
-			saved.Clusters = append(saved.Clusters, savedCluster{view.NewCluster{
+			saved.Clusters = append(saved.Clusters, savedCluster{Owner: k.Owner, NewCluster: view.NewCluster{
 				Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties, SchemaRegistry: savedRegistry(k.Registry),
-			}, k.Owner})
+			}})
 		}
 	}
 
@@ -244,17 +244,17 @@ func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
 	// The history file belongs to the collector if there is one, and otherwise to a cluster whose connections all users share.
 	if opts.CollectAs != nil {
 		collectorOpts := *opts.CollectAs
-		collectorOpts.HistoryFile = cs.s.historyFile(opts)
-		collector, err := cs.s.openCluster(cs.ctx, id, collectorOpts)
+		collectorOpts.HistoryFile = cs.server.historyFile(opts)
+		collector, err := cs.server.openCluster(cs.ctx, id, collectorOpts)
 		if err != nil {
 			return nil, err
 		}
 		opts.Collector = collector.Manager.Sampler
 	} else if opts.Visit == nil && len(opts.Mechanisms) == 0 {
-		opts.HistoryFile = cs.s.historyFile(opts)
+		opts.HistoryFile = cs.server.historyFile(opts)
 	}
 
-	k, err := cs.s.openCluster(cs.ctx, id, opts)
+	k, err := cs.server.openCluster(cs.ctx, id, opts)
 	if err != nil {
 		if opts.Collector != nil {
 			opts.Collector.Close()
@@ -263,7 +263,7 @@ func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
 	}
 
 	if opts.Visit != nil && len(opts.Mechanisms) == 0 {
-		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: opts, limit: maxAnonymousAddresses}
+		k.anonymous = &userViews{server: cs.server, ctx: cs.ctx, id: k.ID, options: opts, limit: maxAnonymousAddresses}
 	}
 	if k.perUser() {
 		k.Client.Close() // k is only a template, but its client would refresh its metadata without credentials
@@ -278,10 +278,10 @@ func (cs *clusters) start() {
 	defer cs.mu.Unlock()
 	cs.started = true
 	for _, k := range cs.all {
-		if k.Collector != nil && !cs.s.o.Locked {
+		if k.Collector != nil && !cs.server.opts.Locked {
 			k.Collector.Start()
 		}
-		if !k.perUser() && !cs.s.o.Locked {
+		if !k.perUser() && !cs.server.opts.Locked {
 			k.Start()
 		}
 	}

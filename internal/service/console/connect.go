@@ -15,7 +15,7 @@ import (
 
 // connect returns the addresses and code examples for connecting a client to the cluster.
 func (c *call) connect() (view.Connect, error) {
-	cluster := c.k
+	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.Connect{}, err

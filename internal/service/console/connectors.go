@@ -27,8 +27,8 @@ func (t *routeTable) connectors() {
 	const c = "/clusters/{cluster}/connectors"
 	t.get(c, "listConnectors", "List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the "+
 		"cluster, because Connect does not authorize Kafka principals.", noInput((*call).listConnectors))
-	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "Get a connector's configuration, with secrets "+
-		"redacted.", noInput((*call).connectorConfig))
+	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "Get a connector's configuration, with secrets redacted.",
+		noInput((*call).connectorConfig))
 	t.post(c+"/{connect}/{connector}", "changeConnector", "Restart, pause, resume or stop a connector, or restart a task.",
 		change((*call).changeConnector))
 	t.get("/clusters/{cluster}/connector-plugins/{connect}", "listConnectorPlugins", "List the connector plug-ins of a Connect cluster.",
@@ -68,15 +68,18 @@ func withConnectTLS(opts ClusterOptions) ([]connectors.Cluster, error) {
 
 // connectClusters returns the Connect clusters of the cluster in the request path. It requires ALTER on the cluster,
 // or a permission in the users file, because Connect performs no authorization of its own.
-func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
-	if !c.s.logins.AllowsConnectors(c.identity.session) {
-		return nil, nil, failure.Forbidden("You need the option connectors in the console's users file to view and manage connectors.")
+func (c *call) connectClusters() ([]connectors.Cluster, error) {
+	if !c.server.logins.AllowsConnectors(c.identity.session) {
+		return nil, failure.Forbidden("You need the option connectors in the console's users file to view and manage connectors.")
 	}
-	return c.k, c.k.Connect, c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors.")
+	if err := c.requireClusterAlter("You need ALTER on the cluster to view and manage connectors."); err != nil {
+		return nil, err
+	}
+	return c.cluster.Connect, nil
 }
 
 func (c *call) findConnectCluster() (connectors.Cluster, error) {
-	_, all, err := c.connectClusters()
+	all, err := c.connectClusters()
 	if err != nil {
 		return connectors.Cluster{}, err
 	}
@@ -89,12 +92,12 @@ func (c *call) findConnectCluster() (connectors.Cluster, error) {
 }
 
 func (c *call) listConnectors() (view.ConnectClusters, error) {
-	_, all, err := c.connectClusters()
+	all, err := c.connectClusters()
 	if err != nil {
 		return view.ConnectClusters{}, err
 	}
 
-	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.s.now().UnixMilli())}
+	v := view.ConnectClusters{Clusters: make([]view.ConnectCluster, len(all)), AsOf: jsontype.Millis(c.server.now().UnixMilli())}
 	var running sync.WaitGroup
 	for i, connect := range all {
 		running.Go(func() { v.Clusters[i] = c.connectCluster(connect) })
@@ -129,8 +132,8 @@ func (c *call) connectCluster(connect connectors.Cluster) view.ConnectCluster {
 func (c *call) traceSecrets(
 	connect connectors.Cluster, connector connectors.Connector, definitions map[string][]connectors.Definition,
 ) connectors.Secrets {
-	if connector.Status.Connector.Trace == "" &&
-		!slices.ContainsFunc(connector.Status.Tasks, func(t connectors.Task) bool { return t.Trace != "" }) {
+	hasTrace := func(t connectors.Task) bool { return t.Trace != "" }
+	if !hasTrace(connector.Status.Connector) && !slices.ContainsFunc(connector.Status.Tasks, hasTrace) {
 		return nil
 	}
 

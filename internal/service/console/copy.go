@@ -61,7 +61,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 			options.Compression = records.CodecName(r.Attrs.CompressionType())
 		}
 		batch = append(batch, &kgo.Record{Topic: to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers,
-			Timestamp: c.s.now(), Partition: cluster.Records.ChoosePartition(to, in.Partition, r.Key)})
+			Timestamp: c.server.now(), Partition: cluster.Records.ChoosePartition(to, in.Partition, r.Key)})
 	}
 
 	producer := cluster.rawProducer(to.Name, options.Compression)
@@ -102,7 +102,7 @@ func resendCommand(k *cluster, from string, producer *manage.Command, in view.Re
 // copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
 // streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	plan, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
+	plan, err := c.cluster.Records.StrictPlan(c, c.pathValue("topic"), in.MessageQuery)
 	if err != nil {
 		return err
 	}
@@ -111,16 +111,17 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		return err
 	}
 
-	job := &copyJob{c: c, p: plan, to: to, in: in, send: write}
+	job := &copyJob{c: c, plan: plan, to: to, in: in, send: write}
 	if in.PerSecond > 0 {
 		job.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
 
 	end := view.CopyEnd{Done: jsontype.Done{DryRun: c.DryRun, Warnings: records.SchemasWarning(records.AltersSchemas, to.Name)}}
 	forward := cmp.Or(in.Position, records.PositionNewest) != records.PositionNewest
-	if forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads { // a pipe cannot do the rest
-		producer := c.k.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
-		end.Command = c.k.consumeCommand(plan.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
+	pipeCanCopy := forward && in.Limit <= 0 && in.Cursor == "" && in.PerSecond == 0 && !in.AddOriginHeads
+	if pipeCanCopy {
+		producer := c.cluster.rawProducer(to.Name, "").AddIf(!in.KeepPartition, "--repartition").AddIf(!in.KeepTimestamp, "--new-timestamps")
+		end.Command = c.cluster.consumeCommand(plan.Topic.Name, in.MessageQuery).Add("--json").String() + " | " + producer.String()
 	}
 
 	scan := plan.Scan(records.LongBudget)
@@ -141,14 +142,14 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end.Progress, end.Written = scan.Progress, job.written
 	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(job.written), "record"), plan.Topic.Name, to.Name)
 	c.LogChange(history.Event{Topic: to.Name, Sentence: end.Message})
-	c.k.Ends.PollNow()
+	c.cluster.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }
 
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
 func (c *call) copyTarget(plan *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
-	m, err := c.k.Metadata(c)
+	m, err := c.cluster.Metadata(c)
 	if err != nil {
 		return nil, err
 	}
@@ -160,18 +161,18 @@ func (c *call) copyTarget(plan *records.Plan, in view.CopyRange) (*clusterinfo.T
 	case to.Name == plan.Topic.Name:
 		return nil, failure.Invalid("to", "A topic cannot be copied to itself.")
 	case in.KeepPartition && len(to.Partitions) < len(plan.Topic.Partitions):
-		return nil, failure.Invalid("keepPartition", fmt.Sprintf("Topic %s has only "+
-			"%s.", to.Name, wording.Count(len(to.Partitions), "partition")))
+		return nil, failure.Invalid("keepPartition",
+			fmt.Sprintf("Topic %s has only %s.", to.Name, wording.Count(len(to.Partitions), "partition")))
 	case in.PerSecond < 0:
 		return nil, failure.Invalid("perSecond", "The rate must not be negative.")
 	}
-	return to, c.k.CheckTopic(c, auth.Write, to.Name)
+	return to, c.cluster.CheckTopic(c, auth.Write, to.Name)
 }
 
 // copyJob is a copy in progress.
 type copyJob struct {
 	c       *call
-	p       *records.Plan
+	plan    *records.Plan
 	to      *clusterinfo.Topic
 	in      view.CopyRange
 	send    func(view.CopyEvent) error
@@ -186,7 +187,7 @@ const copyBatch = 500
 
 // run copies the records of a scan, and reports the progress.
 func (j *copyJob) run(scan *records.Scan) error {
-	client, err := records.NewProducerClient(j.c.k.ClientOptions, records.ProducerOptions{})
+	client, err := records.NewProducerClient(j.c.cluster.ClientOptions, records.ProducerOptions{})
 	if err != nil {
 		return err
 	}
@@ -207,7 +208,7 @@ func (j *copyJob) run(scan *records.Scan) error {
 		j.count++
 		j.batch = append(j.batch, j.record(r))
 		// With a rate limit, each record is produced on its own.
-		if (len(j.batch) < copyBatch && j.limiter == nil) || len(j.batch) < 1 {
+		if j.limiter == nil && len(j.batch) < copyBatch {
 			return nil
 		}
 		return j.flush(client, scan)
@@ -231,7 +232,7 @@ func (j *copyJob) explainStop(err error) error {
 
 // record returns the copy of r for the destination topic.
 func (j *copyJob) record(r *kgo.Record) *kgo.Record {
-	copied := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.s.now()}
+	copied := &kgo.Record{Topic: j.to.Name, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: j.c.server.now()}
 	if j.in.KeepTimestamp {
 		copied.Timestamp = r.Timestamp
 	}
@@ -240,7 +241,7 @@ func (j *copyJob) record(r *kgo.Record) *kgo.Record {
 	if j.in.KeepPartition {
 		requested = &r.Partition
 	}
-	copied.Partition = j.c.k.Records.ChoosePartition(j.to, requested, r.Key)
+	copied.Partition = j.c.cluster.Records.ChoosePartition(j.to, requested, r.Key)
 
 	if j.in.AddOriginHeads {
 		copied.Headers = append(append([]kgo.RecordHeader{}, r.Headers...),

@@ -19,15 +19,15 @@ import (
 func (t *routeTable) deadLetters() {
 	t.tag = "dead letters"
 	const c = "/clusters/{cluster}/topics/{topic}"
-	t.get(c+"/dead-letters", "listDeadLetters", "List dead letters with their origin, error and redrive "+
-		"status.", withQuery((*call).listDeadLetters))
+	t.get(c+"/dead-letters", "listDeadLetters", "List dead letters with their origin, error and redrive status.",
+		withQuery((*call).listDeadLetters))
 	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result. Close "+
 		"the connection to cancel.",
 		ndjson[records.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
 func (c *call) listDeadLetters(query view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionNewest, Search: query.Search, Cursor: query.Cursor, Deserializers: query.Deserializers,
 	})
 	if err != nil {
@@ -97,7 +97,7 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 	in.Records = distinct
 
-	plan, err := c.k.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
+	plan, err := c.cluster.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,
 	})
 	if err != nil {
@@ -111,10 +111,10 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	}
 
 	end := job.Result()
-	end.Command = c.k.redriveCommand(plan.Topic.Name, in)
+	end.Command = c.cluster.redriveCommand(plan.Topic.Name, in)
 	if !c.DryRun && end.Sent > 0 {
 		c.LogChange(history.Event{Topic: plan.Topic.Name, Sentence: end.Message})
-		c.k.Ends.PollNow()
+		c.cluster.Ends.PollNow()
 	}
 	return write(view.RedriveEvent{End: &end})
 }

@@ -13,7 +13,7 @@ func (c *call) listEvents(q history.EventQuery) (history.EventPage, error) {
 	if q.Limit <= 0 || q.Limit > pageSize {
 		q.Limit = 100
 	}
-	return c.k.Store.Events(c.viewer(c.k), c.k.Now(), q), nil
+	return c.cluster.Store.Events(c.viewer(c.cluster), c.cluster.Now(), q), nil
 }
 
 // viewer returns what the caller may see of a cluster's history now.
@@ -29,12 +29,12 @@ func (c *call) viewer(k *cluster) *history.Viewer {
 // historyFile returns the path of a cluster's history, or "" if it is only kept in memory.
 func (s *Server) historyFile(o ClusterOptions) string {
 	switch {
-	case s.o.HistoryDir == "":
+	case s.opts.HistoryDir == "":
 		return ""
 	case o.Source == sampler.SourceBuiltIn:
-		return filepath.Join(s.o.HistoryDir, "console-history.dat")
+		return filepath.Join(s.opts.HistoryDir, "console-history.dat")
 	}
 
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Source, o.Owner, o.Name))
-	return filepath.Join(s.o.HistoryDir, fmt.Sprintf("console-history-%x.dat", digest[:8]))
+	return filepath.Join(s.opts.HistoryDir, fmt.Sprintf("console-history-%x.dat", digest[:8]))
 }

@@ -23,7 +23,7 @@ import (
 
 // exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(query view.ExportQuery) error {
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query.MessageQuery)
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), query.MessageQuery)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 	if err != nil {
 		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
 		// download.
-		c.s.log.Warn("Export aborted", "topic", plan.Topic.Name, "err", err)
+		c.server.log.Warn("Export aborted", "topic", plan.Topic.Name, "err", err)
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0))) // a deadline in the past
 	}
 	return nil

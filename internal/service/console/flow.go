@@ -36,7 +36,7 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 		return result, failure.Invalid("q", "The search text is too long.")
 	}
 
-	cluster := c.k
+	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return result, err
@@ -47,7 +47,7 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 		result.Warnings = append(result.Warnings, "Some groups may be missing, because their coordinator did not respond.")
 	}
 
-	survey := &flowSurvey{k: cluster, brokers: meta.Brokers, errs: make([]error, len(meta.Brokers))}
+	survey := &flowSurvey{cluster: cluster, brokers: meta.Brokers, errs: make([]error, len(meta.Brokers))}
 	builder := flowBuilder{groups: groups, ends: ends, readers: readersByTopic(groups, ends),
 		search: search.Search, finding: cluster.GroupFinding}
 	fresh := cluster.Freshness()
@@ -56,7 +56,7 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 	var rows []manage.TopicRow
 	if query.Topic == "" {
 		topics, _ := matchingTopics(meta, view.TopicQuery{Internal: query.Internal})
-		used := askBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
+		used := queryBrokers[adminapi.FlowTopics](c, survey, adminapi.FlowTopicsOperation, search)
 		if builder.search != "" && slices.ContainsFunc(used, func(r *adminapi.FlowTopics) bool { return r.Overflow }) {
 			result.Warnings = append(result.Warnings, "The search may miss clients, because there are more than the brokers can track.")
 		}
@@ -116,7 +116,7 @@ func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
 
 	ctx, cancel := context.WithTimeout(c, time.Second)
 	defer cancel()
-	configs, err := c.k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
+	configs, err := c.cluster.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
 	if err != nil || len(configs) < len(names) {
 		return nil
 	}
@@ -141,10 +141,10 @@ func (c *call) addFlows(
 			query.Topics = append(query.Topics, row.Name)
 		}
 
-		builder.reports = askBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
+		builder.reports = queryBrokers[adminapi.Flows](c, survey, adminapi.FlowClientsOperation, query)
 		builder.complete = len(builder.reports) == len(survey.brokers)
 		if builder.complete {
-			c.k.addPolicies(c, batch)
+			c.cluster.addPolicies(c, batch)
 		}
 
 		for _, row := range batch {
@@ -175,13 +175,13 @@ func flowBytes(t *view.TopicFlow) int64 {
 
 // flowSurvey remembers which brokers have failed, so that a request waits for each at most once.
 type flowSurvey struct {
-	k       *cluster
+	cluster *cluster
 	brokers []clusterinfo.Broker
 	errs    []error // by index in brokers
 }
 
-// askBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
-func askBrokers[T any](ctx context.Context, survey *flowSurvey, operation string, arguments any) []*T {
+// queryBrokers runs an operation on the brokers that have not failed yet, and returns the successful results.
+func queryBrokers[T any](ctx context.Context, survey *flowSurvey, operation string, arguments any) []*T {
 	const timeout = 2 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -194,7 +194,7 @@ func askBrokers[T any](ctx context.Context, survey *flowSurvey, operation string
 		}
 		if survey.errs[i] == nil {
 			calls.Go(func() {
-				results[i], survey.errs[i] = connpool.CallBroker[T](ctx, survey.k.Pool, b, operation, arguments)
+				results[i], survey.errs[i] = connpool.CallBroker[T](ctx, survey.cluster.Pool, b, operation, arguments)
 			})
 		}
 	}

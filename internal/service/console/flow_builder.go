@@ -59,9 +59,17 @@ func (b *flowBuilder) selectTopics(rows []manage.TopicRow, reports []*adminapi.F
 		return traffic[t.Name] == 0 && !b.matches(t.Name) && !slices.ContainsFunc(b.groupNames(t.Name), b.groupMatches)
 	})
 
-	// The rank is that of the first condition that holds: the topic has traffic, has clients, or has groups.
+	// By default, topics with traffic come first, then those with idle clients, and then those with groups.
 	activity := func(t manage.TopicRow) int {
-		return slices.Index([]bool{t.In > 0 || traffic[t.Name] > 1, traffic[t.Name] > 0, t.Groups > 0, true}, true)
+		switch {
+		case t.In > 0 || traffic[t.Name] > 1:
+			return 0
+		case traffic[t.Name] > 0:
+			return 1
+		case t.Groups > 0:
+			return 2
+		}
+		return 3
 	}
 	if query.Graph {
 		rows = slices.DeleteFunc(rows, func(t manage.TopicRow) bool { return t.In <= 0 && traffic[t.Name] == 0 && t.Groups == 0 })
@@ -118,7 +126,8 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 	lag, known := int64(0), !client.Partial
 	for _, p := range parts {
 		client.IdleMs = min(client.IdleMs, jsontype.Millis(p.IdleMs))
-		lag, known = lag+p.Lag, known && p.Lag >= 0
+		lag += p.Lag
+		known = known && p.Lag >= 0
 		client.LagPartitions += p.LagPartitions
 	}
 	if known && client.LagPartitions > 0 {
@@ -169,7 +178,7 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 	var written []flowPart
 	for i, r := range b.reports {
 		for _, f := range r.Topics[row.Name] {
-			part := flowPart{f, r.WindowMs, i}
+			part := flowPart{Flow: f, windowMs: r.WindowMs, report: i}
 			byClient[f.FlowClient] = append(byClient[f.FlowClient], part)
 			if f.API == adminapi.FlowProduce {
 				written = append(written, part)
@@ -210,7 +219,9 @@ func (b *flowBuilder) topic(row manage.TopicRow, limit int) view.TopicFlow {
 
 // addGroups lists the groups of a topic, and returns the number of groups that have a member with each key.
 func (b *flowBuilder) addGroups(topic *view.TopicFlow, consumers map[memberKey][]view.FlowClient, limit int) map[memberKey]int {
-	claims, members, matching := map[memberKey]int{}, map[string]map[memberKey]int{}, map[string]bool{}
+	claims := map[memberKey]int{}
+	members := map[string]map[memberKey]int{} // by group
+	matching := map[string]bool{}             // whether each group matches the search
 	hosts := map[string][]string{}
 	for key := range consumers {
 		hosts[key.clientID] = append(hosts[key.clientID], key.host)
@@ -238,7 +249,8 @@ func (b *flowBuilder) addGroups(topic *view.TopicFlow, consumers map[memberKey][
 			}
 			for _, c := range consumers[key] {
 				// The traffic is shared if it could belong to several groups, or if the key fits several clients.
-				c.Members, c.Shared, c.Lag = n, claims[key] > 1 || len(consumers[key]) > 1, nil
+				c.Shared = claims[key] > 1 || len(consumers[key]) > 1
+				c.Members, c.Lag = n, nil
 				// A group that is catching up commits what it fetches.
 				c.Rereading = c.Rereading && !c.Shared && group.Committed >= 0 && group.Committed < c.Rate.Records/2
 				group.Clients = append(group.Clients, c)

@@ -22,7 +22,7 @@ import (
 )
 
 func (c *call) group() (manage.Group, error) {
-	cluster := c.k
+	cluster := c.cluster
 	group, ends, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return manage.Group{}, err
@@ -77,7 +77,7 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []man
 }
 
 func (c *call) deleteGroup() (jsontype.Done, error) {
-	cluster := c.k
+	cluster := c.cluster
 	group, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return jsontype.Done{}, err
@@ -122,7 +122,7 @@ func waitingRecords(s *sampler.Group) (n int64) {
 
 // queue returns the number of records in each delivery state, for each partition of a share group.
 func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
-	cluster := c.k
+	cluster := c.cluster
 	group, _, err := c.FindGroup(c.pathValue("group"))
 	if err != nil {
 		return view.Queue{}, err

@@ -16,7 +16,7 @@ import (
 )
 
 func (c *call) listGroups(query view.GroupQuery) (view.GroupPage, error) {
-	cluster := c.k
+	cluster := c.cluster
 	groups, ends, err := c.LatestGroups()
 	if err != nil {
 		return view.GroupPage{}, err
@@ -107,10 +107,11 @@ func (k *cluster) groupRows(groups *sampler.Groups, ends *sampler.Ends, query vi
 		}
 
 		topics := group.Topics()
-		inState := query.State == "" || strings.EqualFold(query.State, group.State) ||
-			(query.State == "late" && strings.HasPrefix(k.GroupFinding(group, ""), "late"))
-		if !containsAll(name, words) || !inState || (query.Type != "" && query.Type != group.Kind) ||
-			(query.Topic != "" && !slices.Contains(topics, query.Topic)) {
+		late := query.State == "late" && strings.HasPrefix(k.GroupFinding(group, ""), "late")
+		inState := query.State == "" || strings.EqualFold(query.State, group.State) || late
+		ofType := query.Type == "" || query.Type == group.Kind
+		usesTopic := query.Topic == "" || slices.Contains(topics, query.Topic)
+		if !containsAll(name, words) || !inState || !ofType || !usesTopic {
 			continue
 		}
 
@@ -221,7 +222,7 @@ func (c *call) exportGroups(query view.GroupQuery) error {
 		return err
 	}
 
-	rows, _ := c.k.groupRows(g, e, query)
+	rows, _ := c.cluster.groupRows(g, e, query)
 	sortGroups(rows, query.Sort, query.Desc)
 
 	w := c.newCSV("groups")

@@ -254,5 +254,5 @@ func cheapHash(password string) (string, error) {
 
 // rows returns the routes that this console serves.
 func (w *testEnv) rows() []route {
-	return slices.DeleteFunc(table(), func(r route) bool { return r.Lab && w.s.o.Lab == nil })
+	return slices.DeleteFunc(table(), func(r route) bool { return r.Lab && w.s.opts.Lab == nil })
 }

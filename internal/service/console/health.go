@@ -37,7 +37,7 @@ func (c *call) canSeeConnectors(o health.Observations) bool {
 	defer cancel()
 	check := *c
 	check.Context = ctx
-	_, _, err := check.connectClusters()
+	_, err := check.connectClusters()
 	return err == nil
 }
 

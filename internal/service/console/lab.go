@@ -17,16 +17,16 @@ import (
 )
 
 func (c *call) labStatus() (view.Lab, error) {
-	if c.s.o.Lab == nil {
+	if c.server.opts.Lab == nil {
 		return view.Lab{}, failure.NotFound("The console is not running in lab mode.")
 	}
-	return view.Lab{Brokers: c.s.o.Lab.Brokers(), Demo: c.s.o.Lab.Demo()}, nil
+	return view.Lab{Brokers: c.server.opts.Lab.Brokers(), Demo: c.server.opts.Lab.Demo()}, nil
 }
 
 // homeCluster returns the cluster that authorizes the console's users, or nil.
 func (c *call) homeCluster() *cluster {
-	home := c.s.clusters.secured()
-	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
+	home := c.server.clusters.secured()
+	if all := c.server.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
 		return all[0]
 	}
 	return home
@@ -69,7 +69,7 @@ func (c *call) requireLabControl(action view.LabVerb) error {
 		return err
 	}
 
-	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {
+	if k, _ := c.viewOf(c.server.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {
 		return nil
 	}
 	return err
@@ -85,12 +85,12 @@ func (c *call) labControl(in view.LabAction) (jsontype.Done, error) {
 	if !slices.Contains(in.Action.Values(), string(in.Action)) {
 		return jsontype.Done{}, failure.Invalid("action", "The action must be one of start, stop, kill, pause or resume.")
 	}
-	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
+	if !slices.ContainsFunc(c.server.opts.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return jsontype.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
 
 	event := history.Event{Broker: &id, Sentence: fmt.Sprintf("%s broker %d.", in.Action, id)}
-	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.s.o.Lab.Control(c, id, in.Action) })
+	return c.labChange(fmt.Sprint(id), in.Action, event, func() error { return c.server.opts.Lab.Control(c, id, in.Action) })
 }
 
 // demoControl starts or stops an application or an incident of the demo.
@@ -99,12 +99,12 @@ func (c *call) demoControl(in view.LabAction) (jsontype.Done, error) {
 	if in.Action != view.LabStart && in.Action != view.LabStop {
 		return jsontype.Done{}, failure.Invalid("action", "The action must be start or stop.")
 	}
-	if !slices.ContainsFunc(c.s.o.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
+	if !slices.ContainsFunc(c.server.opts.Lab.Demo(), func(p view.DemoPart) bool { return p.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("The lab has no such application or incident. The demo needs brolga lab --demo.")
 	}
 
 	event := history.Event{Sentence: fmt.Sprintf("%s %s.", in.Action, name)}
-	return c.labChange(name, in.Action, event, func() error { return c.s.o.Lab.ControlDemo(c, name, in.Action) })
+	return c.labChange(name, in.Action, event, func() error { return c.server.opts.Lab.ControlDemo(c, name, in.Action) })
 }
 
 // labChange authorizes, performs and logs an action on target.
@@ -114,7 +114,7 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	}
 
 	event.Sentence = "Lab: " + event.Sentence
-	done := jsontype.Done{DryRun: c.DryRun, Command: c.s.o.Lab.Command(target, action), Message: event.Sentence}
+	done := jsontype.Done{DryRun: c.DryRun, Command: c.server.opts.Lab.Command(target, action), Message: event.Sentence}
 	if c.DryRun {
 		return done, nil
 	}

@@ -65,7 +65,7 @@ const tourMessages = 1000
 
 // learnFacts returns the cluster state that the UI uses to mark the steps of the tour as completed.
 func (c *call) learnFacts(query view.LearnQuery) (view.LearnFacts, error) {
-	cluster := c.k
+	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.LearnFacts{}, err
@@ -107,9 +107,9 @@ func (c *call) learnFacts(query view.LearnQuery) (view.LearnFacts, error) {
 	}
 
 	facts.Readers = groups.Readers(query.Topic)
-	// The appended values make the maximum at least 0 and the current lag.
-	facts.LagWas = jsontype.Int64(slices.Max(append(c.groupCharts(cluster, 10*time.Minute, query.Group)[query.Group].Lag.Values,
-		0, float64(facts.GroupLag))))
+	// The peak includes the current lag, and is at least 0 even if no lag is known.
+	lags := c.groupCharts(cluster, 10*time.Minute, query.Group)[query.Group].Lag.Values
+	facts.LagWas = jsontype.Int64(slices.Max(append(lags, 0, float64(facts.GroupLag))))
 	return facts, nil
 }
 
@@ -143,7 +143,7 @@ func (c *call) addCounts(k *cluster, topic *clusterinfo.Topic, sampled *sampler.
 		if err != nil {
 			return err
 		}
-		cached = cachedCounts{ends, counts}
+		cached = cachedCounts{ends: ends, partitions: counts}
 		k.messageCounts.mu.Lock()
 		if k.messageCounts.byName == nil || len(k.messageCounts.byName) >= maxCachedCounts {
 			k.messageCounts.byName = map[string]cachedCounts{}
@@ -168,7 +168,7 @@ func (c *call) addCounts(k *cluster, topic *clusterinfo.Topic, sampled *sampler.
 
 // countMessages counts the newest records of each partition, and how many of them have no key, a key, or the given key.
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
-	plan, err := c.k.Records.Plan(c, t.Name, records.MessageQuery{})
+	plan, err := c.cluster.Records.Plan(c, t.Name, records.MessageQuery{})
 	if err != nil {
 		return nil, err
 	}

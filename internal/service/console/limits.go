@@ -110,7 +110,8 @@ func (c *call) receiveBody() error {
 	}
 
 	values := int64(web.CountJSONValues(b.Bytes()))
-	if values*bodyValueCost > userMemory || (limit != maxBodyBytes && values > maxBodyValues) {
+	isProduce := limit == maxBodyBytes
+	if values*bodyValueCost > userMemory || (!isProduce && values > maxBodyValues) {
 		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
 

@@ -77,11 +77,13 @@ func (k *cluster) advertisesLoopback(ctx context.Context, port string) bool {
 		id := strconv.Itoa(int(b.ID))
 		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{"advertised.listeners"}) // best effort
 		for _, entry := range configs[id] {
-			if entry.Value != nil && slices.ContainsFunc(config.SplitList(*entry.Value), func(listener string) bool {
-				_, address, _ := strings.Cut(listener, "://")
-				return loopbackPort(address) == port
-			}) {
-				return true
+			if entry.Value == nil {
+				continue
+			}
+			for _, listener := range config.SplitList(*entry.Value) {
+				if _, address, _ := strings.Cut(listener, "://"); loopbackPort(address) == port {
+					return true
+				}
 			}
 		}
 	}

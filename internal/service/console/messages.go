@@ -16,7 +16,7 @@ import (
 
 // listMessages returns one page of records.
 func (c *call) listMessages(query records.MessageQuery) (view.MessagePage, error) {
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query)
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), query)
 	if err != nil {
 		return view.MessagePage{}, err
 	}
@@ -28,7 +28,7 @@ func (c *call) listMessages(query records.MessageQuery) (view.MessagePage, error
 
 	scan := plan.Scan(records.ShortBudget)
 	page := view.MessagePage{Ranges: plan.Ranges()}
-	txnOutcomes := newOutcomes(c.k, plan.Topic)
+	txnOutcomes := newOutcomes(c.cluster, plan.Topic)
 	err = scan.Run(c, func(r *kgo.Record) error {
 		if len(page.Messages) == limit {
 			return records.ErrStopScan
@@ -68,14 +68,14 @@ func addCursors(page *view.MessagePage, plan *records.Plan, scan *records.Scan) 
 
 // scanMessages searches a topic, streaming matching records and progress events.
 func (c *call) scanMessages(query records.MessageQuery, write func(view.ScanEvent) error) error {
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), query)
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), query)
 	if err != nil {
 		return err
 	}
 
 	scan := plan.Scan(records.LongBudget)
 	scan.Report = func(progress records.Progress) error { return write(view.ScanEvent{Progress: &progress}) }
-	sent, txnOutcomes := 0, newOutcomes(c.k, plan.Topic)
+	sent, txnOutcomes := 0, newOutcomes(c.cluster, plan.Topic)
 	err = scan.Run(c, func(r *kgo.Record) error {
 		if query.Limit > 0 && sent == query.Limit {
 			return records.ErrStopScan

@@ -13,7 +13,7 @@ import (
 
 // isCollected reports whether the console observes a cluster while nobody is logged in.
 func (s *Server) isCollected(k *cluster) bool {
-	return (!k.perUser() || k.Collector != nil) && !s.o.Locked
+	return (!k.perUser() || k.Collector != nil) && !s.opts.Locked
 }
 
 // builtInCollector returns the collector of the cluster that runs in this process, or nil if there is none.
@@ -56,5 +56,5 @@ func (s *Server) serveMetrics(address string) (*web.Server, error) {
 		}
 	}
 
-	return web.ServeMetrics(address, web.Options{TLS: s.o.TLS, Log: s.log}, s.o.Hosts, "--allowed-host", registry)
+	return web.ServeMetrics(address, web.Options{TLS: s.opts.TLS, Log: s.log}, s.opts.Hosts, "--allowed-host", registry)
 }

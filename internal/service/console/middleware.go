@@ -54,7 +54,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) newCall(rt *route, w http.ResponseWriter, r *http.Request) *call {
 	op := manage.Operation{Context: r.Context(), Target: manage.Target{Name: rt.ID}, Log: s.log}
-	return &call{Operation: op, s: s, w: w, r: r, route: rt, pathValue: r.PathValue}
+	return &call{Operation: op, server: s, w: w, r: r, route: rt, pathValue: r.PathValue}
 }
 
 // admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.
@@ -62,9 +62,9 @@ func (s *Server) admit(c *call) error {
 	path, ok := s.trimBasePath(c.r.URL.EscapedPath())
 	switch strings.TrimSuffix(path, "/") { // as in Kafka UI, a load balancer may probe these under any host name
 	case "/actuator/health", "/actuator/health/readiness":
-		return c.health(s.o.Unready, true)
+		return c.health(s.opts.Unready, true)
 	case "/actuator/health/liveness":
-		return c.health(s.o.Unhealthy, true)
+		return c.health(s.opts.Unhealthy, true)
 	}
 
 	if !s.isAllowedHost(c.r.Host) {
@@ -73,19 +73,19 @@ func (s *Server) admit(c *call) error {
 			Hint:    "Use an IP address or localhost, or add the name to console.allowed.hosts."}
 	}
 	if !ok {
-		http.Redirect(c.w, c.r, s.o.BasePath+"/", http.StatusFound)
+		http.Redirect(c.w, c.r, s.opts.BasePath+"/", http.StatusFound)
 		return nil
 	}
 
 	switch path {
 	case "/healthz":
-		return c.health(s.o.Unhealthy, false)
+		return c.health(s.opts.Unhealthy, false)
 	case "/readyz":
-		return c.health(s.o.Unready, false)
+		return c.health(s.opts.Unready, false)
 	}
 
 	rest, isAPI := strings.CutPrefix(path, apiRoot)
-	if s.o.Locked {
+	if s.opts.Locked {
 		return c.locked(isAPI)
 	}
 	if path == sso.CallbackPath && s.logins.SSO != nil {
@@ -137,7 +137,7 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 
 // serve authenticates and authorizes a request, then calls the route's handler.
 func (c *call) serve() error {
-	s, route := c.s, c.route
+	s, route := c.server, c.route
 	c.DryRun = route.Changes && c.r.URL.Query().Get("dryRun") == "true"
 
 	c.setIdentity(s.identify(c.r))
@@ -145,7 +145,8 @@ func (c *call) serve() error {
 	c.memory.owner = owner
 	anonymous := s.LoginRequired() && c.identity.session == nil
 	// These routes are what the login page needs.
-	if anonymous && route.ID != "getMeta" && route.ID != "login" && route.ID != "beginSingleSignOn" {
+	isPublic := route.ID == "getMeta" || route.ID == "login" || route.ID == "beginSingleSignOn"
+	if anonymous && !isPublic {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
 	}
 
@@ -153,9 +154,9 @@ func (c *call) serve() error {
 		return err
 	}
 	// An HTML form on another site cannot send this content type.
-	if route.Method != http.MethodGet && !jsonBody(c.r) {
-		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "Content-Type must be " +
-			"application/json."}
+	if route.Method != http.MethodGet && !hasJSONBody(c.r) {
+		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid,
+			Message: "Content-Type must be application/json."}
 	}
 
 	if route.Body != nil {
@@ -185,7 +186,7 @@ func (c *call) requireWritable() error {
 	}
 	const code, hint = failure.CodeReadOnly, "Contact the console administrator."
 	switch {
-	case c.s.o.ReadOnly:
+	case c.server.opts.ReadOnly:
 		return &failure.Error{
 			Status: http.StatusForbidden, Code: code, Message: "The console is read-only (console.read.only).", Hint: hint,
 		}
@@ -195,7 +196,7 @@ func (c *call) requireWritable() error {
 		}
 	}
 	// A cluster that the caller cannot see must not be revealed by this error.
-	if k := c.s.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
+	if k := c.server.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
 		return &failure.Error{
 			Status: http.StatusForbidden, Code: code, Message: "Cluster " + k.Name + " is configured as read-only.", Hint: hint,
 		}
@@ -227,17 +228,17 @@ func checkSameSite(r *http.Request) error {
 	return nil
 }
 
-// jsonBody reports whether a request declares its body as JSON.
-func jsonBody(r *http.Request) bool {
+// hasJSONBody reports whether a request declares its body as JSON.
+func hasJSONBody(r *http.Request) bool {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	return err == nil && kind == "application/json"
 }
 
 // trimBasePath removes the base path. ok is false if the path is not below it.
 func (s *Server) trimBasePath(path string) (rest string, ok bool) {
-	rest, ok = strings.CutPrefix(path, s.o.BasePath)
+	rest, ok = strings.CutPrefix(path, s.opts.BasePath)
 	switch {
-	case s.o.BasePath == "":
+	case s.opts.BasePath == "":
 		return path, true
 	case !ok && path != "/":
 		return path, true // a proxy has already removed it
@@ -282,5 +283,5 @@ func (c *call) health(reason func() string, actuator bool) error {
 
 // isAllowedHost reports whether the Host header of a request is acceptable.
 func (s *Server) isAllowedHost(hostPort string) bool {
-	return web.IsAllowedHost(hostPort, s.o.Hosts)
+	return web.IsAllowedHost(hostPort, s.opts.Hosts)
 }

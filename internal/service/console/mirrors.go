@@ -21,12 +21,12 @@ func (t *routeTable) mirrors() {
 }
 
 func (c *call) mirrors() (v view.Mirrors, _ error) {
-	m, err := c.k.Metadata(c)
+	m, err := c.cluster.Metadata(c)
 	if err != nil {
 		return v, err
 	}
 
-	status, _, err := callAnyBroker[adminapi.MirrorStatus](c, c.k, m, adminapi.MirrorStatusOperation)
+	status, _, err := callAnyBroker[adminapi.MirrorStatus](c, c.cluster, m, adminapi.MirrorStatusOperation)
 	if f, ok := errors.AsType[*failure.Error](err); ok && f.Status == http.StatusNotImplemented {
 		return view.Mirrors{Unsupported: true}, nil
 	} else if err != nil {
@@ -34,7 +34,7 @@ func (c *call) mirrors() (v view.Mirrors, _ error) {
 	}
 
 	for _, mirror := range status.Mirrors {
-		v.Mirrors = append(v.Mirrors, c.k.mirrorView(&mirror))
+		v.Mirrors = append(v.Mirrors, c.cluster.mirrorView(&mirror))
 	}
 	return v, nil
 }

@@ -31,7 +31,7 @@ func (c *call) serveUnlessOutage() error {
 	if err != nil {
 		return err
 	}
-	cluster := c.k
+	cluster := c.cluster
 	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
 	}

@@ -15,13 +15,13 @@ import (
 // outcomes determines whether transactional records were committed or aborted. Brokers reveal the outcome only
 // indirectly, through the records that a read_committed fetch omits.
 type outcomes struct {
-	k     *cluster
-	topic *clusterinfo.Topic
-	known map[int32]committed
+	cluster *cluster
+	topic   *clusterinfo.Topic
+	known   map[int32]committedRange
 }
 
-// committed holds the offsets of the committed records in the range [from, next) of a partition.
-type committed struct {
+// committedRange holds the offsets of the committed records in the range [from, next) of a partition.
+type committedRange struct {
 	from, next int64
 	offsets    map[int64]bool
 }
@@ -31,7 +31,7 @@ type committed struct {
 const outcomeLookback = 200
 
 func newOutcomes(k *cluster, topic *clusterinfo.Topic) *outcomes {
-	return &outcomes{k: k, topic: topic, known: map[int32]committed{}}
+	return &outcomes{cluster: k, topic: topic, known: map[int32]committedRange{}}
 }
 
 // outcome returns the outcome of a record's transaction, or "" if the record is not transactional or the outcome is
@@ -59,16 +59,17 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) records.Outcome {
 }
 
 // fetchCommitted fetches the committed records in a range. If the fetch fails, the offsets field of the result is nil.
-func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, upTo int64) committed {
-	f := o.k.Reader(o.topic, 1<<20)
+func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, upTo int64) committedRange {
+	f := o.cluster.Reader(o.topic, 1<<20)
 	f.Committed = true
 
-	c := committed{from: from, next: from, offsets: map[int64]bool{}}
+	c := committedRange{from: from, next: from, offsets: map[int64]bool{}}
 	for c.next <= upTo {
 		got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: c.next}})[partition]
 		// If retention has deleted only records before upTo, the read continues at the new start of the log.
-		if got.Err != nil && !(errors.Is(got.Err, rangeread.ErrDeleted) && got.Next <= upTo) {
-			return committed{next: math.MaxInt64} // spares the other records the wait
+		canContinue := errors.Is(got.Err, rangeread.ErrDeleted) && got.Next <= upTo
+		if got.Err != nil && !canContinue {
+			return committedRange{next: math.MaxInt64} // spares the other records the wait
 		}
 		if got.Err != nil {
 			c.from = got.Next

@@ -16,7 +16,7 @@ import (
 
 // overview returns the cluster's health and totals, mostly from cached samples.
 func (c *call) overview() (view.Overview, error) {
-	cluster := c.k
+	cluster := c.cluster
 	report := c.evaluateHealth(cluster)
 	meta, err := cluster.Metadata(c)
 	if err != nil {

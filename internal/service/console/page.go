@@ -61,7 +61,7 @@ func (s *Server) externalBasePath(header string) string {
 			return base
 		}
 	}
-	return s.o.BasePath
+	return s.opts.BasePath
 }
 
 // unescape decodes a path segment.

@@ -35,7 +35,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := &recordEncoder{c: c, k: cluster, named: decoder.Schemas.ValueType}
+	encoder := &recordEncoder{c: c, cluster: cluster, named: decoder.Schemas.ValueType}
 	batch, err := c.newRecords(cluster, topic, in, encoder)
 	if err != nil {
 		return records.Produced{}, err
@@ -60,8 +60,8 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 		return result, nil
 	}
 
-	if err := records.Write(c, cluster.Producers, batch, records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
-		&result); err != nil {
+	opts := records.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)}
+	if err := records.Write(c, cluster.Producers, batch, opts, &result); err != nil {
 		return records.Produced{}, err
 	}
 	cluster.Ends.PollNow()
@@ -105,9 +105,10 @@ func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce,
 		}
 
 		if record.Timestamp.IsZero() {
-			record.Timestamp = c.s.now()
+			record.Timestamp = c.server.now()
 		}
-		if total += int64(copies) * int64(records.RecordBytes(record)+8*len(record.Headers)); total > maxProduceBytes {
+		total += int64(copies) * int64(records.RecordBytes(record)+8*len(record.Headers))
+		if total > maxProduceBytes {
 			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
 		}
 

@@ -20,7 +20,7 @@ const maxProduceSchemas = 20
 // recordEncoder serializes the keys and values of one produce request that name a schema.
 type recordEncoder struct {
 	c        *call
-	k        *cluster
+	cluster  *cluster
 	registry *registryAccess // nil until it is needed
 	encoders map[codec.RecordSchema]*codec.Encoder
 	named    *codec.Encoder // the type of the values that name no schema, or nil
@@ -68,7 +68,7 @@ func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (
 	}
 
 	if e.registry == nil {
-		if e.registry, err = e.c.registryOf(e.k); err != nil {
+		if e.registry, err = e.c.registryOf(e.cluster); err != nil {
 			return nil, err
 		}
 		e.encoders = map[codec.RecordSchema]*codec.Encoder{}
@@ -87,8 +87,12 @@ func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (
 // and "" for any other request.
 func (e *recordEncoder) command(topic string, in view.Produce) string {
 	m := in.Messages[0]
-	if len(in.Messages) > 1 || in.Copies > 1 || m.ValueSchema == nil || m.Value == nil || m.Key != nil || len(m.Headers)+len(m.Keep) > 0 ||
-		m.ValueSchema.InHeader || m.Encoding == records.EncodingBase64 || len(e.registry.URLs) == 0 || m.Partition != nil || m.Timestamp != nil {
+	isSingle := len(in.Messages) == 1 && in.Copies <= 1
+	onlyValue := m.Value != nil && m.Key == nil && len(m.Headers)+len(m.Keep) == 0 && m.Partition == nil && m.Timestamp == nil
+	if !isSingle || !onlyValue || m.ValueSchema == nil {
+		return ""
+	}
+	if m.ValueSchema.InHeader || m.Encoding == records.EncodingBase64 || len(e.registry.URLs) == 0 {
 		return ""
 	}
 
@@ -97,5 +101,5 @@ func (e *recordEncoder) command(topic string, in view.Produce) string {
 	if json.Compact(&text, []byte(*m.Value)) != nil || text.Len() > maxCommandText || encoder.ID().IsGUID() || !encoder.IsFirstMessage() {
 		return ""
 	}
-	return e.k.RegistryCommand("produce").On(topic).Add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
+	return e.cluster.RegistryCommand("produce").On(topic).Add("--value", text.String(), "--value-schema", encoder.ID().String()).String()
 }

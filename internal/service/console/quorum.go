@@ -12,14 +12,14 @@ func (k *cluster) quorumCommand() string {
 }
 
 func (c *call) quorum() (view.Quorum, error) {
-	resp, partition, err := c.k.DescribeQuorum(c)
+	resp, partition, err := c.cluster.DescribeQuorum(c)
 	if err != nil {
 		return view.Quorum{}, err
 	}
 
 	result := view.Quorum{Leader: partition.LeaderID, LeaderEpoch: partition.LeaderEpoch,
 		HighWatermark: jsontype.Int64(partition.HighWatermark),
-		Command:       c.k.quorumCommand()}
+		Command:       c.cluster.quorumCommand()}
 
 	// The leader's last caught-up time serves as the current time, so that the clocks of other hosts do not matter.
 	var end, now int64 // of the leader

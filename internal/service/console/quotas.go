@@ -78,7 +78,7 @@ func compareQuotaEntities(a, b view.QuotaEntity) int {
 }
 
 func (c *call) listQuotas() (view.QuotaList, error) {
-	all, err := c.k.Admin.DescribeClientQuotas(c, false, nil) // not strict and without filters, so it matches all entities
+	all, err := c.cluster.Admin.DescribeClientQuotas(c, false, nil) // not strict and without filters, so it matches all entities
 	if err != nil {
 		return view.QuotaList{}, err
 	}
@@ -105,7 +105,7 @@ func (c *call) listQuotas() (view.QuotaList, error) {
 
 	var commands []string // the tool lists one combination of entity types at a time
 	for _, types := range [][]string{{"users", "clients"}, {"users"}, {"clients"}, {"ips"}} {
-		describe := c.k.ToolCommand("kafka-configs", "--describe")
+		describe := c.cluster.ToolCommand("kafka-configs", "--describe")
 		for _, t := range types {
 			describe = describe.Add("--entity-type", t)
 		}
@@ -121,16 +121,18 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 		entry                 kadm.AlterClientQuotaEntry
 		subject, set, removed []string
 	)
-	command := c.k.ToolCommand("kafka-configs", "--alter")
+	command := c.cluster.ToolCommand("kafka-configs", "--alter")
 	for _, p := range quotaParts(&in.Entity) {
 		switch name := *p.name; {
 		case name == nil:
 		case *name == "":
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: p.entityType})
-			subject, command = append(subject, "the default "+p.noun), command.Add("--entity-type", p.option, "--entity-default")
+			subject = append(subject, "the default "+p.noun)
+			command = command.Add("--entity-type", p.option, "--entity-default")
 		default:
 			entry.Entity = append(entry.Entity, kadm.ClientQuotaEntityComponent{Type: p.entityType, Name: name})
-			subject, command = append(subject, p.noun+" "+*name), command.Add("--entity-type", p.option, "--entity-name", *name)
+			subject = append(subject, p.noun+" "+*name)
+			command = command.Add("--entity-type", p.option, "--entity-name", *name)
 		}
 	}
 
@@ -151,10 +153,11 @@ func (c *call) changeQuotas(in view.QuotaChange) (jsontype.Done, error) {
 		command = command.Add("--add-config", strings.Join(set, ","))
 	}
 	if len(removed) > 0 {
-		command, changes = command.Add("--delete-config", strings.Join(removed, ",")), append(changes, strings.Join(removed, ", ")+" removed")
+		command = command.Add("--delete-config", strings.Join(removed, ","))
+		changes = append(changes, strings.Join(removed, ", ")+" removed")
 	}
 
-	risks, err := c.k.Resources().AlterQuota(c, entry, c.DryRun)
+	risks, err := c.cluster.Resources().AlterQuota(c, entry, c.DryRun)
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		f, _ := failure.Explain(err)
 		err = failure.Invalid("", f.Message)
@@ -197,7 +200,7 @@ const (
 )
 
 func (c *call) quotaUsage() (view.QuotaUsage, error) {
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.QuotaUsage{}, err
 	}
@@ -209,7 +212,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 	for i, b := range meta.Brokers {
 		if b.Online {
 			requests.Go(func() {
-				reports[i], errs[i] = connpool.CallBroker[adminapi.QuotaUsage](ctx, c.k.Pool, b, adminapi.QuotaUsageOperation, nil)
+				reports[i], errs[i] = connpool.CallBroker[adminapi.QuotaUsage](ctx, c.cluster.Pool, b, adminapi.QuotaUsageOperation, nil)
 			})
 		}
 	}
@@ -228,7 +231,8 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 			continue
 		}
 		// One broker that reports is enough for the feature to count as supported.
-		usage.Unsupported, usage.Omitted = false, usage.Omitted+report.Omitted
+		usage.Unsupported = false
+		usage.Omitted += report.Omitted
 		for _, b := range report.Buckets {
 			usage.Clients = append(usage.Clients, quotaClientOf(meta.Brokers[i].ID, b))
 		}
@@ -236,13 +240,7 @@ func (c *call) quotaUsage() (view.QuotaUsage, error) {
 
 	// Throttled clients come first, and then those that are closest to their limits.
 	slices.SortStableFunc(usage.Clients, func(a, b view.QuotaClient) int {
-		switch {
-		case a.Throttled == b.Throttled:
-			return cmp.Compare(b.Rate/b.Limit, a.Rate/a.Limit)
-		case a.Throttled:
-			return -1
-		}
-		return 1
+		return cmp.Or(trueFirst(a.Throttled, b.Throttled), cmp.Compare(b.Rate/b.Limit, a.Rate/a.Limit))
 	})
 
 	if extra := len(usage.Clients) - maxQuotaClients; extra > 0 {

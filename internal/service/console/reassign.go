@@ -51,14 +51,14 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 }
 
 func (c *call) reassignments() (view.Reassignments, error) {
-	cluster := c.k
+	cluster := c.cluster
 	moves, err := cluster.listReassignments(c)
 	if err != nil {
 		return view.Reassignments{}, err
 	}
 
 	d := cluster.LogDirs.Newest.Load()
-	v := view.Reassignments{AsOf: jsontype.Millis(c.s.now().UnixMilli())}
+	v := view.Reassignments{AsOf: jsontype.Millis(c.server.now().UnixMilli())}
 	for _, m := range moves {
 		v.Moves = append(v.Moves, reassignmentView(m, d, cluster.Meta.Newest.Load()))
 	}
@@ -87,11 +87,11 @@ func reassignmentView(move kadm.ListPartitionReassignmentsResponse, dirs *sample
 		}
 	}
 
-	if meta == nil || meta.Topics[move.Topic] == nil || int(move.Partition) >= len(meta.Topics[move.Topic].Partitions) ||
-		len(move.AddingReplicas) == 0 {
+	if result.Bytes > 0 || len(move.AddingReplicas) == 0 || meta == nil {
 		return result
 	}
-	if left := without(move.AddingReplicas, meta.Topics[move.Topic].Partitions[move.Partition].ISR); result.Bytes <= 0 {
+	if topic := meta.Topics[move.Topic]; topic != nil && int(move.Partition) < len(topic.Partitions) {
+		left := without(move.AddingReplicas, topic.Partitions[move.Partition].ISR)
 		result.Done = 1 - float64(len(left))/float64(len(move.AddingReplicas))
 	}
 	return result
@@ -100,7 +100,7 @@ func reassignmentView(move kadm.ListPartitionReassignmentsResponse, dirs *sample
 // planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
 // already do not move. Unlike planBalancing, it works with any Kafka cluster.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -109,7 +109,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	}
 
 	const sizesAge = 5 * time.Second
-	dirs := c.k.LogDirs.Fresh(c, c.k.Now, sizesAge)
+	dirs := c.cluster.LogDirs.Fresh(c, c.cluster.Now, sizesAge)
 	var input planner.Input
 	if input.Brokers, err = chooseBrokers(meta, dirs, in.Brokers); err != nil {
 		return view.Plan{}, err
@@ -127,8 +127,8 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 		}
 		factor := cmp.Or(in.ReplicationFactor, topic.ReplicationFactor)
 		if factor < 1 || factor > chosen {
-			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("The replication factor must be between 1 and %d, the number "+
-				"of selected brokers.", chosen))
+			return view.Plan{}, failure.Invalid("replicationFactor",
+				fmt.Sprintf("The replication factor must be between 1 and %d, the number of selected brokers.", chosen))
 		}
 		for number, p := range topic.Partitions {
 			at := clusterinfo.TopicPartition{Topic: name, Partition: int32(number)}
@@ -140,7 +140,8 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 			// The planner must also know the brokers that have replicas but were not chosen, in order to move those away.
 			for _, id := range p.Replicas {
 				if b, _ := meta.Broker(id); !listed[id] {
-					input.Brokers, listed[id] = append(input.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining}), true
+					input.Brokers = append(input.Brokers, planner.Broker{ID: id, Rack: b.Rack, State: planner.Draining})
+					listed[id] = true
 				}
 			}
 		}
@@ -192,7 +193,7 @@ func chooseBrokers(meta *clusterinfo.Metadata, dirs *sampler.LogDirs, chosen []i
 
 // reassign starts reassignments, or cancels those in progress.
 func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
-	cluster := c.k
+	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.Reassigned{}, err

@@ -96,7 +96,7 @@ func (k *cluster) addType(line *manage.Command, topic string, d records.Deserial
 
 // messagesCommand returns the command that prints what the Records tab shows.
 func (c *call) messagesCommand(q view.CommandQuery) (jsontype.Done, error) {
-	line := c.k.consumeCommand(c.pathValue("topic"), q.MessageQuery)
+	line := c.cluster.consumeCommand(c.pathValue("topic"), q.MessageQuery)
 	switch limit := fmt.Sprint(cmp.Or(q.Limit, 50)); {
 	case q.Follow:
 		line.Add("--tail", "0", "--follow")

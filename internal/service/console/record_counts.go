@@ -79,14 +79,16 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 			maxAge = sampler.LiveAge
 		}
 		// A topic without markers need not be checked again while its record count is unchanged.
-		if known && last.topicID == topic.ID && (now.Sub(last.at) < maxAge || (last.absent && last.records == row.Records)) {
+		unchanged := last.absent && last.records == row.Records
+		if known && last.topicID == topic.ID && (now.Sub(last.at) < maxAge || unchanged) {
 			continue
 		}
 
 		// A topic that no longer fits within the limit is not checked, and its count stays inexact until the retry.
 		cache.results[row.Name] = markerResult{topicID: topic.ID, records: row.Records, at: now}
 		if partitions+len(topic.Partitions) <= maxMarkerPartitions {
-			due, partitions = append(due, topic), partitions+len(topic.Partitions)
+			due = append(due, topic)
+			partitions += len(topic.Partitions)
 		}
 	}
 
@@ -128,7 +130,8 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 			topic.Partitions = append(topic.Partitions, p)
 			since[clusterinfo.TopicPartition{Topic: t.Name, Partition: p}] = k.Now().Add(-producerMemory).UnixMilli()
 		}
-		req.Topics, unchecked[t.Name] = append(req.Topics, topic), len(t.Partitions)
+		req.Topics = append(req.Topics, topic)
+		unchecked[t.Name] = len(t.Partitions)
 	}
 	if len(req.Topics) == 0 {
 		return nil

@@ -17,12 +17,12 @@ import (
 )
 
 func (c *call) listRoles() (view.RoleList, error) {
-	all, err := adminapi.Call[adminapi.Roles](c, c.k.Client, adminapi.RoleListOperation, nil)
+	all, err := adminapi.Call[adminapi.Roles](c, c.cluster.Client, adminapi.RoleListOperation, nil)
 	if err != nil {
 		return view.RoleList{}, manage.RoleProblem(err)
 	}
 
-	list := view.RoleList{Command: c.k.BrolgaCommand("role", "list").String()}
+	list := view.RoleList{Command: c.cluster.BrolgaCommand("role", "list").String()}
 	for _, r := range all.Roles {
 		list.Roles = append(list.Roles, view.AccessRole(r))
 	}
@@ -58,13 +58,13 @@ func (c *call) applyRoleChange(q adminapi.RoleChange, verb, sentence string) (js
 		return jsontype.Done{}, failure.Invalid("name", fmt.Sprintf("Invalid role: %v.", err))
 	}
 
-	line := c.k.BrolgaCommand("role", verb).On(slices.Concat([]string{q.Role}, q.Add, q.Remove)...)
+	line := c.cluster.BrolgaCommand("role", verb).On(slices.Concat([]string{q.Role}, q.Add, q.Remove)...)
 	done := jsontype.Done{DryRun: c.DryRun, Message: sentence, Command: line.String()}
 	if c.DryRun {
 		return done, nil
 	}
 
-	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.k.Client, adminapi.RoleChangeOperation, q); err != nil {
+	if _, err := adminapi.Call[adminapi.RoleChanged](c, c.cluster.Client, adminapi.RoleChangeOperation, q); err != nil {
 		return jsontype.Done{}, manage.RoleProblem(err)
 	}
 	c.LogChange(history.Event{Sentence: sentence})

@@ -35,12 +35,12 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		return none, failure.Invalid("records", fmt.Sprintf("The number of records must be between 1 and %d.", maxCheckRecords))
 	}
 
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{Position: records.PositionNewest})
 	if err != nil {
 		return none, err
 	}
 
-	registry, err := c.registryOf(c.k)
+	registry, err := c.registryOf(c.cluster)
 	if err != nil {
 		return none, err
 	}

@@ -60,8 +60,9 @@ func errTooManySearches() error {
 // authorizeSearches returns the cluster and the topic in the path. If users have their own permissions, the caller must have
 // READ on the topic, because searches can quote the contents of records.
 func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
-	k := c.k
-	name, perUser := c.pathValue("topic"), k.Login != nil || k.Visit != nil || k.Collector != nil
+	k := c.cluster
+	name := c.pathValue("topic")
+	perUser := k.Login != nil || k.Visit != nil || k.Collector != nil
 	if perUser {
 		if _, _, _, err := c.findTopic(); err != nil {
 			return nil, searchTopic{}, err
@@ -146,7 +147,7 @@ func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
 			}
 		}
 	} else {
-		all = c.s.clusters.localSearches(k.Name, topic)
+		all = c.server.clusters.localSearches(k.Name, topic)
 	}
 
 	slices.SortFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
@@ -160,7 +161,7 @@ func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *
 	if k.SavedSearches != nil {
 		err = c.changeSharedSearch(k, topic, name, search)
 	} else {
-		err = c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
+		err = c.server.clusters.changeLocalSearch(k.Name, topic, name, search)
 	}
 	// After errSearchNotVisible, the change has been committed, so it is logged.
 	if err != nil && !errors.Is(err, errSearchNotVisible) {
@@ -212,7 +213,7 @@ func (cs *clusters) changeLocalSearch(cluster string, topic searchTopic, name st
 	case len(after) >= maxSearches || ofTopic >= maxTopicSearches:
 		return errTooManySearches()
 	default:
-		after = append(after, storedSearch{cluster, topic, *search})
+		after = append(after, storedSearch{Cluster: cluster, searchTopic: topic, SavedSearch: *search})
 	}
 
 	cs.searches = after

@@ -90,8 +90,8 @@ func decodeSearches(configs map[string]string) map[string]storedSearch {
 // changeSharedSearch stores a search, or deletes it if search is nil. The caller has authorized the user. Like the history,
 // the searches are the node's own data, which it writes under its own identity.
 func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
-	shared := &c.s.sharedSearches
-	if !shared.allow(c.s.now, cmp.Or(c.identity.name, c.identity.address)) {
+	shared := &c.server.sharedSearches
+	if !shared.allow(c.server.now, cmp.Or(c.identity.name, c.identity.address)) {
 		return failure.TooMany("Saved searches were changed too often. Try again in a minute.")
 	}
 

@@ -20,7 +20,7 @@ import (
 
 // Server is the web console.
 type Server struct {
-	o           Options
+	opts        Options
 	log         *slog.Logger
 	now         func() time.Time
 	routes      func() *http.ServeMux // built lazily on the first request
@@ -55,7 +55,7 @@ func New(opts Options) (*Server, error) {
 	}
 	opts.BasePath = base
 
-	s := &Server{o: opts, log: opts.Log, now: opts.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
+	s := &Server{opts: opts, log: opts.Log, now: opts.Now, inFlight: fair.NewSemaphore[string](maxInFlight, maxInFlight/2)}
 	s.routes = sync.OnceValue(func() *http.ServeMux { return newMux(table(), opts.Lab != nil, s.serveRoute) })
 	if s.pages, err = ui.Open(opts.UIDir); err != nil {
 		return nil, err
@@ -86,14 +86,14 @@ func New(opts Options) (*Server, error) {
 // listen serves the console in the background, until Close is called.
 func (s *Server) listen(a web.Address) (err error) {
 	const readTimeout = 2 * time.Minute // enough for a large body over a slow link
-	a.Path = s.o.BasePath
-	s.http, err = web.Listen(a, web.Options{TLS: s.o.TLS, MaxConns: s.o.MaxConns, ReadTimeout: readTimeout, Log: s.log})
+	a.Path = s.opts.BasePath
+	s.http, err = web.Listen(a, web.Options{TLS: s.opts.TLS, MaxConns: s.opts.MaxConns, ReadTimeout: readTimeout, Log: s.log})
 	if err != nil {
 		return err
 	}
 
 	s.clusters.start()
-	if s.logins.SSO != nil && !s.o.Locked {
+	if s.logins.SSO != nil && !s.opts.Locked {
 		s.logins.Go(s.logins.CheckSSO)
 	}
 	s.http.Serve(s.clusters.ctx, s)

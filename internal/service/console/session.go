@@ -29,17 +29,17 @@ const cookieName = "brolga_session"
 func (c *call) meta() (view.Meta, error) {
 	meta := view.Meta{
 		Version: version.Current().String(), KafkaVersion: version.Kafka,
-		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
-		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
+		LoginRequired: c.server.LoginRequired(), ClusterLogin: c.server.clusters.secured() != nil, User: c.identity.name,
+		ReadOnly: c.server.opts.ReadOnly || c.identity.readOnly, Lab: c.server.opts.Lab != nil,
 		Limits: view.Limits{
 			BodyBytes: maxBodyBytes, ProduceMessages: maxProduceMessages, PreviewBytes: records.PreviewBytes,
 			PageSize: pageSize, Streams: maxStreamsPerUser, FilterBytes: maxFilterBytes,
 		},
 	}
-	meta.PasswordLogin, meta.SingleSignOn, meta.LoginError = c.s.logins.AcceptsPasswords(), c.s.logins.SSO != nil, c.takeLoginError()
+	meta.PasswordLogin, meta.SingleSignOn, meta.LoginError = c.server.logins.AcceptsPasswords(), c.server.logins.SSO != nil, c.takeLoginError()
 
 	// A visitor who has not logged in learns neither the versions nor the clusters.
-	if c.s.LoginRequired() && c.identity.session == nil {
+	if c.server.LoginRequired() && c.identity.session == nil {
 		meta.Version, meta.KafkaVersion = "", ""
 		return meta, nil
 	}
@@ -51,14 +51,14 @@ func (c *call) meta() (view.Meta, error) {
 }
 
 func (c *call) login(in view.Credentials) (view.Session, error) {
-	session, readOnly, err := c.s.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
+	session, readOnly, err := c.server.logins.LogIn(c.r.Context(), in.User, in.Password, c.identity.ip, c.identity.session)
 	c.auditLogin("password", in.User, err)
 	if err != nil {
 		return view.Session{}, err
 	}
 
 	c.setCookie(session.Token, int(login.SessionTime.Seconds()))
-	return view.Session{User: in.User, ReadOnly: readOnly || c.s.o.ReadOnly}, nil
+	return view.Session{User: in.User, ReadOnly: readOnly || c.server.opts.ReadOnly}, nil
 }
 
 // identify returns the identity of the caller of a request.
@@ -94,7 +94,7 @@ func (c *call) logout() (view.LoggedOut, error) {
 		out.URL = tokens.LogoutURL()
 	}
 
-	c.s.logins.LogOut(c.identity.session)
+	c.server.logins.LogOut(c.identity.session)
 	c.setCookie("", -1)
 	return out, nil
 }
@@ -116,7 +116,9 @@ func (c *call) isHTTPS() bool {
 }
 
 // basePath returns the console's base path as the browser sees it.
-func (c *call) basePath() string { return c.s.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix")) }
+func (c *call) basePath() string {
+	return c.server.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix"))
+}
 
 // hostOnly returns the host of a host:port.
 func hostOnly(hostPort string) string {

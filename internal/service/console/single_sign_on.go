@@ -21,7 +21,7 @@ const (
 
 // beginSSO starts a login with the identity provider.
 func (c *call) beginSSO(in view.SSORequest) (view.SSORedirect, error) {
-	if c.s.logins.SSO == nil {
+	if c.server.logins.SSO == nil {
 		return view.SSORedirect{}, failure.NotFound("Single sign-on is not configured.")
 	}
 
@@ -34,7 +34,7 @@ func (c *call) beginSSO(in view.SSORequest) (view.SSORedirect, error) {
 		origin = sent
 	}
 
-	to, pending, err := c.s.logins.SSO.Begin(origin+c.basePath(), in.Next)
+	to, pending, err := c.server.logins.SSO.Begin(origin+c.basePath(), in.Next)
 	if err != nil {
 		return view.SSORedirect{}, err
 	}
@@ -50,17 +50,17 @@ func (c *call) finishSSO() error {
 		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Only GET is allowed."}
 	}
 
-	c.setIdentity(c.s.identify(c.r))
+	c.setIdentity(c.server.identify(c.r))
 	pending := ""
 	if cookie, err := c.r.Cookie(loginCookie); err == nil {
 		pending = cookie.Value
 	}
 
-	tokens, next, err := c.s.logins.SSO.Finish(c, pending, c.r.URL.Query())
+	tokens, next, err := c.server.logins.SSO.Finish(c, pending, c.r.URL.Query())
 	var session *login.Session[*userViews]
 	if err == nil {
 		c.writeCookie(loginCookie, "", -1, http.SameSiteLaxMode)
-		session, err = c.s.logins.LogInWithToken(tokens, c.identity.ip, c.identity.session)
+		session, err = c.server.logins.LogInWithToken(tokens, c.identity.ip, c.identity.session)
 	}
 
 	user := ""
@@ -74,10 +74,10 @@ func (c *call) finishSSO() error {
 	} else {
 		_, problem := c.explainError(err)
 		problem.Message = wording.Clip(problem.Message, 800)
-		if c.s.ssoFailures.Allow() {
-			c.s.log.Warn("Console single sign-on failed", "reason", problem.Message, "address", c.identity.address)
+		if c.server.ssoFailures.Allow() {
+			c.server.log.Warn("Console single sign-on failed", "reason", problem.Message, "address", c.identity.address)
 		}
-		c.writeCookie(loginErrorCookie, c.s.logins.SSO.Seal(loginErrorCookie, problem), 60, http.SameSiteStrictMode)
+		c.writeCookie(loginErrorCookie, c.server.logins.SSO.Seal(loginErrorCookie, problem), 60, http.SameSiteStrictMode)
 	}
 
 	c.w.Header().Set("Location", c.basePath()+next)
@@ -89,7 +89,7 @@ func (c *call) finishSSO() error {
 func (c *call) takeLoginError() *failure.Problem {
 	cookie, err := c.r.Cookie(loginErrorCookie)
 	var problem failure.Problem
-	if err != nil || c.s.logins.SSO == nil || !c.s.logins.SSO.Open(loginErrorCookie, cookie.Value, &problem) {
+	if err != nil || c.server.logins.SSO == nil || !c.server.logins.SSO.Open(loginErrorCookie, cookie.Value, &problem) {
 		return nil
 	}
 

@@ -29,7 +29,7 @@ type statisticsScan struct {
 	decoder    records.Decoder
 	started    time.Time
 	deleted    records.OffsetRanges
-	v          view.Statistics
+	totals     view.Statistics
 	keys       *tally.Keys
 	sizes      struct{ key, value, headers tally.Sizes }
 	times      *tally.Times
@@ -62,19 +62,22 @@ func (c *call) countRecords(query view.StatisticsQuery, write func(view.Statisti
 		return err
 	}
 
-	scan := &statisticsScan{started: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
-	scan.v.Oldest, scan.v.Newest = -1, -1
-	scan.decoder, scan.v.Unavailable = decoder, skipped.Summary()
+	scan := &statisticsScan{
+		started: c.server.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{},
+	}
+	scan.totals.Oldest, scan.totals.Newest = -1, -1
+	scan.decoder, scan.totals.Unavailable = decoder, skipped.Summary()
 
 	var positions []rangeread.Position
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
 		if query.Newest > 0 {
 			// Each partition contributes an equal share of the newest records, rounded up.
-			b.Start = max(b.Start, b.End-(int64(query.Newest)+int64(len(bounds))-1)/int64(len(bounds)))
+			share := (int64(query.Newest) + int64(len(bounds)) - 1) / int64(len(bounds))
+			b.Start = max(b.Start, b.End-share)
 		}
 		scan.partitions[p] = &view.PartitionCount{Partition: p}
-		scan.v.Total += jsontype.Int64(b.End - b.Start)
+		scan.totals.Total += jsontype.Int64(b.End - b.Start)
 		if b.End > b.Start {
 			positions = append(positions, rangeread.Position{Partition: p, Offset: b.Start, End: b.End})
 		}
@@ -91,7 +94,7 @@ func (c *call) countRecords(query view.StatisticsQuery, write func(view.Statisti
 		}
 		positions = append(rest, positions[count:]...)
 
-		if at := c.s.now(); at.Sub(reported) >= reportEvery {
+		if at := c.server.now(); at.Sub(reported) >= reportEvery {
 			reported = at
 			progress := scan.statistics(at)
 			if err := write(view.StatisticsEvent{Progress: &progress}); err != nil {
@@ -100,7 +103,7 @@ func (c *call) countRecords(query view.StatisticsQuery, write func(view.Statisti
 		}
 	}
 
-	end := scan.statistics(c.s.now())
+	end := scan.statistics(c.server.now())
 	return write(view.StatisticsEvent{End: &end})
 }
 
@@ -127,7 +130,7 @@ func (n *statisticsScan) read(
 		for _, r := range fetched.Records {
 			n.add(r)
 		}
-		n.v.Seen += jsontype.Int64(fetched.Next - at.Offset)
+		n.totals.Seen += jsontype.Int64(fetched.Next - at.Offset)
 		at.Offset = fetched.Next
 		if at.Offset < at.End {
 			rest = append(rest, at)
@@ -138,7 +141,7 @@ func (n *statisticsScan) read(
 
 // add counts one record.
 func (n *statisticsScan) add(r *kgo.Record) {
-	n.v.Records++
+	n.totals.Records++
 
 	headers := 0
 	for _, h := range r.Headers {
@@ -149,7 +152,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	}
 
 	if r.Key == nil {
-		n.v.NullKeys++
+		n.totals.NullKeys++
 	} else {
 		n.sizes.key.Add(int64(len(r.Key)))
 		n.keys.Add(r.Key)
@@ -158,15 +161,15 @@ func (n *statisticsScan) add(r *kgo.Record) {
 	case r.Value != nil:
 		n.sizes.value.Add(int64(len(r.Value)))
 	case r.Key != nil:
-		n.v.Tombstones++
+		n.totals.Tombstones++
 	}
 
 	if ms := jsontype.Int64(r.Timestamp.UnixMilli()); ms >= 0 {
 		n.times.Add(int64(ms))
-		if n.v.Oldest < 0 || ms < n.v.Oldest {
-			n.v.Oldest = ms
+		if n.totals.Oldest < 0 || ms < n.totals.Oldest {
+			n.totals.Oldest = ms
 		}
-		n.v.Newest = max(n.v.Newest, ms)
+		n.totals.Newest = max(n.totals.Newest, ms)
 	}
 
 	p := n.partitions[r.Partition]
@@ -177,7 +180,7 @@ func (n *statisticsScan) add(r *kgo.Record) {
 // statistics returns the results so far.
 func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
-	result := n.v
+	result := n.totals
 	result.Unavailable = n.deleted.AddWarning(result.Unavailable)
 	result.Millis = jsontype.Millis(now.Sub(n.started).Milliseconds())
 	result.Keys, result.Values, result.Headers = sizeStatistics(&n.sizes.key), sizeStatistics(&n.sizes.value), sizeStatistics(&n.sizes.headers)
@@ -194,8 +197,8 @@ func (n *statisticsScan) statistics(now time.Time) view.Statistics {
 	result.StepMs = jsontype.Millis(n.times.StepMs())
 	at, counts := n.times.Series()
 	for i := range at {
-		result.Times.Times, result.Times.Values = append(result.Times.Times, jsontype.Millis(at[i])),
-			append(result.Times.Values, float64(counts[i]))
+		result.Times.Times = append(result.Times.Times, jsontype.Millis(at[i]))
+		result.Times.Values = append(result.Times.Values, float64(counts[i]))
 	}
 
 	for _, p := range slices.Sorted(maps.Keys(n.partitions)) {

@@ -29,7 +29,7 @@ func (c *call) storage(query view.StorageQuery) (result view.Storage, err error)
 		return result, failure.Invalid("topic", "The topic name is too long.")
 	}
 
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return result, err
 	}
@@ -43,7 +43,7 @@ func (c *call) storage(query view.StorageQuery) (result view.Storage, err error)
 		errs[i] = errors.New("the broker is down or fenced") // replaced by the result of the call
 		if b.Online {
 			calls.Go(func() error {
-				statuses[i], errs[i] = connpool.CallBroker[adminapi.StorageStatus](ctx, c.k.Pool, b, adminapi.StorageStatusOperation,
+				statuses[i], errs[i] = connpool.CallBroker[adminapi.StorageStatus](ctx, c.cluster.Pool, b, adminapi.StorageStatusOperation,
 					adminapi.StorageStatusQuery{Topic: query.Topic})
 				return nil
 			})
@@ -54,7 +54,7 @@ func (c *call) storage(query view.StorageQuery) (result view.Storage, err error)
 	for i, b := range meta.Brokers {
 		switch s, err := statuses[i], errs[i]; {
 		case errors.Is(err, wire.ClusterAuthorizationFailed):
-			return view.Storage{}, balancerError(err)
+			return view.Storage{}, rejectionError(err)
 		case err != nil:
 			result.Brokers = append(result.Brokers, view.StorageBroker{ID: b.ID, Unreachable: err.Error()})
 		default:

@@ -53,7 +53,7 @@ const refreshEvery = 2 * time.Second
 
 // openStream serves a push channel until the client disconnects.
 func (c *call) openStream(_ struct{}, out *eventWriter) error {
-	stream, end, err := c.s.streams.open(c)
+	stream, end, err := c.server.streams.open(c)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 		case event := <-channel.tails.events:
 			err = channel.send(view.StreamEvent{Tail: &event})
 		case <-tick.C:
-			if !c.s.now().Before(channel.next) {
+			if !c.server.now().Before(channel.next) {
 				err = channel.push()
 			}
 		case <-heartbeat.C:
@@ -107,9 +107,9 @@ func (ch *pushStream) send(e view.StreamEvent) error {
 		return err
 	}
 
-	started := ch.c.s.now()
+	started := ch.c.server.now()
 	err = ch.out.event(strconv.FormatInt(ch.seq, 10), b)
-	ch.waited += ch.c.s.now().Sub(started)
+	ch.waited += ch.c.server.now().Sub(started)
 	return err
 }
 
@@ -142,8 +142,8 @@ func (ch *pushStream) updateSubscriptions(request any) {
 
 	for _, f := range change.Follow {
 		if !ch.tails.add(f) {
-			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream can tail at most %d topics. Close a live tail "+
-				"first.", maxStreamsPerUser)))
+			tooMany := failure.TooMany(fmt.Sprintf("A stream can tail at most %d topics. Close a live tail first.", maxStreamsPerUser))
+			_, p := ch.c.explainError(tooMany)
 			// a write error surfaces on the next push
 			_ = ch.send(view.StreamEvent{Tail: &view.TailPush{Sub: f.Name, Event: view.TailEvent{Error: &p}}})
 		}
@@ -184,8 +184,8 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 		field := fmt.Sprintf("add.%d", i)
 		switch {
 		case s.Name == "" || len(s.Name) > maxNameLength:
-			return view.Subscribed{}, failure.Invalid(field+".name", fmt.Sprintf("Name is required and must be at most %d characters "+
-				"long.", maxNameLength))
+			return view.Subscribed{}, failure.Invalid(field+".name",
+				fmt.Sprintf("Name is required and must be at most %d characters long.", maxNameLength))
 		case !slices.Contains(s.Kind.Values(), string(s.Kind)):
 			return view.Subscribed{}, failure.Invalid(field+".kind", "Unknown subscription kind.")
 		}
@@ -209,10 +209,10 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 // push sends an update for each subscription that has changed.
 func (ch *pushStream) push() error {
 	ch.waited = 0
-	started := ch.c.s.now()
+	started := ch.c.server.now()
 	defer func() { // expensive subscriptions are updated less often
 		const pauseFactor, maxPause = 4, 2 * time.Second
-		now := ch.c.s.now()
+		now := ch.c.server.now()
 		ch.next = now.Add(min(pauseFactor*(now.Sub(started)-ch.waited), maxPause))
 	}()
 
@@ -245,7 +245,7 @@ func (ch *pushStream) update(sub *subscription) error {
 		changes = cluster.Changes.Load()
 	}
 
-	now := ch.c.s.now()
+	now := ch.c.server.now()
 	// Nothing is computed if no change is known and no refresh is due.
 	if cluster == sub.cluster && changes == sub.changes && now.Sub(sub.updated) < refreshEvery {
 		return nil
@@ -284,8 +284,8 @@ func (ch *pushStream) update(sub *subscription) error {
 	if len(ops) == 0 {
 		return nil
 	}
-	// Replacing the whole value is cheaper than a delta that is larger.
-	if cost(ops) > len(data) {
+	// If the delta would be larger than the value, the whole value is replaced.
+	if opsBytes(ops) > len(data) {
 		ops = []view.Op{{Path: []any{}, Value: data}}
 	}
 	return ch.send(view.StreamEvent{Delta: &view.Delta{Sub: sub.Name, Ops: ops}})
@@ -303,7 +303,7 @@ func (k *cluster) state() clusterState {
 	if m == nil {
 		return clusterState{}
 	}
-	return clusterState{m, k.OnlineBrokers(m), k.ActiveController(m)}
+	return clusterState{metadata: m, online: k.OnlineBrokers(m), controller: k.ActiveController(m)}
 }
 
 // minUpdateInterval throttles the views that iterate over all topics of a large cluster.
@@ -338,8 +338,8 @@ func checkRetained(field string, v any, limit int) error {
 	return err
 }
 
-// cost estimates the JSON size of ops.
-func cost(ops []view.Op) int {
+// opsBytes estimates the JSON size of ops.
+func opsBytes(ops []view.Op) int {
 	n := 0
 	for _, op := range ops {
 		n += len(op.Value) + 16*len(op.Path) + 20
@@ -371,7 +371,7 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 // forSubscription returns a call with the parameters of a subscription.
 func (c *call) forSubscription(sub view.Subscription) *call {
 	op := manage.Operation{Context: c.Context, Target: c.Target, Log: c.Log, Caller: c.Caller}
-	return &call{Operation: op, identity: c.identity, s: c.s, route: c.route, memory: c.memory, pathValue: func(name string) string {
+	return &call{Operation: op, identity: c.identity, server: c.server, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
 			return sub.Cluster

@@ -154,7 +154,7 @@ func TestEverySubscriptionKindMatchesItsRoute(t *testing.T) {
 		t.Fatal(err)
 	}
 	producer := jsontype.Int64(id)
-	c := &call{Operation: manage.Operation{Context: t.Context(), Log: w.s.log}, s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
+	c := &call{Operation: manage.Operation{Context: t.Context(), Log: w.s.log}, server: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
 		b, err := c.subscriptionData(view.Subscription{
 			Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer,
@@ -182,7 +182,7 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
 	c := &call{Operation: manage.Operation{Context: t.Context()}, w: w, route: &route{},
-		s:      &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
+		server: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
 		memory: &lease{pool: fair.NewSemaphore[string](requestMemory, userMemory)}}
 	ch := &pushStream{
 		c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}},

@@ -29,22 +29,13 @@ func newStreams() *streams {
 	return &streams{byID: map[string]*stream{}, byUser: map[string]int{}}
 }
 
-// owner returns the key that identifies the owner of a stream: the user name, or the client address if there is no
-// session.
-func (c *call) owner() string {
-	if c.identity.session != nil {
-		return "user " + c.identity.name
-	}
-	return "address " + c.identity.address
-}
-
 // open registers a stream, or returns an error if there are too many. The stream ends with the
 // request, with the session, or when the returned function is called.
 func (ss *streams) open(c *call) (*stream, func(), error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 
-	owner := c.owner()
+	owner := c.identity.owner()
 	switch {
 	case len(ss.byID) >= maxStreams:
 		return nil, nil, failure.TooMany("The console has reached its limit of open streams. Close a browser tab.")
@@ -76,16 +67,16 @@ func (ss *streams) close(s *stream) {
 
 // sessionEnded reports whether a stream's session has ended.
 func (c *call) sessionEnded() bool {
-	return c.identity.session != nil && !c.s.logins.KeepAlive(c.identity.session)
+	return c.identity.session != nil && !c.server.logins.KeepAlive(c.identity.session)
 }
 
 // sendToStream passes a request to the goroutine of the stream in the request path, which must belong to the caller.
 func (c *call) sendToStream(request any) error {
-	c.s.streams.mu.Lock()
-	s := c.s.streams.byID[c.pathValue("stream")]
-	c.s.streams.mu.Unlock()
+	c.server.streams.mu.Lock()
+	s := c.server.streams.byID[c.pathValue("stream")]
+	c.server.streams.mu.Unlock()
 
-	if s == nil || s.owner != c.owner() {
+	if s == nil || s.owner != c.identity.owner() {
 		return failure.NotFound("Stream not found. It may have been closed.")
 	}
 

@@ -52,7 +52,7 @@ const (
 // Connect. Users without it can only read the subjects of the topics that they can describe.
 type registryAccess struct {
 	subjects.Admin
-	k        *cluster
+	cluster  *cluster
 	metadata *clusterinfo.Metadata // nil if the cluster is unreachable
 	denied   error                 // set if the caller is restricted
 }
@@ -67,7 +67,7 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 		return nil, errNoRegistry()
 	}
 
-	registry := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, k: k}
+	registry := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, cluster: k}
 	if !registry.AuthorizesUsers() {
 		registry.denied = c.requireClusterAlter(
 			"You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
@@ -97,7 +97,7 @@ func (k *cluster) checkSubject(ctx context.Context, subject string) error {
 // findSubject returns the registry and the subject in the request path, which is "" for the routes without one. It fails if a
 // restricted caller wants to make a change, or may not see the subject.
 func (c *call) findSubject() (*registryAccess, string, error) {
-	a, err := c.registryOf(c.k)
+	a, err := c.registryOf(c.cluster)
 	if err != nil {
 		return nil, "", err
 	}
@@ -141,7 +141,7 @@ func (a *registryAccess) withTopics(rows []view.SubjectRow) []view.SubjectRow {
 
 func (c *call) listSubjects(query view.SubjectQuery) (view.SubjectPage, error) {
 	var page view.SubjectPage
-	cluster := c.k
+	cluster := c.cluster
 	if cluster.Records.Registry == nil {
 		return page, nil
 	}
@@ -199,14 +199,14 @@ func (c *call) topicSubjects() (view.TopicSubjects, error) {
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { topic, _ := registry.topicOf(name); return topic != found.Name })
 
-	result.Registry, result.KeySubject, result.ValueSubject = registry.restrict(registry.Describe(c, "")),
-		registry.SubjectOf(found.Name, true), registry.SubjectOf(found.Name, false)
+	result.Registry = registry.restrict(registry.Describe(c, ""))
+	result.KeySubject, result.ValueSubject = registry.SubjectOf(found.Name, true), registry.SubjectOf(found.Name, false)
 	result.ValueNamed = cluster.Records.TypeOf(found.Name) != nil
 
 	// The topic's default subjects must be among those that are kept.
 	if len(names) > maxSubjectPage {
-		names = slices.DeleteFunc(names,
-			func(name string) bool { return name == result.KeySubject || name == result.ValueSubject })[:maxSubjectPage-2]
+		isDefault := func(name string) bool { return name == result.KeySubject || name == result.ValueSubject }
+		names = slices.DeleteFunc(names, isDefault)[:maxSubjectPage-2]
 		names = append(names, result.KeySubject, result.ValueSubject)
 	}
 
@@ -277,7 +277,7 @@ func (c *call) registerSchema(in view.NewSchema) (view.Registered, error) {
 		return view.Registered{}, err
 	}
 
-	line := registry.k.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
+	line := registry.cluster.RegistryCommand("schema", "register").On(subject, "/dev/stdin").AddIf(in.Normalize, "--normalize")
 	for _, r := range in.References {
 		line.Add("--reference", fmt.Sprintf("%s=%s:%d", r.Name, r.Subject, r.Version))
 	}
@@ -318,7 +318,7 @@ func (c *call) deleteSubject(in view.SubjectDeletion) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 
-	line := registry.k.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
+	line := registry.cluster.RegistryCommand("schema", "delete").On(subject).AddIf(in.Version != 0, "--version", fmt.Sprint(in.Version))
 	done.Command = line.AddIf(in.Permanent, "--permanent").Add("--yes").String()
 	if !c.DryRun {
 		c.logSchemaChange(registry, subject, done.Message)
@@ -340,8 +340,8 @@ func (a *registryAccess) curl(q subjects.Request) string {
 	}
 
 	user := a.User
-	if a.BuiltIn != nil && a.k.Login != nil {
-		user = a.k.Login.User
+	if a.BuiltIn != nil && a.cluster.Login != nil {
+		user = a.cluster.Login.User
 	}
 
 	line := new(manage.Command).Add("curl", "-X", q.Method).AddIf(user != "", "-u", user)

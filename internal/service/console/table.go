@@ -15,12 +15,12 @@ import (
 const maxTableReads = 8
 
 func (c *call) topicTable() (v view.TopicTable, _ error) {
-	defer c.s.tableReads.Add(-1)
-	if c.s.tableReads.Add(1) > maxTableReads {
+	defer c.server.tableReads.Add(-1)
+	if c.server.tableReads.Add(1) > maxTableReads {
 		return v, failure.TooMany("The console is reading too many tables. Try again in a moment.")
 	}
 
-	client, err := kgo.NewClient(append(adminapi.ClientOptions(), c.k.ClientOptions...)...)
+	client, err := kgo.NewClient(append(adminapi.ClientOptions(), c.cluster.ClientOptions...)...)
 	if err != nil {
 		return v, err
 	}

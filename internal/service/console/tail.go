@@ -33,20 +33,20 @@ const (
 // records. A tail is used only by its own goroutine.
 type tail struct {
 	c       *call
-	k       *cluster
+	cluster *cluster
 	topic   string
 	out     tailOutput
 	next    map[int32]int64 // offset by partition
 	filter  *filter.Program
 	started time.Time
 	limit   *ratelimit.Limiter
-	query   *records.Plan
+	plan    *records.Plan
 
-	pending []records.Message
-	charged int64 // total messageBytes of the unsent records
-	status  view.TailStatus
-	before  jsontype.Int64 // status.Seen one second ago
-	problem string         // last error sent; cleared when a record arrives
+	pending    []records.Message
+	charged    int64 // total messageBytes of the unsent records
+	status     view.TailStatus
+	seenBefore jsontype.Int64 // status.Seen one second ago
+	problem    string         // last error sent; cleared when a record arrives
 }
 
 // tailOutput receives the events of a tail. It is either a dedicated connection or a shared push channel.
@@ -78,7 +78,7 @@ func (c *call) follow(query view.TailQuery, out tailOutput) (err error) {
 		return err
 	}
 
-	plan, err := c.k.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
+	plan, err := c.cluster.Records.Plan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionNewest, Partitions: query.Partitions, Filter: query.Filter, Search: query.Search,
 		Isolation: query.Isolation, Fields: query.Fields,
 		Deserializers: query.Deserializers,
@@ -91,16 +91,16 @@ func (c *call) follow(query view.TailQuery, out tailOutput) (err error) {
 	if rate <= 0 {
 		rate = tailRate
 	}
-	tailer := &tail{c: c, query: plan, k: c.k, topic: plan.Topic.Name, out: out, filter: plan.Filter,
-		limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
+	tailer := &tail{c: c, plan: plan, cluster: c.cluster, topic: plan.Topic.Name, out: out, filter: plan.Filter,
+		limit: newTailLimiter(min(rate, maxTailRate), c.server.now)}
 
-	stream, end, err := c.s.streams.open(c)
+	stream, end, err := c.server.streams.open(c)
 	if err != nil {
 		return err
 	}
 	defer end()
 
-	tailer.next, tailer.started = map[int32]int64{}, c.s.now()
+	tailer.next, tailer.started = map[int32]int64{}, c.server.now()
 	tailer.status.Unavailable = plan.Unavailable.Summary()
 	for number, b := range plan.Bounds {
 		tailer.next[number] = b.End
@@ -181,8 +181,8 @@ func (t *tail) follow(st *stream) error {
 		case <-tick.C:
 			err = t.flush()
 		case <-second.C:
-			t.status.Rate = float64(t.status.Seen - t.before)
-			t.before = t.status.Seen
+			t.status.Rate = float64(t.status.Seen - t.seenBefore)
+			t.seenBefore = t.status.Seen
 			status := t.status
 			err = t.out.send(view.TailEvent{Status: &status})
 		case <-heartbeat.C:
@@ -208,13 +208,13 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 		return pushEvery, nil
 	}
 
-	started, seen := t.c.s.now(), t.status.Seen
+	started, seen := t.c.server.now(), t.status.Seen
 	err := t.fetch(ctx)
 	switch {
 	case failure.Denied(err):
 		return sampler.DeniedPause, t.sendError(err)
 	case err == nil && t.status.Seen > seen:
-		return min(t.c.s.now().Sub(started), pushEvery), nil // leave CPU time for the broker
+		return min(t.c.server.now().Sub(started), pushEvery), nil // leave CPU time for the broker
 	case err == nil: // there were no new records
 		return pushEvery / 2, nil
 	case ctx.Err() == nil && t.problem != err.Error():
@@ -237,16 +237,16 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 
-	if cluster != t.k { // discard the schemas that were loaded with the old permissions
-		decoder, err := records.NewDecoder(t.c, cluster.Records, t.topic, t.query.Query.Deserializers)
+	if cluster != t.cluster { // discard the schemas that were loaded with the old permissions
+		decoder, err := records.NewDecoder(t.c, cluster.Records, t.topic, t.plan.Query.Deserializers)
 		if err != nil {
 			return err
 		}
-		t.k, t.query.Decoder = cluster, decoder
+		t.cluster, t.plan.Decoder = cluster, decoder
 	}
 
 	t.addRecovered(ctx, topic)
-	skipped := maps.Clone(t.query.Unavailable)
+	skipped := maps.Clone(t.plan.Unavailable)
 	var positions []rangeread.Position
 	for number, offset := range t.next {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader < 0 {
@@ -257,7 +257,7 @@ func (t *tail) fetch(ctx context.Context) error {
 	}
 
 	reader := cluster.Reader(topic, 1<<20)
-	reader.Committed = t.query.Query.Isolation == records.ReadCommitted
+	reader.Committed = t.plan.Query.Isolation == records.ReadCommitted
 	reader.MaxWait = 0 // the tail's goroutine must not block in a long poll
 	for number, got := range reader.Poll(ctx, positions) {
 		switch {
@@ -283,14 +283,14 @@ func (t *tail) fetch(ctx context.Context) error {
 // record written since then.
 func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 	want := map[clusterinfo.TopicPartition]int64{}
-	for number := range t.query.Unavailable {
+	for number := range t.plan.Unavailable {
 		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader >= 0 {
 			want[clusterinfo.TopicPartition{Topic: t.topic, Partition: number}] = clusterinfo.AtEnd
 		}
 	}
 
 	// The end is read first, so that no record is missed between the two requests.
-	ends := t.k.ListOffsets(ctx, 0, want)
+	ends := t.cluster.ListOffsets(ctx, 0, want)
 	for p, end := range ends {
 		want[p] = t.started.UnixMilli()
 		if end.Err != nil {
@@ -298,7 +298,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 		}
 	}
 
-	for p, first := range t.k.ListOffsets(ctx, 0, want) {
+	for p, first := range t.cluster.ListOffsets(ctx, 0, want) {
 		if first.Err != nil {
 			continue
 		}
@@ -307,7 +307,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 			first = ends[p]
 		}
 		t.next[p.Partition] = first.Offset
-		delete(t.query.Unavailable, p.Partition)
+		delete(t.plan.Unavailable, p.Partition)
 	}
 }
 
@@ -319,7 +319,7 @@ func (t *tail) add(batch []*kgo.Record) {
 		t.status.Seen++
 
 		if t.filter != nil {
-			hit, err := t.filter.Match(t.query.Decoder.Decode(record).ForFilter())
+			hit, err := t.filter.Match(t.plan.Decoder.Decode(record).ForFilter())
 			if err != nil {
 				t.status.Errors++
 			}
@@ -329,7 +329,7 @@ func (t *tail) add(batch []*kgo.Record) {
 		}
 
 		t.status.Matched++
-		message := t.query.Message(record)
+		message := t.plan.Message(record)
 		for len(t.pending) > 0 && (len(t.pending) >= maxPending || t.charged+messageBytes(&message) > maxPendingBytes) {
 			t.c.memory.release(pendingFactor * messageBytes(&t.pending[0]))
 			t.charged -= messageBytes(&t.pending[0])
@@ -401,7 +401,7 @@ func (t *tail) seekToEnd(partitions ...int32) {
 		want[clusterinfo.TopicPartition{Topic: t.topic, Partition: p}] = clusterinfo.AtEnd
 	}
 
-	for p, l := range t.k.ListOffsets(t.c, 0, want) {
+	for p, l := range t.cluster.ListOffsets(t.c, 0, want) {
 		if l.Err == nil {
 			t.next[p.Partition] = l.Offset
 		}

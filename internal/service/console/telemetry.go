@@ -48,12 +48,12 @@ func (c *call) telemetry(q view.TelemetryQuery) (view.Telemetry, error) {
 		return view.Telemetry{}, failure.Invalid("q", "The search text is too long.")
 	}
 
-	v := view.Telemetry{Command: c.k.ToolCommand("kafka-client-metrics", "--describe").String()}
+	v := view.Telemetry{Command: c.cluster.ToolCommand("kafka-client-metrics", "--describe").String()}
 	var err error
-	if v.Subscriptions, err = c.k.subscriptions(c); err != nil {
+	if v.Subscriptions, err = c.cluster.subscriptions(c); err != nil {
 		return view.Telemetry{}, err
 	}
-	return v, c.k.addTelemetryClients(c, q.Search, &v)
+	return v, c.cluster.addTelemetryClients(c, q.Search, &v)
 }
 
 // subscriptions returns the client metrics subscriptions, sorted by name.
@@ -151,7 +151,7 @@ func (c *call) clientSeries(query view.ClientSeriesQuery) (view.ClientSeries, er
 		return view.ClientSeries{}, failure.Invalid("instanceId", "Select a client.")
 	}
 
-	m, err := c.k.Metadata(c)
+	m, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.ClientSeries{}, err
 	}
@@ -159,7 +159,7 @@ func (c *call) clientSeries(query view.ClientSeriesQuery) (view.ClientSeries, er
 		return view.ClientSeries{}, failure.NotFound(fmt.Sprintf("Broker %d is not online.", query.Broker))
 	}
 
-	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.k.Client.Broker(int(query.Broker)), adminapi.TelemetrySeriesOperation,
+	result, err := adminapi.Call[adminapi.TelemetrySeries](c, c.cluster.Client.Broker(int(query.Broker)), adminapi.TelemetrySeriesOperation,
 		adminapi.TelemetryInstance{Principal: query.Principal, Address: query.Address, InstanceID: query.InstanceID})
 	if rejected := (*wire.Error)(nil); errors.As(err, &rejected) {
 		err = failure.OfBroker(int16(rejected.Code), &rejected.Message)
@@ -194,8 +194,9 @@ func (c *call) saveSubscription(in view.MetricsSubscription) (jsontype.Done, err
 		change.Unset = []string{"match"}
 	}
 
-	line := c.k.ToolCommand("kafka-client-metrics", "--alter", "--name", in.Name, "--metrics", metrics, "--interval", text(in.IntervalMs))
-	return c.changeSubscription(c.k, in.Name, change, "saved", line.Add("--match", match))
+	line := c.cluster.ToolCommand("kafka-client-metrics", "--alter", "--name", in.Name,
+		"--metrics", metrics, "--interval", text(in.IntervalMs))
+	return c.changeSubscription(c.cluster, in.Name, change, "saved", line.Add("--match", match))
 }
 
 func (c *call) deleteSubscription() (jsontype.Done, error) {
@@ -204,7 +205,7 @@ func (c *call) deleteSubscription() (jsontype.Done, error) {
 		return jsontype.Done{}, failure.NotFound("Subscription not found.")
 	}
 	change := manage.ConfigChange{Unset: []string{"interval.ms", "match", "metrics"}}
-	return c.changeSubscription(c.k, name, change, "deleted", c.k.ToolCommand("kafka-client-metrics", "--delete", "--name", name))
+	return c.changeSubscription(c.cluster, name, change, "deleted", c.cluster.ToolCommand("kafka-client-metrics", "--delete", "--name", name))
 }
 
 // changeSubscription applies a change to the configs of a subscription. outcome is the verb for the message, such as "saved".

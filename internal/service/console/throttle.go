@@ -36,7 +36,7 @@ func (t *routeTable) throttles() {
 
 // throttle returns the lowest replication throttle set on any broker, and the brokers that have a throttle.
 func (c *call) throttle() (view.Throttle, error) {
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.Throttle{}, err
 	}
@@ -47,7 +47,7 @@ func (c *call) throttle() (view.Throttle, error) {
 			names = append(names, strconv.Itoa(int(b.ID)))
 		}
 	}
-	all, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
+	all, err := c.cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeBroker, names, []string{leaderRate, followerRate})
 	if err != nil {
 		return view.Throttle{}, err
 	}
@@ -118,7 +118,7 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 // changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
 // brokers and from all topics.
 func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
-	cluster := c.k
+	cluster := c.cluster
 	current, err := c.throttle()
 	switch {
 	case err != nil:
@@ -137,7 +137,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
 		done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
-		done.Command = cluster.forEachBroker(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
+		done.Command = cluster.brokerConfigCommands(names, manage.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
 		if !c.DryRun {
 			if err := cluster.setRates(c, current.Brokers, int64(in.BytesPerSecond)); err != nil {
 				return jsontype.Done{}, err
@@ -147,10 +147,10 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 		return done, nil
 	}
 
-	done := jsontype.Done{DryRun: c.DryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
-		"%s.", wording.Count(len(names), "broker"))}
+	done := jsontype.Done{DryRun: c.DryRun,
+		Message: fmt.Sprintf("The reassignment throttle was removed from %s.", wording.Count(len(names), "broker"))}
 	unset := manage.ConfigChange{Unset: []string{leaderRate, followerRate}}
-	done.Command = cluster.forEachBroker(names, unset)
+	done.Command = cluster.brokerConfigCommands(names, unset)
 	if c.DryRun {
 		return done, nil
 	}
@@ -164,8 +164,8 @@ func (c *call) changeThrottle(in view.NewThrottle) (jsontype.Done, error) {
 	return done, cluster.clearThrottledReplicas(c)
 }
 
-// forEachBroker returns the commands that make a change on each of the brokers, one per line.
-func (k *cluster) forEachBroker(names []string, change manage.ConfigChange) string {
+// brokerConfigCommands returns the commands that make a change on each of the brokers, one per line.
+func (k *cluster) brokerConfigCommands(names []string, change manage.ConfigChange) string {
 	var lines []string
 	for _, name := range names {
 		lines = append(lines, k.alterConfigsCommand(change, "--entity-type", "brokers", "--entity-name", name).String())

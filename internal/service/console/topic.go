@@ -199,11 +199,11 @@ func electionProblem(r kadm.ElectLeadersResult) string {
 
 // topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
-	validated, err := c.k.Resources().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
+	validated, err := c.cluster.Resources().CreateTopic(c, resources.NewTopic{Name: "brolga-console-" + newToken(8)}, true)
 	if err != nil {
 		return view.TopicDefaults{}, err
 	}
@@ -233,7 +233,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 
 // cloneTopic creates a topic with the partitions, replicas and configs of another one.
 func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
-	meta, err := c.k.Metadata(c)
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return jsontype.Done{}, err
 	}
@@ -242,7 +242,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 
-	configs, err := c.k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{source.Name}, nil)
+	configs, err := c.cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{source.Name}, nil)
 	if failure.Denied(err) {
 		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", source.Name)
 	}
@@ -263,8 +263,8 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 
 // findTopic looks up the topic named in the request path.
 func (c *call) findTopic() (*cluster, *clusterinfo.Metadata, *clusterinfo.Topic, error) {
-	m, t, err := c.k.FindTopic(c, c.pathValue("topic"))
-	return c.k, m, t, err
+	m, t, err := c.cluster.FindTopic(c, c.pathValue("topic"))
+	return c.cluster, m, t, err
 }
 
 func (c *call) deleteTopic() (jsontype.Done, error) {
@@ -316,7 +316,7 @@ func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
 	result.DryRun = c.DryRun
 	failed := 0
 	for _, name := range in.Topics {
-		done, err := c.bulkOne(in, name)
+		done, err := c.applyBulkAction(in, name)
 		result.Warnings = append(result.Warnings, done.Warnings...)
 		result.Risks = slices.Compact(slices.Sorted(slices.Values(append(result.Risks, done.Risks...))))
 		item := manage.ItemResult{Name: name, OK: err == nil}
@@ -339,8 +339,8 @@ func (c *call) bulkTopics(in view.BulkTopics) (manage.BulkResult, error) {
 	return result, nil
 }
 
-// bulkOne purges or reconfigures one topic of a bulk action.
-func (c *call) bulkOne(in view.BulkTopics, name string) (jsontype.Done, error) {
+// applyBulkAction purges or reconfigures one topic of a bulk action.
+func (c *call) applyBulkAction(in view.BulkTopics, name string) (jsontype.Done, error) {
 	if in.Action == view.ActionPurge {
 		done, err := c.DeleteRecords(name, manage.DeleteRecords{All: true})
 		return done.Done, err

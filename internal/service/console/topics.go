@@ -17,7 +17,7 @@ import (
 // listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a
 // request to the cluster.
 func (c *call) listTopics(query view.TopicQuery) (view.TopicPage, error) {
-	cluster := c.k
+	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
 	if err != nil {
 		return view.TopicPage{}, err
@@ -167,11 +167,11 @@ func sortTopics(rows []manage.TopicRow, by view.TopicSort, desc bool) {
 }
 
 func (c *call) exportTopics(query view.TopicQuery) error {
-	m, err := c.k.Metadata(c)
+	m, err := c.cluster.Metadata(c)
 	if err != nil {
 		return err
 	}
-	rows, _ := c.k.topicRows(m, query)
+	rows, _ := c.cluster.topicRows(m, query)
 
 	w := c.newCSV("topics")
 	// Errors of the writer are sticky, and are discarded below.

@@ -28,7 +28,7 @@ func (c *call) topology() (view.Topology, error) {
 		return view.Topology{}, failure.Invalid("group", "The group is not a streams group.")
 	}
 
-	meta := c.k.Meta.Newest.Load()
+	meta := c.cluster.Meta.Newest.Load()
 	if group.Topology == nil && group.Problem() != nil {
 		return view.Topology{}, group.Problem()
 	}
@@ -38,7 +38,7 @@ func (c *call) topology() (view.Topology, error) {
 
 	v := topologyView(group, meta, ends)
 	var row manage.GroupRow
-	markGroupRow(c.k.Freshness(), group, &row)
+	markGroupRow(c.cluster.Freshness(), group, &row)
 	v.StaleSince = row.StaleSince
 	return v, nil
 }
@@ -137,8 +137,8 @@ func taskAssignments(members []sampler.Member) map[sampler.Task]view.StreamsTask
 // notReadyFinding explains why the coordinator assigns no tasks in a streams group. meta may be nil.
 func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) manage.Finding {
 	finding := manage.Finding{Status: history.LevelWarning, Code: "not_ready", Group: group.Name,
-		Sentence: "No tasks are assigned, because the " +
-			"group's topics are not ready.", Fix: "Check the application's log. Joined topics must have the same number of partitions."}
+		Sentence: "No tasks are assigned, because the group's topics are not ready.",
+		Fix:      "Check the application's log. Joined topics must have the same number of partitions."}
 	if group.Topology == nil || meta == nil {
 		return finding
 	}
@@ -148,7 +148,8 @@ func notReadyFinding(group *sampler.Group, meta *clusterinfo.Metadata) manage.Fi
 		return slices.DeleteFunc(slices.Concat(names...), func(name string) bool { return meta.Topics[name] != nil })
 	}
 	for _, sub := range group.Topology.Subtopologies {
-		sources, internal = append(sources, missing(sub.Sources)...), append(internal, missing(sub.RepartitionSources, sub.Changelogs)...)
+		sources = append(sources, missing(sub.Sources)...)
+		internal = append(internal, missing(sub.RepartitionSources, sub.Changelogs)...)
 	}
 
 	sentence := func(topics []string, kind string) string {

@@ -24,7 +24,7 @@ func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 }
 
 func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPage, error) {
-	cluster := c.k
+	cluster := c.cluster
 	snapshot, err := c.latestTransactions(cluster)
 	if err != nil {
 		return view.TransactionPage{}, err
@@ -48,8 +48,8 @@ func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPa
 		page.Problem = "Some transactions may be missing: " + f.Message
 	}
 
-	rows := findTxns(all, query)
-	sortTxns(rows, query.Sort, query.Desc)
+	rows := matchingTransactions(all, query)
+	sortTransactions(rows, query.Sort, query.Desc)
 	page.Matched = len(rows)
 	rows = pageOf(rows, query.Offset, query.Limit)
 	if query.All {
@@ -66,8 +66,8 @@ func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPa
 	return page, nil
 }
 
-// findTxns returns the transactions that match the search text, by transactional ID or producer ID, and the topic of a query.
-func findTxns(all []*sampler.Transaction, q view.TransactionQuery) []*sampler.Transaction {
+// matchingTransactions returns the transactions that match the search text, by transactional ID or producer ID, and the topic of a query.
+func matchingTransactions(all []*sampler.Transaction, q view.TransactionQuery) []*sampler.Transaction {
 	words := strings.Fields(strings.ToLower(q.Search))
 	var found []*sampler.Transaction
 	for _, s := range all {
@@ -82,8 +82,8 @@ func findTxns(all []*sampler.Transaction, q view.TransactionQuery) []*sampler.Tr
 	return found
 }
 
-// sortTxns sorts rows by a column. When sorting by age, producers without an open transaction come last.
-func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
+// sortTransactions sorts rows by a column. When sorting by age, producers without an open transaction come last.
+func sortTransactions(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 	column := func(a, b *sampler.Transaction) int {
 		switch by {
 		case "id":
@@ -162,7 +162,7 @@ func (c *call) producerID() (int64, error) {
 
 // transaction returns the details of a producer's open transaction, or of its last transaction if none is open.
 func (c *call) transaction() (view.Transaction, error) {
-	cluster := c.k
+	cluster := c.cluster
 	id, err := c.producerID()
 	if err != nil {
 		return view.Transaction{}, err
@@ -186,9 +186,9 @@ func (c *call) transaction() (view.Transaction, error) {
 
 // blockedGroups returns the groups that an open transaction has blocked beyond their limits, by partition as in orders-2.
 func (c *call) blockedGroups() map[string][]string {
-	c.k.AwaitSamples(c)
+	c.cluster.AwaitSamples(c)
 	found := map[string][]string{}
-	for _, b := range cmp.Or(c.k.Blocked.Newest.Load(), &sampler.BlockedGroups{}).Groups {
+	for _, b := range cmp.Or(c.cluster.Blocked.Newest.Load(), &sampler.BlockedGroups{}).Groups {
 		for _, p := range b.Partitions {
 			found[p] = append(found[p], b.Group)
 		}

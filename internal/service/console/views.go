@@ -15,7 +15,7 @@ import (
 // userViews holds the connections and cached responses of one principal, separately for each
 // client address, because ACLs can depend on the address.
 type userViews struct {
-	s       *Server
+	server  *Server
 	ctx     context.Context // the views are closed when it is canceled
 	id      string
 	options ClusterOptions
@@ -72,14 +72,14 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	opts, visitor := login.VisitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
-	k, err := vs.s.openCluster(ctx, vs.id, opts)
+	k, err := vs.server.openCluster(ctx, vs.id, opts)
 	if err != nil {
 		stop()
 		return nil, err
 	}
 
 	k.Start()
-	if !vs.s.logins.Go(func() { <-ctx.Done(); k.Close() }) { // the console is closing
+	if !vs.server.logins.Go(func() { <-ctx.Done(); k.Close() }) { // the console is closing
 		stop()
 		k.Close()
 		return nil, context.Canceled
@@ -113,7 +113,7 @@ func (vs *userViews) updateGroups() error {
 
 // openUserViews returns the views of a user who has just logged in from an address.
 func (s *Server) openUserViews(ctx context.Context, id string, o ClusterOptions, from netip.Addr) (*userViews, error) {
-	vs := &userViews{s: s, ctx: ctx, id: id, options: o, limit: maxUserAddresses}
+	vs := &userViews{server: s, ctx: ctx, id: id, options: o, limit: maxUserAddresses}
 	_, err := vs.at(from)
 	return vs, err
 }

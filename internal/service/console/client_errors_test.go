@@ -21,7 +21,7 @@ func TestNoACLIsSuggestedForMisleadingNames(t *testing.T) {
 		{"User:* ", "orders", false},
 		{"User:*\ufeff", "orders", false},
 	} {
-		v, ok := denialView(adminapi.ClientError{ClientErrorKey: adminapi.ClientErrorKey{
+		v, ok := clientErrorView(adminapi.ClientError{ClientErrorKey: adminapi.ClientErrorKey{
 			Principal: c.principal, ResourceType: int8(auth.Group), ResourceName: c.group, Operation: int8(auth.Read),
 		}})
 		if !ok || (v.ACL != nil) != c.suggested {

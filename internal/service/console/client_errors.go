@@ -24,39 +24,40 @@ import (
 
 // listDenials lists the recent failed authorizations.
 func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
-	if c.k.Unrestricted {
+	if c.cluster.Unrestricted {
 		return view.DenialList{}, manage.ErrNoAuthorizer()
 	}
-	return c.collectDenials(q, adminapi.ClientErrorsQuery{Controller: true})
+	return c.collectClientErrors(q, adminapi.ClientErrorsQuery{Controller: true})
 }
 
 // listClientErrors lists all recent client errors, including failed authorizations.
 func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 	// The page of every topic and group asks, which must not cause a denial each time.
 	if q.Topic != "" || q.Group != "" {
-		c.k.AwaitSamples(c)
-		if c.k.ClientErrors(time.Minute).At.IsZero() {
+		c.cluster.AwaitSamples(c)
+		if c.cluster.ClientErrors(time.Minute).At.IsZero() {
 			return view.DenialList{Warnings: []string{"No broker reports client errors to you."}}, nil
 		}
 	}
 
 	// Without a controller, the request would hold up the others on its connection.
-	return c.collectDenials(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: c.k.ObserveBrokers().Quorum.Value.Leader >= 0})
+	hasController := c.cluster.ObserveBrokers().Quorum.Value.Leader >= 0
+	return c.collectClientErrors(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: hasController})
 }
 
-// collectDenials returns the recent entries of all brokers and of the active controller. It uses the caller's own
+// collectClientErrors returns the recent entries of all brokers and of the active controller. It uses the caller's own
 // connections and caches nothing, so the nodes authorize every request.
-func (c *call) collectDenials(filter view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
-	meta, err := c.k.Metadata(c)
+func (c *call) collectClientErrors(filter view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
+	meta, err := c.cluster.Metadata(c)
 	if err != nil {
 		return view.DenialList{}, err
 	}
 
 	brokers := map[int32]kmsg.Requestor{}
 	for _, b := range meta.Brokers {
-		brokers[b.ID] = nil // nil stands for a broker that is offline
+		brokers[b.ID] = nil // the collector reports it as offline
 		if b.Online {
-			brokers[b.ID] = c.k.Client.Broker(int(b.ID))
+			brokers[b.ID] = c.cluster.Client.Broker(int(b.ID))
 		}
 	}
 
@@ -64,12 +65,13 @@ func (c *call) collectDenials(filter view.DenialQuery, query adminapi.ClientErro
 	collector := adminapi.ClientErrorCollector{Query: query, Timeout: 3 * time.Second, Reserve: c.memory.add}
 	all, err := collector.Collect(c, brokers)
 	if err != nil {
-		return view.DenialList{}, denialProblem(err)
+		return view.DenialList{}, clientErrorsProblem(err)
 	}
 
-	list := view.DenialList{AsOf: jsontype.Millis(c.s.now().UnixMilli()), Total: len(all)}
+	list := view.DenialList{AsOf: jsontype.Millis(c.server.now().UnixMilli()), Total: len(all)}
 	for _, node := range slices.Sorted(maps.Keys(collector.Missing)) {
-		list.Warnings = append(list.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, denialProblem(collector.Missing[node]).Message))
+		problem := clientErrorsProblem(collector.Missing[node])
+		list.Warnings = append(list.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, problem.Message))
 	}
 
 	search := strings.ToLower(filter.Search)
@@ -80,15 +82,15 @@ func (c *call) collectDenials(filter view.DenialQuery, query adminapi.ClientErro
 	list.Matched = len(matched)
 
 	for _, d := range matched[:min(len(matched), pageSize)] {
-		if shown, ok := denialView(d); ok {
+		if shown, ok := clientErrorView(d); ok {
 			list.Denials = append(list.Denials, shown)
 		}
 	}
 	return list, nil
 }
 
-// denialProblem converts a failure to collect client errors to a user-facing error.
-func denialProblem(err error) *failure.Error {
+// clientErrorsProblem converts a failure to collect client errors to a user-facing error.
+func clientErrorsProblem(err error) *failure.Error {
 	rejected, isRejection := errors.AsType[*wire.Error](err)
 	switch {
 	case adminapi.IsUnsupported(err):
@@ -107,13 +109,12 @@ func denialProblem(err error) *failure.Error {
 	return f
 }
 
-// denialView explains a client error and, for a denial, suggests the missing ACL if that is safe. ok is false for a denial whose
+// clientErrorView explains a client error and, for a denial, suggests the missing ACL if that is safe. ok is false for a denial whose
 // resource type or operation is unknown to this release.
-func denialView(entry adminapi.ClientError) (result view.Denial, ok bool) {
+func clientErrorView(entry adminapi.ClientError) (result view.Denial, ok bool) {
 	lacked := auth.ACL{
 		ResourceType: auth.ResourceType(entry.ResourceType), PatternType: auth.Literal, ResourceName: entry.ResourceName,
-		Principal: entry.Principal,
-		Host:      auth.Wildcard, Operation: auth.Operation(entry.Operation), Permission: auth.Allow,
+		Principal: entry.Principal, Host: auth.Wildcard, Operation: auth.Operation(entry.Operation), Permission: auth.Allow,
 	}
 	missing, ok := manage.NewACL(lacked)
 	result = view.Denial{
