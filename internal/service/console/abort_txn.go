@@ -79,13 +79,13 @@ func transactionName(s *sampler.Transaction) string {
 
 // abortAtCoordinator sends InitProducerId for the transactional ID, as a new producer would. The coordinator then
 // aborts the open transaction and fences the old producer.
-func (c *call) abortAtCoordinator(k *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
+func (c *call) abortAtCoordinator(cluster *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
 	done := view.AbortedTransaction{Done: jsontype.Done{
-		Command: k.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", txn.ID).String(),
+		Command: cluster.ToolCommand("kafka-transactions", "forceTerminateTransaction", "--transactionalId", txn.ID).String(),
 		Message: fmt.Sprintf("%s will be aborted in %s.", capitalize(transactionName(txn)), wording.Count(len(txn.Partitions), "partition")),
 	}}
 	if txn.State != sampler.Ongoing {
-		done.Blocked = k.explainPendingCompletion(txn)
+		done.Blocked = cluster.explainPendingCompletion(txn)
 		return done, nil
 	}
 	if c.DryRun {
@@ -93,7 +93,7 @@ func (c *call) abortAtCoordinator(k *cluster, txn *sampler.Transaction) (view.Ab
 	}
 
 	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capitalize(transactionName(txn)))
-	ended, err := k.fence(c, txn)
+	ended, err := cluster.fence(c, txn)
 	if !ended {
 		done.Warnings = append(done.Warnings, "Some abort markers have not been written yet. read_committed consumers will resume once "+
 			"every partition has its marker.")
@@ -157,7 +157,7 @@ func (k *cluster) awaitEnd(ctx context.Context, txn *sampler.Transaction) bool {
 }
 
 // abortHanging writes abort markers for a transaction that no coordinator tracks.
-func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
+func (c *call) abortHanging(cluster *cluster, txn *sampler.Transaction) (view.AbortedTransaction, error) {
 	var done view.AbortedTransaction
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	var commands []string
@@ -167,7 +167,7 @@ func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedT
 			continue
 		}
 		lastWrite = max(lastWrite, partition.Last)
-		commands = append(commands, k.ToolCommand("kafka-transactions", "abort", "--topic", partition.Topic,
+		commands = append(commands, cluster.ToolCommand("kafka-transactions", "abort", "--topic", partition.Topic,
 			"--partition", strconv.Itoa(int(partition.Partition)),
 			"--start-offset", strconv.FormatInt(partition.From, 10)).String())
 		// The marker is an abort marker, because Committed is left false.
@@ -183,8 +183,8 @@ func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedT
 	done.Command = strings.Join(commands, " && ")
 	done.Message = fmt.Sprintf("%s will be aborted in %s.", capitalize(transactionName(txn)), wording.Count(len(req.Markers), "partition"))
 
-	maxMs := k.MaxTransactionMs.Load()
-	if k.Now().UnixMilli()-lastWrite <= maxMs {
+	maxMs := cluster.MaxTransactionMs.Load()
+	if cluster.Now().UnixMilli()-lastWrite <= maxMs {
 		done.Blocked = fmt.Sprintf(
 			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
 				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
@@ -197,7 +197,7 @@ func (c *call) abortHanging(k *cluster, txn *sampler.Transaction) (view.AbortedT
 	}
 
 	aborted := 0
-	for _, result := range k.writeMarkers(c, req) {
+	for _, result := range cluster.writeMarkers(c, req) {
 		if result.OK {
 			aborted++
 		}

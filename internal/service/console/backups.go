@@ -74,22 +74,24 @@ func adminError(err error) error {
 	return err
 }
 
-func callAdmin[T any](ctx context.Context, k *cluster, broker int32, operation string, arguments any) (*T, error) {
+func callAdmin[T any](ctx context.Context, cluster *cluster, broker int32, operation string, arguments any) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, backupStatusTimeout)
 	defer cancel()
-	result, err := adminapi.Call[T](ctx, k.Client.Broker(int(broker)), operation, arguments)
+	result, err := adminapi.Call[T](ctx, cluster.Client.Broker(int(broker)), operation, arguments)
 	return result, adminError(err)
 }
 
 // callAnyBroker runs an operation without arguments on the first broker that responds.
-func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metadata, operation string) (result *T, broker int32, err error) {
+func callAnyBroker[T any](
+	ctx context.Context, cluster *cluster, m *clusterinfo.Metadata, operation string,
+) (result *T, broker int32, err error) {
 	const maxTries = 3
 	online := slices.DeleteFunc(slices.Clone(m.Brokers), func(b clusterinfo.Broker) bool { return !b.Online })
 
 	err = context.DeadlineExceeded // the result if no broker is online
 	for _, b := range online[:min(len(online), maxTries)] {
 		broker = b.ID
-		result, err = callAdmin[T](ctx, k, b.ID, operation, nil)
+		result, err = callAdmin[T](ctx, cluster, b.ID, operation, nil)
 		if _, rejected := errors.AsType[*failure.Error](err); err == nil || rejected {
 			break // a rejection is also a response
 		}
@@ -99,13 +101,13 @@ func callAnyBroker[T any](ctx context.Context, k *cluster, m *clusterinfo.Metada
 
 // readBackup runs a slow operation on the storage coordinator. It uses a connection of its own, because later requests on the
 // cluster's shared one would wait for it.
-func readBackup[T any](c *call, k *cluster, coordinator int32, operation string, arguments any) (*T, error) {
+func readBackup[T any](c *call, cluster *cluster, coordinator int32, operation string, arguments any) (*T, error) {
 	defer c.server.backupReads.Add(-1)
 	if c.server.backupReads.Add(1) > maxBackupReads {
 		return nil, failure.TooMany("The console is reading too many backups. Try again in a moment.")
 	}
 
-	client, err := kgo.NewClient(append(adminapi.ClientOptions(), k.ClientOptions...)...)
+	client, err := kgo.NewClient(append(adminapi.ClientOptions(), cluster.ClientOptions...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -19,15 +19,15 @@ import (
 )
 
 func (c *call) listBrokers() (view.BrokerList, error) {
-	k := c.cluster
-	k.AwaitSamples(c)
-	m, err := k.Metadata(c)
+	cluster := c.cluster
+	cluster.AwaitSamples(c)
+	m, err := cluster.Metadata(c)
 	if err != nil {
 		return view.BrokerList{}, err
 	}
 
-	return view.BrokerList{Brokers: k.brokerRows(m), Controller: k.ActiveController(m), ClusterID: m.ClusterID,
-		Version: k.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
+	return view.BrokerList{Brokers: cluster.brokerRows(m), Controller: cluster.ActiveController(m), ClusterID: m.ClusterID,
+		Version: cluster.VersionGuess(), AsOf: jsontype.Millis(m.At.UnixMilli())}, nil
 }
 
 // brokerRows returns a row for each broker, in the order of meta.Brokers.
@@ -184,16 +184,16 @@ func (c *call) brokerResource() (*cluster, string, error) {
 	if c.pathValue("broker") == "default" {
 		return c.cluster, "", nil
 	}
-	k, _, id, err := c.findBroker()
-	return k, fmt.Sprint(id), err
+	cluster, _, id, err := c.findBroker()
+	return cluster, fmt.Sprint(id), err
 }
 
 func (c *call) brokerConfigs() (manage.ConfigList, error) {
-	k, name, err := c.brokerResource()
+	cluster, name, err := c.brokerResource()
 	if err != nil {
 		return manage.ConfigList{}, err
 	}
-	return k.ResourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
+	return cluster.ResourceConfigs(c, kmsg.ConfigResourceTypeBroker, name)
 }
 
 func (c *call) changeBrokerConfigs(in manage.ConfigChange) (jsontype.Done, error) {

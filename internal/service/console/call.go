@@ -151,55 +151,55 @@ func newToken(n int) string {
 
 // findCluster returns the caller's current view of a cluster.
 func (c *call) findCluster(id string) (*cluster, error) {
-	k, err := c.viewOf(c.server.clusters.find(id))
+	cluster, err := c.viewOf(c.server.clusters.find(id))
 	if err != nil {
 		return nil, err
 	}
-	k.Touch()
-	return k, nil
+	cluster.Touch()
+	return cluster, nil
 }
 
 // find returns the caller's view of a cluster, or nil if the cluster does not exist or the caller has no access.
 func (c *call) find(id string) *cluster {
-	k, _ := c.viewOf(c.server.clusters.find(id)) // callers that need the error use findCluster
-	return k
+	cluster, _ := c.viewOf(c.server.clusters.find(id)) // callers that need the error use findCluster
+	return cluster
 }
 
 // visibleClusters returns the clusters that are visible to the caller.
 func (c *call) visibleClusters() []*cluster {
 	var all []*cluster
 	for _, listed := range c.server.clusters.list() {
-		if k, err := c.viewOf(listed); err == nil {
-			all = append(all, k)
+		if visible, err := c.viewOf(listed); err == nil {
+			all = append(all, visible)
 		}
 	}
 	return all
 }
 
-// viewOf returns the caller's view of k, which may be nil. Every request must obtain its cluster through viewOf.
-func (c *call) viewOf(k *cluster) (*cluster, error) {
+// viewOf returns the caller's view of listed, which may be nil. Every request must obtain its cluster through viewOf.
+func (c *call) viewOf(listed *cluster) (*cluster, error) {
 	switch {
-	case k == nil || (k.Owner != "" && k.Owner != c.identity.name): // reported below as not found
-	case k.anonymous != nil:
-		return k.anonymous.at(c.identity.ip)
-	case len(k.Mechanisms) > 0:
+	case listed == nil || (listed.Owner != "" && listed.Owner != c.identity.name): // reported below as not found
+	case listed.anonymous != nil:
+		return listed.anonymous.at(c.identity.ip)
+	case len(listed.Mechanisms) > 0:
 		if c.identity.session != nil && c.identity.session.ClusterUser != nil {
 			return c.identity.session.ClusterUser.Views.at(c.identity.ip)
 		}
-	case k.Source == sampler.SourceAdded: // the console connects to it from its own host
+	case listed.Source == sampler.SourceAdded: // the console connects to it from its own host
 		const message = "You need ALTER on the console's own cluster to use clusters that were added in the console."
 		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err
 		}
-		return k, nil
+		return listed, nil
 	case c.identity.session.Tokens() != nil: // an account with the identity provider must not be enough to use shared credentials
 		const message = "You need ALTER on the console's own cluster to use clusters whose credentials all users share."
 		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err
 		}
-		return k, nil
+		return listed, nil
 	default:
-		return k, nil
+		return listed, nil
 	}
 	return nil, failure.NotFound("Cluster not found.")
 }

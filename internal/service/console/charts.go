@@ -64,18 +64,18 @@ func historyPeriod(q view.HistoryQuery) (time.Duration, error) {
 	return time.Duration(q.Minutes) * time.Minute, nil
 }
 
-func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) map[string]history.GroupHistory {
-	return k.Store.Groups(c.viewer(k), k.Now(), period, names...)
+func (c *call) groupCharts(cluster *cluster, period time.Duration, names ...string) map[string]history.GroupHistory {
+	return cluster.Store.Groups(c.viewer(cluster), cluster.Now(), period, names...)
 }
 
 // addSparklines adds the lag of the last hour to each row.
-func (c *call) addSparklines(k *cluster, rows []manage.GroupRow) {
+func (c *call) addSparklines(cluster *cluster, rows []manage.GroupRow) {
 	names := make([]string, len(rows))
 	for i, r := range rows {
 		names[i] = r.Name
 	}
 
-	charts := c.groupCharts(k, time.Hour, names...)
+	charts := c.groupCharts(cluster, time.Hour, names...)
 	for i, r := range rows {
 		const points = 30
 		rows[i].LagHistory = sparkline(charts[r.Name].Lag.Values, points)

@@ -21,9 +21,9 @@ import (
 
 func (c *call) listClusters() (view.ClusterList, error) {
 	var list view.ClusterList
-	for _, k := range c.visibleClusters() {
-		k.Touch()
-		list.Clusters = append(list.Clusters, k.row())
+	for _, cluster := range c.visibleClusters() {
+		cluster.Touch()
+		list.Clusters = append(list.Clusters, cluster.row())
 	}
 	return list, nil
 }
@@ -165,18 +165,18 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 }
 
 func (c *call) removeCluster() (jsontype.Done, error) {
-	k := c.cluster
-	if k.Source != sampler.SourceAdded {
+	cluster := c.cluster
+	if cluster.Source != sampler.SourceAdded {
 		return jsontype.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
 	done := jsontype.Done{DryRun: c.DryRun,
-		Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not affected.", k.Name)}
+		Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not affected.", cluster.Name)}
 	if c.DryRun {
 		return done, nil
 	}
 
-	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)
-	c.server.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", cluster.Name)
+	c.server.log.Info("Cluster removed through the console", "cluster", wording.Clip(cluster.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
-	return done, c.server.clusters.remove(k)
+	return done, c.server.clusters.remove(cluster)
 }

@@ -50,12 +50,12 @@ func (s *Server) openCluster(ctx context.Context, id string, opts ClusterOptions
 		return nil, err
 	}
 
-	k, err := sampler.Open(ctx, id, opts, s.log, s.now)
+	sampled, err := sampler.Open(ctx, id, opts, s.log, s.now)
 	if err != nil {
 		return nil, err
 	}
 
-	opened := &cluster{Manager: manage.NewManager(k, registry)}
+	opened := &cluster{Manager: manage.NewManager(sampled, registry)}
 	opened.Records.CheckSubject = opened.checkSubject
 	return opened, nil
 }
@@ -174,10 +174,11 @@ func (cs *clusters) saveLocked() error {
 	}
 
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
-	for _, k := range cs.all {
-		if k.Source == sampler.SourceAdded {
-			saved.Clusters = append(saved.Clusters, savedCluster{Owner: k.Owner, NewCluster: view.NewCluster{
-				Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties, SchemaRegistry: savedRegistry(k.Registry),
+	for _, cluster := range cs.all {
+		if cluster.Source == sampler.SourceAdded {
+			saved.Clusters = append(saved.Clusters, savedCluster{Owner: cluster.Owner, NewCluster: view.NewCluster{
+				Name: cluster.Name, BootstrapServers: cluster.Bootstrap, ReadOnly: cluster.ReadOnly, Properties: cluster.Properties,
+				SchemaRegistry: savedRegistry(cluster.Registry),
 			}})
 		}
 	}
@@ -235,7 +236,7 @@ func (cs *clusters) idFor(name string) string {
 
 // has reports whether an ID is in use. Like idFor, it does not lock cs.mu.
 func (cs *clusters) has(id string) bool {
-	return slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.ID == id })
+	return slices.ContainsFunc(cs.all, func(cluster *cluster) bool { return cluster.ID == id })
 }
 
 // open opens a cluster and appends it to the list. The caller holds cs.mu, unless the console is still being created.
@@ -254,7 +255,7 @@ func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
 		opts.HistoryFile = cs.server.historyFile(opts)
 	}
 
-	k, err := cs.server.openCluster(cs.ctx, id, opts)
+	cluster, err := cs.server.openCluster(cs.ctx, id, opts)
 	if err != nil {
 		if opts.Collector != nil {
 			opts.Collector.Close()
@@ -263,13 +264,13 @@ func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
 	}
 
 	if opts.Visit != nil && len(opts.Mechanisms) == 0 {
-		k.anonymous = &userViews{server: cs.server, ctx: cs.ctx, id: k.ID, options: opts, limit: maxAnonymousAddresses}
+		cluster.anonymous = &userViews{server: cs.server, ctx: cs.ctx, id: cluster.ID, options: opts, limit: maxAnonymousAddresses}
 	}
-	if k.perUser() {
-		k.Client.Close() // k is only a template, but its client would refresh its metadata without credentials
+	if cluster.perUser() {
+		cluster.Client.Close() // it is only a template, but its client would refresh its metadata without credentials
 	}
-	cs.all = append(cs.all, k)
-	return k, nil
+	cs.all = append(cs.all, cluster)
+	return cluster, nil
 }
 
 // start starts polling the collectors and the clusters that are not templates. A locked console polls nothing.
@@ -277,21 +278,21 @@ func (cs *clusters) start() {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	cs.started = true
-	for _, k := range cs.all {
-		if k.Collector != nil && !cs.server.opts.Locked {
-			k.Collector.Start()
+	for _, cluster := range cs.all {
+		if cluster.Collector != nil && !cs.server.opts.Locked {
+			cluster.Collector.Start()
 		}
-		if !k.perUser() && !cs.server.opts.Locked {
-			k.Start()
+		if !cluster.perUser() && !cs.server.opts.Locked {
+			cluster.Start()
 		}
 	}
 }
 
 func (cs *clusters) close() {
-	for _, k := range cs.list() {
-		k.Close()
-		if k.Collector != nil {
-			k.Collector.Close()
+	for _, cluster := range cs.list() {
+		cluster.Close()
+		if cluster.Collector != nil {
+			cluster.Collector.Close()
 		}
 	}
 }
@@ -305,7 +306,7 @@ func (cs *clusters) list() []*cluster {
 func (cs *clusters) find(id string) *cluster {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	i := slices.IndexFunc(cs.all, func(k *cluster) bool { return k.ID == id })
+	i := slices.IndexFunc(cs.all, func(cluster *cluster) bool { return cluster.ID == id })
 	if i < 0 {
 		return nil
 	}
@@ -317,7 +318,7 @@ func (cs *clusters) find(id string) *cluster {
 func (cs *clusters) secured() *cluster {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	i := slices.IndexFunc(cs.all, func(k *cluster) bool { return len(k.Mechanisms) > 0 })
+	i := slices.IndexFunc(cs.all, func(cluster *cluster) bool { return len(cluster.Mechanisms) > 0 })
 	if i < 0 {
 		return nil
 	}
@@ -331,7 +332,9 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if len(cs.all) >= maxClusters {
 		return nil, failure.TooMany(fmt.Sprintf("The limit of %d clusters has been reached.", maxClusters))
 	}
-	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
+	if slices.ContainsFunc(cs.all, func(cluster *cluster) bool {
+		return cluster.Name == in.Name && (cluster.Owner == owner || cluster.Owner == "")
+	}) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 
@@ -340,27 +343,27 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 		return nil, err
 	}
 	opts.Owner = owner
-	k, err := cs.open(opts)
+	cluster, err := cs.open(opts)
 	if err != nil {
 		return nil, err
 	}
 
 	if err := cs.saveLocked(); err != nil {
 		cs.all = cs.all[:len(cs.all)-1]
-		k.Close()
+		cluster.Close()
 		return nil, err
 	}
 
 	if cs.started {
-		k.Start()
+		cluster.Start()
 	}
-	return k, nil
+	return cluster, nil
 }
 
 // remove removes a cluster that a user added, and closes its connections.
-func (cs *clusters) remove(k *cluster) error {
+func (cs *clusters) remove(cluster *cluster) error {
 	cs.mu.Lock()
-	i := slices.Index(cs.all, k)
+	i := slices.Index(cs.all, cluster)
 	if i < 0 {
 		cs.mu.Unlock()
 		return failure.NotFound("Cluster not found.")
@@ -369,10 +372,10 @@ func (cs *clusters) remove(k *cluster) error {
 	err := cs.saveLocked()
 	cs.mu.Unlock()
 
-	k.Close()
-	if k.HistoryFile != "" {
-		if err := os.Remove(k.HistoryFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			k.Log.Warn("Failed to delete the history of a removed cluster", "err", err)
+	cluster.Close()
+	if cluster.HistoryFile != "" {
+		if err := os.Remove(cluster.HistoryFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			cluster.Log.Warn("Failed to delete the history of a removed cluster", "err", err)
 		}
 	}
 	return err

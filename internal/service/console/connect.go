@@ -104,21 +104,21 @@ func snippets(host, inside, security string) []view.Snippet {
 
 // loginSnippets returns a client.properties file for the logged-in user, which Java clients and the Kafka tools accept
 // unchanged, and example commands that use it.
-func loginSnippets(k *cluster) []view.Snippet {
+func loginSnippets(cluster *cluster) []view.Snippet {
 	module := "scram.ScramLoginModule"
-	if k.Login.Mechanism == auth.Plain {
+	if cluster.Login.Mechanism == auth.Plain {
 		module = "plain.PlainLoginModule"
 	}
 
-	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
-	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
+	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(cluster.Login.User)
+	settings := "security.protocol=" + cluster.Protocol + "\nsasl.mechanism=" + cluster.Login.Mechanism +
 		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
 		manage.PasswordPlaceholder + `";` + "\n"
-	if k.Login.Mechanism == auth.OAuthBearer {
-		settings = "security.protocol=" + k.Protocol + snippetOAuth
+	if cluster.Login.Mechanism == auth.OAuthBearer {
+		settings = "security.protocol=" + cluster.Protocol + snippetOAuth
 	}
 
-	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", manage.CommandLine(k.ConnectionFlags("-b")...))
+	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "-b BOOTSTRAP", manage.CommandLine(cluster.ConnectionFlags("-b")...))
 	return []view.Snippet{
 		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},
 		{ID: "host", Title: "Command line", Language: "sh", Text: tools},

@@ -83,11 +83,11 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 }
 
 // resendCommand returns a pipe that copies the same records, or "" if there are too many.
-func resendCommand(k *cluster, from string, producer *manage.Command, in view.Resend) string {
+func resendCommand(cluster *cluster, from string, producer *manage.Command, in view.Resend) string {
 	var reads []string
 	for _, ref := range in.Messages {
 		q := records.MessageQuery{Position: records.PositionOffset, Partitions: []int32{ref.Partition}, Offset: &ref.Offset}
-		reads = append(reads, k.consumeCommand(from, q).Add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
+		reads = append(reads, cluster.consumeCommand(from, q).Add("--until-offset", text(ref.Offset+1), "--raw", "--json").String())
 	}
 
 	if in.Partition != nil {

@@ -23,18 +23,18 @@ func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) (err error) {
 	}
 
 	for _, prefix := range settings.List("KAFKA_CLUSTERS") {
-		k, err := kafkaUICluster(settings, prefix)
+		opts, err := kafkaUICluster(settings, prefix)
 		if err != nil {
 			return err
 		}
-		if k.Types, err = compileTypes(settings.ProtobufTypes(prefix)); err != nil {
+		if opts.Types, err = compileTypes(settings.ProtobufTypes(prefix)); err != nil {
 			return err
 		}
-		if len(k.Mechanisms) > 0 && o.UsersFile != "" {
+		if len(opts.Mechanisms) > 0 && o.UsersFile != "" {
 			return fmt.Errorf("KAFKA_CONSOLE_USERS_FILE is not supported: users log in with their own credentials for cluster %s. "+
-				"Remove it, or set %sPROPERTIES_SASL_JAAS_CONFIG", k.Name, prefix)
+				"Remove it, or set %sPROPERTIES_SASL_JAAS_CONFIG", opts.Name, prefix)
 		}
-		o.Clusters = append(o.Clusters, k)
+		o.Clusters = append(o.Clusters, opts)
 	}
 
 	// A visitor could add a read-only cluster again under another name.
@@ -63,7 +63,7 @@ func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) (err error) {
 
 // HasReadOnlyCluster reports whether one of the configured clusters is read-only.
 func (o *Options) HasReadOnlyCluster() bool {
-	return slices.ContainsFunc(o.Clusters, func(k ClusterOptions) bool { return k.ReadOnly })
+	return slices.ContainsFunc(o.Clusters, func(opts ClusterOptions) bool { return opts.ReadOnly })
 }
 
 // kafkaUICluster returns the cluster whose settings start with prefix.

@@ -17,10 +17,10 @@ func (c *call) listEvents(q history.EventQuery) (history.EventPage, error) {
 }
 
 // viewer returns what the caller may see of a cluster's history now.
-func (c *call) viewer(k *cluster) *history.Viewer {
-	v := k.Viewer(c)
+func (c *call) viewer(cluster *cluster) *history.Viewer {
+	v := cluster.Viewer(c)
 	v.Author = c.Author()
-	if k.Login == nil && k.Visit == nil {
+	if cluster.Login == nil && cluster.Visit == nil {
 		v.Alter = true // all users share one principal, so they see each other's changes
 	}
 	return v

@@ -55,7 +55,7 @@ func (c *call) group() (manage.Group, error) {
 const maxTimedPartitions = 200
 
 // groupOffsets is manage.OffsetRows with the age of the next record in each partition.
-func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []manage.GroupOffset {
+func (c *call) groupOffsets(cluster *cluster, s *sampler.Group, e *sampler.Ends) []manage.GroupOffset {
 	rows := manage.OffsetRows(s, e)
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, r := range rows {
@@ -64,7 +64,7 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []man
 		}
 	}
 
-	ages := k.RecordAges(c, want)
+	ages := cluster.RecordAges(c, want)
 	for i, r := range rows {
 		if age, ok := ages[clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}]; ok {
 			rows[i].TimeBehind = &age

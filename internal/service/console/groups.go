@@ -48,16 +48,16 @@ func countUserGroups(g *sampler.Groups) int {
 }
 
 // refreshRows brings the rows of one page up to date, and returns their groups.
-func (c *call) refreshRows(k *cluster, groups *sampler.Groups, ends *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
+func (c *call) refreshRows(cluster *cluster, groups *sampler.Groups, ends *sampler.Ends, rows []manage.GroupRow) *sampler.Groups {
 	var names []string
 	for _, row := range rows {
 		names = append(names, row.Name)
 	}
 
-	shown, fresh := k.CurrentGroups(c, groups, names...), k.Freshness()
+	shown, fresh := cluster.CurrentGroups(c, groups, names...), cluster.Freshness()
 	for i, name := range names {
 		if s := shown.Get(name); s != groups.Get(name) {
-			rows[i] = k.GroupRow(s, ends)
+			rows[i] = cluster.GroupRow(s, ends)
 			markGroupRow(fresh, s, &rows[i])
 		}
 	}
@@ -157,7 +157,7 @@ func sortGroups(rows []manage.GroupRow, by view.GroupSort, desc bool) {
 const maxTimedGroups = 100
 
 // addTimesBehind sets the time lag of each row: the age of the next record in the partition with the largest lag.
-func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.GroupRow) {
+func (c *call) addTimesBehind(cluster *cluster, g *sampler.Groups, rows []manage.GroupRow) {
 	var behind []string
 	for _, r := range rows {
 		if r.Lag > 0 && r.StaleSince == nil && len(behind) < maxTimedGroups {
@@ -165,7 +165,7 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.Group
 		}
 	}
 
-	ages := c.timesBehind(k, g, behind)
+	ages := c.timesBehind(cluster, g, behind)
 	for i, r := range rows {
 		if age, ok := ages[r.Name]; ok {
 			rows[i].TimeBehind = &age
@@ -178,8 +178,8 @@ func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []manage.Group
 
 // timesBehind returns the age of the next record that each group will read, in the partition
 // with the largest lag.
-func (c *call) timesBehind(k *cluster, groups *sampler.Groups, names []string) map[string]jsontype.Millis {
-	ends := k.Ends.Newest.Load()
+func (c *call) timesBehind(cluster *cluster, groups *sampler.Groups, names []string) map[string]jsontype.Millis {
+	ends := cluster.Ends.Newest.Load()
 
 	worst := map[string]clusterinfo.TopicPartition{}
 	for _, name := range names {
@@ -202,7 +202,7 @@ func (c *call) timesBehind(k *cluster, groups *sampler.Groups, names []string) m
 			want[p] = groups.Groups[name].Commits[p].Offset
 		}
 
-		ages := k.RecordAges(ctx, want)
+		ages := cluster.RecordAges(ctx, want)
 		for name, p := range worst {
 			if want[p] != groups.Groups[name].Commits[p].Offset { // its offset is read in a later round
 				continue

@@ -19,8 +19,8 @@ import (
 )
 
 // evaluateHealth applies the health model to what the user is authorized to see.
-func (c *call) evaluateHealth(k *cluster) health.Report {
-	o := k.Observe(c)
+func (c *call) evaluateHealth(cluster *cluster) health.Report {
+	o := cluster.Observe(c)
 	if o.Connect.MaxAge > 0 && !c.canSeeConnectors(o) {
 		o.Connect = health.Sample[[]health.ConnectCluster]{Denied: true}
 	}

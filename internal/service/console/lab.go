@@ -69,7 +69,7 @@ func (c *call) requireLabControl(action view.LabVerb) error {
 		return err
 	}
 
-	if k, _ := c.viewOf(c.server.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {
+	if cluster, _ := c.viewOf(c.server.clusters.secured()); cluster != nil && cluster.lastAlterAllowed.Load() {
 		return nil
 	}
 	return err
@@ -123,12 +123,12 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 		return jsontype.Done{}, &failure.Error{Status: 409, Code: failure.CodeNotAvailable, Message: wording.Clip(err.Error(), 300)}
 	}
 
-	for _, k := range c.visibleClusters() {
-		if k.Source == sampler.SourceBuiltIn {
+	for _, cluster := range c.visibleClusters() {
+		if cluster.Source == sampler.SourceBuiltIn {
 			op := c.Operation // the route names no cluster
-			op.Cluster = k.Manager
+			op.Cluster = cluster.Manager
 			op.LogChange(event)
-			k.Meta.PollNow()
+			cluster.Meta.PollNow()
 		}
 	}
 	return done, nil

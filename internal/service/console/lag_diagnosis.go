@@ -18,14 +18,16 @@ import (
 // explainLag lists the reasons for a group's lag, the most likely one first. blocked are the transactions
 // that block the group. Only conditions that the health model reports are warnings, because a healthy
 // consumer has some lag between commits.
-func explainLag(k *cluster, group *sampler.Group, ends *sampler.Ends, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
-	all := lagReasons(k, group, blocked, page)
+func explainLag(
+	cluster *cluster, group *sampler.Group, ends *sampler.Ends, blocked []health.BlockedGroup, page *manage.Group,
+) []manage.Finding {
+	all := lagReasons(cluster, group, blocked, page)
 
 	topics := slices.DeleteFunc(group.Topics(), func(topic string) bool { return page.Lag > 0 && group.Lag(ends, topic) <= 0 })
 	for i := range all {
-		line := k.BrolgaCommand("group", "describe").On(group.Name)
+		line := cluster.BrolgaCommand("group", "describe").On(group.Name)
 		if all[i].Code == "open_transaction" {
-			line = k.ToolCommand("kafka-transactions", "list")
+			line = cluster.ToolCommand("kafka-transactions", "list")
 		}
 		all[i].Command = line.String()
 		addAffected(&all[i], "topic", topics)
@@ -35,12 +37,12 @@ func explainLag(k *cluster, group *sampler.Group, ends *sampler.Ends, blocked []
 	report := group.Progress.Report
 	var own manage.Finding
 	if f := report.Finding(); f != nil {
-		own = k.finding(*f, []string{k.UserBootstrap()})
+		own = cluster.finding(*f, []string{cluster.UserBootstrap()})
 		own.Group = "" // this is its page
 		own.Affects = slices.DeleteFunc(own.Affects, func(a manage.Affected) bool { return a.Kind != "topic" })
 	} else if len(report.Waits) > 0 && page.StaleSince == nil && len(blocked) == 0 && group.Name != adminapi.TableGroup {
 		own = manage.Finding{Status: history.LevelInfo, Code: "uncommitted", Brief: "Records are waiting", Sentence: report.Explain(),
-			Command: k.BrolgaCommand("group", "describe").On(group.Name).String(),
+			Command: cluster.BrolgaCommand("group", "describe").On(group.Name).String(),
 			Waiting: waitingViews([]health.GroupWait{{Wait: report.Waits[0], Group: group.Name, Type: group.Kind, Limit: report.Limit}})}
 		addAffected(&own, "topic", topics)
 	} else {
@@ -54,7 +56,7 @@ func explainLag(k *cluster, group *sampler.Group, ends *sampler.Ends, blocked []
 }
 
 // lagReasons returns the reasons that follow from the group's state, without their commands and affected topics.
-func lagReasons(k *cluster, group *sampler.Group, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
+func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.BlockedGroup, page *manage.Group) []manage.Finding {
 	all := blockedFindings(blocked)
 	add := func(level history.Level, code, fix, sentence string, args ...any) {
 		all = append(all, manage.Finding{Status: level, Code: code, Group: group.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
@@ -63,7 +65,7 @@ func lagReasons(k *cluster, group *sampler.Group, blocked []health.BlockedGroup,
 	if group.Dropping("") {
 		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
 	}
-	if offline := offlinePartitions(k, group); len(offline) > 0 {
+	if offline := offlinePartitions(cluster, group); len(offline) > 0 {
 		add(history.LevelBad, "no_leader", "Start the brokers that host their replicas.", "The group reads %s, including %s-%d.",
 			wording.Count(len(offline), "offline partition"), offline[0].Topic, offline[0].Partition)
 	}
@@ -74,7 +76,7 @@ func lagReasons(k *cluster, group *sampler.Group, blocked []health.BlockedGroup,
 		return all
 	}
 	if group.State == "NotReady" {
-		return append(all, notReadyFinding(group, k.Meta.Newest.Load()))
+		return append(all, notReadyFinding(group, cluster.Meta.Newest.Load()))
 	}
 
 	switch {
@@ -143,8 +145,8 @@ func blockedFindings(blocked []health.BlockedGroup) []manage.Finding {
 }
 
 // offlinePartitions returns the partitions without a leader for which the group has committed offsets.
-func offlinePartitions(k *cluster, s *sampler.Group) []clusterinfo.TopicPartition {
-	m := k.Meta.Newest.Load()
+func offlinePartitions(cluster *cluster, s *sampler.Group) []clusterinfo.TopicPartition {
+	m := cluster.Meta.Newest.Load()
 	if m == nil {
 		return nil
 	}

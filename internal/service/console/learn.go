@@ -32,11 +32,11 @@ func (c *call) partitioner(query view.PartitionerQuery) (view.Partitioner, error
 
 	partitions := query.Partitions
 	if partitions == 0 && query.Topic != "" {
-		k := c.find(query.Cluster)
-		if k == nil {
+		cluster := c.find(query.Cluster)
+		if cluster == nil {
 			return view.Partitioner{}, failure.NotFound("Cluster not found.")
 		}
-		m, err := k.Metadata(c)
+		m, err := cluster.Metadata(c)
 		if err != nil {
 			return view.Partitioner{}, err
 		}
@@ -127,16 +127,16 @@ type cachedCounts struct {
 const maxCachedCounts = 100
 
 // addCounts counts the recent records of a topic by partition and key.
-func (c *call) addCounts(k *cluster, topic *clusterinfo.Topic, sampled *sampler.Ends, key string, facts *view.LearnFacts) error {
+func (c *call) addCounts(cluster *cluster, topic *clusterinfo.Topic, sampled *sampler.Ends, key string, facts *view.LearnFacts) error {
 	ends := make([]int64, len(topic.Partitions))
 	for p := range ends {
 		ends[p] = sampled.Get(topic.Name, int32(p)).End
 	}
 
 	cacheKey := topic.Name + "\x00" + key
-	k.messageCounts.mu.Lock()
-	cached, ok := k.messageCounts.byName[cacheKey]
-	k.messageCounts.mu.Unlock()
+	cluster.messageCounts.mu.Lock()
+	cached, ok := cluster.messageCounts.byName[cacheKey]
+	cluster.messageCounts.mu.Unlock()
 
 	if !ok || !slices.Equal(cached.ends, ends) {
 		counts, err := c.countMessages(topic, key)
@@ -144,12 +144,12 @@ func (c *call) addCounts(k *cluster, topic *clusterinfo.Topic, sampled *sampler.
 			return err
 		}
 		cached = cachedCounts{ends: ends, partitions: counts}
-		k.messageCounts.mu.Lock()
-		if k.messageCounts.byName == nil || len(k.messageCounts.byName) >= maxCachedCounts {
-			k.messageCounts.byName = map[string]cachedCounts{}
+		cluster.messageCounts.mu.Lock()
+		if cluster.messageCounts.byName == nil || len(cluster.messageCounts.byName) >= maxCachedCounts {
+			cluster.messageCounts.byName = map[string]cachedCounts{}
 		}
-		k.messageCounts.byName[cacheKey] = cached
-		k.messageCounts.mu.Unlock()
+		cluster.messageCounts.byName[cacheKey] = cached
+		cluster.messageCounts.mu.Unlock()
 	}
 
 	for i, f := range cached.partitions {
@@ -211,10 +211,10 @@ func explainPartition(key []byte, partitions int32) view.Partitioner {
 	}
 	result.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", records.MurmurSeed, len(key), records.MurmurSeed^uint32(len(key)))
 
-	result.Hash = records.Murmur2(key, func(part []byte, k, h uint32) {
+	result.Hash = records.Murmur2(key, func(part []byte, cluster, h uint32) {
 		s := view.Murmur2Step{What: hex.EncodeToString(part), H: fmt.Sprintf("0x%08x", h)}
 		if len(part) == 4 {
-			s.K = fmt.Sprintf("0x%08x", k)
+			s.K = fmt.Sprintf("0x%08x", cluster)
 		}
 
 		if len(result.Steps) == maxSteps-1 {

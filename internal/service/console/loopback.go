@@ -53,10 +53,11 @@ func (c *call) resolveLoopback(in *view.NewCluster) (note string) {
 	}
 
 	entered := in.BootstrapServers[0]
-	for _, k := range c.visibleClusters() {
-		if status, _ := k.Status(); status != sampler.StatusOffline && k.advertisesLoopback(ctx, loopbackPort(entered)) {
-			in.BootstrapServers, in.ReadOnly = k.Bootstrap, in.ReadOnly || k.ReadOnly
-			return fmt.Sprintf(" %s belongs to cluster %s, which the console reaches at %s.", entered, k.Name, strings.Join(k.Bootstrap, ","))
+	for _, cluster := range c.visibleClusters() {
+		if status, _ := cluster.Status(); status != sampler.StatusOffline && cluster.advertisesLoopback(ctx, loopbackPort(entered)) {
+			in.BootstrapServers, in.ReadOnly = cluster.Bootstrap, in.ReadOnly || cluster.ReadOnly
+			return fmt.Sprintf(" %s belongs to cluster %s, which the console reaches at %s.",
+				entered, cluster.Name, strings.Join(cluster.Bootstrap, ","))
 		}
 	}
 	return ""

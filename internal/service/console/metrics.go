@@ -12,15 +12,15 @@ import (
 )
 
 // isCollected reports whether the console observes a cluster while nobody is logged in.
-func (s *Server) isCollected(k *cluster) bool {
-	return (!k.perUser() || k.Collector != nil) && !s.opts.Locked
+func (s *Server) isCollected(cluster *cluster) bool {
+	return (!cluster.perUser() || cluster.Collector != nil) && !s.opts.Locked
 }
 
 // builtInCollector returns the collector of the cluster that runs in this process, or nil if there is none.
 func (s *Server) builtInCollector() *sampler.Sampler {
-	for _, k := range s.clusters.list() {
-		if k.Source == sampler.SourceBuiltIn && s.isCollected(k) {
-			return k.Collecting()
+	for _, cluster := range s.clusters.list() {
+		if cluster.Source == sampler.SourceBuiltIn && s.isCollected(cluster) {
+			return cluster.Collecting()
 		}
 	}
 	return nil
@@ -28,31 +28,31 @@ func (s *Server) builtInCollector() *sampler.Sampler {
 
 // ObserveClients adds the groups and connectors of the built-in cluster to o. It does nothing if that cluster has no collector.
 func (s *Server) ObserveClients(o *health.Observations) {
-	if k := s.builtInCollector(); k != nil {
-		k.ObserveClients(o)
+	if cluster := s.builtInCollector(); cluster != nil {
+		cluster.ObserveClients(o)
 	}
 }
 
 // BrokerLags is the metrics.GroupLags of the broker that hosts the console. Only one broker of a cluster gets a result.
 func (s *Server) BrokerLags() ([]metrics.GroupLag, bool) {
-	k := s.builtInCollector()
-	if k == nil || !k.IsLagExporter(*k.HostBroker) {
+	cluster := s.builtInCollector()
+	if cluster == nil || !cluster.IsLagExporter(*cluster.HostBroker) {
 		return nil, false
 	}
-	return k.Lags()
+	return cluster.Lags()
 }
 
 // serveMetrics exports the lag and the findings of the configured clusters, but not of those that users add. The port has no login.
 func (s *Server) serveMetrics(address string) (*web.Server, error) {
 	registry := prometheus.NewRegistry()
-	for _, k := range s.clusters.list() {
+	for _, cluster := range s.clusters.list() {
 		switch {
-		case k.Source == sampler.SourceAdded: // not exported
-		case s.isCollected(k):
-			observed := metrics.ObservedCluster{Lags: k.Collecting().Lags, Findings: k.Collecting().Findings}
-			prometheus.WrapRegistererWith(prometheus.Labels{"cluster": k.ID}, registry).MustRegister(observed)
+		case cluster.Source == sampler.SourceAdded: // not exported
+		case s.isCollected(cluster):
+			observed := metrics.ObservedCluster{Lags: cluster.Collecting().Lags, Findings: cluster.Collecting().Findings}
+			prometheus.WrapRegistererWith(prometheus.Labels{"cluster": cluster.ID}, registry).MustRegister(observed)
 		default:
-			return nil, fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", k.Name)
+			return nil, fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", cluster.Name)
 		}
 	}
 

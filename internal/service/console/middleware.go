@@ -196,9 +196,9 @@ func (c *call) requireWritable() error {
 		}
 	}
 	// A cluster that the caller cannot see must not be revealed by this error.
-	if k := c.server.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
+	if cluster := c.server.clusters.find(c.pathValue("cluster")); cluster != nil && cluster.ReadOnly && c.find(cluster.ID) != nil {
 		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: "Cluster " + k.Name + " is configured as read-only.", Hint: hint,
+			Status: http.StatusForbidden, Code: code, Message: "Cluster " + cluster.Name + " is configured as read-only.", Hint: hint,
 		}
 	}
 	return nil

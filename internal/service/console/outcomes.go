@@ -30,8 +30,8 @@ type committedRange struct {
 // backward.
 const outcomeLookback = 200
 
-func newOutcomes(k *cluster, topic *clusterinfo.Topic) *outcomes {
-	return &outcomes{cluster: k, topic: topic, known: map[int32]committedRange{}}
+func newOutcomes(cluster *cluster, topic *clusterinfo.Topic) *outcomes {
+	return &outcomes{cluster: cluster, topic: topic, known: map[int32]committedRange{}}
 }
 
 // outcome returns the outcome of a record's transaction, or "" if the record is not transactional or the outcome is

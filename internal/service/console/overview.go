@@ -77,13 +77,13 @@ func (c *call) overview() (view.Overview, error) {
 }
 
 // laggingGroups returns the groups with the largest lag.
-func (c *call) laggingGroups(k *cluster, groups *sampler.Groups, ends *sampler.Ends, top int) []view.GroupLag {
+func (c *call) laggingGroups(cluster *cluster, groups *sampler.Groups, ends *sampler.Ends, top int) []view.GroupLag {
 	var all []view.GroupLag
 	for _, name := range groups.Names {
 		s := groups.Groups[name]
 		if lag := s.Lag(ends, ""); lag > 0 && name != adminapi.TableGroup {
 			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Trend(""),
-				Finding: k.GroupFinding(s, "")})
+				Finding: cluster.GroupFinding(s, "")})
 		}
 	}
 
@@ -94,7 +94,7 @@ func (c *call) laggingGroups(k *cluster, groups *sampler.Groups, ends *sampler.E
 	for i, l := range all {
 		names[i] = l.Group
 	}
-	times := c.timesBehind(k, groups, names)
+	times := c.timesBehind(cluster, groups, names)
 	for i, l := range all {
 		if age, ok := times[l.Group]; ok {
 			all[i].TimeBehind = &age

@@ -69,7 +69,7 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 }
 
 // newRecords validates the records in a request and assigns their partitions.
-func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
+func (c *call) newRecords(cluster *cluster, topic *clusterinfo.Topic, in view.Produce, encoder *recordEncoder) ([]*kgo.Record, error) {
 	copies := max(1, in.Copies)
 	switch {
 	case len(in.Messages) == 0:
@@ -89,7 +89,7 @@ func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce,
 	batch := make([]*kgo.Record, 0, len(in.Messages)*copies)
 	total := int64(0)
 	for i, message := range in.Messages {
-		record, err := c.newRecord(k, topic, message)
+		record, err := c.newRecord(cluster, topic, message)
 		if err == nil {
 			err = encoder.encode(message, record)
 		}
@@ -114,7 +114,7 @@ func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce,
 
 		for range copies {
 			copied := *record
-			copied.Partition = k.Records.ChoosePartition(topic, message.Partition, record.Key)
+			copied.Partition = cluster.Records.ChoosePartition(topic, message.Partition, record.Key)
 			batch = append(batch, &copied)
 		}
 	}
@@ -126,7 +126,7 @@ func (c *call) newRecords(k *cluster, topic *clusterinfo.Topic, in view.Produce,
 }
 
 // newRecord converts a record of the request, without applying its schemas or choosing its partition.
-func (c *call) newRecord(k *cluster, topic *clusterinfo.Topic, message view.NewMessage) (*kgo.Record, error) {
+func (c *call) newRecord(cluster *cluster, topic *clusterinfo.Topic, message view.NewMessage) (*kgo.Record, error) {
 	record := &kgo.Record{Topic: topic.Name}
 	var err error
 	if message.Partition != nil && (*message.Partition < 0 || int(*message.Partition) >= len(topic.Partitions)) {
@@ -155,11 +155,11 @@ func (c *call) newRecord(k *cluster, topic *clusterinfo.Topic, message view.NewM
 		record.Timestamp = time.UnixMilli(int64(*message.Timestamp))
 	}
 
-	return record, c.copyKeptParts(k, topic, message, record)
+	return record, c.copyKeptParts(cluster, topic, message, record)
 }
 
 // copyKeptParts copies the parts that the new record shares with an existing one.
-func (c *call) copyKeptParts(k *cluster, topic *clusterinfo.Topic, message view.NewMessage, record *kgo.Record) error {
+func (c *call) copyKeptParts(cluster *cluster, topic *clusterinfo.Topic, message view.NewMessage, record *kgo.Record) error {
 	if message.From == nil {
 		if len(message.Keep) > 0 || slices.ContainsFunc(message.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
 			return failure.Invalid("from", "A source record is required to reuse its key, value or headers.")
@@ -167,7 +167,7 @@ func (c *call) copyKeptParts(k *cluster, topic *clusterinfo.Topic, message view.
 		return nil
 	}
 
-	old, err := k.Records.ReadRecord(c, topic, message.From.Partition, int64(message.From.Offset))
+	old, err := cluster.Records.ReadRecord(c, topic, message.From.Partition, int64(message.From.Offset))
 	if err != nil {
 		return err
 	}

@@ -308,12 +308,12 @@ func reassignmentJSON(in view.Reassign) string {
 	return string(b)
 }
 
-func reassignCommand(k *cluster, in view.Reassign) string {
+func reassignCommand(cluster *cluster, in view.Reassign) string {
 	verb := "--execute"
 	if len(in.Partitions[0].Replicas) == 0 {
 		verb = "--cancel"
 	}
-	line := k.ToolCommand("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
+	line := cluster.ToolCommand("kafka-reassign-partitions", "--reassignment-json-file", "/dev/stdin", verb)
 	return line.AddIf(in.Throttle > 0, "--throttle", text(in.Throttle)).Reading(reassignmentJSON(in))
 }
 

@@ -18,7 +18,7 @@ import (
 const maxCommandText = 4000
 
 // produceCommand returns a command that writes the same bytes, or "" if they are too long for a command line.
-func produceCommand(k *cluster, topic string, in view.Produce, batch []*kgo.Record) string {
+func produceCommand(cluster *cluster, topic string, in view.Produce, batch []*kgo.Record) string {
 	copies := max(1, in.Copies)
 	var lines []string
 	for i, m := range in.Messages {
@@ -32,7 +32,7 @@ func produceCommand(k *cluster, topic string, in view.Produce, batch []*kgo.Reco
 	if copies > 1 {
 		source += fmt.Sprintf(" | awk '{ for (i = 0; i < %d; i++) print }'", copies)
 	}
-	return source + " | " + k.rawProducer(topic, string(in.Compression)).String()
+	return source + " | " + cluster.rawProducer(topic, string(in.Compression)).String()
 }
 
 // rawProducer returns a command that writes the JSON records on its standard input without applying a schema.

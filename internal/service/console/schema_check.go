@@ -80,8 +80,8 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		result.Warnings = append(result.Warnings, scan.Progress.Warning)
 	}
 
-	if k, _, _, err := c.findTopic(); err == nil {
-		k.AwaitRefresh(c, k.Groups) // unlike a page, the result is not updated when the next sample arrives
+	if cluster, _, _, err := c.findTopic(); err == nil {
+		cluster.AwaitRefresh(c, cluster.Groups) // unlike a page, the result is not updated when the next sample arrives
 	}
 
 	groups, err := c.topicGroups(view.GroupQuery{Limit: pageSize})

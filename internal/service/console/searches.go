@@ -60,9 +60,9 @@ func errTooManySearches() error {
 // authorizeSearches returns the cluster and the topic in the path. If users have their own permissions, the caller must have
 // READ on the topic, because searches can quote the contents of records.
 func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
-	k := c.cluster
+	cluster := c.cluster
 	name := c.pathValue("topic")
-	perUser := k.Login != nil || k.Visit != nil || k.Collector != nil
+	perUser := cluster.Login != nil || cluster.Visit != nil || cluster.Collector != nil
 	if perUser {
 		if _, _, _, err := c.findTopic(); err != nil {
 			return nil, searchTopic{}, err
@@ -76,7 +76,7 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 	// The cached metadata may still have the ID of a deleted topic with the same name.
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics, req.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
-	resp, err := req.RequestWith(c, k.Client)
+	resp, err := req.RequestWith(c, cluster.Client)
 	if err != nil {
 		return nil, searchTopic{}, err
 	}
@@ -85,18 +85,18 @@ func (c *call) authorizeSearches() (*cluster, searchTopic, error) {
 	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == 0 {
 		topic, allowed = newSearchTopic(name, resp.Topics[0].TopicID), sampler.Operations(resp.Topics[0].AuthorizedOperations)
 	}
-	if perUser && !k.Unrestricted && !allowed.Allows(auth.Read) {
+	if perUser && !cluster.Unrestricted && !allowed.Allows(auth.Read) {
 		return nil, searchTopic{}, failure.NeedOnTopic(auth.Read.String(), name)
 	}
-	return k, topic, nil
+	return cluster, topic, nil
 }
 
 func (c *call) listSearches() (view.SavedSearches, error) {
-	k, topic, err := c.authorizeSearches()
+	cluster, topic, err := c.authorizeSearches()
 	if err != nil {
 		return view.SavedSearches{}, err
 	}
-	return view.SavedSearches{Searches: c.searchesOf(k, topic)}, nil
+	return view.SavedSearches{Searches: c.searchesOf(cluster, topic)}, nil
 }
 
 // saveSearch saves a search, replacing any of the same name.
@@ -121,33 +121,33 @@ func (c *call) saveSearch(in view.SavedSearch) (jsontype.Done, error) {
 }
 
 func (c *call) removeSearch() (jsontype.Done, error) {
-	k, topic, err := c.authorizeSearches()
+	cluster, topic, err := c.authorizeSearches()
 	if err != nil {
 		return jsontype.Done{}, err
 	}
 
 	name := c.pathValue("search")
-	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
+	if !slices.ContainsFunc(c.searchesOf(cluster, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
 		return jsontype.Done{}, failure.NotFound("Saved search not found.")
 	}
 
 	if c.DryRun {
 		return jsontype.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
-	return jsontype.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
+	return jsontype.Done{Message: "Search " + name + " was removed."}, c.changeSearch(cluster, topic, name, nil)
 }
 
 // searchesOf returns the saved searches of a topic, sorted by name.
-func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
+func (c *call) searchesOf(cluster *cluster, topic searchTopic) []view.SavedSearch {
 	var all []view.SavedSearch
-	if k.SavedSearches != nil {
-		for _, s := range decodeSearches(k.SavedSearches()) {
+	if cluster.SavedSearches != nil {
+		for _, s := range decodeSearches(cluster.SavedSearches()) {
 			if s.matches(topic) {
 				all = append(all, s.SavedSearch)
 			}
 		}
 	} else {
-		all = c.server.clusters.localSearches(k.Name, topic)
+		all = c.server.clusters.localSearches(cluster.Name, topic)
 	}
 
 	slices.SortFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
@@ -156,12 +156,12 @@ func (c *call) searchesOf(k *cluster, topic searchTopic) []view.SavedSearch {
 
 // changeSearch replaces the search with a name, or deletes it if search is nil. It logs the user and address, which the
 // broker does not see.
-func (c *call) changeSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
+func (c *call) changeSearch(cluster *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
 	var err error
-	if k.SavedSearches != nil {
-		err = c.changeSharedSearch(k, topic, name, search)
+	if cluster.SavedSearches != nil {
+		err = c.changeSharedSearch(cluster, topic, name, search)
 	} else {
-		err = c.server.clusters.changeLocalSearch(k.Name, topic, name, search)
+		err = c.server.clusters.changeLocalSearch(cluster.Name, topic, name, search)
 	}
 	// After errSearchNotVisible, the change has been committed, so it is logged.
 	if err != nil && !errors.Is(err, errSearchNotVisible) {

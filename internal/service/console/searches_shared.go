@@ -89,7 +89,7 @@ func decodeSearches(configs map[string]string) map[string]storedSearch {
 
 // changeSharedSearch stores a search, or deletes it if search is nil. The caller has authorized the user. Like the history,
 // the searches are the node's own data, which it writes under its own identity.
-func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
+func (c *call) changeSharedSearch(cluster *cluster, topic searchTopic, name string, search *view.SavedSearch) error {
 	shared := &c.server.sharedSearches
 	if !shared.allow(c.server.now, cmp.Or(c.identity.name, c.identity.address)) {
 		return failure.TooMany("Saved searches were changed too often. Try again in a minute.")
@@ -115,12 +115,12 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 			return errSearchTooLong()
 		}
 		change.Set = map[string]string{key: value}
-		if change.Unset, err = k.reserveSearch(c, topic, key, len(value)); err != nil {
+		if change.Unset, err = cluster.reserveSearch(c, topic, key, len(value)); err != nil {
 			return err
 		}
 	}
 
-	writer := manage.NewManager(k.Collecting(), nil)
+	writer := manage.NewManager(cluster.Collecting(), nil)
 	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
 	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
 	defer cancelWrite()
@@ -131,7 +131,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 	// The next list is read from this node's metadata, so the response waits until that has the change.
 	ctx, cancel := context.WithTimeout(c, searchVisibleTimeout)
 	defer cancel()
-	for k.SavedSearches()[key] != value {
+	for cluster.SavedSearches()[key] != value {
 		const step = 10 * time.Millisecond
 		if sched.Sleep(ctx, step) != nil {
 			return errSearchNotVisible

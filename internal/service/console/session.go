@@ -79,8 +79,8 @@ func (s *Server) identify(r *http.Request) identity {
 
 // securedCluster returns the cluster whose credentials users log in with, or nil.
 func (s *Server) securedCluster() *sampler.Sampler {
-	if k := s.clusters.secured(); k != nil {
-		return k.Manager.Sampler
+	if cluster := s.clusters.secured(); cluster != nil {
+		return cluster.Manager.Sampler
 	}
 	return nil
 }

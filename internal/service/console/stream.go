@@ -307,11 +307,11 @@ func (k *cluster) state() clusterState {
 }
 
 // minUpdateInterval throttles the views that iterate over all topics of a large cluster.
-func minUpdateInterval(k *cluster, kind view.SubKind) time.Duration {
+func minUpdateInterval(cluster *cluster, kind view.SubKind) time.Duration {
 	switch kind {
 	case view.SubTopics, view.SubOverview, view.SubBrokers, view.SubBroker:
 		const limit = 5 * time.Second // a fault must be shown within ten seconds
-		return min(k.MinInterval(), limit)
+		return min(cluster.MinInterval(), limit)
 	default:
 		return 0
 	}

@@ -96,8 +96,8 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 
 	var all view.Looks
 	for _, s := range in.At {
-		if k := c.find(s.Cluster); k != nil {
-			k.Touch()
+		if cluster := c.find(s.Cluster); cluster != nil {
+			cluster.Touch()
 		}
 		if err := c.Err(); err != nil {
 			return view.Looks{}, err

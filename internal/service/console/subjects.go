@@ -62,12 +62,12 @@ func errNoRegistry() error {
 }
 
 // registryOf returns a cluster's registry with the caller's restrictions. Lacking ALTER is not an error, but sets denied.
-func (c *call) registryOf(k *cluster) (*registryAccess, error) {
-	if k.Records.Registry == nil {
+func (c *call) registryOf(cluster *cluster) (*registryAccess, error) {
+	if cluster.Records.Registry == nil {
 		return nil, errNoRegistry()
 	}
 
-	registry := &registryAccess{Admin: subjects.Admin{Registry: k.Records.Registry}, cluster: k}
+	registry := &registryAccess{Admin: subjects.Admin{Registry: cluster.Records.Registry}, cluster: cluster}
 	if !registry.AuthorizesUsers() {
 		registry.denied = c.requireClusterAlter(
 			"You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
@@ -77,10 +77,10 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 	}
 
 	if registry.denied == nil {
-		registry.metadata = k.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
+		registry.metadata = cluster.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
 	}
-	if registry.metadata == nil || k.Meta.Problem() == nil {
-		registry.metadata, _ = k.Metadata(c) // without metadata, no subject belongs to a topic
+	if registry.metadata == nil || cluster.Meta.Problem() == nil {
+		registry.metadata, _ = cluster.Metadata(c) // without metadata, no subject belongs to a topic
 	}
 	return registry, nil
 }

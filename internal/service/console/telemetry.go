@@ -210,9 +210,9 @@ func (c *call) deleteSubscription() (jsontype.Done, error) {
 
 // changeSubscription applies a change to the configs of a subscription. outcome is the verb for the message, such as "saved".
 func (c *call) changeSubscription(
-	k *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command,
+	cluster *cluster, name string, change manage.ConfigChange, outcome string, line *manage.Command,
 ) (jsontype.Done, error) {
-	if _, err := k.AlterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.DryRun); err != nil {
+	if _, err := cluster.AlterConfigs(c, kmsg.ConfigResourceTypeClientMetrics, name, change, c.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
 

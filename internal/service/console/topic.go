@@ -65,7 +65,7 @@ func (c *call) topic() (manage.Topic, error) {
 
 // addReassignments marks replicas that are being added or removed. If all replicas are in sync, none
 // is being added.
-func (c *call) addReassignments(k *cluster, topic *clusterinfo.Topic, result *manage.Topic) {
+func (c *call) addReassignments(cluster *cluster, topic *clusterinfo.Topic, result *manage.Topic) {
 	if topic.UnderReplicated == 0 {
 		return
 	}
@@ -73,7 +73,7 @@ func (c *call) addReassignments(k *cluster, topic *clusterinfo.Topic, result *ma
 	const timeout = time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
-	moves, err := k.listReassignments(ctx, topic.Name)
+	moves, err := cluster.listReassignments(ctx, topic.Name)
 	if err != nil {
 		return // the page is still useful without reassignment details
 	}
@@ -92,11 +92,11 @@ func (c *call) addReassignments(k *cluster, topic *clusterinfo.Topic, result *ma
 
 // addTopicConfigs adds the configs shown in the page header. They are omitted if the user is not authorized to describe
 // them.
-func (c *call) addTopicConfigs(k *cluster, v *manage.Topic) {
+func (c *call) addTopicConfigs(cluster *cluster, v *manage.Topic) {
 	row := []manage.TopicRow{v.TopicRow}
-	k.addPolicies(c, row)
+	cluster.addPolicies(c, row)
 	v.TopicRow = row[0]
-	configs := k.TopicConfigs.Get(c, k.Now(), []string{v.Name})[v.Name]
+	configs := cluster.TopicConfigs.Get(c, cluster.Now(), []string{v.Name})[v.Name]
 	v.MinISR, v.Tiered = configs.MinISR, configs.Tiered
 }
 

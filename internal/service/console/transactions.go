@@ -16,11 +16,11 @@ import (
 )
 
 // latestTransactions returns the latest snapshot of open transactions, or an error if none is available.
-func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
-	if t := k.LatestTransactions(c); t != nil {
+func (c *call) latestTransactions(cluster *cluster) (*sampler.Transactions, error) {
+	if t := cluster.LatestTransactions(c); t != nil {
 		return t, nil
 	}
-	return nil, cmp.Or(k.Transactions.Problem(), c.NoResponseYet())
+	return nil, cmp.Or(cluster.Transactions.Problem(), c.NoResponseYet())
 }
 
 func (c *call) listTransactions(query view.TransactionQuery) (view.TransactionPage, error) {

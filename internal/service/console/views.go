@@ -72,22 +72,22 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	opts, visitor := login.VisitorOptions(vs.options, from)
 	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
 	ctx, stop := context.WithCancel(vs.ctx)
-	k, err := vs.server.openCluster(ctx, vs.id, opts)
+	cluster, err := vs.server.openCluster(ctx, vs.id, opts)
 	if err != nil {
 		stop()
 		return nil, err
 	}
 
-	k.Start()
-	if !vs.server.logins.Go(func() { <-ctx.Done(); k.Close() }) { // the console is closing
+	cluster.Start()
+	if !vs.server.logins.Go(func() { <-ctx.Done(); cluster.Close() }) { // the console is closing
 		stop()
-		k.Close()
+		cluster.Close()
 		return nil, context.Canceled
 	}
 
-	v.cluster, v.close = k, stop
+	v.cluster, v.close = cluster, stop
 	vs.all = append(vs.all, v)
-	return k, nil
+	return cluster, nil
 }
 
 // updateGroups reads the groups of a single sign-on user from the current token, because they can change with each refresh.
