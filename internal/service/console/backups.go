@@ -324,7 +324,7 @@ func (c *call) restoreTopic(in view.RestoreTopic) (done view.RestorePlan, _ erro
 	if in.WithOffsets {
 		line.Add("--with-offsets")
 	}
-	// Without the separator, such a name would be parsed as an option.
+	// Without the separator, a name that starts with a hyphen would be parsed as an option.
 	if strings.HasPrefix(in.Topic, "-") {
 		line.Add("--")
 	}

@@ -26,8 +26,7 @@ func (s *Server) openRegistry(ctx context.Context, opts ClusterOptions) (*codec.
 		return nil, nil
 	}
 
-	var dial, dialTLS codec.Dialer
-	// A nil dialer selects the default.
+	var dial, dialTLS codec.Dialer // nil selects the default
 	if opts.Source == sampler.SourceAdded || opts.Registry.UseLogin {
 		dial = opts.Dial // rejects forbidden addresses, or connects from the user's address
 	}

@@ -41,7 +41,7 @@ func (c *call) connect() (view.Connect, error) {
 		host = cluster.UserBootstrap()
 	}
 	result.Bootstrap = host
-	// The first two flags are -b and the address, for which the snippets have a placeholder.
+	// The first two words are -b and the address, for which the snippets have a placeholder.
 	result.Snippets = snippets(host, inside, manage.CommandLine(cluster.ConnectionFlags("-b")[2:]...))
 
 	if cluster.Login != nil {

@@ -84,7 +84,7 @@ func (c *call) exportMessages(query view.ExportQuery) error {
 	}
 
 	_ = out.control.SetWriteDeadline(time.Now().Add(responseTimeout)) // if this fails, so does the write
-	// Nothing has been sent yet, so the client can still get an ordinary error response.
+	// If nothing has been sent yet, the client can still get an ordinary error response.
 	if err != nil && out.written == 0 {
 		c.w.Header().Del("Content-Disposition")
 		return err

@@ -290,7 +290,7 @@ func topicMembers(group *sampler.Group, topic string, hosts map[string][]string)
 
 	for _, member := range group.Members {
 		assigned := slices.ContainsFunc(member.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic })
-		// A classic group describes neither until it is stable.
+		// Until a classic group is stable, its members are described without assignments and subscriptions.
 		rebalancing := group.State != "Stable" && len(member.Assigned)+len(member.Subscribed) == 0
 		if assigned || rebalancing || slices.Contains(member.Subscribed, topic) {
 			key := memberKey{api, adminapi.ClipFlowText(member.ClientID), memberHost(member)}

@@ -166,7 +166,8 @@ func (c *call) addCounts(cluster *cluster, topic *clusterinfo.Topic, sampled *sa
 	return nil
 }
 
-// countMessages counts the newest records of each partition, and how many of them have no key, a key, or the given key.
+// countMessages counts the topic's newest tourMessages records by partition, and how many of them have no key, a key, or
+// the given key.
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
 	plan, err := c.cluster.Records.Plan(c, t.Name, records.MessageQuery{})
 	if err != nil {

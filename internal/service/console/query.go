@@ -61,7 +61,6 @@ func setField(v reflect.Value, given []string) error {
 	return setValue(v, given[0])
 }
 
-// setValue parses text into v.
 func setValue(v reflect.Value, text string) error {
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))

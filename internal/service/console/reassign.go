@@ -240,7 +240,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	}
 
 	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(started, "partition"))
-	// The first partition decides whether the request is described as a cancellation.
+	// A request that both starts and cancels reassignments is described by what it does to its first partition.
 	if len(in.Partitions[0].Replicas) == 0 {
 		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(started, "partition"))
 	}

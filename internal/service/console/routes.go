@@ -18,7 +18,8 @@ func Spec() (root string, routes []spec.Route) {
 	return apiRoot, routes
 }
 
-// table lists all routes of the API.
+// table lists all routes of the API. A route that is not marked as a change, such as a POST with Changes = false, is also served in
+// read-only mode.
 func table() []route {
 	var t routeTable
 	t.session()

@@ -139,7 +139,6 @@ func (n *statisticsScan) read(
 	return rest, nil
 }
 
-// add counts one record.
 func (n *statisticsScan) add(r *kgo.Record) {
 	n.totals.Records++
 

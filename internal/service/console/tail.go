@@ -302,8 +302,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *clusterinfo.Topic) {
 		if first.Err != nil {
 			continue
 		}
-		// No record has been written since the tail began.
-		if first.Offset < 0 {
+		if first.Offset < 0 { // no record has been written since the tail began
 			first = ends[p]
 		}
 		t.next[p.Partition] = first.Offset
