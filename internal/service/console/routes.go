@@ -52,8 +52,7 @@ func table() []route {
 func (t *routeTable) session() {
 	t.tag = "session"
 	t.get("/meta", "getMeta", "Get the current user, the enabled features and the request limits.", noInput((*call).meta))
-	t.post("/login", "login", "Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a "+
-		"minute.",
+	t.post("/login", "login", "Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a minute.",
 		withBody((*call).login)).Changes = false
 	t.post("/login/sso", "beginSingleSignOn", "Start a login with the identity provider. The same browser must then open the returned URL.",
 		withBody((*call).beginSSO)).Changes = false
@@ -64,8 +63,8 @@ func (t *routeTable) clusters() {
 	t.tag = "clusters"
 	t.get("/clusters", "listClusters", "List all clusters and their connection status.", noInput((*call).listClusters))
 	t.post("/clusters", "addCluster", "Add a cluster and save it. With dryRun, only test the connection.", change((*call).addCluster))
-	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the "+
-		"console.", changeWithoutBody((*call).removeCluster))
+	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the console.",
+		changeWithoutBody((*call).removeCluster))
 	const c = "/clusters/{cluster}"
 	t.get(c+"/overview", "getOverview", "Get the cluster's health and summary statistics.", noInput((*call).overview))
 	t.get(c+"/history", "getClusterHistory", "Get the recent history of throughput, consumer lag and request latency.",
@@ -91,8 +90,8 @@ func (t *routeTable) topic() {
 	t.del(c, "deleteTopic", "Delete a topic.", changeWithoutBody((*call).deleteTopic))
 	t.post(c+"/clone", "cloneTopic", "Create an empty topic with the same settings as this one.", change((*call).cloneTopic))
 	t.post(c+"/purge", "purgeTopic", "Delete all records in a topic.", changeWithoutBody((*call).purgeTopic))
-	t.get(c+"/configs", "getTopicConfigs", "Get a topic's effective configs, with their sources and "+
-		"documentation.", noInput(func(c *call) (manage.ConfigList, error) { return c.TopicConfigs(c.pathValue("topic")) }))
+	t.get(c+"/configs", "getTopicConfigs", "Get a topic's effective configs, with their sources and documentation.",
+		noInput(func(c *call) (manage.ConfigList, error) { return c.TopicConfigs(c.pathValue("topic")) }))
 	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset topic configs atomically.",
 		change(withName("topic", (*manage.Operation).ChangeTopicConfigs)))
 	t.post(c+"/partitions", "addPartitions", "Increase the number of partitions.",
@@ -130,8 +129,8 @@ func (t *routeTable) messages() {
 	t.get(c+"/searches", "listSearches", "List the saved searches for a topic.", noInput((*call).listSearches))
 	t.post(c+"/searches", "saveSearch", "Save a search and share it with all console users.", change((*call).saveSearch))
 	t.del(c+"/searches/{search}", "removeSearch", "Remove a saved search.", changeWithoutBody((*call).removeSearch))
-	t.post("/filters/check", "checkFilter", "Validate a filter and optionally test it against a "+
-		"record.", withBody((*call).checkFilter)).Changes = false
+	t.post("/filters/check", "checkFilter", "Validate a filter and optionally test it against a record.",
+		withBody((*call).checkFilter)).Changes = false
 }
 
 func (t *routeTable) groups() {
@@ -159,8 +158,8 @@ func (t *routeTable) groups() {
 func (t *routeTable) transactions() {
 	t.tag = "transactions"
 	const c = "/clusters/{cluster}/transactions"
-	t.get(c, "listTransactions", "List transactions, by default with the oldest open transaction "+
-		"first.", withQuery((*call).listTransactions))
+	t.get(c, "listTransactions", "List transactions, by default with the oldest open transaction first.",
+		withQuery((*call).listTransactions))
 	t.get(c+"/{producer}", "getTransaction", "Get a producer's transaction, with its partitions and the groups that it blocks.",
 		noInput((*call).transaction))
 	t.post(c+"/{producer}/abort", "abortTransaction", "Abort an open transaction and fence its producer.", change((*call).abortTransaction))
@@ -171,15 +170,15 @@ func (t *routeTable) brokers() {
 	const c = "/clusters/{cluster}"
 	t.get(c+"/brokers", "listBrokers", "List brokers.", noInput((*call).listBrokers))
 	t.get(c+"/brokers/{broker}", "getBroker", "Get a broker and its log directories.", noInput((*call).broker))
-	t.get(c+"/brokers/{broker}/partitions", "listBrokerPartitions", "List the partition replicas on a "+
-		"broker.", withQuery((*call).brokerPartitions))
+	t.get(c+"/brokers/{broker}/partitions", "listBrokerPartitions", "List the partition replicas on a broker.",
+		withQuery((*call).brokerPartitions))
 	t.get(c+"/brokers/{broker}/configs", "getBrokerConfigs", "Get a broker's effective configs.", noInput((*call).brokerConfigs))
 	t.patch(c+"/brokers/{broker}/configs", "changeBrokerConfigs", "Set and unset dynamic broker configs. Use \"default\" as the broker "+
 		"to change the cluster-wide defaults.",
 		change((*call).changeBrokerConfigs))
 	t.get(c+"/quorum", "getQuorum", "Get the voters and observers of the metadata quorum.", noInput((*call).quorum))
-	t.get(c+"/reassignments", "listReassignments", "List ongoing partition reassignments and their "+
-		"progress.", noInput((*call).reassignments))
+	t.get(c+"/reassignments", "listReassignments", "List ongoing partition reassignments and their progress.",
+		noInput((*call).reassignments))
 	t.post(c+"/reassignments/plan", "planReassignment", "Generate a plan that spreads topics evenly across brokers, without executing it.",
 		withBody((*call).planReassignment)).Changes = false
 	t.post(c+"/reassignments", "reassign", "Start or cancel partition reassignments.", change((*call).reassign))
@@ -210,22 +209,21 @@ func (t *routeTable) access() {
 func (t *routeTable) learn() {
 	t.tag = "learn"
 	t.get("/learn/partitioner", "getPartitioner", "Compute the partition for a key, step by step.", withQuery((*call).partitioner))
-	t.get("/clusters/{cluster}/learn", "getLearnFacts", "Get the cluster state that tracks progress through the guided "+
-		"tour.", withQuery((*call).learnFacts))
+	t.get("/clusters/{cluster}/learn", "getLearnFacts", "Get the cluster state that tracks progress through the guided tour.",
+		withQuery((*call).learnFacts))
 	t.tag = "lab"
 	t.get("/lab", "getLab", "List the brokers of the lab and the parts of its demo.", noInput((*call).labStatus)).Lab = true
-	t.post("/lab/brokers/{broker}", "controlLab", "Start, stop, kill, pause or resume a lab "+
-		"broker.", change((*call).labControl)).Lab = true
+	t.post("/lab/brokers/{broker}", "controlLab", "Start, stop, kill, pause or resume a lab broker.",
+		change((*call).labControl)).Lab = true
 	t.post("/lab/demo/{name}", "controlDemo", "Start or stop an application or an incident of the demo.",
 		change((*call).demoControl)).Lab = true
 }
 
 func (t *routeTable) streams() {
 	t.tag = "streams"
-	t.get("/stream", "openStream", "Open a push channel that sends a snapshot of each subscription, followed by up to four deltas per "+
-		"second.",
+	t.get("/stream", "openStream", "Open a push channel that sends a snapshot of each subscription, followed by up to four deltas per second.",
 		events[struct{}, view.StreamEvent]((*call).openStream))
-	t.post("/look", "look", "Get a one-time snapshot of subscriptions, for pages that cannot share a "+
-		"stream.", withBody((*call).look)).Changes = false
+	t.post("/look", "look", "Get a one-time snapshot of subscriptions, for pages that cannot share a stream.",
+		withBody((*call).look)).Changes = false
 	t.post("/stream/{stream}", "subscribe", "Change the subscriptions of a stream.", withBody((*call).subscribe)).Changes = false
 }
