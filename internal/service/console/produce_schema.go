@@ -75,7 +75,7 @@ func (e *recordEncoder) encoder(in codec.RecordSchema, topic string, key bool) (
 	}
 
 	if in.ID == 0 && in.GUID == "" && !e.registry.visible(in.Subject) {
-		return nil, e.registry.denied
+		return nil, errRegistryRestricted()
 	}
 	if encoder, err = e.registry.Encoder(e.c, in, e.registry.SubjectOf(topic, key)); err == nil {
 		e.encoders[in] = encoder

@@ -45,7 +45,7 @@ func (c *call) checkSchema(in view.SchemaCheck) (view.SchemaCheckResult, error) 
 		return none, err
 	}
 	if slices.ContainsFunc(in.References, func(ref view.SchemaReference) bool { return !registry.visible(ref.Subject) }) {
-		return none, registry.denied
+		return none, errRegistryRestricted()
 	}
 
 	if err := c.memory.add(schemaByteCost * int64(len(in.Schema))); err != nil {

@@ -54,29 +54,37 @@ type registryAccess struct {
 	subjects.Admin
 	cluster  *cluster
 	metadata *clusterinfo.Metadata // nil if the cluster is unreachable
-	denied   error                 // set if the caller is restricted
+	// unrestricted is set if the console adds no restrictions of its own: the registry authorizes the caller, or the caller has ALTER.
+	unrestricted bool
 }
 
 func errNoRegistry() error {
 	return &failure.Error{Status: http.StatusNotFound, Code: failure.CodeNotAvailable, Message: "This cluster has no schema registry."}
 }
 
-// registryOf returns a cluster's registry with the caller's restrictions. Lacking ALTER is not an error, but sets denied.
+const registryRestriction = "You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics."
+
+// errRegistryRestricted returns the error for something that a restricted caller may not do.
+func errRegistryRestricted() error { return failure.Forbidden(registryRestriction) }
+
+// registryOf returns a cluster's registry with the caller's restrictions. Lacking ALTER is not an error.
 func (c *call) registryOf(cluster *cluster) (*registryAccess, error) {
 	if cluster.Records.Registry == nil {
 		return nil, errNoRegistry()
 	}
 
 	registry := &registryAccess{Admin: subjects.Admin{Registry: cluster.Records.Registry}, cluster: cluster}
-	if !registry.AuthorizesUsers() {
-		registry.denied = c.requireClusterAlter(
-			"You need ALTER on the cluster to change schemas, and to view subjects other than those of your topics.")
-		if registry.denied != nil && !failure.Denied(registry.denied) {
-			return nil, registry.denied
+	if registry.AuthorizesUsers() {
+		registry.unrestricted = true
+	} else {
+		err := c.requireClusterAlter(registryRestriction)
+		if err != nil && !failure.Denied(err) {
+			return nil, err
 		}
+		registry.unrestricted = err == nil
 	}
 
-	if registry.denied == nil {
+	if registry.unrestricted {
 		registry.metadata = cluster.Meta.Newest.Load() // only for links, which must not wait for an unreachable cluster
 	}
 	if registry.metadata == nil || cluster.Meta.Problem() == nil {
@@ -89,7 +97,7 @@ func (c *call) registryOf(cluster *cluster) (*registryAccess, error) {
 func (k *cluster) checkSubject(ctx context.Context, subject string) error {
 	a, err := ctx.(*call).registryOf(k)
 	if err == nil && !a.visible(subject) {
-		return a.denied
+		return errRegistryRestricted()
 	}
 	return err
 }
@@ -103,10 +111,10 @@ func (c *call) findSubject() (*registryAccess, string, error) {
 	}
 
 	subject := c.pathValue("subject")
-	if c.route.Changes || !a.visible(subject) {
-		err = a.denied
+	if (c.route.Changes && !a.unrestricted) || !a.visible(subject) {
+		return nil, "", errRegistryRestricted()
 	}
-	return a, subject, err
+	return a, subject, nil
 }
 
 // topicOf returns the topic and the part of its records that a subject is named after. The topic is "" if the caller can see none.
@@ -116,7 +124,7 @@ func (a *registryAccess) topicOf(subject string) (string, codec.PayloadPart) {
 
 // visible reports whether the caller may read a subject.
 func (a *registryAccess) visible(subject string) bool {
-	if a.denied == nil {
+	if a.unrestricted {
 		return true
 	}
 	topic, _ := a.topicOf(subject)
@@ -125,7 +133,7 @@ func (a *registryAccess) visible(subject string) bool {
 
 // restrict adds the reason why the caller cannot change the registry, if there is one.
 func (a *registryAccess) restrict(v view.SchemaRegistry) view.SchemaRegistry {
-	if a.denied != nil {
+	if !a.unrestricted {
 		v.Denied = "You need ALTER on the cluster to change schemas."
 	}
 	return v
