@@ -178,30 +178,34 @@ func (c *call) serve() error {
 	return c.serveUnlessOutage()
 }
 
-// requireWritable rejects a mutating request if the console, the user or the cluster is read-only. Read-only mode is
-// enforced only here.
+// requireWritable rejects a mutating request if the console or the user is read-only. Read-only mode is enforced only here and in
+// requireWritableCluster.
 func (c *call) requireWritable() error {
 	if !c.route.Changes {
 		return nil
 	}
-	const code, hint = failure.CodeReadOnly, "Contact the console administrator."
 	switch {
 	case c.server.opts.ReadOnly:
-		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: "The console is read-only (console.read.only).", Hint: hint,
-		}
+		return readOnlyError("The console is read-only (console.read.only).")
 	case c.identity.readOnly:
-		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("User %s has read-only access.", c.identity.name), Hint: hint,
-		}
-	}
-	// A cluster that the caller cannot see must not be revealed by this error.
-	if cluster := c.server.clusters.find(c.pathValue("cluster")); cluster != nil && cluster.ReadOnly && c.find(cluster.ID) != nil {
-		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: "Cluster " + cluster.Name + " is configured as read-only.", Hint: hint,
-		}
+		return readOnlyError(fmt.Sprintf("User %s has read-only access.", c.identity.name))
 	}
 	return nil
+}
+
+// requireWritableCluster rejects a mutating request if the selected cluster is read-only. It must follow selectCluster, so that it
+// checks the cluster that the handler gets, and its error reveals no cluster that the caller cannot see.
+func (c *call) requireWritableCluster() error {
+	if c.route.Changes && c.cluster.ReadOnly {
+		return readOnlyError("Cluster " + c.cluster.Name + " is configured as read-only.")
+	}
+	return nil
+}
+
+func readOnlyError(message string) error {
+	return &failure.Error{
+		Status: http.StatusForbidden, Code: failure.CodeReadOnly, Message: message, Hint: "Contact the console administrator.",
+	}
 }
 
 // checkSameSite rejects cross-site requests.

@@ -31,6 +31,10 @@ func (c *call) serveUnlessOutage() error {
 	if err != nil {
 		return err
 	}
+	if err := c.requireWritableCluster(); err != nil {
+		return err
+	}
+
 	cluster := c.cluster
 	if c.route.Form == spec.SSE { // event streams report the cluster's health themselves
 		return c.route.serve(c)
