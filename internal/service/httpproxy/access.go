@@ -21,6 +21,7 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 		return fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone proxy, to "+
 			"allowed.hosts (KAFKA_REST_ALLOWED_HOSTS).", r.Host)
 	}
+
 	origin := r.Header.Get("Origin")
 	switch {
 	case origin != "" && origin != web.AnyOrigin && slices.Contains(s.o.Origins, origin):
@@ -38,6 +39,7 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 	return nil
 }
 
+// isCrossSite reports whether the Sec-Fetch-Site header or, without that, the Origin header names another origin as the request's cause.
 func isCrossSite(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site != "same-origin" && site != "none"
@@ -74,6 +76,7 @@ type identity struct {
 func (s *Server) admit(r *http.Request) (id identity, err error) {
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
 	id.from = peer.Addr().Unmap().WithZone("")
+
 	authorization := r.Header.Get("Authorization")
 	scheme, token, _ := strings.Cut(authorization, " ")
 	switch {
@@ -88,6 +91,7 @@ func (s *Server) admit(r *http.Request) (id identity, err error) {
 	default:
 		err = weblogin.ErrMissing
 	}
+
 	if id.login != nil {
 		id.Caller = id.login.User
 		id.key.credentials = authorization
@@ -106,6 +110,7 @@ func (s *Server) recheck(id identity) error {
 	return accessError(err)
 }
 
+// accessError converts the error of a login to one for the client. It returns nil for nil.
 func accessError(err error) error {
 	rejection, rejected := errors.AsType[Rejection](err)
 	switch {
@@ -123,6 +128,7 @@ func accessError(err error) error {
 	return fail(http.StatusServiceUnavailable, "Access cannot be verified at the moment. See the proxy's log.")
 }
 
+// reportLogin writes the result of a login attempt to the audit log, the proxy's log or both.
 func (s *Server) reportLogin(a weblogin.Attempt, caller Caller, err error) {
 	by := logging.Client{Principal: caller.User, Host: a.From.String(), Listener: "http-proxy"}
 	switch {

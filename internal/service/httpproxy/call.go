@@ -28,8 +28,8 @@ type call struct {
 	resource    resource
 	session     *session
 	contentType string
-	held        []func()
-	reserved    int64 // of responseBytes
+	held        []func() // what to release when the call ends, in reverse order
+	reserved    int64    // of responseBytes
 }
 
 // hold makes the end of the call release a resource.
@@ -54,14 +54,17 @@ func (c *call) reserve(l limit, n int) error {
 	return err
 }
 
-// respond sends the result of a handler.
+// respond sends the result of a handler; see route. Errors in sending are ignored, because they cannot be reported to the client.
 func (c *call) respond(result any, err error) {
 	if err != nil {
 		c.respondError(explain(err))
 		return
 	}
+
 	switch result.(type) {
-	case nil: // the end of a stream can come long after its last part
+	case nil:
+		// The handler has responded, but the server has yet to end the response. That can come long after the last part of a stream,
+		// whose deadline has passed.
 		_ = c.control.SetWriteDeadline(time.Now().Add(c.timing.write))
 	case noContent:
 		c.WriteHeader(http.StatusNoContent)
@@ -78,6 +81,7 @@ func (c *call) respondError(e *apiError) {
 		_ = c.send(appendErrorEvent(nil, e, c.lastEventID()))
 		return
 	}
+
 	switch e.status() {
 	case http.StatusUnauthorized:
 		if c.o.Password != nil {
@@ -90,6 +94,8 @@ func (c *call) respondError(e *apiError) {
 		c.counts.rejected.Add(1)
 		c.Header().Set("Retry-After", "1")
 	}
+
+	// An error contains no records, so its media type names no embedded format.
 	if c.contentType != typeJSON {
 		c.contentType = typeV2
 	}
@@ -101,6 +107,7 @@ func (c *call) sendBody(status int, body []byte) error {
 	if status >= http.StatusInternalServerError && status != http.StatusNotImplemented {
 		c.counts.errors.Add(1)
 	}
+
 	c.Header().Set("Content-Type", c.contentType)
 	c.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	c.WriteHeader(status)
@@ -124,10 +131,13 @@ func (c *call) reserveResponse(size int) error {
 	if int64(size) > c.responseBytes.share && c.oversized.Load() != c && !c.oversized.CompareAndSwap(nil, c) {
 		return c.responseBytes.exceeded()
 	}
+
+	// A small response needs no reservation, and one that is larger than the user's share takes all of that.
 	more := min(int64(size), c.responseBytes.share) - c.reserved
 	if size <= 2*freeBytes || more <= 0 {
 		return nil
 	}
+
 	if !c.responseBytes.TryAcquire(c.User, more) {
 		return c.responseBytes.exceeded()
 	}
@@ -143,6 +153,7 @@ func (c *call) reserveRecord(r *kgo.Record, size, others int) error {
 	return c.reserveResponse(others + size)
 }
 
+// releaseResponse releases what reserveResponse has reserved, if anything.
 func (c *call) releaseResponse() {
 	if c.reserved > 0 {
 		c.responseBytes.Release(c.User, c.reserved)
@@ -174,6 +185,7 @@ func (c *call) readBody(limit int) (body []byte, err error) {
 	if c.r.ContentLength > int64(limit) {
 		return nil, tooLarge(limit)
 	}
+
 	if size := int(c.r.ContentLength); size >= 0 {
 		if err := c.reserveBody(size); err != nil {
 			return nil, err
@@ -183,9 +195,11 @@ func (c *call) readBody(limit int) (body []byte, err error) {
 	} else {
 		body, err = c.readChunked(limit)
 	}
+
 	if _, explained := errors.AsType[*apiError](err); err != nil && !explained {
 		err = fail(http.StatusBadRequest, "Failed to read the request: %v", err)
 	}
+
 	if err == nil {
 		c.hold(web.KeepConn(c.r.Context()))
 	}
@@ -194,6 +208,7 @@ func (c *call) readBody(limit int) (body []byte, err error) {
 
 // readChunked reads a body of unknown length.
 func (c *call) readChunked(limit int) (body []byte, err error) {
+	// The reservation grows by one size class at a time. Reading one byte more than a class allows shows whether the body exceeds it.
 	for _, size := range []int{freeBytes, mediumBytes, limit} {
 		if err := c.reserveBody(size); err != nil {
 			return nil, err
@@ -236,9 +251,12 @@ func (c *call) decode(into any) error {
 	if err != nil || len(bytes.TrimSpace(body)) == 0 {
 		return err
 	}
+
 	if name := c.mediaType(); name != typeJSON && !strings.HasSuffix(name, "+json") {
 		return fail(http.StatusUnsupportedMediaType, "Set the Content-Type to %s.", typeV2)
 	}
+
+	// Decoding takes memory for each value, so their number is limited as well as the size of the body.
 	if web.CountJSONValues(body) > 6*maxAssigned {
 		return fail(http.StatusRequestEntityTooLarge, "The request has too many values.")
 	}
@@ -251,6 +269,7 @@ func (c *call) parameters(single []string, repeated ...string) (url.Values, erro
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, "Invalid query: %v. Encode the parameters, as curl --url-query does.", err)
 	}
+
 	for name, values := range query {
 		switch {
 		case slices.Contains(repeated, name):
@@ -273,6 +292,7 @@ func flag(query url.Values, name string, fallback bool) (bool, error) {
 	if query.Get(name) == "" {
 		return fallback || query.Has(name), nil
 	}
+
 	value, err := strconv.ParseBool(query.Get(name))
 	if err != nil {
 		return false, badParameter(name, "true or false")
@@ -288,6 +308,7 @@ func (c *call) link(segments ...string) string {
 	} else if base == "" {
 		base = "http://" + c.r.Host
 	}
+
 	for _, segment := range segments {
 		base += "/" + url.PathEscape(segment)
 	}

@@ -72,8 +72,8 @@ type schemaRef struct {
 	subject     string // if it is "", strategy determines the subject
 	strategy    schema.Strategy
 	id, version int32
-	typ         schema.Type // the type that the schema must have, or ""
-	digest      [sha256.Size]byte
+	typ         schema.Type       // the type that the schema must have, or ""
+	digest      [sha256.Size]byte // of the schema's text, if that selects it; a schemaRef is a cache key
 }
 
 // registered is a version of a subject. The zero value means that the subject has none.
@@ -93,7 +93,7 @@ type encoder struct {
 	plain bool
 }
 
-// encode returns nil for a value that is null or missing.
+// encode returns nil for a value that is null or missing. In that case, e may be nil.
 func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	switch {
 	case v != nil && e.key && e.format == formatJSON: // the bytes of a key select its partition and identify it in compaction
@@ -103,6 +103,7 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	case e.schema != nil:
 		return e.serialize(v)
 	}
+
 	text, err := jsontext.AppendUnquote(make([]byte, 0, len(v)), v)
 	if err != nil {
 		notString := fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
@@ -111,7 +112,8 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 	if e.format == formatString {
 		return text, nil
 	}
-	data, err := base64.RawStdEncoding.AppendDecode([]byte{}, bytes.TrimRight(text, "="))
+
+	data, err := base64.RawStdEncoding.AppendDecode([]byte{}, bytes.TrimRight(text, "=")) // the padding is optional
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", v)
 	}
@@ -123,6 +125,7 @@ func (e *encoder) serialize(text []byte) ([]byte, error) {
 	if err := checkSurrogates(text); err != nil {
 		return nil, err
 	}
+
 	encode := e.schema.Encode
 	if e.plain {
 		encode = e.schema.EncodePlain
@@ -131,6 +134,7 @@ func (e *encoder) serialize(text []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fail(codeSchemaMismatch, "The data does not match schema %d (subject %s): %v", e.id, e.subject, err)
 	}
+
 	if len(data) > 4*(len(text)+freeBytes) { // no memory has been reserved for it
 		return nil, fail(http.StatusRequestEntityTooLarge, "The defaults of schema %d make the record too large. Give the fields.", e.id)
 	}
@@ -155,14 +159,18 @@ func (ss *session) schemaEncoder(ref schemaRef, text string) (*encoder, error) {
 	if len(ref.subject) > 1024 || len(text) > schema.MaxSchemaSize {
 		return nil, fail(codeInvalidSchema, "Invalid schema: the subject or the schema is too long.")
 	}
+
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
+
+	// The latest version changes whenever a schema is registered, so it is cached for a shorter time.
 	maxAge := 10 * time.Second
 	if text != "" {
 		ref.digest = sha256.Sum256([]byte(text))
 	} else if ref.id == 0 && ref.version == 0 {
 		maxAge = time.Second
 	}
+
 	found, err := ss.schemas.get(ref, maxAge, func() (registered, error) { return ss.findSchema(ctx, ref, text) })
 	if err != nil {
 		return nil, registryError(err)
@@ -170,6 +178,7 @@ func (ss *session) schemaEncoder(ref schemaRef, text string) (*encoder, error) {
 	if found.id == 0 {
 		return nil, errNoSubject
 	}
+
 	parsed, err := ss.registry.Schema(ctx, schema.ID{Number: found.id}, found.subject)
 	if err != nil {
 		return nil, registryError(err)
@@ -177,9 +186,12 @@ func (ss *session) schemaEncoder(ref schemaRef, text string) (*encoder, error) {
 	if ref.typ != "" && ref.typ != parsed.Type() {
 		return nil, fail(codeInvalidSchema, "Invalid schema: schema %d has the type %s, not %s.", found.id, parsed.Type(), ref.typ)
 	}
+
 	return &encoder{format: formatOf(parsed.Type()), registered: found, schema: parsed}, nil
 }
 
+// findSchema asks the registry for the version that ref selects, and registers text if the subject does not have it. It returns the zero
+// value, which can be cached unlike an error, if the latest version is selected and there is none.
 func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (_ registered, err error) {
 	d := schemaclient.Definition{Type: ref.typ, Schema: text}
 	if ref.id != 0 {
@@ -187,10 +199,12 @@ func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (
 			return registered{}, err
 		}
 	}
+
 	subject, err := ss.subjectOf(ctx, ref, d)
 	if err != nil {
 		return registered{}, err
 	}
+
 	var found schemaclient.Definition
 	if d.Schema == "" {
 		found, err = ss.registry.Version(ctx, subject, cmp.Or(int(ref.version), schemaclient.Latest))
@@ -199,6 +213,7 @@ func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (
 		}
 		return registered{found.ID, subject, found.Version}, err
 	}
+
 	// Looking a schema up needs fewer permissions than registering it.
 	found, err = ss.registry.Lookup(ctx, subject, schemaclient.Definition{Type: d.Type, Schema: d.Schema, References: d.References})
 	switch {
@@ -215,6 +230,7 @@ func (ss *session) subjectOf(ctx context.Context, ref schemaRef, d schemaclient.
 	if ref.subject != "" || ref.strategy == schema.TopicName {
 		return cmp.Or(ref.subject, schema.TopicSubject(ref.topic, ref.key)), nil
 	}
+
 	if d.Schema == "" {
 		return "", fail(http.StatusBadRequest, "This subject_name_strategy needs a schema or a schema_id.")
 	}
@@ -229,6 +245,7 @@ func (ss *session) subjectOf(ctx context.Context, ref schemaRef, d schemaclient.
 	return subject, nil
 }
 
+// registryError converts the error of a registry request, or of parsing or applying a schema, to one for the client.
 func registryError(err error) *apiError {
 	own, explained := errors.AsType[*apiError](err)
 	response, rejected := errors.AsType[*sr.ResponseError](err)

@@ -56,6 +56,7 @@ type obstacle struct {
 	ResumeID  string `json:"resume_id,omitempty"` // of a stream: its position after the record
 }
 
+// unreadable returns the error for a record that cannot be sent. reason completes a sentence that ends in "because".
 func unreadable(topic string, partition int32, offset int64, reason string) *apiError {
 	e := fail(codeKafka, "The record at offset %d of partition %d of %s cannot be sent, because %s. To skip it, set a consumer's "+
 		"position after it, or open a stream with resume_id as its last-event-id.", offset, partition, topic, reason)
@@ -66,6 +67,7 @@ func unreadable(topic string, partition int32, offset int64, reason string) *api
 // Error implements error.
 func (e *apiError) Error() string { return e.Message }
 
+// status returns the HTTP status.
 func (e *apiError) status() int {
 	if e.Code >= 1000 {
 		return e.Code / 100
@@ -82,6 +84,7 @@ func (e *apiError) temporary() bool {
 	return e.Code == codeRetriable
 }
 
+// fail returns an error with one of the codes above, or with an HTTP status as its code.
 func fail(code int, format string, args ...any) *apiError {
 	return &apiError{Code: code, Message: wording.Clip(fmt.Sprintf(format, args...), 1000)}
 }
@@ -90,6 +93,7 @@ func invalid(format string, args ...any) *apiError {
 	return fail(http.StatusUnprocessableEntity, format, args...)
 }
 
+// hasCode reports whether the client would see err with this code. err may be nil.
 func hasCode(err error, code int) bool { return err != nil && explain(err).Code == code }
 
 // explain converts any error, which must not be nil. One that is not known to be permanent is reported as retriable.
@@ -97,6 +101,7 @@ func explain(err error) *apiError {
 	if e, ok := errors.AsType[*apiError](err); ok {
 		return e
 	}
+
 	if e, ok := errors.AsType[*failure.Error](err); ok {
 		switch e.Status {
 		case http.StatusForbidden:
@@ -106,6 +111,7 @@ func explain(err error) *apiError {
 		}
 		return fail(codeKafka, "%v", err)
 	}
+
 	e, fromBroker := errors.AsType[*kerr.Error](err)
 	if !fromBroker {
 		return fail(codeRetriable, "The cluster is unavailable: %v", err)
@@ -120,7 +126,7 @@ func explain(err error) *apiError {
 	case kerr.InvalidRecord, kerr.InvalidTimestamp, kerr.InvalidTopicException, kerr.PolicyViolation, kerr.OffsetMetadataTooLarge:
 		return fail(codeRejected, "%v", err)
 	}
-	if e.Retriable && e != kerr.CorruptMessage {
+	if e.Retriable && e != kerr.CorruptMessage { // the library counts a corrupt batch as retriable
 		return fail(codeRetriable, "%v", err)
 	}
 	return fail(codeKafka, "%v", err)

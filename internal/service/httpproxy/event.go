@@ -21,10 +21,12 @@ func isJSON(text []byte) bool { return json.Valid(text) && utf8.Valid(text) }
 
 // fieldSize returns at least the bytes that an event needs for a key, a value or a part of a header, including the name of the field.
 func fieldSize(data []byte) int {
-	const names = 48
+	const names = 48 // for the name of the field and the punctuation
 	if !serde.IsText(data) {
 		return names + base64.StdEncoding.EncodedLen(len(data))
 	}
+
+	// Each of these characters takes one more byte when it is escaped.
 	size := names + len(data)
 	for _, c := range []byte("\"\\\n\r\t") {
 		size += bytes.Count(data, []byte{c})
@@ -38,9 +40,11 @@ func fieldSize(data []byte) int {
 // render returns the data of a record's event and reserves its memory, or returns nil if the record is not selected. A record that might
 // match, but cannot be decoded or searched, is selected. An error is temporary unless the record is too large.
 func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) {
+	// Timestamps need not increase with offsets, so a record after the start can still be too old.
 	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
+
 	key, value := codec.Undecoded(r.Key), codec.Undecoded(r.Value)
 	if !st.raw { // what decoding has added is reserved at once, because the next step can wait
 		key = decoder.Part(r, true, st.keyDeserializer)
@@ -52,14 +56,18 @@ func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) 
 			return nil, err
 		}
 	}
+
+	// A record is not sent undecoded just because its schema cannot be fetched at the moment. The stream reads it again later.
 	for _, part := range []codec.Part{key, value} {
 		if part.Framed != nil && part.Framed.Temporary {
 			return nil, fail(codeRegistryFailed, "%s", part.Problem)
 		}
 	}
+
 	if selected, err := st.selects(r, key, value); !selected {
 		return nil, err
 	}
+
 	size := envelopeBytes + fieldSize(key.Text) + fieldSize(value.Text) + len(`\u0000`)*(len(key.Problem)+len(value.Problem))
 	for _, h := range r.Headers {
 		size += fieldSize([]byte(h.Key)) + fieldSize(h.Value)
@@ -67,6 +75,7 @@ func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) 
 	if err := st.reserveRecord(r, size, 0); err != nil {
 		return nil, err
 	}
+
 	// Without the name of a deserializer, the event omits the original bytes.
 	shown := func(p codec.Part) records.Decoded { return records.Decoded{Text: p.Text, Problem: p.Problem} }
 	return marshal(records.NewJSONRecord(r, shown(key), shown(value), records.NestAll)), nil
@@ -80,6 +89,7 @@ func (st *stream) selects(r *kgo.Record, key, value codec.Part) (bool, error) {
 	if st.r.Context().Err() != nil {
 		return false, errClosing // or the client has left
 	}
+
 	release, err := st.filters.take(st.r.Context(), st.User, 1)
 	if err != nil {
 		return false, err
@@ -88,11 +98,13 @@ func (st *stream) selects(r *kgo.Record, key, value codec.Part) (bool, error) {
 	return st.matches(r, key, value), nil
 }
 
+// matches reports whether a record matches the filter, or the filter cannot decide that. There must be a filter.
 func (q *selection) matches(r *kgo.Record, key, value codec.Part) bool {
 	decoded := records.RawRecord(r)
 	if !q.raw {
 		decoded = records.DecodedRecord{Record: r, Key: key, Value: value, Headers: records.DecodeHeaders(r)}
 	}
+
 	in := decoded.ForFilter()
 	in.KeyUndecoded, in.ValueUndecoded = key.Problem != "", value.Problem != ""
 	hit, err := q.filter.Match(in)
@@ -148,6 +160,7 @@ func (c *call) givenEventID() string {
 	return cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last-event-id"))
 }
 
+// startEvents sets the headers of an event stream, and asks the client to wait for a second before it connects again.
 func (c *call) startEvents() {
 	c.Header().Set("Content-Type", typeEvents)
 	c.Header().Set("X-Accel-Buffering", "no") // for nginx

@@ -35,6 +35,7 @@ type cursor struct {
 	epoch     int32 // the leader epoch of the record before it, which reveals a truncation, or -1
 }
 
+// after returns the position that follows a record.
 func after(r *kgo.Record) cursor { return cursor{r.Partition, r.Offset + 1, r.LeaderEpoch} }
 
 // fetched is the result of reading at a cursor.
@@ -72,13 +73,16 @@ func (s *Server) newRoom() *atomic.Int64 {
 	return room
 }
 
-// fetch reads at the cursors without waiting for new records, and subtracts what it returns from room. Partitions take turns at random.
+// fetch reads at the cursors without waiting for new records, and subtracts what it returns from room. The results are in the order of
+// the cursors, and have the errors of their partitions. fetch itself fails only if it gets no turn to run.
 func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, committed bool, room *atomic.Int64) ([]fetched, error) {
 	release, err := ss.s.fetches.take(ctx, ss.caller.User, 1)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
+
+	// The order is random so that the same partitions do not use up the room each time.
 	positions := make([]rangeread.Position, len(cursors))
 	for i, j := range rand.Perm(len(cursors)) {
 		at := cursors[j]
@@ -87,6 +91,7 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 			positions[i].Epochs = &rangeread.Epochs{Leader: t.partitions[at.partition].LeaderEpoch, LastRecord: at.epoch}
 		}
 	}
+
 	reads := ss.s.reads.For(ss.caller.User)
 	reader := rangeread.Reader{
 		Topic: leaders{t, ss.client}, Name: t.name, ID: t.id, Committed: committed, Control: true,
@@ -96,6 +101,7 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 			if left <= 0 && len(p.RecordBatches) > 0 {
 				return kgo.FetchPartition{Err: errNoRoom}, o.Offset
 			}
+
 			part, next := reads.DecodeRecords(o, p, left)
 			for _, r := range part.Records {
 				const overhead = 200
@@ -104,9 +110,11 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 			return part, next
 		},
 	}
+
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
 	results := reader.Poll(ctx, positions)
+
 	all := make([]fetched, len(cursors))
 	for i, at := range cursors {
 		all[i] = t.interpret(at, results[at.partition])
@@ -114,6 +122,7 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 	return all, nil
 }
 
+// interpret converts the result of reading at a cursor. It drops control records, but advances the position past them.
 func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
 	f := fetched{from: at, next: at, err: got.Err}
 	switch {
@@ -126,12 +135,14 @@ func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
 	case isTruncation(got.Err) && t.partitions[at.partition].LeaderEpoch < at.epoch:
 		f.err = kerr.FencedLeaderEpoch // the position is from a newer leader than the one that has answered
 	}
+
 	for _, r := range got.Records {
 		if !r.Attrs.IsControl() {
 			f.records = append(f.records, r)
 		}
 		f.next = after(r)
 	}
+
 	if got.Next > f.next.offset { // the epoch of an aborted or removed record is not known
 		f.next = cursor{at.partition, got.Next, -1}
 	}
@@ -156,16 +167,19 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 			requests[leader].Topics = append(requests[leader].Topics, kmsg.ListOffsetsRequestTopic{Topic: t.name, Partitions: part})
 		}
 	}
+
+	// Partitions without a leader fail, but the others are still listed.
 	if requests[-1] != nil {
 		delete(requests, -1)
 		err = kerr.LeaderNotAvailable
 	}
+
 	found = map[clusterinfo.TopicPartition]int64{}
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	for leader, req := range requests {
 		if committed {
-			req.IsolationLevel = 1
+			req.IsolationLevel = 1 // read_committed
 		}
 		running.Go(func() {
 			resp, failure := req.RequestWith(ctx, ss.client.Broker(int(leader)))
@@ -181,6 +195,7 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 	return found, err
 }
 
+// collectOffsets adds the offsets of the partitions that have no error, and returns the first error of the others.
 func collectOffsets(resp *kmsg.ListOffsetsResponse, into map[clusterinfo.TopicPartition]int64) (err error) {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -201,13 +216,14 @@ func (ss *session) findOffsets(t *topic, partitions []int32, timestamp int64, co
 			return nil, err
 		}
 	}
+
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
 	for {
 		found, err := ss.listOffsets(ctx, map[*topic][]int32{t: partitions}, timestamp, committed)
 		if err == nil {
 			for at, offset := range found {
-				if offset >= 0 {
+				if offset >= 0 { // -1 means that no record is that late, so the end remains
 					offsets[at.Partition] = offset
 				}
 			}
@@ -216,9 +232,12 @@ func (ss *session) findOffsets(t *topic, partitions []int32, timestamp int64, co
 			}
 			err = kerr.OffsetNotAvailable
 		}
+
 		if !explain(err).temporary() || sched.Sleep(ctx, retryDelay) != nil {
 			return nil, err
 		}
+
+		// A leader may have changed.
 		now, err := ss.topic(t.name, retryDelay)
 		if err != nil {
 			return nil, err

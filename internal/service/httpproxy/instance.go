@@ -51,9 +51,9 @@ type instance struct {
 	wake, settled chan struct{}
 
 	// Guarded by s.mu:
-	requests int
-	usedAt   time.Time
-	checker  *time.Timer
+	requests int         // in progress
+	usedAt   time.Time   // when the instance was created, or a request last ended
+	checker  *time.Timer // runs check
 
 	// changing is held while the subscription changes. Leaving a group needs mu, so that cannot be used.
 	changing sync.Mutex
@@ -75,6 +75,7 @@ type instance struct {
 	failing    time.Time // since when partitions have been unavailable, or zero
 }
 
+// owner is the caller who last used an instance. The instance counts as a user of that caller's session, which keeps it open.
 type owner struct {
 	identity
 	session *session
@@ -110,6 +111,7 @@ type instanceConfig struct {
 	OldTimeoutMs jsonValue `json:"requestWaitMs"`
 }
 
+// newInstance validates a configuration and returns an instance with it, which the server does not know yet.
 func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	name := cmp.Or(config.ID, config.Name, "rest-consumer-"+strings.ToLower(rand.Text()))
 	in := &instance{
@@ -119,6 +121,8 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 		positions: map[clusterinfo.TopicPartition]*partitionPosition{},
 		awaited:   map[string]bool{},
 	}
+
+	// The default of -1 means not to wait for more than the first record, and to use the proxy's timeout.
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	in.autoCommit = autoCommit != "false"
 	minBytes, minErr := strconv.ParseInt(cmp.Or(config.MinBytes.unquoted(), config.OldMinBytes.unquoted(), "-1"), 10, 64)
@@ -139,6 +143,7 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	case in.format.schemaType() != "" && c.session.registry == nil:
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration. %v", errNoRegistry)
 	}
+
 	in.minBytes = minBytes
 	if timeoutMs >= 0 {
 		in.timeout = time.Duration(min(timeoutMs, maxPollWait.Milliseconds())) * time.Millisecond
@@ -147,6 +152,7 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	return in, nil
 }
 
+// createInstance is POST /consumers/{group}.
 func (c *call) createInstance() (any, error) {
 	var config instanceConfig
 	if err := c.decode(&config); err != nil {
@@ -156,18 +162,22 @@ func (c *call) createInstance() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// Close removes the instances under the same lock, and would miss one that is added afterwards.
 	if c.closing.Err() != nil {
 		return nil, errClosing
 	}
 	if c.instances[in.key] != nil {
 		return nil, fail(codeInstanceExists, "A consumer instance with this name already exists in the group.")
 	}
+
 	if in.releaseSlot, err = c.instanceSlots.try(c.User, 1); err != nil {
 		return nil, err
 	}
-	c.session.users++
+
+	c.session.users++ // for the instance, until it is removed or gets another owner
 	c.instances[in.key] = in
 	in.checker = time.AfterFunc(c.timing.check, in.check)
 	return object{"instance_id": in.key.name, "base_uri": c.link("consumers", in.key.group, "instances", in.key.name)}, nil
@@ -181,6 +191,7 @@ func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, 
 		if c.r.Header.Get("Sec-Fetch-Mode") == "navigate" { // following a link in an email must not consume records
 			return nil, fail(codeForbidden, "A browser can use consumer instances only from a page of an allowed origin.")
 		}
+
 		in := c.useInstance()
 		if in == nil {
 			return nil, errNoInstance
@@ -197,10 +208,13 @@ func (c *call) useInstance() *instance {
 	if in == nil {
 		return nil
 	}
+
+	// The instance moves to this call's session, so that it keeps working when its user changes credentials, such as an expiring token.
 	c.session.users++
 	previous := in.owner.Swap(&owner{c.identity, c.session}).session
 	previous.users--
 	previous.used = true
+
 	in.requests++
 	c.hold(func() {
 		c.mu.Lock()
@@ -218,6 +232,7 @@ func (in *instance) check() {
 		return
 	}
 	defer s.running.Done()
+
 	err := s.recheck(in.owner.Load().identity)
 	s.mu.Lock()
 	idle := in.requests == 0 && time.Since(in.usedAt) > s.o.InstanceTimeout
@@ -242,14 +257,16 @@ func (in *instance) remove() {
 	}
 	s.mu.Unlock()
 	if !found {
-		return
+		return // another call is removing it, or has done so
 	}
+
 	in.changing.Lock()
 	defer in.changing.Unlock()
 	in.leave()
 	in.mu.Lock()
 	in.removed = true
 	in.mu.Unlock()
+
 	in.owner.Load().session.release()
 	in.releaseSlot()
 }
@@ -259,6 +276,7 @@ func (c *call) deleteInstance(in *instance) (any, error) {
 	return noContent{}, nil
 }
 
+// checkPartitions validates the topics and the partitions in a request, and limits their number. of returns those of an element.
 func checkPartitions[T any](list []T, of func(T) clusterinfo.TopicPartition) error {
 	topics := map[string]bool{}
 	for _, element := range list {
@@ -268,6 +286,7 @@ func checkPartitions[T any](list []T, of func(T) clusterinfo.TopicPartition) err
 			return invalid("Invalid request: each element needs a valid topic and a partition that is not negative.")
 		}
 	}
+
 	if len(list) > maxAssigned || len(topics) > maxSubscribed {
 		return fail(http.StatusRequestEntityTooLarge, "The request names more than %d partitions or %d topics.", maxAssigned, maxSubscribed)
 	}

@@ -29,10 +29,12 @@ func unmarshal(text []byte, into any) error {
 	if !utf8.Valid(text) {
 		return fail(http.StatusBadRequest, "The request is not in UTF-8.")
 	}
+
 	err := json.Unmarshal(bytes.TrimPrefix(text, []byte(byteOrderMark)), into, requestOptions)
 	if err == nil {
 		return nil
 	}
+
 	if own, ok := errors.AsType[*apiError](err); ok {
 		return own
 	}
@@ -51,6 +53,7 @@ func unmarshal(text []byte, into any) error {
 	return invalid("Invalid request: the value at %.100s has the wrong type or is out of range.", mismatch.JSONPointer)
 }
 
+// unmarshalString rejects a lone surrogate, which requestOptions would otherwise let through.
 func unmarshalString(text []byte, s *string) error {
 	return cmp.Or(checkSurrogates(text), json.Unmarshal(text, s))
 }
@@ -62,7 +65,7 @@ func unmarshalInt64(text []byte, n *int64) error {
 
 // unmarshalInt32 is like unmarshalInt64, but rejects a negative number, which is neither a partition nor an ID.
 func unmarshalInt32(text []byte, n *int32) error {
-	if text[0] == 'n' {
+	if text[0] == 'n' { // null
 		return nil
 	}
 	parsed, err := strconv.ParseUint(jsonValue(text).unquoted(), 10, 31)
@@ -100,9 +103,10 @@ type jsonValue []byte
 // UnmarshalJSON implements json.Unmarshaler.
 func (v *jsonValue) UnmarshalJSON(text []byte) error {
 	*v = nil
-	if text[0] == 'n' {
+	if text[0] == 'n' { // null
 		return nil
 	}
+
 	*v = bytes.Clone(text)
 	if bytes.ContainsAny(text, " \t\r\n") {
 		return (*jsontext.Value)(v).Compact()
@@ -126,6 +130,7 @@ func (list *objects[T]) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 	case start.Kind() != '[':
 		return errShape
 	}
+
 	for in.PeekKind() == '{' {
 		if len(*list) == maxRecords {
 			return fail(http.StatusRequestEntityTooLarge, "The request has more than %d records or headers.", maxRecords)
@@ -135,6 +140,7 @@ func (list *objects[T]) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 			return err
 		}
 	}
+
 	end, err := in.ReadToken()
 	if err == nil && end.Kind() != ']' {
 		return errShape

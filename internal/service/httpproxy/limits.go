@@ -43,7 +43,7 @@ const (
 type limit struct {
 	*fair.Semaphore[string]
 	total, share int64
-	what         string
+	what         string // completes the sentence "The proxy has too many"
 }
 
 // limits bound the memory and the connections of a proxy. A request that waits for several does so in the order of the fields.
@@ -58,6 +58,7 @@ type limits struct {
 
 // newLimits gives a user a quarter of each limit. Without logins there is only one user, who can have all of it.
 func newLimits(maxConns int, logins bool) limits {
+	// A limit from divide has a total that the users share. One from each only limits every user separately.
 	divide := func(total int64, what string) limit {
 		share := total
 		if logins {
@@ -68,6 +69,7 @@ func newLimits(maxConns int, logins bool) limits {
 	each := func(share int64, what string) limit {
 		return limit{fair.NewSemaphore[string](unlimited, share), unlimited, share, what}
 	}
+
 	fetches := divide(16, "fetches in progress")
 	filters := each(unlimited, "filters in progress") // otherwise, one slow filter would hold up all others
 	if logins {
@@ -75,6 +77,7 @@ func newLimits(maxConns int, logins bool) limits {
 		fetches.Semaphore = fair.NewSemaphore[string](16*fetches.share, fetches.share)
 		filters = each(int64(max(runtime.GOMAXPROCS(0)/2, 1)), filters.what)
 	}
+
 	// Sessions, instances and producers have connections to the brokers, which must not crowd out a host's other clients.
 	scaled := func(most int64) int64 { return max(most*int64(min(maxConns, defaultConns))/defaultConns, 4) }
 	producers := divide(scaled(maxProducers), "produce requests in progress")
@@ -89,7 +92,8 @@ func newLimits(maxConns int, logins bool) limits {
 		producers:      producers,
 		fetches:        fetches,
 		filters:        filters,
-		responseBytes:  divide(min(64<<20, debug.SetMemoryLimit(-1)/10), "large responses in progress"),
+		// A negative argument reads the memory limit without changing it.
+		responseBytes: divide(min(64<<20, debug.SetMemoryLimit(-1)/10), "large responses in progress"),
 	}
 }
 

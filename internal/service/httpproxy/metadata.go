@@ -20,6 +20,7 @@ func (c *call) listBrokers() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ids := []int32{}
 	for _, b := range clusterinfo.LiveBrokers(resp) {
 		ids = append(ids, b.NodeID)
@@ -28,16 +29,20 @@ func (c *call) listBrokers() (any, error) {
 	return object{"brokers": ids}, nil
 }
 
-// bounded returns the result of a request whose response grows with the cluster, and limits how many such responses are in memory.
+// bounded sends the result of describe, which grows with the cluster, and limits how many such responses are in memory. It returns what
+// a handler returns.
 func (c *call) bounded(describe func() (any, error)) (any, error) {
 	done, err := c.fetches.take(c.r.Context(), c.User, 1)
 	if err != nil {
 		return nil, err
 	}
 	defer c.releaseResponse()
+
+	// The turn ends before the response is sent, so that a slow client cannot hold up fetches.
 	result, err := describe()
 	body := marshal(result)
 	done()
+
 	if err := cmp.Or(err, c.reserveResponse(len(body))); err != nil {
 		return nil, err
 	}
@@ -49,10 +54,12 @@ func (c *call) listTopics() (any, error) {
 	return c.bounded(func() (any, error) {
 		ctx, cancel := c.requestContext()
 		defer cancel()
+		// A request without a list of topics asks for all of them.
 		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.session.client)
 		if err != nil {
 			return nil, err
 		}
+
 		names := []string{}
 		for _, t := range resp.Topics {
 			if !t.IsInternal && t.Topic != nil {
@@ -78,12 +85,14 @@ func (c *call) describeTopic() (any, error) {
 func (ss *session) topicConfigs(name string) (map[string]*string, error) {
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
+
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name}}
 	resp, err := req.RequestWith(ctx, ss.client)
 	if err != nil {
 		return nil, err
 	}
+
 	configs := map[string]*string{}
 	for _, resource := range resp.Resources {
 		if err := kerr.ErrorForCode(resource.ErrorCode); err != nil {
@@ -160,6 +169,7 @@ func (c *call) describeOffsets() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	start, err := c.session.findOffsets(t, []int32{partition}, earliest, false)
 	if err != nil {
 		return nil, err
@@ -180,6 +190,7 @@ func (c *call) cluster() (clusterInfo, error) {
 		}
 		return clusterInfo{id: *resp.ClusterID, controller: resp.ControllerID}, nil
 	})
+
 	if wanted := c.r.PathValue("cluster"); err == nil && wanted != "" && wanted != info.id {
 		return info, fail(http.StatusNotFound, "Cluster %.100q cannot be found. GET /v3/clusters returns the ID.", wanted)
 	}
@@ -196,6 +207,7 @@ func (c *call) describeCluster() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	self := c.link("v3", "clusters", info.id)
 	related := func(path string) object { return object{"related": self + path} }
 	cluster := object{

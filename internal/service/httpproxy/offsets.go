@@ -28,6 +28,7 @@ type partitionOffset struct {
 	Metadata string `json:"metadata"`
 }
 
+// checkOffsets validates the elements of a request. It rejects math.MaxInt64, because commit adds one to each offset.
 func checkOffsets(list []partitionOffset, lowest int64) error {
 	if slices.ContainsFunc(list, func(o partitionOffset) bool {
 		return o.Offset == nil || *o.Offset < lowest || *o.Offset == math.MaxInt64
@@ -40,6 +41,7 @@ func checkOffsets(list []partitionOffset, lowest int64) error {
 // commitBatch holds the offsets to commit, by topic.
 type commitBatch map[string][]kmsg.OffsetCommitRequestTopicPartition
 
+// commit is POST …/offsets. It commits the offsets in the request or, if there is no such list, the instance's positions.
 func (c *call) commit(in *instance) (any, error) {
 	var req struct {
 		Offsets []partitionOffset `json:"offsets"`
@@ -47,15 +49,18 @@ func (c *call) commit(in *instance) (any, error) {
 	if err := c.decode(&req); err != nil {
 		return nil, err
 	}
+	// The request names the last record that was processed, so -1 commits offset 0.
 	if err := checkOffsets(req.Offsets, -1); err != nil {
 		return nil, err
 	}
+
 	batch := commitBatch{}
-	for _, o := range req.Offsets { // the request names the last record that was processed
+	for _, o := range req.Offsets {
 		batch[o.Topic] = append(batch[o.Topic], kmsg.OffsetCommitRequestTopicPartition{
 			Partition: o.Partition, Offset: *o.Offset + 1, LeaderEpoch: -1, Metadata: &o.Metadata,
 		})
 	}
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	var err error
@@ -68,6 +73,7 @@ func (c *call) commit(in *instance) (any, error) {
 	default:
 		err = in.commitPositions(c.session, in.member.Load())
 	}
+
 	if err == nil {
 		in.settle()
 	}
@@ -80,9 +86,11 @@ func (in *instance) settle() {
 	sched.Notify(in.settled)
 }
 
-// commitPositions commits the positions. The caller holds in.mu.
+// commitPositions commits the positions that are known, except those in topics that have been deleted or re-created. It also postpones
+// the next automatic commit, even if it fails. The caller holds in.mu.
 func (in *instance) commitPositions(ss *session, member *kgo.Client) error {
 	in.commitAt = time.Now().Add(autoCommitInterval)
+
 	batch := commitBatch{}
 	for name, partitions := range in.byTopic() {
 		var known []*partitionPosition
@@ -94,12 +102,14 @@ func (in *instance) commitPositions(ss *session, member *kgo.Client) error {
 		if len(known) == 0 {
 			continue
 		}
+
 		t, err := ss.topic(name, metadataAge)
 		if hasCode(err, codeTopicNotFound) {
 			continue
 		} else if err != nil {
 			return err
 		}
+
 		for _, p := range known {
 			if p.topicID == t.id { // the offset would skip records of a topic that has been re-created
 				offset := kmsg.OffsetCommitRequestTopicPartition{Partition: p.partition, Offset: p.offset, LeaderEpoch: p.epoch}
@@ -115,6 +125,7 @@ func (in *instance) commitOffsets(ss *session, member *kgo.Client, batch commitB
 	if len(batch) == 0 {
 		return nil
 	}
+
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = in.key.group
 	if member != nil {
@@ -127,12 +138,14 @@ func (in *instance) commitOffsets(ss *session, member *kgo.Client, batch commitB
 		}
 		req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: name, TopicID: t.id, Partitions: partitions})
 	}
+
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
 	resp, err := req.RequestWith(ctx, ss.client)
 	if err != nil {
 		return err
 	}
+
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
@@ -155,12 +168,14 @@ func (ss *session) committedOffsets(group string) (kadm.OffsetResponses, error) 
 	return offsets, err
 }
 
+// listCommitted is GET …/offsets. It omits the partitions that have no committed offset.
 func (c *call) listCommitted(in *instance) (any, error) {
 	partitions, err := c.readPartitions()
 	if err != nil {
 		return nil, err
 	}
 	return c.bounded(func() (any, error) {
+
 		all, err := c.session.committedOffsets(in.key.group)
 		offsets := []partitionOffset{}
 		size := 0
@@ -185,6 +200,7 @@ type target struct {
 	timestamp int64
 }
 
+// seek is POST …/positions.
 func (c *call) seek(in *instance) (any, error) {
 	type partitionTime struct {
 		clusterinfo.TopicPartition
@@ -204,6 +220,7 @@ func (c *call) seek(in *instance) (any, error) {
 	if err := checkOffsets(req.Offsets, 0); err != nil {
 		return nil, err
 	}
+
 	targets := map[clusterinfo.TopicPartition]target{}
 	for _, o := range req.Offsets {
 		targets[o.TopicPartition] = target{offset: o.Offset}
@@ -215,6 +232,7 @@ func (c *call) seek(in *instance) (any, error) {
 		}
 		targets[o.TopicPartition] = target{timestamp: at.UnixMilli()}
 	}
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return noContent{}, in.move(c.session, targets)
@@ -229,9 +247,11 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 		}
 		in.mu.Lock()
 		defer in.mu.Unlock()
+
 		if len(partitions) == 0 {
 			partitions = slices.Collect(maps.Keys(in.positions))
 		}
+
 		targets := map[clusterinfo.TopicPartition]target{}
 		for _, at := range partitions {
 			targets[at] = target{timestamp: timestamp}
@@ -242,6 +262,8 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 
 // move sets all the positions or none. The caller holds in.mu.
 func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]target) error {
+	// Partitions of a topic that move to the same timestamp share a lookup. Offsets are compared as pointers, and each partition has its
+	// own, so a lookup with an offset has one partition.
 	type lookup struct {
 		topic *topic
 		target
@@ -257,6 +279,7 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 		}
 		lookups[lookup{t, to}] = append(lookups[lookup{t, to}], at.Partition)
 	}
+
 	moved := map[clusterinfo.TopicPartition]partitionPosition{}
 	for l, partitions := range lookups {
 		var offsets map[int32]int64
@@ -270,6 +293,7 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 			moved[clusterinfo.TopicPartition{Topic: l.topic.name, Partition: partition}] = positionAt(l.topic, partition, offset)
 		}
 	}
+
 	for at, p := range moved {
 		*in.positions[at] = p
 	}
@@ -278,6 +302,7 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 	return nil
 }
 
+// positionAt returns a known position that does not come from a fetch, and so has no leader epoch.
 func positionAt(t *topic, partition int32, offset int64) partitionPosition {
 	return partitionPosition{cursor: cursor{partition, offset, -1}, topicID: t.id, known: true}
 }

@@ -25,16 +25,16 @@ type pollAttempt struct {
 	*call
 	in       *instance
 	maxBytes int64
-	room     *atomic.Int64
+	room     *atomic.Int64 // see newRoom
 
-	body     []byte
-	count    int
-	bytes    int64 // of the keys and values
-	full     bool
-	reached  map[*partitionPosition]cursor
-	healthy  map[*topic][]cursor // where to wait for more
-	advanced bool
-	problem  error
+	body     []byte                        // a JSON array without its closing bracket
+	count    int                           // of the records in body
+	bytes    int64                         // of the keys and values
+	full     bool                          // a record did not fit in the response
+	reached  map[*partitionPosition]cursor // the positions after the records in body
+	healthy  map[*topic][]cursor           // where to wait for more
+	advanced bool                          // a position has moved, so another attempt may find records without waiting
+	problem  error                         // see note
 }
 
 // acceptsFormat reports whether the Accept header names a format, or none in particular.
@@ -54,6 +54,7 @@ func (c *call) poll(in *instance) (any, error) {
 		return nil, fail(codeFormatMismatch, "The Accept header does not match the consumer's format, which is %s.", in.format.mediaType())
 	}
 	c.contentType = in.format.mediaType()
+
 	query := c.r.URL.Query()
 	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(query.Get("timeout"), "-1"), 10, 64)
 	maxBytes, maxErr := strconv.ParseInt(cmp.Or(query.Get("max_bytes"), "-1"), 10, 64)
@@ -66,6 +67,7 @@ func (c *call) poll(in *instance) (any, error) {
 	if maxBytes <= 0 || maxBytes > c.o.PollBytes {
 		maxBytes = c.o.PollBytes
 	}
+
 	deadline := time.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for {
 		h := &pollAttempt{
@@ -74,6 +76,9 @@ func (c *call) poll(in *instance) (any, error) {
 		if done, err := h.attempt(deadline); done || err != nil {
 			return nil, err
 		}
+
+		// An attempt that has not responded drops its records, and the next one reads them again. It follows at once only if this one has
+		// moved a position without finding records.
 		timeout := min(time.Until(deadline), c.timing.check)
 		if h.problem != nil {
 			timeout = min(timeout, retryDelay)
@@ -96,22 +101,27 @@ func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 	if in.removed {
 		return false, errNoInstance
 	}
-	in.settle()
+
+	in.settle() // asking for more records means that the client has processed the last ones
 	if pending := in.pending; pending != nil {
 		in.pending = nil
 		return false, pending
 	}
+
 	if in.autoCommit && time.Now().After(in.commitAt) {
 		if err := in.commitPositions(h.session, in.member.Load()); hasCode(err, codeForbidden) {
 			return false, err // other failures only mean that records may be sent again
 		}
 	}
+
 	h.note(in.groupError(h.session))
 	for name, partitions := range in.byTopic() {
 		if !in.revoking && !h.full && h.room.Load() > 0 {
 			h.note(h.readTopic(name, partitions))
 		}
 	}
+
+	// Without records, there is nothing to send before the positions can advance past control records and aborted transactions.
 	serious := h.isSerious()
 	if h.count == 0 {
 		h.advance()
@@ -119,12 +129,14 @@ func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 			return false, h.problem
 		}
 	}
+
 	enough := h.count > 0 && (h.bytes >= in.minBytes || h.full || h.room.Load() <= 0)
 	if !enough && !serious && time.Now().Before(deadline) {
 		return false, nil
 	}
+
 	if serious {
-		in.pending = h.problem
+		in.pending = h.problem // the records go first
 	}
 	return true, h.deliver()
 }
@@ -136,7 +148,8 @@ func (h *pollAttempt) note(err error) {
 	}
 }
 
-// isSerious reports whether the client should learn of the problem. Clients do not expect an error during a leader change.
+// isSerious reports whether the client should learn of the problem, and records since when the instance has had problems. Clients do not
+// expect an error during a leader change, so a temporary one counts only once it has lasted.
 func (h *pollAttempt) isSerious() bool {
 	in := h.in
 	if h.problem == nil {
@@ -149,11 +162,13 @@ func (h *pollAttempt) isSerious() bool {
 	return !explain(h.problem).temporary() || time.Since(in.failing) > h.timing.delivery
 }
 
+// deliver sends the response. If that fails, the positions stay where they are, so that the next request gets the same records.
 func (h *pollAttempt) deliver() error {
 	if h.count == 0 {
 		_ = h.sendBody(http.StatusOK, []byte("[]\n"))
 		return nil
 	}
+
 	if h.r.Context().Err() != nil {
 		return errClosing // or the client has left
 	}
@@ -166,6 +181,7 @@ func (h *pollAttempt) deliver() error {
 	return nil
 }
 
+// advance moves the instance to the positions that the attempt has reached.
 func (h *pollAttempt) advance() {
 	for p, at := range h.reached {
 		h.advanced = h.advanced || at != p.cursor
@@ -174,11 +190,14 @@ func (h *pollAttempt) advance() {
 	}
 }
 
+// readTopic adds records of a topic's assigned partitions to the response. It notes the errors of single partitions, and returns one that
+// concerns the whole topic. A missing topic is not an error.
 func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	maxAge := metadataAge
 	if !h.in.failing.IsZero() {
 		maxAge = retryDelay
 	}
+
 	t, err := h.session.topic(name, maxAge)
 	if hasCode(err, codeTopicNotFound) {
 		h.in.awaited[name] = true
@@ -186,15 +205,16 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	} else if err != nil {
 		return err
 	}
+
 	h.note(h.locate(t, partitions))
 	var cursors []cursor
 	recreated := false
 	for _, partition := range partitions {
 		switch p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
-		case !p.known || !t.has(partition):
+		case !p.known || !t.has(partition): // there is nowhere to read yet
 		case p.topicID == t.id:
 			cursors = append(cursors, p.cursor)
-		case !h.isReporting():
+		case !h.isReporting(): // otherwise, the move waits for an attempt that can report it
 			*p = positionAt(t, partition, 0)
 			recreated = true
 		}
@@ -202,7 +222,9 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 	if recreated {
 		return fail(codeKafka, "Topic %s has been re-created. The next request continues at its start.", name)
 	}
+
 	results, err := h.session.fetch(h.r.Context(), t, cursors, h.o.ReadCommitted, h.room)
+	// The order is random so that the same partitions do not fill each response.
 	for _, i := range rand.Perm(len(results)) {
 		f := results[i]
 		p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: f.from.partition}]
@@ -229,6 +251,7 @@ func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 	if len(unknown) == 0 {
 		return nil
 	}
+
 	committed, err := h.session.committedOffsets(h.in.key.group)
 	if err != nil {
 		return err
@@ -243,6 +266,8 @@ func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 			uncommitted = append(uncommitted, partition)
 		}
 	}
+
+	// All records of a topic that was created while the client was polling are new to it.
 	policy := h.in.reset
 	if policy == resetLatest && h.in.awaited[t.name] {
 		policy = resetEarliest
@@ -265,10 +290,12 @@ func (h *pollAttempt) reset(t *topic, partitions []int32, policy string) error {
 		return fail(codeKafka, "Partition %d of %s has no valid offset, and auto.offset.reset is none. Set its position.",
 			partitions[0], t.name)
 	}
+
 	timestamp := int64(latest)
 	if policy == resetEarliest {
 		timestamp = earliest
 	}
+
 	offsets, err := h.session.findOffsets(t, partitions, timestamp, h.o.ReadCommitted)
 	for partition, offset := range offsets {
 		*h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}] = positionAt(t, partition, offset)
@@ -283,12 +310,13 @@ func (h *pollAttempt) relocate(t *topic, p *partitionPosition, f fetched) error 
 	case !p.reading || h.in.reset == resetNone:
 		return h.reset(t, []int32{p.partition}, h.in.reset)
 	case h.isReporting():
-		return nil
+		return nil // the position stays until an attempt can report the loss
 	case errors.Is(f.err, rangeread.ErrDeleted):
 		p.cursor = f.next
 		return fail(codeKafka, "The records at offsets %d to %d of partition %d of %s were deleted before they were read. The next "+
 			"request continues after them.", f.from.offset, f.next.offset-1, p.partition, t.name)
 	}
+
 	if err := h.reset(t, []int32{p.partition}, h.in.reset); err != nil {
 		return err
 	}
@@ -312,6 +340,7 @@ func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 		if h.full = h.full || (h.count > 0 && (h.bytes+size > h.maxBytes || len(h.body) > maxPollBytes)); h.full {
 			return nil
 		}
+
 		key, err := h.embed(r, true)
 		if err != nil {
 			return err
@@ -323,19 +352,23 @@ func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 		if err != nil {
 			return err
 		}
+
 		if err := h.reserveRecord(r, envelopeBytes+embeddedSize(key)+embeddedSize(value), len(h.body)); err != nil {
 			return err
 		}
+
 		separator := byte(',')
 		if h.count == 0 {
 			separator = '['
 		}
 		line := marshal(polledRecord{r.Topic, key, value, r.Partition, r.Offset})
-		h.body = append(append(h.body, separator), line[:len(line)-1]...)
+		h.body = append(append(h.body, separator), line[:len(line)-1]...) // without the line break
+
 		h.count++
 		h.bytes += size
 		h.reached[p] = after(r)
 	}
+
 	h.reached[p] = f.next
 	h.healthy[t] = append(h.healthy[t], f.next)
 	return nil
@@ -365,12 +398,15 @@ func (h *pollAttempt) embed(r *kgo.Record, key bool) (any, error) {
 	default:
 		text, err = h.decodeWithSchema(data)
 	}
+
 	if err == nil {
 		if isJSON(text) {
 			return json.RawMessage(text), nil
 		}
 		err = errors.New("it is not JSON")
 	}
+
+	// Unless the registry is unavailable or denies access, the record itself is at fault.
 	code := codeKafka
 	if e := registryError(err); e.temporary() || e.Code == codeForbidden {
 		code = e.Code
@@ -383,6 +419,7 @@ func (h *pollAttempt) embed(r *kgo.Record, key bool) (any, error) {
 func (h *pollAttempt) decodeWithSchema(data schemaclient.Data) ([]byte, error) {
 	ctx, cancel := h.requestContext()
 	defer cancel()
+
 	framed, err := h.session.registry.Unframe(ctx, data)
 	if err != nil {
 		return nil, err

@@ -25,10 +25,12 @@ type position struct {
 	cursors []cursor // in the order of their partitions
 }
 
+// String returns the event ID.
 func (p position) String() string {
 	b := append(make([]byte, 0, 20+12*len(p.cursors)), positionVersion)
 	b = append(b, p.topicID[:]...)
 	b = binary.AppendUvarint(b, uint64(len(p.cursors)))
+
 	next := int32(0)
 	for _, at := range p.cursors {
 		b = binary.AppendUvarint(b, uint64(at.partition-next))
@@ -41,13 +43,16 @@ func (p position) String() string {
 
 var errEventID = fail(http.StatusBadRequest, "Invalid event ID: send the ID of an event of this proxy unchanged.")
 
+// parsePosition parses an event ID, with or without endedSuffix.
 func parsePosition(id string) (p position, _ error) {
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(id, endedSuffix))
 	if err != nil || len(id) > maxEventID || len(b) <= len(p.topicID) || b[0] != positionVersion {
 		return p, errEventID
 	}
+
 	b = b[1+copy(p.topicID[:], b[1:]):]
 	valid := true
+	// number consumes a varint. If that is malformed or exceeds limit, it returns 0, and the ID is rejected below.
 	number := func(limit uint64) int64 {
 		v, n := binary.Uvarint(b)
 		if n <= 0 || v > limit {
@@ -57,14 +62,17 @@ func parsePosition(id string) (p position, _ error) {
 		b = b[n:]
 		return int64(v)
 	}
+
 	next := int32(0)
 	for range number(maxStreamPartitions) {
+		// The limit on each gap keeps their sum from overflowing.
 		at := cursor{partition: next + int32(number(math.MaxInt32/maxStreamPartitions-1))}
 		at.offset = number(math.MaxInt64)
 		at.epoch = int32(number(math.MaxInt32) - 1)
 		p.cursors = append(p.cursors, at)
 		next = at.partition + 1
 	}
+
 	if !valid || len(b) > 0 || len(p.cursors) == 0 {
 		return p, errEventID
 	}

@@ -22,6 +22,7 @@ func (c *call) postRecord() (any, error) {
 	if err := cmp.Or(rawErr, tombstoneErr, err); err != nil {
 		return nil, err
 	}
+
 	if embeddedFormat(c.mediaType()) != "" {
 		return nil, fail(http.StatusUnsupportedMediaType, "This endpoint writes the whole body as one record. Post the records of API v2 "+
 			"to /topics/TOPIC.")
@@ -35,6 +36,7 @@ func (c *call) postRecord() (any, error) {
 		}
 		r.Value = nil
 	}
+
 	result := object{}
 	if !raw {
 		if r.Key, err = c.applyTopicSchema(r.Key, "key", result); err != nil {
@@ -44,6 +46,7 @@ func (c *call) postRecord() (any, error) {
 			return nil, err
 		}
 	}
+
 	failed, err := c.produce(c.r.PathValue("topic"), []*kgo.Record{r})
 	if err != nil {
 		return nil, err
@@ -51,6 +54,7 @@ func (c *call) postRecord() (any, error) {
 	if e := failed[r]; e != nil {
 		return nil, e
 	}
+
 	result["topic"] = r.Topic
 	result["partition"] = r.Partition
 	result["offset"] = r.Offset
@@ -84,6 +88,7 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 	if data == nil || c.session.registry == nil {
 		return data, nil
 	}
+
 	e, err := c.session.schemaEncoder(schemaRef{topic: c.r.PathValue("topic"), key: part == "key"}, "")
 	switch {
 	case errors.Is(err, errNoSubject):
@@ -95,6 +100,7 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		e.plain = true
 		data, err = e.serialize(data)
 	}
+
 	// raw=true applies to the whole record, so it is not suggested if that would also bypass the schema of the other part.
 	switch {
 	case part == "key" && hasCode(err, codeSchemaMismatch):

@@ -14,6 +14,7 @@ type v2Request struct {
 	key, value v2Schema
 }
 
+// v2Schema is the schema of a request's keys or values. The zero value means that the request gives none.
 type v2Schema struct {
 	id   int32
 	text string
@@ -24,6 +25,7 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, fail(codeInvalidPayload, `The request is empty. Send {"records": [{"value": ...}]}.`)
 	}
+
 	var in struct {
 		KeySchema     string `json:"key_schema"`
 		KeySchemaID   int32  `json:"key_schema_id"`
@@ -41,6 +43,7 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 	if len(in.Records) == 0 {
 		return nil, invalid("Invalid request: records must have at least one element.")
 	}
+
 	req := &v2Request{key: v2Schema{in.KeySchemaID, in.KeySchema}, value: v2Schema{in.ValueSchemaID, in.ValueSchema}}
 	for _, r := range in.Records {
 		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: *cmp.Or(r.Partition, &partition)})
@@ -75,6 +78,7 @@ func (req *v2Request) encode(keys, values *encoder) error {
 		if r.Value != nil && values == nil {
 			return fail(codeNoValueSchema, "The request has values, but neither value_schema nor value_schema_id.")
 		}
+
 		room += 4*sizeOf(r) + recordBytes/2
 		var keyErr, valueErr error
 		r.Key, keyErr = keys.encode(r.Key)
@@ -82,6 +86,7 @@ func (req *v2Request) encode(keys, values *encoder) error {
 		if err := cmp.Or(keyErr, valueErr); err != nil {
 			return fail(explain(err).Code, "records[%d]: %v", i, err)
 		}
+
 		if room -= sizeOf(r); room < 0 {
 			return fail(http.StatusRequestEntityTooLarge, "The serialized records are too large. Send fewer in one request.")
 		}
@@ -89,6 +94,7 @@ func (req *v2Request) encode(keys, values *encoder) error {
 	return nil
 }
 
+// produceV2 is POST /topics/{topic} and POST /topics/{topic}/partitions/{partition}.
 func (c *call) produceV2() (_ any, err error) {
 	f := embeddedFormat(c.mediaType())
 	if c.mediaType() == typeV2 {
@@ -98,16 +104,20 @@ func (c *call) produceV2() (_ any, err error) {
 		return nil, fail(http.StatusUnsupportedMediaType, "Set the Content-Type to application/vnd.kafka.FORMAT.v2+json, where FORMAT is "+
 			"binary, json, avro, protobuf or jsonschema. To write the body as one record, post it to /topics/TOPIC/records.")
 	}
+
 	partition := int32(anyPartition)
 	if text := c.r.PathValue("partition"); text != "" {
 		if partition, err = parsePartition(text); err != nil {
 			return nil, err
 		}
 	}
+
 	body, err := c.readBody(maxBodyBytes)
 	if err != nil {
 		return nil, err
 	}
+
+	// The records are reserved before they are parsed. Each begins with a brace, so there cannot be more records than braces.
 	if err := c.reserveRecords(min(bytes.Count(body, []byte("{")), maxRecords)); err != nil {
 		return nil, err
 	}
@@ -115,6 +125,7 @@ func (c *call) produceV2() (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	keys, err := c.v2Encoder(f, req.key, true)
 	if err != nil {
 		return nil, err
@@ -126,6 +137,7 @@ func (c *call) produceV2() (_ any, err error) {
 	if err := req.encode(keys, values); err != nil {
 		return nil, err
 	}
+
 	failed, err := c.produce(c.r.PathValue("topic"), req.records)
 	if err != nil {
 		return nil, err
@@ -160,15 +172,17 @@ func v2Response(records []*kgo.Record, failed map[*kgo.Record]*apiError, keys, v
 			results[i] = v2Result{Partition: &r.Partition, Offset: &r.Offset}
 			continue
 		}
+
 		denied := e.Code == codeUnauthenticated || e.Code == codeForbidden
 		if overall == nil && (denied || len(failed) == len(records)) {
 			overall = e
 		}
 		results[i] = v2Result{Code: &e.Code, Error: &e.Message}
 		if !denied && e.Code != codeRetriable {
-			results[i].Code = new(codeKafka)
+			results[i].Code = new(codeKafka) // a single record can have only four codes in API v2
 		}
 	}
+
 	status = http.StatusOK
 	if overall != nil {
 		status = overall.status()

@@ -24,8 +24,8 @@ type upload struct {
 	cluster, topic string
 	pending        []v3Record
 	pendingBytes   int
-	responded      bool
-	kept           int // the number of resources that are held until the end
+	responded      bool // the response has begun, so an error can no longer set its status
+	kept           int  // the number of resources that are held until the end
 }
 
 // v3Record is a record, or the reason why it is invalid.
@@ -41,6 +41,7 @@ const (
 	maxPendingBytes   = 4 * freeBytes
 )
 
+// produceV3 is POST /v3/clusters/{cluster}/topics/{topic}/records.
 func (c *call) produceV3() (any, error) {
 	if c.mediaType() != typeJSON {
 		return nil, fail(http.StatusUnsupportedMediaType, "Set the Content-Type to %s.", typeJSON)
@@ -52,7 +53,9 @@ func (c *call) produceV3() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	u := &upload{call: c, cluster: info.id, topic: c.r.PathValue("topic")}
+	// A request that is long or of unknown length can stay open, so it counts as a stream.
 	if c.r.ContentLength < 0 || c.r.ContentLength > freeBytes {
 		release, err := c.streamSlots.try(c.User, 1)
 		if err != nil {
@@ -64,6 +67,8 @@ func (c *call) produceV3() (any, error) {
 	if _, err := c.session.topicToWrite(u.topic); err != nil {
 		return nil, v3Error(err)
 	}
+
+	// Otherwise, an HTTP/1 server discards the rest of the request when the response begins.
 	_ = c.control.EnableFullDuplex()
 	u.kept = len(c.held)
 	err = u.run()
@@ -104,6 +109,7 @@ func (u *upload) run() error {
 			}
 			return err
 		}
+
 		r := u.parse(text)
 		u.pending = append(u.pending, r)
 		u.pendingBytes += sizeOf(r.Record)
@@ -111,7 +117,7 @@ func (u *upload) run() error {
 			if err := u.flush(); err != nil {
 				return err
 			}
-			u.releaseFrom(u.kept)
+			u.releaseFrom(u.kept) // the memory that was reserved for a large record
 		}
 	}
 }
@@ -121,6 +127,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	if err := u.flush(); err != nil {
 		return 0, err
 	}
+
 	if len(u.held) == u.kept { // the deadline applies to the whole of a large record
 		_ = u.control.SetReadDeadline(time.Now().Add(u.timing.idleUpload))
 	}
@@ -128,6 +135,8 @@ func (u *upload) Read(p []byte) (int, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return n, fail(http.StatusRequestTimeout, "The stream was idle for too long, or could not be read: %v", err)
 	}
+
+	// A request can last indefinitely, so shutting down and revoking the credentials must end it.
 	if n > 0 && u.closing.Err() != nil {
 		return 0, errClosing
 	}
@@ -165,6 +174,7 @@ func nextObject(in io.ByteReader, reserve func(size int) error) (text []byte, _ 
 		case b == '}':
 			depth--
 		}
+
 		switch len(text) {
 		case freeBytes:
 			err = reserve(mediumBytes)
@@ -176,6 +186,7 @@ func nextObject(in io.ByteReader, reserve func(size int) error) (text []byte, _ 
 		if err != nil {
 			return nil, err
 		}
+
 		text = append(text, b)
 		if depth == 0 {
 			return text, nil
@@ -188,6 +199,7 @@ func (u *upload) flush() error {
 	if len(u.pending) == 0 {
 		return nil
 	}
+
 	var records []*kgo.Record
 	for _, r := range u.pending {
 		if r.err == nil {
@@ -199,6 +211,7 @@ func (u *upload) flush() error {
 	if len(records) > 0 {
 		failed, err = u.produce(u.topic, records)
 	}
+
 	var out []byte
 	for _, r := range u.pending {
 		switch {
@@ -212,6 +225,7 @@ func (u *upload) flush() error {
 			out = append(out, marshal(u.report(r))...)
 		}
 	}
+
 	u.pending = nil
 	u.pendingBytes = 0
 	u.responded = true
@@ -251,6 +265,7 @@ func (u *upload) report(r v3Record) v3Report {
 	}
 }
 
+// parse converts the text of a record, and checks that the partition that it names exists.
 func (u *upload) parse(text []byte) v3Record {
 	r := parseV3Record(text, u.topic, u.session.schemaEncoder)
 	if r.err == nil && r.Partition != anyPartition { // so that a wrong one does not fail the other records
@@ -278,6 +293,7 @@ type v3Header struct {
 	Value jsonValue `json:"value"`
 }
 
+// parseV3Record converts the text of a record. The result has a Record even if it has an error.
 func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
 	var in struct {
 		Partition *int32            `json:"partition_id"`
@@ -286,6 +302,7 @@ func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
 		Key       *v3Part           `json:"key"`
 		Value     *v3Part           `json:"value"`
 	}
+
 	r.err = unmarshal(text, &in)
 	r.Record = &kgo.Record{Partition: *cmp.Or(in.Partition, new(int32(anyPartition)))}
 	if r.err == nil {
@@ -337,6 +354,7 @@ func convertHeaders(list []v3Header) (headers []kgo.RecordHeader, _ error) {
 func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, error) {
 	ref.subject = p.Subject
 	ref.id, ref.version = p.ID, p.Version
+
 	e, err := v3Encoder(format(strings.ToUpper(p.Type)), p.Strategy, p.Schema, ref, find)
 	if err != nil {
 		return nil, nil, err
@@ -345,6 +363,8 @@ func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, err
 	return e, encoded, err
 }
 
+// v3Encoder validates how a key or a value selects its format and schema, and returns the encoder. f is "" if the request gives no type.
+// text is the schema in the request, or "".
 func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder) (*encoder, error) {
 	var problem string
 	switch strategy {
@@ -356,6 +376,7 @@ func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder
 	default:
 		problem = "subject_name_strategy must be TOPIC_NAME, RECORD_NAME or TOPIC_RECORD_NAME"
 	}
+
 	ref.typ = f.schemaType()
 	schemaless := f != "" && ref.typ == ""
 	numbered := ref.id != 0 || ref.version != 0
@@ -373,6 +394,7 @@ func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder
 	case text != "" && f == "":
 		problem = "a schema needs a type"
 	}
+
 	if problem != "" {
 		return nil, fail(http.StatusBadRequest, "Invalid key or value: %s.", problem)
 	}

@@ -27,8 +27,8 @@ const (
 // accepts or rejects as a whole, and connections, on which a broker answers in order.
 type producer struct {
 	*kgo.Client
-	topics map[string]topicShape
-	used   time.Time
+	topics map[string]topicShape // those that it has written to
+	used   time.Time             // when it became idle
 }
 
 // topicShape is what a producer does not expect to change.
@@ -37,12 +37,14 @@ type topicShape struct {
 	partitions int
 }
 
-// accepts reports whether the producer can write to a topic without stale metadata, and records that it does.
+// accepts reports whether the producer can write to a topic without stale metadata or too much state. It records a new topic in either
+// case, so the caller must close a producer that does not accept it.
 func (p *producer) accepts(t *topic) bool {
 	shape := topicShape{t.id, len(t.partitions)}
 	if known, ok := p.topics[t.name]; ok {
 		return known == shape
 	}
+
 	p.topics[t.name] = shape
 	partitions := 0
 	for _, known := range p.topics {
@@ -53,6 +55,7 @@ func (p *producer) accepts(t *topic) bool {
 
 // takeProducer returns a producer that nobody else uses.
 func (ss *session) takeProducer(t *topic, maxBatch int) (*producer, error) {
+	// The limit of a batch is fixed when a producer is created, and only those with the usual limit are kept.
 	if maxBatch == batchBytes {
 		if p := ss.takeIdleProducer(); p != nil {
 			if p.accepts(t) {
@@ -61,6 +64,7 @@ func (ss *session) takeProducer(t *topic, maxBatch int) (*producer, error) {
 			p.Close()
 		}
 	}
+
 	client, err := ss.s.newClient(ss.caller, kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRecords), kgo.ProducerBatchMaxBytes(int32(maxBatch)),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -70,6 +74,7 @@ func (ss *session) takeProducer(t *topic, maxBatch int) (*producer, error) {
 	return &producer{Client: client, topics: map[string]topicShape{t.name: {t.id, len(t.partitions)}}}, nil
 }
 
+// takeIdleProducer returns the most recently used idle producer, or nil.
 func (ss *session) takeIdleProducer() (p *producer) {
 	ss.s.mu.Lock()
 	defer ss.s.mu.Unlock()
@@ -94,7 +99,9 @@ func (ss *session) keepProducer(p *producer) {
 
 // partition completes the records as the Java producer would: keys are hashed with murmur2, and records without one stay together.
 func (t *topic) partition(records []*kgo.Record) {
+
 	hash := kgo.StickyKeyPartitioner(nil).ForTopic(t.name)
+	// Records without a key go to a random partition, or to the next one that has a leader.
 	sticky := rand.Int32N(int32(len(t.partitions)))
 	for range t.partitions {
 		if t.leader(sticky) >= 0 {
@@ -102,10 +109,11 @@ func (t *topic) partition(records []*kgo.Record) {
 		}
 		sticky = (sticky + 1) % int32(len(t.partitions))
 	}
+
 	for _, r := range records {
 		r.Topic = t.name
 		switch {
-		case r.Partition != anyPartition:
+		case r.Partition != anyPartition: // the request has chosen
 		case r.Key == nil:
 			r.Partition = sticky
 		default:
@@ -120,6 +128,7 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 	if err != nil {
 		return nil, err
 	}
+
 	for _, r := range records {
 		if r.Partition != anyPartition && !t.has(r.Partition) {
 			if t, err = c.session.topicWith(name, r.Partition); err != nil {
@@ -128,6 +137,8 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 		}
 	}
 	t.partition(records)
+
+	// The limit of the topic comes first, so that requests that wait for it do not hold producers that other topics could use.
 	releaseTopic, err := c.topicProducers.take(c.r.Context(), name+" "+c.User, 1)
 	if err != nil {
 		return nil, err
@@ -138,13 +149,15 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 		return nil, err
 	}
 	defer release()
+
 	failed, err = c.session.send(t, records, max(batchBytes, smallestBatch(records))) // the topic may allow larger records
 	if err != nil {
 		return nil, err
 	}
-	if len(failed) > 1 {
+	if len(failed) > 1 { // a single record that is too large has not failed because of its batch
 		c.session.sendInSmallBatches(t, records, failed)
 	}
+
 	c.counts.produced.Add(int64(len(records) - len(failed)))
 	c.counts.produceFailures.Add(int64(len(failed)))
 	return failed, nil
@@ -167,6 +180,7 @@ func (ss *session) sendInSmallBatches(t *topic, records []*kgo.Record, failed ma
 
 // resendable returns the records for sendInSmallBatches, in their order. It omits huge ones, which would make the batches large again.
 func resendable(records []*kgo.Record, failed map[*kgo.Record]*apiError) (rejected []*kgo.Record) {
+	// A partition is overtaken once a later record of it has had any other outcome than being too large.
 	overtaken := map[int32]bool{}
 	for _, r := range slices.Backward(records) {
 		if e := failed[r]; e == nil || e.Code != http.StatusRequestEntityTooLarge {
@@ -194,6 +208,7 @@ func (ss *session) send(t *topic, records []*kgo.Record, maxBatch int) (map[*kgo
 	if err != nil {
 		return nil, err
 	}
+
 	failed, closed := ss.s.deliver(p, records)
 	if len(failed) == 0 && !closed && maxBatch == batchBytes {
 		ss.keepProducer(p)
@@ -218,6 +233,7 @@ func (s *Server) deliver(p *producer, records []*kgo.Record) (failed map[*kgo.Re
 	for _, r := range records {
 		p.Produce(context.Background(), r, promise)
 	}
+
 	ctx, cancel := context.WithTimeout(s.ctx, s.timing.delivery)
 	defer cancel()
 	if closed = p.Flush(ctx) != nil; closed {
@@ -245,6 +261,7 @@ func produceError(err error, batched bool) *apiError {
 	return fail(e.Code, "The outcome is unknown: the record was not acknowledged, but may have been written. Cause: %v", err)
 }
 
+// sizeOf returns the bytes of a record's key, value and headers.
 func sizeOf(r *kgo.Record) int {
 	n := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {

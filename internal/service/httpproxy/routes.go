@@ -82,6 +82,7 @@ type resource map[string]func(*call) (any, error)
 // ServeHTTP records the match in the call, which the mux receives in place of a response writer.
 func (res resource) ServeHTTP(w http.ResponseWriter, _ *http.Request) { w.(*call).resource = res }
 
+// newMux returns a mux that only finds the resource of a path. dispatch handles the methods, so that errors have JSON bodies.
 func (s *Server) newMux() *http.ServeMux {
 	mux := http.NewServeMux()
 	byPath := map[string]resource{}
@@ -92,25 +93,29 @@ func (s *Server) newMux() *http.ServeMux {
 		}
 		byPath[rt.path][rt.method] = rt.handle
 	}
-	mux.Handle("/", resource{})
+	mux.Handle("/", resource{}) // unknown paths
 	return mux
 }
 
+// serveHTTP serves a request to a listener, whose Host header may be one of hosts.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
 	c := &call{Server: s, ResponseWriter: w, r: r, control: http.NewResponseController(w), contentType: typeJSON}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Vary", "Origin")
 	_ = c.control.SetWriteDeadline(time.Time{}) // that of the connection's previous response
+
 	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		c.respond(struct{}{}, nil)
 		return
 	}
+
 	s.counts.requests.Add(1)
 	if err := s.checkSite(w.Header(), r, hosts); err != nil {
 		c.respond(nil, err)
 		return
 	}
+
 	if len(r.URL.Path) > 1 {
 		r.URL.Path = strings.TrimSuffix(r.URL.Path, "/")
 		r.URL.RawPath = strings.TrimSuffix(r.URL.RawPath, "/")
@@ -119,6 +124,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 	if c.resource == nil {
 		return // the mux has redirected to a clean path
 	}
+
 	if !s.begin() {
 		c.respond(nil, errClosing)
 		return
@@ -130,16 +136,20 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 
 var errClosing = fail(http.StatusServiceUnavailable, "The proxy is shutting down.")
 
+// dispatch admits the caller, opens the session, and returns the result of the request's handler.
 func (c *call) dispatch() (_ any, err error) {
 	path := c.r.URL.Path
 	isV3 := strings.HasPrefix(path, "/v3/")
 	if !isV3 && c.r.Pattern != recordsPath && path != "/openapi.json" && c.r.Header.Get("Accept") != typeJSON {
 		c.contentType = typeV2
 	}
+
+	// HEAD must not consume records or start a stream.
 	handle := c.resource[c.r.Method]
 	if c.r.Method == http.MethodHead && !strings.HasSuffix(c.r.Pattern, "/records") {
 		handle = c.resource[http.MethodGet]
 	}
+
 	methods := func() string { return strings.Join(slices.Sorted(maps.Keys(c.resource)), ", ") }
 	switch {
 	case c.r.Method == http.MethodOptions: // a preflight request has no credentials
@@ -156,6 +166,7 @@ func (c *call) dispatch() (_ any, err error) {
 		c.Header().Set("Allow", methods())
 		return nil, fail(http.StatusMethodNotAllowed, "This endpoint accepts only %s.", methods())
 	}
+
 	if c.identity, err = c.admit(c.r); err != nil {
 		return nil, err
 	}
@@ -165,6 +176,7 @@ func (c *call) dispatch() (_ any, err error) {
 	if c.ReadOnly && c.r.Method == http.MethodPost {
 		return nil, fail(codeForbidden, "This user is read-only.")
 	}
+
 	if c.session, err = c.openSession(c.identity); err != nil {
 		return nil, err
 	}

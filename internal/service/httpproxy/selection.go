@@ -18,7 +18,7 @@ type selection struct {
 	// from is earliest, latest or a timestamp. offset, if not nil, is an offset instead, which counts from the end if it is negative.
 	from   int64
 	offset *int64
-	since  int64           // Unix time in milliseconds
+	since  int64           // Unix time in milliseconds of the oldest record to send, or 0
 	filter *filter.Program // nil selects all records
 
 	keyDeserializer, valueDeserializer string
@@ -45,6 +45,7 @@ func (q *selection) parsePartitions(query url.Values) error {
 			q.partitions = append(q.partitions, partition)
 		}
 	}
+
 	slices.Sort(q.partitions)
 	q.partitions = slices.Compact(q.partitions)
 	return nil
@@ -61,6 +62,7 @@ func (q *selection) parseStart(query url.Values) error {
 		q.from = q.since
 		return err
 	}
+
 	switch text := query.Get("offset"); text {
 	case "", "earliest":
 	case "latest":
@@ -78,6 +80,7 @@ func (q *selection) parseStart(query url.Values) error {
 // startsAtEnd reports whether the start depends on the time of the request.
 func (q *selection) startsAtEnd() bool { return q.from == latest || (q.offset != nil && *q.offset < 0) }
 
+// parseFilter combines the filter parameters and search into one filter, which requires all of them to match.
 func (q *selection) parseFilter(query url.Values) (err error) {
 	if filters := query["filter"]; len(filters) > 0 {
 		text := ""
@@ -86,13 +89,14 @@ func (q *selection) parseFilter(query url.Values) (err error) {
 				return fail(http.StatusBadRequest, "Invalid filter: %v", err)
 			}
 			if text += " && (" + next + ")"; len(text) > 2*filter.MaxBytes {
-				break
+				break // it is already too long to compile
 			}
 		}
 		if q.filter, err = filter.Compile(strings.TrimPrefix(text, " && ")); err != nil {
 			return fail(http.StatusBadRequest, "Invalid filter: %v", err)
 		}
 	}
+
 	if search := query.Get("search"); len(search) > filter.MaxBytes {
 		return badParameter("search", "a shorter text")
 	} else if search != "" {
@@ -105,20 +109,24 @@ func (q *selection) parseOptions(query url.Values) (err error) {
 	q.keyDeserializer = query.Get("key-deserializer")
 	q.valueDeserializer = query.Get("value-deserializer")
 	for _, name := range []string{"key-deserializer", "value-deserializer"} {
+		// Without the parameter, the name is "", which Lookup accepts.
 		if _, ok := serde.Lookup(query.Get(name)); !ok && query.Get(name) != serde.Schema {
 			return badParameter(name, "one of "+strings.Join(append(serde.Names(), serde.Schema), ", "))
 		}
 	}
+
 	if q.raw, err = flag(query, "raw", false); err != nil {
 		return err
 	}
 	if q.raw && q.keyDeserializer+q.valueDeserializer != "" {
 		return fail(http.StatusBadRequest, "The parameter raw cannot be combined with a deserializer.")
 	}
+
 	isolation := cmp.Or(query.Get("isolation"), "read_committed")
 	if q.committed = isolation == "read_committed"; !q.committed && isolation != "read_uncommitted" {
 		return badParameter("isolation", "read_committed or read_uncommitted")
 	}
+
 	q.follow, err = flag(query, "follow", true)
 	return err
 }

@@ -134,6 +134,7 @@ func New(o Options) *Server {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+
 	s := &Server{
 		o: o, limits: newLimits(o.MaxConns, o.Anonymous == nil), reads: budget.NewReads(budget.DefaultReadMemory),
 		sessions: map[sessionKey]*session{}, instances: map[instanceKey]*instance{},
@@ -142,6 +143,7 @@ func New(o Options) *Server {
 			idleSession: 30 * time.Second, idleStream: time.Hour, idleUpload: 5 * time.Minute,
 		},
 	}
+
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.closing, s.beginClose = context.WithCancel(s.ctx)
 	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{Password: o.Password, Token: o.Token, Report: s.reportLogin, Now: o.Now})
@@ -159,6 +161,7 @@ func (s *Server) Listen(a web.Address) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	hosts := append([]string{a.Host}, s.o.Hosts...)
 	l.Serve(s.closing, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
 	s.listeners = append(s.listeners, l)
@@ -185,6 +188,8 @@ func (s *Server) Close() {
 		s.running.Go(in.remove)
 	}
 	s.mu.Unlock()
+
+	// Tasks that outlast drainTimeout are interrupted, which ends the wait for them.
 	abort := sync.OnceFunc(func() {
 		s.stop()
 		for _, l := range s.listeners {

@@ -41,9 +41,9 @@ type session struct {
 	releaseSlot            func()
 
 	// Guarded by s.mu:
-	users     int
-	used      bool // since the last sweep
-	sweeper   *time.Timer
+	users     int         // the calls and the consumer instances that keep the session open
+	used      bool        // since the last sweep
+	sweeper   *time.Timer // runs sweep
 	producers []*producer // idle, the most recently used last
 }
 
@@ -63,6 +63,7 @@ func (s *Server) newClient(caller Caller, more ...kgo.Opt) (*kgo.Client, error) 
 func (s *Server) openSession(id identity) (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	ss := s.sessions[id.key]
 	if ss == nil {
 		release, err := s.sessionSlots.try(id.User, 1)
@@ -72,6 +73,7 @@ func (s *Server) openSession(id identity) (*session, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		ss = &session{s: s, key: id.key, caller: id.Caller, releaseSlot: release}
 		if err := ss.connect(); err != nil {
 			release()
@@ -80,12 +82,14 @@ func (s *Server) openSession(id identity) (*session, error) {
 		ss.sweeper = time.AfterFunc(s.timing.idleSession, ss.sweep)
 		s.sessions[id.key] = ss
 	}
+
 	ss.users++
 	return ss, nil
 }
 
 // evictSessionLocked closes an idle session to make room for one of a user, so that clients that keep changing their address or token
-// are not rejected. It prefers the user's own.
+// are not rejected. It prefers the user's own, and closes that of another user only if all slots are taken. It reports whether it has
+// closed one.
 func (s *Server) evictSessionLocked(user string) bool {
 	var victim *session
 	full := s.sessionSlots.Used() >= s.sessionSlots.total
@@ -94,12 +98,14 @@ func (s *Server) evictSessionLocked(user string) bool {
 			victim = ss
 		}
 	}
+
 	if victim != nil {
 		victim.closeLocked()
 	}
 	return victim != nil
 }
 
+// connect creates the session's clients, which open their connections on demand.
 func (ss *session) connect() (err error) {
 	if o := ss.caller.Registry; len(o.URLs) > 0 {
 		o.Now = time.Now
@@ -112,10 +118,12 @@ func (ss *session) connect() (err error) {
 		}
 		ss.decoding = codec.FromClient(ss.s.ctx, ss.registry, time.Now)
 	}
+
 	ss.client, err = ss.s.newClient(ss.caller)
 	return err
 }
 
+// release undoes one call of openSession, or ends the use by a consumer instance.
 func (ss *session) release() {
 	ss.s.mu.Lock()
 	defer ss.s.mu.Unlock()
@@ -128,12 +136,14 @@ func (ss *session) sweep() {
 	ss.s.mu.Lock()
 	defer ss.s.mu.Unlock()
 	if ss.s.sessions[ss.key] != ss {
-		return
+		return // the session was closed after the timer had fired
 	}
+
 	if ss.users == 0 && !ss.used {
 		ss.closeLocked()
 		return
 	}
+
 	ss.used = false
 	ss.producers = slices.DeleteFunc(ss.producers, func(p *producer) bool {
 		idle := time.Since(p.used) >= ss.s.timing.idleSession
@@ -192,6 +202,7 @@ func (c *cache[K, V]) get(key K, maxAge time.Duration, load func() (V, error)) (
 	if ok && time.Since(e.at) < maxAge {
 		return e.value, nil
 	}
+
 	value, err, _ := c.loading.Do(fmt.Sprintf("%#v", key), func() (any, error) {
 		value, err := load()
 		c.put(key, value, err == nil)
@@ -208,6 +219,8 @@ func (c *cache[K, V]) put(key K, value V, valid bool) {
 		delete(c.entries, key)
 		return
 	}
+
+	// A full cache starts over.
 	if c.entries == nil || len(c.entries) >= maxCacheEntries {
 		c.entries = map[K]cached[V]{}
 	}

@@ -29,16 +29,19 @@ type stream struct {
 	failingSince               time.Time // zero unless the last round had a temporary error
 }
 
+// streamRecords is GET /topics/{topic}/records.
 func (c *call) streamRecords() (any, error) {
 	if c.isEventSource() && strings.HasSuffix(c.r.Header.Get("Last-Event-ID"), endedSuffix) {
 		return noContent{}, nil // this status closes an EventSource
 	}
+
 	release, err := c.streamSlots.try(c.User, 1)
 	if err != nil {
 		return nil, err
 	}
 	c.hold(release)
 	c.hold(web.KeepConn(c.r.Context()))
+
 	st := &stream{call: c, eventAt: time.Now(), checkedAt: time.Now()}
 	if st.selection, err = c.parseSelection(); err != nil {
 		return nil, err
@@ -46,16 +49,19 @@ func (c *call) streamRecords() (any, error) {
 	if err := st.open(); err != nil {
 		return nil, err
 	}
+
 	err = st.run()
+	// The client decides whether to skip an unreadable record, so the position after it is only offered in the error.
 	if e, ok := errors.AsType[*apiError](err); ok && e.obstacle != nil {
 		i := slices.IndexFunc(st.cursors, func(at cursor) bool { return at.partition == e.Partition })
 		st.cursors[i] = cursor{e.Partition, e.Offset + 1, -1}
 		e.ResumeID = st.String()
 	}
+
 	switch {
 	case err == nil:
 		_ = st.write(appendEvent(nil, "end", st.String()+endedSuffix, []byte("{}\n")), st.String())
-	case st.sentID == "":
+	case st.sentID == "": // nothing has been sent, so the error can still set the status
 		return nil, err
 	default:
 		_ = st.write(appendErrorEvent(nil, explain(err), st.sentID), st.sentID)
@@ -80,12 +86,14 @@ func (st *stream) open() (err error) {
 			err = st.seek()
 		}
 	}
+
 	if err == nil && !st.follow {
 		st.ends, err = st.findOffsets(latest)
 	}
 	return err
 }
 
+// findOffsets returns the offsets at a timestamp of the partitions in the stream's position.
 func (st *stream) findOffsets(timestamp int64) (map[int32]int64, error) {
 	var partitions []int32
 	for _, at := range st.cursors {
@@ -100,11 +108,13 @@ func (st *stream) seek() error {
 	if err != nil {
 		return err
 	}
+
 	if st.offset != nil {
 		ends, err := st.findOffsets(latest)
 		if err != nil {
 			return err
 		}
+		// A negative offset counts from the end. One before the start of the log selects the start.
 		for partition, end := range ends {
 			wanted := *st.offset
 			if wanted > end {
@@ -115,6 +125,7 @@ func (st *stream) seek() error {
 			starts[partition] = max(starts[partition], wanted)
 		}
 	}
+
 	for i, at := range st.cursors {
 		st.cursors[i].offset = starts[at.partition]
 	}
@@ -127,6 +138,7 @@ func (st *stream) refresh(name string, maxAge time.Duration) error {
 	if err == nil && t.id != st.topicID { // the cache may be older than the position
 		t, err = st.session.loadTopic(name, false)
 	}
+
 	switch {
 	case hasCode(err, codeTopicNotFound):
 		return fail(codeTopicGone, "Topic %.300s has been deleted.", name)
@@ -137,6 +149,7 @@ func (st *stream) refresh(name string, maxAge time.Duration) error {
 	case t == st.topic:
 		return nil
 	}
+
 	st.topic = t
 	return st.addPartitions()
 }
@@ -145,14 +158,16 @@ func (st *stream) refresh(name string, maxAge time.Duration) error {
 func (st *stream) addPartitions() error {
 	wanted := st.partitions
 	if wanted == nil {
+		// One partition more than the limit is enough to cause errTooWide.
 		for i := range min(len(st.topic.partitions), maxStreamPartitions+1) {
 			wanted = append(wanted, int32(i))
 		}
 	}
+
 	for _, partition := range wanted {
 		i, found := slices.BinarySearchFunc(st.cursors, partition, func(at cursor, p int32) int { return cmp.Compare(at.partition, p) })
 		switch {
-		case found, st.ends != nil:
+		case found, st.ends != nil: // a stream whose ends are fixed does not read new partitions
 		case !st.topic.has(partition):
 			return st.topic.noPartition(partition)
 		case len(st.cursors) == maxStreamPartitions:
@@ -176,12 +191,14 @@ func (st *stream) run() error {
 		if st.mustEnd(err) {
 			return err
 		}
+
 		if err := st.report(err); err != nil {
 			return err
 		}
 		if !st.follow && len(st.unfinished()) == 0 {
 			return nil
 		}
+
 		if slices.Equal(before, st.cursors) {
 			timeout := st.timing.check
 			if err != nil {
@@ -189,16 +206,19 @@ func (st *stream) run() error {
 			}
 			st.session.await(st.r.Context(), map[*topic][]cursor{st.topic: healthy}, st.committed, timeout, wake)
 		}
+
 		if err := st.mayContinue(); err != nil {
 			return err
 		}
 	}
 }
 
+// mustEnd reports whether err, which may be nil, ends the stream.
 func (st *stream) mustEnd(err error) bool {
 	return err != nil && (st.stopped != nil || !explain(err).temporary())
 }
 
+// mayContinue returns the reason to end the stream, if there is one. It verifies the caller again when that is due.
 func (st *stream) mayContinue() error {
 	switch {
 	case st.r.Context().Err() != nil:
@@ -208,10 +228,12 @@ func (st *stream) mayContinue() error {
 	case time.Since(st.checkedAt) < st.timing.check:
 		return nil
 	}
+
 	st.checkedAt = time.Now()
 	return st.recheck(st.identity)
 }
 
+// unfinished returns the cursors of the partitions that remain to be read, which is all of them if the stream follows the topic.
 func (st *stream) unfinished() []cursor {
 	return slices.DeleteFunc(slices.Clone(st.cursors), func(at cursor) bool { return !st.follow && at.offset >= st.ends[at.partition] })
 }
@@ -225,15 +247,18 @@ func (st *stream) round() (healthy []cursor, problem error) {
 	if problem = st.refresh(st.topic.name, maxAge); st.mustEnd(problem) {
 		return nil, problem
 	}
+
 	results, err := st.session.fetch(st.r.Context(), st.topic, st.unfinished(), st.committed, st.newRoom())
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range results { // first, so that a request for a lost position gets an error status
 		if err := st.fetchError(f); err != nil && !err.temporary() {
 			return nil, err
 		}
 	}
+
 	decoder := codec.NewDecoder(st.session.decoding, st.topic.name)
 	decoder.Strict = true
 	out := eventBuffer{stream: st}
@@ -270,13 +295,15 @@ func (st *stream) fetchError(f fetched) *apiError {
 	return fail(e.Code, "%s (partition %d)", e.Message, f.from.partition)
 }
 
-// report keeps a quiet connection open, and tells the client about an error that has lasted.
+// report sends the position of a stream that has sent nothing yet. Later, it keeps a quiet connection open, and warns the client of an
+// error that has lasted.
 func (st *stream) report(problem error) error {
 	if problem == nil {
 		st.failingSince = time.Time{}
 	} else if st.failingSince.IsZero() {
 		st.failingSince = time.Now()
 	}
+
 	switch {
 	case st.sentID == "":
 		return st.write(st.appendPosition(nil), st.String())
@@ -285,7 +312,7 @@ func (st *stream) report(problem error) error {
 	case problem != nil && time.Since(st.failingSince) > st.timing.check:
 		return st.write(appendEvent(nil, "warning", "", marshal(explain(problem))), st.sentID)
 	}
-	return st.write([]byte(":\n\n"), st.sentID)
+	return st.write([]byte(":\n\n"), st.sentID) // a comment, which clients ignore
 }
 
 // appendPosition appends an event that only gives the client its position.
@@ -323,6 +350,7 @@ func (b *eventBuffer) add(f fetched, decoder *codec.Decoder) error {
 			b.cursors[i] = cursor{r.Partition, r.Offset, -1}
 			return nil
 		}
+
 		data, err := b.render(r, decoder)
 		if err == nil {
 			b.cursors[i] = after(r)
@@ -344,10 +372,12 @@ func (b *eventBuffer) addEvent(data []byte) error {
 	if b.id = b.String(); len(b.id)+len(endedSuffix) > maxEventID {
 		return errTooWide
 	}
+
 	if data == nil {
 		b.events = b.appendPosition(b.events)
 		return b.writeEvents()
 	}
+
 	b.events = appendEvent(b.events, "", b.id, data)
 	b.counts.consumed.Add(1)
 	b.eventAt = time.Now()
@@ -357,6 +387,7 @@ func (b *eventBuffer) addEvent(data []byte) error {
 	return b.writeEvents()
 }
 
+// writeEvents sends the buffered events, and returns the reason to end the stream, if there is one.
 func (b *eventBuffer) writeEvents() error {
 	if b.write(b.events, b.id) == nil {
 		b.stopped = b.mayContinue() // a slow client can make one round last a long time

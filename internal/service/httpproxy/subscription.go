@@ -24,6 +24,7 @@ const commitWait = 20 * time.Second
 var errExclusive = fail(codeIllegalState, "Illegal state: a consumer has either topics, a topic_pattern or assigned partitions. Delete "+
 	"its subscription first.")
 
+// subscribe is POST …/subscription. To change a subscription, the instance leaves its group and joins again. An empty list unsubscribes.
 func (c *call) subscribe(in *instance) (any, error) {
 	var req struct {
 		Topics  []string `json:"topics"`
@@ -36,6 +37,7 @@ func (c *call) subscribe(in *instance) (any, error) {
 	if err := checkPartitions(req.Topics, ofTopic); err != nil {
 		return nil, err
 	}
+
 	slices.Sort(req.Topics)
 	req.Topics = slices.Compact(req.Topics)
 	opts := []kgo.Opt{kgo.ConsumeTopics(req.Topics...)}
@@ -53,6 +55,7 @@ func (c *call) subscribe(in *instance) (any, error) {
 	case len(req.Topics) == 0:
 		return c.unsubscribe(in)
 	}
+
 	in.changing.Lock()
 	defer in.changing.Unlock()
 	subscribed := in.member.Load() != nil
@@ -69,6 +72,7 @@ func (c *call) subscribe(in *instance) (any, error) {
 	case unchanged:
 		return noContent{}, nil
 	}
+
 	in.leave()
 	in.mu.Lock() // the callbacks wait until the member is known
 	defer in.mu.Unlock()
@@ -87,11 +91,13 @@ func (in *instance) join(opts []kgo.Opt) (*kgo.Client, error) {
 	if caller.SASL != nil {
 		caller.SASL = ownerLogin{in}
 	}
+
 	type offsets = map[string]map[int32]kgo.Offset
 	return in.s.newClient(caller, append(opts,
 		kgo.ConsumerGroup(in.key.group), kgo.DisableAutoCommit(),
 		kgo.Balancers(balancer{kgo.RangeBalancer()}, balancer{kgo.RoundRobinBalancer()}),
 		kgo.MetadataMaxAge(in.s.timing.check+time.Second), kgo.HeartbeatInterval(time.Second),
+		// Without offsets, the member has no partitions to fetch.
 		kgo.AdjustFetchOffsetsFn(func(context.Context, offsets) (offsets, error) { return offsets{}, nil }),
 		kgo.OnPartitionsAssigned(in.onAssigned), kgo.OnPartitionsRevoked(in.onRevoked), kgo.OnPartitionsLost(in.onLost))...)
 }
@@ -133,9 +139,11 @@ func (in *instance) onAssigned(_ context.Context, _ *kgo.Client, assigned map[st
 func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[string][]int32) {
 	timeout := time.NewTimer(commitWait)
 	defer timeout.Stop()
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.revoking = true
+	// The wait ends when the client commits or polls, or when the instance leaves the group. Those need in.mu.
 	for waiting := !in.autoCommit; waiting && in.processing && in.member.Load() == member; {
 		in.mu.Unlock()
 		select {
@@ -145,6 +153,7 @@ func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[strin
 		}
 		in.mu.Lock()
 	}
+
 	in.releasePartitions(member)
 }
 
@@ -154,12 +163,14 @@ func (in *instance) releasePartitions(member *kgo.Client) {
 	in.forgetPositions(committed)
 }
 
+// onLost gives up all partitions without committing, because other members may already own them.
 func (in *instance) onLost(context.Context, *kgo.Client, map[string][]int32) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.forgetPositions(false)
 }
 
+// forgetPositions drops the positions. committed says whether they have just been committed. The caller holds in.mu.
 func (in *instance) forgetPositions(committed bool) {
 	in.lost = in.lost || (in.processing && !committed)
 	in.processing = false
@@ -171,9 +182,10 @@ func (in *instance) forgetPositions(committed bool) {
 // leave ends the subscription or the assignment. The caller holds in.changing.
 func (in *instance) leave() {
 	if member := in.member.Swap(nil); member != nil {
-		sched.Notify(in.settled)
+		sched.Notify(in.settled) // onRevoked must not wait for a commit
 		member.Close()
 	}
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.releasePartitions(nil)
@@ -184,12 +196,15 @@ func (in *instance) leave() {
 	sched.Notify(in.wake)
 }
 
-// groupError returns the reason why the instance cannot join its group, unless that may pass. The caller holds in.mu.
+// groupError returns the reason why a subscribed instance has no partitions, or nil if none is known. It also adds the missing topics to
+// in.awaited. The caller holds in.mu.
 func (in *instance) groupError(ss *session) error {
 	member := in.member.Load()
 	if member == nil {
 		return nil
 	}
+
+	// The member fetches nothing, so polling it only collects its errors.
 	for _, e := range member.PollFetches(nil).Errors() { //nolint:staticcheck // a nil context means not to wait
 		rebalance := errors.Is(e.Err, kerr.RebalanceInProgress) || errors.Is(e.Err, kerr.UnknownMemberID) ||
 			errors.Is(e.Err, kerr.IllegalGeneration)
@@ -199,10 +214,13 @@ func (in *instance) groupError(ss *session) error {
 			in.rejected = e.Err
 		}
 	}
+
 	assigned := in.byTopic()
 	if len(assigned) > 0 {
 		in.rejected = nil
 	}
+
+	// A topic without assigned partitions may be missing or inaccessible. The latter is reported only if there is nothing else to read.
 	for _, name := range in.topics {
 		if assigned[name] != nil || (in.awaited[name] && len(assigned) > 0) {
 			continue
@@ -257,11 +275,13 @@ func (c *call) readPartitions() ([]clusterinfo.TopicPartition, error) {
 	return req.Partitions, checkPartitions(req.Partitions, func(at clusterinfo.TopicPartition) clusterinfo.TopicPartition { return at })
 }
 
+// assign is POST …/assignments. Partitions that remain assigned keep their positions.
 func (c *call) assign(in *instance) (any, error) {
 	partitions, err := c.readPartitions()
 	if err != nil {
 		return nil, err
 	}
+
 	names := map[string]string{} // one copy of each
 	missing := map[string]bool{}
 	for _, at := range partitions {
@@ -275,16 +295,19 @@ func (c *call) assign(in *instance) (any, error) {
 			return nil, err
 		}
 	}
+
 	in.changing.Lock()
 	defer in.changing.Unlock()
 	if in.member.Load() != nil {
 		return nil, errExclusive
 	}
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.autoCommit {
 		_ = in.commitPositions(c.session, nil) // otherwise, the records are sent again
 	}
+
 	positions := map[clusterinfo.TopicPartition]*partitionPosition{}
 	for _, at := range partitions {
 		positions[clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})

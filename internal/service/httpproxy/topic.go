@@ -28,6 +28,7 @@ func (t *topic) has(partition int32) bool {
 	return partition >= 0 && int(partition) < len(t.partitions)
 }
 
+// leader returns -1 if the partition has no leader or does not exist.
 func (t *topic) leader(partition int32) int32 {
 	if !t.has(partition) {
 		return -1
@@ -48,11 +49,12 @@ func checkTopicName(name string) error {
 	return nil
 }
 
-// metadata returns the brokers and the given topics.
+// metadata returns the brokers and the given topics. create lets the brokers create missing topics.
 func (ss *session) metadata(create bool, topics ...string) (*kmsg.MetadataResponse, error) {
 	return sched.Hedge(func() (*kmsg.MetadataResponse, error) {
 		ctx, cancel := ss.s.requestContext()
 		defer cancel()
+		// The list is not nil, which would ask for all topics.
 		req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}, AllowAutoTopicCreation: create}
 		for _, name := range topics {
 			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
@@ -66,10 +68,12 @@ func (ss *session) topic(name string, maxAge time.Duration) (*topic, error) {
 	return ss.topics.get(name, maxAge, func() (*topic, error) { return ss.loadTopic(name, false) })
 }
 
+// loadTopic asks the brokers for a topic, and neither reads nor updates the cache. create lets them create it.
 func (ss *session) loadTopic(name string, create bool) (*topic, error) {
 	if err := checkTopicName(name); err != nil {
 		return nil, err
 	}
+
 	resp, err := ss.metadata(create, name)
 	if err != nil {
 		return nil, err
@@ -77,6 +81,7 @@ func (ss *session) loadTopic(name string, create bool) (*topic, error) {
 	if len(resp.Topics) != 1 {
 		return nil, fail(codeRetriable, "The broker has not described topic %s.", name)
 	}
+
 	found := resp.Topics[0]
 	switch err := kerr.ErrorForCode(found.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.InvalidTopicException):
@@ -86,6 +91,7 @@ func (ss *session) loadTopic(name string, create bool) (*topic, error) {
 	case len(found.Partitions) == 0:
 		return nil, kerr.LeaderNotAvailable
 	}
+
 	slices.SortFunc(found.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
 	return &topic{name: name, id: found.TopicID, partitions: found.Partitions, loaded: time.Now()}, nil
 }
@@ -108,6 +114,7 @@ func (ss *session) topicToWrite(name string) (*topic, error) {
 	if !hasCode(err, codeTopicNotFound) || checkTopicName(name) != nil {
 		return t, err
 	}
+
 	// A broker responds in the same way while it creates a topic and if it will not.
 	backoff := sched.Backoff{Min: 10 * time.Millisecond, Max: 250 * time.Millisecond}
 	for deadline := time.Now().Add(2 * time.Second); ; {

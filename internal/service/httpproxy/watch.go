@@ -37,6 +37,7 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 	if committed {
 		w = &ss.committed
 	}
+
 	me := &waiter{at, wake}
 	w.mu.Lock()
 	if w.waiting == nil {
@@ -45,6 +46,7 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 	}
 	w.waiting[me] = struct{}{}
 	w.mu.Unlock()
+
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
@@ -52,15 +54,17 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 	case <-timer.C:
 	case <-ctx.Done():
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.waiting, me)
 }
 
-// run ends when nobody is waiting.
+// run polls the end offsets and wakes the waiters that are behind, until nobody is waiting. It slows down while it wakes nobody.
 func (w *watcher) run(ss *session, committed bool) {
 	for interval := busyInterval; ; interval = min(interval+busyInterval/5, idleInterval) {
 		_ = sched.Sleep(context.Background(), interval)
+
 		w.mu.Lock()
 		waiters := slices.Collect(maps.Keys(w.waiting))
 		if len(waiters) == 0 {
@@ -69,9 +73,11 @@ func (w *watcher) run(ss *session, committed bool) {
 			return
 		}
 		w.mu.Unlock()
+
 		ctx, cancel := context.WithTimeout(ss.s.ctx, ss.s.timing.check)
 		ends, _ := ss.listOffsets(ctx, partitionsOf(waiters), latest, committed) // readers find the errors themselves
 		cancel()
+
 		for _, waiter := range waiters {
 			if waiter.isBehind(ends) {
 				sched.Notify(waiter.wake)
