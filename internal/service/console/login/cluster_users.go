@@ -20,12 +20,12 @@ import (
 // accesses the cluster over connections authenticated with those credentials, so the cluster alone decides what is allowed.
 type ClusterUser[V any] struct {
 	connpool.Login
-	Views    V
-	sso      *sso.Session // Login.Tokens; nil for a password
-	from     netip.Addr   // client address of the first login
-	sessions int
-	recheck  chan struct{}
-	ctx      context.Context
+	Views    V               // the user's connections, from Options.Connect
+	sso      *sso.Session    // Login.Tokens; nil for a password
+	from     netip.Addr      // client address of the first login
+	sessions int             // guarded by Store.mu
+	recheck  chan struct{}   // asks watch to verify the password now
+	ctx      context.Context // canceled by stop when the last session ends
 	stop     context.CancelFunc
 }
 
@@ -46,15 +46,19 @@ func (s *Store[V]) checkClusterPassword(
 	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
 		return nil, false, nil
 	}
+
+	// A user may have credentials for only some of the mechanisms, so a rejection is final only after the last one.
 	for _, mechanism := range connpool.LoginMechanisms {
 		if !slices.Contains(k.Mechanisms, mechanism) {
 			continue
 		}
+
 		o := k.Options
 		o.Login = &connpool.Login{Mechanism: mechanism, User: user, Password: password}
 		if o.Registry.UseLogin {
 			o.Registry.User, o.Registry.Password = user, password
 		}
+
 		direct, _ := VisitorOptions(o, from)
 		err := connpool.CheckLogin(ctx, direct.Connection())
 		if errors.Is(err, connpool.ErrLogin) {
@@ -63,6 +67,7 @@ func (s *Store[V]) checkClusterPassword(
 		if err != nil {
 			return nil, false, err
 		}
+
 		p, err = s.join(k.ID, o, from)
 		return p, err == nil, err
 	}
@@ -72,6 +77,7 @@ func (s *Store[V]) checkClusterPassword(
 // join finds or creates the user with the given credentials and increments its session count.
 func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*ClusterUser[V], error) {
 	s.Recheck(o.Login.User) // if the password has changed, end the sessions that use the old one
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := slices.IndexFunc(s.clusterUsers, func(p *ClusterUser[V]) bool { return p.Login == *o.Login }); i >= 0 {
@@ -81,14 +87,16 @@ func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*Cluster
 	if len(s.clusterUsers) >= maxClusterUsers {
 		return nil, failure.TooMany("The maximum number of logged-in users has been reached. Try again later.")
 	}
+
 	ctx, stop := context.WithCancel(s.ctx)
 	p := &ClusterUser[V]{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
-	p.sso, _ = p.Tokens.(*sso.Session)
+	p.sso, _ = p.Tokens.(*sso.Session) // nil for a password
 	var err error
 	if p.Views, err = s.o.Connect(ctx, id, o, from); err != nil {
 		stop()
 		return nil, err
 	}
+
 	s.clusterUsers = append(s.clusterUsers, p)
 	s.Go(func() { s.watch(p, o) })
 	return p, nil
@@ -101,16 +109,19 @@ func (s *Store[V]) leave(p *ClusterUser[V]) {
 	if p.sessions--; p.sessions > 0 {
 		return
 	}
+
 	s.clusterUsers = slices.DeleteFunc(s.clusterUsers, func(other *ClusterUser[V]) bool { return other == p })
 	p.stop()
 }
 
-// watch ends a user's sessions once the cluster no longer accepts the password.
+// watch ends a user's sessions once the cluster no longer accepts the password, or the token cannot be renewed. It also ends the expired
+// sessions of all users, which may never send another request.
 func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
 	if p.sso != nil {
 		s.refreshTokens(p)
 		return
 	}
+
 	o, _ = VisitorOptions(o, p.from)
 	tick := time.NewTicker(recheckEvery)
 	defer tick.Stop()
@@ -121,7 +132,9 @@ func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
 		case <-tick.C:
 		case <-p.recheck:
 		}
+
 		s.sessions.expire()
+		// Other errors, such as an unreachable cluster, say nothing about the password.
 		if err := connpool.CheckLogin(p.ctx, o.Connection()); errors.Is(err, connpool.ErrLogin) {
 			s.o.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
 				"user", wording.Clip(p.User, 100))
@@ -130,7 +143,7 @@ func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
 	}
 }
 
-// Recheck triggers an immediate verification of a user's credentials.
+// Recheck triggers an immediate verification of a user's password. It does not affect single sign-on.
 func (s *Store[V]) Recheck(user string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,6 +151,6 @@ func (s *Store[V]) Recheck(user string) {
 		if p.User != user {
 			continue
 		}
-		sched.Notify(p.recheck) // a check is already pending
+		sched.Notify(p.recheck)
 	}
 }

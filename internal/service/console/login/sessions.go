@@ -47,11 +47,13 @@ func newSessions[V any](now func() time.Time) *sessions[V] {
 func (s *sessions[V]) open(user string, p *ClusterUser[V]) *Session[V] {
 	token := make([]byte, 32)
 	_, _ = rand.Read(token) // crypto/rand.Read never returns an error
+
 	ctx, end := context.WithCancel(context.Background())
 	n := &Session[V]{
 		Token: hex.EncodeToString(token), User: user, until: s.now().Add(SessionTime), seen: s.now(),
 		ClusterUser: p, ctx: ctx, end: end,
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.expireLocked()
@@ -62,9 +64,11 @@ func (s *sessions[V]) open(user string, p *ClusterUser[V]) *Session[V] {
 	return n
 }
 
+// find returns the session with a token and records activity in it. It returns nil if there is none or it has expired.
 func (s *sessions[V]) find(token string) *Session[V] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	n := s.byToken[token]
 	if n == nil {
 		return nil
@@ -73,6 +77,7 @@ func (s *sessions[V]) find(token string) *Session[V] {
 		s.closeLocked(n)
 		return nil
 	}
+
 	n.seen = s.now()
 	return n
 }
@@ -125,6 +130,7 @@ func (s *sessions[V]) dropOldestLocked() {
 	for _, n := range s.byToken {
 		count[n.User]++
 	}
+
 	var oldest *Session[V]
 	for _, n := range s.byToken {
 		if oldest == nil || count[n.User] > count[oldest.User] || (count[n.User] == count[oldest.User] && n.until.Before(oldest.until)) {
@@ -146,12 +152,14 @@ func (n *Session[V]) Tokens() *sso.Session {
 func (s *sessions[V]) limitTokenSessions(user string, limit int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var own []*Session[V]
 	for _, n := range s.byToken {
 		if n.User == user && n.Tokens() != nil {
 			own = append(own, n)
 		}
 	}
+
 	slices.SortFunc(own, func(a, b *Session[V]) int { return a.seen.Compare(b.seen) })
 	for _, n := range own[:max(0, len(own)-limit)] {
 		s.closeLocked(n)

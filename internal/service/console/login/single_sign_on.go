@@ -28,10 +28,11 @@ func (s *Store[V]) openSSO(ctx context.Context) (err error) {
 	} else {
 		s.SSO, err = sso.New(ctx, s.o.SSO, s.o.Now)
 	}
+
 	switch {
 	case err != nil:
 		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w (KAFKA_CONSOLE_OIDC_* in a container)", err)
-	case s.SSO == nil || s.o.Locked:
+	case s.SSO == nil || s.o.Locked: // nobody can log in with a token, so the cluster does not matter
 	case s.o.UsersFile != "":
 		return errors.New("single sign-on cannot be combined with a users file, whose users share one Kafka identity")
 	case !slices.ContainsFunc(s.o.Clusters, func(o sampler.Options) bool { return slices.Contains(o.Mechanisms, auth.OAuthBearer) }):
@@ -74,6 +75,7 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 	if o.Registry.UseLogin {
 		o.Registry.Token = tokens.Token
 	}
+
 	ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 	defer cancel()
 	direct, _ := VisitorOptions(o, from)
@@ -85,7 +87,8 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 	case err != nil:
 		return nil, err
 	}
-	s.sessions.limitTokenSessions(tokens.User, maxTokenSessions-1)
+
+	s.sessions.limitTokenSessions(tokens.User, maxTokenSessions-1) // leaves room for the new one
 	p, err := s.join(k.ID, o, from)
 	if err != nil {
 		return nil, err

@@ -64,6 +64,7 @@ func New[V any](ctx context.Context, o Options[V]) (*Store[V], error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Store[V]{o: o, ctx: ctx, users: users, sessions: newSessions[V](o.Now), lockout: auth.NewLockout(o.Now)}
 	return s, s.openSSO(ctx)
 }
@@ -81,6 +82,7 @@ func (s *Store[V]) LogIn(
 	if !s.AcceptsPasswords() {
 		return nil, false, failure.Forbidden("This console accepts only single sign-on.")
 	}
+
 	end := s.lockout.Begin(ctx, name, from)
 	if end == nil {
 		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
@@ -90,6 +92,7 @@ func (s *Store[V]) LogIn(
 	if err != nil {
 		return nil, false, err
 	}
+
 	if !ok {
 		s.o.Log.Warn("Console login failed", "user", wording.Clip(name, 100), "address", from.String())
 		return nil, false, &failure.Error{
@@ -99,7 +102,8 @@ func (s *Store[V]) LogIn(
 	return s.openSession(name, p, from, previous), u.readOnly, nil
 }
 
-// checkPassword verifies a password against the secured cluster or, if there is none, against the users file.
+// checkPassword verifies a password against the secured cluster or, if there is none, against the users file. If it is correct, the
+// result has a ClusterUser in the first case, for whom the caller must open a session, and an entry of the file in the second.
 func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (u user, p *ClusterUser[V], ok bool, err error) {
 	if k := s.o.Secured(); k != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the
@@ -109,6 +113,7 @@ func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (u user
 		p, ok, err = s.checkClusterPassword(ctx, k, name, password, from)
 		return user{}, p, ok, err
 	}
+
 	if len(password) > maxPasswordLen {
 		return user{}, nil, false, nil
 	}
@@ -140,14 +145,16 @@ func (s *Store[V]) Identify(token string) (n *Session[V], readOnly bool) {
 	if n = s.sessions.find(token); n == nil {
 		return nil, false
 	}
+
 	if tokens := n.Tokens(); tokens != nil {
 		if _, err := tokens.Token(); err != nil {
 			s.endTokenSession(n.ClusterUser, err)
 			return nil, false
 		}
 	}
+
 	if n.ClusterUser != nil {
-		return n, false
+		return n, false // the cluster decides what the user may change
 	}
 	u, ok := s.users.find(n.User)
 	if !ok {
@@ -165,7 +172,7 @@ func (s *Store[V]) AllowsConnectors(n *Session[V]) bool {
 	if n.ClusterUser != nil {
 		return true
 	}
-	u, _ := s.users.find(n.User)
+	u, _ := s.users.find(n.User) // a user who has been removed gets the zero value, which denies access
 	return u.connectors
 }
 

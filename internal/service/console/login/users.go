@@ -22,14 +22,15 @@ type users struct {
 	checking chan struct{}
 
 	mu      sync.Mutex
-	changed time.Time
+	changed time.Time // the modification time of the file from which byName was read
 	byName  map[string]user
 }
 
+// user is an entry of the users file.
 type user struct {
 	hash       []byte
 	readOnly   bool
-	connectors bool
+	connectors bool // the user may access Kafka Connect
 }
 
 // maxUsersBytes is the maximum size of the users file.
@@ -44,6 +45,7 @@ func openUsers(path string) (*users, error) {
 	return u, u.load()
 }
 
+// required reports whether a users file is configured, so that users must log in.
 func (u *users) required() bool { return u.path != "" || u.fixed }
 
 // load reads the file if it has changed.
@@ -55,6 +57,7 @@ func (u *users) load() error {
 	if err != nil {
 		return fmt.Errorf("failed to read the console users file: %w", err)
 	}
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if info.ModTime().Equal(u.changed) {
@@ -63,6 +66,7 @@ func (u *users) load() error {
 	if info.Size() > maxUsersBytes {
 		return fmt.Errorf("console users file %s is larger than %d bytes", u.path, maxUsersBytes)
 	}
+
 	b, err := os.ReadFile(u.path)
 	if err != nil {
 		return fmt.Errorf("failed to read the console users file: %w", err)
@@ -83,6 +87,7 @@ func parseUsers(b []byte) (map[string]user, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
+
 		fields := strings.Split(line, ":")
 		switch {
 		case len(fields) < 2 || fields[0] == "":
@@ -106,6 +111,7 @@ func (u *users) checkPassword(name, password string) (user, bool, error) {
 	if err := u.load(); err != nil {
 		return user{}, false, err
 	}
+
 	u.mu.Lock()
 	found, known := u.byName[name]
 	u.mu.Unlock()
@@ -113,6 +119,7 @@ func (u *users) checkPassword(name, password string) (user, bool, error) {
 	if !known {
 		hash = []byte(unknownUserHash)
 	}
+
 	u.checking <- struct{}{}
 	err := bcrypt.CompareHashAndPassword(hash, []byte(password))
 	<-u.checking

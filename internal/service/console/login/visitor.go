@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// VisitorOptions returns the connection options for a user at a client address.
+// VisitorOptions returns the connection options for a user at a client address, and the visitor that stands for that user.
 func VisitorOptions(o sampler.Options, from netip.Addr) (sampler.Options, sampler.Visitor) {
 	var v sampler.Visitor = remoteVisitor{from}
 	if o.Visit != nil {
@@ -26,6 +26,7 @@ func VisitorOptions(o sampler.Options, from netip.Addr) (sampler.Options, sample
 			o.Allows = local.Allows
 		}
 	}
+
 	if o.Dial == nil {
 		o.Dial = v.Dial
 	}

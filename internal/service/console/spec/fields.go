@@ -17,7 +17,7 @@ type field struct {
 	typ      reflect.Type
 }
 
-// fields returns the fields of a struct, including those of embedded structs.
+// fields returns the fields of a struct that have a name in their JSON tag, including those of embedded structs.
 func fields(t reflect.Type) []field {
 	var all []field
 	for i := range t.NumField() {
@@ -26,6 +26,7 @@ func fields(t reflect.Type) []field {
 			all = append(all, fields(f.Type)...)
 			continue
 		}
+
 		name, rest, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "-" || name == "" {
 			continue
@@ -60,6 +61,7 @@ func shapeOf(t reflect.Type) shape {
 	case t.Implements(reflect.TypeFor[jsontype.Enum]()):
 		return shapeEnum
 	}
+
 	switch t.Kind() {
 	case reflect.Bool:
 		return shapeBool
@@ -114,6 +116,7 @@ func named(routes []Route) []reflect.Type {
 			}
 		}
 	}
+
 	for _, r := range routes {
 		for _, t := range []reflect.Type{r.Query, r.Body, r.Response} {
 			if t != nil {
@@ -121,6 +124,6 @@ func named(routes []Route) []reflect.Type {
 			}
 		}
 	}
-	visit(reflect.TypeFor[view.Failure]())
+	visit(reflect.TypeFor[view.Failure]()) // the body of every error response
 	return order
 }

@@ -24,6 +24,7 @@ func (o object) MarshalJSON() ([]byte, error) {
 		if i > 0 {
 			b.WriteByte(',')
 		}
+
 		name, err := json.Marshal(p.name)
 		if err != nil {
 			return nil, err
@@ -57,6 +58,7 @@ func OpenAPI(root string, routes []Route) ([]byte, error) {
 		{"paths", paths(routes)},
 		{"components", object{{"schemas", schemas(routes)}}},
 	}
+
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -65,6 +67,7 @@ func OpenAPI(root string, routes []Route) ([]byte, error) {
 	return b.Bytes(), err
 }
 
+// paths groups the operations by path, in the order of the routes.
 func paths(routes []Route) object {
 	var all object
 	for _, r := range routes {
@@ -86,6 +89,7 @@ func operation(r Route) object {
 	if r.Body != nil {
 		o = append(o, pair{"requestBody", object{{"required", true}, {"content", object{{string(JSON), object{{"schema", schema(r.Body)}}}}}}})
 	}
+
 	ok := object{{"description", "Success"}}
 	if r.Form != None {
 		content := object{}
@@ -103,6 +107,7 @@ func parameters(r Route) []object {
 	for _, name := range r.Names() {
 		all = append(all, object{{"name", name}, {"in", "path"}, {"required", true}, {"schema", object{{"type", "string"}}}})
 	}
+
 	if r.Query != nil {
 		for _, f := range fields(r.Query) {
 			p := object{{"name", f.name}, {"in", "query"}}
@@ -115,6 +120,7 @@ func parameters(r Route) []object {
 	return all
 }
 
+// schemas returns the schemas of the structs and enums that the routes use, sorted by name.
 func schemas(routes []Route) object {
 	var all object
 	for _, t := range named(routes) {
@@ -122,8 +128,9 @@ func schemas(routes []Route) object {
 			all = append(all, pair{t.Name(), object{{"type", "string"}, {"enum", values(t)}}})
 			continue
 		}
+
 		var properties object
-		required := []string{}
+		required := []string{} // encoded as [], not as null
 		for _, f := range fields(t) {
 			s := schema(f.typ)
 			if f.doc != "" {
@@ -136,10 +143,12 @@ func schemas(routes []Route) object {
 		}
 		all = append(all, pair{t.Name(), object{{"type", "object"}, {"properties", properties}, {"required", required}}})
 	}
+
 	slices.SortFunc(all, func(a, b pair) int { return strings.Compare(a.name, b.name) })
 	return all
 }
 
+// described returns a copy of a schema with a description.
 func described(s object, doc string) object {
 	return append(slices.Clone(s), pair{"description", doc})
 }
@@ -152,6 +161,7 @@ func schema(t reflect.Type) object {
 		s := schema(t.Elem())
 		return object{{"anyOf", []object{s, {{"type", "null"}}}}}
 	}
+
 	switch shapeOf(t) {
 	case shapeBool:
 		return object{{"type", "boolean"}}
@@ -170,5 +180,5 @@ func schema(t reflect.Type) object {
 	case shapeEnum, shapeObject:
 		return ref(t.Name())
 	}
-	return object{}
+	return object{} // any value
 }

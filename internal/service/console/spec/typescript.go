@@ -15,11 +15,13 @@ func TypeScript(root string, routes []Route) []byte {
 	for _, t := range named(routes) {
 		writeType(&b, t)
 	}
+
 	fmt.Fprintf(&b, "\n/** The API path, relative to the base URL. */\nexport const apiRoot = %q;\n", strings.TrimPrefix(root, "/"))
 	b.WriteString("\n/** The method, path and response format of each route, and whether it is mutating. */\nexport const routes = {\n")
 	for _, r := range routes {
 		fmt.Fprintf(&b, "  %s: { method: %q, path: %q, form: %q, changes: %t },\n", r.ID, r.Method, r.Path, r.Form, r.Changes)
 	}
+
 	b.WriteString("} as const;\n\n/** The request and response types of each route. */\nexport interface Api {\n")
 	for _, r := range routes {
 		fmt.Fprintf(&b, "  /** %s */\n  %s: { params: %s; query: %s; body: %s; answer: %s };\n",
@@ -29,6 +31,7 @@ func TypeScript(root string, routes []Route) []byte {
 	return b.Bytes()
 }
 
+// writeType writes the declaration of an enum or a struct.
 func writeType(b *bytes.Buffer, t reflect.Type) {
 	if shapeOf(t) == shapeEnum {
 		quoted := make([]string, 0, len(values(t)))
@@ -38,16 +41,19 @@ func writeType(b *bytes.Buffer, t reflect.Type) {
 		fmt.Fprintf(b, "\nexport type %s = %s;\n", t.Name(), strings.Join(quoted, " | "))
 		return
 	}
+
 	fmt.Fprintf(b, "\nexport interface %s {\n", t.Name())
 	for _, f := range fields(t) {
 		if f.doc != "" {
 			fmt.Fprintf(b, "  /** %s */\n", f.doc)
 		}
+
 		mark := ""
 		if f.optional {
 			mark = "?"
 		}
 		typ := typescript(f.typ)
+		// A nil pointer in an optional field is omitted, not encoded as null.
 		if f.optional {
 			typ = strings.TrimSuffix(typ, " | null")
 		}
@@ -56,6 +62,7 @@ func writeType(b *bytes.Buffer, t reflect.Type) {
 	b.WriteString("}\n")
 }
 
+// params returns the type of a route's path variables.
 func params(r Route) string {
 	names := r.Names()
 	if len(names) == 0 {
@@ -71,10 +78,12 @@ func orNothing(t reflect.Type) string {
 	return typescript(t)
 }
 
+// typescript returns the TypeScript type of a Go type's JSON form.
 func typescript(t reflect.Type) string {
 	if t.Kind() == reflect.Pointer {
 		return typescript(t.Elem()) + " | null"
 	}
+
 	switch shapeOf(t) {
 	case shapeBool:
 		return "boolean"
@@ -86,7 +95,7 @@ func typescript(t reflect.Type) string {
 		return "Int64"
 	case shapeList:
 		item := typescript(t.Elem())
-		if strings.Contains(item, " ") {
+		if strings.Contains(item, " ") { // a union needs parentheses
 			item = "(" + item + ")"
 		}
 		return item + "[]"

@@ -65,6 +65,7 @@ func (c Config) Validate() error {
 	case c.RedirectURL != "" && (!isPlainURL(c.RedirectURL) || !strings.HasSuffix(c.RedirectURL, CallbackPath)):
 		return errors.New("the redirect URL must be the console's address followed by " + CallbackPath)
 	}
+
 	for _, p := range c.Parameters {
 		if name, _, ok := strings.Cut(p, "="); !ok || name == "" {
 			return fmt.Errorf("parameter %q must have the form name=value", p)
@@ -75,15 +76,16 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// isWebURL reports whether s is an absolute http or https URL.
+// isWebURL reports whether s is an absolute http or https URL without credentials.
 func isWebURL(s string) bool {
 	u, ok := web.ParseURL(s)
 	return ok && u.User == nil
 }
 
+// isPlainURL is like isWebURL, but also rejects a query or a fragment.
 func isPlainURL(s string) bool { return isWebURL(s) && !strings.ContainsAny(s, "?#") }
 
-// Limits for each request to the provider.
+// requestTimeout limits each request to the provider, and a login's wait for its turn.
 const requestTimeout = 10 * time.Second
 
 func (c Config) httpClient() (*http.Client, error) {
@@ -97,6 +99,7 @@ func (c Config) httpClient() (*http.Client, error) {
 			return nil, fmt.Errorf("the CA file %s contains no PEM certificate", c.CAFile)
 		}
 	}
+
 	return &http.Client{
 		Timeout:   requestTimeout,
 		Transport: oauth.Limit(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, DisableKeepAlives: true}),

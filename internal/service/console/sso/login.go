@@ -38,6 +38,7 @@ type pendingLogin struct {
 	Expires                time.Time
 }
 
+// completedLogin is a successful login. It is remembered until its cookie expires, or until there are more than maxCompleted.
 type completedLogin struct {
 	state   string
 	expires time.Time
@@ -51,6 +52,7 @@ func (p *Provider) Begin(consoleURL, next string) (authorizeURL, pending string,
 	if err != nil {
 		return "", "", err
 	}
+
 	l := pendingLogin{
 		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: []byte(localPath(next)),
 		RedirectURL: cmp.Or(p.config.RedirectURL, consoleURL+CallbackPath), Expires: p.now().Add(LoginTime),
@@ -60,6 +62,7 @@ func (p *Provider) Begin(consoleURL, next string) (authorizeURL, pending string,
 		name, value, _ := strings.Cut(parameter, "=")
 		options = append(options, oauth2.SetAuthURLParam(name, value))
 	}
+
 	client := e.client
 	client.RedirectURL = l.RedirectURL
 	return client.AuthCodeURL(l.State, options...), p.Seal(loginPurpose, l), nil
@@ -111,6 +114,7 @@ func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*
 	case <-ctx.Done():
 		return nil, failure.TooMany("Too many logins are in progress. Try again in a moment.")
 	}
+
 	e, err := p.discover()
 	if err != nil {
 		return nil, err
@@ -121,6 +125,7 @@ func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*
 	if err != nil {
 		return nil, tokenError(err)
 	}
+
 	id, err := p.verify(e, response)
 	switch {
 	case err != nil:
@@ -130,6 +135,7 @@ func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*
 	case id.Nonce != l.Nonce:
 		return nil, rejected("The ID token was issued for a different login.", "Try again.")
 	}
+
 	t, err := p.readTokens(response, id, tokens{})
 	if err != nil {
 		return nil, err
@@ -144,10 +150,12 @@ func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*
 func (p *Provider) complete(l pendingLogin) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.completed = slices.DeleteFunc(p.completed, func(c completedLogin) bool { return p.now().After(c.expires) })
 	if slices.ContainsFunc(p.completed, func(c completedLogin) bool { return c.state == l.State }) {
 		return false
 	}
+
 	if len(p.completed) == maxCompleted {
 		p.completed = slices.Delete(p.completed, 0, 1)
 	}
@@ -161,6 +169,7 @@ func (p *Provider) verify(e *endpoints, response *oauth2.Token) (*oidc.IDToken, 
 	if raw == "" {
 		return nil, nil //nolint:nilnil // a refresh response need not contain an ID token
 	}
+
 	var expired *oidc.TokenExpiredError
 	var claims struct {
 		AuthorizedParty string `json:"azp"`

@@ -29,9 +29,10 @@ type Provider struct {
 	config    Config
 	ctx       context.Context // carries the HTTP client, and is canceled when the console stops
 	now       func() time.Time
-	cookies   cipher.AEAD
+	cookies   cipher.AEAD   // for Seal and Open
 	exchanges chan struct{} // limits the concurrent code exchanges
 
+	// discovery guards the three fields below, and is held during the request, so that concurrent logins share it.
 	discovery    sync.Mutex
 	discovered   *endpoints
 	discoveryErr error
@@ -66,12 +67,14 @@ func New(ctx context.Context, c Config, now func() time.Time) (*Provider, error)
 	if err != nil {
 		return nil, err
 	}
+
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, err
 	}
+
 	c.UserClaim = cmp.Or(c.UserClaim, "sub")
 	p := &Provider{config: c, ctx: oidc.ClientContext(ctx, client), now: now, exchanges: make(chan struct{}, maxExchanges)}
 	p.cookies, err = cipher.NewGCMWithRandomNonce(block)
@@ -110,6 +113,7 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 		return nil, unavailable("Failed to fetch the identity provider's configuration: "+wording.Clip(err.Error(), 300)+".",
 			"Check the issuer URL, and that the console can reach it.")
 	}
+
 	var metadata struct {
 		EndSession  string   `json:"end_session_endpoint"`
 		AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
@@ -118,11 +122,14 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 	if found.Claims(&metadata) != nil || !isWebURL(at.AuthURL) || !isWebURL(at.TokenURL) {
 		return nil, unavailable("The identity provider's configuration has no valid authorization and token endpoints.", "")
 	}
+
 	// The library's automatic detection would send a rejected code twice and report only the second error.
 	at.AuthStyle = oauth2.AuthStyleInHeader
 	if p.config.ClientSecret == "" || (len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic")) {
 		at.AuthStyle = oauth2.AuthStyleInParams
 	}
+
+	// The scope openid comes first, and only once.
 	scopes := slices.DeleteFunc(slices.Clone(p.config.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })
 	e := &endpoints{
 		client: oauth2.Config{
@@ -154,10 +161,12 @@ func (p *Provider) Open(purpose, sealed string, into any) bool {
 	return err == nil && json.Unmarshal(b, into) == nil
 }
 
+// unavailable returns the error for a provider that cannot be reached or used. hint may be "".
 func unavailable(message, hint string) error {
 	return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable, Message: message, Hint: hint}
 }
 
+// rejected returns the error for a login that is not accepted. hint may be "".
 func rejected(message, hint string) error {
 	return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: message, Hint: hint}
 }

@@ -23,8 +23,8 @@ type Session struct {
 	User string
 
 	p           *Provider
-	at          *endpoints
-	subject     string
+	at          *endpoints // as discovered at the login
+	subject     string     // the sub claim of the ID token, which a refresh must not change
 	redirectURL string
 
 	refreshing sync.Mutex // held during a refresh, because a refresh token may be valid only once
@@ -36,7 +36,7 @@ type Session struct {
 
 // tokens is the content of a token response.
 type tokens struct {
-	bearer    string // presented to the brokers
+	bearer    string // presented to the brokers: the access token, or the ID token with Config.UseIDToken
 	id        string
 	refresh   string
 	user      string
@@ -61,6 +61,8 @@ func (p *Provider) readTokens(response *oauth2.Token, id *oidc.IDToken, previous
 	if max(len(t.bearer), len(t.id), len(t.refresh)) > maxTokenBytes {
 		return t, rejected("The identity provider returned a token that is larger than 64 KiB.", "")
 	}
+
+	// The claims only schedule the refresh and name the user. The brokers verify the token.
 	now := p.now()
 	claims := unverifiedClaims(t.bearer)
 	seconds, _ := claims["exp"].(float64)
@@ -76,6 +78,7 @@ func (p *Provider) readTokens(response *oauth2.Token, id *oidc.IDToken, previous
 		return t, rejected("The token has expired or has no expiry time.", "Check the clocks of the console and the identity provider.")
 	}
 	t.refreshAt = now.Add(max(t.expires.Sub(now)/4*3, time.Second))
+
 	if claims == nil { // an opaque token, which only brokers that use token introspection accept
 		claims = unverifiedClaims(t.id)
 	}
@@ -92,6 +95,7 @@ func unverifiedClaims(token string) map[string]any {
 	if len(parts) != 3 {
 		return nil
 	}
+
 	var claims map[string]any
 	if payload, err := base64.RawURLEncoding.DecodeString(parts[1]); err != nil || json.Unmarshal(payload, &claims) != nil {
 		return nil
@@ -99,6 +103,7 @@ func unverifiedClaims(token string) map[string]any {
 	return claims
 }
 
+// state returns the current tokens, and the reason why the session is over or nil. The tokens are valid values in either case.
 func (s *Session) state() (tokens, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,6 +130,7 @@ func (s *Session) Token() (string, error) {
 func (s *Session) Refresh() (next time.Duration, err error) {
 	s.refreshing.Lock()
 	defer s.refreshing.Unlock()
+
 	t, err := s.state()
 	if err != nil {
 		return 0, err
@@ -138,21 +144,24 @@ func (s *Session) Refresh() (next time.Duration, err error) {
 	return min(t.refreshAt.Sub(s.p.now()), t.expires.Sub(s.p.now())), err
 }
 
-// renew returns the tokens that replace t, or an error if the session must end.
+// renew returns the tokens that replace t. If the session must end, it returns t and an error.
 func (s *Session) renew(t tokens) (tokens, error) {
 	p := s.p
 	if t.refresh == "" {
 		t.refreshAt = t.expires
 		return t, s.endIfExpired(t, errors.New("the identity provider issued no refresh token"))
 	}
+
 	response, err := s.at.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: t.refresh}).Token()
 	var problem *oauth2.RetrieveError
+	// invalid_grant means that the provider no longer accepts the refresh token. After any other failure, the refresh is tried again.
 	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
 		return t, tokenError(err)
 	} else if err != nil {
 		t.refreshAt = p.now().Add(retryInterval)
 		return t, s.endIfExpired(t, tokenError(err))
 	}
+
 	id, err := p.verify(s.at, response)
 	if err != nil {
 		return t, err
@@ -167,6 +176,7 @@ func (s *Session) renew(t tokens) (tokens, error) {
 	return renewed, nil
 }
 
+// endIfExpired returns an error, which ends the session, if the token has expired. cause is why it has not been renewed.
 func (s *Session) endIfExpired(t tokens, cause error) error {
 	if s.p.now().Before(t.expires) {
 		return nil
@@ -180,6 +190,7 @@ func (s *Session) LogoutURL() string {
 	if err != nil || s.at.endSession == "" {
 		return ""
 	}
+
 	q := u.Query()
 	q.Set("client_id", s.p.config.ClientID)
 	q.Set("post_logout_redirect_uri", strings.TrimSuffix(s.redirectURL, CallbackPath)+"/")
@@ -199,6 +210,7 @@ func (s *Session) Rejected() error {
 		return rejected("The cluster rejected your access token, which is not a JWT.",
 			"Request a token for the cluster's audience, or set console.oidc.token or --oidc-token to id.")
 	}
+
 	claim := func(name string) string {
 		text, _ := json.Marshal(claims[name]) // the value was decoded from JSON
 		return name + " " + wording.Clip(string(text), 200)

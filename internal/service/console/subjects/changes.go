@@ -42,6 +42,7 @@ func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
 	case len(in.References) > maxReferences:
 		return d, failure.Invalid("references", fmt.Sprintf("A schema can have at most %d references.", maxReferences))
 	}
+
 	for _, ref := range in.References {
 		if ref.Name == "" || ref.Subject == "" || ref.Version < 1 {
 			return d, failure.Invalid("references", "Each reference needs a name, a subject and a version.")
@@ -52,17 +53,20 @@ func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
 }
 
 // Register registers a schema under a subject, unless the subject already has it. A dry run checks the schema and its
-// compatibility instead. The result has no command.
+// compatibility instead. The caller sets the result's Command.
 func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
 	d, err := definitionOf(in.SchemaText)
 	v := view.Registered{Done: jsontype.Done{DryRun: dryRun}}
 	if err != nil {
 		return v, err
 	}
+
 	plain := ctx
 	if in.Normalize {
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
+
+	// After a failed lookup, a real run lets the registration report any error. The cases after that one are dry runs.
 	found, lookupErr := r.Client.Lookup(ctx, subject, d)
 	switch {
 	case lookupErr == nil:
@@ -89,19 +93,21 @@ func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, 
 	default:
 		err = r.checkCompatibility(ctx, subject, d, &v)
 	}
+
 	if notice := r.Describe(plain, subject).Notice; notice != "" {
 		v.Blocked = notice
 	}
 	return v, codec.Explain(err)
 }
 
-// checkCompatibility checks a schema against the versions that the subject's compatibility level covers.
+// checkCompatibility checks a schema against the versions that the subject's compatibility level covers, and records the outcome.
 func (r Admin) checkCompatibility(ctx context.Context, subject string, d schemaclient.Definition, v *view.Registered) error {
 	var result sr.CheckCompatibilityResult
 	path := "/compatibility" + schemaclient.SubjectPath(subject) + "/versions"
 	if err := r.Do(ctx, http.MethodPost, path, d, &result, sr.Verbose); err != nil {
 		return err
 	}
+
 	v.Message = "The schema is compatible and will be added as a new version."
 	if !result.Is {
 		var with string
@@ -129,6 +135,7 @@ func readableReasons(messages []string) (reasons []string, with string) {
 		if strings.HasPrefix(m, "{oldSchema: ") || strings.HasPrefix(m, "{validateFields: ") || strings.HasPrefix(m, "{compatibility: ") {
 			continue
 		}
+
 		if parts := reasonSyntax().FindStringSubmatch(m); parts != nil {
 			m = parts[2]
 			if parts[3] != "" && !strings.Contains(m, parts[3]) {
@@ -142,13 +149,14 @@ func readableReasons(messages []string) (reasons []string, with string) {
 }
 
 // SetCompatibility sets the level of a subject, or the global level if subject is "". An empty level removes the
-// subject's own config.
+// subject's own config. It also returns the request that makes the change, even if that has not been sent.
 func (r Admin) SetCompatibility(
 	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
 ) (jsontype.Done, Request, error) {
 	done, verb := jsontype.Done{DryRun: dryRun}, tense(dryRun)
 	body := map[string]view.Compatibility{"compatibility": level}
 	q := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
+
 	switch {
 	case level == "" && subject != "":
 		q.Method, q.Body = http.MethodDelete, nil
@@ -170,12 +178,14 @@ func (r Admin) SetCompatibility(
 	default:
 		done.Message = fmt.Sprintf("The compatibility level of subject %s %s set to %s.", subject, verb, level)
 	}
+
 	if dryRun {
 		return done, q, nil
 	}
 	return done, q, codec.Explain(r.Do(ctx, q.Method, q.Path, q.Body, nil))
 }
 
+// tense returns the verb for a message about a change.
 func tense(dryRun bool) string {
 	if dryRun {
 		return "will be"
@@ -190,6 +200,7 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 	if err != nil {
 		return done, err
 	}
+
 	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), s.Deleted
 	if in.Version != 0 {
 		i := slices.IndexFunc(s.History, func(v codec.SubjectVersion) bool { return v.Version == in.Version })
@@ -198,6 +209,7 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 		}
 		what, path, deleted = fmt.Sprintf("Version %d of subject %s", in.Version, subject), versionPath(subject, in.Version), s.History[i].Deleted
 	}
+
 	var requests []Request
 	if !deleted {
 		requests = append(requests, Request{Method: http.MethodDelete, Path: path})
@@ -210,15 +222,18 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 	if len(requests) == 0 {
 		return done, failure.Invalid("permanent", what+" is already soft-deleted.")
 	}
+
 	if dryRun {
 		return done, nil
 	}
+
 	defer r.ForgetUsages()
 	for i, q := range requests {
 		var params []sr.Param
 		if q.Permanent {
 			params = append(params, sr.RawParams(map[string][]string{"permanent": {"true"}}))
 		}
+		// If the second request fails, the soft deletion has already happened, so the result is a success with a warning.
 		if err := r.Do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
 			return done, codec.Explain(err)
 		} else if err != nil {

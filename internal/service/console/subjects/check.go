@@ -25,7 +25,7 @@ var ErrTooManyIDs = errors.New("too many different schema IDs")
 // Check finds the records that a schema could not read. It is not safe for concurrent use.
 type Check struct {
 	checker schemaclient.Checker
-	ids     map[schema.ID]bool
+	ids     map[schema.ID]bool // those that the records so far have had
 }
 
 // NewCheck parses a schema, which need not be registered, for checking keys or values.
@@ -38,6 +38,7 @@ func (r Admin) NewCheck(ctx context.Context, in view.SchemaText, key bool) (*Che
 	if err != nil {
 		return nil, codec.Explain(err)
 	}
+
 	return &Check{checker: schemaclient.Checker{Client: r.Client, Reader: reader, Key: key}, ids: map[schema.ID]bool{}}, nil
 }
 
@@ -50,6 +51,7 @@ func (c *Check) Add(ctx context.Context, r *kgo.Record) error {
 			return ErrTooManyIDs
 		}
 	}
+
 	return codec.Explain(c.checker.Add(ctx, r))
 }
 
@@ -68,6 +70,7 @@ func (c *Check) Result() view.SchemaCheckResult {
 		}
 		v.Problems = append(v.Problems, problem)
 	}
+
 	slices.SortStableFunc(v.Problems, func(a, b view.SchemaProblem) int { return cmp.Compare(b.Count, a.Count) })
 	return v
 }

@@ -51,14 +51,17 @@ func versionPath(subject string, version int) string {
 func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry {
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
+
 	v := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.ClientURLs(), ",")}
 	v.Compatibility, _ = r.level(ctx, "")
+
 	var mode struct {
 		Mode string `json:"mode"`
 	}
 	if r.Get(ctx, schemaclient.SettingPath("mode", subject), &mode, sr.DefaultToGlobal) != nil {
 		return v
 	}
+
 	what := "The schema registry"
 	if subject != "" {
 		what = "This subject"
@@ -79,7 +82,8 @@ func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry
 	return v
 }
 
-// level returns the compatibility level that is set for a subject, or "" if there is none.
+// level returns the compatibility level that is set for a subject, or the global one if subject is "". It returns "" if there is none, or
+// if it is not one that the console knows.
 func (r Admin) level(ctx context.Context, subject string, params ...sr.Param) (view.Compatibility, error) {
 	var config struct {
 		Level view.Compatibility `json:"compatibilityLevel"`
@@ -97,6 +101,7 @@ func (r Admin) Subjects(ctx context.Context, deleted bool) ([]string, error) {
 	if deleted {
 		params = append(params, sr.ShowDeleted)
 	}
+
 	var names []string
 	if err := r.Get(ctx, "/subjects", &names, params...); err != nil {
 		f, _ := failure.Explain(codec.Explain(err))
@@ -124,10 +129,11 @@ func (r Admin) Rows(ctx context.Context, names []string, global view.Compatibili
 }
 
 // row summarizes a subject. It also returns the subject's versions: the soft-deleted ones if row.Deleted is set,
-// otherwise the others.
+// otherwise the others. After an error, the row has the name and whatever else has been read.
 func (r Admin) row(ctx context.Context, name string, global view.Compatibility) (row view.SubjectRow, versions []int, err error) {
 	row.Name = name
 	path := schemaclient.SubjectPath(name) + "/versions"
+
 	if err = r.Get(ctx, path, &versions); schemaclient.IsNotFound(err) {
 		row.Deleted = true
 		err = r.Get(ctx, path, &versions, sr.ShowDeleted)
@@ -135,15 +141,18 @@ func (r Admin) row(ctx context.Context, name string, global view.Compatibility) 
 	if err != nil || len(versions) == 0 {
 		return view.SubjectRow{Name: name}, nil, cmp.Or(err, failure.NotFound("Subject not found."))
 	}
+
 	row.Versions, row.Latest = len(versions), slices.Max(versions)
 	latest, err := r.Client.Version(sr.WithParams(ctx, sr.ShowDeleted), name, row.Latest)
 	if err != nil {
 		return row, nil, err
 	}
 	row.Type, row.ID = typeOf(latest), int(latest.ID)
+
 	// A user may be allowed to read a subject but not its config.
 	if row.Compatibility, err = r.level(ctx, name); err == nil && row.Compatibility == "" {
 		row.Compatibility, row.Inherited = global, true
+		// A subject in a context can inherit the level of that context instead.
 		if prefix, _ := schemaclient.SplitContext(name); prefix != "" || global == "" {
 			row.Compatibility, _ = r.level(ctx, name, sr.DefaultToGlobal)
 		}
@@ -151,6 +160,7 @@ func (r Admin) row(ctx context.Context, name string, global view.Compatibility) 
 	return row, versions, nil
 }
 
+// typeOf returns the type of a schema. Registries omit it for Avro.
 func typeOf(d schemaclient.Definition) codec.SchemaType {
 	return codec.SchemaType(cmp.Or(d.Type, schema.Avro))
 }
@@ -162,10 +172,12 @@ func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
 	if err != nil {
 		return v, codec.Explain(err)
 	}
+
 	var all []int
 	if err := r.Get(ctx, schemaclient.SubjectPath(name)+"/versions", &all, sr.ShowDeleted); err != nil {
 		return v, codec.Explain(err)
 	}
+
 	v.SubjectRow = row
 	slices.Sort(all)
 	slices.Sort(live)
@@ -182,6 +194,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 	if err != nil {
 		return view.SchemaVersion{}, codec.Explain(err)
 	}
+
 	v := view.SchemaVersion{
 		SubjectVersion: codec.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
 		SchemaText:     view.SchemaText{Type: typeOf(d), Schema: d.Schema},
@@ -191,6 +204,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 		ref.Subject = schemaclient.Qualify(ref.Subject, subject)
 		v.References = append(v.References, view.SchemaReference(ref))
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
 	if d.Type == schema.Protobuf {
@@ -202,6 +216,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 			}
 		}
 	}
+
 	// Registries report no references to a soft-deleted version; some report that it does not exist.
 	if v.ReferencedBy, err = r.referencedBy(ctx, subject, d.Version); err != nil && !schemaclient.IsNotFound(err) {
 		v.Problem = "Failed to list the schemas that reference this version. " + codec.Reason(err)
@@ -209,6 +224,7 @@ func (r Admin) Version(ctx context.Context, subject string, version int) (view.S
 	return v, nil
 }
 
+// unlessNull returns JSON as a string, or "" for null.
 func unlessNull(text []byte) string {
 	if string(text) == "null" {
 		return ""
@@ -216,17 +232,21 @@ func unlessNull(text []byte) string {
 	return string(text)
 }
 
+// referencedBy returns the versions of up to maxReferencing schemas that reference a version. If some of them cannot be looked up, it
+// returns the others together with the first error.
 func (r Admin) referencedBy(ctx context.Context, subject string, version int) ([]codec.SubjectVersion, error) {
 	var ids []int
 	if err := r.Get(ctx, versionPath(subject, version)+"/referencedby", &ids); err != nil {
 		return nil, err
 	}
 	ids = ids[:min(len(ids), maxReferencing)]
+
 	prefix, _ := schemaclient.SplitContext(subject)
 	found, errs := make([][]codec.SubjectVersion, len(ids)), make([]error, len(ids))
 	forEach(len(ids), func(i int) {
 		errs[i] = r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", ids[i]), &found[i], sr.Subject(prefix))
 	})
+
 	all := slices.Concat(found...)
 	slices.SortFunc(all, func(a, b codec.SubjectVersion) int {
 		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Version, b.Version))

@@ -18,9 +18,9 @@ const (
 // Keys finds the most frequent keys and estimates the number of distinct keys.
 type Keys struct {
 	seed   maphash.Seed
-	at     map[uint64]*counter
-	least  counters
-	hashes []uint64 // the smallest key hashes, in ascending order
+	at     map[uint64]*counter // by the hash of the key
+	least  counters            // the same counters
+	hashes []uint64            // the smallest key hashes, in ascending order
 }
 
 // counter counts the occurrences of a key. count may include up to over occurrences of the keys that previously held
@@ -29,7 +29,7 @@ type counter struct {
 	hash        uint64
 	key         string
 	count, over int64
-	index       int
+	index       int // in the heap
 }
 
 // NewKeys returns an empty Keys.
@@ -39,11 +39,13 @@ func NewKeys() *Keys { return &Keys{seed: maphash.MakeSeed(), at: map[uint64]*co
 func (k *Keys) Add(key []byte) {
 	h := maphash.Bytes(k.seed, key)
 	k.addHash(h)
+
 	if c := k.at[h]; c != nil {
 		c.count++
 		heap.Fix(&k.least, c.index)
 		return
 	}
+
 	name := string(key[:min(len(key), maxKeyBytes)])
 	if len(k.least) < maxCounted {
 		c := &counter{hash: h, key: name, count: 1}
@@ -51,6 +53,8 @@ func (k *Keys) Add(key []byte) {
 		heap.Push(&k.least, c)
 		return
 	}
+
+	// The key takes over the counter with the lowest count, and inherits that count as its possible error.
 	c := k.least[0]
 	delete(k.at, c.hash)
 	c.hash, c.key, c.over = h, name, c.count
@@ -59,11 +63,13 @@ func (k *Keys) Add(key []byte) {
 	heap.Fix(&k.least, 0)
 }
 
+// addHash adds a hash to the sketch if it is among the maxHashes smallest.
 func (k *Keys) addHash(h uint64) {
 	n := len(k.hashes)
 	if n == maxHashes && h >= k.hashes[n-1] {
 		return
 	}
+
 	i, known := slices.BinarySearch(k.hashes, h)
 	if known {
 		return
@@ -77,6 +83,7 @@ func (k *Keys) Distinct() (n int64, exact bool) {
 	if len(k.hashes) < maxHashes {
 		return int64(len(k.hashes)), true
 	}
+	// Hashes are uniform, so if the k smallest span a fraction f of their range, there are about (k-1)/f in all.
 	return int64((maxHashes - 1) / (float64(k.hashes[maxHashes-1]) / math.MaxUint64)), false
 }
 
@@ -87,11 +94,12 @@ type Key struct {
 	Over  int64 // maximum amount by which Count overestimates
 }
 
-// Top returns the n most frequent keys.
+// Top returns the n most frequent keys, in the order of the counts that they are certain to have.
 func (k *Keys) Top(n int) []Key {
 	sorted := slices.SortedFunc(slices.Values(k.least), func(a, b *counter) int {
 		return cmp.Or(cmp.Compare(b.count-b.over, a.count-a.over), cmp.Compare(a.key, b.key))
 	})
+
 	var top []Key
 	for _, c := range sorted[:min(n, len(sorted))] {
 		top = append(top, Key{c.key, c.count, c.over})

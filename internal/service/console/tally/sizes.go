@@ -13,6 +13,7 @@ func bucketOf(size int64) int {
 	if size < 4 {
 		return int(size)
 	}
+	// The length selects the power of two, and the two bits after the leading one select the quarter.
 	n := bits.Len64(uint64(size))
 	return 4*(n-2) + int(size>>(n-3))&3
 }
@@ -58,6 +59,8 @@ func (s *Sizes) Bars() []Bar {
 		} else if n > 0 || last >= 0 {
 			bars = append(bars, Bar{below, n})
 		}
+
+		// Stop after the group of four buckets that holds the largest size.
 		if below > s.Max {
 			if b%4 == 3 {
 				break

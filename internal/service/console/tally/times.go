@@ -12,7 +12,7 @@ const maxBuckets = 800
 // Times counts records by timestamp. Buckets start out one minute wide and widen when their number exceeds maxBuckets.
 type Times struct {
 	stepMs int64
-	count  map[int64]int64
+	count  map[int64]int64 // by the start time of the bucket
 }
 
 // NewTimes returns an empty Times.
@@ -31,6 +31,7 @@ func (t *Times) Add(ms int64) {
 	}
 }
 
+// grow widens the buckets from a minute to an hour, then to a day, and then by a factor of 30 each time.
 func (t *Times) grow() {
 	factor := int64(30)
 	switch time.Duration(t.stepMs) * time.Millisecond {
@@ -40,6 +41,7 @@ func (t *Times) grow() {
 		factor = 24
 	}
 	t.stepMs *= factor
+
 	larger := map[int64]int64{}
 	for at, n := range t.count {
 		larger[at-at%t.stepMs] += n

@@ -49,10 +49,13 @@ func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix strin
 	if page, ok := strings.CutPrefix(name, "docs/"); ok {
 		return (&Pages{docs.Files}).file(w, r, page, false)
 	}
+
 	asset := strings.HasPrefix(name, "assets/")
 	if name != index && fs.ValidPath(name) && !compressed(name) && p.file(w, r, name, asset) {
 		return true
 	}
+
+	// A missing asset or script is an error, instead of HTML that the browser would try to run.
 	if asset || (path.Ext(name) != "" && fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")) {
 		return false
 	}
@@ -63,7 +66,8 @@ func compressed(name string) bool {
 	return strings.HasSuffix(name, ".gz") || strings.HasSuffix(name, ".br")
 }
 
-// file sends a file, compressed if the browser supports it.
+// file sends a file, compressed if the browser supports it. It returns false if there is no such file. Browsers may cache an asset
+// indefinitely.
 func (p *Pages) file(w http.ResponseWriter, r *http.Request, name string, asset bool) bool {
 	accepts := r.Header.Get("Accept-Encoding")
 	for _, form := range []struct{ suffix, encoding string }{{".br", "br"}, {".gz", "gzip"}, {"", ""}} {
@@ -77,6 +81,7 @@ func (p *Pages) file(w http.ResponseWriter, r *http.Request, name string, asset 
 		p.send(w, r, name, form.encoding, b, asset)
 		return true
 	}
+
 	if b, ok := p.unpack(name); ok {
 		p.send(w, r, name, "", b, asset)
 		return true
@@ -96,6 +101,7 @@ func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding stri
 		h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	h.Set("Content-Length", fmt.Sprint(len(b)))
+
 	if r.Method == http.MethodHead {
 		return
 	}
@@ -105,7 +111,7 @@ func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding stri
 	runtime.KeepAlive(shared)
 }
 
-// contentType returns the media type of a file. It does not depend on the host's MIME configuration.
+// contentType returns the media type of a file. For the extensions listed here, it does not depend on the host's MIME configuration.
 func contentType(name string) string {
 	switch path.Ext(name) {
 	case ".js", ".mjs":
@@ -127,6 +133,7 @@ func contentType(name string) string {
 	return "application/octet-stream"
 }
 
+// readFile returns the contents of a regular file, or false.
 func (p *Pages) readFile(name string) ([]byte, bool) {
 	info, err := fs.Stat(p.files, name)
 	if err != nil || !info.Mode().IsRegular() {
@@ -158,8 +165,10 @@ func (p *Pages) page(w http.ResponseWriter, r *http.Request, prefix string) bool
 			return false
 		}
 	}
+
 	base := []byte(`<head><base href="` + html.EscapeString(prefix) + `/">`)
 	b = bytes.Replace(b, []byte("<head>"), base, 1)
+
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")

@@ -71,8 +71,10 @@ func Start(t testing.TB, now func() time.Time) *Provider {
 	var err error
 	p.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	p.check(err)
+
 	p.server = httptest.NewTLSServer(http.HandlerFunc(p.serve))
 	t.Cleanup(p.server.Close)
+
 	dir := t.TempDir()
 	p.URL, p.CAFile, p.KeysFile = p.server.URL, filepath.Join(dir, "ca.pem"), filepath.Join(dir, "keys.json")
 	p.check(os.WriteFile(p.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.server.Certificate().Raw}), 0o600))
@@ -82,6 +84,7 @@ func Start(t testing.TB, now func() time.Time) *Provider {
 	return p
 }
 
+// check fails the test without stopping it.
 func (p *Provider) check(err error) {
 	if err != nil {
 		p.t.Error(err)
@@ -109,6 +112,7 @@ func (p *Provider) Authorize(authorizeURL string) *url.URL {
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
 	request := at.Query()
 	back, err := url.Parse(request.Get("redirect_uri"))
 	if err != nil {
@@ -119,6 +123,7 @@ func (p *Provider) Authorize(authorizeURL string) *url.URL {
 			p.t.Fatalf("authorization request %s: %s is %q, want %q", authorizeURL, name, got, want)
 		}
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	code := rand.Text()
@@ -136,6 +141,7 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.requests++
+
 	status, body := http.StatusOK, any(nil)
 	switch {
 	case p.behavior.Down:
@@ -152,16 +158,19 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	default:
 		status = http.StatusNotFound
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(body) // fails only if the client has disconnected
 }
 
+// token redeems an authorization code or a refresh token. The caller holds p.mu.
 func (p *Provider) token(r *http.Request) (status int, body map[string]any) {
 	if id, secret, _ := r.BasicAuth(); id != ClientID || secret != ClientSecret {
 		return http.StatusUnauthorized, map[string]any{"error": "invalid_client"}
 	}
-	grant := r.FormValue("code") + r.FormValue("refresh_token")
+
+	grant := r.FormValue("code") + r.FormValue("refresh_token") // a request has one of them
 	request, valid := p.grants[grant]
 	if r.FormValue("grant_type") == "refresh_token" {
 		valid = valid && !p.behavior.Revoked
@@ -175,6 +184,7 @@ func (p *Provider) token(r *http.Request) (status int, body map[string]any) {
 	if !p.behavior.ReuseCodes {
 		delete(p.grants, grant)
 	}
+
 	claims := func(audience string) map[string]any {
 		return map[string]any{
 			"iss": p.URL, "sub": request.Get("user"), "email": request.Get("user") + "@example.com", "aud": audience,
@@ -186,6 +196,7 @@ func (p *Provider) token(r *http.Request) (status int, body map[string]any) {
 	if p.behavior.Claims != nil {
 		p.behavior.Claims(id, access)
 	}
+
 	refresh := rand.Text()
 	p.grants[refresh] = request
 	body = map[string]any{
