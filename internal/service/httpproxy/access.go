@@ -129,15 +129,15 @@ func accessError(err error) error {
 }
 
 // reportLogin writes the result of a login attempt to the audit log, the proxy's log or both.
-func (s *Server) reportLogin(a weblogin.Attempt, caller Caller, err error) {
-	by := logging.Client{Principal: caller.User, Host: a.From.String(), Listener: "http-proxy"}
+func (s *Server) reportLogin(attempt weblogin.Attempt, caller Caller, err error) {
+	client := logging.Client{Principal: caller.User, Host: attempt.From.String(), Listener: "http-proxy"}
 	switch {
 	case err == nil:
-		logging.AuditLogin(s.o.Audit, by, a.Scheme)
+		logging.AuditLogin(s.o.Audit, client, attempt.Scheme)
 	case errors.Is(err, weblogin.ErrLockedOut), errors.Is(err, weblogin.ErrCredentials):
-		by.Principal = ""
-		logging.AuditRejectedLogin(s.o.Audit, by, a.Scheme, a.Name)
-		s.o.Log.Info("Failed authentication at the HTTP proxy", "scheme", a.Scheme, "user", logging.Clip(a.Name), "host", by.Host,
+		client.Principal = ""
+		logging.AuditRejectedLogin(s.o.Audit, client, attempt.Scheme, attempt.Name)
+		s.o.Log.Info("Failed authentication at the HTTP proxy", "scheme", attempt.Scheme, "user", logging.Clip(attempt.Name), "host", client.Host,
 			"reason", err, slog.Group(logging.AuditKey, "verdict", "Refused"))
 	default:
 		s.o.Log.Warn("The HTTP proxy failed to verify credentials", "err", err)

@@ -74,15 +74,15 @@ func (c *call) respond(result any, err error) {
 	}
 }
 
-func (c *call) respondError(e *apiError) {
-	if c.isEventSource() && (e.temporary() || endsStream(e)) {
+func (c *call) respondError(apiErr *apiError) {
+	if c.isEventSource() && (apiErr.temporary() || endsStream(apiErr)) {
 		// An EventSource neither shows the body of an error response nor connects again after one.
 		c.startEvents()
-		_ = c.send(appendErrorEvent(nil, e, c.lastEventID()))
+		_ = c.send(appendErrorEvent(nil, apiErr, c.lastEventID()))
 		return
 	}
 
-	switch e.status() {
+	switch apiErr.status() {
 	case http.StatusUnauthorized:
 		if c.o.Password != nil {
 			c.Header().Add("WWW-Authenticate", `Basic realm="HTTP proxy", charset="UTF-8"`)
@@ -99,7 +99,7 @@ func (c *call) respondError(e *apiError) {
 	if c.contentType != typeJSON {
 		c.contentType = typeV2
 	}
-	_ = c.sendBody(e.status(), marshal(e))
+	_ = c.sendBody(apiErr.status(), marshal(apiErr))
 }
 
 // sendBody sends a whole response. An error means that the client has not received it.

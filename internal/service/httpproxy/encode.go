@@ -94,20 +94,20 @@ type encoder struct {
 }
 
 // encode returns nil for a value that is null or missing. In that case, e may be nil.
-func (e *encoder) encode(v jsonValue) ([]byte, error) {
+func (e *encoder) encode(value jsonValue) ([]byte, error) {
 	switch {
-	case v != nil && e.key && e.format == formatJSON: // the bytes of a key select its partition and identify it in compaction
-		return normalizeEscapes(v), nil
-	case v == nil || e.format == formatJSON:
-		return v, nil
+	case value != nil && e.key && e.format == formatJSON: // the bytes of a key select its partition and identify it in compaction
+		return normalizeEscapes(value), nil
+	case value == nil || e.format == formatJSON:
+		return value, nil
 	case e.schema != nil:
-		return e.serialize(v)
+		return e.serialize(value)
 	}
 
-	text, err := jsontext.AppendUnquote(make([]byte, 0, len(v)), v)
+	text, err := jsontext.AppendUnquote(make([]byte, 0, len(value)), value)
 	if err != nil {
-		notString := fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, v)
-		return nil, cmp.Or[error](checkSurrogates(jsontext.Value(v)), notString)
+		notString := fail(http.StatusBadRequest, "Data in the format %s must be a JSON string, not %.50s.", e.format, value)
+		return nil, cmp.Or[error](checkSurrogates(jsontext.Value(value)), notString)
 	}
 	if e.format == formatString {
 		return text, nil
@@ -115,7 +115,7 @@ func (e *encoder) encode(v jsonValue) ([]byte, error) {
 
 	data, err := base64.RawStdEncoding.AppendDecode([]byte{}, bytes.TrimRight(text, "=")) // the padding is optional
 	if err != nil {
-		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", v)
+		return nil, fail(http.StatusBadRequest, "Binary data must be in base64, which %.50s is not.", value)
 	}
 	return data, nil
 }
@@ -193,20 +193,20 @@ func (ss *session) schemaEncoder(ref schemaRef, text string) (*encoder, error) {
 // findSchema asks the registry for the version that ref selects, and registers text if the subject does not have it. It returns the zero
 // value, which can be cached unlike an error, if the latest version is selected and there is none.
 func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (_ registered, err error) {
-	d := schemaclient.Definition{Type: ref.typ, Schema: text}
+	definition := schemaclient.Definition{Type: ref.typ, Schema: text}
 	if ref.id != 0 {
-		if d, err = ss.registry.Definition(ctx, schema.ID{Number: ref.id}, ref.subject); err != nil {
+		if definition, err = ss.registry.Definition(ctx, schema.ID{Number: ref.id}, ref.subject); err != nil {
 			return registered{}, err
 		}
 	}
 
-	subject, err := ss.subjectOf(ctx, ref, d)
+	subject, err := ss.subjectOf(ctx, ref, definition)
 	if err != nil {
 		return registered{}, err
 	}
 
 	var found schemaclient.Definition
-	if d.Schema == "" {
+	if definition.Schema == "" {
 		found, err = ss.registry.Version(ctx, subject, cmp.Or(int(ref.version), schemaclient.Latest))
 		if ref.version == 0 && schemaclient.IsNotFound(err) {
 			return registered{}, nil
@@ -215,26 +215,28 @@ func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (
 	}
 
 	// Looking a schema up needs fewer permissions than registering it.
-	found, err = ss.registry.Lookup(ctx, subject, schemaclient.Definition{Type: d.Type, Schema: d.Schema, References: d.References})
+	found, err = ss.registry.Lookup(ctx, subject, schemaclient.Definition{
+		Type: definition.Type, Schema: definition.Schema, References: definition.References,
+	})
 	switch {
 	case schemaclient.IsNotFound(err) && ref.id != 0:
 		return registered{}, fail(codeSerialization, "Schema %d is not registered under the subject %s.", ref.id, subject)
 	case schemaclient.IsNotFound(err):
-		found, err = ss.registry.Register(ctx, subject, d)
+		found, err = ss.registry.Register(ctx, subject, definition)
 	}
 	return registered{cmp.Or(ref.id, found.ID), subject, found.Version}, err
 }
 
-// subjectOf applies the subject name strategy. d is empty unless the schema was selected by its ID or its text.
-func (ss *session) subjectOf(ctx context.Context, ref schemaRef, d schemaclient.Definition) (string, error) {
+// subjectOf applies the subject name strategy. definition is empty unless the schema was selected by its ID or its text.
+func (ss *session) subjectOf(ctx context.Context, ref schemaRef, definition schemaclient.Definition) (string, error) {
 	if ref.subject != "" || ref.strategy == schema.TopicName {
 		return cmp.Or(ref.subject, schema.TopicSubject(ref.topic, ref.key)), nil
 	}
 
-	if d.Schema == "" {
+	if definition.Schema == "" {
 		return "", fail(http.StatusBadRequest, "This subject_name_strategy needs a schema or a schema_id.")
 	}
-	parsed, err := ss.registry.Parse(ctx, d)
+	parsed, err := ss.registry.Parse(ctx, definition)
 	if err != nil {
 		return "", err
 	}

@@ -112,11 +112,11 @@ func explain(err error) *apiError {
 		return fail(codeKafka, "%v", err)
 	}
 
-	e, fromBroker := errors.AsType[*kerr.Error](err)
+	brokerErr, fromBroker := errors.AsType[*kerr.Error](err)
 	if !fromBroker {
 		return fail(codeRetriable, "The cluster is unavailable: %v", err)
 	}
-	switch e {
+	switch brokerErr {
 	case kerr.SaslAuthenticationFailed:
 		return fail(codeUnauthenticated, "The brokers rejected the credentials.")
 	case kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed:
@@ -126,7 +126,7 @@ func explain(err error) *apiError {
 	case kerr.InvalidRecord, kerr.InvalidTimestamp, kerr.InvalidTopicException, kerr.PolicyViolation, kerr.OffsetMetadataTooLarge:
 		return fail(codeRejected, "%v", err)
 	}
-	if e.Retriable && e != kerr.CorruptMessage { // the library counts a corrupt batch as retriable
+	if brokerErr.Retriable && brokerErr != kerr.CorruptMessage { // the library counts a corrupt batch as retriable
 		return fail(codeRetriable, "%v", err)
 	}
 	return fail(codeKafka, "%v", err)

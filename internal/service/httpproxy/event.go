@@ -39,20 +39,20 @@ func fieldSize(data []byte) int {
 
 // render returns the data of a record's event and reserves its memory, or returns nil if the record is not selected. A record that might
 // match, but cannot be decoded or searched, is selected. An error is temporary unless the record is too large.
-func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) {
+func (st *stream) render(record *kgo.Record, decoder *codec.Decoder) ([]byte, error) {
 	// Timestamps need not increase with offsets, so a record after the start can still be too old.
-	if r.Timestamp.UnixMilli() < st.since && st.since > 0 {
+	if record.Timestamp.UnixMilli() < st.since && st.since > 0 {
 		return nil, nil
 	}
 
-	key, value := codec.Undecoded(r.Key), codec.Undecoded(r.Value)
+	key, value := codec.Undecoded(record.Key), codec.Undecoded(record.Value)
 	if !st.raw { // what decoding has added is reserved at once, because the next step can wait
-		key = decoder.Part(r, true, st.keyDeserializer)
-		if err := st.reserveResponse(len(key.Text) - len(r.Key)); err != nil {
+		key = decoder.Part(record, true, st.keyDeserializer)
+		if err := st.reserveResponse(len(key.Text) - len(record.Key)); err != nil {
 			return nil, err
 		}
-		value = decoder.Part(r, false, st.valueDeserializer)
-		if err := st.reserveResponse(len(key.Text) - len(r.Key) + len(value.Text) - len(r.Value)); err != nil {
+		value = decoder.Part(record, false, st.valueDeserializer)
+		if err := st.reserveResponse(len(key.Text) - len(record.Key) + len(value.Text) - len(record.Value)); err != nil {
 			return nil, err
 		}
 	}
@@ -64,21 +64,21 @@ func (st *stream) render(r *kgo.Record, decoder *codec.Decoder) ([]byte, error) 
 		}
 	}
 
-	if selected, err := st.selects(r, key, value); !selected {
+	if selected, err := st.selects(record, key, value); !selected {
 		return nil, err
 	}
 
 	size := envelopeBytes + fieldSize(key.Text) + fieldSize(value.Text) + len(`\u0000`)*(len(key.Problem)+len(value.Problem))
-	for _, h := range r.Headers {
+	for _, h := range record.Headers {
 		size += fieldSize([]byte(h.Key)) + fieldSize(h.Value)
 	}
-	if err := st.reserveRecord(r, size, 0); err != nil {
+	if err := st.reserveRecord(record, size, 0); err != nil {
 		return nil, err
 	}
 
 	// Without the name of a deserializer, the event omits the original bytes.
 	shown := func(p codec.Part) records.Decoded { return records.Decoded{Text: p.Text, Problem: p.Problem} }
-	return marshal(records.NewJSONRecord(r, shown(key), shown(value), records.NestAll)), nil
+	return marshal(records.NewJSONRecord(record, shown(key), shown(value), records.NestAll)), nil
 }
 
 // selects applies the filter. Those of one user take turns, so that they leave CPU time for other users.
@@ -99,15 +99,15 @@ func (st *stream) selects(r *kgo.Record, key, value codec.Part) (bool, error) {
 }
 
 // matches reports whether a record matches the filter, or the filter cannot decide that. There must be a filter.
-func (q *selection) matches(r *kgo.Record, key, value codec.Part) bool {
+func (sel *selection) matches(r *kgo.Record, key, value codec.Part) bool {
 	decoded := records.RawRecord(r)
-	if !q.raw {
+	if !sel.raw {
 		decoded = records.DecodedRecord{Record: r, Key: key, Value: value, Headers: records.DecodeHeaders(r)}
 	}
 
-	in := decoded.ForFilter()
-	in.KeyUndecoded, in.ValueUndecoded = key.Problem != "", value.Problem != ""
-	hit, err := q.filter.Match(in)
+	input := decoded.ForFilter()
+	input.KeyUndecoded, input.ValueUndecoded = key.Problem != "", value.Problem != ""
+	hit, err := sel.filter.Match(input)
 	return hit || filter.IsUndecided(err)
 }
 

@@ -75,7 +75,7 @@ func (s *Server) newRoom() *atomic.Int64 {
 
 // fetch reads at the cursors without waiting for new records, and subtracts what it returns from room. The results are in the order of
 // the cursors, and have the errors of their partitions. fetch itself fails only if it gets no turn to run.
-func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, committed bool, room *atomic.Int64) ([]fetched, error) {
+func (ss *session) fetch(ctx context.Context, meta *topic, cursors []cursor, committed bool, room *atomic.Int64) ([]fetched, error) {
 	release, err := ss.s.fetches.take(ctx, ss.caller.User, 1)
 	if err != nil {
 		return nil, err
@@ -87,22 +87,22 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 	for i, j := range rand.Perm(len(cursors)) {
 		at := cursors[j]
 		positions[i] = rangeread.Position{Partition: at.partition, Offset: at.offset}
-		if t.has(at.partition) {
-			positions[i].Epochs = &rangeread.Epochs{Leader: t.partitions[at.partition].LeaderEpoch, LastRecord: at.epoch}
+		if meta.has(at.partition) {
+			positions[i].Epochs = &rangeread.Epochs{Leader: meta.partitions[at.partition].LeaderEpoch, LastRecord: at.epoch}
 		}
 	}
 
 	reads := ss.s.reads.For(ss.caller.User)
 	reader := rangeread.Reader{
-		Topic: leaders{t, ss.client}, Name: t.name, ID: t.id, Committed: committed, Control: true,
+		Topic: leaders{meta, ss.client}, Name: meta.name, ID: meta.id, Committed: committed, Control: true,
 		MaxBytes: int32(max(room.Load()/int64(max(len(cursors), 1)), freeBytes)),
-		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
+		Decode: func(opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
 			left := room.Load()
-			if left <= 0 && len(p.RecordBatches) > 0 {
-				return kgo.FetchPartition{Err: errNoRoom}, o.Offset
+			if left <= 0 && len(resp.RecordBatches) > 0 {
+				return kgo.FetchPartition{Err: errNoRoom}, opts.Offset
 			}
 
-			part, next := reads.DecodeRecords(o, p, left)
+			part, next := reads.DecodeRecords(opts, resp, left)
 			for _, r := range part.Records {
 				const overhead = 200
 				room.Add(-int64(sizeOf(r) + overhead*(1+len(r.Headers))))
@@ -117,36 +117,36 @@ func (ss *session) fetch(ctx context.Context, t *topic, cursors []cursor, commit
 
 	all := make([]fetched, len(cursors))
 	for i, at := range cursors {
-		all[i] = t.interpret(at, results[at.partition])
+		all[i] = meta.interpret(at, results[at.partition])
 	}
 	return all, nil
 }
 
 // interpret converts the result of reading at a cursor. It drops control records, but advances the position past them.
 func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
-	f := fetched{from: at, next: at, err: got.Err}
+	result := fetched{from: at, next: at, err: got.Err}
 	switch {
 	case errors.Is(got.Err, errNoRoom):
-		f.err = nil
+		result.err = nil
 	case errors.Is(got.Err, budget.ErrRecordTooLarge):
-		f.err = unreadable(t.name, at.partition, at.offset, "it is too large or has too many headers")
+		result.err = unreadable(t.name, at.partition, at.offset, "it is too large or has too many headers")
 	case errors.Is(got.Err, kerr.CorruptMessage):
-		f.err = unreadable(t.name, at.partition, at.offset, "its batch is corrupt or is too large after decompression")
+		result.err = unreadable(t.name, at.partition, at.offset, "its batch is corrupt or is too large after decompression")
 	case isTruncation(got.Err) && t.partitions[at.partition].LeaderEpoch < at.epoch:
-		f.err = kerr.FencedLeaderEpoch // the position is from a newer leader than the one that has answered
+		result.err = kerr.FencedLeaderEpoch // the position is from a newer leader than the one that has answered
 	}
 
 	for _, r := range got.Records {
 		if !r.Attrs.IsControl() {
-			f.records = append(f.records, r)
+			result.records = append(result.records, r)
 		}
-		f.next = after(r)
+		result.next = after(r)
 	}
 
-	if got.Next > f.next.offset { // the epoch of an aborted or removed record is not known
-		f.next = cursor{at.partition, got.Next, -1}
+	if got.Next > result.next.offset { // the epoch of an aborted or removed record is not known
+		result.next = cursor{at.partition, got.Next, -1}
 	}
-	return f
+	return result
 }
 
 // listOffsets asks the leaders once for the offsets at a timestamp. After an error, some partitions are missing.
@@ -182,13 +182,13 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 			req.IsolationLevel = 1 // read_committed
 		}
 		running.Go(func() {
-			resp, failure := req.RequestWith(ctx, ss.client.Broker(int(leader)))
+			resp, leaderErr := req.RequestWith(ctx, ss.client.Broker(int(leader)))
 			mu.Lock()
 			defer mu.Unlock()
-			if failure == nil {
-				failure = collectOffsets(resp, found)
+			if leaderErr == nil {
+				leaderErr = collectOffsets(resp, found)
 			}
-			err = cmp.Or(err, failure)
+			err = cmp.Or(err, leaderErr)
 		})
 	}
 	running.Wait()
@@ -209,10 +209,10 @@ func collectOffsets(resp *kmsg.ListOffsetsResponse, into map[clusterinfo.TopicPa
 }
 
 // findOffsets returns the offsets at a timestamp, or the end of a partition that has no later record. It waits for leader changes.
-func (ss *session) findOffsets(t *topic, partitions []int32, timestamp int64, committed bool) (offsets map[int32]int64, err error) {
+func (ss *session) findOffsets(meta *topic, partitions []int32, timestamp int64, committed bool) (offsets map[int32]int64, err error) {
 	offsets = map[int32]int64{}
 	if timestamp >= 0 { // first, so that a record that arrives in between is not skipped
-		if offsets, err = ss.findOffsets(t, partitions, latest, committed); err != nil {
+		if offsets, err = ss.findOffsets(meta, partitions, latest, committed); err != nil {
 			return nil, err
 		}
 	}
@@ -220,7 +220,7 @@ func (ss *session) findOffsets(t *topic, partitions []int32, timestamp int64, co
 	ctx, cancel := ss.s.requestContext()
 	defer cancel()
 	for {
-		found, err := ss.listOffsets(ctx, map[*topic][]int32{t: partitions}, timestamp, committed)
+		found, err := ss.listOffsets(ctx, map[*topic][]int32{meta: partitions}, timestamp, committed)
 		if err == nil {
 			for at, offset := range found {
 				if offset >= 0 { // -1 means that no record is that late, so the end remains
@@ -238,13 +238,13 @@ func (ss *session) findOffsets(t *topic, partitions []int32, timestamp int64, co
 		}
 
 		// A leader may have changed.
-		now, err := ss.topic(t.name, retryDelay)
+		current, err := ss.topic(meta.name, retryDelay)
 		if err != nil {
 			return nil, err
 		}
-		if now.id != t.id {
+		if current.id != meta.id {
 			return nil, kerr.UnknownTopicID
 		}
-		t = now
+		meta = current
 	}
 }

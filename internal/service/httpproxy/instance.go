@@ -114,7 +114,7 @@ type instanceConfig struct {
 // newInstance validates a configuration and returns an instance with it, which the server does not know yet.
 func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	name := cmp.Or(config.ID, config.Name, "rest-consumer-"+strings.ToLower(rand.Text()))
-	in := &instance{
+	inst := &instance{
 		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
 		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
 		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), usedAt: time.Now(),
@@ -124,32 +124,32 @@ func (c *call) newInstance(config instanceConfig) (*instance, error) {
 
 	// The default of -1 means not to wait for more than the first record, and to use the proxy's timeout.
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
-	in.autoCommit = autoCommit != "false"
+	inst.autoCommit = autoCommit != "false"
 	minBytes, minErr := strconv.ParseInt(cmp.Or(config.MinBytes.unquoted(), config.OldMinBytes.unquoted(), "-1"), 10, 64)
 	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(config.TimeoutMs.unquoted(), config.OldTimeoutMs.unquoted(), "-1"), 10, 64)
 	switch {
-	case !in.format.isV2():
+	case !inst.format.isV2():
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: format must be binary, json, avro, protobuf or jsonschema.")
-	case in.reset != resetEarliest && in.reset != resetLatest && in.reset != resetNone:
+	case inst.reset != resetEarliest && inst.reset != resetLatest && inst.reset != resetNone:
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.offset.reset must be earliest, latest or none.")
 	case autoCommit != "" && autoCommit != "true" && autoCommit != "false":
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: auto.commit.enable must be true or false.")
-	case len(name) > maxNameBytes || len(in.key.group) > maxNameBytes || strings.Trim(name, ".") == "":
+	case len(name) > maxNameBytes || len(inst.key.group) > maxNameBytes || strings.Trim(name, ".") == "":
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: names must have at most %d bytes, not only periods.", maxNameBytes)
 	case timeoutErr != nil:
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration: consumer.request.timeout.ms must be an integer.")
 	case minErr != nil || minBytes < -1 || minBytes > 10_000_000:
 		return nil, fail(codeConfigConstraint, "Invalid consumer configuration: fetch.min.bytes must be between -1 and 10000000.")
-	case in.format.schemaType() != "" && c.session.registry == nil:
+	case inst.format.schemaType() != "" && c.session.registry == nil:
 		return nil, fail(codeInvalidConfig, "Invalid consumer configuration. %v", errNoRegistry)
 	}
 
-	in.minBytes = minBytes
+	inst.minBytes = minBytes
 	if timeoutMs >= 0 {
-		in.timeout = time.Duration(min(timeoutMs, maxPollWait.Milliseconds())) * time.Millisecond
+		inst.timeout = time.Duration(min(timeoutMs, maxPollWait.Milliseconds())) * time.Millisecond
 	}
-	in.owner.Store(&owner{c.identity, c.session})
-	return in, nil
+	inst.owner.Store(&owner{c.identity, c.session})
+	return inst, nil
 }
 
 // createInstance is POST /consumers/{group}.
@@ -158,7 +158,7 @@ func (c *call) createInstance() (any, error) {
 	if err := c.decode(&config); err != nil {
 		return nil, err
 	}
-	in, err := c.newInstance(config)
+	inst, err := c.newInstance(config)
 	if err != nil {
 		return nil, err
 	}
@@ -169,18 +169,18 @@ func (c *call) createInstance() (any, error) {
 	if c.closing.Err() != nil {
 		return nil, errClosing
 	}
-	if c.instances[in.key] != nil {
+	if c.instances[inst.key] != nil {
 		return nil, fail(codeInstanceExists, "A consumer instance with this name already exists in the group.")
 	}
 
-	if in.releaseSlot, err = c.instanceSlots.try(c.User, 1); err != nil {
+	if inst.releaseSlot, err = c.instanceSlots.try(c.User, 1); err != nil {
 		return nil, err
 	}
 
 	c.session.users++ // for the instance, until it is removed or gets another owner
-	c.instances[in.key] = in
-	in.checker = time.AfterFunc(c.timing.check, in.check)
-	return object{"instance_id": in.key.name, "base_uri": c.link("consumers", in.key.group, "instances", in.key.name)}, nil
+	c.instances[inst.key] = inst
+	inst.checker = time.AfterFunc(c.timing.check, inst.check)
+	return object{"instance_id": inst.key.name, "base_uri": c.link("consumers", inst.key.group, "instances", inst.key.name)}, nil
 }
 
 var errNoInstance = fail(codeInstanceNotFound, "Consumer instance not found. It may have expired, or be on another proxy.")
@@ -192,11 +192,11 @@ func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, 
 			return nil, fail(codeForbidden, "A browser can use consumer instances only from a page of an allowed origin.")
 		}
 
-		in := c.useInstance()
-		if in == nil {
+		inst := c.useInstance()
+		if inst == nil {
 			return nil, errNoInstance
 		}
-		return handle(c, in)
+		return handle(c, inst)
 	}
 }
 
@@ -204,25 +204,25 @@ func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, 
 func (c *call) useInstance() *instance {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	in := c.instances[instanceKey{c.User, c.r.PathValue("group"), c.r.PathValue("instance")}]
-	if in == nil {
+	inst := c.instances[instanceKey{c.User, c.r.PathValue("group"), c.r.PathValue("instance")}]
+	if inst == nil {
 		return nil
 	}
 
 	// The instance moves to this call's session, so that it keeps working when its user changes credentials, such as an expiring token.
 	c.session.users++
-	previous := in.owner.Swap(&owner{c.identity, c.session}).session
+	previous := inst.owner.Swap(&owner{c.identity, c.session}).session
 	previous.users--
 	previous.used = true
 
-	in.requests++
+	inst.requests++
 	c.hold(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		in.requests--
-		in.usedAt = time.Now()
+		inst.requests--
+		inst.usedAt = time.Now()
 	})
-	return in
+	return inst
 }
 
 // check removes an instance that is idle, or whose owner would no longer be admitted.
@@ -271,8 +271,8 @@ func (in *instance) remove() {
 	in.releaseSlot()
 }
 
-func (c *call) deleteInstance(in *instance) (any, error) {
-	in.remove()
+func (c *call) deleteInstance(inst *instance) (any, error) {
+	inst.remove()
 	return noContent{}, nil
 }
 

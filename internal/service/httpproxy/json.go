@@ -121,9 +121,9 @@ func (v jsonValue) unquoted() string { return string(bytes.Trim(v, `"`)) }
 type objects[T any] []T
 
 // UnmarshalJSONFrom implements json.UnmarshalerFrom.
-func (list *objects[T]) UnmarshalJSONFrom(in *jsontext.Decoder) error {
+func (list *objects[T]) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
 	errShape := errors.New("expected an array of objects")
-	start, err := in.ReadToken()
+	start, err := decoder.ReadToken()
 	switch {
 	case err != nil || start.Kind() == 'n':
 		return err
@@ -131,17 +131,17 @@ func (list *objects[T]) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 		return errShape
 	}
 
-	for in.PeekKind() == '{' {
+	for decoder.PeekKind() == '{' {
 		if len(*list) == maxRecords {
 			return fail(http.StatusRequestEntityTooLarge, "The request has more than %d records or headers.", maxRecords)
 		}
 		*list = append(*list, *new(T))
-		if err := json.UnmarshalDecode(in, &(*list)[len(*list)-1]); err != nil {
+		if err := json.UnmarshalDecode(decoder, &(*list)[len(*list)-1]); err != nil {
 			return err
 		}
 	}
 
-	end, err := in.ReadToken()
+	end, err := decoder.ReadToken()
 	if err == nil && end.Kind() != ']' {
 		return errShape
 	}

@@ -42,7 +42,7 @@ func checkOffsets(list []partitionOffset, lowest int64) error {
 type commitBatch map[string][]kmsg.OffsetCommitRequestTopicPartition
 
 // commit is POST …/offsets. It commits the offsets in the request or, if there is no such list, the instance's positions.
-func (c *call) commit(in *instance) (any, error) {
+func (c *call) commit(inst *instance) (any, error) {
 	var req struct {
 		Offsets []partitionOffset `json:"offsets"`
 	}
@@ -61,21 +61,21 @@ func (c *call) commit(in *instance) (any, error) {
 		})
 	}
 
-	in.mu.Lock()
-	defer in.mu.Unlock()
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
 	var err error
 	switch {
 	case req.Offsets != nil:
-		err = in.commitOffsets(c.session, in.member.Load(), batch)
-	case in.lost:
-		in.lost = false
+		err = inst.commitOffsets(c.session, inst.member.Load(), batch)
+	case inst.lost:
+		inst.lost = false
 		err = fail(codeKafka, "Nothing was committed, because the group has rebalanced. The records will be delivered again.")
 	default:
-		err = in.commitPositions(c.session, in.member.Load())
+		err = inst.commitPositions(c.session, inst.member.Load())
 	}
 
 	if err == nil {
-		in.settle()
+		inst.settle()
 	}
 	return []struct{}{}, err
 }
@@ -169,14 +169,14 @@ func (ss *session) committedOffsets(group string) (kadm.OffsetResponses, error) 
 }
 
 // listCommitted is GET …/offsets. It omits the partitions that have no committed offset.
-func (c *call) listCommitted(in *instance) (any, error) {
+func (c *call) listCommitted(inst *instance) (any, error) {
 	partitions, err := c.readPartitions()
 	if err != nil {
 		return nil, err
 	}
 	return c.bounded(func() (any, error) {
 
-		all, err := c.session.committedOffsets(in.key.group)
+		all, err := c.session.committedOffsets(inst.key.group)
 		offsets := []partitionOffset{}
 		size := 0
 		for _, at := range partitions {
@@ -201,7 +201,7 @@ type target struct {
 }
 
 // seek is POST …/positions.
-func (c *call) seek(in *instance) (any, error) {
+func (c *call) seek(inst *instance) (any, error) {
 	type partitionTime struct {
 		clusterinfo.TopicPartition
 		Timestamp jsonValue `json:"timestamp"`
@@ -233,30 +233,30 @@ func (c *call) seek(in *instance) (any, error) {
 		targets[o.TopicPartition] = target{timestamp: at.UnixMilli()}
 	}
 
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return noContent{}, in.move(c.session, targets)
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
+	return noContent{}, inst.move(c.session, targets)
 }
 
 // seekTo returns the handler that moves partitions to earliest or latest. An empty list stands for all that are assigned.
 func seekTo(timestamp int64) func(*call, *instance) (any, error) {
-	return func(c *call, in *instance) (any, error) {
+	return func(c *call, inst *instance) (any, error) {
 		partitions, err := c.readPartitions()
 		if err != nil {
 			return nil, err
 		}
-		in.mu.Lock()
-		defer in.mu.Unlock()
+		inst.mu.Lock()
+		defer inst.mu.Unlock()
 
 		if len(partitions) == 0 {
-			partitions = slices.Collect(maps.Keys(in.positions))
+			partitions = slices.Collect(maps.Keys(inst.positions))
 		}
 
 		targets := map[clusterinfo.TopicPartition]target{}
 		for _, at := range partitions {
 			targets[at] = target{timestamp: timestamp}
 		}
-		return noContent{}, in.move(c.session, targets)
+		return noContent{}, inst.move(c.session, targets)
 	}
 }
 
@@ -281,16 +281,16 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 	}
 
 	moved := map[clusterinfo.TopicPartition]partitionPosition{}
-	for l, partitions := range lookups {
+	for shared, partitions := range lookups {
 		var offsets map[int32]int64
 		var err error
-		if l.offset != nil {
-			offsets = map[int32]int64{partitions[0]: *l.offset}
-		} else if offsets, err = ss.findOffsets(l.topic, partitions, l.timestamp, ss.s.o.ReadCommitted); err != nil {
+		if shared.offset != nil {
+			offsets = map[int32]int64{partitions[0]: *shared.offset}
+		} else if offsets, err = ss.findOffsets(shared.topic, partitions, shared.timestamp, ss.s.o.ReadCommitted); err != nil {
 			return err
 		}
 		for partition, offset := range offsets {
-			moved[clusterinfo.TopicPartition{Topic: l.topic.name, Partition: partition}] = positionAt(l.topic, partition, offset)
+			moved[clusterinfo.TopicPartition{Topic: shared.topic.name, Partition: partition}] = positionAt(shared.topic, partition, offset)
 		}
 	}
 

@@ -49,11 +49,11 @@ func acceptsFormat(accept string, f format) bool {
 }
 
 // poll is GET …/records.
-func (c *call) poll(in *instance) (any, error) {
-	if !acceptsFormat(c.r.Header.Get("Accept"), in.format) {
-		return nil, fail(codeFormatMismatch, "The Accept header does not match the consumer's format, which is %s.", in.format.mediaType())
+func (c *call) poll(inst *instance) (any, error) {
+	if !acceptsFormat(c.r.Header.Get("Accept"), inst.format) {
+		return nil, fail(codeFormatMismatch, "The Accept header does not match the consumer's format, which is %s.", inst.format.mediaType())
 	}
-	c.contentType = in.format.mediaType()
+	c.contentType = inst.format.mediaType()
 
 	query := c.r.URL.Query()
 	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(query.Get("timeout"), "-1"), 10, 64)
@@ -61,8 +61,8 @@ func (c *call) poll(in *instance) (any, error) {
 	if timeoutErr != nil || maxErr != nil {
 		return nil, badParameter("timeout or max_bytes", "an integer")
 	}
-	if timeoutMs < 0 || timeoutMs > in.timeout.Milliseconds() {
-		timeoutMs = in.timeout.Milliseconds()
+	if timeoutMs < 0 || timeoutMs > inst.timeout.Milliseconds() {
+		timeoutMs = inst.timeout.Milliseconds()
 	}
 	if maxBytes <= 0 || maxBytes > c.o.PollBytes {
 		maxBytes = c.o.PollBytes
@@ -70,21 +70,21 @@ func (c *call) poll(in *instance) (any, error) {
 
 	deadline := time.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for {
-		h := &pollAttempt{
-			call: c, in: in, maxBytes: maxBytes, room: c.newRoom(), reached: map[*partitionPosition]cursor{}, healthy: map[*topic][]cursor{},
+		attempt := &pollAttempt{
+			call: c, in: inst, maxBytes: maxBytes, room: c.newRoom(), reached: map[*partitionPosition]cursor{}, healthy: map[*topic][]cursor{},
 		}
-		if done, err := h.attempt(deadline); done || err != nil {
+		if done, err := attempt.attempt(deadline); done || err != nil {
 			return nil, err
 		}
 
 		// An attempt that has not responded drops its records, and the next one reads them again. It follows at once only if this one has
 		// moved a position without finding records.
 		timeout := min(time.Until(deadline), c.timing.check)
-		if h.problem != nil {
+		if attempt.problem != nil {
 			timeout = min(timeout, retryDelay)
 		}
-		if h.count > 0 || !h.advanced {
-			c.session.await(c.r.Context(), h.healthy, c.o.ReadCommitted, timeout, in.wake)
+		if attempt.count > 0 || !attempt.advanced {
+			c.session.await(c.r.Context(), attempt.healthy, c.o.ReadCommitted, timeout, inst.wake)
 		}
 		if c.r.Context().Err() != nil {
 			return nil, errClosing // or the client has left
@@ -93,98 +93,98 @@ func (c *call) poll(in *instance) (any, error) {
 }
 
 // attempt responds if there are enough records or the deadline has passed.
-func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
-	in := h.in
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	defer h.releaseResponse()
-	if in.removed {
+func (a *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
+	inst := a.in
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
+	defer a.releaseResponse()
+	if inst.removed {
 		return false, errNoInstance
 	}
 
-	in.settle() // asking for more records means that the client has processed the last ones
-	if pending := in.pending; pending != nil {
-		in.pending = nil
+	inst.settle() // asking for more records means that the client has processed the last ones
+	if pending := inst.pending; pending != nil {
+		inst.pending = nil
 		return false, pending
 	}
 
-	if in.autoCommit && time.Now().After(in.commitAt) {
-		if err := in.commitPositions(h.session, in.member.Load()); hasCode(err, codeForbidden) {
+	if inst.autoCommit && time.Now().After(inst.commitAt) {
+		if err := inst.commitPositions(a.session, inst.member.Load()); hasCode(err, codeForbidden) {
 			return false, err // other failures only mean that records may be sent again
 		}
 	}
 
-	h.note(in.groupError(h.session))
-	for name, partitions := range in.byTopic() {
-		if !in.revoking && !h.full && h.room.Load() > 0 {
-			h.note(h.readTopic(name, partitions))
+	a.note(inst.groupError(a.session))
+	for name, partitions := range inst.byTopic() {
+		if !inst.revoking && !a.full && a.room.Load() > 0 {
+			a.note(a.readTopic(name, partitions))
 		}
 	}
 
 	// Without records, there is nothing to send before the positions can advance past control records and aborted transactions.
-	serious := h.isSerious()
-	if h.count == 0 {
-		h.advance()
+	serious := a.isSerious()
+	if a.count == 0 {
+		a.advance()
 		if serious {
-			return false, h.problem
+			return false, a.problem
 		}
 	}
 
-	enough := h.count > 0 && (h.bytes >= in.minBytes || h.full || h.room.Load() <= 0)
+	enough := a.count > 0 && (a.bytes >= inst.minBytes || a.full || a.room.Load() <= 0)
 	if !enough && !serious && time.Now().Before(deadline) {
 		return false, nil
 	}
 
 	if serious {
-		in.pending = h.problem // the records go first
+		inst.pending = a.problem // the records go first
 	}
-	return true, h.deliver()
+	return true, a.deliver()
 }
 
 // note keeps the first permanent error, or else the first temporary one.
-func (h *pollAttempt) note(err error) {
-	if err != nil && (h.problem == nil || (explain(h.problem).temporary() && !explain(err).temporary())) {
-		h.problem = err
+func (a *pollAttempt) note(err error) {
+	if err != nil && (a.problem == nil || (explain(a.problem).temporary() && !explain(err).temporary())) {
+		a.problem = err
 	}
 }
 
 // isSerious reports whether the client should learn of the problem, and records since when the instance has had problems. Clients do not
 // expect an error during a leader change, so a temporary one counts only once it has lasted.
-func (h *pollAttempt) isSerious() bool {
-	in := h.in
-	if h.problem == nil {
-		in.failing = time.Time{}
+func (a *pollAttempt) isSerious() bool {
+	inst := a.in
+	if a.problem == nil {
+		inst.failing = time.Time{}
 		return false
 	}
-	if in.failing.IsZero() {
-		in.failing = time.Now()
+	if inst.failing.IsZero() {
+		inst.failing = time.Now()
 	}
-	return !explain(h.problem).temporary() || time.Since(in.failing) > h.timing.delivery
+	return !explain(a.problem).temporary() || time.Since(inst.failing) > a.timing.delivery
 }
 
 // deliver sends the response. If that fails, the positions stay where they are, so that the next request gets the same records.
-func (h *pollAttempt) deliver() error {
-	if h.count == 0 {
-		_ = h.sendBody(http.StatusOK, []byte("[]\n"))
+func (a *pollAttempt) deliver() error {
+	if a.count == 0 {
+		_ = a.sendBody(http.StatusOK, []byte("[]\n"))
 		return nil
 	}
 
-	if h.r.Context().Err() != nil {
+	if a.r.Context().Err() != nil {
 		return errClosing // or the client has left
 	}
-	if h.sendBody(http.StatusOK, append(h.body, "]\n"...)) == nil {
-		h.advance()
-		h.in.processing = true
-		h.in.lost = false
-		h.counts.consumed.Add(int64(h.count))
+	if a.sendBody(http.StatusOK, append(a.body, "]\n"...)) == nil {
+		a.advance()
+		a.in.processing = true
+		a.in.lost = false
+		a.counts.consumed.Add(int64(a.count))
 	}
 	return nil
 }
 
 // advance moves the instance to the positions that the attempt has reached.
-func (h *pollAttempt) advance() {
-	for p, at := range h.reached {
-		h.advanced = h.advanced || at != p.cursor
+func (a *pollAttempt) advance() {
+	for p, at := range a.reached {
+		a.advanced = a.advanced || at != p.cursor
 		p.cursor = at
 		p.reading = true
 	}
@@ -192,30 +192,30 @@ func (h *pollAttempt) advance() {
 
 // readTopic adds records of a topic's assigned partitions to the response. It notes the errors of single partitions, and returns one that
 // concerns the whole topic. A missing topic is not an error.
-func (h *pollAttempt) readTopic(name string, partitions []int32) error {
+func (a *pollAttempt) readTopic(name string, partitions []int32) error {
 	maxAge := metadataAge
-	if !h.in.failing.IsZero() {
+	if !a.in.failing.IsZero() {
 		maxAge = retryDelay
 	}
 
-	t, err := h.session.topic(name, maxAge)
+	meta, err := a.session.topic(name, maxAge)
 	if hasCode(err, codeTopicNotFound) {
-		h.in.awaited[name] = true
+		a.in.awaited[name] = true
 		return nil
 	} else if err != nil {
 		return err
 	}
 
-	h.note(h.locate(t, partitions))
+	a.note(a.locate(meta, partitions))
 	var cursors []cursor
 	recreated := false
 	for _, partition := range partitions {
-		switch p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
-		case !p.known || !t.has(partition): // there is nowhere to read yet
-		case p.topicID == t.id:
-			cursors = append(cursors, p.cursor)
-		case !h.isReporting(): // otherwise, the move waits for an attempt that can report it
-			*p = positionAt(t, partition, 0)
+		switch pos := a.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
+		case !pos.known || !meta.has(partition): // there is nowhere to read yet
+		case pos.topicID == meta.id:
+			cursors = append(cursors, pos.cursor)
+		case !a.isReporting(): // otherwise, the move waits for an attempt that can report it
+			*pos = positionAt(meta, partition, 0)
 			recreated = true
 		}
 	}
@@ -223,28 +223,28 @@ func (h *pollAttempt) readTopic(name string, partitions []int32) error {
 		return fail(codeKafka, "Topic %s has been re-created. The next request continues at its start.", name)
 	}
 
-	results, err := h.session.fetch(h.r.Context(), t, cursors, h.o.ReadCommitted, h.room)
+	results, err := a.session.fetch(a.r.Context(), meta, cursors, a.o.ReadCommitted, a.room)
 	// The order is random so that the same partitions do not fill each response.
 	for _, i := range rand.Perm(len(results)) {
-		f := results[i]
-		p := h.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: f.from.partition}]
+		result := results[i]
+		pos := a.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: result.from.partition}]
 		switch {
-		case errors.Is(f.err, rangeread.ErrDeleted), isTruncation(f.err):
-			h.note(h.relocate(t, p, f))
-		case f.err != nil:
-			h.note(f.err)
+		case errors.Is(result.err, rangeread.ErrDeleted), isTruncation(result.err):
+			a.note(a.relocate(meta, pos, result))
+		case result.err != nil:
+			a.note(result.err)
 		default:
-			h.note(h.add(t, p, f))
+			a.note(a.add(meta, pos, result))
 		}
 	}
 	return err
 }
 
 // locate determines the positions that are not known: the committed offset, or else that of auto.offset.reset.
-func (h *pollAttempt) locate(t *topic, partitions []int32) error {
+func (a *pollAttempt) locate(meta *topic, partitions []int32) error {
 	var unknown, uncommitted []int32
 	for _, partition := range partitions {
-		if t.has(partition) && !h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}].known {
+		if meta.has(partition) && !a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}].known {
 			unknown = append(unknown, partition)
 		}
 	}
@@ -252,43 +252,43 @@ func (h *pollAttempt) locate(t *topic, partitions []int32) error {
 		return nil
 	}
 
-	committed, err := h.session.committedOffsets(h.in.key.group)
+	committed, err := a.session.committedOffsets(a.in.key.group)
 	if err != nil {
 		return err
 	}
 	for _, partition := range unknown {
-		switch o, ok := committed.Lookup(t.name, partition); {
+		switch o, ok := committed.Lookup(meta.name, partition); {
 		case ok && o.Err != nil:
 			err = o.Err
 		case ok && o.At >= 0:
-			*h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}] = positionAt(t, partition, o.At)
+			*a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, o.At)
 		default:
 			uncommitted = append(uncommitted, partition)
 		}
 	}
 
 	// All records of a topic that was created while the client was polling are new to it.
-	policy := h.in.reset
-	if policy == resetLatest && h.in.awaited[t.name] {
+	policy := a.in.reset
+	if policy == resetLatest && a.in.awaited[meta.name] {
 		policy = resetEarliest
 	}
-	if err = cmp.Or(h.reset(t, uncommitted, policy), err); err == nil {
-		delete(h.in.awaited, t.name)
+	if err = cmp.Or(a.reset(meta, uncommitted, policy), err); err == nil {
+		delete(a.in.awaited, meta.name)
 	}
 	return err
 }
 
 // isReporting reports whether the attempt already has a permanent error, so that another one has to wait.
-func (h *pollAttempt) isReporting() bool { return h.problem != nil && !explain(h.problem).temporary() }
+func (a *pollAttempt) isReporting() bool { return a.problem != nil && !explain(a.problem).temporary() }
 
 // reset moves partitions according to a value of auto.offset.reset.
-func (h *pollAttempt) reset(t *topic, partitions []int32, policy string) error {
+func (a *pollAttempt) reset(meta *topic, partitions []int32, policy string) error {
 	if len(partitions) == 0 {
 		return nil
 	}
 	if policy == resetNone {
 		return fail(codeKafka, "Partition %d of %s has no valid offset, and auto.offset.reset is none. Set its position.",
-			partitions[0], t.name)
+			partitions[0], meta.name)
 	}
 
 	timestamp := int64(latest)
@@ -296,32 +296,32 @@ func (h *pollAttempt) reset(t *topic, partitions []int32, policy string) error {
 		timestamp = earliest
 	}
 
-	offsets, err := h.session.findOffsets(t, partitions, timestamp, h.o.ReadCommitted)
+	offsets, err := a.session.findOffsets(meta, partitions, timestamp, a.o.ReadCommitted)
 	for partition, offset := range offsets {
-		*h.in.positions[clusterinfo.TopicPartition{Topic: t.name, Partition: partition}] = positionAt(t, partition, offset)
+		*a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, offset)
 	}
-	h.advanced = h.advanced || err == nil
+	a.advanced = a.advanced || err == nil
 	return err
 }
 
 // relocate replaces a position that the log does not have. If the instance has been overtaken while reading, it says so once.
-func (h *pollAttempt) relocate(t *topic, p *partitionPosition, f fetched) error {
+func (a *pollAttempt) relocate(meta *topic, pos *partitionPosition, result fetched) error {
 	switch {
-	case !p.reading || h.in.reset == resetNone:
-		return h.reset(t, []int32{p.partition}, h.in.reset)
-	case h.isReporting():
+	case !pos.reading || a.in.reset == resetNone:
+		return a.reset(meta, []int32{pos.partition}, a.in.reset)
+	case a.isReporting():
 		return nil // the position stays until an attempt can report the loss
-	case errors.Is(f.err, rangeread.ErrDeleted):
-		p.cursor = f.next
+	case errors.Is(result.err, rangeread.ErrDeleted):
+		pos.cursor = result.next
 		return fail(codeKafka, "The records at offsets %d to %d of partition %d of %s were deleted before they were read. The next "+
-			"request continues after them.", f.from.offset, f.next.offset-1, p.partition, t.name)
+			"request continues after them.", result.from.offset, result.next.offset-1, pos.partition, meta.name)
 	}
 
-	if err := h.reset(t, []int32{p.partition}, h.in.reset); err != nil {
+	if err := a.reset(meta, []int32{pos.partition}, a.in.reset); err != nil {
 		return err
 	}
-	return fail(codeKafka, "Partition %d of %s was truncated below offset %d. The next request continues at offset %d.", p.partition,
-		t.name, f.from.offset, p.offset)
+	return fail(codeKafka, "Partition %d of %s was truncated below offset %d. The next request continues at offset %d.", pos.partition,
+		meta.name, result.from.offset, pos.offset)
 }
 
 // polledRecord is an element of the response.
@@ -334,43 +334,43 @@ type polledRecord struct {
 }
 
 // add appends the records that fit. The first one always does, so that a large record cannot stop the consumer.
-func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
-	for _, r := range f.records {
-		size := int64(len(r.Key) + len(r.Value))
-		if h.full = h.full || (h.count > 0 && (h.bytes+size > h.maxBytes || len(h.body) > maxPollBytes)); h.full {
+func (a *pollAttempt) add(meta *topic, pos *partitionPosition, result fetched) error {
+	for _, record := range result.records {
+		size := int64(len(record.Key) + len(record.Value))
+		if a.full = a.full || (a.count > 0 && (a.bytes+size > a.maxBytes || len(a.body) > maxPollBytes)); a.full {
 			return nil
 		}
 
-		key, err := h.embed(r, true)
+		key, err := a.embed(record, true)
 		if err != nil {
 			return err
 		}
-		if err := h.reserveResponse(len(h.body) + embeddedSize(key)); err != nil { // decoding the value can wait
+		if err := a.reserveResponse(len(a.body) + embeddedSize(key)); err != nil { // decoding the value can wait
 			return err
 		}
-		value, err := h.embed(r, false)
+		value, err := a.embed(record, false)
 		if err != nil {
 			return err
 		}
 
-		if err := h.reserveRecord(r, envelopeBytes+embeddedSize(key)+embeddedSize(value), len(h.body)); err != nil {
+		if err := a.reserveRecord(record, envelopeBytes+embeddedSize(key)+embeddedSize(value), len(a.body)); err != nil {
 			return err
 		}
 
 		separator := byte(',')
-		if h.count == 0 {
+		if a.count == 0 {
 			separator = '['
 		}
-		line := marshal(polledRecord{r.Topic, key, value, r.Partition, r.Offset})
-		h.body = append(append(h.body, separator), line[:len(line)-1]...) // without the line break
+		line := marshal(polledRecord{record.Topic, key, value, record.Partition, record.Offset})
+		a.body = append(append(a.body, separator), line[:len(line)-1]...) // without the line break
 
-		h.count++
-		h.bytes += size
-		h.reached[p] = after(r)
+		a.count++
+		a.bytes += size
+		a.reached[pos] = after(record)
 	}
 
-	h.reached[p] = f.next
-	h.healthy[t] = append(h.healthy[t], f.next)
+	a.reached[pos] = result.next
+	a.healthy[meta] = append(a.healthy[meta], result.next)
 	return nil
 }
 
@@ -384,19 +384,19 @@ func embeddedSize(v any) int {
 }
 
 // embed converts a key or a value to the instance's format.
-func (h *pollAttempt) embed(r *kgo.Record, key bool) (any, error) {
-	data := schemaclient.DataOf(r, key)
+func (a *pollAttempt) embed(record *kgo.Record, isKey bool) (any, error) {
+	data := schemaclient.DataOf(record, isKey)
 	var text []byte
 	var err error
 	switch {
-	case data.Bytes == nil || h.in.format == formatBinary:
+	case data.Bytes == nil || a.in.format == formatBinary:
 		return data.Bytes, nil // package json encodes it in base64
-	case h.in.format == formatJSON && len(data.Bytes) == 0:
+	case a.in.format == formatJSON && len(data.Bytes) == 0:
 		return nil, nil
-	case h.in.format == formatJSON:
+	case a.in.format == formatJSON:
 		text = data.Bytes
 	default:
-		text, err = h.decodeWithSchema(data)
+		text, err = a.decodeWithSchema(data)
 	}
 
 	if err == nil {
@@ -411,16 +411,16 @@ func (h *pollAttempt) embed(r *kgo.Record, key bool) (any, error) {
 	if e := registryError(err); e.temporary() || e.Code == codeForbidden {
 		code = e.Code
 	}
-	part := map[bool]string{true: "key", false: "value"}[key]
+	part := map[bool]string{true: "key", false: "value"}[isKey]
 	return nil, fail(code, "Failed to decode the %s at offset %d of partition %d of %s as %s: %.500v. To skip the record, set the position "+
-		"after it.", part, r.Offset, r.Partition, r.Topic, h.in.format, err)
+		"after it.", part, record.Offset, record.Partition, record.Topic, a.in.format, err)
 }
 
-func (h *pollAttempt) decodeWithSchema(data schemaclient.Data) ([]byte, error) {
-	ctx, cancel := h.requestContext()
+func (a *pollAttempt) decodeWithSchema(data schemaclient.Data) ([]byte, error) {
+	ctx, cancel := a.requestContext()
 	defer cancel()
 
-	framed, err := h.session.registry.Unframe(ctx, data)
+	framed, err := a.session.registry.Unframe(ctx, data)
 	if err != nil {
 		return nil, err
 	}

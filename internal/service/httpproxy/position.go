@@ -44,13 +44,13 @@ func (p position) String() string {
 var errEventID = fail(http.StatusBadRequest, "Invalid event ID: send the ID of an event of this proxy unchanged.")
 
 // parsePosition parses an event ID, with or without endedSuffix.
-func parsePosition(id string) (p position, _ error) {
+func parsePosition(id string) (pos position, _ error) {
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(id, endedSuffix))
-	if err != nil || len(id) > maxEventID || len(b) <= len(p.topicID) || b[0] != positionVersion {
-		return p, errEventID
+	if err != nil || len(id) > maxEventID || len(b) <= len(pos.topicID) || b[0] != positionVersion {
+		return pos, errEventID
 	}
 
-	b = b[1+copy(p.topicID[:], b[1:]):]
+	b = b[1+copy(pos.topicID[:], b[1:]):]
 	valid := true
 	// number consumes a varint. If that is malformed or exceeds limit, it returns 0, and the ID is rejected below.
 	number := func(limit uint64) int64 {
@@ -69,12 +69,12 @@ func parsePosition(id string) (p position, _ error) {
 		at := cursor{partition: next + int32(number(math.MaxInt32/maxStreamPartitions-1))}
 		at.offset = number(math.MaxInt64)
 		at.epoch = int32(number(math.MaxInt32) - 1)
-		p.cursors = append(p.cursors, at)
+		pos.cursors = append(pos.cursors, at)
 		next = at.partition + 1
 	}
 
-	if !valid || len(b) > 0 || len(p.cursors) == 0 {
-		return p, errEventID
+	if !valid || len(b) > 0 || len(pos.cursors) == 0 {
+		return pos, errEventID
 	}
-	return p, nil
+	return pos, nil
 }

@@ -18,7 +18,7 @@ func (c *call) postRecord() (any, error) {
 	}
 	raw, rawErr := flag(query, "raw", false)
 	tombstone, tombstoneErr := flag(query, "tombstone", false)
-	r, err := recordOf(query)
+	record, err := recordOf(query)
 	if err := cmp.Or(rawErr, tombstoneErr, err); err != nil {
 		return nil, err
 	}
@@ -27,48 +27,48 @@ func (c *call) postRecord() (any, error) {
 		return nil, fail(http.StatusUnsupportedMediaType, "This endpoint writes the whole body as one record. Post the records of API v2 "+
 			"to /topics/TOPIC.")
 	}
-	if r.Value, err = c.readBody(maxBodyBytes); err != nil {
+	if record.Value, err = c.readBody(maxBodyBytes); err != nil {
 		return nil, err
 	}
 	if tombstone {
-		if r.Key == nil || len(r.Value) > 0 {
+		if record.Key == nil || len(record.Value) > 0 {
 			return nil, fail(http.StatusBadRequest, "A tombstone needs a key and an empty body.")
 		}
-		r.Value = nil
+		record.Value = nil
 	}
 
 	result := object{}
 	if !raw {
-		if r.Key, err = c.applyTopicSchema(r.Key, "key", result); err != nil {
+		if record.Key, err = c.applyTopicSchema(record.Key, "key", result); err != nil {
 			return nil, err
 		}
-		if r.Value, err = c.applyTopicSchema(r.Value, "value", result); err != nil {
+		if record.Value, err = c.applyTopicSchema(record.Value, "value", result); err != nil {
 			return nil, err
 		}
 	}
 
-	failed, err := c.produce(c.r.PathValue("topic"), []*kgo.Record{r})
+	failed, err := c.produce(c.r.PathValue("topic"), []*kgo.Record{record})
 	if err != nil {
 		return nil, err
 	}
-	if e := failed[r]; e != nil {
+	if e := failed[record]; e != nil {
 		return nil, e
 	}
 
-	result["topic"] = r.Topic
-	result["partition"] = r.Partition
-	result["offset"] = r.Offset
+	result["topic"] = record.Topic
+	result["partition"] = record.Partition
+	result["offset"] = record.Offset
 	return result, nil
 }
 
 // recordOf returns a record with the key, the partition and the headers in a query.
-func recordOf(query url.Values) (r *kgo.Record, err error) {
-	r = &kgo.Record{Partition: anyPartition}
+func recordOf(query url.Values) (record *kgo.Record, err error) {
+	record = &kgo.Record{Partition: anyPartition}
 	if query.Has("key") {
-		r.Key = []byte(query.Get("key"))
+		record.Key = []byte(query.Get("key"))
 	}
 	if query.Has("partition") {
-		if r.Partition, err = parsePartition(query.Get("partition")); err != nil {
+		if record.Partition, err = parsePartition(query.Get("partition")); err != nil {
 			return nil, badParameter("partition", "a number")
 		}
 	}
@@ -77,9 +77,9 @@ func recordOf(query url.Values) (r *kgo.Record, err error) {
 		if !ok {
 			return nil, badParameter("header", "NAME:VALUE")
 		}
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 	}
-	return r, nil
+	return record, nil
 }
 
 // applyTopicSchema serializes a key or a value with the latest version of the topic's subject, if there is one, as brolga produce
@@ -89,16 +89,16 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		return data, nil
 	}
 
-	e, err := c.session.schemaEncoder(schemaRef{topic: c.r.PathValue("topic"), key: part == "key"}, "")
+	enc, err := c.session.schemaEncoder(schemaRef{topic: c.r.PathValue("topic"), key: part == "key"}, "")
 	switch {
 	case errors.Is(err, errNoSubject):
 		return data, nil
 	case hasCode(err, codeTopicNotFound):
 		return nil, err
 	case err == nil:
-		result[part+"_schema_id"] = e.id
-		e.plain = true
-		data, err = e.serialize(data)
+		result[part+"_schema_id"] = enc.id
+		enc.plain = true
+		data, err = enc.serialize(data)
 	}
 
 	// raw=true applies to the whole record, so it is not suggested if that would also bypass the schema of the other part.

@@ -26,7 +26,7 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 		return nil, fail(codeInvalidPayload, `The request is empty. Send {"records": [{"value": ...}]}.`)
 	}
 
-	var in struct {
+	var parsed struct {
 		KeySchema     string `json:"key_schema"`
 		KeySchemaID   int32  `json:"key_schema_id"`
 		ValueSchema   string `json:"value_schema"`
@@ -37,33 +37,33 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 			Partition *int32    `json:"partition"`
 		}] `json:"records"`
 	}
-	if err := unmarshal(body, &in); err != nil {
+	if err := unmarshal(body, &parsed); err != nil {
 		return nil, err
 	}
-	if len(in.Records) == 0 {
+	if len(parsed.Records) == 0 {
 		return nil, invalid("Invalid request: records must have at least one element.")
 	}
 
-	req := &v2Request{key: v2Schema{in.KeySchemaID, in.KeySchema}, value: v2Schema{in.ValueSchemaID, in.ValueSchema}}
-	for _, r := range in.Records {
+	req := &v2Request{key: v2Schema{parsed.KeySchemaID, parsed.KeySchema}, value: v2Schema{parsed.ValueSchemaID, parsed.ValueSchema}}
+	for _, r := range parsed.Records {
 		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: *cmp.Or(r.Partition, &partition)})
 	}
 	return req, nil
 }
 
 // v2Encoder returns nil if the format needs a schema and the request has none.
-func (c *call) v2Encoder(f format, s v2Schema, key bool) (*encoder, error) {
-	ref := schemaRef{topic: c.r.PathValue("topic"), key: key, typ: f.schemaType(), id: s.id}
+func (c *call) v2Encoder(f format, given v2Schema, key bool) (*encoder, error) {
+	ref := schemaRef{topic: c.r.PathValue("topic"), key: key, typ: f.schemaType(), id: given.id}
 	switch {
-	case ref.typ == "" && s != v2Schema{}:
+	case ref.typ == "" && given != v2Schema{}:
 		return nil, invalid("The Content-Type %s has no schemas. Use that of the schema's format, such as %s.", f.mediaType(),
 			formatAvro.mediaType())
 	case ref.typ == "":
 		return &encoder{format: f, key: key}, nil
-	case s.id != 0:
+	case given.id != 0:
 		return c.session.schemaEncoder(ref, "")
-	case s.text != "":
-		return c.session.schemaEncoder(ref, s.text)
+	case given.text != "":
+		return c.session.schemaEncoder(ref, given.text)
 	}
 	return nil, nil
 }
@@ -71,23 +71,23 @@ func (c *call) v2Encoder(f format, s v2Schema, key bool) (*encoder, error) {
 // encode converts all records, so that an invalid one is found before any is written. keys and values may be nil.
 func (req *v2Request) encode(keys, values *encoder) error {
 	room := 4 * freeBytes // the defaults of a schema can make a record much larger than its JSON
-	for i, r := range req.records {
-		if r.Key != nil && keys == nil {
+	for i, record := range req.records {
+		if record.Key != nil && keys == nil {
 			return fail(codeNoKeySchema, "The request has keys, but neither key_schema nor key_schema_id.")
 		}
-		if r.Value != nil && values == nil {
+		if record.Value != nil && values == nil {
 			return fail(codeNoValueSchema, "The request has values, but neither value_schema nor value_schema_id.")
 		}
 
-		room += 4*sizeOf(r) + recordBytes/2
+		room += 4*sizeOf(record) + recordBytes/2
 		var keyErr, valueErr error
-		r.Key, keyErr = keys.encode(r.Key)
-		r.Value, valueErr = values.encode(r.Value)
+		record.Key, keyErr = keys.encode(record.Key)
+		record.Value, valueErr = values.encode(record.Value)
 		if err := cmp.Or(keyErr, valueErr); err != nil {
 			return fail(explain(err).Code, "records[%d]: %v", i, err)
 		}
 
-		if room -= sizeOf(r); room < 0 {
+		if room -= sizeOf(record); room < 0 {
 			return fail(http.StatusRequestEntityTooLarge, "The serialized records are too large. Send fewer in one request.")
 		}
 	}
@@ -96,11 +96,11 @@ func (req *v2Request) encode(keys, values *encoder) error {
 
 // produceV2 is POST /topics/{topic} and POST /topics/{topic}/partitions/{partition}.
 func (c *call) produceV2() (_ any, err error) {
-	f := embeddedFormat(c.mediaType())
+	embedded := embeddedFormat(c.mediaType())
 	if c.mediaType() == typeV2 {
-		f = formatBinary
+		embedded = formatBinary
 	}
-	if f == "" {
+	if embedded == "" {
 		return nil, fail(http.StatusUnsupportedMediaType, "Set the Content-Type to application/vnd.kafka.FORMAT.v2+json, where FORMAT is "+
 			"binary, json, avro, protobuf or jsonschema. To write the body as one record, post it to /topics/TOPIC/records.")
 	}
@@ -126,11 +126,11 @@ func (c *call) produceV2() (_ any, err error) {
 		return nil, err
 	}
 
-	keys, err := c.v2Encoder(f, req.key, true)
+	keys, err := c.v2Encoder(embedded, req.key, true)
 	if err != nil {
 		return nil, err
 	}
-	values, err := c.v2Encoder(f, req.value, false)
+	values, err := c.v2Encoder(embedded, req.value, false)
 	if err != nil {
 		return nil, err
 	}
@@ -167,18 +167,18 @@ func v2Response(records []*kgo.Record, failed map[*kgo.Record]*apiError, keys, v
 	var overall *apiError
 	results := make([]v2Result, len(records))
 	for i, r := range records {
-		e := failed[r]
-		if e == nil {
+		recordErr := failed[r]
+		if recordErr == nil {
 			results[i] = v2Result{Partition: &r.Partition, Offset: &r.Offset}
 			continue
 		}
 
-		denied := e.Code == codeUnauthenticated || e.Code == codeForbidden
+		denied := recordErr.Code == codeUnauthenticated || recordErr.Code == codeForbidden
 		if overall == nil && (denied || len(failed) == len(records)) {
-			overall = e
+			overall = recordErr
 		}
-		results[i] = v2Result{Code: &e.Code, Error: &e.Message}
-		if !denied && e.Code != codeRetriable {
+		results[i] = v2Result{Code: &recordErr.Code, Error: &recordErr.Message}
+		if !denied && recordErr.Code != codeRetriable {
 			results[i].Code = new(codeKafka) // a single record can have only four codes in API v2
 		}
 	}

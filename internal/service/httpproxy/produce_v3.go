@@ -54,7 +54,7 @@ func (c *call) produceV3() (any, error) {
 		return nil, err
 	}
 
-	u := &upload{call: c, cluster: info.id, topic: c.r.PathValue("topic")}
+	up := &upload{call: c, cluster: info.id, topic: c.r.PathValue("topic")}
 	// A request that is long or of unknown length can stay open, so it counts as a stream.
 	if c.r.ContentLength < 0 || c.r.ContentLength > freeBytes {
 		release, err := c.streamSlots.try(c.User, 1)
@@ -64,22 +64,22 @@ func (c *call) produceV3() (any, error) {
 		c.hold(release)
 		c.hold(web.KeepConn(c.r.Context()))
 	}
-	if _, err := c.session.topicToWrite(u.topic); err != nil {
+	if _, err := c.session.topicToWrite(up.topic); err != nil {
 		return nil, v3Error(err)
 	}
 
 	// Otherwise, an HTTP/1 server discards the rest of the request when the response begins.
 	_ = c.control.EnableFullDuplex()
-	u.kept = len(c.held)
-	err = u.run()
+	up.kept = len(c.held)
+	err = up.run()
 	if !errors.Is(err, io.EOF) {
 		c.Header().Set("Connection", "close")
-	} else if u.responded {
+	} else if up.responded {
 		return nil, nil
 	} else {
 		err = fail(codeInvalidPayload, `The request is empty. Send {"value": {"type": "JSON", "data": ...}}.`)
 	}
-	if !u.responded {
+	if !up.responded {
 		return nil, err
 	}
 	_ = c.send(marshal(v3Error(err)))
@@ -100,9 +100,9 @@ func v3Error(err error) *apiError {
 
 // run returns io.EOF after the last record, or the reason why the rest of the request is not read.
 func (u *upload) run() error {
-	in := bufio.NewReaderSize(u, freeBytes)
+	body := bufio.NewReaderSize(u, freeBytes)
 	for {
-		text, err := nextObject(in, u.reserveBody)
+		text, err := nextObject(body, u.reserveBody)
 		if err != nil {
 			if flushErr := u.flush(); flushErr != nil {
 				return flushErr
@@ -110,9 +110,9 @@ func (u *upload) run() error {
 			return err
 		}
 
-		r := u.parse(text)
-		u.pending = append(u.pending, r)
-		u.pendingBytes += sizeOf(r.Record)
+		record := u.parse(text)
+		u.pending = append(u.pending, record)
+		u.pendingBytes += sizeOf(record.Record)
 		if len(text) > freeBytes || len(u.pending) == maxPendingRecords || u.pendingBytes > maxPendingBytes {
 			if err := u.flush(); err != nil {
 				return err
@@ -294,8 +294,8 @@ type v3Header struct {
 }
 
 // parseV3Record converts the text of a record. The result has a Record even if it has an error.
-func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
-	var in struct {
+func parseV3Record(text []byte, topic string, find schemaFinder) (record v3Record) {
+	var parsed struct {
 		Partition *int32            `json:"partition_id"`
 		Headers   objects[v3Header] `json:"headers"`
 		Timestamp jsonValue         `json:"timestamp"`
@@ -303,21 +303,21 @@ func parseV3Record(text []byte, topic string, find schemaFinder) (r v3Record) {
 		Value     *v3Part           `json:"value"`
 	}
 
-	r.err = unmarshal(text, &in)
-	r.Record = &kgo.Record{Partition: *cmp.Or(in.Partition, new(int32(anyPartition)))}
-	if r.err == nil {
-		r.Headers, r.err = convertHeaders(in.Headers)
+	record.err = unmarshal(text, &parsed)
+	record.Record = &kgo.Record{Partition: *cmp.Or(parsed.Partition, new(int32(anyPartition)))}
+	if record.err == nil {
+		record.Headers, record.err = convertHeaders(parsed.Headers)
 	}
-	if r.err == nil && in.Timestamp != nil {
-		r.Timestamp, r.err = parseTime(in.Timestamp.unquoted())
+	if record.err == nil && parsed.Timestamp != nil {
+		record.Timestamp, record.err = parseTime(parsed.Timestamp.unquoted())
 	}
-	if r.err == nil && in.Key != nil {
-		r.keys, r.Key, r.err = in.Key.encode(schemaRef{topic: topic, key: true}, find)
+	if record.err == nil && parsed.Key != nil {
+		record.keys, record.Key, record.err = parsed.Key.encode(schemaRef{topic: topic, key: true}, find)
 	}
-	if r.err == nil && in.Value != nil {
-		r.values, r.Value, r.err = in.Value.encode(schemaRef{topic: topic}, find)
+	if record.err == nil && parsed.Value != nil {
+		record.values, record.Value, record.err = parsed.Value.encode(schemaRef{topic: topic}, find)
 	}
-	return r
+	return record
 }
 
 // parseTime parses a time in the format of RFC 3339, or Unix time in milliseconds.
@@ -363,9 +363,9 @@ func (p *v3Part) encode(ref schemaRef, find schemaFinder) (*encoder, []byte, err
 	return e, encoded, err
 }
 
-// v3Encoder validates how a key or a value selects its format and schema, and returns the encoder. f is "" if the request gives no type.
-// text is the schema in the request, or "".
-func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder) (*encoder, error) {
+// v3Encoder validates how a key or a value selects its format and schema, and returns the encoder. embedded is "" if the request gives no
+// type. text is the schema in the request, or "".
+func v3Encoder(embedded format, strategy, text string, ref schemaRef, find schemaFinder) (*encoder, error) {
 	var problem string
 	switch strategy {
 	case "", "TOPIC_NAME":
@@ -377,21 +377,21 @@ func v3Encoder(f format, strategy, text string, ref schemaRef, find schemaFinder
 		problem = "subject_name_strategy must be TOPIC_NAME, RECORD_NAME or TOPIC_RECORD_NAME"
 	}
 
-	ref.typ = f.schemaType()
-	schemaless := f != "" && ref.typ == ""
+	ref.typ = embedded.schemaType()
+	schemaless := embedded != "" && ref.typ == ""
 	numbered := ref.id != 0 || ref.version != 0
 	switch {
-	case f != "" && f != formatString && !f.isV2():
+	case embedded != "" && embedded != formatString && !embedded.isV2():
 		problem = "type must be BINARY, JSON, STRING, AVRO, PROTOBUF or JSONSCHEMA"
 	case schemaless && (numbered || text+strategy+ref.subject != ""):
-		problem = "the type " + string(f) + " has no schemas or subjects"
+		problem = "the type " + string(embedded) + " has no schemas or subjects"
 	case schemaless:
-		return &encoder{format: f, key: ref.key}, nil
+		return &encoder{format: embedded, key: ref.key}, nil
 	case strategy != "" && ref.subject != "":
 		problem = "give only one of subject and subject_name_strategy"
 	case ref.id != 0 && ref.version != 0, numbered && text != "":
 		problem = "give only one of schema_id, schema_version and schema"
-	case text != "" && f == "":
+	case text != "" && embedded == "":
 		problem = "a schema needs a type"
 	}
 

@@ -124,19 +124,19 @@ func (t *topic) partition(records []*kgo.Record) {
 
 // produce writes records, and sets the partition and the offset of those that are not in failed. After an error, it has sent nothing.
 func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Record]*apiError, _ error) {
-	t, err := c.session.topicToWrite(name)
+	meta, err := c.session.topicToWrite(name)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, r := range records {
-		if r.Partition != anyPartition && !t.has(r.Partition) {
-			if t, err = c.session.topicWith(name, r.Partition); err != nil {
+		if r.Partition != anyPartition && !meta.has(r.Partition) {
+			if meta, err = c.session.topicWith(name, r.Partition); err != nil {
 				return nil, err
 			}
 		}
 	}
-	t.partition(records)
+	meta.partition(records)
 
 	// The limit of the topic comes first, so that requests that wait for it do not hold producers that other topics could use.
 	releaseTopic, err := c.topicProducers.take(c.r.Context(), name+" "+c.User, 1)
@@ -150,12 +150,12 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 	}
 	defer release()
 
-	failed, err = c.session.send(t, records, max(batchBytes, smallestBatch(records))) // the topic may allow larger records
+	failed, err = c.session.send(meta, records, max(batchBytes, smallestBatch(records))) // the topic may allow larger records
 	if err != nil {
 		return nil, err
 	}
 	if len(failed) > 1 { // a single record that is too large has not failed because of its batch
-		c.session.sendInSmallBatches(t, records, failed)
+		c.session.sendInSmallBatches(meta, records, failed)
 	}
 
 	c.counts.produced.Add(int64(len(records) - len(failed)))
@@ -220,7 +220,7 @@ func (ss *session) send(t *topic, records []*kgo.Record, maxBatch int) (map[*kgo
 
 // deliver waits for the result of every record. It closes the producer if that takes too long: the library's own timeout
 // counts from the timestamp of a record, and does not apply to a request that has been sent.
-func (s *Server) deliver(p *producer, records []*kgo.Record) (failed map[*kgo.Record]*apiError, closed bool) {
+func (s *Server) deliver(prod *producer, records []*kgo.Record) (failed map[*kgo.Record]*apiError, closed bool) {
 	failed = map[*kgo.Record]*apiError{}
 	var pending sync.WaitGroup
 	pending.Add(len(records))
@@ -231,13 +231,13 @@ func (s *Server) deliver(p *producer, records []*kgo.Record) (failed map[*kgo.Re
 		pending.Done()
 	}
 	for _, r := range records {
-		p.Produce(context.Background(), r, promise)
+		prod.Produce(context.Background(), r, promise)
 	}
 
 	ctx, cancel := context.WithTimeout(s.ctx, s.timing.delivery)
 	defer cancel()
-	if closed = p.Flush(ctx) != nil; closed {
-		p.Close() // fails the remaining records
+	if closed = prod.Flush(ctx) != nil; closed {
+		prod.Close() // fails the remaining records
 	}
 	pending.Wait()
 	return failed, closed

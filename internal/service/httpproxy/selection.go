@@ -25,63 +25,65 @@ type selection struct {
 	raw, follow, committed             bool
 }
 
-func (c *call) parseSelection() (q selection, _ error) {
+func (c *call) parseSelection() (sel selection, _ error) {
 	query, err := c.parameters([]string{
 		"offset", "since", "search", "raw", "key-deserializer", "value-deserializer", "isolation", "follow", "last-event-id",
 	}, "partition", "filter")
 	if err != nil {
-		return q, err
+		return sel, err
 	}
-	return q, cmp.Or(q.parsePartitions(query), q.parseStart(query), q.parseFilter(query), q.parseOptions(query))
+	return sel, cmp.Or(sel.parsePartitions(query), sel.parseStart(query), sel.parseFilter(query), sel.parseOptions(query))
 }
 
-func (q *selection) parsePartitions(query url.Values) error {
+func (sel *selection) parsePartitions(query url.Values) error {
 	for _, list := range query["partition"] {
 		for text := range strings.SplitSeq(list, ",") {
 			partition, err := parsePartition(text)
 			if err != nil {
 				return badParameter("partition", "numbers such as 0,2")
 			}
-			q.partitions = append(q.partitions, partition)
+			sel.partitions = append(sel.partitions, partition)
 		}
 	}
 
-	slices.Sort(q.partitions)
-	q.partitions = slices.Compact(q.partitions)
+	slices.Sort(sel.partitions)
+	sel.partitions = slices.Compact(sel.partitions)
 	return nil
 }
 
-func (q *selection) parseStart(query url.Values) error {
-	q.from = earliest
+func (sel *selection) parseStart(query url.Values) error {
+	sel.from = earliest
 	if query.Has("since") {
 		if query.Has("offset") {
 			return fail(http.StatusBadRequest, "Give only one of the parameters offset and since.")
 		}
 		at, err := parseTime(query.Get("since"))
-		q.since = at.UnixMilli()
-		q.from = q.since
+		sel.since = at.UnixMilli()
+		sel.from = sel.since
 		return err
 	}
 
 	switch text := query.Get("offset"); text {
 	case "", "earliest":
 	case "latest":
-		q.from = latest
+		sel.from = latest
 	default:
 		offset, err := strconv.ParseInt(text, 10, 63)
 		if err != nil {
 			return badParameter("offset", "earliest, latest or a number")
 		}
-		q.offset = &offset
+		sel.offset = &offset
 	}
 	return nil
 }
 
 // startsAtEnd reports whether the start depends on the time of the request.
-func (q *selection) startsAtEnd() bool { return q.from == latest || (q.offset != nil && *q.offset < 0) }
+func (sel *selection) startsAtEnd() bool {
+	return sel.from == latest || (sel.offset != nil && *sel.offset < 0)
+}
 
 // parseFilter combines the filter parameters and search into one filter, which requires all of them to match.
-func (q *selection) parseFilter(query url.Values) (err error) {
+func (sel *selection) parseFilter(query url.Values) (err error) {
 	if filters := query["filter"]; len(filters) > 0 {
 		text := ""
 		for _, next := range filters { // each on its own first, so that parentheses cannot span two
@@ -92,7 +94,7 @@ func (q *selection) parseFilter(query url.Values) (err error) {
 				break // it is already too long to compile
 			}
 		}
-		if q.filter, err = filter.Compile(strings.TrimPrefix(text, " && ")); err != nil {
+		if sel.filter, err = filter.Compile(strings.TrimPrefix(text, " && ")); err != nil {
 			return fail(http.StatusBadRequest, "Invalid filter: %v", err)
 		}
 	}
@@ -100,14 +102,14 @@ func (q *selection) parseFilter(query url.Values) (err error) {
 	if search := query.Get("search"); len(search) > filter.MaxBytes {
 		return badParameter("search", "a shorter text")
 	} else if search != "" {
-		q.filter = filter.And(q.filter, filter.Anywhere(search))
+		sel.filter = filter.And(sel.filter, filter.Anywhere(search))
 	}
 	return nil
 }
 
-func (q *selection) parseOptions(query url.Values) (err error) {
-	q.keyDeserializer = query.Get("key-deserializer")
-	q.valueDeserializer = query.Get("value-deserializer")
+func (sel *selection) parseOptions(query url.Values) (err error) {
+	sel.keyDeserializer = query.Get("key-deserializer")
+	sel.valueDeserializer = query.Get("value-deserializer")
 	for _, name := range []string{"key-deserializer", "value-deserializer"} {
 		// Without the parameter, the name is "", which Lookup accepts.
 		if _, ok := serde.Lookup(query.Get(name)); !ok && query.Get(name) != serde.Schema {
@@ -115,18 +117,18 @@ func (q *selection) parseOptions(query url.Values) (err error) {
 		}
 	}
 
-	if q.raw, err = flag(query, "raw", false); err != nil {
+	if sel.raw, err = flag(query, "raw", false); err != nil {
 		return err
 	}
-	if q.raw && q.keyDeserializer+q.valueDeserializer != "" {
+	if sel.raw && sel.keyDeserializer+sel.valueDeserializer != "" {
 		return fail(http.StatusBadRequest, "The parameter raw cannot be combined with a deserializer.")
 	}
 
 	isolation := cmp.Or(query.Get("isolation"), "read_committed")
-	if q.committed = isolation == "read_committed"; !q.committed && isolation != "read_uncommitted" {
+	if sel.committed = isolation == "read_committed"; !sel.committed && isolation != "read_uncommitted" {
 		return badParameter("isolation", "read_committed or read_uncommitted")
 	}
 
-	q.follow, err = flag(query, "follow", true)
+	sel.follow, err = flag(query, "follow", true)
 	return err
 }

@@ -124,19 +124,19 @@ type Server struct {
 }
 
 // New returns a proxy that neither listens nor has connected to the cluster yet.
-func New(o Options) *Server {
-	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	o.MaxConns = cmp.Or(o.MaxConns, defaultConns)
-	o.PollTimeout = cmp.Or(o.PollTimeout, time.Second)
-	o.PollBytes = min(cmp.Or(o.PollBytes, maxPollBytes), maxPollBytes)
-	o.InstanceTimeout = cmp.Or(o.InstanceTimeout, 5*time.Minute)
-	o.OffsetReset = cmp.Or(o.OffsetReset, resetLatest)
-	if o.Now == nil {
-		o.Now = time.Now
+func New(opts Options) *Server {
+	opts.Log = cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
+	opts.MaxConns = cmp.Or(opts.MaxConns, defaultConns)
+	opts.PollTimeout = cmp.Or(opts.PollTimeout, time.Second)
+	opts.PollBytes = min(cmp.Or(opts.PollBytes, maxPollBytes), maxPollBytes)
+	opts.InstanceTimeout = cmp.Or(opts.InstanceTimeout, 5*time.Minute)
+	opts.OffsetReset = cmp.Or(opts.OffsetReset, resetLatest)
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
 
 	s := &Server{
-		o: o, limits: newLimits(o.MaxConns, o.Anonymous == nil), reads: budget.NewReads(budget.DefaultReadMemory),
+		o: opts, limits: newLimits(opts.MaxConns, opts.Anonymous == nil), reads: budget.NewReads(budget.DefaultReadMemory),
 		sessions: map[sessionKey]*session{}, instances: map[instanceKey]*instance{},
 		timing: timing{
 			delivery: 30 * time.Second, write: 30 * time.Second, check: 5 * time.Second,
@@ -146,15 +146,15 @@ func New(o Options) *Server {
 
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.closing, s.beginClose = context.WithCancel(s.ctx)
-	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{Password: o.Password, Token: o.Token, Report: s.reportLogin, Now: o.Now})
+	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{Password: opts.Password, Token: opts.Token, Report: s.reportLogin, Now: opts.Now})
 	s.mux = s.newMux()
 	return s
 }
 
 // Listen serves requests at an address until Close, and returns the URL to display. If the port cannot be opened, the error wraps
 // web.ErrListen. It must not be called concurrently with itself or Close.
-func (s *Server) Listen(a web.Address) (string, error) {
-	l, err := web.Listen(a, web.Options{
+func (s *Server) Listen(address web.Address) (string, error) {
+	listener, err := web.Listen(address, web.Options{
 		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: weblogin.ConnContext, Log: s.o.Log,
 		ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute,
 	})
@@ -162,10 +162,10 @@ func (s *Server) Listen(a web.Address) (string, error) {
 		return "", err
 	}
 
-	hosts := append([]string{a.Host}, s.o.Hosts...)
-	l.Serve(s.closing, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
-	s.listeners = append(s.listeners, l)
-	return l.Address().String(), nil
+	hosts := append([]string{address.Host}, s.o.Hosts...)
+	listener.Serve(s.closing, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
+	s.listeners = append(s.listeners, listener)
+	return listener.Address().String(), nil
 }
 
 // begin counts a task that Close must wait for, unless Close has been called.
@@ -184,8 +184,8 @@ func (s *Server) begin() bool {
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.beginClose()
-	for _, in := range s.instances {
-		s.running.Go(in.remove)
+	for _, inst := range s.instances {
+		s.running.Go(inst.remove)
 	}
 	s.mu.Unlock()
 

@@ -107,13 +107,13 @@ func (s *Server) evictSessionLocked(user string) bool {
 
 // connect creates the session's clients, which open their connections on demand.
 func (ss *session) connect() (err error) {
-	if o := ss.caller.Registry; len(o.URLs) > 0 {
-		o.Now = time.Now
-		o.Timeout = requestTimeout
-		o.UserAgent = clientID
-		o.CacheBytes = 4 << 20
-		o.Parsing = &ss.s.parsing
-		if ss.registry, err = schemaclient.New(o); err != nil {
+	if opts := ss.caller.Registry; len(opts.URLs) > 0 {
+		opts.Now = time.Now
+		opts.Timeout = requestTimeout
+		opts.UserAgent = clientID
+		opts.CacheBytes = 4 << 20
+		opts.Parsing = &ss.s.parsing
+		if ss.registry, err = schemaclient.New(opts); err != nil {
 			return err
 		}
 		ss.decoding = codec.FromClient(ss.s.ctx, ss.registry, time.Now)

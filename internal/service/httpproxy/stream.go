@@ -134,9 +134,9 @@ func (st *stream) seek() error {
 
 // refresh loads metadata that is at most maxAge old, and fails if the topic is not that of the position.
 func (st *stream) refresh(name string, maxAge time.Duration) error {
-	t, err := st.session.topic(name, maxAge)
-	if err == nil && t.id != st.topicID { // the cache may be older than the position
-		t, err = st.session.loadTopic(name, false)
+	meta, err := st.session.topic(name, maxAge)
+	if err == nil && meta.id != st.topicID { // the cache may be older than the position
+		meta, err = st.session.loadTopic(name, false)
 	}
 
 	switch {
@@ -144,13 +144,13 @@ func (st *stream) refresh(name string, maxAge time.Duration) error {
 		return fail(codeTopicGone, "Topic %.300s has been deleted.", name)
 	case err != nil:
 		return err
-	case t.id != st.topicID:
+	case meta.id != st.topicID:
 		return fail(codeTopicGone, "Topic %s has been re-created, or the event ID is from another topic. Start a new stream.", name)
-	case t == st.topic:
+	case meta == st.topic:
 		return nil
 	}
 
-	st.topic = t
+	st.topic = meta
 	return st.addPartitions()
 }
 
@@ -253,8 +253,8 @@ func (st *stream) round() (healthy []cursor, problem error) {
 		return nil, err
 	}
 
-	for _, f := range results { // first, so that a request for a lost position gets an error status
-		if err := st.fetchError(f); err != nil && !err.temporary() {
+	for _, result := range results { // first, so that a request for a lost position gets an error status
+		if err := st.fetchError(result); err != nil && !err.temporary() {
 			return nil, err
 		}
 	}
@@ -262,13 +262,13 @@ func (st *stream) round() (healthy []cursor, problem error) {
 	decoder := codec.NewDecoder(st.session.decoding, st.topic.name)
 	decoder.Strict = true
 	out := eventBuffer{stream: st}
-	for _, f := range results {
-		err := f.err
+	for _, result := range results {
+		err := result.err
 		if err == nil {
-			err = out.add(f, decoder)
+			err = out.add(result, decoder)
 		}
 		if err == nil {
-			healthy = append(healthy, f.next)
+			healthy = append(healthy, result.next)
 		} else if st.mustEnd(err) {
 			return nil, cmp.Or(out.flush(), err) // the position includes the events in the buffer
 		}
@@ -278,21 +278,21 @@ func (st *stream) round() (healthy []cursor, problem error) {
 }
 
 // fetchError explains why a partition has not been read, or returns nil.
-func (st *stream) fetchError(f fetched) *apiError {
-	switch at := f.from; {
-	case f.err == nil:
+func (st *stream) fetchError(result fetched) *apiError {
+	switch at := result.from; {
+	case result.err == nil:
 		return nil
-	case explain(f.err).obstacle != nil:
-		return explain(f.err)
-	case errors.Is(f.err, rangeread.ErrDeleted):
+	case explain(result.err).obstacle != nil:
+		return explain(result.err)
+	case errors.Is(result.err, rangeread.ErrDeleted):
 		return fail(codeRecordsDeleted, "The records at offsets %d to %d of partition %d were deleted before they were sent. Start a new "+
-			"stream.", at.offset, f.next.offset-1, at.partition)
-	case isTruncation(f.err):
+			"stream.", at.offset, result.next.offset-1, at.partition)
+	case isTruncation(result.err):
 		return fail(codeTruncated, "Partition %d was truncated: it no longer has the records before offset %d. Start a new stream.",
 			at.partition, at.offset)
 	}
-	e := explain(f.err)
-	return fail(e.Code, "%s (partition %d)", e.Message, f.from.partition)
+	e := explain(result.err)
+	return fail(e.Code, "%s (partition %d)", e.Message, result.from.partition)
 }
 
 // report sends the position of a stream that has sent nothing yet. Later, it keeps a quiet connection open, and warns the client of an
@@ -343,17 +343,17 @@ type eventBuffer struct {
 }
 
 // add appends the events of a partition's records, and advances the position past those that it has dealt with.
-func (b *eventBuffer) add(f fetched, decoder *codec.Decoder) error {
-	i := slices.IndexFunc(b.cursors, func(at cursor) bool { return at.partition == f.from.partition })
-	for _, r := range f.records {
-		if !b.follow && r.Offset >= b.ends[r.Partition] {
-			b.cursors[i] = cursor{r.Partition, r.Offset, -1}
+func (b *eventBuffer) add(result fetched, decoder *codec.Decoder) error {
+	i := slices.IndexFunc(b.cursors, func(at cursor) bool { return at.partition == result.from.partition })
+	for _, record := range result.records {
+		if !b.follow && record.Offset >= b.ends[record.Partition] {
+			b.cursors[i] = cursor{record.Partition, record.Offset, -1}
 			return nil
 		}
 
-		data, err := b.render(r, decoder)
+		data, err := b.render(record, decoder)
 		if err == nil {
-			b.cursors[i] = after(r)
+			b.cursors[i] = after(record)
 			if data != nil {
 				err = b.addEvent(data)
 			}
@@ -363,7 +363,7 @@ func (b *eventBuffer) add(f fetched, decoder *codec.Decoder) error {
 			return err
 		}
 	}
-	b.cursors[i] = f.next
+	b.cursors[i] = result.next
 	return nil
 }
 

@@ -25,7 +25,7 @@ var errExclusive = fail(codeIllegalState, "Illegal state: a consumer has either 
 	"its subscription first.")
 
 // subscribe is POST …/subscription. To change a subscription, the instance leaves its group and joins again. An empty list unsubscribes.
-func (c *call) subscribe(in *instance) (any, error) {
+func (c *call) subscribe(inst *instance) (any, error) {
 	var req struct {
 		Topics  []string `json:"topics"`
 		Pattern string   `json:"topic_pattern"`
@@ -53,17 +53,17 @@ func (c *call) subscribe(in *instance) (any, error) {
 	case req.Topics == nil:
 		return nil, invalid("Invalid request: give topics or a topic_pattern.")
 	case len(req.Topics) == 0:
-		return c.unsubscribe(in)
+		return c.unsubscribe(inst)
 	}
 
-	in.changing.Lock()
-	defer in.changing.Unlock()
-	subscribed := in.member.Load() != nil
-	in.mu.Lock()
-	removed, assigned := in.removed, !subscribed && len(in.positions) > 0
-	unchanged := subscribed && slices.Equal(in.topics, req.Topics) && in.pattern == req.Pattern
-	otherKind := subscribed && (in.pattern == "") != (req.Pattern == "")
-	in.mu.Unlock()
+	inst.changing.Lock()
+	defer inst.changing.Unlock()
+	subscribed := inst.member.Load() != nil
+	inst.mu.Lock()
+	removed, assigned := inst.removed, !subscribed && len(inst.positions) > 0
+	unchanged := subscribed && slices.Equal(inst.topics, req.Topics) && inst.pattern == req.Pattern
+	otherKind := subscribed && (inst.pattern == "") != (req.Pattern == "")
+	inst.mu.Unlock()
 	switch {
 	case removed:
 		return nil, errNoInstance
@@ -73,15 +73,15 @@ func (c *call) subscribe(in *instance) (any, error) {
 		return noContent{}, nil
 	}
 
-	in.leave()
-	in.mu.Lock() // the callbacks wait until the member is known
-	defer in.mu.Unlock()
-	member, err := in.join(opts)
+	inst.leave()
+	inst.mu.Lock() // the callbacks wait until the member is known
+	defer inst.mu.Unlock()
+	member, err := inst.join(opts)
 	if err != nil {
 		return nil, err
 	}
-	in.member.Store(member)
-	in.topics, in.pattern = req.Topics, req.Pattern
+	inst.member.Store(member)
+	inst.topics, inst.pattern = req.Topics, req.Pattern
 	return noContent{}, nil
 }
 
@@ -235,19 +235,19 @@ func (in *instance) groupError(ss *session) error {
 	return in.rejected
 }
 
-func (c *call) unsubscribe(in *instance) (any, error) {
-	in.changing.Lock()
-	defer in.changing.Unlock()
-	in.leave()
+func (c *call) unsubscribe(inst *instance) (any, error) {
+	inst.changing.Lock()
+	defer inst.changing.Unlock()
+	inst.leave()
 	return noContent{}, nil
 }
 
-func (c *call) subscription(in *instance) (any, error) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	topics := append([]string{}, in.topics...)
-	if in.pattern != "" {
-		topics = append(topics, slices.Sorted(maps.Keys(in.byTopic()))...)
+func (c *call) subscription(inst *instance) (any, error) {
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
+	topics := append([]string{}, inst.topics...)
+	if inst.pattern != "" {
+		topics = append(topics, slices.Sorted(maps.Keys(inst.byTopic()))...)
 	}
 	return object{"topics": topics}, nil
 }
@@ -276,7 +276,7 @@ func (c *call) readPartitions() ([]clusterinfo.TopicPartition, error) {
 }
 
 // assign is POST …/assignments. Partitions that remain assigned keep their positions.
-func (c *call) assign(in *instance) (any, error) {
+func (c *call) assign(inst *instance) (any, error) {
 	partitions, err := c.readPartitions()
 	if err != nil {
 		return nil, err
@@ -296,33 +296,33 @@ func (c *call) assign(in *instance) (any, error) {
 		}
 	}
 
-	in.changing.Lock()
-	defer in.changing.Unlock()
-	if in.member.Load() != nil {
+	inst.changing.Lock()
+	defer inst.changing.Unlock()
+	if inst.member.Load() != nil {
 		return nil, errExclusive
 	}
 
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if in.autoCommit {
-		_ = in.commitPositions(c.session, nil) // otherwise, the records are sent again
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
+	if inst.autoCommit {
+		_ = inst.commitPositions(c.session, nil) // otherwise, the records are sent again
 	}
 
 	positions := map[clusterinfo.TopicPartition]*partitionPosition{}
 	for _, at := range partitions {
-		positions[clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}] = cmp.Or(in.positions[at], &partitionPosition{})
+		positions[clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}] = cmp.Or(inst.positions[at], &partitionPosition{})
 	}
-	in.positions = positions
-	maps.DeleteFunc(in.awaited, func(name string, _ bool) bool { return names[name] == "" })
-	in.pending = nil
-	sched.Notify(in.wake)
+	inst.positions = positions
+	maps.DeleteFunc(inst.awaited, func(name string, _ bool) bool { return names[name] == "" })
+	inst.pending = nil
+	sched.Notify(inst.wake)
 	return noContent{}, nil
 }
 
-func (c *call) assignment(in *instance) (any, error) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	partitions := slices.AppendSeq([]clusterinfo.TopicPartition{}, maps.Keys(in.positions))
+func (c *call) assignment(inst *instance) (any, error) {
+	inst.mu.Lock()
+	defer inst.mu.Unlock()
+	partitions := slices.AppendSeq([]clusterinfo.TopicPartition{}, maps.Keys(inst.positions))
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return object{"partitions": partitions}, nil
 }

@@ -38,13 +38,13 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 		w = &ss.committed
 	}
 
-	me := &waiter{at, wake}
+	self := &waiter{at, wake}
 	w.mu.Lock()
 	if w.waiting == nil {
 		w.waiting = map[*waiter]struct{}{}
 		go w.run(ss, committed)
 	}
-	w.waiting[me] = struct{}{}
+	w.waiting[self] = struct{}{}
 	w.mu.Unlock()
 
 	timer := time.NewTimer(timeout)
@@ -57,7 +57,7 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.waiting, me)
+	delete(w.waiting, self)
 }
 
 // run polls the end offsets and wakes the waiters that are behind, until nobody is waiting. It slows down while it wakes nobody.
