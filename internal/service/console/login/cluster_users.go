@@ -41,25 +41,25 @@ const (
 // checkClusterPassword verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
 // false if the cluster rejects the credentials.
 func (s *Store[V]) checkClusterPassword(
-	ctx context.Context, k *sampler.Sampler, user, password string, from netip.Addr,
-) (p *ClusterUser[V], ok bool, err error) {
-	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
+	ctx context.Context, cluster *sampler.Sampler, name, password string, from netip.Addr,
+) (clusterUser *ClusterUser[V], ok bool, err error) {
+	if name == "" || password == "" || len(password) > manage.MaxPasswordBytes {
 		return nil, false, nil
 	}
 
 	// A user may have credentials for only some of the mechanisms, so a rejection is final only after the last one.
 	for _, mechanism := range connpool.LoginMechanisms {
-		if !slices.Contains(k.Mechanisms, mechanism) {
+		if !slices.Contains(cluster.Mechanisms, mechanism) {
 			continue
 		}
 
-		o := k.Options
-		o.Login = &connpool.Login{Mechanism: mechanism, User: user, Password: password}
-		if o.Registry.UseLogin {
-			o.Registry.User, o.Registry.Password = user, password
+		opts := cluster.Options
+		opts.Login = &connpool.Login{Mechanism: mechanism, User: name, Password: password}
+		if opts.Registry.UseLogin {
+			opts.Registry.User, opts.Registry.Password = name, password
 		}
 
-		direct, _ := VisitorOptions(o, from)
+		direct, _ := VisitorOptions(opts, from)
 		err := connpool.CheckLogin(ctx, direct.Connection())
 		if errors.Is(err, connpool.ErrLogin) {
 			continue
@@ -68,19 +68,19 @@ func (s *Store[V]) checkClusterPassword(
 			return nil, false, err
 		}
 
-		p, err = s.join(k.ID, o, from)
-		return p, err == nil, err
+		clusterUser, err = s.join(cluster.ID, opts, from)
+		return clusterUser, err == nil, err
 	}
 	return nil, false, nil
 }
 
 // join finds or creates the user with the given credentials and increments its session count.
-func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*ClusterUser[V], error) {
-	s.Recheck(o.Login.User) // if the password has changed, end the sessions that use the old one
+func (s *Store[V]) join(clusterID string, opts sampler.Options, from netip.Addr) (*ClusterUser[V], error) {
+	s.Recheck(opts.Login.User) // if the password has changed, end the sessions that use the old one
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if i := slices.IndexFunc(s.clusterUsers, func(p *ClusterUser[V]) bool { return p.Login == *o.Login }); i >= 0 {
+	if i := slices.IndexFunc(s.clusterUsers, func(other *ClusterUser[V]) bool { return other.Login == *opts.Login }); i >= 0 {
 		s.clusterUsers[i].sessions++
 		return s.clusterUsers[i], nil
 	}
@@ -89,56 +89,56 @@ func (s *Store[V]) join(id string, o sampler.Options, from netip.Addr) (*Cluster
 	}
 
 	ctx, stop := context.WithCancel(s.ctx)
-	p := &ClusterUser[V]{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
-	p.sso, _ = p.Tokens.(*sso.Session) // nil for a password
+	clusterUser := &ClusterUser[V]{Login: *opts.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
+	clusterUser.sso, _ = clusterUser.Tokens.(*sso.Session) // nil for a password
 	var err error
-	if p.Views, err = s.o.Connect(ctx, id, o, from); err != nil {
+	if clusterUser.Views, err = s.o.Connect(ctx, clusterID, opts, from); err != nil {
 		stop()
 		return nil, err
 	}
 
-	s.clusterUsers = append(s.clusterUsers, p)
-	s.Go(func() { s.watch(p, o) })
-	return p, nil
+	s.clusterUsers = append(s.clusterUsers, clusterUser)
+	s.Go(func() { s.watch(clusterUser, opts) })
+	return clusterUser, nil
 }
 
 // leave decrements a user's session count. The user's connections are closed when it reaches zero.
-func (s *Store[V]) leave(p *ClusterUser[V]) {
+func (s *Store[V]) leave(clusterUser *ClusterUser[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.sessions--; p.sessions > 0 {
+	if clusterUser.sessions--; clusterUser.sessions > 0 {
 		return
 	}
 
-	s.clusterUsers = slices.DeleteFunc(s.clusterUsers, func(other *ClusterUser[V]) bool { return other == p })
-	p.stop()
+	s.clusterUsers = slices.DeleteFunc(s.clusterUsers, func(other *ClusterUser[V]) bool { return other == clusterUser })
+	clusterUser.stop()
 }
 
 // watch ends a user's sessions once the cluster no longer accepts the password, or the token cannot be renewed. It also ends the expired
 // sessions of all users, which may never send another request.
-func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
-	if p.sso != nil {
-		s.refreshTokens(p)
+func (s *Store[V]) watch(clusterUser *ClusterUser[V], opts sampler.Options) {
+	if clusterUser.sso != nil {
+		s.refreshTokens(clusterUser)
 		return
 	}
 
-	o, _ = VisitorOptions(o, p.from)
+	opts, _ = VisitorOptions(opts, clusterUser.from)
 	tick := time.NewTicker(recheckEvery)
 	defer tick.Stop()
 	for {
 		select {
-		case <-p.ctx.Done():
+		case <-clusterUser.ctx.Done():
 			return
 		case <-tick.C:
-		case <-p.recheck:
+		case <-clusterUser.recheck:
 		}
 
 		s.sessions.expire()
 		// Other errors, such as an unreachable cluster, say nothing about the password.
-		if err := connpool.CheckLogin(p.ctx, o.Connection()); errors.Is(err, connpool.ErrLogin) {
+		if err := connpool.CheckLogin(clusterUser.ctx, opts.Connection()); errors.Is(err, connpool.ErrLogin) {
 			s.o.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
-				"user", wording.Clip(p.User, 100))
-			s.sessions.closeOf(p)
+				"user", wording.Clip(clusterUser.User, 100))
+			s.sessions.closeOf(clusterUser)
 		}
 	}
 }
@@ -147,10 +147,10 @@ func (s *Store[V]) watch(p *ClusterUser[V], o sampler.Options) {
 func (s *Store[V]) Recheck(user string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, p := range s.clusterUsers {
-		if p.User != user {
+	for _, clusterUser := range s.clusterUsers {
+		if clusterUser.User != user {
 			continue
 		}
-		sched.Notify(p.recheck)
+		sched.Notify(clusterUser.recheck)
 	}
 }

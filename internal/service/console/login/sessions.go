@@ -43,15 +43,15 @@ func newSessions[V any](now func() time.Time) *sessions[V] {
 	return &sessions[V]{now: now, byToken: map[string]*Session[V]{}}
 }
 
-// open creates a session with a new token. It never reuses one sent by the browser. p may be nil.
-func (s *sessions[V]) open(user string, p *ClusterUser[V]) *Session[V] {
+// open creates a session with a new token. It never reuses one sent by the browser. clusterUser may be nil.
+func (s *sessions[V]) open(user string, clusterUser *ClusterUser[V]) *Session[V] {
 	token := make([]byte, 32)
 	_, _ = rand.Read(token) // crypto/rand.Read never returns an error
 
 	ctx, end := context.WithCancel(context.Background())
-	n := &Session[V]{
+	session := &Session[V]{
 		Token: hex.EncodeToString(token), User: user, until: s.now().Add(SessionTime), seen: s.now(),
-		ClusterUser: p, ctx: ctx, end: end,
+		ClusterUser: clusterUser, ctx: ctx, end: end,
 	}
 
 	s.mu.Lock()
@@ -60,8 +60,8 @@ func (s *sessions[V]) open(user string, p *ClusterUser[V]) *Session[V] {
 	if len(s.byToken) >= maxSessions {
 		s.dropOldestLocked()
 	}
-	s.byToken[n.Token] = n
-	return n
+	s.byToken[session.Token] = session
+	return session
 }
 
 // find returns the session with a token and records activity in it. It returns nil if there is none or it has expired.
@@ -69,41 +69,41 @@ func (s *sessions[V]) find(token string) *Session[V] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	n := s.byToken[token]
-	if n == nil {
+	session := s.byToken[token]
+	if session == nil {
 		return nil
 	}
-	if s.expiredLocked(n) {
-		s.closeLocked(n)
+	if s.expiredLocked(session) {
+		s.closeLocked(session)
 		return nil
 	}
 
-	n.seen = s.now()
-	return n
+	session.seen = s.now()
+	return session
 }
 
-func (s *sessions[V]) expiredLocked(n *Session[V]) bool {
-	return s.now().After(n.until) || s.now().Sub(n.seen) > idleTime
+func (s *sessions[V]) expiredLocked(session *Session[V]) bool {
+	return s.now().After(session.until) || s.now().Sub(session.seen) > idleTime
 }
 
-func (s *sessions[V]) close(n *Session[V]) {
+func (s *sessions[V]) close(session *Session[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closeLocked(n)
+	s.closeLocked(session)
 }
 
-func (s *sessions[V]) closeLocked(n *Session[V]) {
-	delete(s.byToken, n.Token)
-	n.end()
+func (s *sessions[V]) closeLocked(session *Session[V]) {
+	delete(s.byToken, session.Token)
+	session.end()
 }
 
 // closeOf ends all sessions of a user.
-func (s *sessions[V]) closeOf(p *ClusterUser[V]) {
+func (s *sessions[V]) closeOf(clusterUser *ClusterUser[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, n := range s.byToken {
-		if n.ClusterUser == p {
-			s.closeLocked(n)
+	for _, session := range s.byToken {
+		if session.ClusterUser == clusterUser {
+			s.closeLocked(session)
 		}
 	}
 }
@@ -116,9 +116,9 @@ func (s *sessions[V]) expire() {
 }
 
 func (s *sessions[V]) expireLocked() {
-	for _, n := range s.byToken {
-		if s.expiredLocked(n) {
-			s.closeLocked(n)
+	for _, session := range s.byToken {
+		if s.expiredLocked(session) {
+			s.closeLocked(session)
 		}
 	}
 }
@@ -127,25 +127,26 @@ func (s *sessions[V]) expireLocked() {
 // out.
 func (s *sessions[V]) dropOldestLocked() {
 	count := map[string]int{}
-	for _, n := range s.byToken {
-		count[n.User]++
+	for _, session := range s.byToken {
+		count[session.User]++
 	}
 
 	var oldest *Session[V]
-	for _, n := range s.byToken {
-		if oldest == nil || count[n.User] > count[oldest.User] || (count[n.User] == count[oldest.User] && n.until.Before(oldest.until)) {
-			oldest = n
+	for _, session := range s.byToken {
+		if oldest == nil || count[session.User] > count[oldest.User] ||
+			(count[session.User] == count[oldest.User] && session.until.Before(oldest.until)) {
+			oldest = session
 		}
 	}
 	s.closeLocked(oldest)
 }
 
-// Tokens returns the tokens of a single sign-on session, or nil. n may be nil.
-func (n *Session[V]) Tokens() *sso.Session {
-	if n == nil || n.ClusterUser == nil {
+// Tokens returns the tokens of a single sign-on session, or nil. s may be nil.
+func (s *Session[V]) Tokens() *sso.Session {
+	if s == nil || s.ClusterUser == nil {
 		return nil
 	}
-	return n.ClusterUser.sso
+	return s.ClusterUser.sso
 }
 
 // limitTokenSessions ends a user's least recently used single sign-on sessions until at most limit remain.
@@ -154,17 +155,17 @@ func (s *sessions[V]) limitTokenSessions(user string, limit int) {
 	defer s.mu.Unlock()
 
 	var own []*Session[V]
-	for _, n := range s.byToken {
-		if n.User == user && n.Tokens() != nil {
-			own = append(own, n)
+	for _, session := range s.byToken {
+		if session.User == user && session.Tokens() != nil {
+			own = append(own, session)
 		}
 	}
 
 	slices.SortFunc(own, func(a, b *Session[V]) int { return a.seen.Compare(b.seen) })
-	for _, n := range own[:max(0, len(own)-limit)] {
-		s.closeLocked(n)
+	for _, session := range own[:max(0, len(own)-limit)] {
+		s.closeLocked(session)
 	}
 }
 
 // Context returns a context that is canceled when the session ends.
-func (n *Session[V]) Context() context.Context { return n.ctx }
+func (s *Session[V]) Context() context.Context { return s.ctx }

@@ -56,29 +56,30 @@ func (s *Store[V]) CheckSSO() {
 
 // AcceptsPasswords reports whether users can log in with a password.
 func (s *Store[V]) AcceptsPasswords() bool {
-	k := s.o.Secured()
-	if s.SSO == nil || k == nil {
+	cluster := s.o.Secured()
+	if s.SSO == nil || cluster == nil {
 		return s.Required()
 	}
-	return !s.o.SSO.Required && slices.ContainsFunc(connpool.LoginMechanisms, func(m string) bool { return slices.Contains(k.Mechanisms, m) })
+	return !s.o.SSO.Required &&
+		slices.ContainsFunc(connpool.LoginMechanisms, func(m string) bool { return slices.Contains(cluster.Mechanisms, m) })
 }
 
 // LogInWithToken authenticates to the cluster with a user's token and opens a session, which replaces previous unless
 // that is nil.
 func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous *Session[V]) (*Session[V], error) {
-	k := s.o.Secured()
-	o := k.Options
-	if l := o.TokenListener; l != nil {
-		o.Bootstrap, o.Protocol, o.Visit = l.Bootstrap, l.Protocol, l.Visit
+	cluster := s.o.Secured()
+	opts := cluster.Options
+	if listener := opts.TokenListener; listener != nil {
+		opts.Bootstrap, opts.Protocol, opts.Visit = listener.Bootstrap, listener.Protocol, listener.Visit
 	}
-	o.Login = &connpool.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
-	if o.Registry.UseLogin {
-		o.Registry.Token = tokens.Token
+	opts.Login = &connpool.Login{Mechanism: auth.OAuthBearer, User: tokens.User, Tokens: tokens}
+	if opts.Registry.UseLogin {
+		opts.Registry.Token = tokens.Token
 	}
 
 	ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 	defer cancel()
-	direct, _ := VisitorOptions(o, from)
+	direct, _ := VisitorOptions(opts, from)
 	switch err := connpool.CheckLogin(ctx, direct.Connection()); {
 	case errors.Is(err, connpool.ErrMechanism):
 		return nil, failure.Forbidden("The cluster does not accept tokens. Add OAUTHBEARER to the brokers' sasl.enabled.mechanisms.")
@@ -89,23 +90,23 @@ func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous
 	}
 
 	s.sessions.limitTokenSessions(tokens.User, maxTokenSessions-1) // leaves room for the new one
-	p, err := s.join(k.ID, o, from)
+	clusterUser, err := s.join(cluster.ID, opts, from)
 	if err != nil {
 		return nil, err
 	}
-	return s.openSession(p.User, p, from, previous), nil
+	return s.openSession(clusterUser.User, clusterUser, from, previous), nil
 }
 
 // refreshTokens keeps a user's token valid, and ends the session when that is no longer possible.
-func (s *Store[V]) refreshTokens(p *ClusterUser[V]) {
+func (s *Store[V]) refreshTokens(clusterUser *ClusterUser[V]) {
 	for {
-		next, err := p.sso.Refresh()
+		next, err := clusterUser.sso.Refresh()
 		if err != nil {
-			s.endTokenSession(p, err)
+			s.endTokenSession(clusterUser, err)
 			return
 		}
 		select {
-		case <-p.ctx.Done():
+		case <-clusterUser.ctx.Done():
 			return
 		case <-time.After(min(next, recheckEvery)):
 			s.sessions.expire()
@@ -113,7 +114,7 @@ func (s *Store[V]) refreshTokens(p *ClusterUser[V]) {
 	}
 }
 
-func (s *Store[V]) endTokenSession(p *ClusterUser[V], cause error) {
-	s.o.Log.Info("Logging user out of the console: the token cannot be renewed", "user", wording.Clip(p.User, 100), "err", cause)
-	s.sessions.closeOf(p)
+func (s *Store[V]) endTokenSession(clusterUser *ClusterUser[V], cause error) {
+	s.o.Log.Info("Logging user out of the console: the token cannot be renewed", "user", wording.Clip(clusterUser.User, 100), "err", cause)
+	s.sessions.closeOf(clusterUser)
 }

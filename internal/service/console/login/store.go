@@ -55,17 +55,17 @@ type Store[V any] struct {
 const loginTimeout = 30 * time.Second
 
 // New reads the users file and validates the single sign-on settings. To stop the store, cancel ctx and call Wait.
-func New[V any](ctx context.Context, o Options[V]) (*Store[V], error) {
-	users, err := openUsers(o.UsersFile)
-	if o.Users != "" {
+func New[V any](ctx context.Context, opts Options[V]) (*Store[V], error) {
+	users, err := openUsers(opts.UsersFile)
+	if opts.Users != "" {
 		users.fixed = true
-		users.byName, err = parseUsers([]byte(o.Users))
+		users.byName, err = parseUsers([]byte(opts.Users))
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	s := &Store[V]{o: o, ctx: ctx, users: users, sessions: newSessions[V](o.Now), lockout: auth.NewLockout(o.Now)}
+	s := &Store[V]{o: opts, ctx: ctx, users: users, sessions: newSessions[V](opts.Now), lockout: auth.NewLockout(opts.Now)}
 	return s, s.openSSO(ctx)
 }
 
@@ -75,7 +75,7 @@ func (s *Store[V]) Required() bool { return s.o.Secured() != nil || s.users.requ
 // LogIn verifies a password and opens a session, which replaces previous unless that is nil. ctx ends only the wait for its turn.
 func (s *Store[V]) LogIn(
 	ctx context.Context, name, password string, from netip.Addr, previous *Session[V],
-) (n *Session[V], readOnly bool, err error) {
+) (session *Session[V], readOnly bool, err error) {
 	if !s.Required() {
 		return nil, false, failure.Invalid("", "This console does not require a login.")
 	}
@@ -87,7 +87,7 @@ func (s *Store[V]) LogIn(
 	if end == nil {
 		return nil, false, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
-	u, p, ok, err := s.checkPassword(name, password, from)
+	fileUser, clusterUser, ok, err := s.checkPassword(name, password, from)
 	end(ok, err)
 	if err != nil {
 		return nil, false, err
@@ -99,85 +99,85 @@ func (s *Store[V]) LogIn(
 			Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or password.",
 		}
 	}
-	return s.openSession(name, p, from, previous), u.readOnly, nil
+	return s.openSession(name, clusterUser, from, previous), fileUser.readOnly, nil
 }
 
 // checkPassword verifies a password against the secured cluster or, if there is none, against the users file. If it is correct, the
 // result has a ClusterUser in the first case, for whom the caller must open a session, and an entry of the file in the second.
-func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (u user, p *ClusterUser[V], ok bool, err error) {
-	if k := s.o.Secured(); k != nil {
+func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (fileUser user, clusterUser *ClusterUser[V], ok bool, err error) {
+	if cluster := s.o.Secured(); cluster != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the
 		// client would learn the result without being counted.
 		ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
 		defer cancel()
-		p, ok, err = s.checkClusterPassword(ctx, k, name, password, from)
-		return user{}, p, ok, err
+		clusterUser, ok, err = s.checkClusterPassword(ctx, cluster, name, password, from)
+		return user{}, clusterUser, ok, err
 	}
 
 	if len(password) > maxPasswordLen {
 		return user{}, nil, false, nil
 	}
-	u, ok, err = s.users.checkPassword(name, password)
-	return u, nil, ok, err
+	fileUser, ok, err = s.users.checkPassword(name, password)
+	return fileUser, nil, ok, err
 }
 
-// openSession opens a session for an authenticated user. p and previous may be nil.
-func (s *Store[V]) openSession(name string, p *ClusterUser[V], from netip.Addr, previous *Session[V]) *Session[V] {
+// openSession opens a session for an authenticated user. clusterUser and previous may be nil.
+func (s *Store[V]) openSession(name string, clusterUser *ClusterUser[V], from netip.Addr, previous *Session[V]) *Session[V] {
 	s.LogOut(previous)
-	n := s.sessions.open(name, p)
-	if p != nil {
-		context.AfterFunc(n.ctx, func() { s.leave(p) })
+	session := s.sessions.open(name, clusterUser)
+	if clusterUser != nil {
+		context.AfterFunc(session.ctx, func() { s.leave(clusterUser) })
 	}
 	s.o.Log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", from.String())
-	return n
+	return session
 }
 
 // LogOut ends a session, which may be nil.
-func (s *Store[V]) LogOut(n *Session[V]) {
-	if n != nil {
-		s.sessions.close(n)
+func (s *Store[V]) LogOut(session *Session[V]) {
+	if session != nil {
+		s.sessions.close(session)
 	}
 }
 
 // Identify returns the session with a token, or nil. It ends a session whose single sign-on token has expired or whose
 // user has been removed from the users file.
-func (s *Store[V]) Identify(token string) (n *Session[V], readOnly bool) {
-	if n = s.sessions.find(token); n == nil {
+func (s *Store[V]) Identify(token string) (session *Session[V], readOnly bool) {
+	if session = s.sessions.find(token); session == nil {
 		return nil, false
 	}
 
-	if tokens := n.Tokens(); tokens != nil {
+	if tokens := session.Tokens(); tokens != nil {
 		if _, err := tokens.Token(); err != nil {
-			s.endTokenSession(n.ClusterUser, err)
+			s.endTokenSession(session.ClusterUser, err)
 			return nil, false
 		}
 	}
 
-	if n.ClusterUser != nil {
-		return n, false // the cluster decides what the user may change
+	if session.ClusterUser != nil {
+		return session, false // the cluster decides what the user may change
 	}
-	u, ok := s.users.find(n.User)
+	fileUser, ok := s.users.find(session.User)
 	if !ok {
-		s.sessions.close(n)
+		s.sessions.close(session)
 		return nil, false
 	}
-	return n, u.readOnly
+	return session, fileUser.readOnly
 }
 
 // AllowsConnectors reports whether the users file, if it applies to a session, lets its user access Kafka Connect.
-func (s *Store[V]) AllowsConnectors(n *Session[V]) bool {
-	if n == nil {
+func (s *Store[V]) AllowsConnectors(session *Session[V]) bool {
+	if session == nil {
 		return !s.Required()
 	}
-	if n.ClusterUser != nil {
+	if session.ClusterUser != nil {
 		return true
 	}
-	u, _ := s.users.find(n.User) // a user who has been removed gets the zero value, which denies access
-	return u.connectors
+	fileUser, _ := s.users.find(session.User) // a user who has been removed gets the zero value, which denies access
+	return fileUser.connectors
 }
 
 // KeepAlive records activity in a session, and reports whether it is still open.
-func (s *Store[V]) KeepAlive(n *Session[V]) bool { return s.sessions.find(n.Token) != nil }
+func (s *Store[V]) KeepAlive(session *Session[V]) bool { return s.sessions.find(session.Token) != nil }
 
 // Go runs f in a goroutine tracked by Wait. Once the console is closing, it returns false without running f.
 func (s *Store[V]) Go(f func()) bool {

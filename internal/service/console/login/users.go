@@ -82,7 +82,7 @@ func (u *users) load() error {
 func parseUsers(b []byte) (map[string]user, error) {
 	byName := map[string]user{}
 	lines := bufio.NewScanner(bytes.NewReader(b))
-	for n := 1; lines.Scan(); n++ {
+	for lineNumber := 1; lines.Scan(); lineNumber++ {
 		line := strings.TrimSpace(lines.Text())
 		if line == "" || line[0] == '#' {
 			continue
@@ -91,15 +91,15 @@ func parseUsers(b []byte) (map[string]user, error) {
 		fields := strings.Split(line, ":")
 		switch {
 		case len(fields) < 2 || fields[0] == "":
-			return nil, fmt.Errorf("line %d: expected name:hash[:read-only][:connectors]", n)
+			return nil, fmt.Errorf("line %d: expected name:hash[:read-only][:connectors]", lineNumber)
 		case slices.ContainsFunc(fields[2:], func(option string) bool { return option != "read-only" && option != "connectors" }):
-			return nil, fmt.Errorf("line %d: the fields after the hash must be read-only or connectors", n)
+			return nil, fmt.Errorf("line %d: the fields after the hash must be read-only or connectors", lineNumber)
 		}
 		if _, err := bcrypt.Cost([]byte(fields[1])); err != nil {
-			return nil, fmt.Errorf("line %d: invalid bcrypt hash (generate one with brolga console hash-password)", n)
+			return nil, fmt.Errorf("line %d: invalid bcrypt hash (generate one with brolga console hash-password)", lineNumber)
 		}
 		if _, twice := byName[fields[0]]; twice {
-			return nil, fmt.Errorf("line %d: duplicate user", n)
+			return nil, fmt.Errorf("line %d: duplicate user", lineNumber)
 		}
 		byName[fields[0]] = user{[]byte(fields[1]), slices.Contains(fields[2:], "read-only"), slices.Contains(fields[2:], "connectors")}
 	}

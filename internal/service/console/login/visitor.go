@@ -12,25 +12,25 @@ import (
 )
 
 // VisitorOptions returns the connection options for a user at a client address, and the visitor that stands for that user.
-func VisitorOptions(o sampler.Options, from netip.Addr) (sampler.Options, sampler.Visitor) {
-	var v sampler.Visitor = remoteVisitor{from}
-	if o.Visit != nil {
-		who := auth.Anonymous
-		if o.Login != nil {
-			who = auth.User(o.Login.User)
-			who.Groups = o.UserGroups
+func VisitorOptions(opts sampler.Options, from netip.Addr) (sampler.Options, sampler.Visitor) {
+	var visitor sampler.Visitor = remoteVisitor{from}
+	if opts.Visit != nil {
+		principal := auth.Anonymous
+		if opts.Login != nil {
+			principal = auth.User(opts.Login.User)
+			principal.Groups = opts.UserGroups
 		}
-		v = o.Visit(who, from)
-		o.Registry.Principal, o.Registry.From = who, from
-		if local, ok := v.(sampler.LocalVisitor); ok {
-			o.Allows = local.Allows
+		visitor = opts.Visit(principal, from)
+		opts.Registry.Principal, opts.Registry.From = principal, from
+		if local, ok := visitor.(sampler.LocalVisitor); ok {
+			opts.Allows = local.Allows
 		}
 	}
 
-	if o.Dial == nil {
-		o.Dial = v.Dial
+	if opts.Dial == nil {
+		opts.Dial = visitor.Dial
 	}
-	return o, v
+	return opts, visitor
 }
 
 // remoteVisitor is a user of a cluster that does not run in this process.

@@ -81,35 +81,38 @@ func paths(routes []Route) object {
 	return all
 }
 
-func operation(r Route) object {
-	o := object{{"operationId", r.ID}, {"tags", []string{r.Tag}}, {"summary", r.Doc}}
-	if p := parameters(r); len(p) > 0 {
-		o = append(o, pair{"parameters", p})
+func operation(route Route) object {
+	op := object{{"operationId", route.ID}, {"tags", []string{route.Tag}}, {"summary", route.Doc}}
+	if p := parameters(route); len(p) > 0 {
+		op = append(op, pair{"parameters", p})
 	}
-	if r.Body != nil {
-		o = append(o, pair{"requestBody", object{{"required", true}, {"content", object{{string(JSON), object{{"schema", schema(r.Body)}}}}}}})
+	if route.Body != nil {
+		op = append(op, pair{"requestBody", object{
+			{"required", true},
+			{"content", object{{string(JSON), object{{"schema", schema(route.Body)}}}}},
+		}})
 	}
 
-	ok := object{{"description", "Success"}}
-	if r.Form != None {
+	success := object{{"description", "Success"}}
+	if route.Form != None {
 		content := object{}
-		if r.Response != nil {
-			content = object{{"schema", schema(r.Response)}}
+		if route.Response != nil {
+			content = object{{"schema", schema(route.Response)}}
 		}
-		ok = append(ok, pair{"content", object{{string(r.Form), content}}})
+		success = append(success, pair{"content", object{{string(route.Form), content}}})
 	}
 	failure := object{{"description", "Error"}, {"content", object{{string(JSON), object{{"schema", ref("Failure")}}}}}}
-	return append(o, pair{"responses", object{{"200", ok}, {"default", failure}}})
+	return append(op, pair{"responses", object{{"200", success}, {"default", failure}}})
 }
 
-func parameters(r Route) []object {
+func parameters(route Route) []object {
 	var all []object
-	for _, name := range r.Names() {
+	for _, name := range route.Names() {
 		all = append(all, object{{"name", name}, {"in", "path"}, {"required", true}, {"schema", object{{"type", "string"}}}})
 	}
 
-	if r.Query != nil {
-		for _, f := range fields(r.Query) {
+	if route.Query != nil {
+		for _, f := range fields(route.Query) {
 			p := object{{"name", f.name}, {"in", "query"}}
 			if f.doc != "" {
 				p = append(p, pair{"description", f.doc})

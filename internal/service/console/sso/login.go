@@ -48,24 +48,24 @@ type completedLogin struct {
 // present to Finish. consoleURL is the console's address as the browser sees it, without a trailing slash. next is the
 // path below it to open afterwards; anything but a local path is replaced by "/".
 func (p *Provider) Begin(consoleURL, next string) (authorizeURL, pending string, err error) {
-	e, err := p.discover()
+	discovered, err := p.discover()
 	if err != nil {
 		return "", "", err
 	}
 
-	l := pendingLogin{
+	login := pendingLogin{
 		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: []byte(localPath(next)),
 		RedirectURL: cmp.Or(p.config.RedirectURL, consoleURL+CallbackPath), Expires: p.now().Add(LoginTime),
 	}
-	options := []oauth2.AuthCodeOption{oidc.Nonce(l.Nonce), oauth2.S256ChallengeOption(l.Verifier)}
+	options := []oauth2.AuthCodeOption{oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)}
 	for _, parameter := range p.config.Parameters {
 		name, value, _ := strings.Cut(parameter, "=")
 		options = append(options, oauth2.SetAuthURLParam(name, value))
 	}
 
-	client := e.client
-	client.RedirectURL = l.RedirectURL
-	return client.AuthCodeURL(l.State, options...), p.Seal(loginPurpose, l), nil
+	client := discovered.client
+	client.RedirectURL = login.RedirectURL
+	return client.AuthCodeURL(login.State, options...), p.Seal(loginPurpose, login), nil
 }
 
 // localPath returns next if a browser resolves it to a path on the same host, and otherwise "/". Browsers treat a
@@ -83,28 +83,28 @@ func localPath(next string) string {
 
 // Finish completes a login with the value from Begin and the query of the provider's redirect. next is the path to open,
 // and is valid even if there is an error. Canceling ctx ends the wait for other logins.
-func (p *Provider) Finish(ctx context.Context, pending string, query url.Values) (s *Session, next string, err error) {
-	var l pendingLogin
+func (p *Provider) Finish(ctx context.Context, pending string, query url.Values) (session *Session, next string, err error) {
+	var login pendingLogin
 	switch {
-	case !p.Open(loginPurpose, pending, &l):
+	case !p.Open(loginPurpose, pending, &login):
 		return nil, "/", rejected("The login has expired or was not started in this browser.",
 			"Try again. If it fails again, check that cookies are enabled and that you use the host name of the redirect URL.")
-	case subtle.ConstantTimeCompare([]byte(l.State), []byte(query.Get("state"))) != 1:
+	case subtle.ConstantTimeCompare([]byte(login.State), []byte(query.Get("state"))) != 1:
 		return nil, "/", rejected("The identity provider's response belongs to a different login.", "Try again.")
-	case p.now().After(l.Expires):
+	case p.now().After(login.Expires):
 		err = rejected("The login has expired.", "Try again.")
 	case query.Has("iss") && query.Get("iss") != p.config.Issuer: // RFC 9207
 		err = rejected("The response came from a different identity provider.", "")
 	case query.Has("error"):
 		err = providerError(query.Get("error"), query.Get("error_description"))
 	default:
-		s, err = p.exchange(ctx, l, query.Get("code"))
+		session, err = p.exchange(ctx, login, query.Get("code"))
 	}
-	return s, string(l.Next), err
+	return session, string(login.Next), err
 }
 
 // exchange redeems an authorization code and verifies the tokens.
-func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*Session, error) {
+func (p *Provider) exchange(ctx context.Context, login pendingLogin, code string) (*Session, error) {
 	// Anyone can keep all slots busy with invalid codes, so logins wait in order instead of failing.
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -115,56 +115,56 @@ func (p *Provider) exchange(ctx context.Context, l pendingLogin, code string) (*
 		return nil, failure.TooMany("Too many logins are in progress. Try again in a moment.")
 	}
 
-	e, err := p.discover()
+	discovered, err := p.discover()
 	if err != nil {
 		return nil, err
 	}
-	client := e.client
-	client.RedirectURL = l.RedirectURL
-	response, err := client.Exchange(p.ctx, code, oauth2.VerifierOption(l.Verifier))
+	client := discovered.client
+	client.RedirectURL = login.RedirectURL
+	response, err := client.Exchange(p.ctx, code, oauth2.VerifierOption(login.Verifier))
 	if err != nil {
 		return nil, tokenError(err)
 	}
 
-	id, err := p.verify(e, response)
+	idToken, err := p.verify(discovered, response)
 	switch {
 	case err != nil:
 		return nil, err
-	case id == nil:
+	case idToken == nil:
 		return nil, rejected("The identity provider returned no ID token.", "Allow the openid scope for the console's client.")
-	case id.Nonce != l.Nonce:
+	case idToken.Nonce != login.Nonce:
 		return nil, rejected("The ID token was issued for a different login.", "Try again.")
 	}
 
-	t, err := p.readTokens(response, id, tokens{})
+	issued, err := p.readTokens(response, idToken, tokens{})
 	if err != nil {
 		return nil, err
 	}
-	if !p.complete(l) {
+	if !p.complete(login) {
 		return nil, rejected("This login has already been used.", "Try again.")
 	}
-	return &Session{p: p, at: e, User: t.user, subject: id.Subject, redirectURL: l.RedirectURL, current: t}, nil
+	return &Session{p: p, at: discovered, User: issued.user, subject: idToken.Subject, redirectURL: login.RedirectURL, current: issued}, nil
 }
 
 // complete records a successful login. It reports false if the login was already completed.
-func (p *Provider) complete(l pendingLogin) bool {
+func (p *Provider) complete(login pendingLogin) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	p.completed = slices.DeleteFunc(p.completed, func(c completedLogin) bool { return p.now().After(c.expires) })
-	if slices.ContainsFunc(p.completed, func(c completedLogin) bool { return c.state == l.State }) {
+	if slices.ContainsFunc(p.completed, func(c completedLogin) bool { return c.state == login.State }) {
 		return false
 	}
 
 	if len(p.completed) == maxCompleted {
 		p.completed = slices.Delete(p.completed, 0, 1)
 	}
-	p.completed = append(p.completed, completedLogin{l.State, l.Expires})
+	p.completed = append(p.completed, completedLogin{login.State, login.Expires})
 	return true
 }
 
 // verify checks the signature, issuer, audience and expiry of the ID token in a response. It returns nil if there is none.
-func (p *Provider) verify(e *endpoints, response *oauth2.Token) (*oidc.IDToken, error) {
+func (p *Provider) verify(discovered *endpoints, response *oauth2.Token) (*oidc.IDToken, error) {
 	raw := rawIDToken(response)
 	if raw == "" {
 		return nil, nil //nolint:nilnil // a refresh response need not contain an ID token
@@ -174,18 +174,18 @@ func (p *Provider) verify(e *endpoints, response *oauth2.Token) (*oidc.IDToken, 
 	var claims struct {
 		AuthorizedParty string `json:"azp"`
 	}
-	id, err := e.verifier.Verify(p.ctx, raw)
+	idToken, err := discovered.verifier.Verify(p.ctx, raw)
 	switch {
 	case errors.As(err, &expired):
 		return nil, rejected("The ID token has expired.", "Check the clocks of the console and the identity provider.")
 	case err != nil:
 		return nil, rejected("Invalid ID token: "+wording.Clip(strings.TrimPrefix(err.Error(), "oidc: "), 300)+".", "")
-	case id.Subject == "" || id.Claims(&claims) != nil:
+	case idToken.Subject == "" || idToken.Claims(&claims) != nil:
 		return nil, rejected("Invalid ID token: the sub or azp claim is missing or malformed.", "")
 	case claims.AuthorizedParty != "" && claims.AuthorizedParty != p.config.ClientID:
 		return nil, rejected("Invalid ID token: it was issued to a different client.", "")
 	}
-	return id, nil
+	return idToken, nil
 }
 
 func rawIDToken(response *oauth2.Token) string {

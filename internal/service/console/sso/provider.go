@@ -59,11 +59,11 @@ const (
 )
 
 // New validates the configuration and returns a provider. It sends no requests. Canceling ctx aborts those in progress.
-func New(ctx context.Context, c Config, now func() time.Time) (*Provider, error) {
-	if err := c.Validate(); err != nil {
+func New(ctx context.Context, config Config, now func() time.Time) (*Provider, error) {
+	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	client, err := c.httpClient()
+	client, err := config.httpClient()
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +75,8 @@ func New(ctx context.Context, c Config, now func() time.Time) (*Provider, error)
 		return nil, err
 	}
 
-	c.UserClaim = cmp.Or(c.UserClaim, "sub")
-	p := &Provider{config: c, ctx: oidc.ClientContext(ctx, client), now: now, exchanges: make(chan struct{}, maxExchanges)}
+	config.UserClaim = cmp.Or(config.UserClaim, "sub")
+	p := &Provider{config: config, ctx: oidc.ClientContext(ctx, client), now: now, exchanges: make(chan struct{}, maxExchanges)}
 	p.cookies, err = cipher.NewGCMWithRandomNonce(block)
 	return p, err
 }
@@ -118,29 +118,29 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 		EndSession  string   `json:"end_session_endpoint"`
 		AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
 	}
-	at := found.Endpoint()
-	if found.Claims(&metadata) != nil || !isWebURL(at.AuthURL) || !isWebURL(at.TokenURL) {
+	endpoint := found.Endpoint()
+	if found.Claims(&metadata) != nil || !isWebURL(endpoint.AuthURL) || !isWebURL(endpoint.TokenURL) {
 		return nil, unavailable("The identity provider's configuration has no valid authorization and token endpoints.", "")
 	}
 
 	// The library's automatic detection would send a rejected code twice and report only the second error.
-	at.AuthStyle = oauth2.AuthStyleInHeader
+	endpoint.AuthStyle = oauth2.AuthStyleInHeader
 	if p.config.ClientSecret == "" || (len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic")) {
-		at.AuthStyle = oauth2.AuthStyleInParams
+		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 
 	// The scope openid comes first, and only once.
 	scopes := slices.DeleteFunc(slices.Clone(p.config.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })
-	e := &endpoints{
+	discovered := &endpoints{
 		client: oauth2.Config{
-			ClientID: p.config.ClientID, ClientSecret: p.config.ClientSecret, Endpoint: at, Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
+			ClientID: p.config.ClientID, ClientSecret: p.config.ClientSecret, Endpoint: endpoint, Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
 		},
 		verifier: found.Verifier(&oidc.Config{ClientID: p.config.ClientID, Now: p.now}),
 	}
 	if isWebURL(metadata.EndSession) {
-		e.endSession = metadata.EndSession
+		discovered.endSession = metadata.EndSession
 	}
-	return e, nil
+	return discovered, nil
 }
 
 // Seal encrypts and authenticates a value for a cookie. purpose keeps one kind of value from being used as another.

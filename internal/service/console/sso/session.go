@@ -50,43 +50,43 @@ const (
 	maxUserBytes  = 512
 )
 
-// readTokens extracts the tokens from a response. For a refresh, id may be nil and previous holds the tokens in use.
-func (p *Provider) readTokens(response *oauth2.Token, id *oidc.IDToken, previous tokens) (tokens, error) {
-	t := tokens{
+// readTokens extracts the tokens from a response. For a refresh, idToken may be nil and previous holds the tokens in use.
+func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, previous tokens) (tokens, error) {
+	issued := tokens{
 		bearer: response.AccessToken, id: cmp.Or(rawIDToken(response), previous.id), refresh: cmp.Or(response.RefreshToken, previous.refresh),
 	}
 	if p.config.UseIDToken {
-		t.bearer = t.id
+		issued.bearer = issued.id
 	}
-	if max(len(t.bearer), len(t.id), len(t.refresh)) > maxTokenBytes {
-		return t, rejected("The identity provider returned a token that is larger than 64 KiB.", "")
+	if max(len(issued.bearer), len(issued.id), len(issued.refresh)) > maxTokenBytes {
+		return issued, rejected("The identity provider returned a token that is larger than 64 KiB.", "")
 	}
 
 	// The claims only schedule the refresh and name the user. The brokers verify the token.
 	now := p.now()
-	claims := unverifiedClaims(t.bearer)
+	claims := unverifiedClaims(issued.bearer)
 	seconds, _ := claims["exp"].(float64)
 	switch {
 	case seconds > 0:
-		t.expires = time.Unix(int64(seconds), 0)
+		issued.expires = time.Unix(int64(seconds), 0)
 	case response.ExpiresIn > 0:
-		t.expires = now.Add(time.Duration(response.ExpiresIn) * time.Second)
-	case id != nil:
-		t.expires = id.Expiry
+		issued.expires = now.Add(time.Duration(response.ExpiresIn) * time.Second)
+	case idToken != nil:
+		issued.expires = idToken.Expiry
 	}
-	if !t.expires.After(now) {
-		return t, rejected("The token has expired or has no expiry time.", "Check the clocks of the console and the identity provider.")
+	if !issued.expires.After(now) {
+		return issued, rejected("The token has expired or has no expiry time.", "Check the clocks of the console and the identity provider.")
 	}
-	t.refreshAt = now.Add(max(t.expires.Sub(now)/4*3, time.Second))
+	issued.refreshAt = now.Add(max(issued.expires.Sub(now)/4*3, time.Second))
 
 	if claims == nil { // an opaque token, which only brokers that use token introspection accept
-		claims = unverifiedClaims(t.id)
+		claims = unverifiedClaims(issued.id)
 	}
-	if t.user, _ = claims[p.config.UserClaim].(string); strings.TrimSpace(t.user) == "" || len(t.user) > maxUserBytes {
-		return t, rejected(fmt.Sprintf("The token has no user name in its %s claim.", p.config.UserClaim),
+	if issued.user, _ = claims[p.config.UserClaim].(string); strings.TrimSpace(issued.user) == "" || len(issued.user) > maxUserBytes {
+		return issued, rejected(fmt.Sprintf("The token has no user name in its %s claim.", p.config.UserClaim),
 			"Request the scope that provides the claim, or configure the identity provider to add it.")
 	}
-	return t, nil
+	return issued, nil
 }
 
 // unverifiedClaims returns the claims of a JWT without checking its signature, or nil if token is not a JWT.
@@ -131,47 +131,47 @@ func (s *Session) Refresh() (next time.Duration, err error) {
 	s.refreshing.Lock()
 	defer s.refreshing.Unlock()
 
-	t, err := s.state()
+	current, err := s.state()
 	if err != nil {
 		return 0, err
 	}
-	if now := s.p.now(); !now.Before(t.refreshAt) || !now.Before(t.expires) {
-		t, err = s.renew(t)
+	if now := s.p.now(); !now.Before(current.refreshAt) || !now.Before(current.expires) {
+		current, err = s.renew(current)
 		s.mu.Lock()
-		s.current, s.ended = t, err
+		s.current, s.ended = current, err
 		s.mu.Unlock()
 	}
-	return min(t.refreshAt.Sub(s.p.now()), t.expires.Sub(s.p.now())), err
+	return min(current.refreshAt.Sub(s.p.now()), current.expires.Sub(s.p.now())), err
 }
 
-// renew returns the tokens that replace t. If the session must end, it returns t and an error.
-func (s *Session) renew(t tokens) (tokens, error) {
+// renew returns the tokens that replace current. If the session must end, it returns current and an error.
+func (s *Session) renew(current tokens) (tokens, error) {
 	p := s.p
-	if t.refresh == "" {
-		t.refreshAt = t.expires
-		return t, s.endIfExpired(t, errors.New("the identity provider issued no refresh token"))
+	if current.refresh == "" {
+		current.refreshAt = current.expires
+		return current, s.endIfExpired(current, errors.New("the identity provider issued no refresh token"))
 	}
 
-	response, err := s.at.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: t.refresh}).Token()
+	response, err := s.at.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: current.refresh}).Token()
 	var problem *oauth2.RetrieveError
 	// invalid_grant means that the provider no longer accepts the refresh token. After any other failure, the refresh is tried again.
 	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
-		return t, tokenError(err)
+		return current, tokenError(err)
 	} else if err != nil {
-		t.refreshAt = p.now().Add(retryInterval)
-		return t, s.endIfExpired(t, tokenError(err))
+		current.refreshAt = p.now().Add(retryInterval)
+		return current, s.endIfExpired(current, tokenError(err))
 	}
 
-	id, err := p.verify(s.at, response)
+	idToken, err := p.verify(s.at, response)
 	if err != nil {
-		return t, err
+		return current, err
 	}
-	renewed, err := p.readTokens(response, id, t)
-	if err == nil && (renewed.user != s.User || (id != nil && id.Subject != s.subject)) {
+	renewed, err := p.readTokens(response, idToken, current)
+	if err == nil && (renewed.user != s.User || (idToken != nil && idToken.Subject != s.subject)) {
 		err = errors.New("the refreshed token belongs to a different user")
 	}
 	if err != nil {
-		return t, err
+		return current, err
 	}
 	return renewed, nil
 }

@@ -32,88 +32,88 @@ type Request struct {
 const maxReferences = 100
 
 // definitionOf validates a schema entered by a user.
-func definitionOf(in view.SchemaText) (schemaclient.Definition, error) {
-	d := schemaclient.Definition{Type: schema.Type(in.Type), Schema: in.Schema}
+func definitionOf(text view.SchemaText) (schemaclient.Definition, error) {
+	definition := schemaclient.Definition{Type: schema.Type(text.Type), Schema: text.Schema}
 	switch {
-	case in.Type != "" && !slices.Contains(in.Type.Values(), string(in.Type)):
-		return d, failure.Invalid("type", "The type must be one of "+strings.Join(in.Type.Values(), ", ")+".")
-	case strings.TrimSpace(in.Schema) == "":
-		return d, failure.Invalid("schema", "The schema is required.")
-	case len(in.References) > maxReferences:
-		return d, failure.Invalid("references", fmt.Sprintf("A schema can have at most %d references.", maxReferences))
+	case text.Type != "" && !slices.Contains(text.Type.Values(), string(text.Type)):
+		return definition, failure.Invalid("type", "The type must be one of "+strings.Join(text.Type.Values(), ", ")+".")
+	case strings.TrimSpace(text.Schema) == "":
+		return definition, failure.Invalid("schema", "The schema is required.")
+	case len(text.References) > maxReferences:
+		return definition, failure.Invalid("references", fmt.Sprintf("A schema can have at most %d references.", maxReferences))
 	}
 
-	for _, ref := range in.References {
+	for _, ref := range text.References {
 		if ref.Name == "" || ref.Subject == "" || ref.Version < 1 {
-			return d, failure.Invalid("references", "Each reference needs a name, a subject and a version.")
+			return definition, failure.Invalid("references", "Each reference needs a name, a subject and a version.")
 		}
-		d.References = append(d.References, sr.SchemaReference(ref))
+		definition.References = append(definition.References, sr.SchemaReference(ref))
 	}
-	return d, nil
+	return definition, nil
 }
 
 // Register registers a schema under a subject, unless the subject already has it. A dry run checks the schema and its
 // compatibility instead. The caller sets the result's Command.
-func (r Admin) Register(ctx context.Context, subject string, in view.NewSchema, dryRun bool) (view.Registered, error) {
-	d, err := definitionOf(in.SchemaText)
-	v := view.Registered{Done: jsontype.Done{DryRun: dryRun}}
+func (r Admin) Register(ctx context.Context, subject string, req view.NewSchema, dryRun bool) (view.Registered, error) {
+	definition, err := definitionOf(req.SchemaText)
+	result := view.Registered{Done: jsontype.Done{DryRun: dryRun}}
 	if err != nil {
-		return v, err
+		return result, err
 	}
 
-	plain := ctx
-	if in.Normalize {
+	plainCtx := ctx
+	if req.Normalize {
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
 
 	// After a failed lookup, a real run lets the registration report any error. The cases after that one are dry runs.
-	found, lookupErr := r.Client.Lookup(ctx, subject, d)
+	found, lookupErr := r.Client.Lookup(ctx, subject, definition)
 	switch {
 	case lookupErr == nil:
-		v.ID, v.Version, v.Existing = int(found.ID), found.Version, true
-		v.Message = fmt.Sprintf("Subject %s already has this schema as version %d.", subject, v.Version)
-		return v, nil
+		result.ID, result.Version, result.Existing = int(found.ID), found.Version, true
+		result.Message = fmt.Sprintf("Subject %s already has this schema as version %d.", subject, result.Version)
+		return result, nil
 	case !dryRun:
-		if found, err = r.Client.Register(ctx, subject, d); err != nil {
-			return v, codec.Explain(err)
+		if found, err = r.Client.Register(ctx, subject, definition); err != nil {
+			return result, codec.Explain(err)
 		}
 		r.ForgetUsages()
-		v.ID, v.Version = int(found.ID), found.Version
-		v.Message = fmt.Sprintf("Version %d of subject %s was registered with ID %d.", v.Version, subject, v.ID)
-		return v, nil
+		result.ID, result.Version = int(found.ID), found.Version
+		result.Message = fmt.Sprintf("Version %d of subject %s was registered with ID %d.", result.Version, subject, result.ID)
+		return result, nil
 	case codec.ErrorCode(lookupErr) == sr.ErrSubjectNotFound.Code:
-		v.Message = fmt.Sprintf("Subject %s will be created.", subject)
-		d.Subject = subject
+		result.Message = fmt.Sprintf("Subject %s will be created.", subject)
+		definition.Subject = subject
 		// No route validates the first version of a subject. An external registry may accept more than our parser.
-		if _, err = r.Client.Parse(plain, d); err != nil && !r.AuthorizesUsers() {
-			v.Warnings, err = []string{"The registry may reject this schema. " + codec.Reason(err)}, nil
+		if _, err = r.Client.Parse(plainCtx, definition); err != nil && !r.AuthorizesUsers() {
+			result.Warnings, err = []string{"The registry may reject this schema. " + codec.Reason(err)}, nil
 		}
 	case codec.ErrorCode(lookupErr) == sr.ErrInvalidSchema.Code:
 		err = lookupErr
 	default:
-		err = r.checkCompatibility(ctx, subject, d, &v)
+		err = r.checkCompatibility(ctx, subject, definition, &result)
 	}
 
-	if notice := r.Describe(plain, subject).Notice; notice != "" {
-		v.Blocked = notice
+	if notice := r.Describe(plainCtx, subject).Notice; notice != "" {
+		result.Blocked = notice
 	}
-	return v, codec.Explain(err)
+	return result, codec.Explain(err)
 }
 
 // checkCompatibility checks a schema against the versions that the subject's compatibility level covers, and records the outcome.
-func (r Admin) checkCompatibility(ctx context.Context, subject string, d schemaclient.Definition, v *view.Registered) error {
-	var result sr.CheckCompatibilityResult
+func (r Admin) checkCompatibility(ctx context.Context, subject string, definition schemaclient.Definition, outcome *view.Registered) error {
+	var check sr.CheckCompatibilityResult
 	path := "/compatibility" + schemaclient.SubjectPath(subject) + "/versions"
-	if err := r.Do(ctx, http.MethodPost, path, d, &result, sr.Verbose); err != nil {
+	if err := r.Do(ctx, http.MethodPost, path, definition, &check, sr.Verbose); err != nil {
 		return err
 	}
 
-	v.Message = "The schema is compatible and will be added as a new version."
-	if !result.Is {
+	outcome.Message = "The schema is compatible and will be added as a new version."
+	if !check.Is {
 		var with string
-		v.Reasons, with = readableReasons(result.Messages)
-		v.Message = "The schema is not compatible with " + with + "."
-		v.Blocked = v.Message
+		outcome.Reasons, with = readableReasons(check.Messages)
+		outcome.Message = "The schema is not compatible with " + with + "."
+		outcome.Blocked = outcome.Message
 	}
 	return nil
 }
@@ -127,23 +127,24 @@ var reasonSyntax = sync.OnceValue(func() *regexp.Regexp {
 func readableReasons(messages []string) (reasons []string, with string) {
 	const maxReasons = 100
 	with = "the subject's earlier versions"
-	for _, m := range messages[:min(len(messages), maxReasons)] {
-		if version, ok := strings.CutPrefix(m, "{oldSchemaVersion: "); ok {
+	for _, message := range messages[:min(len(messages), maxReasons)] {
+		if version, ok := strings.CutPrefix(message, "{oldSchemaVersion: "); ok {
 			with = "version " + wording.Clip(strings.TrimSuffix(version, "}"), 20)
 			continue
 		}
-		if strings.HasPrefix(m, "{oldSchema: ") || strings.HasPrefix(m, "{validateFields: ") || strings.HasPrefix(m, "{compatibility: ") {
+		if strings.HasPrefix(message, "{oldSchema: ") || strings.HasPrefix(message, "{validateFields: ") ||
+			strings.HasPrefix(message, "{compatibility: ") {
 			continue
 		}
 
-		if parts := reasonSyntax().FindStringSubmatch(m); parts != nil {
-			m = parts[2]
-			if parts[3] != "" && !strings.Contains(m, parts[3]) {
-				m += ": " + parts[3]
+		if parts := reasonSyntax().FindStringSubmatch(message); parts != nil {
+			message = parts[2]
+			if parts[3] != "" && !strings.Contains(message, parts[3]) {
+				message += ": " + parts[3]
 			}
-			m += " (" + parts[1] + ")"
+			message += " (" + parts[1] + ")"
 		}
-		reasons = append(reasons, codec.Sentence(m))
+		reasons = append(reasons, codec.Sentence(message))
 	}
 	return reasons, with
 }
@@ -155,16 +156,16 @@ func (r Admin) SetCompatibility(
 ) (jsontype.Done, Request, error) {
 	done, verb := jsontype.Done{DryRun: dryRun}, tense(dryRun)
 	body := map[string]view.Compatibility{"compatibility": level}
-	q := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
+	req := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
 
 	switch {
 	case level == "" && subject != "":
-		q.Method, q.Body = http.MethodDelete, nil
+		req.Method, req.Body = http.MethodDelete, nil
 		done.Message = fmt.Sprintf("The compatibility level of subject %s %s reset to the global level.", subject, verb)
 		var config map[string]any
-		if err := r.Get(ctx, q.Path, &config); schemaclient.IsNotFound(err) {
+		if err := r.Get(ctx, req.Path, &config); schemaclient.IsNotFound(err) {
 			done.Message = fmt.Sprintf("Subject %s already uses the global compatibility level.", subject)
-			return done, q, nil
+			return done, req, nil
 		}
 		delete(config, "compatibilityLevel")
 		if len(config) > 0 {
@@ -172,7 +173,7 @@ func (r Admin) SetCompatibility(
 			done.Warnings = append(done.Warnings, "This also removes the subject's other settings: "+others+".")
 		}
 	case !slices.Contains(level.Values(), string(level)):
-		return done, q, failure.Invalid("compatibility", "The level must be one of "+strings.Join(level.Values(), ", ")+".")
+		return done, req, failure.Invalid("compatibility", "The level must be one of "+strings.Join(level.Values(), ", ")+".")
 	case subject == "":
 		done.Message = fmt.Sprintf("The global compatibility level %s set to %s.", verb, level)
 	default:
@@ -180,9 +181,9 @@ func (r Admin) SetCompatibility(
 	}
 
 	if dryRun {
-		return done, q, nil
+		return done, req, nil
 	}
-	return done, q, codec.Explain(r.Do(ctx, q.Method, q.Path, q.Body, nil))
+	return done, req, codec.Explain(r.Do(ctx, req.Method, req.Path, req.Body, nil))
 }
 
 // tense returns the verb for a message about a change.
@@ -194,20 +195,21 @@ func tense(dryRun bool) string {
 }
 
 // Delete deletes a subject or one version. A permanent deletion is preceded by a soft one, as registries require.
-func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeletion, dryRun bool) (jsontype.Done, error) {
+func (r Admin) Delete(ctx context.Context, subject string, deletion view.SubjectDeletion, dryRun bool) (jsontype.Done, error) {
 	done := jsontype.Done{DryRun: dryRun}
-	s, err := r.Subject(ctx, subject)
+	found, err := r.Subject(ctx, subject)
 	if err != nil {
 		return done, err
 	}
 
-	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), s.Deleted
-	if in.Version != 0 {
-		i := slices.IndexFunc(s.History, func(v codec.SubjectVersion) bool { return v.Version == in.Version })
+	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), found.Deleted
+	if deletion.Version != 0 {
+		i := slices.IndexFunc(found.History, func(v codec.SubjectVersion) bool { return v.Version == deletion.Version })
 		if i < 0 {
-			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, in.Version))
+			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, deletion.Version))
 		}
-		what, path, deleted = fmt.Sprintf("Version %d of subject %s", in.Version, subject), versionPath(subject, in.Version), s.History[i].Deleted
+		what, path, deleted = fmt.Sprintf("Version %d of subject %s", deletion.Version, subject),
+			versionPath(subject, deletion.Version), found.History[i].Deleted
 	}
 
 	var requests []Request
@@ -215,7 +217,7 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 		requests = append(requests, Request{Method: http.MethodDelete, Path: path})
 	}
 	done.Message = fmt.Sprintf("%s %s soft-deleted.", what, tense(dryRun))
-	if in.Permanent {
+	if deletion.Permanent {
 		requests = append(requests, Request{Method: http.MethodDelete, Path: path, Permanent: true})
 		done.Message = fmt.Sprintf("%s %s permanently deleted.", what, tense(dryRun))
 	}
@@ -228,13 +230,13 @@ func (r Admin) Delete(ctx context.Context, subject string, in view.SubjectDeleti
 	}
 
 	defer r.ForgetUsages()
-	for i, q := range requests {
+	for i, req := range requests {
 		var params []sr.Param
-		if q.Permanent {
+		if req.Permanent {
 			params = append(params, sr.RawParams(map[string][]string{"permanent": {"true"}}))
 		}
 		// If the second request fails, the soft deletion has already happened, so the result is a success with a warning.
-		if err := r.Do(ctx, q.Method, q.Path, nil, nil, params...); err != nil && i == 0 {
+		if err := r.Do(ctx, req.Method, req.Path, nil, nil, params...); err != nil && i == 0 {
 			return done, codec.Explain(err)
 		} else if err != nil {
 			done.Message = what + " was soft-deleted."

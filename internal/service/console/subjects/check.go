@@ -61,16 +61,16 @@ func (c *Check) Checked() int { return c.checker.Report.Checked }
 // Result returns the counts and problems so far.
 func (c *Check) Result() view.SchemaCheckResult {
 	report := c.checker.Report
-	v := view.SchemaCheckResult{Checked: report.Checked, Null: report.Null, Unreadable: report.Unreadable}
+	result := view.SchemaCheckResult{Checked: report.Checked, Null: report.Null, Unreadable: report.Unreadable}
 	for _, p := range report.Problems {
 		problem := view.SchemaProblem{Reason: codec.Sentence(p.Reason), SchemaID: p.SchemaID, Count: p.Count}
 		for _, e := range p.Examples {
 			at := records.RecordRef{Partition: e.Partition, Offset: jsontype.Int64(e.Offset)}
 			problem.Examples = append(problem.Examples, view.UnreadableRecord{RecordRef: at, Data: e.Data})
 		}
-		v.Problems = append(v.Problems, problem)
+		result.Problems = append(result.Problems, problem)
 	}
 
-	slices.SortStableFunc(v.Problems, func(a, b view.SchemaProblem) int { return cmp.Compare(b.Count, a.Count) })
-	return v
+	slices.SortStableFunc(result.Problems, func(a, b view.SchemaProblem) int { return cmp.Compare(b.Count, a.Count) })
+	return result
 }

@@ -52,34 +52,34 @@ func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
 
-	v := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.ClientURLs(), ",")}
-	v.Compatibility, _ = r.level(ctx, "")
+	registry := view.SchemaRegistry{Configured: true, BuiltIn: r.AuthorizesUsers(), URL: strings.Join(r.ClientURLs(), ",")}
+	registry.Compatibility, _ = r.level(ctx, "")
 
 	var mode struct {
 		Mode string `json:"mode"`
 	}
 	if r.Get(ctx, schemaclient.SettingPath("mode", subject), &mode, sr.DefaultToGlobal) != nil {
-		return v
+		return registry
 	}
 
 	what := "The schema registry"
 	if subject != "" {
 		what = "This subject"
 	}
-	switch v.Mode = wording.Clip(mode.Mode, 50); v.Mode {
+	switch registry.Mode = wording.Clip(mode.Mode, 50); registry.Mode {
 	case "READONLY", "READONLY_OVERRIDE":
-		v.Notice = what + " is read-only, because its mode is " + v.Mode + "."
+		registry.Notice = what + " is read-only, because its mode is " + registry.Mode + "."
 		var status struct {
 			Reason string `json:"reason"`
 		}
 		// Only brolga's registry has this route. It is also read-only if its topic belongs to another registry.
 		if r.Get(ctx, "/brolga/status", &status) == nil && status.Reason != "" {
-			v.Notice = "The schema registry is read-only. " + codec.Sentence(status.Reason)
+			registry.Notice = "The schema registry is read-only. " + codec.Sentence(status.Reason)
 		}
 	case "IMPORT":
-		v.Notice = what + " is in IMPORT mode, so it accepts only schemas with explicit IDs."
+		registry.Notice = what + " is in IMPORT mode, so it accepts only schemas with explicit IDs."
 	}
-	return v
+	return registry
 }
 
 // level returns the compatibility level that is set for a subject, or the global one if subject is "". It returns "" if there is none, or
@@ -167,61 +167,64 @@ func typeOf(d schemaclient.Definition) codec.SchemaType {
 
 // Subject returns a subject with all its versions, including soft-deleted ones.
 func (r Admin) Subject(ctx context.Context, name string) (view.Subject, error) {
-	v := view.Subject{Registry: r.Describe(ctx, name)}
-	row, live, err := r.row(ctx, name, v.Registry.Compatibility)
+	result := view.Subject{Registry: r.Describe(ctx, name)}
+	row, live, err := r.row(ctx, name, result.Registry.Compatibility)
 	if err != nil {
-		return v, codec.Explain(err)
+		return result, codec.Explain(err)
 	}
 
 	var all []int
 	if err := r.Get(ctx, schemaclient.SubjectPath(name)+"/versions", &all, sr.ShowDeleted); err != nil {
-		return v, codec.Explain(err)
+		return result, codec.Explain(err)
 	}
 
-	v.SubjectRow = row
+	result.SubjectRow = row
 	slices.Sort(all)
 	slices.Sort(live)
 	for _, version := range all {
 		_, isLive := slices.BinarySearch(live, version)
-		v.History = append(v.History, codec.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
+		result.History = append(result.History, codec.SubjectVersion{Subject: name, Version: version, Deleted: row.Deleted || !isLive})
 	}
-	return v, nil
+	return result, nil
 }
 
 // Version returns a version of a subject, or the latest one if version is 0.
 func (r Admin) Version(ctx context.Context, subject string, version int) (view.SchemaVersion, error) {
-	d, err := r.Definition(ctx, subject, version)
+	definition, err := r.Definition(ctx, subject, version)
 	if err != nil {
 		return view.SchemaVersion{}, codec.Explain(err)
 	}
 
-	v := view.SchemaVersion{
-		SubjectVersion: codec.SubjectVersion{Subject: subject, Version: d.Version, Deleted: d.Deleted},
-		SchemaText:     view.SchemaText{Type: typeOf(d), Schema: d.Schema},
-		ID:             int(d.ID), GUID: d.GUID, Metadata: unlessNull(d.Metadata), RuleSet: unlessNull(d.RuleSet),
+	result := view.SchemaVersion{
+		SubjectVersion: codec.SubjectVersion{Subject: subject, Version: definition.Version, Deleted: definition.Deleted},
+		SchemaText:     view.SchemaText{Type: typeOf(definition), Schema: definition.Schema},
+		ID:             int(definition.ID),
+		GUID:           definition.GUID,
+		Metadata:       unlessNull(definition.Metadata),
+		RuleSet:        unlessNull(definition.RuleSet),
 	}
-	for _, ref := range d.References {
+	for _, ref := range definition.References {
 		ref.Subject = schemaclient.Qualify(ref.Subject, subject)
-		v.References = append(v.References, view.SchemaReference(ref))
+		result.References = append(result.References, view.SchemaReference(ref))
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
-	if d.Type == schema.Protobuf {
-		if s, err := r.Client.Parse(ctx, d); err != nil {
-			v.Problem = "Failed to list the messages. " + codec.Reason(err)
+	if definition.Type == schema.Protobuf {
+		if s, err := r.Client.Parse(ctx, definition); err != nil {
+			result.Problem = "Failed to list the messages. " + codec.Reason(err)
 		} else {
 			for _, m := range s.Messages() {
-				v.Messages = append(v.Messages, m.Name)
+				result.Messages = append(result.Messages, m.Name)
 			}
 		}
 	}
 
 	// Registries report no references to a soft-deleted version; some report that it does not exist.
-	if v.ReferencedBy, err = r.referencedBy(ctx, subject, d.Version); err != nil && !schemaclient.IsNotFound(err) {
-		v.Problem = "Failed to list the schemas that reference this version. " + codec.Reason(err)
+	if result.ReferencedBy, err = r.referencedBy(ctx, subject, definition.Version); err != nil && !schemaclient.IsNotFound(err) {
+		result.Problem = "Failed to list the schemas that reference this version. " + codec.Reason(err)
 	}
-	return v, nil
+	return result, nil
 }
 
 // unlessNull returns JSON as a string, or "" for null.

@@ -37,10 +37,10 @@ func NewKeys() *Keys { return &Keys{seed: maphash.MakeSeed(), at: map[uint64]*co
 
 // Add counts a record with a key.
 func (k *Keys) Add(key []byte) {
-	h := maphash.Bytes(k.seed, key)
-	k.addHash(h)
+	hash := maphash.Bytes(k.seed, key)
+	k.addHash(hash)
 
-	if c := k.at[h]; c != nil {
+	if c := k.at[hash]; c != nil {
 		c.count++
 		heap.Fix(&k.least, c.index)
 		return
@@ -48,8 +48,8 @@ func (k *Keys) Add(key []byte) {
 
 	name := string(key[:min(len(key), maxKeyBytes)])
 	if len(k.least) < maxCounted {
-		c := &counter{hash: h, key: name, count: 1}
-		k.at[h] = c
+		c := &counter{hash: hash, key: name, count: 1}
+		k.at[hash] = c
 		heap.Push(&k.least, c)
 		return
 	}
@@ -57,9 +57,9 @@ func (k *Keys) Add(key []byte) {
 	// The key takes over the counter with the lowest count, and inherits that count as its possible error.
 	c := k.least[0]
 	delete(k.at, c.hash)
-	c.hash, c.key, c.over = h, name, c.count
+	c.hash, c.key, c.over = hash, name, c.count
 	c.count++
-	k.at[h] = c
+	k.at[hash] = c
 	heap.Fix(&k.least, 0)
 }
 

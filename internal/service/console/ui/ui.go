@@ -89,24 +89,24 @@ func (p *Pages) file(w http.ResponseWriter, r *http.Request, name string, asset 
 	return false
 }
 
-func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding string, b []byte, asset bool) {
-	h := w.Header()
-	h.Set("Vary", "Accept-Encoding")
-	h.Set("Content-Type", contentType(name))
+func (p *Pages) send(w http.ResponseWriter, r *http.Request, name, encoding string, body []byte, asset bool) {
+	header := w.Header()
+	header.Set("Vary", "Accept-Encoding")
+	header.Set("Content-Type", contentType(name))
 	if encoding != "" {
-		h.Set("Content-Encoding", encoding)
+		header.Set("Content-Encoding", encoding)
 	}
-	h.Set("Cache-Control", "no-cache")
+	header.Set("Cache-Control", "no-cache")
 	if asset {
-		h.Set("Cache-Control", "public, max-age=31536000, immutable")
+		header.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
-	h.Set("Content-Length", fmt.Sprint(len(b)))
+	header.Set("Content-Length", fmt.Sprint(len(body)))
 
 	if r.Method == http.MethodHead {
 		return
 	}
 	// Anyone can request a file and never read it, so all responses share one copy.
-	shared := unique.Make(string(b))
+	shared := unique.Make(string(body))
 	_, _ = io.WriteString(w, shared.Value()) // fails only if the client has disconnected
 	runtime.KeepAlive(shared)
 }
@@ -159,22 +159,22 @@ func (p *Pages) unpack(name string) ([]byte, bool) {
 
 // page sends the index page with a base element, against which its relative links resolve.
 func (p *Pages) page(w http.ResponseWriter, r *http.Request, prefix string) bool {
-	b, ok := p.readFile(index)
+	body, ok := p.readFile(index)
 	if !ok {
-		if b, ok = p.unpack(index); !ok {
+		if body, ok = p.unpack(index); !ok {
 			return false
 		}
 	}
 
 	base := []byte(`<head><base href="` + html.EscapeString(prefix) + `/">`)
-	b = bytes.Replace(b, []byte("<head>"), base, 1)
+	body = bytes.Replace(body, []byte("<head>"), base, 1)
 
-	h := w.Header()
-	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Cache-Control", "no-store")
-	h.Set("Content-Length", fmt.Sprint(len(b)))
+	header := w.Header()
+	header.Set("Content-Type", "text/html; charset=utf-8")
+	header.Set("Cache-Control", "no-store")
+	header.Set("Content-Length", fmt.Sprint(len(body)))
 	if r.Method != http.MethodHead {
-		_, _ = w.Write(b)
+		_, _ = w.Write(body)
 	}
 	return true
 }
