@@ -23,11 +23,13 @@ func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) 
 	}
 
 	origin := r.Header.Get("Origin")
+	isListed := origin != web.AnyOrigin && slices.Contains(s.opts.Origins, origin)
+	allowsAnyOrigin := s.opts.Anonymous != nil && slices.Contains(s.opts.Origins, web.AnyOrigin)
 	switch {
-	case origin != "" && origin != web.AnyOrigin && slices.Contains(s.o.Origins, origin):
+	case origin != "" && isListed:
 		header.Set("Access-Control-Allow-Origin", origin)
 		header.Set("Access-Control-Allow-Credentials", "true")
-	case origin != "" && s.o.Anonymous != nil && slices.Contains(s.o.Origins, web.AnyOrigin):
+	case origin != "" && allowsAnyOrigin:
 		header.Set("Access-Control-Allow-Origin", web.AnyOrigin)
 	case isCrossSite(r):
 		return fail(codeForbidden, "Requests from other web sites are not allowed. Add the page's origin to http.proxy.allowed.origins "+
@@ -80,13 +82,13 @@ func (s *Server) admit(r *http.Request) (id identity, err error) {
 	authorization := r.Header.Get("Authorization")
 	scheme, token, _ := strings.Cut(authorization, " ")
 	switch {
-	case s.o.Locked != "":
-		err = Rejection(s.o.Locked)
-	case s.o.Anonymous != nil:
-		id.Caller, err = s.o.Anonymous(r.Context(), id.from)
-	case s.o.Token != nil && strings.EqualFold(scheme, "Bearer"):
+	case s.opts.Locked != "":
+		err = Rejection(s.opts.Locked)
+	case s.opts.Anonymous != nil:
+		id.Caller, err = s.opts.Anonymous(r.Context(), id.from)
+	case s.opts.Token != nil && strings.EqualFold(scheme, "Bearer"):
 		id.login, err = s.logins.Token(r.Context(), strings.TrimSpace(token), id.from)
-	case s.o.Password != nil:
+	case s.opts.Password != nil:
 		id.login, err = s.logins.Password(r, id.from)
 	default:
 		err = weblogin.ErrMissing
@@ -106,7 +108,7 @@ func (s *Server) recheck(id identity) error {
 	if id.login != nil {
 		return accessError(s.logins.Recheck(id.login))
 	}
-	_, err := s.o.Anonymous(s.ctx, id.from)
+	_, err := s.opts.Anonymous(s.ctx, id.from)
 	return accessError(err)
 }
 
@@ -133,13 +135,13 @@ func (s *Server) reportLogin(attempt weblogin.Attempt, caller Caller, err error)
 	client := logging.Client{Principal: caller.User, Host: attempt.From.String(), Listener: "http-proxy"}
 	switch {
 	case err == nil:
-		logging.AuditLogin(s.o.Audit, client, attempt.Scheme)
+		logging.AuditLogin(s.opts.Audit, client, attempt.Scheme)
 	case errors.Is(err, weblogin.ErrLockedOut), errors.Is(err, weblogin.ErrCredentials):
 		client.Principal = ""
-		logging.AuditRejectedLogin(s.o.Audit, client, attempt.Scheme, attempt.Name)
-		s.o.Log.Info("Failed authentication at the HTTP proxy", "scheme", attempt.Scheme, "user", logging.Clip(attempt.Name), "host", client.Host,
-			"reason", err, slog.Group(logging.AuditKey, "verdict", "Refused"))
+		logging.AuditRejectedLogin(s.opts.Audit, client, attempt.Scheme, attempt.Name)
+		s.opts.Log.Info("Failed authentication at the HTTP proxy", "scheme", attempt.Scheme, "user", logging.Clip(attempt.Name),
+			"host", client.Host, "reason", err, slog.Group(logging.AuditKey, "verdict", "Refused"))
 	default:
-		s.o.Log.Warn("The HTTP proxy failed to verify credentials", "err", err)
+		s.opts.Log.Warn("The HTTP proxy failed to verify credentials", "err", err)
 	}
 }

@@ -23,7 +23,7 @@ type call struct {
 	*Server
 	http.ResponseWriter
 	identity
-	r           *http.Request
+	request     *http.Request
 	control     *http.ResponseController
 	resource    resource
 	session     *session
@@ -47,7 +47,7 @@ func (c *call) releaseFrom(n int) {
 
 // reserve waits for n units of a limit, and holds them.
 func (c *call) reserve(l limit, n int) error {
-	release, err := l.take(c.r.Context(), c.User, int64(n))
+	release, err := l.take(c.request.Context(), c.User, int64(n))
 	if err == nil {
 		c.hold(release)
 	}
@@ -84,10 +84,10 @@ func (c *call) respondError(apiErr *apiError) {
 
 	switch apiErr.status() {
 	case http.StatusUnauthorized:
-		if c.o.Password != nil {
+		if c.opts.Password != nil {
 			c.Header().Add("WWW-Authenticate", `Basic realm="HTTP proxy", charset="UTF-8"`)
 		}
-		if c.o.Token != nil {
+		if c.opts.Token != nil {
 			c.Header().Add("WWW-Authenticate", `Bearer realm="HTTP proxy"`)
 		}
 	case http.StatusTooManyRequests:
@@ -128,8 +128,10 @@ func (c *call) send(part []byte) error {
 // reserveResponse raises the memory that the call holds for a response to size bytes, until releaseResponse. Only one call at a time
 // can exceed its user's share. It does not wait, because the caller holds records.
 func (c *call) reserveResponse(size int) error {
-	if int64(size) > c.responseBytes.share && c.oversized.Load() != c && !c.oversized.CompareAndSwap(nil, c) {
-		return c.responseBytes.exceeded()
+	if int64(size) > c.responseBytes.share && c.oversized.Load() != c {
+		if !c.oversized.CompareAndSwap(nil, c) {
+			return c.responseBytes.exceeded()
+		}
 	}
 
 	// A small response needs no reservation, and one that is larger than the user's share takes all of that.
@@ -177,33 +179,33 @@ func tooLarge(limit int) error {
 	return fail(http.StatusRequestEntityTooLarge, "The request exceeds the limit of %d bytes.", limit)
 }
 
-// readBody returns the body, which is never nil.
+// readBody returns the body, which is not nil even if it is empty.
 func (c *call) readBody(limit int) (body []byte, err error) {
 	if err := c.checkEncoding(); err != nil {
 		return nil, err
 	}
-	if c.r.ContentLength > int64(limit) {
+	if c.request.ContentLength > int64(limit) {
 		return nil, tooLarge(limit)
 	}
 
-	if size := int(c.r.ContentLength); size >= 0 {
+	if size := int(c.request.ContentLength); size >= 0 {
 		if err := c.reserveBody(size); err != nil {
 			return nil, err
 		}
 		body = make([]byte, size)
-		_, err = io.ReadFull(c.r.Body, body)
+		_, err = io.ReadFull(c.request.Body, body)
 	} else {
 		body, err = c.readChunked(limit)
 	}
-
-	if _, explained := errors.AsType[*apiError](err); err != nil && !explained {
-		err = fail(http.StatusBadRequest, "Failed to read the request: %v", err)
+	if _, explained := errors.AsType[*apiError](err); explained {
+		return nil, err
+	}
+	if err != nil {
+		return nil, fail(http.StatusBadRequest, "Failed to read the request: %v", err)
 	}
 
-	if err == nil {
-		c.hold(web.KeepConn(c.r.Context()))
-	}
-	return body, err
+	c.hold(web.KeepConn(c.request.Context()))
+	return body, nil
 }
 
 // readChunked reads a body of unknown length.
@@ -213,7 +215,9 @@ func (c *call) readChunked(limit int) (body []byte, err error) {
 		if err := c.reserveBody(size); err != nil {
 			return nil, err
 		}
-		body, err = io.ReadAll(io.MultiReader(bytes.NewReader(body), io.LimitReader(c.r.Body, int64(size+1-len(body)))))
+
+		more := io.LimitReader(c.request.Body, int64(size+1-len(body)))
+		body, err = io.ReadAll(io.MultiReader(bytes.NewReader(body), more))
 		if err != nil || len(body) <= size {
 			return body, err
 		}
@@ -234,14 +238,14 @@ func (c *call) reserveBody(size int) error {
 }
 
 func (c *call) checkEncoding() error {
-	if encoding := c.r.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
+	if encoding := c.request.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
 		return fail(http.StatusUnsupportedMediaType, "The Content-Encoding %.50q is not supported. Send the body uncompressed.", encoding)
 	}
 	return nil
 }
 
 func (c *call) mediaType() string {
-	name, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")) // the name is "" if it is invalid
+	name, _, _ := mime.ParseMediaType(c.request.Header.Get("Content-Type")) // the name is "" if it is invalid
 	return name
 }
 
@@ -265,7 +269,7 @@ func (c *call) decode(into any) error {
 
 // parameters returns the query of a request, and rejects any other names than those given, because they are probably misspelled.
 func (c *call) parameters(single []string, repeated ...string) (url.Values, error) {
-	query, err := url.ParseQuery(c.r.URL.RawQuery)
+	query, err := url.ParseQuery(c.request.URL.RawQuery)
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, "Invalid query: %v. Encode the parameters, as curl --url-query does.", err)
 	}
@@ -302,11 +306,11 @@ func flag(query url.Values, name string, fallback bool) (bool, error) {
 
 // link returns the absolute URL of a path.
 func (c *call) link(segments ...string) string {
-	base := c.o.BaseURL
-	if base == "" && c.r.TLS != nil {
-		base = "https://" + c.r.Host
+	base := c.opts.BaseURL
+	if base == "" && c.request.TLS != nil {
+		base = "https://" + c.request.Host
 	} else if base == "" {
-		base = "http://" + c.r.Host
+		base = "http://" + c.request.Host
 	}
 
 	for _, segment := range segments {

@@ -160,7 +160,7 @@ func (ss *session) schemaEncoder(ref schemaRef, text string) (*encoder, error) {
 		return nil, fail(codeInvalidSchema, "Invalid schema: the subject or the schema is too long.")
 	}
 
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 
 	// The latest version changes whenever a schema is registered, so it is cached for a shorter time.
@@ -211,7 +211,7 @@ func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (
 		if ref.version == 0 && schemaclient.IsNotFound(err) {
 			return registered{}, nil
 		}
-		return registered{found.ID, subject, found.Version}, err
+		return registered{id: found.ID, subject: subject, version: found.Version}, err
 	}
 
 	// Looking a schema up needs fewer permissions than registering it.
@@ -224,7 +224,7 @@ func (ss *session) findSchema(ctx context.Context, ref schemaRef, text string) (
 	case schemaclient.IsNotFound(err):
 		found, err = ss.registry.Register(ctx, subject, definition)
 	}
-	return registered{cmp.Or(ref.id, found.ID), subject, found.Version}, err
+	return registered{id: cmp.Or(ref.id, found.ID), subject: subject, version: found.Version}, err
 }
 
 // subjectOf applies the subject name strategy. definition is empty unless the schema was selected by its ID or its text.

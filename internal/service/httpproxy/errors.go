@@ -46,11 +46,11 @@ const (
 type apiError struct {
 	Code    int    `json:"error_code"`
 	Message string `json:"message"`
-	*obstacle
+	*blockingRecord
 }
 
-// obstacle is a record that stops a reader until its client decides to skip it.
-type obstacle struct {
+// blockingRecord is a record that stops a reader until its client decides to skip it.
+type blockingRecord struct {
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
 	ResumeID  string `json:"resume_id,omitempty"` // of a stream: its position after the record
@@ -60,7 +60,7 @@ type obstacle struct {
 func unreadable(topic string, partition int32, offset int64, reason string) *apiError {
 	e := fail(codeKafka, "The record at offset %d of partition %d of %s cannot be sent, because %s. To skip it, set a consumer's "+
 		"position after it, or open a stream with resume_id as its last-event-id.", offset, partition, topic, reason)
-	e.obstacle = &obstacle{Partition: partition, Offset: offset}
+	e.blockingRecord = &blockingRecord{Partition: partition, Offset: offset}
 	return e
 }
 

@@ -86,11 +86,11 @@ func (st *stream) selects(r *kgo.Record, key, value codec.Part) (bool, error) {
 	if st.filter == nil {
 		return true, nil
 	}
-	if st.r.Context().Err() != nil {
+	if st.request.Context().Err() != nil {
 		return false, errClosing // or the client has left
 	}
 
-	release, err := st.filters.take(st.r.Context(), st.User, 1)
+	release, err := st.filters.take(st.request.Context(), st.User, 1)
 	if err != nil {
 		return false, err
 	}
@@ -143,7 +143,7 @@ func appendErrorEvent(out []byte, e *apiError, id string) []byte {
 
 // isEventSource reports whether a request for a stream asks for events even if it fails.
 func (c *call) isEventSource() bool {
-	return c.r.Pattern == recordsPath && c.r.Method == http.MethodGet && c.r.Header.Get("Accept") == typeEvents
+	return c.request.Pattern == recordsPath && c.request.Method == http.MethodGet && c.request.Header.Get("Accept") == typeEvents
 }
 
 // lastEventID returns the position that the client has sent if it is valid, and otherwise "".
@@ -157,7 +157,7 @@ func (c *call) lastEventID() string {
 
 // givenEventID prefers the header, because an EventSource keeps its URL when it connects again.
 func (c *call) givenEventID() string {
-	return cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last-event-id"))
+	return cmp.Or(c.request.Header.Get("Last-Event-ID"), c.request.URL.Query().Get("last-event-id"))
 }
 
 // startEvents sets the headers of an event stream, and asks the client to wait for a second before it connects again.

@@ -32,11 +32,16 @@ const retryDelay = 250 * time.Millisecond
 type cursor struct {
 	partition int32
 	offset    int64 // of the next record
-	epoch     int32 // the leader epoch of the record before it, which reveals a truncation, or -1
+	epoch     int32 // the leader epoch of the record before it, which reveals a truncation, or noEpoch
 }
 
-// after returns the position that follows a record.
-func after(r *kgo.Record) cursor { return cursor{r.Partition, r.Offset + 1, r.LeaderEpoch} }
+// noEpoch stands for a leader epoch that is not known.
+const noEpoch = -1
+
+// cursorAfter returns the position that follows a record.
+func cursorAfter(r *kgo.Record) cursor {
+	return cursor{partition: r.Partition, offset: r.Offset + 1, epoch: r.LeaderEpoch}
+}
 
 // fetched is the result of reading at a cursor.
 type fetched struct {
@@ -67,16 +72,17 @@ func (l leaders) Refresh(context.Context) error  { return nil }
 // newRoom returns the memory, in bytes, for the records that one reader holds. It shrinks with the number of readers, so that slow
 // ones cannot use up the budget.
 func (s *Server) newRoom() *atomic.Int64 {
+	const allReaders, oneReader = 64 << 20, 2 << 20
 	readers := s.streamSlots.Used() + s.instanceSlots.Used()
 	room := new(atomic.Int64)
-	room.Store(min(max(64<<20/(readers+1), freeBytes), 2<<20))
+	room.Store(min(max(allReaders/(readers+1), freeBytes), oneReader))
 	return room
 }
 
 // fetch reads at the cursors without waiting for new records, and subtracts what it returns from room. The results are in the order of
 // the cursors, and have the errors of their partitions. fetch itself fails only if it gets no turn to run.
 func (ss *session) fetch(ctx context.Context, meta *topic, cursors []cursor, committed bool, room *atomic.Int64) ([]fetched, error) {
-	release, err := ss.s.fetches.take(ctx, ss.caller.User, 1)
+	release, err := ss.server.fetches.take(ctx, ss.caller.User, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -92,10 +98,14 @@ func (ss *session) fetch(ctx context.Context, meta *topic, cursors []cursor, com
 		}
 	}
 
-	reads := ss.s.reads.For(ss.caller.User)
+	reads := ss.server.reads.For(ss.caller.User)
 	reader := rangeread.Reader{
-		Topic: leaders{meta, ss.client}, Name: meta.name, ID: meta.id, Committed: committed, Control: true,
-		MaxBytes: int32(max(room.Load()/int64(max(len(cursors), 1)), freeBytes)),
+		Topic:     leaders{topic: meta, client: ss.client},
+		Name:      meta.name,
+		ID:        meta.id,
+		Committed: committed,
+		Control:   true,
+		MaxBytes:  int32(max(room.Load()/int64(max(len(cursors), 1)), freeBytes)),
 		Decode: func(opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
 			left := room.Load()
 			if left <= 0 && len(resp.RecordBatches) > 0 {
@@ -111,7 +121,7 @@ func (ss *session) fetch(ctx context.Context, meta *topic, cursors []cursor, com
 		},
 	}
 
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 	results := reader.Poll(ctx, positions)
 
@@ -140,11 +150,11 @@ func (t *topic) interpret(at cursor, got rangeread.Result) fetched {
 		if !r.Attrs.IsControl() {
 			result.records = append(result.records, r)
 		}
-		result.next = after(r)
+		result.next = cursorAfter(r)
 	}
 
 	if got.Next > result.next.offset { // the epoch of an aborted or removed record is not known
-		result.next = cursor{at.partition, got.Next, -1}
+		result.next = cursor{partition: at.partition, offset: got.Next, epoch: noEpoch}
 	}
 	return result
 }
@@ -157,7 +167,7 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 	for t, partitions := range wanted {
 		byLeader := map[int32][]kmsg.ListOffsetsRequestTopicPartition{}
 		for _, partition := range partitions {
-			p := kmsg.ListOffsetsRequestTopicPartition{Partition: partition, CurrentLeaderEpoch: -1, Timestamp: timestamp}
+			p := kmsg.ListOffsetsRequestTopicPartition{Partition: partition, CurrentLeaderEpoch: noEpoch, Timestamp: timestamp}
 			byLeader[t.leader(partition)] = append(byLeader[t.leader(partition)], p)
 		}
 		for leader, part := range byLeader {
@@ -169,8 +179,8 @@ func (ss *session) listOffsets(ctx context.Context, wanted map[*topic][]int32, t
 	}
 
 	// Partitions without a leader fail, but the others are still listed.
-	if requests[-1] != nil {
-		delete(requests, -1)
+	if requests[noLeader] != nil {
+		delete(requests, noLeader)
 		err = kerr.LeaderNotAvailable
 	}
 
@@ -217,7 +227,7 @@ func (ss *session) findOffsets(meta *topic, partitions []int32, timestamp int64,
 		}
 	}
 
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 	for {
 		found, err := ss.listOffsets(ctx, map[*topic][]int32{meta: partitions}, timestamp, committed)

@@ -209,7 +209,7 @@ func TestTheLargestRecordDependsOnTheMemory(t *testing.T) {
 		if err := c.reserveRecord(&kgo.Record{}, largest, 0); err != nil {
 			t.Errorf("with %d MiB: %v", container>>20, err)
 		}
-		if err := c.reserveRecord(&kgo.Record{}, largest+1<<20, 0); err == nil || explain(err).obstacle == nil {
+		if err := c.reserveRecord(&kgo.Record{}, largest+1<<20, 0); err == nil || explain(err).blockingRecord == nil {
 			t.Errorf("with %d MiB, a record of more than %d MiB is not reported: %v", container>>20, largest>>20, err)
 		}
 	}

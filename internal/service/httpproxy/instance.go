@@ -37,7 +37,7 @@ type instanceKey struct{ user, group, name string }
 
 // instance is a consumer instance of API v2. It buffers no records: its positions advance only past those that it has sent.
 type instance struct {
-	s           *Server
+	server      *Server
 	key         instanceKey
 	format      format
 	reset       string
@@ -50,7 +50,7 @@ type instance struct {
 	// wake interrupts the wait for records, and settled the wait for a commit before a rebalance.
 	wake, settled chan struct{}
 
-	// Guarded by s.mu:
+	// Guarded by server.mu:
 	requests int         // in progress
 	usedAt   time.Time   // when the instance was created, or a request last ended
 	checker  *time.Timer // runs check
@@ -68,11 +68,11 @@ type instance struct {
 	awaited   map[string]bool                                   // topics that were missing during a poll, so that all their records are new
 	commitAt  time.Time                                         // when the next automatic commit is due
 	// processing means that the last response had records, and the client has neither committed nor asked for more.
-	processing bool
-	revoking   bool      // a rebalance is waiting for that to end
-	lost       bool      // the positions after the last response were lost in a rebalance
-	pending    error     // for the next request for records
-	failing    time.Time // since when partitions have been unavailable, or zero
+	processing   bool
+	revoking     bool      // a rebalance is waiting for that to end
+	lost         bool      // the positions after the last response were lost in a rebalance
+	pending      error     // for the next request for records
+	failingSince time.Time // since when partitions have been unavailable, or zero
 }
 
 // owner is the caller who last used an instance. The instance counts as a user of that caller's session, which keeps it open.
@@ -90,12 +90,12 @@ type partitionPosition struct {
 }
 
 // ownerLogin presents the current credentials of an instance's owner.
-type ownerLogin struct{ in *instance }
+type ownerLogin struct{ inst *instance }
 
-func (l ownerLogin) Name() string { return l.in.owner.Load().SASL.Name() }
+func (l ownerLogin) Name() string { return l.inst.owner.Load().SASL.Name() }
 
 func (l ownerLogin) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
-	return l.in.owner.Load().SASL.Authenticate(ctx, host)
+	return l.inst.owner.Load().SASL.Authenticate(ctx, host)
 }
 
 type instanceConfig struct {
@@ -115,16 +115,21 @@ type instanceConfig struct {
 func (c *call) newInstance(config instanceConfig) (*instance, error) {
 	name := cmp.Or(config.ID, config.Name, "rest-consumer-"+strings.ToLower(rand.Text()))
 	inst := &instance{
-		s: c.Server, key: instanceKey{c.User, strings.Clone(c.r.PathValue("group")), name}, timeout: c.o.PollTimeout,
-		format: cmp.Or(format(strings.ToUpper(config.Format)), formatBinary), reset: cmp.Or(strings.ToLower(config.Reset), c.o.OffsetReset),
-		wake: make(chan struct{}, 1), settled: make(chan struct{}, 1), usedAt: time.Now(),
+		server:    c.Server,
+		key:       instanceKey{user: c.User, group: strings.Clone(c.request.PathValue("group")), name: name},
+		timeout:   c.opts.PollTimeout,
+		format:    cmp.Or(format(strings.ToUpper(config.Format)), formatBinary),
+		reset:     cmp.Or(strings.ToLower(config.Reset), c.opts.OffsetReset),
+		wake:      make(chan struct{}, 1),
+		settled:   make(chan struct{}, 1),
+		usedAt:    time.Now(),
 		positions: map[clusterinfo.TopicPartition]*partitionPosition{},
 		awaited:   map[string]bool{},
 	}
 
-	// The default of -1 means not to wait for more than the first record, and to use the proxy's timeout.
 	autoCommit := strings.ToLower(config.AutoCommit.unquoted())
 	inst.autoCommit = autoCommit != "false"
+	// The default of -1 means not to wait for more than the first record, and to use the proxy's timeout.
 	minBytes, minErr := strconv.ParseInt(cmp.Or(config.MinBytes.unquoted(), config.OldMinBytes.unquoted(), "-1"), 10, 64)
 	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(config.TimeoutMs.unquoted(), config.OldTimeoutMs.unquoted(), "-1"), 10, 64)
 	switch {
@@ -177,7 +182,7 @@ func (c *call) createInstance() (any, error) {
 		return nil, err
 	}
 
-	c.session.users++ // for the instance, until it is removed or gets another owner
+	c.session.refs++ // for the instance, until it is removed or gets another owner
 	c.instances[inst.key] = inst
 	inst.checker = time.AfterFunc(c.timing.check, inst.check)
 	return object{"instance_id": inst.key.name, "base_uri": c.link("consumers", inst.key.group, "instances", inst.key.name)}, nil
@@ -188,7 +193,7 @@ var errNoInstance = fail(codeInstanceNotFound, "Consumer instance not found. It 
 // withInstance passes the instance in the path to a handler.
 func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, error) {
 	return func(c *call) (any, error) {
-		if c.r.Header.Get("Sec-Fetch-Mode") == "navigate" { // following a link in an email must not consume records
+		if c.request.Header.Get("Sec-Fetch-Mode") == "navigate" { // following a link in an email must not consume records
 			return nil, fail(codeForbidden, "A browser can use consumer instances only from a page of an allowed origin.")
 		}
 
@@ -204,16 +209,16 @@ func withInstance(handle func(*call, *instance) (any, error)) func(*call) (any, 
 func (c *call) useInstance() *instance {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	inst := c.instances[instanceKey{c.User, c.r.PathValue("group"), c.r.PathValue("instance")}]
+	inst := c.instances[instanceKey{user: c.User, group: c.request.PathValue("group"), name: c.request.PathValue("instance")}]
 	if inst == nil {
 		return nil
 	}
 
 	// The instance moves to this call's session, so that it keeps working when its user changes credentials, such as an expiring token.
-	c.session.users++
+	c.session.refs++
 	previous := inst.owner.Swap(&owner{c.identity, c.session}).session
-	previous.users--
-	previous.used = true
+	previous.refs--
+	previous.usedSinceSweep = true
 
 	inst.requests++
 	c.hold(func() {
@@ -227,15 +232,15 @@ func (c *call) useInstance() *instance {
 
 // check removes an instance that is idle, or whose owner would no longer be admitted.
 func (in *instance) check() {
-	s := in.s
-	if !s.begin() {
+	s := in.server
+	if !s.beginTask() {
 		return
 	}
 	defer s.running.Done()
 
 	err := s.recheck(in.owner.Load().identity)
 	s.mu.Lock()
-	idle := in.requests == 0 && time.Since(in.usedAt) > s.o.InstanceTimeout
+	idle := in.requests == 0 && time.Since(in.usedAt) > s.opts.InstanceTimeout
 	rejected := err != nil && !explain(err).temporary()
 	if !idle && s.instances[in.key] == in {
 		in.checker.Reset(s.timing.check)
@@ -248,7 +253,7 @@ func (in *instance) check() {
 
 // remove commits the positions if that is automatic, and leaves the group.
 func (in *instance) remove() {
-	s := in.s
+	s := in.server
 	s.mu.Lock()
 	found := s.instances[in.key] == in
 	if found {

@@ -29,10 +29,10 @@ func (c *call) listBrokers() (any, error) {
 	return object{"brokers": ids}, nil
 }
 
-// bounded sends the result of describe, which grows with the cluster, and limits how many such responses are in memory. It returns what
+// sendBounded sends the result of describe, which grows with the cluster, and limits how many such responses are in memory. It returns what
 // a handler returns.
-func (c *call) bounded(describe func() (any, error)) (any, error) {
-	done, err := c.fetches.take(c.r.Context(), c.User, 1)
+func (c *call) sendBounded(describe func() (any, error)) (any, error) {
+	done, err := c.fetches.take(c.request.Context(), c.User, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (c *call) bounded(describe func() (any, error)) (any, error) {
 }
 
 func (c *call) listTopics() (any, error) {
-	return c.bounded(func() (any, error) {
+	return c.sendBounded(func() (any, error) {
 		ctx, cancel := c.requestContext()
 		defer cancel()
 		// A request without a list of topics asks for all of them.
@@ -72,8 +72,8 @@ func (c *call) listTopics() (any, error) {
 }
 
 func (c *call) describeTopic() (any, error) {
-	return c.bounded(func() (any, error) {
-		t, err := c.session.topic(c.r.PathValue("topic"), 0)
+	return c.sendBounded(func() (any, error) {
+		t, err := c.session.topic(c.request.PathValue("topic"), 0)
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +83,7 @@ func (c *call) describeTopic() (any, error) {
 }
 
 func (ss *session) topicConfigs(name string) (map[string]*string, error) {
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 
 	req := kmsg.NewPtrDescribeConfigsRequest()
@@ -129,8 +129,8 @@ func describePartitions(partitions []kmsg.MetadataResponseTopicPartition) []part
 }
 
 func (c *call) listPartitions() (any, error) {
-	return c.bounded(func() (any, error) {
-		t, err := c.session.topic(c.r.PathValue("topic"), 0)
+	return c.sendBounded(func() (any, error) {
+		t, err := c.session.topic(c.request.PathValue("topic"), 0)
 		if err != nil {
 			return nil, err
 		}
@@ -148,11 +148,11 @@ func parsePartition(text string) (int32, error) {
 
 // pathPartition returns the topic and the partition in the path.
 func (c *call) pathPartition() (*topic, int32, error) {
-	partition, err := parsePartition(c.r.PathValue("partition"))
+	partition, err := parsePartition(c.request.PathValue("partition"))
 	if err != nil {
 		return nil, 0, err
 	}
-	t, err := c.session.topicWith(c.r.PathValue("topic"), partition)
+	t, err := c.session.topicWith(c.request.PathValue("topic"), partition)
 	return t, partition, err
 }
 
@@ -191,7 +191,7 @@ func (c *call) cluster() (clusterInfo, error) {
 		return clusterInfo{id: *resp.ClusterID, controller: resp.ControllerID}, nil
 	})
 
-	if wanted := c.r.PathValue("cluster"); err == nil && wanted != "" && wanted != info.id {
+	if wanted := c.request.PathValue("cluster"); err == nil && wanted != "" && wanted != info.id {
 		return info, fail(http.StatusNotFound, "Cluster %.100q cannot be found. GET /v3/clusters returns the ID.", wanted)
 	}
 	return info, err
@@ -211,9 +211,14 @@ func (c *call) describeCluster() (any, error) {
 	self := c.link("v3", "clusters", info.id)
 	related := func(path string) object { return object{"related": self + path} }
 	cluster := object{
-		"kind": "KafkaCluster", "metadata": object{"self": self, "resource_name": "crn:///kafka=" + info.id}, "cluster_id": info.id,
-		"acls": related("/acls"), "brokers": related("/brokers"), "broker_configs": related("/broker-configs"),
-		"consumer_groups": related("/consumer-groups"), "topics": related("/topics"),
+		"kind":                    "KafkaCluster",
+		"metadata":                object{"self": self, "resource_name": "crn:///kafka=" + info.id},
+		"cluster_id":              info.id,
+		"acls":                    related("/acls"),
+		"brokers":                 related("/brokers"),
+		"broker_configs":          related("/broker-configs"),
+		"consumer_groups":         related("/consumer-groups"),
+		"topics":                  related("/topics"),
 		"partition_reassignments": related("/topics/-/partitions/-/reassignment"),
 	}
 	if info.controller >= 0 {
@@ -224,5 +229,12 @@ func (c *call) describeCluster() (any, error) {
 
 func (c *call) listClusters() (any, error) {
 	cluster, err := c.describeCluster()
-	return object{"kind": "KafkaClusterList", "metadata": object{"self": c.link("v3", "clusters"), "next": nil}, "data": []any{cluster}}, err
+	if err != nil {
+		return nil, err
+	}
+	return object{
+		"kind":     "KafkaClusterList",
+		"metadata": object{"self": c.link("v3", "clusters"), "next": nil},
+		"data":     []any{cluster},
+	}, nil
 }

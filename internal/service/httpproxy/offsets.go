@@ -30,10 +30,10 @@ type partitionOffset struct {
 
 // checkOffsets validates the elements of a request. It rejects math.MaxInt64, because commit adds one to each offset.
 func checkOffsets(list []partitionOffset, lowest int64) error {
-	if slices.ContainsFunc(list, func(o partitionOffset) bool {
-		return o.Offset == nil || *o.Offset < lowest || *o.Offset == math.MaxInt64
-	}) {
-		return invalid("Invalid request: each element needs an offset that is not negative.")
+	for _, o := range list {
+		if o.Offset == nil || *o.Offset < lowest || *o.Offset == math.MaxInt64 {
+			return invalid("Invalid request: each element needs an offset that is not negative.")
+		}
 	}
 	return checkPartitions(list, func(o partitionOffset) clusterinfo.TopicPartition { return o.TopicPartition })
 }
@@ -57,7 +57,7 @@ func (c *call) commit(inst *instance) (any, error) {
 	batch := commitBatch{}
 	for _, o := range req.Offsets {
 		batch[o.Topic] = append(batch[o.Topic], kmsg.OffsetCommitRequestTopicPartition{
-			Partition: o.Partition, Offset: *o.Offset + 1, LeaderEpoch: -1, Metadata: &o.Metadata,
+			Partition: o.Partition, Offset: *o.Offset + 1, LeaderEpoch: noEpoch, Metadata: &o.Metadata,
 		})
 	}
 
@@ -139,7 +139,7 @@ func (in *instance) commitOffsets(ss *session, member *kgo.Client, batch commitB
 		req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: name, TopicID: t.id, Partitions: partitions})
 	}
 
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 	resp, err := req.RequestWith(ctx, ss.client)
 	if err != nil {
@@ -159,7 +159,7 @@ func (in *instance) commitOffsets(ss *session, member *kgo.Client, batch commitB
 
 // committedOffsets returns the offsets of a group that the caller may see.
 func (ss *session) committedOffsets(group string) (kadm.OffsetResponses, error) {
-	ctx, cancel := ss.s.requestContext()
+	ctx, cancel := ss.server.requestContext()
 	defer cancel()
 	offsets, err := kadm.NewClient(ss.client).FetchOffsets(kadm.RequireStable(ctx), group)
 	if errors.Is(err, kerr.GroupIDNotFound) {
@@ -174,23 +174,32 @@ func (c *call) listCommitted(inst *instance) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.bounded(func() (any, error) {
 
+	return c.sendBounded(func() (any, error) {
 		all, err := c.session.committedOffsets(inst.key.group)
+		if err != nil {
+			return nil, err
+		}
+
 		offsets := []partitionOffset{}
 		size := 0
 		for _, at := range partitions {
-			if o, ok := all.Lookup(at.Topic, at.Partition); ok && o.Err != nil {
-				return nil, o.Err
-			} else if ok && o.At >= 0 {
-				if size += len(o.Metadata); size > maxGroupBytes {
-					return nil, fail(http.StatusRequestEntityTooLarge, "The metadata of these offsets exceeds 1 MiB. Ask for fewer partitions.")
-				}
-				offsets = append(offsets, partitionOffset{at, &o.At, o.Metadata})
-				delete(all[at.Topic], at.Partition) // repeating a partition must not multiply its metadata
+			committed, ok := all.Lookup(at.Topic, at.Partition)
+			if ok && committed.Err != nil {
+				return nil, committed.Err
 			}
+			if !ok || committed.At < 0 {
+				continue
+			}
+
+			size += len(committed.Metadata)
+			if size > maxGroupBytes {
+				return nil, fail(http.StatusRequestEntityTooLarge, "The metadata of these offsets exceeds 1 MiB. Ask for fewer partitions.")
+			}
+			offsets = append(offsets, partitionOffset{TopicPartition: at, Offset: &committed.At, Metadata: committed.Metadata})
+			delete(all[at.Topic], at.Partition) // repeating a partition must not multiply its metadata
 		}
-		return object{"offsets": offsets}, err
+		return object{"offsets": offsets}, nil
 	})
 }
 
@@ -245,9 +254,9 @@ func seekTo(timestamp int64) func(*call, *instance) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		inst.mu.Lock()
 		defer inst.mu.Unlock()
-
 		if len(partitions) == 0 {
 			partitions = slices.Collect(maps.Keys(inst.positions))
 		}
@@ -277,7 +286,8 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 		if err != nil {
 			return err
 		}
-		lookups[lookup{t, to}] = append(lookups[lookup{t, to}], at.Partition)
+		key := lookup{topic: t, target: to}
+		lookups[key] = append(lookups[key], at.Partition)
 	}
 
 	moved := map[clusterinfo.TopicPartition]partitionPosition{}
@@ -286,7 +296,7 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 		var err error
 		if shared.offset != nil {
 			offsets = map[int32]int64{partitions[0]: *shared.offset}
-		} else if offsets, err = ss.findOffsets(shared.topic, partitions, shared.timestamp, ss.s.o.ReadCommitted); err != nil {
+		} else if offsets, err = ss.findOffsets(shared.topic, partitions, shared.timestamp, ss.server.opts.ReadCommitted); err != nil {
 			return err
 		}
 		for partition, offset := range offsets {
@@ -304,5 +314,5 @@ func (in *instance) move(ss *session, targets map[clusterinfo.TopicPartition]tar
 
 // positionAt returns a known position that does not come from a fetch, and so has no leader epoch.
 func positionAt(t *topic, partition int32, offset int64) partitionPosition {
-	return partitionPosition{cursor: cursor{partition, offset, -1}, topicID: t.id, known: true}
+	return partitionPosition{cursor: cursor{partition: partition, offset: offset, epoch: noEpoch}, topicID: t.id, known: true}
 }

@@ -20,10 +20,11 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 )
 
-// pollAttempt is one attempt to fill the response to a request for records. It advances no position until the response has been sent.
+// pollAttempt is one attempt to fill the response to a request for records. It advances no position past a record in the response
+// until that has been sent.
 type pollAttempt struct {
 	*call
-	in       *instance
+	inst     *instance
 	maxBytes int64
 	room     *atomic.Int64 // see newRoom
 
@@ -34,7 +35,7 @@ type pollAttempt struct {
 	reached  map[*partitionPosition]cursor // the positions after the records in body
 	healthy  map[*topic][]cursor           // where to wait for more
 	advanced bool                          // a position has moved, so another attempt may find records without waiting
-	problem  error                         // see note
+	problem  error                         // see noteProblem
 }
 
 // acceptsFormat reports whether the Accept header names a format, or none in particular.
@@ -45,17 +46,20 @@ func acceptsFormat(accept string, f format) bool {
 			return true
 		}
 	}
-	return !strings.Contains(strings.ReplaceAll(strings.ToLower(accept), typeV2, ""), ".v2+json")
+
+	// Of the media types of API v2, only typeV2 has no embedded format.
+	others := strings.ReplaceAll(strings.ToLower(accept), typeV2, "")
+	return !strings.Contains(others, ".v2+json")
 }
 
 // poll is GET …/records.
 func (c *call) poll(inst *instance) (any, error) {
-	if !acceptsFormat(c.r.Header.Get("Accept"), inst.format) {
+	if !acceptsFormat(c.request.Header.Get("Accept"), inst.format) {
 		return nil, fail(codeFormatMismatch, "The Accept header does not match the consumer's format, which is %s.", inst.format.mediaType())
 	}
 	c.contentType = inst.format.mediaType()
 
-	query := c.r.URL.Query()
+	query := c.request.URL.Query()
 	timeoutMs, timeoutErr := strconv.ParseInt(cmp.Or(query.Get("timeout"), "-1"), 10, 64)
 	maxBytes, maxErr := strconv.ParseInt(cmp.Or(query.Get("max_bytes"), "-1"), 10, 64)
 	if timeoutErr != nil || maxErr != nil {
@@ -64,16 +68,21 @@ func (c *call) poll(inst *instance) (any, error) {
 	if timeoutMs < 0 || timeoutMs > inst.timeout.Milliseconds() {
 		timeoutMs = inst.timeout.Milliseconds()
 	}
-	if maxBytes <= 0 || maxBytes > c.o.PollBytes {
-		maxBytes = c.o.PollBytes
+	if maxBytes <= 0 || maxBytes > c.opts.PollBytes {
+		maxBytes = c.opts.PollBytes
 	}
 
 	deadline := time.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for {
 		attempt := &pollAttempt{
-			call: c, in: inst, maxBytes: maxBytes, room: c.newRoom(), reached: map[*partitionPosition]cursor{}, healthy: map[*topic][]cursor{},
+			call:     c,
+			inst:     inst,
+			maxBytes: maxBytes,
+			room:     c.newRoom(),
+			reached:  map[*partitionPosition]cursor{},
+			healthy:  map[*topic][]cursor{},
 		}
-		if done, err := attempt.attempt(deadline); done || err != nil {
+		if done, err := attempt.run(deadline); done || err != nil {
 			return nil, err
 		}
 
@@ -84,17 +93,17 @@ func (c *call) poll(inst *instance) (any, error) {
 			timeout = min(timeout, retryDelay)
 		}
 		if attempt.count > 0 || !attempt.advanced {
-			c.session.await(c.r.Context(), attempt.healthy, c.o.ReadCommitted, timeout, inst.wake)
+			c.session.await(c.request.Context(), attempt.healthy, c.opts.ReadCommitted, timeout, inst.wake)
 		}
-		if c.r.Context().Err() != nil {
+		if c.request.Context().Err() != nil {
 			return nil, errClosing // or the client has left
 		}
 	}
 }
 
-// attempt responds if there are enough records or the deadline has passed.
-func (a *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
-	inst := a.in
+// run responds if there are enough records or the deadline has passed.
+func (a *pollAttempt) run(deadline time.Time) (done bool, _ error) {
+	inst := a.inst
 	inst.mu.Lock()
 	defer inst.mu.Unlock()
 	defer a.releaseResponse()
@@ -114,15 +123,15 @@ func (a *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 		}
 	}
 
-	a.note(inst.groupError(a.session))
+	a.noteProblem(inst.groupError(a.session))
 	for name, partitions := range inst.byTopic() {
 		if !inst.revoking && !a.full && a.room.Load() > 0 {
-			a.note(a.readTopic(name, partitions))
+			a.noteProblem(a.readTopic(name, partitions))
 		}
 	}
 
 	// Without records, there is nothing to send before the positions can advance past control records and aborted transactions.
-	serious := a.isSerious()
+	serious := a.mustReportProblem()
 	if a.count == 0 {
 		a.advance()
 		if serious {
@@ -130,7 +139,8 @@ func (a *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 		}
 	}
 
-	enough := a.count > 0 && (a.bytes >= inst.minBytes || a.full || a.room.Load() <= 0)
+	cannotGrow := a.full || a.room.Load() <= 0
+	enough := a.count > 0 && (a.bytes >= inst.minBytes || cannotGrow)
 	if !enough && !serious && time.Now().Before(deadline) {
 		return false, nil
 	}
@@ -141,25 +151,28 @@ func (a *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 	return true, a.deliver()
 }
 
-// note keeps the first permanent error, or else the first temporary one.
-func (a *pollAttempt) note(err error) {
-	if err != nil && (a.problem == nil || (explain(a.problem).temporary() && !explain(err).temporary())) {
+// noteProblem keeps the first permanent error, or else the first temporary one.
+func (a *pollAttempt) noteProblem(err error) {
+	if err == nil || a.hasPermanentProblem() {
+		return
+	}
+	if a.problem == nil || !explain(err).temporary() {
 		a.problem = err
 	}
 }
 
-// isSerious reports whether the client should learn of the problem, and records since when the instance has had problems. Clients do not
-// expect an error during a leader change, so a temporary one counts only once it has lasted.
-func (a *pollAttempt) isSerious() bool {
-	inst := a.in
+// mustReportProblem reports whether the client should learn of the problem, and records since when the instance has had problems.
+// Clients do not expect an error during a leader change, so a temporary one counts only once it has lasted.
+func (a *pollAttempt) mustReportProblem() bool {
+	inst := a.inst
 	if a.problem == nil {
-		inst.failing = time.Time{}
+		inst.failingSince = time.Time{}
 		return false
 	}
-	if inst.failing.IsZero() {
-		inst.failing = time.Now()
+	if inst.failingSince.IsZero() {
+		inst.failingSince = time.Now()
 	}
-	return !explain(a.problem).temporary() || time.Since(inst.failing) > a.timing.delivery
+	return !explain(a.problem).temporary() || time.Since(inst.failingSince) > a.timing.delivery
 }
 
 // deliver sends the response. If that fails, the positions stay where they are, so that the next request gets the same records.
@@ -169,13 +182,13 @@ func (a *pollAttempt) deliver() error {
 		return nil
 	}
 
-	if a.r.Context().Err() != nil {
+	if a.request.Context().Err() != nil {
 		return errClosing // or the client has left
 	}
 	if a.sendBody(http.StatusOK, append(a.body, "]\n"...)) == nil {
 		a.advance()
-		a.in.processing = true
-		a.in.lost = false
+		a.inst.processing = true
+		a.inst.lost = false
 		a.counts.consumed.Add(int64(a.count))
 	}
 	return nil
@@ -194,27 +207,27 @@ func (a *pollAttempt) advance() {
 // concerns the whole topic. A missing topic is not an error.
 func (a *pollAttempt) readTopic(name string, partitions []int32) error {
 	maxAge := metadataAge
-	if !a.in.failing.IsZero() {
+	if !a.inst.failingSince.IsZero() {
 		maxAge = retryDelay
 	}
 
 	meta, err := a.session.topic(name, maxAge)
 	if hasCode(err, codeTopicNotFound) {
-		a.in.awaited[name] = true
+		a.inst.awaited[name] = true
 		return nil
 	} else if err != nil {
 		return err
 	}
 
-	a.note(a.locate(meta, partitions))
+	a.noteProblem(a.initPositions(meta, partitions))
 	var cursors []cursor
 	recreated := false
 	for _, partition := range partitions {
-		switch pos := a.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
+		switch pos := a.inst.positions[clusterinfo.TopicPartition{Topic: name, Partition: partition}]; {
 		case !pos.known || !meta.has(partition): // there is nowhere to read yet
 		case pos.topicID == meta.id:
 			cursors = append(cursors, pos.cursor)
-		case !a.isReporting(): // otherwise, the move waits for an attempt that can report it
+		case !a.hasPermanentProblem(): // otherwise, the move waits for an attempt that can report it
 			*pos = positionAt(meta, partition, 0)
 			recreated = true
 		}
@@ -223,28 +236,32 @@ func (a *pollAttempt) readTopic(name string, partitions []int32) error {
 		return fail(codeKafka, "Topic %s has been re-created. The next request continues at its start.", name)
 	}
 
-	results, err := a.session.fetch(a.r.Context(), meta, cursors, a.o.ReadCommitted, a.room)
+	results, err := a.session.fetch(a.request.Context(), meta, cursors, a.opts.ReadCommitted, a.room)
+	if err != nil {
+		return err
+	}
+
 	// The order is random so that the same partitions do not fill each response.
 	for _, i := range rand.Perm(len(results)) {
 		result := results[i]
-		pos := a.in.positions[clusterinfo.TopicPartition{Topic: name, Partition: result.from.partition}]
+		pos := a.inst.positions[clusterinfo.TopicPartition{Topic: name, Partition: result.from.partition}]
 		switch {
 		case errors.Is(result.err, rangeread.ErrDeleted), isTruncation(result.err):
-			a.note(a.relocate(meta, pos, result))
+			a.noteProblem(a.recoverPosition(meta, pos, result))
 		case result.err != nil:
-			a.note(result.err)
+			a.noteProblem(result.err)
 		default:
-			a.note(a.add(meta, pos, result))
+			a.noteProblem(a.add(meta, pos, result))
 		}
 	}
-	return err
+	return nil
 }
 
-// locate determines the positions that are not known: the committed offset, or else that of auto.offset.reset.
-func (a *pollAttempt) locate(meta *topic, partitions []int32) error {
+// initPositions determines the positions that are not known: the committed offset, or else that of auto.offset.reset.
+func (a *pollAttempt) initPositions(meta *topic, partitions []int32) error {
 	var unknown, uncommitted []int32
 	for _, partition := range partitions {
-		if meta.has(partition) && !a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}].known {
+		if meta.has(partition) && !a.inst.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}].known {
 			unknown = append(unknown, partition)
 		}
 	}
@@ -252,7 +269,7 @@ func (a *pollAttempt) locate(meta *topic, partitions []int32) error {
 		return nil
 	}
 
-	committed, err := a.session.committedOffsets(a.in.key.group)
+	committed, err := a.session.committedOffsets(a.inst.key.group)
 	if err != nil {
 		return err
 	}
@@ -261,25 +278,27 @@ func (a *pollAttempt) locate(meta *topic, partitions []int32) error {
 		case ok && o.Err != nil:
 			err = o.Err
 		case ok && o.At >= 0:
-			*a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, o.At)
+			*a.inst.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, o.At)
 		default:
 			uncommitted = append(uncommitted, partition)
 		}
 	}
 
 	// All records of a topic that was created while the client was polling are new to it.
-	policy := a.in.reset
-	if policy == resetLatest && a.in.awaited[meta.name] {
+	policy := a.inst.reset
+	if policy == resetLatest && a.inst.awaited[meta.name] {
 		policy = resetEarliest
 	}
 	if err = cmp.Or(a.reset(meta, uncommitted, policy), err); err == nil {
-		delete(a.in.awaited, meta.name)
+		delete(a.inst.awaited, meta.name)
 	}
 	return err
 }
 
-// isReporting reports whether the attempt already has a permanent error, so that another one has to wait.
-func (a *pollAttempt) isReporting() bool { return a.problem != nil && !explain(a.problem).temporary() }
+// hasPermanentProblem reports whether the attempt already has a permanent error, so that another one has to wait.
+func (a *pollAttempt) hasPermanentProblem() bool {
+	return a.problem != nil && !explain(a.problem).temporary()
+}
 
 // reset moves partitions according to a value of auto.offset.reset.
 func (a *pollAttempt) reset(meta *topic, partitions []int32, policy string) error {
@@ -296,20 +315,24 @@ func (a *pollAttempt) reset(meta *topic, partitions []int32, policy string) erro
 		timestamp = earliest
 	}
 
-	offsets, err := a.session.findOffsets(meta, partitions, timestamp, a.o.ReadCommitted)
-	for partition, offset := range offsets {
-		*a.in.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, offset)
+	offsets, err := a.session.findOffsets(meta, partitions, timestamp, a.opts.ReadCommitted)
+	if err != nil {
+		return err
 	}
-	a.advanced = a.advanced || err == nil
-	return err
+
+	for partition, offset := range offsets {
+		*a.inst.positions[clusterinfo.TopicPartition{Topic: meta.name, Partition: partition}] = positionAt(meta, partition, offset)
+	}
+	a.advanced = true
+	return nil
 }
 
-// relocate replaces a position that the log does not have. If the instance has been overtaken while reading, it says so once.
-func (a *pollAttempt) relocate(meta *topic, pos *partitionPosition, result fetched) error {
+// recoverPosition replaces a position that the log does not have. If the instance has been overtaken while reading, it says so once.
+func (a *pollAttempt) recoverPosition(meta *topic, pos *partitionPosition, result fetched) error {
 	switch {
-	case !pos.reading || a.in.reset == resetNone:
-		return a.reset(meta, []int32{pos.partition}, a.in.reset)
-	case a.isReporting():
+	case !pos.reading || a.inst.reset == resetNone:
+		return a.reset(meta, []int32{pos.partition}, a.inst.reset)
+	case a.hasPermanentProblem():
 		return nil // the position stays until an attempt can report the loss
 	case errors.Is(result.err, rangeread.ErrDeleted):
 		pos.cursor = result.next
@@ -317,7 +340,7 @@ func (a *pollAttempt) relocate(meta *topic, pos *partitionPosition, result fetch
 			"request continues after them.", result.from.offset, result.next.offset-1, pos.partition, meta.name)
 	}
 
-	if err := a.reset(meta, []int32{pos.partition}, a.in.reset); err != nil {
+	if err := a.reset(meta, []int32{pos.partition}, a.inst.reset); err != nil {
 		return err
 	}
 	return fail(codeKafka, "Partition %d of %s was truncated below offset %d. The next request continues at offset %d.", pos.partition,
@@ -337,7 +360,11 @@ type polledRecord struct {
 func (a *pollAttempt) add(meta *topic, pos *partitionPosition, result fetched) error {
 	for _, record := range result.records {
 		size := int64(len(record.Key) + len(record.Value))
-		if a.full = a.full || (a.count > 0 && (a.bytes+size > a.maxBytes || len(a.body) > maxPollBytes)); a.full {
+		overLimit := a.bytes+size > a.maxBytes || len(a.body) > maxPollBytes
+		if a.count > 0 && overLimit {
+			a.full = true
+		}
+		if a.full {
 			return nil
 		}
 
@@ -361,12 +388,12 @@ func (a *pollAttempt) add(meta *topic, pos *partitionPosition, result fetched) e
 		if a.count == 0 {
 			separator = '['
 		}
-		line := marshal(polledRecord{record.Topic, key, value, record.Partition, record.Offset})
+		line := marshal(polledRecord{Topic: record.Topic, Key: key, Value: value, Partition: record.Partition, Offset: record.Offset})
 		a.body = append(append(a.body, separator), line[:len(line)-1]...) // without the line break
 
 		a.count++
 		a.bytes += size
-		a.reached[pos] = after(record)
+		a.reached[pos] = cursorAfter(record)
 	}
 
 	a.reached[pos] = result.next
@@ -389,11 +416,11 @@ func (a *pollAttempt) embed(record *kgo.Record, isKey bool) (any, error) {
 	var text []byte
 	var err error
 	switch {
-	case data.Bytes == nil || a.in.format == formatBinary:
+	case data.Bytes == nil || a.inst.format == formatBinary:
 		return data.Bytes, nil // package json encodes it in base64
-	case a.in.format == formatJSON && len(data.Bytes) == 0:
+	case a.inst.format == formatJSON && len(data.Bytes) == 0:
 		return nil, nil
-	case a.in.format == formatJSON:
+	case a.inst.format == formatJSON:
 		text = data.Bytes
 	default:
 		text, err = a.decodeWithSchema(data)
@@ -411,9 +438,12 @@ func (a *pollAttempt) embed(record *kgo.Record, isKey bool) (any, error) {
 	if e := registryError(err); e.temporary() || e.Code == codeForbidden {
 		code = e.Code
 	}
-	part := map[bool]string{true: "key", false: "value"}[isKey]
+	part := "value"
+	if isKey {
+		part = "key"
+	}
 	return nil, fail(code, "Failed to decode the %s at offset %d of partition %d of %s as %s: %.500v. To skip the record, set the position "+
-		"after it.", part, record.Offset, record.Partition, record.Topic, a.in.format, err)
+		"after it.", part, record.Offset, record.Partition, record.Topic, a.inst.format, err)
 }
 
 func (a *pollAttempt) decodeWithSchema(data schemaclient.Data) ([]byte, error) {

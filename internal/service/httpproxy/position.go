@@ -35,7 +35,7 @@ func (p position) String() string {
 	for _, at := range p.cursors {
 		b = binary.AppendUvarint(b, uint64(at.partition-next))
 		b = binary.AppendUvarint(b, uint64(at.offset))
-		b = binary.AppendUvarint(b, uint64(max(at.epoch, -1))+1)
+		b = binary.AppendUvarint(b, uint64(max(at.epoch, noEpoch))+1)
 		next = at.partition + 1
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
@@ -46,11 +46,17 @@ var errEventID = fail(http.StatusBadRequest, "Invalid event ID: send the ID of a
 // parsePosition parses an event ID, with or without endedSuffix.
 func parsePosition(id string) (pos position, _ error) {
 	b, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(id, endedSuffix))
-	if err != nil || len(id) > maxEventID || len(b) <= len(pos.topicID) || b[0] != positionVersion {
+	if err != nil || len(id) > maxEventID {
 		return pos, errEventID
 	}
 
-	b = b[1+copy(pos.topicID[:], b[1:]):]
+	headerSize := 1 + len(pos.topicID)
+	if len(b) < headerSize || b[0] != positionVersion {
+		return pos, errEventID
+	}
+	copy(pos.topicID[:], b[1:])
+	b = b[headerSize:]
+
 	valid := true
 	// number consumes a varint. If that is malformed or exceeds limit, it returns 0, and the ID is rejected below.
 	number := func(limit uint64) int64 {

@@ -47,7 +47,7 @@ func (c *call) postRecord() (any, error) {
 		}
 	}
 
-	failed, err := c.produce(c.r.PathValue("topic"), []*kgo.Record{record})
+	failed, err := c.produce(c.request.PathValue("topic"), []*kgo.Record{record})
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (c *call) applyTopicSchema(data []byte, part string, result object) ([]byte
 		return data, nil
 	}
 
-	enc, err := c.session.schemaEncoder(schemaRef{topic: c.r.PathValue("topic"), key: part == "key"}, "")
+	enc, err := c.session.schemaEncoder(schemaRef{topic: c.request.PathValue("topic"), key: part == "key"}, "")
 	switch {
 	case errors.Is(err, errNoSubject):
 		return data, nil

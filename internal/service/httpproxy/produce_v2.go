@@ -44,7 +44,10 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 		return nil, invalid("Invalid request: records must have at least one element.")
 	}
 
-	req := &v2Request{key: v2Schema{parsed.KeySchemaID, parsed.KeySchema}, value: v2Schema{parsed.ValueSchemaID, parsed.ValueSchema}}
+	req := &v2Request{
+		key:   v2Schema{id: parsed.KeySchemaID, text: parsed.KeySchema},
+		value: v2Schema{id: parsed.ValueSchemaID, text: parsed.ValueSchema},
+	}
 	for _, r := range parsed.Records {
 		req.records = append(req.records, &kgo.Record{Key: r.Key, Value: r.Value, Partition: *cmp.Or(r.Partition, &partition)})
 	}
@@ -53,7 +56,7 @@ func parseV2Request(body []byte, partition int32) (*v2Request, error) {
 
 // v2Encoder returns nil if the format needs a schema and the request has none.
 func (c *call) v2Encoder(f format, given v2Schema, key bool) (*encoder, error) {
-	ref := schemaRef{topic: c.r.PathValue("topic"), key: key, typ: f.schemaType(), id: given.id}
+	ref := schemaRef{topic: c.request.PathValue("topic"), key: key, typ: f.schemaType(), id: given.id}
 	switch {
 	case ref.typ == "" && given != v2Schema{}:
 		return nil, invalid("The Content-Type %s has no schemas. Use that of the schema's format, such as %s.", f.mediaType(),
@@ -106,7 +109,7 @@ func (c *call) produceV2() (_ any, err error) {
 	}
 
 	partition := int32(anyPartition)
-	if text := c.r.PathValue("partition"); text != "" {
+	if text := c.request.PathValue("partition"); text != "" {
 		if partition, err = parsePartition(text); err != nil {
 			return nil, err
 		}
@@ -138,7 +141,7 @@ func (c *call) produceV2() (_ any, err error) {
 		return nil, err
 	}
 
-	failed, err := c.produce(c.r.PathValue("topic"), req.records)
+	failed, err := c.produce(c.request.PathValue("topic"), req.records)
 	if err != nil {
 		return nil, err
 	}

@@ -54,34 +54,38 @@ func (c *call) produceV3() (any, error) {
 		return nil, err
 	}
 
-	up := &upload{call: c, cluster: info.id, topic: c.r.PathValue("topic")}
+	up := &upload{call: c, cluster: info.id, topic: c.request.PathValue("topic")}
 	// A request that is long or of unknown length can stay open, so it counts as a stream.
-	if c.r.ContentLength < 0 || c.r.ContentLength > freeBytes {
+	if c.request.ContentLength < 0 || c.request.ContentLength > freeBytes {
 		release, err := c.streamSlots.try(c.User, 1)
 		if err != nil {
 			return nil, err
 		}
 		c.hold(release)
-		c.hold(web.KeepConn(c.r.Context()))
+		c.hold(web.KeepConn(c.request.Context()))
 	}
 	if _, err := c.session.topicToWrite(up.topic); err != nil {
 		return nil, v3Error(err)
 	}
 
-	// Otherwise, an HTTP/1 server discards the rest of the request when the response begins.
+	// Without full duplex, an HTTP/1 server discards the rest of the request when the response begins.
 	_ = c.control.EnableFullDuplex()
 	up.kept = len(c.held)
+
 	err = up.run()
-	if !errors.Is(err, io.EOF) {
+	switch {
+	case !errors.Is(err, io.EOF): // a part of the request may be unread
 		c.Header().Set("Connection", "close")
-	} else if up.responded {
+	case up.responded:
 		return nil, nil
-	} else {
+	default:
 		err = fail(codeInvalidPayload, `The request is empty. Send {"value": {"type": "JSON", "data": ...}}.`)
 	}
 	if !up.responded {
 		return nil, err
 	}
+
+	// The status has been sent, so the error becomes the last line of the response.
 	_ = c.send(marshal(v3Error(err)))
 	_ = c.control.SetReadDeadline(time.Now()) // the rest of the request is not wanted
 	return nil, nil
@@ -131,7 +135,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	if len(u.held) == u.kept { // the deadline applies to the whole of a large record
 		_ = u.control.SetReadDeadline(time.Now().Add(u.timing.idleUpload))
 	}
-	n, err := u.r.Body.Read(p)
+	n, err := u.request.Body.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return n, fail(http.StatusRequestTimeout, "The stream was idle for too long, or could not be read: %v", err)
 	}
@@ -260,8 +264,14 @@ func (u *upload) report(r v3Record) v3Report {
 		return &v3PartReport{Type: e.format, Subject: e.subject, ID: e.id, Version: e.version, Size: len(data)}
 	}
 	return v3Report{
-		Code: http.StatusOK, Cluster: u.cluster, Topic: u.topic, Partition: r.Partition, Offset: r.Offset,
-		Timestamp: r.Timestamp.UTC().Truncate(time.Millisecond), Key: part(r.keys, r.Key), Value: part(r.values, r.Value),
+		Code:      http.StatusOK,
+		Cluster:   u.cluster,
+		Topic:     u.topic,
+		Partition: r.Partition,
+		Offset:    r.Offset,
+		Timestamp: r.Timestamp.UTC().Truncate(time.Millisecond),
+		Key:       part(r.keys, r.Key),
+		Value:     part(r.values, r.Value),
 	}
 }
 

@@ -27,8 +27,8 @@ const (
 // accepts or rejects as a whole, and connections, on which a broker answers in order.
 type producer struct {
 	*kgo.Client
-	topics map[string]topicShape // those that it has written to
-	used   time.Time             // when it became idle
+	topics    map[string]topicShape // those that it has written to
+	idleSince time.Time             // when it became idle
 }
 
 // topicShape is what a producer does not expect to change.
@@ -37,9 +37,9 @@ type topicShape struct {
 	partitions int
 }
 
-// accepts reports whether the producer can write to a topic without stale metadata or too much state. It records a new topic in either
+// addTopic reports whether the producer can write to a topic without stale metadata or too much state. It records a new topic in either
 // case, so the caller must close a producer that does not accept it.
-func (p *producer) accepts(t *topic) bool {
+func (p *producer) addTopic(t *topic) bool {
 	shape := topicShape{t.id, len(t.partitions)}
 	if known, ok := p.topics[t.name]; ok {
 		return known == shape
@@ -58,16 +58,21 @@ func (ss *session) takeProducer(t *topic, maxBatch int) (*producer, error) {
 	// The limit of a batch is fixed when a producer is created, and only those with the usual limit are kept.
 	if maxBatch == batchBytes {
 		if p := ss.takeIdleProducer(); p != nil {
-			if p.accepts(t) {
+			if p.addTopic(t) {
 				return p, nil
 			}
 			p.Close()
 		}
 	}
 
-	client, err := ss.s.newClient(ss.caller, kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRecords), kgo.ProducerBatchMaxBytes(int32(maxBatch)),
-		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	client, err := ss.server.newClient(ss.caller,
+		kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ManualFlushing(),
+		kgo.MaxBufferedRecords(maxRecords),
+		kgo.ProducerBatchMaxBytes(int32(maxBatch)),
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+	)
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +81,8 @@ func (ss *session) takeProducer(t *topic, maxBatch int) (*producer, error) {
 
 // takeIdleProducer returns the most recently used idle producer, or nil.
 func (ss *session) takeIdleProducer() (p *producer) {
-	ss.s.mu.Lock()
-	defer ss.s.mu.Unlock()
+	ss.server.mu.Lock()
+	defer ss.server.mu.Unlock()
 	if n := len(ss.producers); n > 0 {
 		p = ss.producers[n-1]
 		ss.producers = slices.Delete(ss.producers, n-1, n)
@@ -87,20 +92,18 @@ func (ss *session) takeIdleProducer() (p *producer) {
 
 // keepProducer keeps a producer for the next request. The more sessions there are, the fewer each may keep.
 func (ss *session) keepProducer(p *producer) {
-	ss.s.mu.Lock()
-	defer ss.s.mu.Unlock()
-	if len(ss.producers) > maxProducers/max(len(ss.s.sessions), 1) {
+	ss.server.mu.Lock()
+	defer ss.server.mu.Unlock()
+	if len(ss.producers) > maxProducers/max(len(ss.server.sessions), 1) {
 		go p.Close()
 		return
 	}
-	p.used = time.Now()
+	p.idleSince = time.Now()
 	ss.producers = append(ss.producers, p)
 }
 
-// partition completes the records as the Java producer would: keys are hashed with murmur2, and records without one stay together.
-func (t *topic) partition(records []*kgo.Record) {
-
-	hash := kgo.StickyKeyPartitioner(nil).ForTopic(t.name)
+// assignPartitions completes the records as the Java producer would: keys are hashed with murmur2, and records without one stay together.
+func (t *topic) assignPartitions(records []*kgo.Record) {
 	// Records without a key go to a random partition, or to the next one that has a leader.
 	sticky := rand.Int32N(int32(len(t.partitions)))
 	for range t.partitions {
@@ -110,6 +113,7 @@ func (t *topic) partition(records []*kgo.Record) {
 		sticky = (sticky + 1) % int32(len(t.partitions))
 	}
 
+	hash := kgo.StickyKeyPartitioner(nil).ForTopic(t.name)
 	for _, r := range records {
 		r.Topic = t.name
 		switch {
@@ -136,15 +140,15 @@ func (c *call) produce(name string, records []*kgo.Record) (failed map[*kgo.Reco
 			}
 		}
 	}
-	meta.partition(records)
+	meta.assignPartitions(records)
 
 	// The limit of the topic comes first, so that requests that wait for it do not hold producers that other topics could use.
-	releaseTopic, err := c.topicProducers.take(c.r.Context(), name+" "+c.User, 1)
+	releaseTopic, err := c.topicProducers.take(c.request.Context(), name+" "+c.User, 1)
 	if err != nil {
 		return nil, err
 	}
 	defer releaseTopic()
-	release, err := c.producers.take(c.r.Context(), c.User, 1)
+	release, err := c.producers.take(c.request.Context(), c.User, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +213,7 @@ func (ss *session) send(t *topic, records []*kgo.Record, maxBatch int) (map[*kgo
 		return nil, err
 	}
 
-	failed, closed := ss.s.deliver(p, records)
+	failed, closed := ss.server.deliver(p, records)
 	if len(failed) == 0 && !closed && maxBatch == batchBytes {
 		ss.keepProducer(p)
 	} else if !closed {
@@ -236,7 +240,8 @@ func (s *Server) deliver(prod *producer, records []*kgo.Record) (failed map[*kgo
 
 	ctx, cancel := context.WithTimeout(s.ctx, s.timing.delivery)
 	defer cancel()
-	if closed = prod.Flush(ctx) != nil; closed {
+	closed = prod.Flush(ctx) != nil
+	if closed {
 		prod.Close() // fails the remaining records
 	}
 	pending.Wait()

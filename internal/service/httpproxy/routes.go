@@ -99,7 +99,7 @@ func (s *Server) newMux() *http.ServeMux {
 
 // serveHTTP serves a request to a listener, whose Host header may be one of hosts.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
-	c := &call{Server: s, ResponseWriter: w, r: r, control: http.NewResponseController(w), contentType: typeJSON}
+	c := &call{Server: s, ResponseWriter: w, request: r, control: http.NewResponseController(w), contentType: typeJSON}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Vary", "Origin")
@@ -125,7 +125,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 		return // the mux has redirected to a clean path
 	}
 
-	if !s.begin() {
+	if !s.beginTask() {
 		c.respond(nil, errClosing)
 		return
 	}
@@ -138,23 +138,24 @@ var errClosing = fail(http.StatusServiceUnavailable, "The proxy is shutting down
 
 // dispatch admits the caller, opens the session, and returns the result of the request's handler.
 func (c *call) dispatch() (_ any, err error) {
-	path := c.r.URL.Path
+	path := c.request.URL.Path
 	isV3 := strings.HasPrefix(path, "/v3/")
-	if !isV3 && c.r.Pattern != recordsPath && path != "/openapi.json" && c.r.Header.Get("Accept") != typeJSON {
+	isV2 := !isV3 && c.request.Pattern != recordsPath && path != "/openapi.json"
+	if isV2 && c.request.Header.Get("Accept") != typeJSON {
 		c.contentType = typeV2
 	}
 
 	// HEAD must not consume records or start a stream.
-	handle := c.resource[c.r.Method]
-	if c.r.Method == http.MethodHead && !strings.HasSuffix(c.r.Pattern, "/records") {
+	handle := c.resource[c.request.Method]
+	if c.request.Method == http.MethodHead && !strings.HasSuffix(c.request.Pattern, "/records") {
 		handle = c.resource[http.MethodGet]
 	}
 
 	methods := func() string { return strings.Join(slices.Sorted(maps.Keys(c.resource)), ", ") }
 	switch {
-	case c.r.Method == http.MethodOptions: // a preflight request has no credentials
+	case c.request.Method == http.MethodOptions: // a preflight request has no credentials
 		c.Header().Set("Access-Control-Allow-Methods", methods())
-		c.Header().Set("Access-Control-Allow-Headers", cmp.Or(c.r.Header.Get("Access-Control-Request-Headers"), "Content-Type"))
+		c.Header().Set("Access-Control-Allow-Headers", cmp.Or(c.request.Header.Get("Access-Control-Request-Headers"), "Content-Type"))
 		c.Header().Set("Access-Control-Max-Age", "600")
 		return noContent{}, nil
 	case len(c.resource) == 0 && isV3:
@@ -167,13 +168,15 @@ func (c *call) dispatch() (_ any, err error) {
 		return nil, fail(http.StatusMethodNotAllowed, "This endpoint accepts only %s.", methods())
 	}
 
-	if c.identity, err = c.admit(c.r); err != nil {
+	if c.identity, err = c.admit(c.request); err != nil {
 		return nil, err
 	}
-	if c.r.ContentLength == 0 {
-		web.KeepConn(c.r.Context())() // from now on, the connection does not count as unauthenticated
+	if c.request.ContentLength == 0 {
+		// The request is complete and admitted. Keeping its connection for an instant stops it from counting as unauthenticated.
+		done := web.KeepConn(c.request.Context())
+		done()
 	}
-	if c.ReadOnly && c.r.Method == http.MethodPost {
+	if c.ReadOnly && c.request.Method == http.MethodPost {
 		return nil, fail(codeForbidden, "This user is read-only.")
 	}
 

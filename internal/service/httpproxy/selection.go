@@ -90,7 +90,8 @@ func (sel *selection) parseFilter(query url.Values) (err error) {
 			if _, err := filter.Compile(next); err != nil {
 				return fail(http.StatusBadRequest, "Invalid filter: %v", err)
 			}
-			if text += " && (" + next + ")"; len(text) > 2*filter.MaxBytes {
+			text += " && (" + next + ")"
+			if len(text) > 2*filter.MaxBytes {
 				break // it is already too long to compile
 			}
 		}
@@ -125,7 +126,8 @@ func (sel *selection) parseOptions(query url.Values) (err error) {
 	}
 
 	isolation := cmp.Or(query.Get("isolation"), "read_committed")
-	if sel.committed = isolation == "read_committed"; !sel.committed && isolation != "read_uncommitted" {
+	sel.committed = isolation == "read_committed"
+	if !sel.committed && isolation != "read_uncommitted" {
 		return badParameter("isolation", "read_committed or read_uncommitted")
 	}
 

@@ -101,7 +101,7 @@ const (
 
 // Server is an HTTP proxy.
 type Server struct {
-	o      Options
+	opts   Options
 	timing timing
 	mux    *http.ServeMux
 	logins *weblogin.Verifier[Caller]
@@ -136,17 +136,26 @@ func New(opts Options) *Server {
 	}
 
 	s := &Server{
-		o: opts, limits: newLimits(opts.MaxConns, opts.Anonymous == nil), reads: budget.NewReads(budget.DefaultReadMemory),
-		sessions: map[sessionKey]*session{}, instances: map[instanceKey]*instance{},
+		opts:      opts,
+		limits:    newLimits(opts.MaxConns, opts.Anonymous == nil),
+		reads:     budget.NewReads(budget.DefaultReadMemory),
+		sessions:  map[sessionKey]*session{},
+		instances: map[instanceKey]*instance{},
 		timing: timing{
-			delivery: 30 * time.Second, write: 30 * time.Second, check: 5 * time.Second,
-			idleSession: 30 * time.Second, idleStream: time.Hour, idleUpload: 5 * time.Minute,
+			delivery:    30 * time.Second,
+			write:       30 * time.Second,
+			check:       5 * time.Second,
+			idleSession: 30 * time.Second,
+			idleStream:  time.Hour,
+			idleUpload:  5 * time.Minute,
 		},
 	}
 
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.closing, s.beginClose = context.WithCancel(s.ctx)
-	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{Password: opts.Password, Token: opts.Token, Report: s.reportLogin, Now: opts.Now})
+	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{
+		Password: opts.Password, Token: opts.Token, Report: s.reportLogin, Now: opts.Now,
+	})
 	s.mux = s.newMux()
 	return s
 }
@@ -155,21 +164,21 @@ func New(opts Options) *Server {
 // web.ErrListen. It must not be called concurrently with itself or Close.
 func (s *Server) Listen(address web.Address) (string, error) {
 	listener, err := web.Listen(address, web.Options{
-		TLS: s.o.TLS, MaxConns: s.o.MaxConns, ConnContext: weblogin.ConnContext, Log: s.o.Log,
+		TLS: s.opts.TLS, MaxConns: s.opts.MaxConns, ConnContext: weblogin.ConnContext, Log: s.opts.Log,
 		ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute,
 	})
 	if err != nil {
 		return "", err
 	}
 
-	hosts := append([]string{address.Host}, s.o.Hosts...)
+	hosts := append([]string{address.Host}, s.opts.Hosts...)
 	listener.Serve(s.closing, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
 	s.listeners = append(s.listeners, listener)
 	return listener.Address().String(), nil
 }
 
-// begin counts a task that Close must wait for, unless Close has been called.
-func (s *Server) begin() bool {
+// beginTask counts a task that Close must wait for, unless Close has been called.
+func (s *Server) beginTask() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing.Err() != nil {

@@ -26,7 +26,7 @@ type sessionKey struct {
 // session holds the connections and the caches of one caller. Only requests that have just been admitted with the same credentials
 // can reach it.
 type session struct {
-	s      *Server
+	server *Server
 	key    sessionKey
 	caller Caller
 	// client is for all requests except Produce and those of group members. None of them waits at the broker.
@@ -40,11 +40,11 @@ type session struct {
 	committed, uncommitted watcher
 	releaseSlot            func()
 
-	// Guarded by s.mu:
-	users     int         // the calls and the consumer instances that keep the session open
-	used      bool        // since the last sweep
-	sweeper   *time.Timer // runs sweep
-	producers []*producer // idle, the most recently used last
+	// Guarded by server.mu:
+	refs           int         // the calls and the consumer instances that keep the session open
+	usedSinceSweep bool        // since the last sweep
+	sweeper        *time.Timer // runs sweep
+	producers      []*producer // idle, the most recently used last
 }
 
 // newClient returns a client that acts as a caller. It does not connect.
@@ -74,7 +74,7 @@ func (s *Server) openSession(id identity) (*session, error) {
 			return nil, err
 		}
 
-		ss = &session{s: s, key: id.key, caller: id.Caller, releaseSlot: release}
+		ss = &session{server: s, key: id.key, caller: id.Caller, releaseSlot: release}
 		if err := ss.connect(); err != nil {
 			release()
 			return nil, err
@@ -83,7 +83,7 @@ func (s *Server) openSession(id identity) (*session, error) {
 		s.sessions[id.key] = ss
 	}
 
-	ss.users++
+	ss.refs++
 	return ss, nil
 }
 
@@ -94,7 +94,9 @@ func (s *Server) evictSessionLocked(user string) bool {
 	var victim *session
 	full := s.sessionSlots.Used() >= s.sessionSlots.total
 	for key, ss := range s.sessions {
-		if ss.users == 0 && (key.user == user || (full && victim == nil)) {
+		isOwn := key.user == user
+		isFallback := full && victim == nil
+		if ss.refs == 0 && (isOwn || isFallback) {
 			victim = ss
 		}
 	}
@@ -112,51 +114,51 @@ func (ss *session) connect() (err error) {
 		opts.Timeout = requestTimeout
 		opts.UserAgent = clientID
 		opts.CacheBytes = 4 << 20
-		opts.Parsing = &ss.s.parsing
+		opts.Parsing = &ss.server.parsing
 		if ss.registry, err = schemaclient.New(opts); err != nil {
 			return err
 		}
-		ss.decoding = codec.FromClient(ss.s.ctx, ss.registry, time.Now)
+		ss.decoding = codec.FromClient(ss.server.ctx, ss.registry, time.Now)
 	}
 
-	ss.client, err = ss.s.newClient(ss.caller)
+	ss.client, err = ss.server.newClient(ss.caller)
 	return err
 }
 
 // release undoes one call of openSession, or ends the use by a consumer instance.
 func (ss *session) release() {
-	ss.s.mu.Lock()
-	defer ss.s.mu.Unlock()
-	ss.users--
-	ss.used = true
+	ss.server.mu.Lock()
+	defer ss.server.mu.Unlock()
+	ss.refs--
+	ss.usedSinceSweep = true
 }
 
 // sweep closes what has not been used since the last sweep.
 func (ss *session) sweep() {
-	ss.s.mu.Lock()
-	defer ss.s.mu.Unlock()
-	if ss.s.sessions[ss.key] != ss {
+	ss.server.mu.Lock()
+	defer ss.server.mu.Unlock()
+	if ss.server.sessions[ss.key] != ss {
 		return // the session was closed after the timer had fired
 	}
 
-	if ss.users == 0 && !ss.used {
+	if ss.refs == 0 && !ss.usedSinceSweep {
 		ss.closeLocked()
 		return
 	}
 
-	ss.used = false
+	ss.usedSinceSweep = false
 	ss.producers = slices.DeleteFunc(ss.producers, func(p *producer) bool {
-		idle := time.Since(p.used) >= ss.s.timing.idleSession
+		idle := time.Since(p.idleSince) >= ss.server.timing.idleSession
 		if idle {
 			go p.Close()
 		}
 		return idle
 	})
-	ss.sweeper.Reset(ss.s.timing.idleSession)
+	ss.sweeper.Reset(ss.server.timing.idleSession)
 }
 
 func (ss *session) closeLocked() {
-	delete(ss.s.sessions, ss.key)
+	delete(ss.server.sessions, ss.key)
 	ss.sweeper.Stop()
 	ss.releaseSlot()
 	go ss.client.Close()

@@ -31,7 +31,7 @@ type stream struct {
 
 // streamRecords is GET /topics/{topic}/records.
 func (c *call) streamRecords() (any, error) {
-	if c.isEventSource() && strings.HasSuffix(c.r.Header.Get("Last-Event-ID"), endedSuffix) {
+	if c.isEventSource() && strings.HasSuffix(c.request.Header.Get("Last-Event-ID"), endedSuffix) {
 		return noContent{}, nil // this status closes an EventSource
 	}
 
@@ -40,7 +40,7 @@ func (c *call) streamRecords() (any, error) {
 		return nil, err
 	}
 	c.hold(release)
-	c.hold(web.KeepConn(c.r.Context()))
+	c.hold(web.KeepConn(c.request.Context()))
 
 	st := &stream{call: c, eventAt: time.Now(), checkedAt: time.Now()}
 	if st.selection, err = c.parseSelection(); err != nil {
@@ -52,9 +52,9 @@ func (c *call) streamRecords() (any, error) {
 
 	err = st.run()
 	// The client decides whether to skip an unreadable record, so the position after it is only offered in the error.
-	if e, ok := errors.AsType[*apiError](err); ok && e.obstacle != nil {
+	if e, ok := errors.AsType[*apiError](err); ok && e.blockingRecord != nil {
 		i := slices.IndexFunc(st.cursors, func(at cursor) bool { return at.partition == e.Partition })
-		st.cursors[i] = cursor{e.Partition, e.Offset + 1, -1}
+		st.cursors[i] = cursor{partition: e.Partition, offset: e.Offset + 1, epoch: noEpoch}
 		e.ResumeID = st.String()
 	}
 
@@ -71,26 +71,43 @@ func (c *call) streamRecords() (any, error) {
 
 // open determines where the stream starts and ends.
 func (st *stream) open() (err error) {
-	name := st.r.PathValue("topic")
+	name := st.request.PathValue("topic")
 	if id := st.givenEventID(); id != "" {
-		if st.position, err = parsePosition(id); err != nil {
-			return err
-		}
-		if st.partitions != nil {
-			st.cursors = slices.DeleteFunc(st.cursors, func(at cursor) bool { return !slices.Contains(st.partitions, at.partition) })
-		}
-		err = st.refresh(name, 0)
-	} else if st.topic, err = st.session.topic(name, 0); err == nil {
-		st.topicID = st.topic.id
-		if err = st.addPartitions(); err == nil {
-			err = st.seek()
-		}
+		err = st.resume(name, id)
+	} else {
+		err = st.start(name)
+	}
+	if err != nil {
+		return err
 	}
 
-	if err == nil && !st.follow {
+	if !st.follow {
 		st.ends, err = st.findOffsets(latest)
 	}
 	return err
+}
+
+// resume takes the position from an event ID, without the partitions that are not selected.
+func (st *stream) resume(name, id string) (err error) {
+	if st.position, err = parsePosition(id); err != nil {
+		return err
+	}
+	if st.partitions != nil {
+		st.cursors = slices.DeleteFunc(st.cursors, func(at cursor) bool { return !slices.Contains(st.partitions, at.partition) })
+	}
+	return st.refresh(name, 0)
+}
+
+// start takes the position from the parameters.
+func (st *stream) start(name string) (err error) {
+	if st.topic, err = st.session.topic(name, 0); err != nil {
+		return err
+	}
+	st.topicID = st.topic.id
+	if err := st.addPartitions(); err != nil {
+		return err
+	}
+	return st.seek()
 }
 
 // findOffsets returns the offsets at a timestamp of the partitions in the stream's position.
@@ -173,7 +190,7 @@ func (st *stream) addPartitions() error {
 		case len(st.cursors) == maxStreamPartitions:
 			return errTooWide
 		default:
-			st.cursors = slices.Insert(st.cursors, i, cursor{partition, 0, -1})
+			st.cursors = slices.Insert(st.cursors, i, cursor{partition: partition, offset: 0, epoch: noEpoch})
 		}
 	}
 	return nil
@@ -192,7 +209,7 @@ func (st *stream) run() error {
 			return err
 		}
 
-		if err := st.report(err); err != nil {
+		if err := st.sendStatus(err); err != nil {
 			return err
 		}
 		if !st.follow && len(st.unfinished()) == 0 {
@@ -204,10 +221,10 @@ func (st *stream) run() error {
 			if err != nil {
 				timeout = retryDelay
 			}
-			st.session.await(st.r.Context(), map[*topic][]cursor{st.topic: healthy}, st.committed, timeout, wake)
+			st.session.await(st.request.Context(), map[*topic][]cursor{st.topic: healthy}, st.committed, timeout, wake)
 		}
 
-		if err := st.mayContinue(); err != nil {
+		if err := st.checkContinue(); err != nil {
 			return err
 		}
 	}
@@ -218,10 +235,10 @@ func (st *stream) mustEnd(err error) bool {
 	return err != nil && (st.stopped != nil || !explain(err).temporary())
 }
 
-// mayContinue returns the reason to end the stream, if there is one. It verifies the caller again when that is due.
-func (st *stream) mayContinue() error {
+// checkContinue returns the reason to end the stream, if there is one. It verifies the caller again when that is due.
+func (st *stream) checkContinue() error {
 	switch {
-	case st.r.Context().Err() != nil:
+	case st.request.Context().Err() != nil:
 		return errClosing // or the client has left
 	case time.Since(st.eventAt) > st.timing.idleStream:
 		return fail(http.StatusRequestTimeout, "The stream was idle for too long. Resume it with the last event ID.")
@@ -248,7 +265,7 @@ func (st *stream) round() (healthy []cursor, problem error) {
 		return nil, problem
 	}
 
-	results, err := st.session.fetch(st.r.Context(), st.topic, st.unfinished(), st.committed, st.newRoom())
+	results, err := st.session.fetch(st.request.Context(), st.topic, st.unfinished(), st.committed, st.newRoom())
 	if err != nil {
 		return nil, err
 	}
@@ -282,7 +299,7 @@ func (st *stream) fetchError(result fetched) *apiError {
 	switch at := result.from; {
 	case result.err == nil:
 		return nil
-	case explain(result.err).obstacle != nil:
+	case explain(result.err).blockingRecord != nil:
 		return explain(result.err)
 	case errors.Is(result.err, rangeread.ErrDeleted):
 		return fail(codeRecordsDeleted, "The records at offsets %d to %d of partition %d were deleted before they were sent. Start a new "+
@@ -295,9 +312,9 @@ func (st *stream) fetchError(result fetched) *apiError {
 	return fail(e.Code, "%s (partition %d)", e.Message, result.from.partition)
 }
 
-// report sends the position of a stream that has sent nothing yet. Later, it keeps a quiet connection open, and warns the client of an
+// sendStatus sends the position of a stream that has sent nothing yet. Later, it keeps a quiet connection open, and warns the client of an
 // error that has lasted.
-func (st *stream) report(problem error) error {
+func (st *stream) sendStatus(problem error) error {
 	if problem == nil {
 		st.failingSince = time.Time{}
 	} else if st.failingSince.IsZero() {
@@ -317,7 +334,8 @@ func (st *stream) report(problem error) error {
 
 // appendPosition appends an event that only gives the client its position.
 func (st *stream) appendPosition(out []byte) []byte {
-	if st.sentID == "" && len(out) == 0 && st.isEventSource() && st.startsAtEnd() && st.givenEventID() == "" {
+	isFirstEvent := st.sentID == "" && len(out) == 0
+	if isFirstEvent && st.isEventSource() && st.startsAtEnd() && st.givenEventID() == "" {
 		// Some implementations of EventSource ignore the ID of an event without data, and would resume at a later end.
 		return appendEvent(out, "start", st.String(), []byte("{}\n"))
 	}
@@ -347,13 +365,13 @@ func (b *eventBuffer) add(result fetched, decoder *codec.Decoder) error {
 	i := slices.IndexFunc(b.cursors, func(at cursor) bool { return at.partition == result.from.partition })
 	for _, record := range result.records {
 		if !b.follow && record.Offset >= b.ends[record.Partition] {
-			b.cursors[i] = cursor{record.Partition, record.Offset, -1}
+			b.cursors[i] = cursor{partition: record.Partition, offset: record.Offset, epoch: noEpoch}
 			return nil
 		}
 
 		data, err := b.render(record, decoder)
 		if err == nil {
-			b.cursors[i] = after(record)
+			b.cursors[i] = cursorAfter(record)
 			if data != nil {
 				err = b.addEvent(data)
 			}
@@ -367,15 +385,19 @@ func (b *eventBuffer) add(result fetched, decoder *codec.Decoder) error {
 	return nil
 }
 
-// addEvent appends an event at the current position. Without data, the event only has the ID.
-func (b *eventBuffer) addEvent(data []byte) error {
-	if b.id = b.String(); len(b.id)+len(endedSuffix) > maxEventID {
+// updateID sets b.id to the current position, and fails if that is too long for an event ID.
+func (b *eventBuffer) updateID() error {
+	b.id = b.String()
+	if len(b.id)+len(endedSuffix) > maxEventID {
 		return errTooWide
 	}
+	return nil
+}
 
-	if data == nil {
-		b.events = b.appendPosition(b.events)
-		return b.writeEvents()
+// addEvent appends the event of a record at the current position, and sends the buffer if it is full.
+func (b *eventBuffer) addEvent(data []byte) error {
+	if err := b.updateID(); err != nil {
+		return err
 	}
 
 	b.events = appendEvent(b.events, "", b.id, data)
@@ -390,7 +412,7 @@ func (b *eventBuffer) addEvent(data []byte) error {
 // writeEvents sends the buffered events, and returns the reason to end the stream, if there is one.
 func (b *eventBuffer) writeEvents() error {
 	if b.write(b.events, b.id) == nil {
-		b.stopped = b.mayContinue() // a slow client can make one round last a long time
+		b.stopped = b.checkContinue() // a slow client can make one round last a long time
 	}
 	b.events = nil
 	return b.stopped
@@ -399,7 +421,10 @@ func (b *eventBuffer) writeEvents() error {
 // flush sends the remaining events, and the position if it has moved past records that were not selected.
 func (b *eventBuffer) flush() error {
 	if b.String() != cmp.Or(b.id, b.sentID) {
-		return b.addEvent(nil)
+		if err := b.updateID(); err != nil {
+			return err
+		}
+		b.events = b.appendPosition(b.events)
 	}
 	if len(b.events) > 0 {
 		return b.writeEvents()

@@ -60,7 +60,8 @@ func (c *call) subscribe(inst *instance) (any, error) {
 	defer inst.changing.Unlock()
 	subscribed := inst.member.Load() != nil
 	inst.mu.Lock()
-	removed, assigned := inst.removed, !subscribed && len(inst.positions) > 0
+	removed := inst.removed
+	assigned := !subscribed && len(inst.positions) > 0
 	unchanged := subscribed && slices.Equal(inst.topics, req.Topics) && inst.pattern == req.Pattern
 	otherKind := subscribed && (inst.pattern == "") != (req.Pattern == "")
 	inst.mu.Unlock()
@@ -93,13 +94,18 @@ func (in *instance) join(opts []kgo.Opt) (*kgo.Client, error) {
 	}
 
 	type offsets = map[string]map[int32]kgo.Offset
-	return in.s.newClient(caller, append(opts,
-		kgo.ConsumerGroup(in.key.group), kgo.DisableAutoCommit(),
+	return in.server.newClient(caller, append(opts,
+		kgo.ConsumerGroup(in.key.group),
+		kgo.DisableAutoCommit(),
 		kgo.Balancers(balancer{kgo.RangeBalancer()}, balancer{kgo.RoundRobinBalancer()}),
-		kgo.MetadataMaxAge(in.s.timing.check+time.Second), kgo.HeartbeatInterval(time.Second),
+		kgo.MetadataMaxAge(in.server.timing.check+time.Second),
+		kgo.HeartbeatInterval(time.Second),
 		// Without offsets, the member has no partitions to fetch.
 		kgo.AdjustFetchOffsetsFn(func(context.Context, offsets) (offsets, error) { return offsets{}, nil }),
-		kgo.OnPartitionsAssigned(in.onAssigned), kgo.OnPartitionsRevoked(in.onRevoked), kgo.OnPartitionsLost(in.onLost))...)
+		kgo.OnPartitionsAssigned(in.onAssigned),
+		kgo.OnPartitionsRevoked(in.onRevoked),
+		kgo.OnPartitionsLost(in.onLost),
+	)...)
 }
 
 var errGroupData = fail(codeKafka, "Another member of the group has sent a subscription or an assignment that is too large.")
@@ -117,7 +123,8 @@ func (b balancer) ParseSyncAssignment(assignment []byte) (map[string][]int32, er
 func (b balancer) MemberBalancer(members []kmsg.JoinGroupResponseMember) (kgo.GroupMemberBalancer, map[string]struct{}, error) {
 	total := 0
 	for _, m := range members {
-		if total += len(m.ProtocolMetadata); len(m.ProtocolMetadata) > maxGroupBytes || total > 4*maxGroupBytes {
+		total += len(m.ProtocolMetadata)
+		if len(m.ProtocolMetadata) > maxGroupBytes || total > 4*maxGroupBytes {
 			return nil, nil, errGroupData
 		}
 	}
@@ -144,7 +151,8 @@ func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[strin
 	defer in.mu.Unlock()
 	in.revoking = true
 	// The wait ends when the client commits or polls, or when the instance leaves the group. Those need in.mu.
-	for waiting := !in.autoCommit; waiting && in.processing && in.member.Load() == member; {
+	waiting := !in.autoCommit
+	for waiting && in.processing && in.member.Load() == member {
 		in.mu.Unlock()
 		select {
 		case <-in.settled:
@@ -291,7 +299,8 @@ func (c *call) assign(inst *instance) (any, error) {
 		}
 		// A topic that does not exist may be created by the first record.
 		_, err := c.session.topicWith(at.Topic, at.Partition)
-		if missing[at.Topic] = hasCode(err, codeTopicNotFound); err != nil && !missing[at.Topic] {
+		missing[at.Topic] = hasCode(err, codeTopicNotFound)
+		if err != nil && !missing[at.Topic] {
 			return nil, err
 		}
 	}
@@ -310,7 +319,8 @@ func (c *call) assign(inst *instance) (any, error) {
 
 	positions := map[clusterinfo.TopicPartition]*partitionPosition{}
 	for _, at := range partitions {
-		positions[clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}] = cmp.Or(inst.positions[at], &partitionPosition{})
+		key := clusterinfo.TopicPartition{Topic: names[at.Topic], Partition: at.Partition}
+		positions[key] = cmp.Or(inst.positions[at], &partitionPosition{})
 	}
 	inst.positions = positions
 	maps.DeleteFunc(inst.awaited, func(name string, _ bool) bool { return names[name] == "" })

@@ -28,10 +28,13 @@ func (t *topic) has(partition int32) bool {
 	return partition >= 0 && int(partition) < len(t.partitions)
 }
 
-// leader returns -1 if the partition has no leader or does not exist.
+// noLeader is the leader of a partition that has none.
+const noLeader = -1
+
+// leader returns noLeader if the partition has no leader or does not exist.
 func (t *topic) leader(partition int32) int32 {
 	if !t.has(partition) {
-		return -1
+		return noLeader
 	}
 	return t.partitions[partition].Leader
 }
@@ -52,7 +55,7 @@ func checkTopicName(name string) error {
 // metadata returns the brokers and the given topics. create lets the brokers create missing topics.
 func (ss *session) metadata(create bool, topics ...string) (*kmsg.MetadataResponse, error) {
 	return sched.Hedge(func() (*kmsg.MetadataResponse, error) {
-		ctx, cancel := ss.s.requestContext()
+		ctx, cancel := ss.server.requestContext()
 		defer cancel()
 		// The list is not nil, which would ask for all topics.
 		req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}, AllowAutoTopicCreation: create}
@@ -120,7 +123,7 @@ func (ss *session) topicToWrite(name string) (*topic, error) {
 	for deadline := time.Now().Add(2 * time.Second); ; {
 		t, err = ss.loadTopic(name, true)
 		pending := hasCode(err, codeTopicNotFound) || errors.Is(err, kerr.LeaderNotAvailable)
-		if !pending || time.Now().After(deadline) || sched.Sleep(ss.s.ctx, backoff.Next()) != nil {
+		if !pending || time.Now().After(deadline) || sched.Sleep(ss.server.ctx, backoff.Next()) != nil {
 			ss.topics.put(name, t, err == nil)
 			return t, err
 		}

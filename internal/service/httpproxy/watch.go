@@ -38,7 +38,7 @@ func (ss *session) await(ctx context.Context, at map[*topic][]cursor, committed 
 		w = &ss.committed
 	}
 
-	self := &waiter{at, wake}
+	self := &waiter{at: at, wake: wake}
 	w.mu.Lock()
 	if w.waiting == nil {
 		w.waiting = map[*waiter]struct{}{}
@@ -74,7 +74,7 @@ func (w *watcher) run(ss *session, committed bool) {
 		}
 		w.mu.Unlock()
 
-		ctx, cancel := context.WithTimeout(ss.s.ctx, ss.s.timing.check)
+		ctx, cancel := context.WithTimeout(ss.server.ctx, ss.server.timing.check)
 		ends, _ := ss.listOffsets(ctx, partitionsOf(waiters), latest, committed) // readers find the errors themselves
 		cancel()
 
