@@ -92,7 +92,7 @@ func (s *Store[V]) join(clusterID string, opts sampler.Options, from netip.Addr)
 	clusterUser := &ClusterUser[V]{Login: *opts.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
 	clusterUser.sso, _ = clusterUser.Tokens.(*sso.Session) // nil for a password
 	var err error
-	if clusterUser.Views, err = s.o.Connect(ctx, clusterID, opts, from); err != nil {
+	if clusterUser.Views, err = s.opts.Connect(ctx, clusterID, opts, from); err != nil {
 		stop()
 		return nil, err
 	}
@@ -106,7 +106,8 @@ func (s *Store[V]) join(clusterID string, opts sampler.Options, from netip.Addr)
 func (s *Store[V]) leave(clusterUser *ClusterUser[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if clusterUser.sessions--; clusterUser.sessions > 0 {
+	clusterUser.sessions--
+	if clusterUser.sessions > 0 {
 		return
 	}
 
@@ -136,9 +137,9 @@ func (s *Store[V]) watch(clusterUser *ClusterUser[V], opts sampler.Options) {
 		s.sessions.expire()
 		// Other errors, such as an unreachable cluster, say nothing about the password.
 		if err := connpool.CheckLogin(clusterUser.ctx, opts.Connection()); errors.Is(err, connpool.ErrLogin) {
-			s.o.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
+			s.opts.Log.Info("Logging user out of the console: the cluster no longer accepts the password",
 				"user", wording.Clip(clusterUser.User, 100))
-			s.sessions.closeOf(clusterUser)
+			s.sessions.closeAllOf(clusterUser)
 		}
 	}
 }

@@ -21,10 +21,10 @@ type sessions[V any] struct {
 
 // Session is the session of a logged-in user. Its streams are closed when its context is canceled.
 type Session[V any] struct {
-	Token string
-	User  string
-	until time.Time // expiry: the login time plus SessionTime
-	seen  time.Time // time of the last request
+	Token    string
+	User     string
+	expires  time.Time // expiry: the login time plus SessionTime
+	lastSeen time.Time // time of the last request
 	// ClusterUser holds the user's cluster connections. It is nil for users from the users file.
 	ClusterUser *ClusterUser[V]
 	ctx         context.Context
@@ -50,8 +50,13 @@ func (s *sessions[V]) open(user string, clusterUser *ClusterUser[V]) *Session[V]
 
 	ctx, end := context.WithCancel(context.Background())
 	session := &Session[V]{
-		Token: hex.EncodeToString(token), User: user, until: s.now().Add(SessionTime), seen: s.now(),
-		ClusterUser: clusterUser, ctx: ctx, end: end,
+		Token:       hex.EncodeToString(token),
+		User:        user,
+		expires:     s.now().Add(SessionTime),
+		lastSeen:    s.now(),
+		ClusterUser: clusterUser,
+		ctx:         ctx,
+		end:         end,
 	}
 
 	s.mu.Lock()
@@ -78,12 +83,12 @@ func (s *sessions[V]) find(token string) *Session[V] {
 		return nil
 	}
 
-	session.seen = s.now()
+	session.lastSeen = s.now()
 	return session
 }
 
 func (s *sessions[V]) expiredLocked(session *Session[V]) bool {
-	return s.now().After(session.until) || s.now().Sub(session.seen) > idleTime
+	return s.now().After(session.expires) || s.now().Sub(session.lastSeen) > idleTime
 }
 
 func (s *sessions[V]) close(session *Session[V]) {
@@ -97,8 +102,8 @@ func (s *sessions[V]) closeLocked(session *Session[V]) {
 	session.end()
 }
 
-// closeOf ends all sessions of a user.
-func (s *sessions[V]) closeOf(clusterUser *ClusterUser[V]) {
+// closeAllOf ends all sessions of a user.
+func (s *sessions[V]) closeAllOf(clusterUser *ClusterUser[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, session := range s.byToken {
@@ -133,8 +138,13 @@ func (s *sessions[V]) dropOldestLocked() {
 
 	var oldest *Session[V]
 	for _, session := range s.byToken {
-		if oldest == nil || count[session.User] > count[oldest.User] ||
-			(count[session.User] == count[oldest.User] && session.until.Before(oldest.until)) {
+		if oldest == nil {
+			oldest = session
+			continue
+		}
+		hasMore := count[session.User] > count[oldest.User]
+		hasAsMany := count[session.User] == count[oldest.User]
+		if hasMore || (hasAsMany && session.expires.Before(oldest.expires)) {
 			oldest = session
 		}
 	}
@@ -161,7 +171,7 @@ func (s *sessions[V]) limitTokenSessions(user string, limit int) {
 		}
 	}
 
-	slices.SortFunc(own, func(a, b *Session[V]) int { return a.seen.Compare(b.seen) })
+	slices.SortFunc(own, func(a, b *Session[V]) int { return a.lastSeen.Compare(b.lastSeen) })
 	for _, session := range own[:max(0, len(own)-limit)] {
 		s.closeLocked(session)
 	}

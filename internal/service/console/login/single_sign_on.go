@@ -23,19 +23,21 @@ const maxTokenSessions = 5
 
 // openSSO prepares single sign-on, if it is configured. It requires a cluster that authenticates each user's token.
 func (s *Store[V]) openSSO(ctx context.Context) (err error) {
-	if !s.o.SSO.Enabled() {
-		err = s.o.SSO.Validate()
+	if !s.opts.SSO.Enabled() {
+		err = s.opts.SSO.Validate()
 	} else {
-		s.SSO, err = sso.New(ctx, s.o.SSO, s.o.Now)
+		s.SSO, err = sso.New(ctx, s.opts.SSO, s.opts.Now)
+	}
+	if err != nil {
+		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w (KAFKA_CONSOLE_OIDC_* in a container)", err)
 	}
 
+	acceptsTokens := func(cluster sampler.Options) bool { return slices.Contains(cluster.Mechanisms, auth.OAuthBearer) }
 	switch {
-	case err != nil:
-		return fmt.Errorf("invalid single sign-on (OIDC) configuration: %w (KAFKA_CONSOLE_OIDC_* in a container)", err)
-	case s.SSO == nil || s.o.Locked: // nobody can log in with a token, so the cluster does not matter
-	case s.o.UsersFile != "":
+	case s.SSO == nil || s.opts.Locked: // nobody can log in with a token, so the cluster does not matter
+	case s.opts.UsersFile != "":
 		return errors.New("single sign-on cannot be combined with a users file, whose users share one Kafka identity")
-	case !slices.ContainsFunc(s.o.Clusters, func(o sampler.Options) bool { return slices.Contains(o.Mechanisms, auth.OAuthBearer) }):
+	case !slices.ContainsFunc(s.opts.Clusters, acceptsTokens):
 		return errors.New("single sign-on requires a cluster that accepts each user's token: set its security.protocol to SASL_SSL or " +
 			"SASL_PLAINTEXT, leave out sasl.jaas.config, and leave out sasl.mechanism or set it to OAUTHBEARER. " +
 			"Otherwise, remove the issuer (KAFKA_CONSOLE_OIDC_ISSUER_URL in a container)")
@@ -45,29 +47,29 @@ func (s *Store[V]) openSSO(ctx context.Context) (err error) {
 
 // CheckSSO logs why single sign-on would fail. The console starts regardless, and tries again at the next login.
 func (s *Store[V]) CheckSSO() {
-	if issuer, ok := web.ParseURL(s.o.SSO.Issuer); ok && issuer.Scheme == "http" {
-		s.o.Log.Warn("The console's identity provider does not use https, so tokens can be intercepted", "issuer", s.o.SSO.Issuer)
+	if issuer, ok := web.ParseURL(s.opts.SSO.Issuer); ok && issuer.Scheme == "http" {
+		s.opts.Log.Warn("The console's identity provider does not use https, so tokens can be intercepted", "issuer", s.opts.SSO.Issuer)
 	}
 	if err := s.SSO.Check(); err != nil && s.ctx.Err() == nil {
 		f, _ := failure.Explain(err)
-		s.o.Log.Warn("Single sign-on is currently unavailable: " + strings.TrimSpace(f.Message+" "+f.Hint))
+		s.opts.Log.Warn("Single sign-on is currently unavailable: " + strings.TrimSpace(f.Message+" "+f.Hint))
 	}
 }
 
 // AcceptsPasswords reports whether users can log in with a password.
 func (s *Store[V]) AcceptsPasswords() bool {
-	cluster := s.o.Secured()
+	cluster := s.opts.Secured()
 	if s.SSO == nil || cluster == nil {
 		return s.Required()
 	}
-	return !s.o.SSO.Required &&
-		slices.ContainsFunc(connpool.LoginMechanisms, func(m string) bool { return slices.Contains(cluster.Mechanisms, m) })
+	isEnabled := func(mechanism string) bool { return slices.Contains(cluster.Mechanisms, mechanism) }
+	return !s.opts.SSO.Required && slices.ContainsFunc(connpool.LoginMechanisms, isEnabled)
 }
 
 // LogInWithToken authenticates to the cluster with a user's token and opens a session, which replaces previous unless
 // that is nil.
 func (s *Store[V]) LogInWithToken(tokens *sso.Session, from netip.Addr, previous *Session[V]) (*Session[V], error) {
-	cluster := s.o.Secured()
+	cluster := s.opts.Secured()
 	opts := cluster.Options
 	if listener := opts.TokenListener; listener != nil {
 		opts.Bootstrap, opts.Protocol, opts.Visit = listener.Bootstrap, listener.Protocol, listener.Visit
@@ -115,6 +117,6 @@ func (s *Store[V]) refreshTokens(clusterUser *ClusterUser[V]) {
 }
 
 func (s *Store[V]) endTokenSession(clusterUser *ClusterUser[V], cause error) {
-	s.o.Log.Info("Logging user out of the console: the token cannot be renewed", "user", wording.Clip(clusterUser.User, 100), "err", cause)
-	s.sessions.closeOf(clusterUser)
+	s.opts.Log.Info("Logging user out of the console: the token cannot be renewed", "user", wording.Clip(clusterUser.User, 100), "err", cause)
+	s.sessions.closeAllOf(clusterUser)
 }

@@ -37,7 +37,7 @@ type Store[V any] struct {
 	// SSO is nil without single sign-on.
 	SSO *sso.Provider
 
-	o        Options[V]
+	opts     Options[V]
 	ctx      context.Context
 	users    *users
 	sessions *sessions[V]
@@ -65,12 +65,12 @@ func New[V any](ctx context.Context, opts Options[V]) (*Store[V], error) {
 		return nil, err
 	}
 
-	s := &Store[V]{o: opts, ctx: ctx, users: users, sessions: newSessions[V](opts.Now), lockout: auth.NewLockout(opts.Now)}
+	s := &Store[V]{opts: opts, ctx: ctx, users: users, sessions: newSessions[V](opts.Now), lockout: auth.NewLockout(opts.Now)}
 	return s, s.openSSO(ctx)
 }
 
 // Required reports whether users must authenticate.
-func (s *Store[V]) Required() bool { return s.o.Secured() != nil || s.users.required() }
+func (s *Store[V]) Required() bool { return s.opts.Secured() != nil || s.users.required() }
 
 // LogIn verifies a password and opens a session, which replaces previous unless that is nil. ctx ends only the wait for its turn.
 func (s *Store[V]) LogIn(
@@ -94,7 +94,7 @@ func (s *Store[V]) LogIn(
 	}
 
 	if !ok {
-		s.o.Log.Warn("Console login failed", "user", wording.Clip(name, 100), "address", from.String())
+		s.opts.Log.Warn("Console login failed", "user", wording.Clip(name, 100), "address", from.String())
 		return nil, false, &failure.Error{
 			Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or password.",
 		}
@@ -105,7 +105,7 @@ func (s *Store[V]) LogIn(
 // checkPassword verifies a password against the secured cluster or, if there is none, against the users file. If it is correct, the
 // result has a ClusterUser in the first case, for whom the caller must open a session, and an entry of the file in the second.
 func (s *Store[V]) checkPassword(name, password string, from netip.Addr) (fileUser user, clusterUser *ClusterUser[V], ok bool, err error) {
-	if cluster := s.o.Secured(); cluster != nil {
+	if cluster := s.opts.Secured(); cluster != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the
 		// client would learn the result without being counted.
 		ctx, cancel := context.WithTimeout(s.ctx, loginTimeout)
@@ -128,7 +128,7 @@ func (s *Store[V]) openSession(name string, clusterUser *ClusterUser[V], from ne
 	if clusterUser != nil {
 		context.AfterFunc(session.ctx, func() { s.leave(clusterUser) })
 	}
-	s.o.Log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", from.String())
+	s.opts.Log.Info("Console login succeeded", "user", wording.Clip(name, 100), "address", from.String())
 	return session
 }
 

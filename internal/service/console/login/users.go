@@ -22,7 +22,7 @@ type users struct {
 	checking chan struct{}
 
 	mu      sync.Mutex
-	changed time.Time // the modification time of the file from which byName was read
+	modTime time.Time // the modification time of the file from which byName was read
 	byName  map[string]user
 }
 
@@ -60,7 +60,7 @@ func (u *users) load() error {
 
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if info.ModTime().Equal(u.changed) {
+	if info.ModTime().Equal(u.modTime) {
 		return nil
 	}
 	if info.Size() > maxUsersBytes {
@@ -75,7 +75,7 @@ func (u *users) load() error {
 	if err != nil {
 		return fmt.Errorf("invalid console users file %s: %w", u.path, err)
 	}
-	u.byName, u.changed = byName, info.ModTime()
+	u.byName, u.modTime = byName, info.ModTime()
 	return nil
 }
 
@@ -89,19 +89,21 @@ func parseUsers(b []byte) (map[string]user, error) {
 		}
 
 		fields := strings.Split(line, ":")
-		switch {
-		case len(fields) < 2 || fields[0] == "":
+		if len(fields) < 2 || fields[0] == "" {
 			return nil, fmt.Errorf("line %d: expected name:hash[:read-only][:connectors]", lineNumber)
-		case slices.ContainsFunc(fields[2:], func(option string) bool { return option != "read-only" && option != "connectors" }):
+		}
+
+		name, hash, options := fields[0], []byte(fields[1]), fields[2:]
+		if slices.ContainsFunc(options, func(option string) bool { return option != "read-only" && option != "connectors" }) {
 			return nil, fmt.Errorf("line %d: the fields after the hash must be read-only or connectors", lineNumber)
 		}
-		if _, err := bcrypt.Cost([]byte(fields[1])); err != nil {
+		if _, err := bcrypt.Cost(hash); err != nil {
 			return nil, fmt.Errorf("line %d: invalid bcrypt hash (generate one with brolga console hash-password)", lineNumber)
 		}
-		if _, twice := byName[fields[0]]; twice {
+		if _, twice := byName[name]; twice {
 			return nil, fmt.Errorf("line %d: duplicate user", lineNumber)
 		}
-		byName[fields[0]] = user{[]byte(fields[1]), slices.Contains(fields[2:], "read-only"), slices.Contains(fields[2:], "connectors")}
+		byName[name] = user{hash: hash, readOnly: slices.Contains(options, "read-only"), connectors: slices.Contains(options, "connectors")}
 	}
 	return byName, lines.Err()
 }

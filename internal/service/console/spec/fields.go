@@ -31,7 +31,7 @@ func fields(t reflect.Type) []field {
 		if name == "-" || name == "" {
 			continue
 		}
-		all = append(all, field{name, f.Tag.Get("doc"), strings.Contains(rest, "omit"), f.Type})
+		all = append(all, field{name: name, doc: f.Tag.Get("doc"), optional: strings.Contains(rest, "omit"), typ: f.Type})
 	}
 	return all
 }
@@ -83,13 +83,13 @@ func shapeOf(t reflect.Type) shape {
 	panic("BUG: unsupported API type " + t.String())
 }
 
-// values returns the values of an enum.
-func values(t reflect.Type) []string {
+// enumValues returns the values of an enum.
+func enumValues(t reflect.Type) []string {
 	return reflect.Zero(t).Interface().(jsontype.Enum).Values()
 }
 
-// named collects the structs and enums that routes use, in the order of their first use.
-func named(routes []Route) []reflect.Type {
+// namedTypes collects the structs and enums that routes use, in the order of their first use.
+func namedTypes(routes []Route) []reflect.Type {
 	var order []reflect.Type
 	seen := map[reflect.Type]bool{}
 	var visit func(reflect.Type)

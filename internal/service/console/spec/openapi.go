@@ -126,9 +126,9 @@ func parameters(route Route) []object {
 // schemas returns the schemas of the structs and enums that the routes use, sorted by name.
 func schemas(routes []Route) object {
 	var all object
-	for _, t := range named(routes) {
+	for _, t := range namedTypes(routes) {
 		if shapeOf(t) == shapeEnum {
-			all = append(all, pair{t.Name(), object{{"type", "string"}, {"enum", values(t)}}})
+			all = append(all, pair{t.Name(), object{{"type", "string"}, {"enum", enumValues(t)}}})
 			continue
 		}
 

@@ -95,7 +95,8 @@ func (c Config) httpClient() (*http.Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("failed to read the CA file: %w", err)
 		}
-		if secure.RootCAs = x509.NewCertPool(); !secure.RootCAs.AppendCertsFromPEM(pem) {
+		secure.RootCAs = x509.NewCertPool()
+		if !secure.RootCAs.AppendCertsFromPEM(pem) {
 			return nil, fmt.Errorf("the CA file %s contains no PEM certificate", c.CAFile)
 		}
 	}

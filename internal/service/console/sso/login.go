@@ -54,8 +54,12 @@ func (p *Provider) Begin(consoleURL, next string) (authorizeURL, pending string,
 	}
 
 	login := pendingLogin{
-		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: []byte(localPath(next)),
-		RedirectURL: cmp.Or(p.config.RedirectURL, consoleURL+CallbackPath), Expires: p.now().Add(LoginTime),
+		State:       rand.Text(),
+		Nonce:       rand.Text(),
+		Verifier:    oauth2.GenerateVerifier(),
+		Next:        []byte(localPath(next)),
+		RedirectURL: cmp.Or(p.config.RedirectURL, consoleURL+CallbackPath),
+		Expires:     p.now().Add(LoginTime),
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)}
 	for _, parameter := range p.config.Parameters {
@@ -73,9 +77,11 @@ func (p *Provider) Begin(consoleURL, next string) (authorizeURL, pending string,
 func localPath(next string) string {
 	path, _, _ := strings.Cut(next, "?")
 	path = strings.ReplaceAll(strings.ToLower(path), "%2e", ".") + "/"
-	if len(next) > maxNextBytes || !strings.HasPrefix(next, "/") || strings.HasPrefix(next, "//") ||
-		strings.Contains(path, "/./") || strings.Contains(path, "/../") ||
-		strings.ContainsFunc(next, func(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' }) {
+
+	isRooted := strings.HasPrefix(next, "/") && !strings.HasPrefix(next, "//")
+	hasDotSegment := strings.Contains(path, "/./") || strings.Contains(path, "/../")
+	hasUnsafeCharacter := strings.ContainsFunc(next, func(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' })
+	if len(next) > maxNextBytes || !isRooted || hasDotSegment || hasUnsafeCharacter {
 		return "/"
 	}
 	return next
@@ -143,7 +149,14 @@ func (p *Provider) exchange(ctx context.Context, login pendingLogin, code string
 	if !p.complete(login) {
 		return nil, rejected("This login has already been used.", "Try again.")
 	}
-	return &Session{p: p, at: discovered, User: issued.user, subject: idToken.Subject, redirectURL: login.RedirectURL, current: issued}, nil
+	return &Session{
+		User:        issued.user,
+		provider:    p,
+		endpoints:   discovered,
+		subject:     idToken.Subject,
+		redirectURL: login.RedirectURL,
+		current:     issued,
+	}, nil
 }
 
 // complete records a successful login. It reports false if the login was already completed.
@@ -159,7 +172,7 @@ func (p *Provider) complete(login pendingLogin) bool {
 	if len(p.completed) == maxCompleted {
 		p.completed = slices.Delete(p.completed, 0, 1)
 	}
-	p.completed = append(p.completed, completedLogin{login.State, login.Expires})
+	p.completed = append(p.completed, completedLogin{state: login.State, expires: login.Expires})
 	return true
 }
 

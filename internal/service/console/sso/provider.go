@@ -125,7 +125,8 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 
 	// The library's automatic detection would send a rejected code twice and report only the second error.
 	endpoint.AuthStyle = oauth2.AuthStyleInHeader
-	if p.config.ClientSecret == "" || (len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic")) {
+	acceptsBasic := len(metadata.AuthMethods) == 0 || slices.Contains(metadata.AuthMethods, "client_secret_basic")
+	if p.config.ClientSecret == "" || !acceptsBasic {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 
@@ -133,7 +134,10 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 	scopes := slices.DeleteFunc(slices.Clone(p.config.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })
 	discovered := &endpoints{
 		client: oauth2.Config{
-			ClientID: p.config.ClientID, ClientSecret: p.config.ClientSecret, Endpoint: endpoint, Scopes: slices.Insert(scopes, 0, oidc.ScopeOpenID),
+			ClientID:     p.config.ClientID,
+			ClientSecret: p.config.ClientSecret,
+			Endpoint:     endpoint,
+			Scopes:       slices.Insert(scopes, 0, oidc.ScopeOpenID),
 		},
 		verifier: found.Verifier(&oidc.Config{ClientID: p.config.ClientID, Now: p.now}),
 	}

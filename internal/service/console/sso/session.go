@@ -22,8 +22,8 @@ type Session struct {
 	// User is the name in the token's user claim. It can be trusted only after the cluster has accepted the token for it.
 	User string
 
-	p           *Provider
-	at          *endpoints // as discovered at the login
+	provider    *Provider
+	endpoints   *endpoints // as discovered at the login
 	subject     string     // the sub claim of the ID token, which a refresh must not change
 	redirectURL string
 
@@ -53,7 +53,9 @@ const (
 // readTokens extracts the tokens from a response. For a refresh, idToken may be nil and previous holds the tokens in use.
 func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, previous tokens) (tokens, error) {
 	issued := tokens{
-		bearer: response.AccessToken, id: cmp.Or(rawIDToken(response), previous.id), refresh: cmp.Or(response.RefreshToken, previous.refresh),
+		bearer:  response.AccessToken,
+		id:      cmp.Or(rawIDToken(response), previous.id),
+		refresh: cmp.Or(response.RefreshToken, previous.refresh),
 	}
 	if p.config.UseIDToken {
 		issued.bearer = issued.id
@@ -82,7 +84,8 @@ func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, pre
 	if claims == nil { // an opaque token, which only brokers that use token introspection accept
 		claims = unverifiedClaims(issued.id)
 	}
-	if issued.user, _ = claims[p.config.UserClaim].(string); strings.TrimSpace(issued.user) == "" || len(issued.user) > maxUserBytes {
+	issued.user, _ = claims[p.config.UserClaim].(string)
+	if strings.TrimSpace(issued.user) == "" || len(issued.user) > maxUserBytes {
 		return issued, rejected(fmt.Sprintf("The token has no user name in its %s claim.", p.config.UserClaim),
 			"Request the scope that provides the claim, or configure the identity provider to add it.")
 	}
@@ -103,7 +106,7 @@ func unverifiedClaims(token string) map[string]any {
 	return claims
 }
 
-// state returns the current tokens, and the reason why the session is over or nil. The tokens are valid values in either case.
+// state returns the latest tokens, even if the session is over, and the reason why it is over or nil.
 func (s *Session) state() (tokens, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,7 +117,7 @@ func (s *Session) state() (tokens, error) {
 // error, the session is over.
 func (s *Session) Token() (string, error) {
 	t, err := s.state()
-	if err == nil && !s.p.now().Before(t.expires) {
+	if err == nil && !s.provider.now().Before(t.expires) {
 		_, _ = s.Refresh() // state reports the error
 		t, err = s.state()
 	}
@@ -135,24 +138,24 @@ func (s *Session) Refresh() (next time.Duration, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if now := s.p.now(); !now.Before(current.refreshAt) || !now.Before(current.expires) {
+	if now := s.provider.now(); !now.Before(current.refreshAt) || !now.Before(current.expires) {
 		current, err = s.renew(current)
 		s.mu.Lock()
 		s.current, s.ended = current, err
 		s.mu.Unlock()
 	}
-	return min(current.refreshAt.Sub(s.p.now()), current.expires.Sub(s.p.now())), err
+	return min(current.refreshAt.Sub(s.provider.now()), current.expires.Sub(s.provider.now())), err
 }
 
 // renew returns the tokens that replace current. If the session must end, it returns current and an error.
 func (s *Session) renew(current tokens) (tokens, error) {
-	p := s.p
+	p := s.provider
 	if current.refresh == "" {
 		current.refreshAt = current.expires
 		return current, s.endIfExpired(current, errors.New("the identity provider issued no refresh token"))
 	}
 
-	response, err := s.at.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: current.refresh}).Token()
+	response, err := s.endpoints.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: current.refresh}).Token()
 	var problem *oauth2.RetrieveError
 	// invalid_grant means that the provider no longer accepts the refresh token. After any other failure, the refresh is tried again.
 	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
@@ -162,23 +165,25 @@ func (s *Session) renew(current tokens) (tokens, error) {
 		return current, s.endIfExpired(current, tokenError(err))
 	}
 
-	idToken, err := p.verify(s.at, response)
+	idToken, err := p.verify(s.endpoints, response)
 	if err != nil {
 		return current, err
 	}
 	renewed, err := p.readTokens(response, idToken, current)
-	if err == nil && (renewed.user != s.User || (idToken != nil && idToken.Subject != s.subject)) {
-		err = errors.New("the refreshed token belongs to a different user")
-	}
 	if err != nil {
 		return current, err
+	}
+
+	subjectChanged := idToken != nil && idToken.Subject != s.subject
+	if renewed.user != s.User || subjectChanged {
+		return current, errors.New("the refreshed token belongs to a different user")
 	}
 	return renewed, nil
 }
 
 // endIfExpired returns an error, which ends the session, if the token has expired. cause is why it has not been renewed.
 func (s *Session) endIfExpired(t tokens, cause error) error {
-	if s.p.now().Before(t.expires) {
+	if s.provider.now().Before(t.expires) {
 		return nil
 	}
 	return fmt.Errorf("the token has expired: %w", cause)
@@ -186,15 +191,15 @@ func (s *Session) endIfExpired(t tokens, cause error) error {
 
 // LogoutURL returns the page that ends the user's session with the provider, or "" if the provider has none.
 func (s *Session) LogoutURL() string {
-	u, err := url.Parse(s.at.endSession)
-	if err != nil || s.at.endSession == "" {
+	u, err := url.Parse(s.endpoints.endSession)
+	if err != nil || s.endpoints.endSession == "" {
 		return ""
 	}
 
 	q := u.Query()
-	q.Set("client_id", s.p.config.ClientID)
+	q.Set("client_id", s.provider.config.ClientID)
 	q.Set("post_logout_redirect_uri", strings.TrimSuffix(s.redirectURL, CallbackPath)+"/")
-	if t, _ := s.state(); !s.p.config.UseIDToken { // a credential for the cluster must not end up in the browser's history
+	if t, _ := s.state(); !s.provider.config.UseIDToken { // a credential for the cluster must not end up in the browser's history
 		q.Set("id_token_hint", t.id)
 	}
 	u.RawQuery = q.Encode()
@@ -216,7 +221,7 @@ func (s *Session) Rejected() error {
 		return name + " " + wording.Clip(string(text), 200)
 	}
 	return rejected(fmt.Sprintf("The cluster rejected your token, which has %s, %s and %s.",
-		claim("iss"), claim("aud"), claim(s.p.config.UserClaim)),
+		claim("iss"), claim("aud"), claim(s.provider.config.UserClaim)),
 		"Check the brokers' sasl.oauthbearer settings: expected.issuer, expected.audience, sub.claim.name and jwks.endpoint.url. "+
 			"Their log has the reason.")
 }

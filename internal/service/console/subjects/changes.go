@@ -70,7 +70,8 @@ func (r Admin) Register(ctx context.Context, subject string, req view.NewSchema,
 	found, lookupErr := r.Client.Lookup(ctx, subject, definition)
 	switch {
 	case lookupErr == nil:
-		result.ID, result.Version, result.Existing = int(found.ID), found.Version, true
+		result.ID, result.Version = int(found.ID), found.Version
+		result.Existing = true
 		result.Message = fmt.Sprintf("Subject %s already has this schema as version %d.", subject, result.Version)
 		return result, nil
 	case !dryRun:
@@ -86,7 +87,8 @@ func (r Admin) Register(ctx context.Context, subject string, req view.NewSchema,
 		definition.Subject = subject
 		// No route validates the first version of a subject. An external registry may accept more than our parser.
 		if _, err = r.Client.Parse(plainCtx, definition); err != nil && !r.AuthorizesUsers() {
-			result.Warnings, err = []string{"The registry may reject this schema. " + codec.Reason(err)}, nil
+			result.Warnings = []string{"The registry may reject this schema. " + codec.Reason(err)}
+			err = nil
 		}
 	case codec.ErrorCode(lookupErr) == sr.ErrInvalidSchema.Code:
 		err = lookupErr
@@ -154,7 +156,8 @@ func readableReasons(messages []string) (reasons []string, with string) {
 func (r Admin) SetCompatibility(
 	ctx context.Context, subject string, level view.Compatibility, dryRun bool,
 ) (jsontype.Done, Request, error) {
-	done, verb := jsontype.Done{DryRun: dryRun}, tense(dryRun)
+	done := jsontype.Done{DryRun: dryRun}
+	verb := tense(dryRun)
 	body := map[string]view.Compatibility{"compatibility": level}
 	req := Request{Method: http.MethodPut, Path: schemaclient.SettingPath("config", subject), Body: body}
 
@@ -202,14 +205,17 @@ func (r Admin) Delete(ctx context.Context, subject string, deletion view.Subject
 		return done, err
 	}
 
-	what, path, deleted := "Subject "+subject, schemaclient.SubjectPath(subject), found.Deleted
+	what := "Subject " + subject
+	path := schemaclient.SubjectPath(subject)
+	deleted := found.Deleted
 	if deletion.Version != 0 {
 		i := slices.IndexFunc(found.History, func(v codec.SubjectVersion) bool { return v.Version == deletion.Version })
 		if i < 0 {
 			return done, failure.NotFound(fmt.Sprintf("Subject %s has no version %d.", subject, deletion.Version))
 		}
-		what, path, deleted = fmt.Sprintf("Version %d of subject %s", deletion.Version, subject),
-			versionPath(subject, deletion.Version), found.History[i].Deleted
+		what = fmt.Sprintf("Version %d of subject %s", deletion.Version, subject)
+		path = versionPath(subject, deletion.Version)
+		deleted = found.History[i].Deleted
 	}
 
 	var requests []Request

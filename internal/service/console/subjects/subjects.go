@@ -66,7 +66,8 @@ func (r Admin) Describe(ctx context.Context, subject string) view.SchemaRegistry
 	if subject != "" {
 		what = "This subject"
 	}
-	switch registry.Mode = wording.Clip(mode.Mode, 50); registry.Mode {
+	registry.Mode = wording.Clip(mode.Mode, 50)
+	switch registry.Mode {
 	case "READONLY", "READONLY_OVERRIDE":
 		registry.Notice = what + " is read-only, because its mode is " + registry.Mode + "."
 		var status struct {
@@ -89,7 +90,8 @@ func (r Admin) level(ctx context.Context, subject string, params ...sr.Param) (v
 		Level view.Compatibility `json:"compatibilityLevel"`
 	}
 	err := r.Get(ctx, schemaclient.SettingPath("config", subject), &config, params...)
-	if schemaclient.IsNotFound(err) || (!slices.Contains(config.Level.Values(), string(config.Level)) && err == nil) {
+	isKnown := slices.Contains(config.Level.Values(), string(config.Level))
+	if schemaclient.IsNotFound(err) || (err == nil && !isKnown) {
 		return "", nil
 	}
 	return config.Level, err
@@ -133,7 +135,6 @@ func (r Admin) Rows(ctx context.Context, names []string, global view.Compatibili
 func (r Admin) row(ctx context.Context, name string, global view.Compatibility) (row view.SubjectRow, versions []int, err error) {
 	row.Name = name
 	path := schemaclient.SubjectPath(name) + "/versions"
-
 	if err = r.Get(ctx, path, &versions); schemaclient.IsNotFound(err) {
 		row.Deleted = true
 		err = r.Get(ctx, path, &versions, sr.ShowDeleted)

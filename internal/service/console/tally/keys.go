@@ -17,10 +17,10 @@ const (
 
 // Keys finds the most frequent keys and estimates the number of distinct keys.
 type Keys struct {
-	seed   maphash.Seed
-	at     map[uint64]*counter // by the hash of the key
-	least  counters            // the same counters
-	hashes []uint64            // the smallest key hashes, in ascending order
+	seed    maphash.Seed
+	at      map[uint64]*counter // by the hash of the key
+	byCount counters            // the same counters
+	hashes  []uint64            // the smallest key hashes, in ascending order
 }
 
 // counter counts the occurrences of a key. count may include up to over occurrences of the keys that previously held
@@ -42,25 +42,26 @@ func (k *Keys) Add(key []byte) {
 
 	if c := k.at[hash]; c != nil {
 		c.count++
-		heap.Fix(&k.least, c.index)
+		heap.Fix(&k.byCount, c.index)
 		return
 	}
 
 	name := string(key[:min(len(key), maxKeyBytes)])
-	if len(k.least) < maxCounted {
+	if len(k.byCount) < maxCounted {
 		c := &counter{hash: hash, key: name, count: 1}
 		k.at[hash] = c
-		heap.Push(&k.least, c)
+		heap.Push(&k.byCount, c)
 		return
 	}
 
 	// The key takes over the counter with the lowest count, and inherits that count as its possible error.
-	c := k.least[0]
+	c := k.byCount[0]
 	delete(k.at, c.hash)
-	c.hash, c.key, c.over = hash, name, c.count
+	c.hash, c.key = hash, name
+	c.over = c.count
 	c.count++
 	k.at[hash] = c
-	heap.Fix(&k.least, 0)
+	heap.Fix(&k.byCount, 0)
 }
 
 // addHash adds a hash to the sketch if it is among the maxHashes smallest.
@@ -96,13 +97,13 @@ type Key struct {
 
 // Top returns the n most frequent keys, in the order of the counts that they are certain to have.
 func (k *Keys) Top(n int) []Key {
-	sorted := slices.SortedFunc(slices.Values(k.least), func(a, b *counter) int {
+	sorted := slices.SortedFunc(slices.Values(k.byCount), func(a, b *counter) int {
 		return cmp.Or(cmp.Compare(b.count-b.over, a.count-a.over), cmp.Compare(a.key, b.key))
 	})
 
 	var top []Key
 	for _, c := range sorted[:min(n, len(sorted))] {
-		top = append(top, Key{c.key, c.count, c.over})
+		top = append(top, Key{Key: c.key, Count: c.count, Over: c.over})
 	}
 	return top
 }

@@ -57,14 +57,12 @@ func (s *Sizes) Bars() []Bar {
 		if last := len(bars) - 1; last >= 0 && bars[last].Below == below {
 			bars[last].Count += n
 		} else if n > 0 || last >= 0 {
-			bars = append(bars, Bar{below, n})
+			bars = append(bars, Bar{Below: below, Count: n})
 		}
 
 		// Stop after the group of four buckets that holds the largest size.
-		if below > s.Max {
-			if b%4 == 3 {
-				break
-			}
+		if below > s.Max && b%4 == 3 {
+			break
 		}
 	}
 	return bars

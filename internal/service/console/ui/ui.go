@@ -47,28 +47,31 @@ const index = "index.html"
 func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix string) bool {
 	name = strings.TrimPrefix(name, "/")
 	if page, ok := strings.CutPrefix(name, "docs/"); ok {
-		return (&Pages{docs.Files}).file(w, r, page, false)
+		return (&Pages{docs.Files}).serveFile(w, r, page, false)
 	}
 
 	asset := strings.HasPrefix(name, "assets/")
-	if name != index && fs.ValidPath(name) && !compressed(name) && p.file(w, r, name, asset) {
+	// The index page needs a base element, and a compressed file is served only under the name of its original.
+	isServable := name != index && fs.ValidPath(name) && !compressed(name)
+	if isServable && p.serveFile(w, r, name, asset) {
 		return true
 	}
 
 	// A missing asset or script is an error, instead of HTML that the browser would try to run.
-	if asset || (path.Ext(name) != "" && fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")) {
+	isScript := fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")
+	if asset || isScript {
 		return false
 	}
-	return p.page(w, r, prefix)
+	return p.serveIndex(w, r, prefix)
 }
 
 func compressed(name string) bool {
 	return strings.HasSuffix(name, ".gz") || strings.HasSuffix(name, ".br")
 }
 
-// file sends a file, compressed if the browser supports it. It returns false if there is no such file. Browsers may cache an asset
+// serveFile sends a file, compressed if the browser supports it. It returns false if there is no such file. Browsers may cache an asset
 // indefinitely.
-func (p *Pages) file(w http.ResponseWriter, r *http.Request, name string, asset bool) bool {
+func (p *Pages) serveFile(w http.ResponseWriter, r *http.Request, name string, asset bool) bool {
 	accepts := r.Header.Get("Accept-Encoding")
 	for _, form := range []struct{ suffix, encoding string }{{".br", "br"}, {".gz", "gzip"}, {"", ""}} {
 		if form.encoding != "" && !strings.Contains(accepts, form.encoding) {
@@ -82,7 +85,7 @@ func (p *Pages) file(w http.ResponseWriter, r *http.Request, name string, asset 
 		return true
 	}
 
-	if b, ok := p.unpack(name); ok {
+	if b, ok := p.readGzipped(name); ok {
 		p.send(w, r, name, "", b, asset)
 		return true
 	}
@@ -143,8 +146,8 @@ func (p *Pages) readFile(name string) ([]byte, bool) {
 	return b, err == nil
 }
 
-// unpack decompresses a file for clients that do not accept gzip.
-func (p *Pages) unpack(name string) ([]byte, bool) {
+// readGzipped decompresses a file for clients that do not accept gzip.
+func (p *Pages) readGzipped(name string) ([]byte, bool) {
 	b, ok := p.readFile(name + ".gz")
 	if !ok {
 		return nil, false
@@ -157,11 +160,11 @@ func (p *Pages) unpack(name string) ([]byte, bool) {
 	return plain, err == nil
 }
 
-// page sends the index page with a base element, against which its relative links resolve.
-func (p *Pages) page(w http.ResponseWriter, r *http.Request, prefix string) bool {
+// serveIndex sends the index page with a base element, against which its relative links resolve.
+func (p *Pages) serveIndex(w http.ResponseWriter, r *http.Request, prefix string) bool {
 	body, ok := p.readFile(index)
 	if !ok {
-		if body, ok = p.unpack(index); !ok {
+		if body, ok = p.readGzipped(index); !ok {
 			return false
 		}
 	}

@@ -76,7 +76,9 @@ func Start(t testing.TB, now func() time.Time) *Provider {
 	t.Cleanup(p.server.Close)
 
 	dir := t.TempDir()
-	p.URL, p.CAFile, p.KeysFile = p.server.URL, filepath.Join(dir, "ca.pem"), filepath.Join(dir, "keys.json")
+	p.URL = p.server.URL
+	p.CAFile = filepath.Join(dir, "ca.pem")
+	p.KeysFile = filepath.Join(dir, "keys.json")
 	p.check(os.WriteFile(p.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.server.Certificate().Raw}), 0o600))
 	keys, err := json.Marshal(p.keys())
 	p.check(err)
