@@ -75,7 +75,7 @@ type instance struct {
 	failingSince time.Time // since when partitions have been unavailable, or zero
 }
 
-// owner is the caller who last used an instance. The instance counts as a user of that caller's session, which keeps it open.
+// owner is the caller who last used an instance. The instance counts in the refs of that caller's session, so that stays open.
 type owner struct {
 	identity
 	session *session

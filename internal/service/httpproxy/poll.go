@@ -130,9 +130,9 @@ func (a *pollAttempt) run(deadline time.Time) (done bool, _ error) {
 		}
 	}
 
-	// Without records, there is nothing to send before the positions can advance past control records and aborted transactions.
 	serious := a.mustReportProblem()
 	if a.count == 0 {
+		// There is nothing to send first, so the positions can advance past control records and aborted transactions.
 		a.advance()
 		if serious {
 			return false, a.problem

@@ -28,7 +28,7 @@ const (
 type producer struct {
 	*kgo.Client
 	topics    map[string]topicShape // those that it has written to
-	idleSince time.Time             // when it became idle
+	idleSince time.Time
 }
 
 // topicShape is what a producer does not expect to change.

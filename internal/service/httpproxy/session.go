@@ -41,8 +41,8 @@ type session struct {
 	releaseSlot            func()
 
 	// Guarded by server.mu:
-	refs           int         // the calls and the consumer instances that keep the session open
-	usedSinceSweep bool        // since the last sweep
+	refs           int // the calls and the consumer instances that keep the session open
+	usedSinceSweep bool
 	sweeper        *time.Timer // runs sweep
 	producers      []*producer // idle, the most recently used last
 }

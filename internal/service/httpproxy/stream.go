@@ -131,7 +131,7 @@ func (st *stream) seek() error {
 		if err != nil {
 			return err
 		}
-		// A negative offset counts from the end. One before the start of the log selects the start.
+		// A negative offset counts from the end. An offset below the start of the log selects the start.
 		for partition, end := range ends {
 			wanted := *st.offset
 			if wanted > end {

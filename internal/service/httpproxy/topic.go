@@ -57,7 +57,7 @@ func (ss *session) metadata(create bool, topics ...string) (*kmsg.MetadataRespon
 	return sched.Hedge(func() (*kmsg.MetadataResponse, error) {
 		ctx, cancel := ss.server.requestContext()
 		defer cancel()
-		// The list is not nil, which would ask for all topics.
+		// A nil list would ask for all topics.
 		req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}, AllowAutoTopicCreation: create}
 		for _, name := range topics {
 			req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})

@@ -102,7 +102,7 @@ func (s *sessions[V]) closeLocked(session *Session[V]) {
 	session.end()
 }
 
-// closeAllOf ends all sessions of a user.
+// closeAllOf ends the sessions that share clusterUser. The same user's sessions with other credentials remain.
 func (s *sessions[V]) closeAllOf(clusterUser *ClusterUser[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -64,7 +64,7 @@ func (p *Provider) readTokens(response *oauth2.Token, idToken *oidc.IDToken, pre
 		return issued, rejected("The identity provider returned a token that is larger than 64 KiB.", "")
 	}
 
-	// The claims only schedule the refresh and name the user. The brokers verify the token.
+	// The claims, which give the expiry and the user's name, are not verified here. The brokers verify the token.
 	now := p.now()
 	claims := unverifiedClaims(issued.bearer)
 	seconds, _ := claims["exp"].(float64)

@@ -49,7 +49,8 @@ func (s *Sizes) Quantile(part float64) int64 {
 // Bar counts the sizes that are less than Below, a power of two, and at least the previous power of two.
 type Bar struct{ Below, Count int64 }
 
-// Bars returns the histogram by powers of two, omitting leading and trailing empty bars.
+// Bars returns the histogram by powers of two, omitting leading empty bars. It ends with the bar of the largest size, but
+// not before that of the sizes 2 and 3.
 func (s *Sizes) Bars() []Bar {
 	var bars []Bar
 	for b, n := range s.buckets {

@@ -57,7 +57,8 @@ func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix strin
 		return true
 	}
 
-	// A missing asset or script is an error, instead of HTML that the browser would try to run.
+	// A missing asset or script is an error, instead of HTML that the browser would try to run. Any extension that contains "js",
+	// including .json, counts as that of a script.
 	isScript := fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")
 	if asset || isScript {
 		return false
