@@ -73,16 +73,33 @@ func TestTopicCompressionType(t *testing.T) {
 					t.Fatal(err)
 				}
 				h, recs := stored(t, p, 0)
-				if h.Codec() != want || h.Count != 2 || h.MaxTimestamp != testNowMs || at.LastOffset != 1 {
-					t.Fatalf("%+v at %+v", h, at)
+				if h.Codec() != want {
+					t.Fatalf("the stored codec is %v, want %v", h.Codec(), want)
+				}
+				if h.Count != 2 {
+					t.Fatalf("the batch has %d records, want 2", h.Count)
+				}
+				if h.MaxTimestamp != testNowMs {
+					t.Fatalf("the maximum timestamp is %d, want %d", h.MaxTimestamp, testNowMs)
+				}
+				if at.LastOffset != 1 {
+					t.Fatalf("the last offset is %d, want 1", at.LastOffset)
 				}
 				if from == want && h.Size() != len(sent) {
 					t.Fatal("compressed again with the same codec")
 				}
 				for i, r := range recs {
-					if r.Offset != int64(i) || !bytes.Equal(r.Value, value) || string(r.Key) != fmt.Sprint("k", i) ||
-						r.Timestamp != testNowMs-5+int64(i)*5 {
-						t.Fatalf("record %d: %d %d %s", i, r.Offset, r.Timestamp, r.Key)
+					if r.Offset != int64(i) {
+						t.Fatalf("record %d has offset %d, want %d", i, r.Offset, i)
+					}
+					if !bytes.Equal(r.Value, value) {
+						t.Fatalf("record %d has the value %q, want %q", i, r.Value, value)
+					}
+					if want := fmt.Sprint("k", i); string(r.Key) != want {
+						t.Fatalf("record %d has the key %q, want %q", i, r.Key, want)
+					}
+					if want := testNowMs - 5 + int64(i)*5; r.Timestamp != want {
+						t.Fatalf("record %d has timestamp %d, want %d", i, r.Timestamp, want)
 					}
 				}
 			})
@@ -106,14 +123,23 @@ func TestRecompressedProducerBatchesKeepTheirSequence(t *testing.T) {
 		}
 		return at, err
 	}
-	for seq := range int32(3) {
-		if at, err := send(seq); err != nil || at.BaseOffset != int64(seq) || at.Duplicate {
-			t.Fatalf("%+v %v", at, err)
+	wantStaged := func(seq int32, duplicate bool) {
+		t.Helper()
+		at, err := send(seq)
+		if err != nil {
+			t.Fatalf("sequence %d: %v", seq, err)
+		}
+		if at.BaseOffset != int64(seq) {
+			t.Fatalf("sequence %d is at offset %d, want %d", seq, at.BaseOffset, seq)
+		}
+		if at.Duplicate != duplicate {
+			t.Fatalf("sequence %d: duplicate is %t, want %t", seq, at.Duplicate, duplicate)
 		}
 	}
-	if at, err := send(2); err != nil || !at.Duplicate || at.BaseOffset != 2 {
-		t.Fatalf("%+v %v", at, err)
+	for seq := range int32(3) {
+		wantStaged(seq, false)
 	}
+	wantStaged(2, true)
 	if _, err := send(9); !errors.Is(err, ErrOutOfOrderSequence) {
 		t.Fatal(err)
 	}
@@ -126,8 +152,11 @@ func TestMaxMessageBytesAfterRecompression(t *testing.T) {
 	w.config("t", "max.message.bytes", "5000")
 	raw := batchAt(batch.Zstd, make([]byte, 10_000), testNowMs)
 	err := p.Stage(raw, StageOptions{NowMs: testNowMs}, &Staged{})
-	if e, ok := errors.AsType[*batch.Error](err); len(raw) > 5000 || !ok || e.Kind != batch.TooLarge {
-		t.Fatal(err)
+	if len(raw) > 5000 {
+		t.Fatalf("the compressed batch has %d bytes, want at most 5000", len(raw))
+	}
+	if e, ok := errors.AsType[*batch.Error](err); !ok || e.Kind != batch.TooLarge {
+		t.Fatalf("got %v, want the batch to be too large", err)
 	}
 	// A batch with damaged records is rejected and not recompressed.
 	bad := batchAt(batch.Gzip, []byte("v"), testNowMs)
@@ -156,12 +185,24 @@ func TestLogAppendTimeOfRecompressedBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	h, recs := stored(t, p, 0)
-	if !h.LogAppendTime() || h.MaxTimestamp != testNowMs || at.LogAppendTimeMs != testNowMs || recs[1].Timestamp != testNowMs {
-		t.Fatalf("%+v %+v %+v", h, at, recs)
+	if !h.LogAppendTime() {
+		t.Fatal("the batch is not marked with the log append time")
+	}
+	if h.MaxTimestamp != testNowMs {
+		t.Fatalf("the maximum timestamp is %d, want %d", h.MaxTimestamp, testNowMs)
+	}
+	if at.LogAppendTimeMs != testNowMs {
+		t.Fatalf("the reported log append time is %d, want %d", at.LogAppendTimeMs, testNowMs)
+	}
+	if recs[1].Timestamp != testNowMs {
+		t.Fatalf("the second record has timestamp %d, want %d", recs[1].Timestamp, testNowMs)
 	}
 	found, ok, err := p.Log().OffsetForTime(testNowMs)
-	if err != nil || !ok || found.Offset != 0 {
-		t.Fatalf("%+v %v %v", found, ok, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !ok || found.Offset != 0 {
+		t.Fatalf("the search by time returned offset %d (found: %t), want 0", found.Offset, ok)
 	}
 }
 
@@ -212,8 +253,13 @@ func TestCompressionLevels(t *testing.T) {
 	} {
 		w.config("t", "compression.type", tc.codec)
 		w.config("t", tc.key, tc.level)
-		if got := p.lead.Load().compression; got == nil || got.codec.String() != tc.codec || got.level != tc.want {
-			t.Errorf("%+v: %+v", tc, got)
+		switch got := p.lead.Load().compression; {
+		case got == nil:
+			t.Errorf("%+v: the leader does not compress", tc)
+		case got.codec.String() != tc.codec:
+			t.Errorf("%+v: the codec is %v, want %s", tc, got.codec, tc.codec)
+		case got.level != tc.want:
+			t.Errorf("%+v: the level is %d, want %d", tc, got.level, tc.want)
 		}
 		if err := p.Stage(batchAt(batch.None, make([]byte, 1000), testNowMs), StageOptions{NowMs: testNowMs}, &Staged{}); err != nil {
 			t.Errorf("%+v: %v", tc, err)

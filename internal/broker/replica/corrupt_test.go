@@ -76,8 +76,17 @@ func (l *lab) rebuilding(broker int32) bool {
 func (l *lab) wantRepaired(broker int32) {
 	l.t.Helper()
 	b := l.brokers[broker]
-	if err := l.scrub(broker); err != nil || b.metrics.Rebuilds.Value() != 1 || b.set.CorruptReplicas() != 0 || l.rebuilding(broker) {
-		l.t.Errorf("broker %d after %d rebuilds: %v", broker, b.metrics.Rebuilds.Value(), err)
+	if err := l.scrub(broker); err != nil {
+		l.t.Errorf("scrubbing broker %d: %v", broker, err)
+	}
+	if n := b.metrics.Rebuilds.Value(); n != 1 {
+		l.t.Errorf("broker %d counted %d rebuilds, want 1", broker, n)
+	}
+	if n := b.set.CorruptReplicas(); n != 0 {
+		l.t.Errorf("broker %d has %d corrupt replicas, want none", broker, n)
+	}
+	if l.rebuilding(broker) {
+		l.t.Errorf("broker %d is still rebuilding", broker)
 	}
 }
 
@@ -103,8 +112,14 @@ func TestCorruptOnlyCopy(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 			}
-			if n := b.metrics.Corruptions.Value(); n != 1 || b.set.CorruptReplicas() != 1 || !slices.Equal(l.segment(1), before) {
-				t.Errorf("byte %d: counted %d times, or the segment has changed", field, n)
+			if n := b.metrics.Corruptions.Value(); n != 1 {
+				t.Errorf("byte %d: counted %d corruptions, want 1", field, n)
+			}
+			if n := b.set.CorruptReplicas(); n != 1 {
+				t.Errorf("byte %d: got %d corrupt replicas, want 1", field, n)
+			}
+			if !slices.Equal(l.segment(1), before) {
+				t.Errorf("byte %d: the segment has changed", field)
 			}
 			l.mustProduce(1, "t", "more")
 		}, 1)

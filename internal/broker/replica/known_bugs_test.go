@@ -327,19 +327,26 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 			}
 			return at, err
 		}
-		for seq := range int32(7) {
-			if at, err := send(1, seq); err != nil || at.Duplicate || at.BaseOffset != int64(seq) {
-				t.Fatalf("%d: %+v %v", seq, at, err)
+		staged := func(fail func(string, ...any), step string, broker, seq int32, duplicate bool) {
+			t.Helper()
+			switch at, err := send(broker, seq); {
+			case err != nil:
+				fail("%s, sequence %d: %v", step, seq, err)
+			case at.Duplicate != duplicate:
+				fail("%s, sequence %d: duplicate is %t, want %t", step, seq, at.Duplicate, duplicate)
+			case at.BaseOffset != int64(seq):
+				fail("%s, sequence %d: the offset is %d, want %d", step, seq, at.BaseOffset, seq)
 			}
+		}
+		for seq := range int32(7) {
+			staged(t.Fatalf, "first attempt", 1, seq, false)
 		}
 		time.Sleep(time.Second)
 		l.kill(1)
 		again := func(reason string) {
 			t.Helper()
 			for seq := int32(2); seq < 7; seq++ { // the last five batches, as in Kafka
-				if at, err := send(2, seq); err != nil || !at.Duplicate || at.BaseOffset != int64(seq) {
-					t.Errorf("%s, %d: %+v %v", reason, seq, at, err)
-				}
+				staged(t.Errorf, reason, 2, seq, true)
 			}
 		}
 		again("follower becomes leader")
@@ -347,9 +354,7 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 		l.restart(2, false)
 		time.Sleep(time.Second)
 		again("leader restarts and is re-elected")
-		if at, err := send(2, 7); err != nil || at.Duplicate || at.BaseOffset != 7 {
-			t.Errorf("next batch: %+v %v", at, err)
-		}
+		staged(t.Errorf, "next batch", 2, 7, false)
 		if _, err := send(2, 9); !errors.Is(err, ErrOutOfOrderSequence) {
 			t.Errorf("one that is too new: %v", err)
 		}

@@ -139,8 +139,14 @@ func TestEmptyingALogDoesNotDelayOtherPartitions(t *testing.T) {
 		close(slow)
 		l.mustProduce(1, "old", "e")
 		time.Sleep(5 * time.Second)
-		if got := l.values(2, "old"); len(got) != 1 || follower.log.StartOffset() != records || len(l.state("old").ISR) != 2 {
-			t.Errorf("the follower has %v from offset %d, and the ISR is %v", got, follower.log.StartOffset(), l.state("old").ISR)
+		if got := l.values(2, "old"); len(got) != 1 {
+			t.Errorf("the follower has %v, want 1 record", got)
+		}
+		if got := follower.log.StartOffset(); got != records {
+			t.Errorf("the follower starts at offset %d, want %d", got, records)
+		}
+		if isr := l.state("old").ISR; len(isr) != 2 {
+			t.Errorf("the ISR is %v, want 2 replicas", isr)
 		}
 	}, 1, 2)
 }
@@ -175,8 +181,14 @@ func TestLateEmptyingKeepsNewRecords(t *testing.T) {
 		p := l.part(2, "t")
 		for _, start := range []int64{1, 2} {
 			skipped, err := p.log.SkipToLeader(p.follow.Load().epoch, commitlog.LogStart{Offset: start, Epoch: -1})
-			if got := l.values(2, "t"); skipped || err != nil || len(got) != 2 {
-				t.Errorf("start %d: skipped %v, %v; the follower has %v", start, skipped, err, got)
+			if err != nil {
+				t.Errorf("start %d: %v", start, err)
+			}
+			if skipped {
+				t.Errorf("start %d: the follower skipped its log", start)
+			}
+			if got := l.values(2, "t"); len(got) != 2 {
+				t.Errorf("start %d: the follower has %v, want 2 records", start, got)
 			}
 		}
 	}, 1, 2)

@@ -70,8 +70,14 @@ func (l *lab) finishStop(stopOffset, resetOffset int64) {
 	l.wantProduceError(ErrMirrorStopping)
 	set := l.leaderOf("t").topic.set
 	reports, _ := set.MirrorStops()
-	if len(reports) != 1 || reports[0].StopOffset != stopOffset || reports[0].ResetOffset != resetOffset {
-		l.t.Fatalf("reports: %+v, want a stop at %d and a reset at %d", reports, stopOffset, resetOffset)
+	if len(reports) != 1 {
+		l.t.Fatalf("got the reports %+v, want one", reports)
+	}
+	if got := reports[0].StopOffset; got != stopOffset {
+		l.t.Fatalf("the stop offset is %d, want %d", got, stopOffset)
+	}
+	if got := reports[0].ResetOffset; got != resetOffset {
+		l.t.Fatalf("the reset offset is %d, want %d", got, resetOffset)
 	}
 	l.changeMirror(metadata.MirrorStopped, func(m *metadata.MirrorPartition, _ int32) {
 		m.StopOffset, m.ResetOffset, m.ResetEpoch, m.Writable = stopOffset, resetOffset, reports[0].ResetEpoch, true
@@ -224,16 +230,24 @@ func TestMirrorServesConsumersOfTheSource(t *testing.T) {
 	inMirrorLab(t, func(t *testing.T, l *lab) {
 		check := func(offset int64, diverging bool, wantErr error) {
 			t.Helper()
-			if epoch, end, err := l.leaderOf("t").EndOfEpoch(-1, 7); epoch != 7 || end != 1 || err != nil {
-				t.Errorf("the source's epoch is %d and ends at %d: %v", epoch, end, err)
+			if epoch, end, err := l.leaderOf("t").EndOfEpoch(-1, 7); err != nil {
+				t.Errorf("the end of the source's epoch: %v", err)
+			} else if epoch != 7 || end != 1 {
+				t.Errorf("the source's epoch is %d and ends at %d, want 7 and 1", epoch, end)
 			}
 			req := fetchRequest(offset, "t")
 			if wantErr == nil {
 				req.Topics[0].Partitions[0].LastFetchedEpoch = 7
 			}
 			l.fetch(1, req, func(r []FetchResult) {
-				if !errors.Is(r[0].Err, wantErr) || r[0].Diverging != diverging || (diverging && r[0].EndOffset != 1) {
-					t.Errorf("fetch at %d: %+v", offset, r[0])
+				if !errors.Is(r[0].Err, wantErr) {
+					t.Errorf("fetch at %d: got the error %v, want %v", offset, r[0].Err, wantErr)
+				}
+				if r[0].Diverging != diverging {
+					t.Errorf("fetch at %d: diverging is %t, want %t", offset, r[0].Diverging, diverging)
+				}
+				if diverging && r[0].EndOffset != 1 {
+					t.Errorf("fetch at %d: the diverging epoch ends at %d, want 1", offset, r[0].EndOffset)
 				}
 			})
 		}

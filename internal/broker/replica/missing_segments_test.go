@@ -39,8 +39,12 @@ func (l *lab) wantCount(n int, brokers ...int32) {
 	l.t.Helper()
 	time.Sleep(time.Minute)
 	for _, id := range brokers {
-		if log := l.part(id, "t").log; log.Corrupt() || log.StartOffset() != 0 || len(l.values(id, "t")) != n {
-			l.t.Errorf("broker %d starts at %d and does not have %d records: %v", id, log.StartOffset(), n, log.Corruption())
+		if log := l.part(id, "t").log; log.Corrupt() {
+			l.t.Errorf("the log of broker %d is corrupt: %v", id, log.Corruption())
+		} else if log.StartOffset() != 0 {
+			l.t.Errorf("broker %d starts at %d, want 0", id, log.StartOffset())
+		} else if got := len(l.values(id, "t")); got != n {
+			l.t.Errorf("broker %d has %d records, want %d", id, got, n)
 		}
 	}
 }

@@ -50,8 +50,14 @@ func TestTopicRecreated(t *testing.T) {
 	r.TopicId, r.PartitionId, r.Leader, r.Replicas, r.Isr = again, 0, 1, []int32{1}, []int32{1}
 	w.apply(&wire.TopicRecord{Name: "t", TopicId: again}, r)
 	p := w.partition("t")
-	if p == old || p.TopicID() != again || p.Log().EndOffset() != 0 {
-		t.Fatalf("%v, end %d", p.TopicID(), p.Log().EndOffset())
+	if p == old {
+		t.Fatal("the recreated topic has the partition of the deleted one")
+	}
+	if p.TopicID() != again {
+		t.Fatalf("the topic ID is %v, want %v", p.TopicID(), again)
+	}
+	if end := p.Log().EndOffset(); end != 0 {
+		t.Fatalf("the log ends at %d, want 0", end)
 	}
 	if err := old.Stage(someBatch("late"), StageOptions{NowMs: testNowMs}, &Staged{}); err != ErrUnknownPartition {
 		t.Errorf("append to the deleted topic: %v", err)

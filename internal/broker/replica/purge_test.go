@@ -134,8 +134,14 @@ func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				l.wantRepaired(3)
 				open, err := l.part(3, "t").log.OpenTransactions()
-				if got := l.values(3, "t"); len(got) != 6 || len(open) > 0 || err != nil || len(l.state("t").ISR) != 3 {
-					t.Errorf("records %q, open transactions %v, ISR %v: %v", got, open, l.state("t").ISR, err)
+				if err != nil || len(open) > 0 {
+					t.Errorf("got the open transactions %v, %v; want none", open, err)
+				}
+				if got := l.values(3, "t"); len(got) != 6 {
+					t.Errorf("got the records %q, want 6", got)
+				}
+				if isr := l.state("t").ISR; len(isr) != 3 {
+					t.Errorf("the ISR is %v, want 3 replicas", isr)
 				}
 			}, 1, 2, 3)
 		})
@@ -201,8 +207,14 @@ func TestLeaderRestartCausesNoRebuild(t *testing.T) {
 				}
 				l.restart(3, false)
 				time.Sleep(10 * time.Second)
-				if got, n := l.values(3, "t"), l.brokers[3].metrics.Rebuilds.Value(); n > 0 || len(got) != 3 || len(l.state("t").ISR) != 3 {
-					t.Errorf("%q after %d rebuilds, ISR %v", got, n, l.state("t").ISR)
+				if got := l.values(3, "t"); len(got) != 3 {
+					t.Errorf("got the records %q, want 3", got)
+				}
+				if n := l.brokers[3].metrics.Rebuilds.Value(); n > 0 {
+					t.Errorf("got %d rebuilds, want none", n)
+				}
+				if isr := l.state("t").ISR; len(isr) != 3 {
+					t.Errorf("the ISR is %v, want 3 replicas", isr)
 				}
 			}, 1, 2, 3)
 		})
@@ -232,9 +244,14 @@ func TestCompactionDoesNotHideLeaderEpochs(t *testing.T) {
 		l.restart(3, false)
 		time.Sleep(time.Minute)
 		m := &l.brokers[3].metrics
-		if m.Rebuilds.Value() > 0 || m.CommittedTruncations.Value() > 0 || len(l.state("t").ISR) != 3 {
-			t.Errorf("%d rebuilds, %d truncations of committed records, ISR %v",
-				m.Rebuilds.Value(), m.CommittedTruncations.Value(), l.state("t").ISR)
+		if n := m.Rebuilds.Value(); n > 0 {
+			t.Errorf("got %d rebuilds, want none", n)
+		}
+		if n := m.CommittedTruncations.Value(); n > 0 {
+			t.Errorf("got %d truncations of committed records, want none", n)
+		}
+		if isr := l.state("t").ISR; len(isr) != 3 {
+			t.Errorf("the ISR is %v, want 3 replicas", isr)
 		}
 	}, 1, 2, 3)
 }
@@ -274,8 +291,14 @@ func TestPurgeDuringCatchUp(t *testing.T) {
 				time.Sleep(time.Minute)
 				l.purge(3)
 				got, rebuilds := l.values(3, "t"), int(l.brokers[3].metrics.Rebuilds.Value())
-				if slices.Contains(got, "deleted") || len(got) != 10 || rebuilds != wantRebuilds {
-					t.Errorf("%q after %d rebuilds", got, rebuilds)
+				if slices.Contains(got, "deleted") {
+					t.Errorf("the deleted record is still among %q", got)
+				}
+				if len(got) != 10 {
+					t.Errorf("got the records %q, want 10", got)
+				}
+				if rebuilds != wantRebuilds {
+					t.Errorf("got %d rebuilds, want %d", rebuilds, wantRebuilds)
 				}
 			}, 1, 2, 3)
 		})

@@ -64,8 +64,14 @@ func TestRetentionDuringReadCommittedFetch(t *testing.T) {
 	}
 	during.Store(&retain)
 	consume(t, w.set, "t", 0, 1, func(r *FetchResult) {
-		if r.Err != nil || r.Bytes == 0 || len(r.Aborted) != 1 {
-			t.Errorf("got %d bytes, aborted transactions %v, error %v", r.Bytes, r.Aborted, r.Err)
+		if r.Err != nil {
+			t.Errorf("fetch: %v", r.Err)
+		}
+		if r.Bytes == 0 {
+			t.Error("the fetch returned no records")
+		}
+		if len(r.Aborted) != 1 {
+			t.Errorf("got the aborted transactions %v, want one", r.Aborted)
 		}
 	})
 	if err := <-done; err != nil || p.log.StartOffset() != 2 {

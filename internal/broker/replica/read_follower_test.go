@@ -101,8 +101,17 @@ func TestClosestReplica(t *testing.T) {
 		}
 		for rack, want := range map[string]int32{"rack 1": noReplica, "rack 2": 2, "rack 3": 3, "rack 9": noReplica, "": noReplica} {
 			c := l.consume(1, "t", 12, rack, -1, 0, time.Minute)
-			if c.preferred != want || c.err != nil || (len(c.values) == 0) != (want != noReplica) || c.watermark != 1 {
-				t.Errorf("%q: %+v, want %d", rack, c, want)
+			if c.err != nil {
+				t.Errorf("%q: %v", rack, c.err)
+			}
+			if c.preferred != want {
+				t.Errorf("%q: the preferred replica is %d, want %d", rack, c.preferred, want)
+			}
+			if (len(c.values) == 0) != (want != noReplica) {
+				t.Errorf("%q: got %d records, want some exactly if no replica is preferred", rack, len(c.values))
+			}
+			if c.watermark != 1 {
+				t.Errorf("%q: the high watermark is %d, want 1", rack, c.watermark)
 			}
 		}
 		if c := l.consume(2, "t", 12, "rack 3", -1, 0, 0); c.preferred != noReplica || len(c.values) != 1 {

@@ -30,8 +30,11 @@ func TestRebuildWaitsForDiskSpace(t *testing.T) {
 				free.Store(size / 4)
 				time.Sleep(10 * time.Second)
 				l.wantISR(1, 2)
-				if err := l.part(2, "t").Problems().Rebuild; l.rebuilding(2) || err == nil || !strings.Contains(err.Error(), "disk space") {
-					t.Fatalf("a replacement log exists: %t; the problem is %v", l.rebuilding(2), err)
+				if err := l.part(2, "t").Problems().Rebuild; err == nil || !strings.Contains(err.Error(), "disk space") {
+					t.Fatalf("the problem is %v, want a lack of disk space", err)
+				}
+				if l.rebuilding(2) {
+					t.Fatal("a replacement log exists although the disk is full")
 				}
 				free.Store(size)
 				time.Sleep(30 * time.Second)

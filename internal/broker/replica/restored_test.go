@@ -148,8 +148,11 @@ func TestShardLogIsPreparedOnlyOnceItIsLocal(t *testing.T) {
 		l.write(7, 4, false, "e")
 		values := ""
 		_, err := log.Read(0, func(_ int64, r shard.Record) error { values += string(r.Value); return nil })
-		if retries.Load() != 1 || values != "abcde" || err != nil {
-			t.Errorf("%d retries loaded %q: %v", retries.Load(), values, err)
+		if n := retries.Load(); n != 1 {
+			t.Errorf("got %d retries, want 1", n)
+		}
+		if err != nil || values != "abcde" {
+			t.Errorf("loaded %q, %v; want abcde", values, err)
 		}
 	})
 }

@@ -151,8 +151,14 @@ func TestIdlePartitionsLeaveWithTheirSession(t *testing.T) {
 	c.forget = []string{"forgotten"}
 	w.append(busy, "x")
 	c.fetch()
-	if forgotten.idleFetches.count != 0 || kept.idleFetches.count != 1 || w.set.sessions.byID[c.id].size() != 2 {
-		t.Errorf("the forgotten partition is idle in %d sessions and the other in %d", forgotten.idleFetches.count, kept.idleFetches.count)
+	if n := forgotten.idleFetches.count; n != 0 {
+		t.Errorf("the forgotten partition is idle in %d sessions, want none", n)
+	}
+	if n := kept.idleFetches.count; n != 1 {
+		t.Errorf("the kept partition is idle in %d sessions, want 1", n)
+	}
+	if n := w.set.sessions.byID[c.id].size(); n != 2 {
+		t.Errorf("the session has %d partitions, want 2", n)
 	}
 	w.set.sessions.close(c.id)
 	if kept.idleFetches.count != 0 {

@@ -40,8 +40,14 @@ func TestPartListOperations(t *testing.T) {
 				backward = append(backward, fp)
 			}
 			slices.Reverse(backward)
-			if !slices.Equal(forward, want) || !slices.Equal(backward, want) || l.count != len(want) {
-				t.Fatalf("%d forward, %d backward, count %d; want %d", len(forward), len(backward), l.count, len(want))
+			if !slices.Equal(forward, want) {
+				t.Fatalf("walking forward found %v, want %v", forward, want)
+			}
+			if !slices.Equal(backward, want) {
+				t.Fatalf("walking backward found %v, want %v", backward, want)
+			}
+			if l.count != len(want) {
+				t.Fatalf("the count is %d, want %d", l.count, len(want))
 			}
 		}
 	})

@@ -49,16 +49,24 @@ func TestShardLog(t *testing.T) {
 	})
 	for i := range 20 {
 		end, err := l.Append(0, []shard.Record{record("k", fmt.Sprint(i)), {Key: []byte("d")}})
-		if err != nil || end != int64(2*i+2) || l.Committed(0) != end {
-			t.Fatalf("append %d: end %d, err %v, committed %d", i, end, err, l.Committed(0))
+		if want := int64(2*i + 2); err != nil || end != want {
+			t.Fatalf("append %d ends at %d, %v; want %d", i, end, err, want)
+		}
+		if got := l.Committed(0); got != end {
+			t.Fatalf("append %d: committed up to %d, want %d", i, got, end)
 		}
 	}
 	if moved != 20 {
 		t.Errorf("notified %d times, want 20", moved)
 	}
 	got, next := readAll(t, l, 0)
-	if len(got) != 40 || next != 40 || got[0] != "0 k=0" || got[39] != "39 d=gone" {
-		t.Errorf("read %d records up to %d: %v", len(got), next, got)
+	if next != 40 {
+		t.Errorf("read up to %d, want 40", next)
+	}
+	if len(got) != 40 {
+		t.Errorf("read %d records, want 40: %v", len(got), got)
+	} else if got[0] != "0 k=0" || got[39] != "39 d=gone" {
+		t.Errorf(`read from %q to %q, want from "0 k=0" to "39 d=gone"`, got[0], got[39])
 	}
 	if got, _ := readAll(t, l, 37); len(got) != 3 || got[0] != "37 d=gone" {
 		t.Errorf("from 37: %v", got)
@@ -126,8 +134,13 @@ func TestLargeCoordinatorBatch(t *testing.T) {
 	if _, err := l.Append(0, []shard.Record{large}); err != nil {
 		t.Fatal(err)
 	}
-	if got, next := readAll(t, l, 0); len(got) != 1 || next != 1 || len(got[0]) < 3<<20 {
-		t.Errorf("read %d records up to %d", len(got), next)
+	switch got, next := readAll(t, l, 0); {
+	case len(got) != 1:
+		t.Errorf("read %d records, want 1", len(got))
+	case next != 1:
+		t.Errorf("read up to %d, want 1", next)
+	case len(got[0]) < 3<<20:
+		t.Errorf("the record has %d bytes, want at least 3 MiB", len(got[0]))
 	}
 	if _, err := l.Append(0, slices.Repeat([]shard.Record{large}, 6)); !errors.Is(err, shard.ErrTooLarge) {
 		t.Errorf("an append of 18 MiB: %v", err)

@@ -215,8 +215,15 @@ func TestReaderAdvancesOnASlowStore(t *testing.T) {
 		for polls, bytes := 0, 0; bytes == 0; polls++ {
 			begin := time.Now()
 			l.fetch(1, req, func(results []FetchResult) {
-				if bytes = results[0].Bytes; results[0].Err != nil || results[0].HighWatermark != 5 || polls > 200 {
-					t.Fatalf("after %d fetches: %+v", polls, results[0])
+				bytes = results[0].Bytes
+				if err := results[0].Err; err != nil {
+					t.Fatalf("after %d fetches: %v", polls, err)
+				}
+				if hw := results[0].HighWatermark; hw != 5 {
+					t.Fatalf("after %d fetches, the high watermark is %d, want 5", polls, hw)
+				}
+				if polls > 200 {
+					t.Fatalf("no records after %d fetches", polls)
 				}
 			})
 			if took := time.Since(begin); took > 100*time.Millisecond {
@@ -351,8 +358,10 @@ func TestOffsetsOfATieredPartition(t *testing.T) {
 		write(250, 900)
 		want("evicted", map[int64]int64{-1: 6, -2: 0, -3: 1, -4: 4, -5: 3, -6: 4, 0: 0, 150: 1, 901: -1})
 		p := l.leaderOf("t")
-		if epoch, end, err := p.EndOfEpoch(-1, 0); epoch != 0 || end != 3 || err != nil {
-			t.Errorf("epoch %d ends at %d, %v", epoch, end, err)
+		if epoch, end, err := p.EndOfEpoch(-1, 0); err != nil {
+			t.Errorf("the end of epoch 0: %v", err)
+		} else if epoch != 0 || end != 3 {
+			t.Errorf("epoch %d ends at %d, want epoch 0 to end at 3", epoch, end)
 		}
 		_, err := p.DeleteRecords(2)
 		l.must(err)

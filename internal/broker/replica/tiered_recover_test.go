@@ -69,8 +69,10 @@ func TestNewReplicaCopiesOnlyTheLocalTail(t *testing.T) {
 			if s := l.write(7, 0, false, "a"); !s.Duplicate || s.BaseOffset != 0 {
 				t.Errorf("a retry of the first batch returned %+v", s)
 			}
-			if epoch, end, err := l.part(2, "t").EndOfEpoch(-1, 0); epoch != 0 || end != 1 || err != nil {
-				t.Errorf("epoch %d ends at %d, %v", epoch, end, err)
+			if epoch, end, err := l.part(2, "t").EndOfEpoch(-1, 0); err != nil {
+				t.Errorf("the end of epoch 0: %v", err)
+			} else if epoch != 0 || end != 1 {
+				t.Errorf("epoch %d ends at %d, want epoch 0 to end at 1", epoch, end)
 			}
 			l.endTxn(9, false)
 			l.wantRecords(2, "a b c d")
@@ -238,8 +240,14 @@ func TestLeaderThatLostItsLogResumesAtTheRemoteEnd(t *testing.T) {
 				for range 30 {
 					_, readErr := l.readAll(1, 3)
 					_, writeErr := l.produce(1, "t", "x")
-					if _, leads := l.part(1, "t").Leads(); leads || readErr != ErrNotLeader || writeErr != ErrNotLeader {
-						t.Fatalf("without the store: leads: %v, read: %v, write: %v", leads, readErr, writeErr)
+					if _, leads := l.part(1, "t").Leads(); leads {
+						t.Fatal("the broker leads without the store")
+					}
+					if readErr != ErrNotLeader {
+						t.Fatalf("a read without the store returned %v, want %v", readErr, ErrNotLeader)
+					}
+					if writeErr != ErrNotLeader {
+						t.Fatalf("a write without the store returned %v, want %v", writeErr, ErrNotLeader)
 					}
 					time.Sleep(time.Second)
 				}

@@ -61,8 +61,14 @@ func TestAwait(t *testing.T) {
 		t.Error("records appended in another epoch must not be reported as committed")
 	}
 	w.change("t", 2, 1, 2)
-	if len(c.fetcherCommand) != 102 || c.codes[99] != ErrNotLeader || c.codes[50] != 0 {
-		t.Errorf("%d notified, last with %v", len(c.fetcherCommand), c.codes[99])
+	if n := len(c.fetcherCommand); n != 102 {
+		t.Errorf("%d were notified, want 102", n)
+	}
+	if c.codes[99] != ErrNotLeader {
+		t.Errorf("99 was notified with %v, want %v", c.codes[99], ErrNotLeader)
+	}
+	if c.codes[50] != 0 {
+		t.Errorf("50 was notified with %v, want no error", c.codes[50])
 	}
 	if n := len(p.produces.list); n != 0 {
 		t.Errorf("%d still wait", n)

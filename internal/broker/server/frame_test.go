@@ -37,8 +37,11 @@ func TestFrameBufferSplitsAnyStream(t *testing.T) {
 		got := 0
 		for len(stream) > 0 {
 			space := in.free()
-			if len(space) == 0 || (len(in.buf.b) > smallBytes && in.mem.Held() != int64(len(in.buf.b))) {
-				t.Fatalf("%d of %d bytes are free, and %d are charged", len(space), len(in.buf.b), in.mem.Held())
+			if len(space) == 0 {
+				t.Fatalf("none of %d bytes are free", len(in.buf.b))
+			}
+			if len(in.buf.b) > smallBytes && in.mem.Held() != int64(len(in.buf.b)) {
+				t.Fatalf("%d bytes are charged, want the buffer's %d", in.mem.Held(), len(in.buf.b))
 			}
 			n := min(rapid.IntRange(1, 100_000).Draw(t, "read"), len(space), len(stream))
 			in.received(copy(space[:n], stream))
@@ -91,8 +94,11 @@ func TestBufferClasses(t *testing.T) {
 	var p bufferPool
 	for _, n := range []int{0, 1, 512, 513, 4096, readBufBytes, readBufBytes + 1, 1 << 20, maxPooledBytes, maxPooledBytes + 1} {
 		b := p.get(n)
-		if len(b.b) < n || (n > 512 && len(b.b) >= 2*n && n <= maxPooledBytes) {
-			t.Errorf("%d bytes requested, %d granted", n, len(b.b))
+		if len(b.b) < n {
+			t.Errorf("got %d bytes, want at least %d", len(b.b), n)
+		}
+		if pooled := n > 512 && n <= maxPooledBytes; pooled && len(b.b) >= 2*n {
+			t.Errorf("got %d bytes, want less than twice the requested %d", len(b.b), n)
 		}
 		b.b = b.b[:0]
 		p.put(b)

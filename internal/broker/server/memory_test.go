@@ -131,8 +131,11 @@ func TestTrickleIsNotProgress(t *testing.T) {
 		begin := time.Now()
 		mustWrite(t, waiting, request)
 		readResponse(t, waiting)
-		if waited := time.Since(begin); waited < 3*time.Second || waited > 7*time.Second || s.ConnectionCount() != 1 {
-			t.Errorf("waited for %v, and %d connections are open", waited, s.ConnectionCount())
+		if waited := time.Since(begin); waited < 3*time.Second || waited > 7*time.Second {
+			t.Errorf("waited for %v, want 3 to 7 s", waited)
+		}
+		if n := s.ConnectionCount(); n != 1 {
+			t.Errorf("%d connections are open, want 1", n)
 		}
 		time.Sleep(time.Second)
 	})

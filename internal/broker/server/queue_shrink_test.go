@@ -37,9 +37,14 @@ func TestQueueKeepsMemoryInUse(t *testing.T) {
 		t.Errorf("retained capacity for %d responses and %d bytes", n, cap(q.b))
 	}
 	q.shrinkIfIdle()
-	if len(q.responses.items) > 8 || len(q.pendingCodes.items) > 8 || cap(q.b) > keepQueueBytes {
-		t.Errorf("idle queue retains capacity for %d responses, %d pending codes, %d "+
-			"bytes", len(q.responses.items), len(q.pendingCodes.items), cap(q.b))
+	if n := len(q.responses.items); n > 8 {
+		t.Errorf("the idle queue retains capacity for %d responses, want at most 8", n)
+	}
+	if n := len(q.pendingCodes.items); n > 8 {
+		t.Errorf("the idle queue retains capacity for %d pending codes, want at most 8", n)
+	}
+	if cap(q.b) > keepQueueBytes {
+		t.Errorf("the idle queue retains %d bytes, want at most %d", cap(q.b), keepQueueBytes)
 	}
 	drain(t, q, 2*busyQueueResponses)
 	if len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {

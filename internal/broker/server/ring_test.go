@@ -32,8 +32,11 @@ func TestRing(t *testing.T) {
 					t.Fatalf("element %d is %v", n, got)
 				}
 			}
-			if r.at(r.next) != nil || (popped > 0 && r.at(popped-1) != nil) {
-				t.Fatal("an element outside of the ring was found")
+			if r.at(r.next) != nil {
+				t.Fatalf("element %d was found before it was pushed", r.next)
+			}
+			if popped > 0 && r.at(popped-1) != nil {
+				t.Fatalf("element %d was found after it was popped", popped-1)
 			}
 		}
 	})

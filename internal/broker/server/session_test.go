@@ -62,8 +62,15 @@ func TestTLS(t *testing.T) {
 			_, err := c.Write(frame(keyEcho, int32(n), body...))
 			sent <- err
 		}()
-		if id, got := readResponse(t, c); id != int32(n) || !bytes.Equal(got, body) || <-sent != nil {
-			t.Fatalf("echo of %d bytes: response %d has %d bytes", n, id, len(got))
+		id, got := readResponse(t, c)
+		if id != int32(n) {
+			t.Fatalf("echo of %d bytes: the correlation ID is %d, want %d", n, id, n)
+		}
+		if !bytes.Equal(got, body) {
+			t.Fatalf("echo of %d bytes: the response of %d bytes differs from the request", n, len(got))
+		}
+		if err := <-sent; err != nil {
+			t.Fatalf("sending %d bytes: %v", n, err)
 		}
 	}
 	several := frame(keyStaged, 1, stageOK)

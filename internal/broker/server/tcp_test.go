@@ -79,8 +79,14 @@ func TestResponsesWithFiles(t *testing.T) {
 			for i := range int32(3) {
 				mustWrite(t, c, frame(keyFile, i))
 				id, body := readResponse(t, c)
-				if id != i || !bytes.Equal(body[:n], content[3:3+n]) || string(body[n:]) != "tail" {
-					t.Fatalf("%d bytes, real descriptor %v: response %d with %d bytes is wrong", n, real, id, len(body))
+				if id != i {
+					t.Fatalf("%d bytes, real descriptor %v: the correlation ID is %d, want %d", n, real, id, i)
+				}
+				if !bytes.Equal(body[:n], content[3:3+n]) {
+					t.Fatalf("%d bytes, real descriptor %v: response %d differs from the file", n, real, id)
+				}
+				if string(body[n:]) != "tail" {
+					t.Fatalf(`%d bytes, real descriptor %v: response %d ends in %q, want "tail"`, n, real, id, body[n:])
 				}
 			}
 		}

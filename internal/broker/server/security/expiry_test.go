@@ -37,8 +37,13 @@ func TestExpiryCoversClientCertificateAndOnlyItsAuthority(t *testing.T) {
 	leaf := own.Store(filepath.Join(dir, "node.pem"), "node").Leaf
 	s := must(openBroker(t, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL", "ssl.keystore.type=PEM",
 		"ssl.keystore.location="+filepath.Join(dir, "node.pem"), "ssl.truststore.type=PEM", "ssl.truststore.certificates="+string(bundle)))(t)
-	if got := s.Certificates(); len(got) != 2 || !got[0].NotAfter.Equal(leaf.NotAfter) || !got[1].NotAfter.Equal(own.Cert.NotAfter) {
-		t.Errorf("got %v, want %v and %v", got, leaf.NotAfter, own.Cert.NotAfter)
+	switch got := s.Certificates(); {
+	case len(got) != 2:
+		t.Errorf("got the certificates %v, want 2", got)
+	case !got[0].NotAfter.Equal(leaf.NotAfter):
+		t.Errorf("the node's certificate expires at %v, want %v", got[0].NotAfter, leaf.NotAfter)
+	case !got[1].NotAfter.Equal(own.Cert.NotAfter):
+		t.Errorf("the authority's certificate expires at %v, want %v", got[1].NotAfter, own.Cert.NotAfter)
 	}
 	if got := s.CertificateExpiry()["CONTROLLER"]; got != own.Cert.NotAfter.Unix() {
 		t.Errorf("the metric is %d, want %d", got, own.Cert.NotAfter.Unix())

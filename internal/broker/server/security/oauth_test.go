@@ -28,8 +28,11 @@ func TestNodesAuthenticateWithTokens(t *testing.T) {
 		nc := must(net.Dial("tcp", n.Address("SASL_PLAINTEXT")))(t)
 		life, err := n.Security().LogIn("SASL_PLAINTEXT", nc)
 		nc.Close()
-		if (err == nil) != right || (right && (life < 50*time.Minute || life > time.Hour)) {
-			t.Errorf("%s: %v, %v", more, life, err)
+		if (err == nil) != right {
+			t.Errorf("%q: got the error %v, want success: %t", more, err, right)
+		}
+		if right && (life < 50*time.Minute || life > time.Hour) {
+			t.Errorf("%q: the session lasts %v, want 50 to 60 minutes", more, life)
 		}
 	}
 }
