@@ -14,8 +14,10 @@ func TestCodeOf(t *testing.T) {
 		ErrLoadFailed: wire.NotCoordinator, ErrClosed: wire.CoordinatorNotAvailable,
 		errTimedOut: wire.CoordinatorNotAvailable, errors.New("too few replicas"): wire.CoordinatorNotAvailable,
 	} {
-		if got := CodeOf(err); got != want || (got != wire.None && !got.Retriable()) {
+		if got := CodeOf(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got.Name(), want.Name())
+		} else if got != wire.None && !got.Retriable() {
+			t.Errorf("%v: %s is not retriable", err, got.Name())
 		}
 	}
 }

@@ -174,7 +174,14 @@ func TestLoadWaitsUntilTheLogIsPrepared(t *testing.T) {
 	retry()
 	f.checkIdle()
 	retry()
-	if value, result := f.submitRead("a"); <-result != nil || *value != 3 || f.machine.loads != 1 {
-		t.Fatalf("loaded %d in %d loads, want 3 in one", *value, f.machine.loads)
+	value, result := f.submitRead("a")
+	if err := <-result; err != nil {
+		t.Fatal(err)
+	}
+	if *value != 3 {
+		t.Fatalf("loaded %d, want 3", *value)
+	}
+	if f.machine.loads != 1 {
+		t.Fatalf("got %d loads, want 1", f.machine.loads)
 	}
 }

@@ -86,8 +86,17 @@ func TestLoadedIDBelongsToItsFirstUser(t *testing.T) {
 	l.Use("g", fair.ByUser("alice"))()
 	l.Use("g", fair.ByUser("bob"))()
 	used := budget.Usage()
-	if !strings.HasPrefix(loaded.Largest, "groups that") || used.Largest != "User:alice" || used.LargestUsed != 1240 || used.Used != 1240 {
-		t.Errorf("got %+v, and then %+v", loaded, used)
+	if !strings.HasPrefix(loaded.Largest, "groups that") {
+		t.Errorf(`after the load, the largest account is %q, want "groups that..."`, loaded.Largest)
+	}
+	if used.Largest != "User:alice" {
+		t.Errorf("after the use, the largest account is %q, want User:alice", used.Largest)
+	}
+	if used.LargestUsed != 1240 {
+		t.Errorf("the largest account uses %d bytes, want 1240", used.LargestUsed)
+	}
+	if used.Used != 1240 {
+		t.Errorf("%d bytes are used in total, want 1240", used.Used)
 	}
 	m.Unloaded(ErrNotLeader)
 	if budget.Used() != 0 {

@@ -99,15 +99,28 @@ func TestStateOfSharePartition(t *testing.T) {
 			t.Fatalf("%s: %v, want %v", what, got, want)
 		}
 	}
-	if s := w.one(w.summary(topic)); s.code != wire.None || s.start != noOffset || s.complete != unknownCount {
-		t.Fatalf("the summary before the beginning is %+v", s)
+	summary := w.one(w.summary(topic))
+	expect("the summary before the beginning", summary.code, wire.None)
+	if summary.start != noOffset {
+		t.Fatalf("before the beginning, the start offset is %d, want %d", summary.start, noOffset)
+	}
+	if summary.complete != unknownCount {
+		t.Fatalf("before the beginning, %d records are complete, want %d", summary.complete, unknownCount)
 	}
 	expect("a read before the beginning", w.read(topic, 0).code, wire.InvalidRequest)
 	expect("a write before the beginning", w.write(item{topic: topic}), wire.InvalidRequest)
 	expect("an unknown topic", w.initialize(w.gone, 1, 0).code, wire.UnknownTopicOrPartition)
 	expect("the beginning", w.initialize(topic, 3, noOffset).code, wire.None)
-	if r := w.read(topic, 5); r.code != wire.None || r.start != noOffset || r.stateEpoch != 3 || len(r.batches) > 0 {
-		t.Fatalf("the leader reads %+v", r)
+	initial := w.read(topic, 5)
+	expect("the leader's first read", initial.code, wire.None)
+	if initial.start != noOffset {
+		t.Fatalf("the leader reads the start offset %d, want %d", initial.start, noOffset)
+	}
+	if initial.stateEpoch != 3 {
+		t.Fatalf("the leader reads the state epoch %d, want 3", initial.stateEpoch)
+	}
+	if len(initial.batches) > 0 {
+		t.Fatalf("the leader reads the batches %v, want none", initial.batches)
 	}
 	expect("a read by an earlier leader", w.read(topic, 4).code, wire.FencedLeaderEpoch)
 	expect("a write by an earlier leader", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 4}), wire.FencedLeaderEpoch)
@@ -127,8 +140,15 @@ func TestStateOfSharePartition(t *testing.T) {
 		if r := w.read(topic, 5); r.start != 142 || fmt.Sprint(r.batches) != fmt.Sprint(want) {
 			t.Fatalf("the leader reads %+v, want %v", r, want)
 		}
-		if s := w.one(w.summary(topic)); s.start != 142 || s.complete != 13 || s.leaderEpoch != 5 {
-			t.Fatalf("the summary is %+v", s)
+		s := w.one(w.summary(topic))
+		if s.start != 142 {
+			t.Fatalf("the summary starts at %d, want 142", s.start)
+		}
+		if s.complete != 13 {
+			t.Fatalf("the summary has %d complete records, want 13", s.complete)
+		}
+		if s.leaderEpoch != 5 {
+			t.Fatalf("the summary has the leader epoch %d, want 5", s.leaderEpoch)
 		}
 		w.checkReplay()
 		w.elect()

@@ -21,8 +21,14 @@ func (w *leaderEnv) expectOutcomes(want outcomes) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if *s.DeadLettered != want.deadLettered || *s.Dropped != want.dropped || s.Dropping != (want.reason != "") {
-		w.t.Errorf("the status has %d dead-lettered, %d dropped and dropping %t, want %+v", *s.DeadLettered, *s.Dropped, s.Dropping, want)
+	if *s.DeadLettered != want.deadLettered {
+		w.t.Errorf("the status has %d dead-lettered records, want %d", *s.DeadLettered, want.deadLettered)
+	}
+	if *s.Dropped != want.dropped {
+		w.t.Errorf("the status has %d dropped records, want %d", *s.Dropped, want.dropped)
+	}
+	if dropping := want.reason != ""; s.Dropping != dropping {
+		w.t.Errorf("dropping is %t in the status, want %t", s.Dropping, dropping)
 	}
 	hasCounts := func(c metrics.ShareRecords) bool {
 		return c.DeadLettered == want.deadLettered && c.Dropped == want.dropped

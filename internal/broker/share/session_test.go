@@ -125,7 +125,14 @@ func TestSessionEndsWhenItOutgrowsItsUsersMemory(t *testing.T) {
 	if err != wire.ShareSessionLimitReached || req.ShareSessionEpoch != 5 {
 		t.Errorf("request %d returned %v", req.ShareSessionEpoch, err)
 	}
-	if u := accounts.Usage(); u.Used != 0 || u.Rejections != 1 || l.Counts().Sessions != 0 {
-		t.Errorf("%d sessions, and the usage is %+v", l.Counts().Sessions, u)
+	u := accounts.Usage()
+	if u.Used != 0 {
+		t.Errorf("%d bytes are used, want none", u.Used)
+	}
+	if u.Rejections != 1 {
+		t.Errorf("got %d rejections, want 1", u.Rejections)
+	}
+	if n := l.Counts().Sessions; n != 0 {
+		t.Errorf("got %d sessions, want none", n)
 	}
 }

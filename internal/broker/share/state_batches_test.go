@@ -45,8 +45,12 @@ func checkRuns(t *rapid.T, rs stateBatches, records map[int64]stateBatch) {
 		}
 		for offset := r.first; offset <= r.last; offset++ {
 			n++
-			if want, ok := records[offset]; !ok || want.state != r.state || want.count != r.count {
-				t.Fatalf("offset %d is %v, want %v (%v): %v", offset, r, want, ok, rs)
+			want, ok := records[offset]
+			if !ok {
+				t.Fatalf("offset %d is in the run %v, want it in none: %v", offset, r, rs)
+			}
+			if want.state != r.state || want.count != r.count {
+				t.Fatalf("offset %d has state %v and count %d, want %v and %d: %v", offset, r.state, r.count, want.state, want.count, rs)
 			}
 		}
 	}

@@ -38,13 +38,22 @@ func FuzzReplay(f *testing.F) {
 		}
 		got, again := replay(known.snapshot(k), shard.Record{Key: key, Value: value}),
 			replay(known.snapshot(k), shard.Record{Key: key, Value: value})
-		if !reflect.DeepEqual(got, again) || !bytes.Equal(key, keyBefore) || !bytes.Equal(value, valueBefore) {
-			t.Fatal("not the same twice")
+		if !reflect.DeepEqual(got, again) {
+			t.Fatalf("the first replay gave %v, and the second %v", got, again)
+		}
+		if !bytes.Equal(key, keyBefore) {
+			t.Fatalf("the replay changed the key from %x to %x", keyBefore, key)
+		}
+		if !bytes.Equal(value, valueBefore) {
+			t.Fatalf("the replay changed the value from %x to %x", valueBefore, value)
 		}
 		for k, s := range got {
 			for i, r := range s.batches {
-				if r.first > r.last || (i > 0 && r.first <= s.batches[i-1].last) {
-					t.Fatalf("runs %v", s.batches)
+				if r.first > r.last {
+					t.Fatalf("run %d ends before it starts: %v", i, s.batches)
+				}
+				if i > 0 && r.first <= s.batches[i-1].last {
+					t.Fatalf("run %d starts before the previous one ends: %v", i, s.batches)
 				}
 			}
 			written := replay(s.snapshot(k))[k]

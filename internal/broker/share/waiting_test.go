@@ -93,8 +93,10 @@ func TestJitterSpreadsWaits(t *testing.T) {
 	for seed := range int64(100) {
 		seen[jitter(1000, seed)/50] = true
 	}
-	if !seen[16] || !seen[17] || !seen[18] || !seen[19] || seen[15] || seen[21] {
-		t.Errorf("got the multiples %v of 50 ms, want 800 to 1000 ms", seen)
+	for step, want := range map[int64]bool{15: false, 16: true, 17: true, 18: true, 19: true, 21: false} {
+		if seen[step] != want {
+			t.Errorf("a wait of %d to %d ms occurred: %t, want %t", step*50, step*50+49, seen[step], want)
+		}
 	}
 }
 

@@ -63,8 +63,14 @@ func TestAcceptLoss(t *testing.T) {
 					b.lose(objects[i])
 				}
 				plan := must(b.m.Repair(adminapi.RepairRequest{Topic: "t"}))
-				if fmt.Sprint(plan.Lost) != c.want || b.pointer(0) != before || plan.Intact() != (c.lost == nil) {
-					t.Fatalf("the dry run found %+v, want %s; the pointer is %+v", plan, c.want, b.pointer(0))
+				if fmt.Sprint(plan.Lost) != c.want {
+					t.Fatalf("the dry run found the losses %v, want %s", plan.Lost, c.want)
+				}
+				if after := b.pointer(0); after != before {
+					t.Fatalf("the dry run changed the pointer from %+v to %+v", before, after)
+				}
+				if want := c.lost == nil; plan.Intact() != want {
+					t.Fatalf("intact is %t, want %t: %+v", plan.Intact(), want, plan)
 				}
 				must(b.m.Repair(adminapi.RepairRequest{Topic: "t", Apply: true, Scrub: plan.Damaged, Accept: plan.Lost}))
 				b.configure("local.retention.bytes=1")

@@ -148,8 +148,15 @@ func TestRestoredClusterEndsItsDependenceOnTheSource(t *testing.T) {
 			b.produce(0, 15)
 			b.full.Store(true)
 			b.expectLog(0, 1400, 1415, true)
-			if s := b.m.RestoreStatus(); s.Partitions != 1 || s.DownloadBytes != 1400*batchBytes || !strings.Contains(s.Error, "too full") {
-				t.Errorf("the status with a full disk is %+v", s)
+			status := b.m.RestoreStatus()
+			if status.Partitions != 1 {
+				t.Errorf("with a full disk, the status has %d partitions, want 1", status.Partitions)
+			}
+			if status.DownloadBytes != 1400*batchBytes {
+				t.Errorf("with a full disk, %d bytes are left to download, want %d", status.DownloadBytes, 1400*batchBytes)
+			}
+			if !strings.Contains(status.Error, "too full") {
+				t.Errorf(`with a full disk, the error is %q, want "too full"`, status.Error)
 			}
 
 			b.register()
@@ -191,8 +198,15 @@ func TestSourceIsHeldUntilEveryObjectIsCopiedIntact(t *testing.T) {
 		replace(slices.Concat(intact[:70], []byte{^intact[70]}, intact[71:]))
 		b.register()
 		b.pass(2 * time.Hour)
-		if s := b.m.RestoreStatus(); !b.held() || s.CopyBytes != 5*batchBytes || !strings.Contains(s.Error, "failed to copy t-0") {
-			t.Fatalf("the source is held: %v; status: %+v", b.held(), s)
+		status := b.m.RestoreStatus()
+		if !b.held() {
+			t.Fatal("the source was released before the copy was complete")
+		}
+		if status.CopyBytes != 5*batchBytes {
+			t.Fatalf("%d bytes are left to copy, want %d", status.CopyBytes, 5*batchBytes)
+		}
+		if !strings.Contains(status.Error, "failed to copy t-0") {
+			t.Fatalf("the error is %q, want a failure to copy t-0", status.Error)
 		}
 		if n := b.collectorUpdates.Load(); n > 0 {
 			t.Errorf("garbage collection sent %d updates before the copy was complete", n)
@@ -223,8 +237,14 @@ func TestLazyClusterNeverWritesToAStore(t *testing.T) {
 				if _, ok := b.m.currentImage().RemoteLog(offsetsID, 0); ok {
 					t.Error("the internal topic was not downloaded")
 				}
-				if b.m.Claim() == nil || b.m.Check(adminapi.StorageCheckQuery{}).Error != "" || b.m.RestoreStatus().Error != "" {
-					t.Errorf("check: %+v; status: %+v", b.m.Check(adminapi.StorageCheckQuery{}), b.m.RestoreStatus())
+				if b.m.Claim() == nil {
+					t.Error("claiming the store succeeded, want an error")
+				}
+				if got := b.m.Check(adminapi.StorageCheckQuery{}).Error; got != "" {
+					t.Errorf("the check failed: %s", got)
+				}
+				if got := b.m.RestoreStatus().Error; got != "" {
+					t.Errorf("the restore failed: %s", got)
 				}
 				if err := b.m.storage.Store().Put(t.Context(), "x", nil); !errors.Is(err, errLazy) {
 					t.Errorf("Put returned %v", err)
@@ -282,8 +302,18 @@ func TestCompleteReplicaIsReportedUntilThePointerIsRemoved(t *testing.T) {
 		b.pass(time.Minute)
 		b.expectLog(0, 0, 45, true)
 		s := b.m.Status(adminapi.StorageStatusQuery{})
-		if b.applyMu.Lock(); b.reports < 10 || b.reports > 30 || len(b.stored()) > 0 || s.BacklogBytes > 0 || len(s.Topics) > 0 {
-			t.Errorf("%d reports, %d uploads, status %+v", b.reports, len(b.stored()), s)
+		b.applyMu.Lock()
+		if b.reports < 10 || b.reports > 30 {
+			t.Errorf("got %d reports, want 10 to 30", b.reports)
+		}
+		if got := b.stored(); len(got) > 0 {
+			t.Errorf("uploaded %v, want nothing", got)
+		}
+		if s.BacklogBytes > 0 {
+			t.Errorf("the backlog is %d bytes, want none", s.BacklogBytes)
+		}
+		if len(s.Topics) > 0 {
+			t.Errorf("the status has the topics %+v, want none", s.Topics)
 		}
 		b.applyMu.Unlock()
 	})
@@ -335,8 +365,15 @@ func TestDownloadLeavesRoomForProducers(t *testing.T) {
 		if s := b.m.RestoreStatus(); !strings.Contains(s.Error, "paused") {
 			t.Errorf("the status is %+v", s)
 		}
-		if e := b.m.RestoreExpiry().Topics[0]; e.Offsets != 25 || e.ExpiredOffsets != 20 || e.Checked != 0 {
-			t.Errorf("during the download, the expiry is %+v", e)
+		expiry := b.m.RestoreExpiry().Topics[0]
+		if expiry.Offsets != 25 {
+			t.Errorf("during the download, the expiry counts %d offsets, want 25", expiry.Offsets)
+		}
+		if expiry.ExpiredOffsets != 20 {
+			t.Errorf("during the download, %d offsets are expired, want 20", expiry.ExpiredOffsets)
+		}
+		if expiry.Checked != 0 {
+			t.Errorf("during the download, the expiry has checked %d, want 0", expiry.Checked)
 		}
 		room.Store(1 << 30)
 		b.pass(2 * time.Minute)

@@ -58,8 +58,14 @@ func TestUpgradeDoesNotIdentifyAnEmptyStore(t *testing.T) {
 		b.apply(&wire.StorageRecord{StorageId: storageID, Version: 2}) // as a development build without identities left it
 		b.pass(2 * time.Minute)
 		_, err := b.m.Adopt(adminapi.AdoptStore{Apply: true})
-		if names := b.store.Names(""); len(names) > 0 || err == nil || !strings.Contains(b.storeError(), "not the cluster's store") {
-			t.Errorf("the store has %v; adopt: %v; status: %s", names, err, b.storeError())
+		if err == nil {
+			t.Error("the store was adopted, want an error")
+		}
+		if names := b.store.Names(""); len(names) > 0 {
+			t.Errorf("the store has %v, want nothing", names)
+		}
+		if got, want := b.storeError(), "not the cluster's store"; !strings.Contains(got, want) {
+			t.Errorf("the status has the error %q, want %q", got, want)
 		}
 	})
 }

@@ -29,8 +29,18 @@ func TestClosedSegmentsAreUploadedAndEvicted(t *testing.T) {
 		b.expect(0, 50, 40)
 		b.expectIntact()
 		want := adminapi.TieredSizes{LocalBytes: 1500, RemoteBytes: 5000}
-		if got := b.status(); got.TieredSizes != want || got.Problem != "" || got.LocalStartOffset != 40 || !got.Leader {
-			t.Errorf("got the status %+v, want %+v", got, want)
+		status := b.status()
+		if status.TieredSizes != want {
+			t.Errorf("got the sizes %+v, want %+v", status.TieredSizes, want)
+		}
+		if status.Problem != "" {
+			t.Errorf("got the problem %q, want none", status.Problem)
+		}
+		if status.LocalStartOffset != 40 {
+			t.Errorf("the local log starts at %d, want 40", status.LocalStartOffset)
+		}
+		if !status.Leader {
+			t.Error("the status does not show the broker as the leader")
 		}
 		sizes := metrics.RemoteTopicSizes{Topic: "t", SizeBytes: 5000, Segments: 5}
 		if got := b.m.topicSizes(); len(got) != 1 || got[0] != sizes {
@@ -75,8 +85,14 @@ func TestPointerUpdatesAreBatched(t *testing.T) {
 		b.interceptUpdates(func(*wire.UpdateRemoteLogsRequest) (_, _ error) { return sleep(b.t.Context(), time.Millisecond), nil })
 		b.create(2100, "")
 		b.pass(10 * time.Millisecond)
-		if got := b.m.currentImage().RemoteLogCount(); got != 2100 || len(b.requests) > 4 || slices.Max(b.requests) > maxUpdates {
-			t.Errorf("%d pointers were committed in requests of %v updates", got, b.requests)
+		if got := b.m.currentImage().RemoteLogCount(); got != 2100 {
+			t.Errorf("%d pointers were committed, want 2100", got)
+		}
+		if len(b.requests) > 4 {
+			t.Errorf("got requests of %v updates, want at most 4 requests", b.requests)
+		}
+		if got := slices.Max(b.requests); got > maxUpdates {
+			t.Errorf("a request has %d updates, want at most %d", got, maxUpdates)
 		}
 		if b.log().Loaded() {
 			t.Error("an unused log was loaded")
@@ -92,9 +108,20 @@ func TestOutageKeepsRecordsAndUploadsResume(t *testing.T) {
 		b.pass(50 * time.Second)
 		b.expect(0, 0, 0)
 		s := b.m.Status(adminapi.StorageStatusQuery{})
-		if len(s.Partitions) != 1 || s.Partitions[0].Damaged || s.Error == "" || s.BacklogBytes != 3000 || s.Topics[0].LagBytes != 3000 ||
-			s.Topics[0].LagMs < 48_000 {
-			t.Errorf("got the status %+v", s)
+		if len(s.Partitions) != 1 || s.Partitions[0].Damaged {
+			t.Errorf("the status has the partitions %+v, want one that is not damaged", s.Partitions)
+		}
+		if s.Error == "" {
+			t.Error("the status has no error during the outage")
+		}
+		if s.BacklogBytes != 3000 {
+			t.Errorf("the backlog is %d bytes, want 3000", s.BacklogBytes)
+		}
+		if got := s.Topics[0].LagBytes; got != 3000 {
+			t.Errorf("the topic lags by %d bytes, want 3000", got)
+		}
+		if got := s.Topics[0].LagMs; got < 48_000 {
+			t.Errorf("the topic lags by %d ms, want at least 48000", got)
 		}
 		if puts := b.store.Stats(objstoretest.Put).Requests; puts > 12 {
 			t.Errorf("%d attempts in 50 s despite the backoff", puts)
@@ -102,8 +129,15 @@ func TestOutageKeepsRecordsAndUploadsResume(t *testing.T) {
 		b.failData(objstoretest.Put, objstoretest.Fault{})
 		b.pass(40 * time.Second)
 		b.expect(0, 30, 30)
-		if s := b.m.Status(adminapi.StorageStatusQuery{}); len(s.Partitions) > 0 || s.Error != "" || s.Topics[0].LagMs != 0 {
-			t.Errorf("got the status %+v", s)
+		s = b.m.Status(adminapi.StorageStatusQuery{})
+		if len(s.Partitions) > 0 {
+			t.Errorf("after the outage, the status has the partitions %+v, want none", s.Partitions)
+		}
+		if s.Error != "" {
+			t.Errorf("after the outage, the status has the error %q", s.Error)
+		}
+		if got := s.Topics[0].LagMs; got != 0 {
+			t.Errorf("after the outage, the topic lags by %d ms, want 0", got)
 		}
 	})
 }
@@ -191,8 +225,12 @@ func TestDeleteRecordsDoesNotDiscardASlowUpload(t *testing.T) {
 		b.produce(0, 10)
 		for offset := range int64(9) {
 			b.pass(2 * time.Second)
-			if start, err := b.partition(0).DeleteRecords(offset + 1); start != offset+1 || err != nil || b.pointer(0).StartOffset != start {
-				t.Fatalf("got %d, %v and the pointer %+v", start, err, b.pointer(0))
+			start, err := b.partition(0).DeleteRecords(offset + 1)
+			if err != nil || start != offset+1 {
+				t.Fatalf("DeleteRecords returned %d, %v; want %d", start, err, offset+1)
+			}
+			if got := b.pointer(0).StartOffset; got != start {
+				t.Fatalf("the pointer starts at %d, want %d", got, start)
 			}
 		}
 		b.expect(9, 20, 9)
@@ -417,7 +455,10 @@ func TestDueMarksAreBounded(t *testing.T) {
 		marks = markDue(marks, 0, i+1, began.Add(time.Duration(i)*time.Second))
 	}
 	marks = markDue(marks, 500, 1000, began)
-	if age := marks[0].at.Sub(began); len(marks) > maxDueMarks || age > 500*time.Second || age < 400*time.Second {
-		t.Errorf("%d marks, and offset 500 became due after %v", len(marks), age)
+	if len(marks) > maxDueMarks {
+		t.Errorf("got %d marks, want at most %d", len(marks), maxDueMarks)
+	}
+	if age := marks[0].at.Sub(began); age < 400*time.Second || age > 500*time.Second {
+		t.Errorf("offset 500 became due after %v, want 400 to 500 s", age)
 	}
 }
