@@ -58,8 +58,10 @@ func TestTypedProps(t *testing.T) {
 		{boolean, "Invalid value perhaps for configuration maybe: Expected value to be either true or false"},
 		{choice, "Invalid value 2 for configuration acks: String must be one of: all, 1"},
 	} {
-		if c.err == nil || c.err.Error() != c.want || java.ExceptionClass(c.err) != "org.apache.kafka.common.config.ConfigException" {
+		if c.err == nil || c.err.Error() != c.want {
 			t.Errorf("error %v, want %s", c.err, c.want)
+		} else if class := java.ExceptionClass(c.err); class != "org.apache.kafka.common.config.ConfigException" {
+			t.Errorf("%v has the class %s, want ConfigException", c.err, class)
 		}
 	}
 }

@@ -30,8 +30,11 @@ func TestReconnects(t *testing.T) {
 				}
 			}
 		}
-		if took := time.Since(started); reported != 10 || took < 4*time.Second || took > 8*time.Second {
-			t.Errorf("%d warnings logged in %v, want 10 in about 5 s", reported, took)
+		if reported != 10 {
+			t.Errorf("%d warnings were logged, want 10", reported)
+		}
+		if took := time.Since(started); took < 4*time.Second || took > 8*time.Second {
+			t.Errorf("the attempts took %v, want 4 to 8 s", took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()

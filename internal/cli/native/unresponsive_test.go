@@ -40,9 +40,13 @@ func TestOnlyAnUnresponsiveBrokerIsAvoided(t *testing.T) {
 					for i := 0; i < 2 && err == nil; i++ {
 						_, err = conn.Read(make([]byte, 1))
 					}
-					op, _ := errors.AsType[*net.OpError](err)
-					if (c.avoided && (op == nil || op.Op != "dial" || time.Since(began) != want)) || (!c.avoided && err != nil) {
-						t.Errorf("got %v after %v", err, time.Since(began))
+					switch op, _ := errors.AsType[*net.OpError](err); {
+					case !c.avoided && err != nil:
+						t.Errorf("got %v after %v, want no error", err, time.Since(began))
+					case c.avoided && (op == nil || op.Op != "dial"):
+						t.Errorf("got %v, want a dial error", err)
+					case c.avoided && time.Since(began) != want:
+						t.Errorf("failed after %v, want %v", time.Since(began), want)
 					}
 				}
 				use(timeout)

@@ -60,9 +60,15 @@ func (c *cluster) run(line, file string, code int, want ...string) string {
 	commands := map[string]func(*process.Env) *cobra.Command{"apply": ApplyCommand, "diff": DiffCommand, "export": ExportCommand}
 	got := native.Run(env, commands[words[0]](env), append(words[1:], "-b", address, "--registry", "http://"+c.registry))
 	all := out.String() + errs.String()
-	for _, part := range append(want, "") {
-		if got != code || !strings.Contains(all, part) || strings.Contains(all, "s3cret") {
-			c.t.Fatalf("brolga %s: got exit code %d, want %d and %q:\n%s", line, got, code, part, all)
+	if got != code {
+		c.t.Fatalf("brolga %s: got exit code %d, want %d:\n%s", line, got, code, all)
+	}
+	if strings.Contains(all, "s3cret") {
+		c.t.Fatalf("brolga %s: the output reveals the password:\n%s", line, all)
+	}
+	for _, part := range want {
+		if !strings.Contains(all, part) {
+			c.t.Fatalf("brolga %s: the output lacks %q:\n%s", line, part, all)
 		}
 	}
 	return out.String()
@@ -94,9 +100,14 @@ func TestGuideAppliesOnceAndSurvivesAnExport(t *testing.T) {
 	c.unchangedBy("diff -", complete, native.ExitDifferences, "+ role order-writers")
 	c.unchangedBy("apply - --dry-run --yes", complete, 0, "+ user shop")
 	var r result
-	err := json.Unmarshal([]byte(c.run("apply -f - --json", complete, 0)), &r)
-	if err != nil || len(r.Changes) != 10 || !r.Changes[9].Applied {
-		t.Fatalf("got %+v, %v", r, err)
+	if err := json.Unmarshal([]byte(c.run("apply -f - --json", complete, 0)), &r); err != nil {
+		t.Fatal(err)
+	}
+	if len(r.Changes) != 10 {
+		t.Fatalf("got %d changes, want 10: %+v", len(r.Changes), r.Changes)
+	}
+	if !r.Changes[9].Applied {
+		t.Fatalf("the last change was not applied: %+v", r.Changes[9])
 	}
 	c.unchangedBy("apply -", complete, 0, "No changes.", "neither compared nor changed", "--prune configs: retention.ms of orders")
 

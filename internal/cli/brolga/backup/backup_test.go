@@ -58,9 +58,15 @@ func TestBackupCommandsOnAStore(t *testing.T) {
 	expectBackup(t, "list"+from, 0, "first     2026-01-31T10:00:00Z   complete     1        2", "incomplete")
 	var listed []listedBackup
 	config := clitest.WriteProperties(t, "storage.url=file://"+dir+"\nlisteners=not needed\n")
-	if err := json.Unmarshal([]byte(expectBackup(t, "list --json --config "+config, 0)), &listed); err != nil || len(listed) != 3 ||
-		listed[1].ID != second.ID.String() || listed[1].Bytes != second.Bytes() {
-		t.Errorf("listed %+v, %v", listed, err)
+	switch err := json.Unmarshal([]byte(expectBackup(t, "list --json --config "+config, 0)), &listed); {
+	case err != nil:
+		t.Errorf("list --json: %v", err)
+	case len(listed) != 3:
+		t.Errorf("listed %+v, want 3 backups", listed)
+	case listed[1].ID != second.ID.String():
+		t.Errorf("the second backup has the ID %s, want %s", listed[1].ID, second.ID.String())
+	case listed[1].Bytes != second.Bytes():
+		t.Errorf("the second backup has %d bytes, want %d", listed[1].Bytes, second.Bytes())
 	}
 	expectBackup(t, "verify"+from, 0, "second: intact", "4 segments")
 	expectBackup(t, "verify 2026-01-31T10:30Z"+from, 0, "first: intact")
@@ -226,8 +232,14 @@ func TestBackupCreateSucceedsOnlyWithACompleteBackup(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			output, err := test.cluster.run(t.Context(), false, (*backups).create)
-			if (err == nil) != test.ok || !strings.Contains(output, test.text) || !slices.Equal(test.cluster.created, test.created) {
-				t.Errorf("%s: requested %q, with output:\n%s", name, test.cluster.created, output)
+			if (err == nil) != test.ok {
+				t.Errorf("%s: got the error %v, want success: %t\n%s", name, err, test.ok, output)
+			}
+			if !strings.Contains(output, test.text) {
+				t.Errorf("%s: the output lacks %q:\n%s", name, test.text, output)
+			}
+			if !slices.Equal(test.cluster.created, test.created) {
+				t.Errorf("%s: requested %q, want %q", name, test.cluster.created, test.created)
 			}
 		})
 	}
@@ -244,9 +256,17 @@ func TestInterruptedBackupCreateSaysThatTheBackupContinues(t *testing.T) {
 
 func TestBackupDelete(t *testing.T) {
 	c := fakeBackups{state: adminapi.BackupStatus{Backups: []adminapi.Backup{{Name: "n", Complete: true}}}, loseResponse: true}
-	if output, err := c.run(t.Context(), false, (*backups).delete); err == nil || len(c.state.Backups) == 0 ||
-		!strings.Contains(output, "only complete backup") || !strings.Contains(output, "--yes") {
-		t.Errorf("without confirmation: %s", output)
+	output, err := c.run(t.Context(), false, (*backups).delete)
+	if err == nil {
+		t.Errorf("without confirmation, the command succeeded: %s", output)
+	}
+	if len(c.state.Backups) == 0 {
+		t.Error("without confirmation, the backup was deleted")
+	}
+	for _, want := range []string{"only complete backup", "--yes"} {
+		if !strings.Contains(output, want) {
+			t.Errorf("without confirmation, the output lacks %q: %s", want, output)
+		}
 	}
 	if output, err := c.run(t.Context(), true, (*backups).delete); err != nil || len(c.state.Backups) > 0 {
 		t.Errorf("with a lost response: %s", output)

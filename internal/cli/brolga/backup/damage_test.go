@@ -105,8 +105,11 @@ func (c *storeCluster) expectState(name string, records int, intact bool) {
 		fetches := consumer.PollFetches(ctx)
 		must(t, fetches.Err())
 		for r := range fetches.RecordsAll() {
-			if r.Attrs.IsControl() != (next == records) || (next < records && string(r.Value) != fmt.Sprint(next)) {
-				t.Fatalf("record %d of %s is %q", next, name, r.Value)
+			if want := next == records; r.Attrs.IsControl() != want {
+				t.Fatalf("record %d of %s is a marker: %t, want %t", next, name, r.Attrs.IsControl(), want)
+			}
+			if next < records && string(r.Value) != fmt.Sprint(next) {
+				t.Fatalf("record %d of %s is %q, want its number", next, name, r.Value)
 			}
 			next++
 		}
@@ -160,9 +163,15 @@ func (c *storeCluster) harm(name string, harm func(content, earlier []byte) []by
 	}
 	// With one intact copy of the descriptor, the periodic check may be the first to repair the other.
 	repairable := name == "published" || name == "descriptor"
-	if code, output := runTool(runBackup, "verify"+c.server); !strings.Contains(output, name+": ") ||
-		(!repairable && (code != 1 || !strings.Contains(output, "Take a new backup"))) {
-		t.Fatalf("%s: verify exited with %d:\n%s", name, code, output)
+	code, output := runTool(runBackup, "verify"+c.server)
+	if !strings.Contains(output, name+": ") {
+		t.Fatalf("%s: verify exited with %d and does not name the backup:\n%s", name, code, output)
+	}
+	if !repairable && code != 1 {
+		t.Fatalf("%s: verify exited with %d, want 1:\n%s", name, code, output)
+	}
+	if !repairable && !strings.Contains(output, "Take a new backup") {
+		t.Fatalf("%s: verify does not advise a new backup:\n%s", name, output)
 	}
 	c.expectState(name, records, repairable)
 	c.backUp(name + "-next")

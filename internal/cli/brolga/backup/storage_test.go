@@ -16,9 +16,19 @@ func TestStorageCheckAsJSON(t *testing.T) {
 			OK      bool
 			Brokers []checkedBroker
 		}
-		if err := json.Unmarshal([]byte(out), &got); err != nil || (code == 0) != wantOK || got.OK != wantOK || len(got.Brokers) != 1 ||
-			got.Brokers[0].URL != url || got.Brokers[0].OK != wantOK {
+		switch err := json.Unmarshal([]byte(out), &got); {
+		case err != nil:
 			t.Errorf("storage.url=%s: exit code %d, %v:\n%s%s", url, code, err, out, errs)
+		case (code == 0) != wantOK:
+			t.Errorf("storage.url=%s: exit code %d, want success: %t\n%s%s", url, code, wantOK, out, errs)
+		case got.OK != wantOK:
+			t.Errorf("storage.url=%s: ok is %t, want %t:\n%s", url, got.OK, wantOK, out)
+		case len(got.Brokers) != 1:
+			t.Errorf("storage.url=%s: got %d brokers, want 1:\n%s", url, len(got.Brokers), out)
+		case got.Brokers[0].URL != url:
+			t.Errorf("the broker's URL is %q, want %q", got.Brokers[0].URL, url)
+		case got.Brokers[0].OK != wantOK:
+			t.Errorf("storage.url=%s: the broker's ok is %t, want %t:\n%s", url, got.Brokers[0].OK, wantOK, out)
 		}
 	}
 }

@@ -36,8 +36,11 @@ func jsonSettings(t *testing.T, change func(*process.Env), args ...string) map[s
 
 func checkSetting(t *testing.T, s nodeinfo.Setting, value, source, from string) {
 	t.Helper()
-	if s.Text() != value || s.Source != source || s.From != from {
-		t.Errorf("%s is %s from %s %s, want %s from %s %s", s.Name, s.Text(), s.Source, s.From, value, source, from)
+	if s.Text() != value {
+		t.Errorf("%s is %s, want %s", s.Name, s.Text(), value)
+	}
+	if s.Source != source || s.From != from {
+		t.Errorf("%s is from %s %s, want from %s %s", s.Name, s.Source, s.From, source, from)
 	}
 }
 
@@ -60,8 +63,14 @@ func TestConfigFromFile(t *testing.T) {
 		t.Errorf("%d keys of %d", len(all), want)
 	}
 	_, text, _ := clitest.RunOwnCommand(t, runConfig, nil, file, "--changed", "--name", "log.*.hours,secret", "--name", "x.y")
-	if strings.Count(text, "\n") != 3 || strings.Contains(text, "geheim") || !strings.Contains(text, "(unknown, ignored)") {
-		t.Errorf("changed: %s", text)
+	if n := strings.Count(text, "\n"); n != 3 {
+		t.Errorf("--changed printed %d lines, want 3:\n%s", n, text)
+	}
+	if strings.Contains(text, "geheim") {
+		t.Errorf("--changed reveals the secret:\n%s", text)
+	}
+	if !strings.Contains(text, "(unknown, ignored)") {
+		t.Errorf("--changed does not mark the unknown key:\n%s", text)
 	}
 }
 
@@ -92,8 +101,14 @@ func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
 		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
 	} {
 		code, out, errs := clitest.RunOwnCommand(t, runConfig, nil, c.args...)
-		if code != 1 || out != "" || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
-			t.Errorf("%v: exit %d, %q, %q", c.args, code, out, errs)
+		if code != 1 {
+			t.Errorf("%v: exit code %d, want 1: %s", c.args, code, errs)
+		}
+		if out != "" {
+			t.Errorf("%v: printed %q, want nothing", c.args, out)
+		}
+		if strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
+			t.Errorf("%v: the error is %q, want one line with %q", c.args, errs, c.want)
 		}
 	}
 }

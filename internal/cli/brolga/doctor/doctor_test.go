@@ -79,8 +79,16 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 		"listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=IN\n"+
 		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // no trailing newline
 	code, r := runDoctor(t, file)
-	if code != 1 || len(r.Listeners) != 2 || r.Listeners[0].Reached || r.Listeners[1].Reached {
-		t.Errorf("exit %d, %+v", code, r.Listeners)
+	if code != 1 {
+		t.Errorf("exit code %d, want 1", code)
+	}
+	if len(r.Listeners) != 2 {
+		t.Errorf("got the listeners %+v, want 2", r.Listeners)
+	}
+	for _, l := range r.Listeners {
+		if l.Reached {
+			t.Errorf("the listener %s at %s was reached, want it unreachable", l.Listener, l.Address)
+		}
 	}
 	r.finding(t, serious, "Cannot bind listener IN")
 	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
@@ -151,8 +159,15 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
 	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	if len(r.Listeners) != 1 || !r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" || r.Listeners[0].Address != b.Bootstrap {
-		t.Errorf("%+v", r.Listeners)
+	switch l := r.Listeners; {
+	case len(l) != 1:
+		t.Errorf("got the listeners %+v, want one", l)
+	case !l[0].Reached:
+		t.Errorf("the listener was not reached: %+v", l[0])
+	case l[0].Listener != "PLAINTEXT":
+		t.Errorf("the listener is %s, want PLAINTEXT", l[0].Listener)
+	case l[0].Address != b.Bootstrap:
+		t.Errorf("the listener's address is %s, want %s", l[0].Address, b.Bootstrap)
 	}
 	r.lacks(t, "Failed to complete a check")
 	r.lacks(t, "unclean")
@@ -203,8 +218,16 @@ func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
 	clitest.StartNode(t, 1, bootstrap, controller, "1@"+controller, false, "advertised.listeners=PLAINTEXT://no.such.host.invalid:9092")
 	clitest.AwaitPort(t, bootstrap)
 	code, r := runDoctor(t, "--bootstrap-server", bootstrap)
-	if code != 1 || len(r.Listeners) != 1 || r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" {
-		t.Errorf("exit %d, %+v", code, r.Listeners)
+	if code != 1 {
+		t.Errorf("exit code %d, want 1", code)
+	}
+	switch l := r.Listeners; {
+	case len(l) != 1:
+		t.Errorf("got the listeners %+v, want one", l)
+	case l[0].Reached:
+		t.Errorf("the listener was reached at %s, want it unreachable", l[0].Address)
+	case l[0].Listener != "PLAINTEXT":
+		t.Errorf("the listener is %s, want PLAINTEXT", l[0].Listener)
 	}
 	f := r.finding(t, serious, "advertises no.such.host.invalid:9092")
 	if !strings.Contains(strings.Join(f.Fix, "\n"), "/etc/hosts") {
@@ -271,9 +294,14 @@ func TestDoctorInAContainer(t *testing.T) {
 		for _, f := range d.report.Findings {
 			all = append(all, f.What+strings.Join(f.Fix, " "))
 		}
-		if text := strings.Join(all, "\n"); !strings.Contains(text, want) || strings.Contains(text, "ufw") == inside ||
-			strings.Contains(text, "/tmp/") == inside {
-			t.Errorf("inside %v:\n%s", inside, text)
+		text := strings.Join(all, "\n")
+		if !strings.Contains(text, want) {
+			t.Errorf("inside %v: the findings lack %q:\n%s", inside, want, text)
+		}
+		for _, part := range []string{"ufw", "/tmp/"} {
+			if strings.Contains(text, part) == inside {
+				t.Errorf("inside %v: want %q to be mentioned exactly outside a container:\n%s", inside, part, text)
+			}
 		}
 	}
 }

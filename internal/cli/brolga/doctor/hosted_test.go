@@ -86,8 +86,14 @@ func TestHiddenInformationIsNotAFinding(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, got := runDoctor(t, "-b", r.start(t))
-			if code != 0 || len(got.Findings) > 0 || len(got.Listeners) != 3 {
-				t.Errorf("exit %d with %+v, want 3 listeners and no findings", code, got)
+			if code != 0 {
+				t.Errorf("exit code %d, want 0", code)
+			}
+			if len(got.Findings) > 0 {
+				t.Errorf("got the findings %+v, want none", got.Findings)
+			}
+			if len(got.Listeners) != 3 {
+				t.Errorf("got the listeners %+v, want 3", got.Listeners)
 			}
 			for _, want := range []string{"controllers", "log directories", "broker configs"} {
 				if !slices.Contains(got.Unchecked, want) {
@@ -129,8 +135,12 @@ func TestRejectedConnectionIsTheVerdict(t *testing.T) {
 		"rejected the credentials": {"--sasl-user", "alice", "--sasl-mechanism", "PLAIN", "--sasl-password-file", password},
 	} {
 		code, got := runDoctor(t, append(flags, "-b", fake.ListenAddrs()[0])...)
-		if code != 1 || !strings.HasSuffix(got.Findings[0].What, "was rejected") || !strings.Contains(got.Findings[0].Cause, cause) {
-			t.Errorf("exit %d with %+v, want %q", code, got, cause)
+		if code != 1 {
+			t.Errorf("%s: exit code %d, want 1: %+v", cause, code, got)
+		} else if f := got.Findings[0]; !strings.HasSuffix(f.What, "was rejected") {
+			t.Errorf("%s: the finding is %q, want a rejection", cause, f.What)
+		} else if !strings.Contains(f.Cause, cause) {
+			t.Errorf("the cause is %q, want %q", f.Cause, cause)
 		}
 	}
 }

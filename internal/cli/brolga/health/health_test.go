@@ -93,8 +93,13 @@ func testHealthWatches(t *testing.T) {
 	if code, questions, _ := health(); code != 0 || questions != 1 {
 		t.Errorf("first successful check: exit %d after %d requests", code, questions)
 	}
-	if code, questions, stayed := health(); code != 0 || questions < 2 || !stayed {
-		t.Errorf("next check: exit %d after %d requests, kept watching: %v", code, questions, stayed)
+	switch code, questions, stayed := health(); {
+	case code != 0:
+		t.Errorf("next check: exit code %d, want 0", code)
+	case questions < 2:
+		t.Errorf("next check: got %d requests, want at least 2", questions)
+	case !stayed:
+		t.Error("next check: it did not keep watching")
 	}
 	readyUntil = 2
 	if code, questions, _ := health(); code != 1 || questions != 3 {

@@ -113,8 +113,11 @@ func TestComparison(t *testing.T) {
 				configs: topicConfigs{values: map[string]string{"cleanup.policy": c.policy}},
 			}
 			err := compared.run()
-			if (err == nil) != (c.want == "") || (err != nil && (!errors.As(err, new(mismatch)) || !strings.Contains(err.Error(), c.want))) {
+			if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)
+			}
+			if err != nil && !errors.As(err, new(mismatch)) {
+				t.Errorf("got the %T %v, want a mismatch", err, err)
 			}
 		})
 	}

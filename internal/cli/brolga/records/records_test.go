@@ -104,8 +104,13 @@ func TestProduceFollowsTheTopicsSchema(t *testing.T) {
 	}
 	c.terminal = true
 	got = c.run("consume pay", "", 0, "pay-key")
-	if strings.Count(got, "[not ") != 3 || !strings.Contains(got, "[not pay-key] k ") || !strings.Contains(got, "[not pay-value] text\n") {
-		t.Errorf("a terminal got\n%s", got)
+	if n := strings.Count(got, "[not "); n != 3 {
+		t.Errorf("a terminal got %d marks, want 3:\n%s", n, got)
+	}
+	for _, want := range []string{"[not pay-key] k ", "[not pay-value] text\n"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("a terminal did not get %q:\n%s", want, got)
+		}
 	}
 }
 
@@ -209,8 +214,11 @@ b       0           0          -                          null       \u202e
 `)
 	var record struct{ Value string }
 	line := c.run("consume b --json", "", 0, "")
-	if json.Unmarshal([]byte(line), &record) != nil || record.Value != "\u202e" || strings.Contains(line, "\u202e") {
-		t.Errorf("got %q", line)
+	if err := json.Unmarshal([]byte(line), &record); err != nil || record.Value != "\u202e" {
+		t.Errorf("%q has the value %q, %v; want U+202E", line, record.Value, err)
+	}
+	if strings.Contains(line, "\u202e") {
+		t.Errorf("U+202E is not escaped in %q", line)
 	}
 }
 

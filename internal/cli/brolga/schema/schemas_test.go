@@ -265,8 +265,14 @@ func (n *node) put(path, body string) {
 	req, _ := http.NewRequest(http.MethodPut, n.url+path, strings.NewReader(body))
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := http.DefaultClient.Do(req)
-	if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusOK {
-		n.t.Fatalf("PUT %s: %v, %v", path, resp, err)
+	if err != nil {
+		n.t.Fatalf("PUT %s: %v", path, err)
+	}
+	if err := resp.Body.Close(); err != nil {
+		n.t.Fatalf("PUT %s: closing the response: %v", path, err)
+	}
+	if resp.StatusCode != http.StatusOK {
+		n.t.Fatalf("PUT %s: got %s, want 200", path, resp.Status)
 	}
 }
 

@@ -59,9 +59,15 @@ func TestSecureCheck(t *testing.T) {
 		}
 		code, out, _ = clitest.RunOwnCommand(t, runSecure, nil, "--check", "--json", clitest.WriteProperties(t, c.file))
 		var r accessReport
-		err := json.Unmarshal([]byte(out), &r)
-		if err != nil || code != c.code || r.OK != (code == 0) || r.OK == strings.Contains(out, `"open"`) {
-			t.Errorf("--json: exit %d, want %d, %v:\n%s", code, c.code, err, out)
+		switch err := json.Unmarshal([]byte(out), &r); {
+		case err != nil:
+			t.Errorf("--json: %v:\n%s", err, out)
+		case code != c.code:
+			t.Errorf("--json: exit code %d, want %d:\n%s", code, c.code, out)
+		case r.OK != (code == 0):
+			t.Errorf("--json: ok is %t although the exit code is %d:\n%s", r.OK, code, out)
+		case r.OK == strings.Contains(out, `"open"`):
+			t.Errorf("--json: ok is %t, want it to be true exactly if nothing is open:\n%s", r.OK, out)
 		}
 	}
 }

@@ -18,8 +18,11 @@ func TestFeatureLevel(t *testing.T) {
 		"group.version=1=2":    "Can't parse feature=level string group.version=1=2: unable to parse 1=2 as a short.",
 	} {
 		name, _, err := featureLevel(text)
-		if (want == "" && (err != nil || name != "group.version")) || (want != "" && (err == nil || err.Error() != want)) {
-			t.Errorf("%q: %q, %v", text, name, err)
+		if want == "" && (err != nil || name != "group.version") {
+			t.Errorf("%q: got %q, %v; want group.version", text, name, err)
+		}
+		if want != "" && (err == nil || err.Error() != want) {
+			t.Errorf("%q: got the error %v, want %q", text, err, want)
 		}
 	}
 }

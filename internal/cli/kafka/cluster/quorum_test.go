@@ -68,9 +68,19 @@ func TestControllerConfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(c.listeners) != 2 || c.listeners[0].Host != "a" || c.listeners[0].Port != 19093 || c.listeners[1].Host != "::1" ||
-		c.id != 3 || c.directory[15] != 4 {
-		t.Errorf("%+v", c)
+	switch l := c.listeners; {
+	case len(l) != 2:
+		t.Errorf("got the listeners %+v, want 2", l)
+	case l[0].Host != "a" || l[0].Port != 19093:
+		t.Errorf("the first listener is %s:%d, want a:19093", l[0].Host, l[0].Port)
+	case l[1].Host != "::1":
+		t.Errorf("the second listener has the host %s, want ::1", l[1].Host)
+	}
+	if c.id != 3 {
+		t.Errorf("the node ID is %d, want 3", c.id)
+	}
+	if c.directory[15] != 4 {
+		t.Errorf("the last byte of the directory ID is %d, want 4", c.directory[15])
 	}
 	for key, want := range map[string]string{
 		"node.id": "node.id not found in configuration file. Is this a valid controller configuration file?",
@@ -96,8 +106,12 @@ func TestParseDirectoryID(t *testing.T) {
 		"AAAAAAAAAAAAAAAAAAAAAAAAB": "Input string with prefix `AAAAAAAAAAAAAAAAAAAAAAAA` is too long to be decoded as a base64 UUID",
 	} {
 		_, err := parseDirectoryID(text)
-		if got := ""; (err != nil && err.Error() != want) || (err == nil && got != want) {
-			t.Errorf("%s: %v", text, err)
+		got := ""
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: got the error %q, want %q", text, got, want)
 		}
 	}
 }

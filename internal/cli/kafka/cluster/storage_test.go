@@ -42,9 +42,17 @@ func TestFormatWritesIdentity(t *testing.T) {
 	}
 	data := filepath.Join(dir, "data")
 	meta, err := logdir.ReadMetaProperties(vfs.OS, data)
-	if err != nil || meta.Version != 1 || meta.NodeID != 7 || meta.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg" ||
-		meta.DirectoryID == (logdir.UUID{}) {
-		t.Errorf("identity %+v, %v", meta, err)
+	switch {
+	case err != nil:
+		t.Errorf("reading the identity: %v", err)
+	case meta.Version != 1:
+		t.Errorf("the version is %d, want 1", meta.Version)
+	case meta.NodeID != 7:
+		t.Errorf("the node ID is %d, want 7", meta.NodeID)
+	case meta.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg":
+		t.Errorf("the cluster ID is %s, want MkU3OEVBNTcwNTJENDM2Qg", meta.ClusterID)
+	case meta.DirectoryID == (logdir.UUID{}):
+		t.Error("the directory has no ID")
 	}
 	if _, err := os.Stat(filepath.Join(data, bootstrapName)); err == nil {
 		t.Errorf("%s was written although only defaults were requested", bootstrapName)
@@ -67,8 +75,14 @@ func TestFormatRejectsForeignDirectories(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, _, errs := storage("format", "-g", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", nodeProps(t, dir, ""))
-		if after, err := logdir.ReadMetaProperties(vfs.OS, data); code != 1 || !strings.HasPrefix(errs, want) || err != nil || after != meta {
-			t.Errorf("exit %d, %q, identity %+v", code, errs, after)
+		if code != 1 {
+			t.Errorf("%+v: exit code %d, want 1: %s", meta, code, errs)
+		}
+		if !strings.HasPrefix(errs, want) {
+			t.Errorf("%+v: the error is %q, want %q", meta, errs, want)
+		}
+		if after, err := logdir.ReadMetaProperties(vfs.OS, data); err != nil || after != meta {
+			t.Errorf("the identity is %+v, %v; want it to remain %+v", after, err, meta)
 		}
 	}
 }
@@ -129,9 +143,14 @@ func TestScramCredential(t *testing.T) {
 		t.Fatal(err)
 	}
 	b64 := base64.StdEncoding.EncodeToString
-	if c.Name != "user" || b64(c.StoredKey) != "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=" ||
-		b64(c.ServerKey) != "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=" {
-		t.Errorf("credential %s %s %s", c.Name, b64(c.StoredKey), b64(c.ServerKey))
+	if c.Name != "user" {
+		t.Errorf("the name is %q, want user", c.Name)
+	}
+	if got, want := b64(c.StoredKey), "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY="; got != want {
+		t.Errorf("the stored key is %s, want %s", got, want)
+	}
+	if got, want := b64(c.ServerKey), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU="; got != want {
+		t.Errorf("the server key is %s, want %s", got, want)
 	}
 }
 
@@ -160,9 +179,15 @@ func TestScramErrors(t *testing.T) {
 
 func TestInitialControllers(t *testing.T) {
 	voters, err := parseInitialControllers("1@a:9093:JEXY6aqzQY-32P5TStzaFg, 2@[::1]:9093:MvDxzVmcRsaTz33bUuRU6A,")
-	if err != nil || len(voters) != 2 || voters[1].VoterDirectoryId.String() != "JEXY6aqzQY-32P5TStzaFg" ||
-		voters[2].Endpoints[0].Host != "::1" {
-		t.Errorf("voters %v, %v", voters, err)
+	switch {
+	case err != nil:
+		t.Errorf("valid voters were rejected: %v", err)
+	case len(voters) != 2:
+		t.Errorf("got the voters %v, want 2", voters)
+	case voters[1].VoterDirectoryId.String() != "JEXY6aqzQY-32P5TStzaFg":
+		t.Errorf("voter 1 has the directory %v, want JEXY6aqzQY-32P5TStzaFg", voters[1].VoterDirectoryId)
+	case voters[2].Endpoints[0].Host != "::1":
+		t.Errorf("voter 2 has the host %s, want ::1", voters[2].Endpoints[0].Host)
 	}
 	for text, want := range map[string]string{
 		"":                              "No voters given.",
@@ -257,9 +282,17 @@ func TestFormatLeavesKafkaDirectoriesUnchanged(t *testing.T) {
 		}
 		props := nodeProps(t, dir, "log.dirs="+empty+","+filepath.Join(dir, "kafka")+"\n")
 		code, _, errs := storage("format", "--ignore-formatted", "-t", id, "-c", props)
-		entries, _ := os.ReadDir(filepath.Join(dir, "kafka"))
-		if _, err := os.Stat(empty); code != 1 || !strings.Contains(errs, "Apache Kafka") || err == nil || len(entries) != 1 {
-			t.Errorf("%s: exit code %d, %q, entries %v", name, code, errs, entries)
+		if code != 1 {
+			t.Errorf("%s: exit code %d, want 1: %s", name, code, errs)
+		}
+		if !strings.Contains(errs, "Apache Kafka") {
+			t.Errorf("%s: the error %q does not mention Apache Kafka", name, errs)
+		}
+		if entries, _ := os.ReadDir(filepath.Join(dir, "kafka")); len(entries) != 1 {
+			t.Errorf("%s: Kafka's directory has the entries %v, want one", name, entries)
+		}
+		if _, err := os.Stat(empty); err == nil {
+			t.Errorf("%s: the other log directory was created", name)
 		}
 	}
 }

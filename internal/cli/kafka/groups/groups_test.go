@@ -98,8 +98,14 @@ func TestStateWarnings(t *testing.T) {
 	} {
 		env, stdout, stderr := clitest.Env("")
 		tool := &groupsTool{Client: &adminclient.Client{Client: &connection.Client{Env: env}}}
-		if !tool.warnAboutState(&describedGroup{id: "g", state: state}, 1) || stderr.String() != want || stdout.Len() > 0 {
-			t.Errorf("%s: %q, %q", state, stderr, stdout)
+		if !tool.warnAboutState(&describedGroup{id: "g", state: state}, 1) {
+			t.Errorf("%s: warnAboutState returned false, want true", state)
+		}
+		if stderr.String() != want {
+			t.Errorf("%s: the warning is %q, want %q", state, stderr, want)
+		}
+		if stdout.Len() > 0 {
+			t.Errorf("%s: printed %q, want nothing", state, stdout)
 		}
 	}
 	env, stdout, _ := clitest.Env("")

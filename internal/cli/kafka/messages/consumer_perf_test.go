@@ -57,8 +57,13 @@ func TestJoinClock(t *testing.T) {
 	j.revoked(map[string][]int32{"t": {1}})
 	at(400)
 	j.assigned(map[string][]int32{"t": {1}})
-	if j.total() != 100 || j.sinceLastCall() != 100 || j.sinceLastCall() != 0 {
-		t.Errorf("total %d ms, want 100", j.total())
+	if got := j.total(); got != 100 {
+		t.Errorf("total %d ms, want 100", got)
+	}
+	for i, want := range []int64{100, 0} {
+		if got := j.sinceLastCall(); got != want {
+			t.Errorf("call %d: %d ms since the last call, want %d", i+1, got, want)
+		}
 	}
 	j.revoked(map[string][]int32{"t": {0, 1}})
 	at(450)
@@ -89,8 +94,14 @@ func TestConsumerPerfProps(t *testing.T) {
 		}
 	}
 	plan, err := o.plan()
-	if err != nil || plan.numRecords != 5 || plan.timeoutMs != -1 {
-		t.Errorf("plan %+v, %v", plan, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if plan.numRecords != 5 {
+		t.Errorf("the plan has %d records, want 5", plan.numRecords)
+	}
+	if plan.timeoutMs != -1 {
+		t.Errorf("the timeout is %d ms, want -1", plan.timeoutMs)
 	}
 }
 

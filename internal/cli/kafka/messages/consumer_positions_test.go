@@ -55,8 +55,10 @@ func TestConsumerConfigErrors(t *testing.T) {
 	}
 	for policy, offset := range map[string]int64{"earliest": -2, "latest": -1, "by_duration:PT0S": 0} {
 		o, err := resetOffset(env, policy)
-		if err != nil || (offset < 0 && o.EpochOffset().Offset != offset) {
-			t.Errorf("%s: %v, %v", policy, o, err)
+		if err != nil {
+			t.Errorf("%s: %v", policy, err)
+		} else if got := o.EpochOffset().Offset; offset < 0 && got != offset {
+			t.Errorf("%s: the offset is %d, want %d", policy, got, offset)
 		}
 	}
 	for _, policy := range []string{"", "foo", "by_duration:5m", "by_duration:-PT1S"} {

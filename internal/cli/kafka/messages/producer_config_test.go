@@ -37,8 +37,14 @@ func TestProducerClasses(t *testing.T) {
 		{"interceptor.classes=com.example.Audit", "Ignoring interceptor.classes", 0, []int64{0, 0, 6}},
 	} {
 		code, stderr, counts := produce(c.property)
-		if code != c.code || !slices.Equal(counts, c.counts) || !strings.Contains(stderr, c.stderr) || (c.stderr == "" && stderr != "") {
-			t.Errorf("%s: exit code %d, records per partition %v, stderr %q", c.property, code, counts, stderr)
+		if code != c.code {
+			t.Errorf("%s: exit code %d, want %d: %s", c.property, code, c.code, stderr)
+		}
+		if !slices.Equal(counts, c.counts) {
+			t.Errorf("%s: the partitions got %v records, want %v", c.property, counts, c.counts)
+		}
+		if !strings.Contains(stderr, c.stderr) || (c.stderr == "" && stderr != "") {
+			t.Errorf("%s: stderr is %q, want %q", c.property, stderr, c.stderr)
 		}
 	}
 }

@@ -52,8 +52,15 @@ func TestVerifiableConsumerPlan(t *testing.T) {
 			t.Fatal(err)
 		}
 		plan, err := p.plan(env, given)
-		if err != nil || plan.props[c.key] != c.want || plan.props["bootstrap.servers"] != "a:1" {
-			t.Errorf("%q: %s is %q, want %q; %v", c.args, c.key, plan.props[c.key], c.want, err)
+		if err != nil {
+			t.Errorf("%q: %v", c.args, err)
+			continue
+		}
+		if got := plan.props[c.key]; got != c.want {
+			t.Errorf("%q: %s is %q, want %q", c.args, c.key, got, c.want)
+		}
+		if got := plan.props["bootstrap.servers"]; got != "a:1" {
+			t.Errorf("%q: bootstrap.servers is %q, want a:1", c.args, got)
 		}
 	}
 }
@@ -70,9 +77,22 @@ func TestVerifiableProducerPlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if plan.maxMessages != 9 || plan.prefix != "3." || plan.repeatingKeys != 2 || !plan.createTime.Equal(time.UnixMilli(5)) ||
-		plan.props["acks"] != "0" || plan.props["retries"] != "0" {
-		t.Errorf("%+v", plan)
+	if plan.maxMessages != 9 {
+		t.Errorf("the plan has %d messages, want 9", plan.maxMessages)
+	}
+	if plan.prefix != "3." {
+		t.Errorf(`the prefix is %q, want "3."`, plan.prefix)
+	}
+	if plan.repeatingKeys != 2 {
+		t.Errorf("the plan has %d repeating keys, want 2", plan.repeatingKeys)
+	}
+	if want := time.UnixMilli(5); !plan.createTime.Equal(want) {
+		t.Errorf("the create time is %v, want %v", plan.createTime, want)
+	}
+	for _, key := range []string{"acks", "retries"} {
+		if got := plan.props[key]; got != "0" {
+			t.Errorf("%s is %q, want 0", key, got)
+		}
 	}
 }
 

@@ -32,8 +32,14 @@ Error completing leader election (PREFERRED) for partition: z-1: ` +
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 	var partial *electionError
-	if !errors.As(err, &partial) || len(partial.failed) != 2 || err.Error() != "2 replica(s) could not be elected" {
-		t.Errorf("ended with %v", err)
+	if !errors.As(err, &partial) {
+		t.Fatalf("ended with %v, want an electionError", err)
+	}
+	if len(partial.failed) != 2 {
+		t.Errorf("got the failures %v, want 2", partial.failed)
+	}
+	if want := "2 replica(s) could not be elected"; err.Error() != want {
+		t.Errorf("ended with %q, want %q", err, want)
 	}
 }
 

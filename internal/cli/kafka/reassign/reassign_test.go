@@ -58,8 +58,14 @@ func TestAssignmentJSON(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	m, err := parseMoves(got)
-	if err != nil || len(m.partitions) != 2 || len(m.dirs) != 1 {
-		t.Errorf("the encoded value decodes as %+v, %v", m, err)
+	if err != nil {
+		t.Fatalf("decoding the encoded value: %v", err)
+	}
+	if len(m.partitions) != 2 {
+		t.Errorf("decoded the partitions %v, want 2", m.partitions)
+	}
+	if len(m.dirs) != 1 {
+		t.Errorf("decoded the directories %v, want one", m.dirs)
 	}
 }
 
@@ -123,8 +129,14 @@ func TestProposedRoutes(t *testing.T) {
 }
 
 func TestCheckFactor(t *testing.T) {
-	if checkFactor(3, 3) != nil || checkFactor(4, 3) == nil || checkFactor(1, 0) == nil {
-		t.Error("want a replication factor to be valid only up to the number of brokers")
+	if err := checkFactor(3, 3); err != nil {
+		t.Errorf("a factor of 3 on 3 brokers was rejected: %v", err)
+	}
+	if checkFactor(4, 3) == nil {
+		t.Error("a factor of 4 on 3 brokers was accepted")
+	}
+	if checkFactor(1, 0) == nil {
+		t.Error("a factor of 1 without brokers was accepted")
 	}
 }
 

@@ -75,9 +75,14 @@ func TestReplicaComparison(t *testing.T) {
 		env, stdout, _ := clitest.Env("")
 		next, err := (&replicaVerifier{env: env}).agree(clusterinfo.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
 		var exit *process.ExitError
-		if next != c.next || errors.As(err, &exit) != c.exit || !strings.Contains(stdout.String(), c.prints) ||
-			(c.prints == "") != (stdout.Len() == 0) {
-			t.Errorf("%s: next %d, %v, printed %q", c.name, next, err, stdout)
+		if next != c.next {
+			t.Errorf("%s: the next offset is %d, want %d", c.name, next, c.next)
+		}
+		if errors.As(err, &exit) != c.exit {
+			t.Errorf("%s: got the error %v, want an exit: %t", c.name, err, c.exit)
+		}
+		if !strings.Contains(stdout.String(), c.prints) || (c.prints == "") != (stdout.Len() == 0) {
+			t.Errorf("%s: printed %q, want %q", c.name, stdout, c.prints)
 		}
 	}
 	env, _, _ := clitest.Env("")
