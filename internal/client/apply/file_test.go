@@ -58,8 +58,10 @@ var mistakes = map[string]string{
 func TestMistakesAreReportedWithTheirLines(t *testing.T) {
 	t.Parallel()
 	for text, want := range mistakes {
-		if _, err := parseText(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+		if _, err := parseText(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
+		} else if strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%q: the error reveals the password: %v", text, err)
 		}
 	}
 }
@@ -76,9 +78,20 @@ users: [{name: 1e3, passwordFile: pw}]
 		t.Fatal(err)
 	}
 	merged := f.Topics[1]
-	if f.Topics[0].Name != "007" || merged.Name != "no" || merged.Partitions != 10 || merged.Configs["cleanup.policy"] != "compact,delete" ||
-		merged.Configs["retention.ms"] != "9223372036854775807" || f.Users[0].Name != "1e3" || f.Users[0].password != "s3cret" {
-		t.Errorf("got %+v", f.document)
+	for _, c := range []struct{ what, got, want string }{
+		{"the first topic's name", f.Topics[0].Name, "007"},
+		{"the merged topic's name", merged.Name, "no"},
+		{"cleanup.policy", merged.Configs["cleanup.policy"], "compact,delete"},
+		{"retention.ms", merged.Configs["retention.ms"], "9223372036854775807"},
+		{"the user's name", f.Users[0].Name, "1e3"},
+		{"the password", f.Users[0].password, "s3cret"},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s is %q, want %q", c.what, c.got, c.want)
+		}
+	}
+	if merged.Partitions != 10 {
+		t.Errorf("the merged topic has %d partitions, want 10", merged.Partitions)
 	}
 }
 

@@ -38,8 +38,10 @@ func TestFilesOutsideTheTreeAreNotRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, path := range []string{"repo/c.yaml", "link/c.yaml"} {
-				if _, err := (Loader{}).Load(path); (err == nil) != inside || (err != nil && !strings.Contains(err.Error(), "--allow-dir")) {
-					t.Errorf("%s in %s: got %v", name, path, err)
+				if _, err := (Loader{}).Load(path); (err == nil) != inside {
+					t.Errorf("%s in %s: got the error %v, want success: %t", name, path, err, inside)
+				} else if err != nil && !strings.Contains(err.Error(), "--allow-dir") {
+					t.Errorf("%s in %s: the error does not mention --allow-dir: %v", name, path, err)
 				}
 			}
 			if _, err := (Loader{AllowedDirs: []string{"repo-secrets"}}).Load("repo/c.yaml"); err != nil {
@@ -75,8 +77,14 @@ func TestSeveralFiles(t *testing.T) {
 		"escapes/a.yaml": "-> ../d/a.yaml",
 	})
 	f, err := Loader{}.Load("d")
-	if err != nil || len(f.Topics) != 2 || len(f.Configs) != 2 {
-		t.Fatalf("got %+v, %v", f, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(f.Topics) != 2 {
+		t.Fatalf("got the topics %+v, want 2", f.Topics)
+	}
+	if len(f.Configs) != 2 {
+		t.Fatalf("got the configs %v, want 2", f.Configs)
 	}
 	for _, c := range [][2]string{
 		{"again.yaml", "again.yaml:2: config message.max.bytes is already defined on line 1 of d/a.yaml"},
@@ -99,15 +107,25 @@ func TestVariables(t *testing.T) {
 		return l.Load("-")
 	}
 	variables := map[string]string{"A": "x\nacls: ${A}"}
-	if f, err := load("${A}-$${A}-$A", variables); err != nil || f.Users[0].Name != "x\nacls: ${A}-${A}-$A" || warning != "" {
-		t.Errorf("got %+v, %v, %q", f, err, warning)
+	if f, err := load("${A}-$${A}-$A", variables); err != nil {
+		t.Errorf("with variables: %v", err)
+	} else if want := "x\nacls: ${A}-${A}-$A"; f.Users[0].Name != want {
+		t.Errorf("with variables, the name is %q, want %q", f.Users[0].Name, want)
+	}
+	if warning != "" {
+		t.Errorf("with variables, the warning is %q, want none", warning)
 	}
 	for _, name := range []string{"a${SECRET}", "a${A", "${A:-b}"} {
 		if _, err := load(name, variables); err == nil || !strings.Contains(err.Error(), "stdin:2: ${") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
-	if f, err := load("$${A}${A}", nil); err != nil || f.Users[0].Name != "$${A}${A}" || !strings.Contains(warning, "--env") {
-		t.Errorf("without variables: got %+v, %v, %q", f, err, warning)
+	if f, err := load("$${A}${A}", nil); err != nil {
+		t.Errorf("without variables: %v", err)
+	} else if want := "$${A}${A}"; f.Users[0].Name != want {
+		t.Errorf("without variables, the name is %q, want %q", f.Users[0].Name, want)
+	}
+	if !strings.Contains(warning, "--env") {
+		t.Errorf("without variables, the warning is %q, want it to mention --env", warning)
 	}
 }

@@ -27,7 +27,12 @@ func TestSecretsAreHidden(t *testing.T) {
 		t.Errorf("Hide = %v, want %v", got, public)
 	}
 	trace := Redact("SQLException: jdbc:x://db?password=OTHER\nlogin S3CRET failed\n\tat a.B(B.java:1)", secrets)
-	if strings.Contains(trace, "S3CRET") || strings.Contains(trace, "OTHER") || !strings.Contains(trace, "at a.B(B.java:1)") {
-		t.Errorf("trace: %s", trace)
+	for _, secret := range []string{"S3CRET", "OTHER"} {
+		if strings.Contains(trace, secret) {
+			t.Errorf("the trace reveals %s: %s", secret, trace)
+		}
+	}
+	if !strings.Contains(trace, "at a.B(B.java:1)") {
+		t.Errorf("the trace has lost its stack frame: %s", trace)
 	}
 }

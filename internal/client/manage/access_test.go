@@ -36,8 +36,13 @@ func TestACLs(t *testing.T) {
 		Permission: manage.PermissionDeny,
 	}
 	f.check(errorOf(f.CreateACLs([]manage.ACL{deny})))
-	if all, err := f.ACLs(); err != nil || len(all) != 2 || all[0] != deny {
-		t.Errorf("got %+v, %v", all, err)
+	switch all, err := f.ACLs(); {
+	case err != nil:
+		t.Errorf("listing the ACLs: %v", err)
+	case len(all) != 2:
+		t.Errorf("got the ACLs %+v, want 2", all)
+	case all[0] != deny:
+		t.Errorf("the first ACL is %+v, want %+v", all[0], deny)
 	}
 	for _, want := range []int{1, 0} {
 		if deleted, err := f.DeleteACLs([]manage.ACL{deny}); err != nil || deleted != want {

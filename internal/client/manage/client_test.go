@@ -42,11 +42,21 @@ func TestRedriveTo(t *testing.T) {
 	if len(sent) != 2 || len(f.readAll("elsewhere")) != 0 {
 		t.Fatalf("got %d records in work, want 2 there and none elsewhere", len(sent))
 	}
-	if r := sent[0]; string(r.Key) != "k" || string(r.Value) != "1" || len(r.Headers) != 1 || r.Headers[0].Key != "reason" {
-		t.Errorf("the record without an origin became %+v", r)
+	switch r := sent[0]; {
+	case string(r.Key) != "k":
+		t.Errorf("the record without an origin has the key %q, want k", r.Key)
+	case string(r.Value) != "1":
+		t.Errorf("the record without an origin has the value %q, want 1", r.Value)
+	case len(r.Headers) != 1 || r.Headers[0].Key != "reason":
+		t.Errorf("the record without an origin has the headers %+v, want only reason", r.Headers)
 	}
-	if r := sent[1]; r.Key != nil || string(r.Value) != "2" || len(r.Headers) != 0 {
-		t.Errorf("the record with an origin became %+v", r)
+	switch r := sent[1]; {
+	case r.Key != nil:
+		t.Errorf("the record with an origin has the key %q, want null", r.Key)
+	case string(r.Value) != "2":
+		t.Errorf("the record with an origin has the value %q, want 2", r.Value)
+	case len(r.Headers) != 0:
+		t.Errorf("the record with an origin has the headers %+v, want none", r.Headers)
 	}
 }
 

@@ -10,8 +10,14 @@ func TestDiscards(t *testing.T) {
 		{"remote.storage.enable", "true", "false"}, {"unclean.leader.election.enable", "false", " TRUE"},
 	} {
 		safer, riskier := map[string]string{c.key: c.safer}, map[string]string{c.key: c.riskier}
-		if len(discards(safer, riskier)) != 1 || len(discards(riskier, safer)) != 0 || !affectsRetention(c.key) {
-			t.Errorf("%v: got %q, and %q in reverse", c, discards(safer, riskier), discards(riskier, safer))
+		if got := discards(safer, riskier); len(got) != 1 {
+			t.Errorf("%v: got %q, want one reason", c, got)
+		}
+		if got := discards(riskier, safer); len(got) != 0 {
+			t.Errorf("%v in reverse: got %q, want no reason", c, got)
+		}
+		if !affectsRetention(c.key) {
+			t.Errorf("%s does not count as affecting retention", c.key)
 		}
 	}
 }
