@@ -143,8 +143,14 @@ func TestFlushAtUnflushedBytesLimit(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
-		if little.RecoveryPoint() != 0 || much.RecoveryPoint() != 65 || timed.RecoveryPoint() != 1 {
-			t.Errorf("recovery points %d, %d, %d", little.RecoveryPoint(), much.RecoveryPoint(), timed.RecoveryPoint())
+		if got := little.RecoveryPoint(); got != 0 {
+			t.Errorf("the log with little data is synced up to %d, want 0", got)
+		}
+		if got := much.RecoveryPoint(); got != 65 {
+			t.Errorf("the log with much data is synced up to %d, want 65", got)
+		}
+		if got := timed.RecoveryPoint(); got != 1 {
+			t.Errorf("the log with a flush interval is synced up to %d, want 1", got)
 		}
 		w.close(d, true)
 	})

@@ -235,8 +235,11 @@ func TestFlippedBytes(t *testing.T) {
 						counts[kind] = map[outcome]int{}
 					}
 					counts[kind][v]++
-					if (v == silent && !mayBeSilent(kind)) || (v == detectedByCRC && kind != ".log") {
-						t.Errorf("%s, byte %d: %s\n%+v\n%+v", name, at, v, was, is)
+					if v == silent && !mayBeSilent(kind) {
+						t.Errorf("%s, byte %d: the flip went unnoticed\n%+v\n%+v", name, at, was, is)
+					}
+					if v == detectedByCRC && kind != ".log" {
+						t.Errorf("%s, byte %d: %s, which is only allowed for a .log file\n%+v\n%+v", name, at, v, was, is)
 					}
 				}
 			}

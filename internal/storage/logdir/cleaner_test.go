@@ -231,8 +231,15 @@ func TestCleanerKeepsItsCheckpoint(t *testing.T) {
 	l := w.create("t")
 	w.fill(l, 3<<20)
 	w.clean()
-	if s := w.d.Cleaner(); s.Compactions != 1 || s.LastRunMs != w.nowMs.Load() || l.Size() > 1<<20+100_000 {
-		t.Fatalf("%+v, size %d", s, l.Size())
+	stats := w.d.Cleaner()
+	if stats.Compactions != 1 {
+		t.Fatalf("got %d compactions, want 1", stats.Compactions)
+	}
+	if now := w.nowMs.Load(); stats.LastRunMs != now {
+		t.Fatalf("the last run was at %d, want %d", stats.LastRunMs, now)
+	}
+	if limit := int64(1<<20 + 100_000); l.Size() > limit {
+		t.Fatalf("the log has %d bytes, want at most %d", l.Size(), limit)
 	}
 	b, err := vfs.ReadFile(w.mem, "data/cleaner-offset-checkpoint", 1000)
 	if err != nil || !strings.HasPrefix(string(b), "0\n2\nt 0 ") {
@@ -409,8 +416,13 @@ func TestCleanerKeepsTombstonesForAFollower(t *testing.T) {
 		w.fill(l, 1200_000)
 		w.d.StepCleaner()
 		s, purges, err := l.ReadForReplica(0, 1, l.EndOffset(), true)
-		if kept := s.FirstOffset == 0; err != nil || kept != r.catchingUp || kept != (purges == commitlog.PurgeState{}) {
-			t.Errorf("catching up: %v; first offset %d, %+v: %v", r.catchingUp, s.FirstOffset, purges, err)
+		switch kept := s.FirstOffset == 0; {
+		case err != nil:
+			t.Errorf("catching up: %v; the read failed: %v", r.catchingUp, err)
+		case kept != r.catchingUp:
+			t.Errorf("catching up: %v; the first offset is %d, want 0 exactly while catching up", r.catchingUp, s.FirstOffset)
+		case kept != (purges == commitlog.PurgeState{}):
+			t.Errorf("catching up: %v; the purge state is %+v, want it empty exactly while catching up", r.catchingUp, purges)
 		}
 		s.Release()
 	}

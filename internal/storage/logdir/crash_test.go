@@ -297,8 +297,12 @@ func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, w
 	if err := l.Check(); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
 	}
-	if end := l.EndOffset(); end < want.synced || (end > want.end && p != f.busy) {
-		f.t.Fatalf("%s: log end offset is %d, synced %d, appended %d", what, end, want.synced, want.end)
+	end := l.EndOffset()
+	if end < want.synced {
+		f.t.Fatalf("%s: log end offset is %d, want at least the synced %d", what, end, want.synced)
+	}
+	if end > want.end && p != f.busy {
+		f.t.Fatalf("%s: log end offset is %d, want at most the appended %d", what, end, want.end)
 	}
 	if start := l.StartOffset(); start < want.start {
 		f.t.Fatalf("%s: log start offset is %d, checkpointed %d", what, start, want.start)

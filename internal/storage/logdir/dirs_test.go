@@ -194,8 +194,15 @@ func TestIdentity(t *testing.T) {
 			}
 			w.close(d, true)
 			m, err := ReadMetaProperties(w.mem, "data")
-			if err != nil || m.Version != 1 || m.NodeID != 1 || m.DirectoryID == (UUID{}) {
-				t.Errorf("%+v %v", m, err)
+			switch {
+			case err != nil:
+				t.Errorf("reading the identity: %v", err)
+			case m.Version != 1:
+				t.Errorf("the version is %d, want 1", m.Version)
+			case m.NodeID != 1:
+				t.Errorf("the node ID is %d, want 1", m.NodeID)
+			case m.DirectoryID == (UUID{}):
+				t.Error("the directory has no ID")
 			}
 			if name == "mine" && FormatID(m.DirectoryID) != "7gAAAAAAAAAAAAAAAAAACQ" {
 				t.Error("the directory id changed")
@@ -241,8 +248,10 @@ func TestPlacement(t *testing.T) {
 		info, _ := d.Describe(p)
 		count[info.Dir]++
 	}
-	if count["one"] != 3 || count["two"] != 3 || count["three"] != 3 {
-		t.Error(count)
+	for _, dir := range []string{"one", "two", "three"} {
+		if count[dir] != 3 {
+			t.Errorf("directory %s has %d partitions, want 3", dir, count[dir])
+		}
 	}
 	w.close(d, true)
 	d = w.open()

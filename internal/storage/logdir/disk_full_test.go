@@ -29,8 +29,14 @@ func TestCompactionWithoutSpaceIsPostponed(t *testing.T) {
 	w.fill(small, 100_000)
 	full.Store(true)
 	w.clean()
-	if w.d.Dirs()[0].Offline || large.Size() < 200_000 || small.Size() > 50_000 {
-		t.Fatalf("%+v, sizes %d and %d", w.d.Dirs(), large.Size(), small.Size())
+	if dir := w.d.Dirs()[0]; dir.Offline {
+		t.Fatalf("the full directory is offline: %+v", dir)
+	}
+	if large.Size() < 200_000 {
+		t.Fatalf("the large log has %d bytes, want it to keep at least 200000", large.Size())
+	}
+	if small.Size() > 50_000 {
+		t.Fatalf("the small log has %d bytes, want it compacted to at most 50000", small.Size())
 	}
 	full.Store(false)
 	w.nowMs.Add(noSpaceDelayMs)

@@ -53,8 +53,11 @@ func TestDuplicatePartition(t *testing.T) {
 				home.Dir = d.dirs[c.named].id
 			}
 			l, err := d.Create(tp("a", 0), c.requested, home, nil)
-			if !errors.Is(err, c.want) || (err == nil && l.EndOffset() != c.end) {
-				t.Fatalf("%v, %v", l, err)
+			if !errors.Is(err, c.want) {
+				t.Fatalf("got the error %v, want %v", err, c.want)
+			}
+			if err == nil && l.EndOffset() != c.end {
+				t.Fatalf("the log ends at %d, want %d", l.EndOffset(), c.end)
 			}
 			var aside []string
 			for _, dir := range []string{"one", "two"} {

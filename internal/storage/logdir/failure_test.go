@@ -37,8 +37,14 @@ func TestDirectoryFailure(t *testing.T) {
 	armed = true
 	d.Flush()
 	d.Flush()
-	if len(w.fails) != 1 || w.fails[0].Dir != "one" || !errors.Is(w.fails[0].Err, errDisk) || len(w.fails[0].Partitions) != 2 {
-		t.Fatalf("%+v", w.fails)
+	if len(w.fails) != 1 || w.fails[0].Dir != "one" {
+		t.Fatalf(`got the failures %+v, want only that of directory "one"`, w.fails)
+	}
+	if err := w.fails[0].Err; !errors.Is(err, errDisk) {
+		t.Fatalf("the directory failed with %v, want %v", err, errDisk)
+	}
+	if got := w.fails[0].Partitions; len(got) != 2 {
+		t.Fatalf("the failure has the partitions %v, want 2", got)
 	}
 	if _, err := logs["one"].Append(0, nil, commitlog.AppendCheck{}); !errors.Is(err, commitlog.ErrStorage) {
 		t.Errorf("append to the failed directory: %v", err)

@@ -126,8 +126,13 @@ func TestMovedLogIsFlushed(t *testing.T) {
 				w.fill(l, 1)
 				time.Sleep(3 * d.cfg.FlushInterval)
 				synctest.Wait()
-				if l.RecoveryPoint() != l.EndOffset() || d.dirs[0].flusher.anyDirty() || d.dirs[1].flusher.anyDirty() {
-					t.Errorf("in %s with journal=%t: synced up to %d of %d", to, journaled, l.RecoveryPoint(), l.EndOffset())
+				if l.RecoveryPoint() != l.EndOffset() {
+					t.Errorf("in %s with journal=%t: synced up to %d, want %d", to, journaled, l.RecoveryPoint(), l.EndOffset())
+				}
+				for i := range 2 {
+					if d.dirs[i].flusher.anyDirty() {
+						t.Errorf("in %s with journal=%t: directory %d still has dirty logs", to, journaled, i)
+					}
 				}
 			}
 			w.close(d, true)

@@ -52,8 +52,13 @@ func (w *testEnv) names(dir string) (names []string) {
 
 func wantPlace(t *testing.T, d *Dirs, want string) {
 	t.Helper()
-	if info, ok := d.Describe(tp("a", 0)); !ok || info.Dir != want || info.Err != nil {
-		t.Fatalf("%+v %v, want it in %s", info, ok, want)
+	switch info, ok := d.Describe(tp("a", 0)); {
+	case !ok:
+		t.Fatalf("the partition is unknown, want it in %s", want)
+	case info.Dir != want:
+		t.Fatalf("the partition is in %s, want it in %s", info.Dir, want)
+	case info.Err != nil:
+		t.Fatalf("the partition in %s has failed: %v", want, info.Err)
 	}
 }
 
@@ -157,8 +162,14 @@ func TestMoveIsThrottledAndCancelled(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		f := d.Futures()
-		if len(f) != 1 || f[0].Dir != "d2" || f[0].Bytes < size*4/10 || f[0].Bytes > size*7/10 || f[0].End < 200 || f[0].End > 350 {
-			t.Fatalf("%+v of %d bytes", f, size)
+		if len(f) != 1 || f[0].Dir != "d2" {
+			t.Fatalf("got the future logs %+v, want one in d2", f)
+		}
+		if f[0].Bytes < size*4/10 || f[0].Bytes > size*7/10 {
+			t.Fatalf("%d of %d bytes were copied, want 40 to 70%%", f[0].Bytes, size)
+		}
+		if f[0].End < 200 || f[0].End > 350 {
+			t.Fatalf("the future log ends at %d, want 200 to 350", f[0].End)
 		}
 		if err := d.MoveTo(tp("a", 0), "d2"); err != nil { // repeat the request
 			t.Fatal(err)
@@ -172,8 +183,11 @@ func TestMoveIsThrottledAndCancelled(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		synctest.Wait()
 		wantPlace(t, d, "d1")
-		if got := w.names("d2"); len(d.Futures()) != 0 || len(got) != 1 || !strings.HasSuffix(got[0], deleteSuffix) {
-			t.Fatalf("%v %v", d.Futures(), got)
+		if got := w.names("d2"); len(got) != 1 || !strings.HasSuffix(got[0], deleteSuffix) {
+			t.Fatalf("d2 has %v, want only a directory that is marked for deletion", got)
+		}
+		if got := d.Futures(); len(got) != 0 {
+			t.Fatalf("got the future logs %+v, want none", got)
 		}
 		time.Sleep(66 * time.Second)
 		synctest.Wait()

@@ -114,8 +114,11 @@ func TestRegisteredFails(t *testing.T) {
 		return nil
 	})
 	d := w.open()
-	if err := d.Registered(7, false); err == nil || len(w.fails) != 1 || w.fails[0].Dir != "b" {
-		t.Errorf("%v, %v", err, w.fails)
+	if d.Registered(7, false) == nil {
+		t.Error("the registration was recorded although a sync failed")
+	}
+	if len(w.fails) != 1 || w.fails[0].Dir != "b" {
+		t.Errorf("got the failures %+v, want only that of directory b", w.fails)
 	}
 	_ = d.Close(false) // one directory has failed
 }

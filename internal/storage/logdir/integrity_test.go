@@ -92,8 +92,14 @@ func TestOnlyReplicaIsNotRecreatedEmpty(t *testing.T) {
 		}
 		w.close(d, true)
 	}
-	if err := AcceptLoss(w.mem, "data/a-0", w.now, accept); err != nil || len(lost) != 1 || lost[0].From != 3 || lost[0].To != 30 {
-		t.Fatal(lost, err)
+	if err := AcceptLoss(w.mem, "data/a-0", w.now, accept); err != nil {
+		t.Fatal(err)
+	}
+	if len(lost) != 1 {
+		t.Fatalf("got the losses %+v, want one", lost)
+	}
+	if lost[0].From != 3 || lost[0].To != 30 {
+		t.Fatalf("the loss is from %d to %d, want from 3 to 30", lost[0].From, lost[0].To)
 	}
 	d := w.open()
 	defer w.close(d, true)

@@ -318,8 +318,14 @@ func TestJournalFailureAcknowledgesNothing(t *testing.T) {
 		done := make(synced, 1)
 		d.SyncSoon(l, done)
 		d.StepCommits()
-		if err := <-done; !errors.Is(err, commitlog.ErrStorage) || len(w.fails) != 1 || l.DurableEnd() > 6 {
-			t.Errorf("%v: result %v, failures %v", op, err, w.fails)
+		if err := <-done; !errors.Is(err, commitlog.ErrStorage) {
+			t.Errorf("%v: the sync returned %v, want a storage error", op, err)
+		}
+		if len(w.fails) != 1 {
+			t.Errorf("%v: got the failures %v, want one", op, w.fails)
+		}
+		if end := l.DurableEnd(); end > 6 {
+			t.Errorf("%v: the log is durable up to %d, want at most 6", op, end)
 		}
 		w.close(d, true)
 		w.loseUnsynced()

@@ -57,8 +57,14 @@ func TestOneOfSeveralDirectoriesFails(t *testing.T) {
 				_, err := l.Read(0, 1000, 1, true)
 				w.d.Report(l, err)
 			}
-			if len(failures) != 1 || failures[0].Dir != "d1" || len(failures[0].Partitions) != 3 || !errors.Is(failures[0].Err, errDisk) {
-				t.Fatalf("%+v", failures)
+			if len(failures) != 1 || failures[0].Dir != "d1" {
+				t.Fatalf("got the failures %+v, want only that of d1", failures)
+			}
+			if got := failures[0].Partitions; len(got) != 3 {
+				t.Fatalf("the failure has the partitions %v, want 3", got)
+			}
+			if err := failures[0].Err; !errors.Is(err, errDisk) {
+				t.Fatalf("the directory failed with %v, want %v", err, errDisk)
 			}
 			for _, topic := range lost {
 				if _, err := w.d.Get(commitlog.TopicPartition{Topic: topic}); !errors.Is(err, ErrOffline) {

@@ -65,8 +65,14 @@ func TestCordonedDirectoryTakesNoMoves(t *testing.T) {
 	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	w.create(d, tp("a", 0), id(1))
-	if !d.SetCordoned([]string{"two"}) || d.SetCordoned([]string{"two"}) || d.Dirs()[0].Cordoned || !d.Dirs()[1].Cordoned {
-		t.Errorf("%+v", d.Dirs())
+	if !d.SetCordoned([]string{"two"}) {
+		t.Error("cordoning a directory reported no change")
+	}
+	if d.SetCordoned([]string{"two"}) {
+		t.Error("cordoning it again reported a change")
+	}
+	if dirs := d.Dirs(); dirs[0].Cordoned || !dirs[1].Cordoned {
+		t.Errorf("got the directories %+v, want only the second to be cordoned", dirs)
 	}
 	if err := d.MoveTo(tp("a", 0), "two"); !errors.Is(err, ErrCordoned) {
 		t.Error(err)

@@ -54,8 +54,14 @@ func TestRebuildSurvivesCrashes(t *testing.T) {
 		end = w.get(d, tp("t", 0)).EndOffset()
 		topicID, err := d.TopicID(tp("t", 0))
 		cleaned := d.partitions[tp("t", 0)].cleanedTo()
-		if (end != 5 && end != 8) || (end == 8 && cleaned != commitlog.Unknown) || topicID != id(1) || err != nil {
-			t.Fatalf("crash %d: end offset %d, cleaned to %d, topic id %v: %v", i, end, cleaned, topicID, err)
+		if end != 5 && end != 8 {
+			t.Fatalf("crash %d: the end offset is %d, want 5 or 8", i, end)
+		}
+		if end == 8 && cleaned != commitlog.Unknown {
+			t.Fatalf("crash %d: the rebuilt log is cleaned to %d, want that to be unknown", i, cleaned)
+		}
+		if err != nil || topicID != id(1) {
+			t.Fatalf("crash %d: the topic ID is %v, %v; want %v", i, topicID, err, id(1))
 		}
 		w.end(d, tp("t", 0), end)
 		d.StepHousekeeper()
@@ -131,8 +137,14 @@ func TestBackgroundWorkDuringRebuild(t *testing.T) {
 		d.Report(old, errors.Join(commitlog.ErrStorage, fs.ErrNotExist)) // as an in-flight reader would
 		d.Report(old, old.Verify(func(int) bool { return true }))
 	}
-	if err := d.FinishRebuild(tp("t", 0), w.beginRebuild(d, 8)); err != nil || during != nil || len(w.fails) > 0 {
-		t.Fatalf("%v; failed directories: %v", err, w.fails)
+	if err := d.FinishRebuild(tp("t", 0), w.beginRebuild(d, 8)); err != nil {
+		t.Fatal(err)
+	}
+	if during != nil {
+		t.Fatal("the concurrent work did not run during the rebuild")
+	}
+	if len(w.fails) > 0 {
+		t.Fatalf("directories have failed: %v", w.fails)
 	}
 	w.end(d, tp("t", 0), 8)
 	w.close(d, true)

@@ -139,8 +139,14 @@ func (w *testEnv) checkAfterDeletion(disk vfs.FS, deleted bool, what string) {
 	d, err := Open(w.cfg, disk, w.now)
 	w.must(err)
 	defer w.close(d, false)
-	if len(d.Damaged()) > 0 || len(d.missing) > 0 || d.dirs[0].replaced {
-		w.t.Fatalf("%s: damaged: %v, missing: %v", what, d.Damaged(), d.missing)
+	if damaged := d.Damaged(); len(damaged) > 0 {
+		w.t.Fatalf("%s: logs are damaged: %v", what, damaged)
+	}
+	if len(d.missing) > 0 {
+		w.t.Fatalf("%s: logs are missing: %v", what, d.missing)
+	}
+	if d.dirs[0].replaced {
+		w.t.Fatalf("%s: the directory counts as replaced", what)
 	}
 	for _, p := range d.All() {
 		topicID, err := d.TopicID(p)

@@ -45,8 +45,11 @@ func TestDelete(t *testing.T) {
 		t.Errorf("the old log: %v", err)
 	}
 	gone := w.list("data")
-	if len(gone) != 1 || !strings.HasPrefix(gone[0], "a-0.") || !strings.HasSuffix(gone[0], "-delete") {
-		t.Fatal(gone)
+	if len(gone) != 1 {
+		t.Fatalf("got the directories %v, want one", gone)
+	}
+	if !strings.HasPrefix(gone[0], "a-0.") || !strings.HasSuffix(gone[0], "-delete") {
+		t.Fatalf("the directory is named %s, want a-0.*-delete", gone[0])
 	}
 	w.fill(w.create(d, tp("a", 0), id(2)), 3)
 	w.end(d, tp("a", 0), 3)
@@ -173,8 +176,14 @@ func TestDamage(t *testing.T) {
 	w.abandon(d)
 	d = w.open()
 	l, r, err := d.Salvage(tp("bad", 0))
-	if err != nil || l.EndOffset() != 9 || r.LostFrom != 9 || r.LostTo != 10 {
-		t.Errorf("%+v %v", r, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if l.EndOffset() != 9 {
+		t.Errorf("the salvaged log ends at %d, want 9", l.EndOffset())
+	}
+	if r.LostFrom != 9 || r.LostTo != 10 {
+		t.Errorf("the loss is from %d to %d, want from 9 to 10", r.LostFrom, r.LostTo)
 	}
 	w.end(d, tp("bad", 0), 9)
 	if err := d.MarkStray(tp("bad", 0)); err != nil {

@@ -104,8 +104,11 @@ func TestStraysDoNotMakeDirectoryIncomplete(t *testing.T) {
 		if err := d.SyncAll(); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.PreviousBrokerEpoch(); got != 7 || (finished && len(d.All()) != 1) {
-			t.Errorf("killed after %d changes: the previous broker epoch is %d, and the logs are %v", limit, got, d.All())
+		if got := d.PreviousBrokerEpoch(); got != 7 {
+			t.Errorf("killed after %d changes: the previous broker epoch is %d, want 7", limit, got)
+		}
+		if finished && len(d.All()) != 1 {
+			t.Errorf("killed after %d changes: the logs are %v, want one", limit, d.All())
 		}
 		w.close(d, true)
 	}

@@ -61,8 +61,13 @@ func TestScrubberRepeatsAtItsRate(t *testing.T) {
 		d.SetReplicas(r)
 		d.StartScrubber()
 		<-time.After(time.Hour - time.Second)
-		if len(r.corrupt) > 0 || w.get(d, tp("t", 0)).Loaded() || w.get(d, tp("t", 1)).Loaded() {
-			t.Fatal("intact logs were reported or loaded")
+		if len(r.corrupt) > 0 {
+			t.Fatalf("%d intact logs were reported as corrupt", len(r.corrupt))
+		}
+		for i := range int32(2) {
+			if w.get(d, tp("t", i)).Loaded() {
+				t.Fatalf("the intact log t-%d was loaded", i)
+			}
 		}
 		name := "data/t-1/" + firstLog
 		size := int64(len(w.readFile(name)))

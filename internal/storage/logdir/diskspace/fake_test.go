@@ -22,8 +22,14 @@ func TestSpaceIsFakedOnlyForTheNamedVolumeAndWithAWarning(t *testing.T) {
 	} {
 		warned := false
 		u, err := FromEnv(func(string) string { return value }, func(string) { warned = true })(dir)
-		if err != nil || (u == fake) != want.faked || warned != want.warned {
-			t.Errorf("%q: got %+v, %v, warned = %v; want %+v", value, u, err, warned, want)
+		if err != nil {
+			t.Errorf("%q: %v", value, err)
+		}
+		if faked := u == fake; faked != want.faked {
+			t.Errorf("%q: the usage %+v is faked: %t, want %t", value, u, faked, want.faked)
+		}
+		if warned != want.warned {
+			t.Errorf("%q: warned is %t, want %t", value, warned, want.warned)
 		}
 	}
 }

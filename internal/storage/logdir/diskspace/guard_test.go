@@ -167,8 +167,10 @@ func TestWriteWaitsWithoutBallast(t *testing.T) {
 			} else {
 				m.leave(5 * mib)
 			}
-			if err := <-done; vfs.IsNoSpace(err) != stop || (err != nil && !stop) {
-				t.Errorf("stopped: %v; the write returned %v", stop, err)
+			if err := <-done; stop && !vfs.IsNoSpace(err) {
+				t.Errorf("after the stop, the write returned %v, want a lack of space", err)
+			} else if !stop && err != nil {
+				t.Errorf("after space was freed, the write returned %v", err)
 			}
 		})
 	}
