@@ -171,9 +171,20 @@ func TestExportIsAnIncompleteBackupOfTheTieredRecords(t *testing.T) {
 	must(t, err)
 	d, err := catalog.Read(t.Context(), store, e)
 	must(t, err)
-	if d.Complete || !d.Export || catalog.ListedName(d.Backup) != name || !d.Partitions[0].Log.Empty() ||
-		d.Partitions[1].Log != c.Partitions[1].Log {
-		t.Errorf("got %+v", d)
+	if d.Complete {
+		t.Error("the export counts as a complete backup")
+	}
+	if !d.Export {
+		t.Error("the export is not marked as one")
+	}
+	if got := catalog.ListedName(d.Backup); got != name {
+		t.Errorf("the export is listed as %q, want %q", got, name)
+	}
+	if got := d.Partitions[0].Log; !got.Empty() {
+		t.Errorf("partition 0 has the log %+v, want an empty one", got)
+	}
+	if got, want := d.Partitions[1].Log, c.Partitions[1].Log; got != want {
+		t.Errorf("partition 1 has the log %+v, want %+v", got, want)
 	}
 	other := objstoretest.New()
 	_, err = catalog.NewCopier(store, other, catalog.Options{}).Copy(t.Context(), e)
@@ -194,8 +205,17 @@ func TestListReadsOnlyHeaders(t *testing.T) {
 	if got := store.Stats(objstoretest.Get).Bytes; got > 4096 || d.Length < 10_000 {
 		t.Errorf("read %d bytes of %d", got, d.Length)
 	}
-	if e.Name != "nightly" || e.ClusterID != "cluster" || e.Topics != 1 || e.Partitions != 2 || e.Bytes != d.Bytes() || e.Bytes == 0 {
-		t.Errorf("got %+v", e)
+	if e.Name != "nightly" {
+		t.Errorf("the name is %q, want nightly", e.Name)
+	}
+	if e.ClusterID != "cluster" {
+		t.Errorf("the cluster ID is %q, want cluster", e.ClusterID)
+	}
+	if e.Topics != 1 || e.Partitions != 2 {
+		t.Errorf("got %d topics with %d partitions, want 1 with 2", e.Topics, e.Partitions)
+	}
+	if e.Bytes != d.Bytes() || e.Bytes == 0 {
+		t.Errorf("got %d bytes, want the descriptor's %d, and more than 0", e.Bytes, d.Bytes())
 	}
 }
 
@@ -212,8 +232,11 @@ func TestSelect(t *testing.T) {
 		"2026-01-30": -1, "yesterday": -1, "2026-01-31T25:00": -1,
 	} {
 		e, err := catalog.Select(list(t, store), at)
-		if (want < 0 && !errors.Is(err, catalog.ErrNotFound)) || (want >= 0 && (err != nil || e.ListedName() != names[want])) {
-			t.Errorf("%q: got %s, %v; want backup %d", at, e.ListedName(), err, want)
+		if want < 0 && !errors.Is(err, catalog.ErrNotFound) {
+			t.Errorf("%q: got %s, %v; want %v", at, e.ListedName(), err, catalog.ErrNotFound)
+		}
+		if want >= 0 && (err != nil || e.ListedName() != names[want]) {
+			t.Errorf("%q: got %s, %v; want %s", at, e.ListedName(), err, names[want])
 		}
 	}
 }
@@ -297,8 +320,14 @@ func TestVerifyFindsEveryCorruptByte(t *testing.T) {
 		for i := range b {
 			b[i] ^= 1
 			err := catalog.Verify(t.Context(), store, d, catalog.Options{Workers: 1})
-			if b[i] ^= 1; !errors.Is(err, catalog.ErrDamaged) || !strings.Contains(err.Error(), "orders-1") || !strings.Contains(err.Error(), name) {
-				t.Fatalf("byte %d of %s: got %v", i, name, err)
+			b[i] ^= 1
+			if !errors.Is(err, catalog.ErrDamaged) {
+				t.Fatalf("byte %d of %s: got %v, want %v", i, name, err, catalog.ErrDamaged)
+			}
+			for _, want := range []string{"orders-1", name} {
+				if !strings.Contains(err.Error(), want) {
+					t.Fatalf("byte %d of %s: the error does not name %s: %v", i, name, want, err)
+				}
 			}
 		}
 	}
@@ -370,8 +399,15 @@ func TestSharedObjectsAreDownloadedOnce(t *testing.T) {
 		verified, err := v.Verify(t.Context(), e)
 		must(t, err)
 		copied, err := copier.Copy(t.Context(), e)
-		if must(t, err); verified != copied || copied.DownloadedObjects != 3-i || copied.Bytes != copied.TotalBytes {
-			t.Errorf("backup %d: verified %+v, copied %+v", i, verified, copied)
+		must(t, err)
+		if verified != copied {
+			t.Errorf("backup %d: verified %+v but copied %+v", i, verified, copied)
+		}
+		if copied.DownloadedObjects != 3-i {
+			t.Errorf("backup %d: downloaded %d objects, want %d", i, copied.DownloadedObjects, 3-i)
+		}
+		if copied.Bytes != copied.TotalBytes {
+			t.Errorf("backup %d: copied %d bytes, want all %d", i, copied.Bytes, copied.TotalBytes)
 		}
 	}
 	if !slices.Equal(other.Names(""), store.Names("")) {
@@ -425,8 +461,14 @@ func TestCopyRefusesToSpreadDamage(t *testing.T) {
 		harm(store, other, object)
 		before := other.Object(object)
 		_, err := catalog.NewCopier(store, other, catalog.Options{}).Copy(t.Context(), list(t, store)[0])
-		if !strings.Contains(fmt.Sprint(err), want) || len(list(t, other)) > 0 || !bytes.Equal(other.Object(object), before) {
-			t.Errorf("%s: got %v, and the copy has %v", want, err, other.Names(""))
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got the error %v, want %q", err, want)
+		}
+		if got := list(t, other); len(got) > 0 {
+			t.Errorf("%s: the copy lists %d backups, want none", want, len(got))
+		}
+		if !bytes.Equal(other.Object(object), before) {
+			t.Errorf("%s: the object %s has changed in the copy", want, object)
 		}
 	}
 }

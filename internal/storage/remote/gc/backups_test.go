@@ -200,8 +200,15 @@ func TestMissingObjectFlagsOnlyItsBackups(t *testing.T) {
 	c.pass(time.Minute)
 	must(t, c.store.Delete(t.Context(), objects[0]))
 	c.pass(2 * time.Hour)
-	if s := c.Status(); !c.damaged(first) || !c.damaged(second) || c.damaged(third) || s.MissingObjects != 1 || len(s.Damaged) != 2 {
-		t.Errorf("backups %+v, status %+v", c.image.Backups(), s)
+	if got, want := [3]bool{c.damaged(first), c.damaged(second), c.damaged(third)}, [3]bool{true, true, false}; got != want {
+		t.Errorf("the backups are damaged: %v, want %v", got, want)
+	}
+	s := c.Status()
+	if s.MissingObjects != 1 {
+		t.Errorf("%d objects are missing, want 1", s.MissingObjects)
+	}
+	if len(s.Damaged) != 2 {
+		t.Errorf("the status reports damage in %q, want 2 entries", s.Damaged)
 	}
 }
 

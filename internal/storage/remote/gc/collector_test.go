@@ -203,8 +203,18 @@ func TestDeletesExactlyTheUnreachableObjects(t *testing.T) {
 	if rest := c.store.Names(""); len(rest) != 4 || !slices.Contains(rest, neighbour) {
 		t.Errorf("besides two foreign objects, a token and an export should remain: %v", rest)
 	}
-	if s := c.Status(); s.Error != "" || s.Contested || s.MissingObjects > 0 || c.now.UnixMilli()-s.CompletedMs > time.Hour.Milliseconds() {
-		t.Errorf("status %+v", s)
+	s := c.Status()
+	if s.Error != "" {
+		t.Errorf("the status has the error %q", s.Error)
+	}
+	if s.Contested {
+		t.Error("the store is contested")
+	}
+	if s.MissingObjects > 0 {
+		t.Errorf("%d objects are missing, want none", s.MissingObjects)
+	}
+	if age := c.now.UnixMilli() - s.CompletedMs; age > time.Hour.Milliseconds() {
+		t.Errorf("the last run completed %d ms ago, want at most an hour", age)
 	}
 }
 
@@ -287,14 +297,28 @@ func TestReportsMissingObjects(t *testing.T) {
 	must(t, c.store.Delete(t.Context(), c.upload(1, 2)[0]))
 	must(t, c.store.Delete(t.Context(), c.upload(2, 2)[1]))
 	c.pass(time.Minute)
-	if s := c.Status(); s.MissingObjects != 2 || !slices.Equal(s.Damaged, []string{"t-1", "t-2"}) || !strings.Contains(s.Error, "t-2") {
-		t.Errorf("status %+v", s)
+	s := c.Status()
+	if s.MissingObjects != 2 {
+		t.Errorf("%d objects are missing, want 2", s.MissingObjects)
+	}
+	if want := []string{"t-1", "t-2"}; !slices.Equal(s.Damaged, want) {
+		t.Errorf("%q are damaged, want %q", s.Damaged, want)
+	}
+	if !strings.Contains(s.Error, "t-2") {
+		t.Errorf("the error is %q, want it to name t-2", s.Error)
 	}
 	c.raiseStart(1, 1)
 	c.raiseStart(2, 2)
 	c.pass(5 * time.Minute)
-	if s := c.Status(); s.MissingObjects != 0 || s.Damaged != nil || s.Error != "" {
-		t.Errorf("after the loss was accepted: %+v", s)
+	s = c.Status()
+	if s.MissingObjects != 0 {
+		t.Errorf("after the loss was accepted, %d objects are missing, want none", s.MissingObjects)
+	}
+	if s.Damaged != nil {
+		t.Errorf("after the loss was accepted, %q are damaged, want nil", s.Damaged)
+	}
+	if s.Error != "" {
+		t.Errorf("after the loss was accepted, the status has the error %q", s.Error)
 	}
 }
 
@@ -375,8 +399,13 @@ func TestOwnTokensNeverLookForeign(t *testing.T) {
 		c.pass(time.Hour)
 		c.store.ApplyLate()
 		c.pass(time.Hour)
-		if s, tokens := c.Status(), c.store.Names(catalog.OwnerPrefix(storageID)); s.Contested || s.Error != "" || len(tokens) != 1 {
-			t.Errorf("%+v: status %+v with %d tokens", f, s, len(tokens))
+		if s := c.Status(); s.Contested {
+			t.Errorf("%+v: the store is contested: %s", f, s.Error)
+		} else if s.Error != "" {
+			t.Errorf("%+v: the status has the error %q", f, s.Error)
+		}
+		if tokens := c.store.Names(catalog.OwnerPrefix(storageID)); len(tokens) != 1 {
+			t.Errorf("%+v: got the tokens %v, want one", f, tokens)
 		}
 	}
 }
@@ -476,9 +505,20 @@ func TestExportHasPointersButNoPasswords(t *testing.T) {
 	must(t, err)
 	image := d.Image
 	got, _ := image.RemoteLog(topicID, 0)
-	if want, _ := c.image.RemoteLog(topicID, 0); len(names) != 1 || got != want || image.Storage().ID != storageID ||
-		image.Config(metadata.BrokerResource, "1")["log.retention.ms"] != "1000" || bytes.Contains(export, []byte("hunter2")) {
-		t.Errorf("%d exports, pointer %+v, configs %v", len(names), got, image.Config(metadata.BrokerResource, "1"))
+	if len(names) != 1 {
+		t.Errorf("got the exports %v, want one", names)
+	}
+	if want, _ := c.image.RemoteLog(topicID, 0); got != want {
+		t.Errorf("the exported pointer is %+v, want %+v", got, want)
+	}
+	if id := image.Storage().ID; id != storageID {
+		t.Errorf("the exported storage ID is %v, want %v", id, storageID)
+	}
+	if value := image.Config(metadata.BrokerResource, "1")["log.retention.ms"]; value != "1000" {
+		t.Errorf("the exported log.retention.ms is %q, want 1000", value)
+	}
+	if bytes.Contains(export, []byte("hunter2")) {
+		t.Error("the export contains a password")
 	}
 	export[len(export)/2] ^= 1
 	if _, err := catalog.Decode(export); err == nil {

@@ -9,8 +9,15 @@ func TestRunsWaitForABackupAttempt(t *testing.T) {
 	c, attempting := newCluster(t), true
 	c.opts.Defer = func() bool { return attempting }
 	c.pass(time.Minute)
-	if s := c.image.Storage(); s.Generation != 0 || c.Status().CompletedMs != 0 || len(s.Tokens) != 1 {
-		t.Fatalf("during the attempt, the state is %+v; want one token and no run", s)
+	s := c.image.Storage()
+	if s.Generation != 0 {
+		t.Fatalf("during the attempt, the generation is %d, want 0", s.Generation)
+	}
+	if ms := c.Status().CompletedMs; ms != 0 {
+		t.Fatalf("during the attempt, a run completed at %d", ms)
+	}
+	if len(s.Tokens) != 1 {
+		t.Fatalf("during the attempt, the tokens are %v, want one", s.Tokens)
 	}
 	attempting = false
 	if c.pass(time.Second); c.image.Storage().Generation != 1 || c.Status().CompletedMs == 0 {

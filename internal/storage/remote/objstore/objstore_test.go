@@ -236,8 +236,14 @@ func TestDirSyncsBeforePutReturns(t *testing.T) {
 		t.Errorf("synced %q, want %q", synced, want)
 	}
 	d.sync = func(*os.File) error { return os.ErrInvalid }
-	if err := d.Put(t.Context(), "x/2", nil); err == nil || len(names(t, d, "x/")) != 1 || len(names(t, d, tempDir+"/")) != 0 {
-		t.Errorf("a failed sync returned %v or left a file", err)
+	if d.Put(t.Context(), "x/2", nil) == nil {
+		t.Error("Put succeeded although the sync failed")
+	}
+	if got := names(t, d, "x/"); len(got) != 1 {
+		t.Errorf("after a failed sync, the objects are %v, want only the first", got)
+	}
+	if got := names(t, d, tempDir+"/"); len(got) != 0 {
+		t.Errorf("a failed sync left the temporary files %v", got)
 	}
 }
 

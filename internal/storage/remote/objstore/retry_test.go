@@ -109,9 +109,14 @@ func TestFileErrorsAreRetriedForALimitedTime(t *testing.T) {
 			return n
 		}
 		ctx := WithRetries(t.Context())
-		stale, full, background := attempts(ctx, syscall.ESTALE), attempts(ctx, syscall.ENOSPC), attempts(t.Context(), syscall.ESTALE)
-		if stale < 10 || full != 1 || background != 1 {
-			t.Errorf("%d, %d and %d attempts", stale, full, background)
+		if n := attempts(ctx, syscall.ESTALE); n < 10 {
+			t.Errorf("got %d attempts for a stale handle, want at least 10", n)
+		}
+		if n := attempts(ctx, syscall.ENOSPC); n != 1 {
+			t.Errorf("got %d attempts for a full disk, want 1", n)
+		}
+		if n := attempts(t.Context(), syscall.ESTALE); n != 1 {
+			t.Errorf("got %d attempts for a stale handle without WithRetries, want 1", n)
 		}
 	})
 }

@@ -29,8 +29,15 @@ func (p *partition) adopt(committed ...int64) {
 	}))
 	_, err = p.src.AppendAsFollower(markers)
 	must(p.t, err)
-	if p.next = p.src.EndOffset(); !pointer.Valid() || pointer.EndOffset != p.next || pointer.LastEpoch != p.epoch {
-		p.t.Fatalf("pointer %+v for a log that ends at %d in epoch %d", pointer, p.next, p.epoch)
+	p.next = p.src.EndOffset()
+	if !pointer.Valid() {
+		p.t.Fatalf("the pointer %+v is invalid", pointer)
+	}
+	if pointer.EndOffset != p.next {
+		p.t.Fatalf("the pointer ends at %d, want %d", pointer.EndOffset, p.next)
+	}
+	if pointer.LastEpoch != p.epoch {
+		p.t.Fatalf("the pointer's last epoch is %d, want %d", pointer.LastEpoch, p.epoch)
 	}
 }
 
@@ -73,8 +80,11 @@ func TestAdoptSplitsManyMarkers(t *testing.T) {
 	}
 	p.upload(p.next)
 	p.adopt()
-	if lso, err := p.src.LastStableOffset(p.next); err != nil || lso != p.next || len(p.segments()) != 3 {
-		t.Errorf("last stable offset %d of %d, %d segments, %v", lso, p.next, len(p.segments()), err)
+	if lso, err := p.src.LastStableOffset(p.next); err != nil || lso != p.next {
+		t.Errorf("the last stable offset is %d, %v; want %d", lso, err, p.next)
+	}
+	if n := len(p.segments()); n != 3 {
+		t.Errorf("got %d segments, want 3", n)
 	}
 }
 

@@ -90,8 +90,15 @@ func FuzzManifest(f *testing.F) {
 			return
 		}
 		id := writtenFor(id, b)
-		if m.successor(m.base() + 1); !bytes.Equal(m.append(nil, id), seal(b)) || m.size() != len(b) || m.last().manifest().position < 0 {
-			t.Errorf("accepted %+v", m)
+		m.successor(m.base() + 1) // must neither panic nor change m
+		if got, want := m.append(nil, id), seal(b); !bytes.Equal(got, want) {
+			t.Errorf("the manifest %+v encodes as %x, want %x", m, got, want)
+		}
+		if m.size() != len(b) {
+			t.Errorf("the manifest %+v has the size %d, want %d", m, m.size(), len(b))
+		}
+		if position := m.last().manifest().position; position < 0 {
+			t.Errorf("the manifest %+v has the negative position %d", m, position)
 		}
 	})
 }
@@ -126,8 +133,13 @@ func FuzzObjectName(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if o, ok := ParseObject(testStorageID, s); (ok && (o.Name(testStorageID) != s || o.Generation < 0)) || (!ok && s == name) {
-			t.Errorf("parsed %q as %+v, %t", s, o, ok)
+		switch o, ok := ParseObject(testStorageID, s); {
+		case !ok && s == name:
+			t.Errorf("the valid name %q was rejected", s)
+		case ok && o.Name(testStorageID) != s:
+			t.Errorf("parsed %q as %+v, whose name is %q", s, o, o.Name(testStorageID))
+		case ok && o.Generation < 0:
+			t.Errorf("parsed %q with the negative generation %d", s, o.Generation)
 		}
 	})
 }

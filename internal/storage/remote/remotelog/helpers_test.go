@@ -236,8 +236,17 @@ func checkIdle(t *testing.T, s *Storage) {
 			evictable, keys = evictable+e.Value.(*item).reserved, keys+len(e.Value.(*item).keys)
 		}
 	}
-	if used := c.usedLocked(); used != evictable || used > c.capacity || keys != len(c.items) || c.downloads+len(s.reads.byKey) != 0 {
-		t.Errorf("%d of %d bytes are reserved and %d evictable; %d of %d keys are evictable; %d downloads, %d pending reads",
-			used, c.capacity, evictable, keys, len(c.items), c.downloads, len(s.reads.byKey))
+	used := c.usedLocked()
+	if used != evictable {
+		t.Errorf("%d bytes are evictable, want all %d that are reserved", evictable, used)
+	}
+	if used > c.capacity {
+		t.Errorf("%d bytes are reserved, want at most %d", used, c.capacity)
+	}
+	if keys != len(c.items) {
+		t.Errorf("%d keys are evictable, want all %d", keys, len(c.items))
+	}
+	if c.downloads+len(s.reads.byKey) != 0 {
+		t.Errorf("%d downloads and %d reads are pending, want none", c.downloads, len(s.reads.byKey))
 	}
 }

@@ -61,8 +61,12 @@ func TestRemoteLogEqualsLocalLog(t *testing.T) {
 				ts := r.Int64N(end + 600)
 				want, wantOK, err := p.src.OffsetForTime(ts)
 				must(t, err)
-				if got, ok, err := l.OffsetForTime(ctx, ts); err != nil || ok != wantOK || got != want {
-					t.Fatalf("seed %d, start %d: timestamp %d is at %+v (%v), want %+v", seed, start, ts, got, err, want)
+				got, ok, err := l.OffsetForTime(ctx, ts)
+				if err != nil {
+					t.Fatalf("seed %d, start %d: searching for timestamp %d: %v", seed, start, ts, err)
+				}
+				if ok != wantOK || got != want {
+					t.Fatalf("seed %d, start %d: timestamp %d is at %+v (found: %t), want %+v (%t)", seed, start, ts, got, ok, want, wantOK)
 				}
 			}
 			checkMaxTimestamp(t, p, l)
@@ -70,8 +74,11 @@ func TestRemoteLogEqualsLocalLog(t *testing.T) {
 			for _, s := range p.segments() {
 				size += s.Bytes
 			}
-			if first := p.segments()[0]; size != p.pointer.Bytes || first.Base > start || first.End <= start {
-				t.Fatalf("seed %d: the segments from %+v have %d bytes, but the pointer is %+v", seed, first, size, p.pointer)
+			if size != p.pointer.Bytes {
+				t.Fatalf("seed %d: the segments have %d bytes, but the pointer has %d", seed, size, p.pointer.Bytes)
+			}
+			if first := p.segments()[0]; first.Base > start || first.End <= start {
+				t.Fatalf("seed %d: the first segment is [%d, %d), want it to contain %d", seed, first.Base, first.End, start)
 			}
 		}
 		if p.pointer.LastEpoch != p.src.EpochAt(end-1) {
@@ -90,9 +97,20 @@ func checkQuery(t *testing.T, p *partition, l Log, q Query) {
 	must(t, err)
 	first.Release()
 	fits := first.Len() > 0 && (first.Len() <= q.MaxBytes || q.MinOneBatch)
-	if fits != (len(got.Bytes) > 0) || len(got.Bytes) > max(q.MaxBytes, first.Len()) || got.NextOffset > q.MaxOffset ||
-		!bytes.Equal(got.Bytes, p.want(q.Offset, got.NextOffset)) || (fits && got.FirstOffset != first.FirstOffset) {
-		t.Fatalf("%+v returned %d bytes for [%d, %d); the first batch has %d", q, len(got.Bytes), got.FirstOffset, got.NextOffset, first.Len())
+	if fits != (len(got.Bytes) > 0) {
+		t.Fatalf("%+v returned %d bytes, want some: %t; the first batch has %d", q, len(got.Bytes), fits, first.Len())
+	}
+	if limit := max(q.MaxBytes, first.Len()); len(got.Bytes) > limit {
+		t.Fatalf("%+v returned %d bytes, want at most %d", q, len(got.Bytes), limit)
+	}
+	if got.NextOffset > q.MaxOffset {
+		t.Fatalf("%+v read up to %d, want at most %d", q, got.NextOffset, q.MaxOffset)
+	}
+	if !bytes.Equal(got.Bytes, p.want(q.Offset, got.NextOffset)) {
+		t.Fatalf("%+v returned %d bytes for [%d, %d) that differ from the source", q, len(got.Bytes), got.FirstOffset, got.NextOffset)
+	}
+	if fits && got.FirstOffset != first.FirstOffset {
+		t.Fatalf("%+v starts at offset %d, want %d", q, got.FirstOffset, first.FirstOffset)
 	}
 	want, err := p.src.AbortedTxns(q.Offset, got.NextOffset)
 	must(t, err)
@@ -113,8 +131,12 @@ func checkMaxTimestamp(t *testing.T, p *partition, l Log) {
 			}
 		}
 	}
-	if got, ok, err := l.MaxTimestamp(t.Context()); err != nil || !ok || got != want {
-		t.Fatalf("start %d: the maximum timestamp is %+v (%v), want %+v", l.pointer.StartOffset, got, err, want)
+	got, ok, err := l.MaxTimestamp(t.Context())
+	if err != nil {
+		t.Fatalf("start %d: searching for the maximum timestamp: %v", l.pointer.StartOffset, err)
+	}
+	if !ok || got != want {
+		t.Fatalf("start %d: the maximum timestamp is %+v (found: %t), want %+v", l.pointer.StartOffset, got, ok, want)
 	}
 }
 
@@ -194,8 +216,14 @@ func TestUploadResumesAfterFailures(t *testing.T) {
 	for _, fault := range []objstoretest.Fault{{Err: objstore.ErrTimeout}, {LoseResponse: true}, {Late: true}} {
 		p.inject(fault)
 		got, err := p.on(p.leader).Upload(t.Context(), p.src, p.next, 0)
-		if err == nil || got != p.pointer || errors.Is(err, commitlog.ErrStorage) || p.leader.Health().Err == nil {
-			t.Errorf("%+v: upload returned %+v, %v", fault, got, err)
+		if err == nil || errors.Is(err, commitlog.ErrStorage) {
+			t.Errorf("%+v: the upload returned %v, want an error that does not blame the local disk", fault, err)
+		}
+		if got != p.pointer {
+			t.Errorf("%+v: the upload changed the pointer from %+v to %+v", fault, p.pointer, got)
+		}
+		if p.leader.Health().Err == nil {
+			t.Errorf("%+v: the store counts as healthy", fault)
 		}
 	}
 	p.inject(objstoretest.Fault{})
@@ -250,9 +278,18 @@ func TestStateAt(t *testing.T) {
 		s, err := p.cold().StateAt(t.Context(), c.from)
 		must(t, err)
 		epochs := []commitlog.EpochEntry{{Epoch: 0, StartOffset: 1}, {Epoch: 3, StartOffset: 2}, {Epoch: 5, StartOffset: 4}}[:c.epochs]
-		if first, n := snapshotProducers(t, p, s.Producers); s.Offset != c.offset || !slices.Equal(s.Epochs, epochs) ||
-			first != c.firstUnstable || n != c.producers {
-			t.Errorf("%+v: offset %d, epochs %v, first unstable offset %d, %d producers", c, s.Offset, s.Epochs, first, n)
+		first, n := snapshotProducers(t, p, s.Producers)
+		if s.Offset != c.offset {
+			t.Errorf("from %d: the state is at offset %d, want %d", c.from, s.Offset, c.offset)
+		}
+		if !slices.Equal(s.Epochs, epochs) {
+			t.Errorf("from %d: the epochs are %v, want %v", c.from, s.Epochs, epochs)
+		}
+		if first != c.firstUnstable {
+			t.Errorf("from %d: the first unstable offset is %d, want %d", c.from, first, c.firstUnstable)
+		}
+		if n != c.producers {
+			t.Errorf("from %d: got %d producers, want %d", c.from, n, c.producers)
 		}
 	}
 }
@@ -321,8 +358,14 @@ func TestFindDamageAndReupload(t *testing.T) {
 		}
 		c.harm(p)
 		d, err := p.cold().FindDamage(ctx, p.next, 1<<30)
-		if err != nil || d == nil || d.From != c.from || d.To != c.to {
-			t.Fatalf("%s: found %v, %v", name, d, err)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if d == nil {
+			t.Fatalf("%s: no damage was found", name)
+		}
+		if d.From != c.from || d.To != c.to {
+			t.Fatalf("%s: the damage is from %d to %d, want from %d to %d", name, d.From, d.To, c.from, c.to)
 		}
 		before := p.pointer
 		p.repair(RepairOptions{Local: p.src})

@@ -55,8 +55,14 @@ func TestMergingKeepsRecordsTransactionsAndEpochs(t *testing.T) {
 	}
 	gotAborted, gotState := describe(merged)
 	wantAborted, wantState := describe(plain)
-	if !slices.Equal(gotAborted, wantAborted) || len(wantAborted) == 0 || !reflect.DeepEqual(gotState, wantState) {
-		t.Errorf("aborted %v and state %+v, want %v and %+v", gotAborted, gotState, wantAborted, wantState)
+	if !slices.Equal(gotAborted, wantAborted) {
+		t.Errorf("the aborted transactions are %v, want %v", gotAborted, wantAborted)
+	}
+	if len(wantAborted) == 0 {
+		t.Error("the test has aborted no transaction")
+	}
+	if !reflect.DeepEqual(gotState, wantState) {
+		t.Errorf("the state is %+v, want %+v", gotState, wantState)
 	}
 	merged.checkRead(merged.cold(), query(3))
 	for s, err := range merged.cold().StoredSegments(t.Context()) {
@@ -119,8 +125,11 @@ func TestMergingDoesNotHideCorruption(t *testing.T) {
 	p.object(5)[80] ^= 1
 	p.produce(0, 100, 1)
 	next, err := p.on(p.leader).UploadMerging(t.Context(), p.src, p.next, 0)
-	if d, ok := errors.AsType[*DamageError](err); !ok || d.From != 5 || next != p.pointer {
-		t.Errorf("got %v", err)
+	if d, ok := errors.AsType[*DamageError](err); !ok || d.From != 5 {
+		t.Errorf("got %v, want damage from offset 5", err)
+	}
+	if next != p.pointer {
+		t.Errorf("the upload changed the pointer from %+v to %+v", p.pointer, next)
 	}
 }
 

@@ -27,8 +27,14 @@ func (p *partition) repair(o RepairOptions) RepairPlan {
 	o.Inventory, o.Scrub = l.storage.NewInventory(testStorageID, p.store.List), everything()
 	next, plan, err := l.Repair(p.t.Context(), o)
 	must(p.t, err)
-	if !next.Valid() || next.EndOffset < p.pointer.EndOffset || next.StartOffset < p.pointer.StartOffset {
-		p.t.Fatalf("the repair changed %+v to %+v", p.pointer, next)
+	if !next.Valid() {
+		p.t.Fatalf("the repair changed %+v to the invalid %+v", p.pointer, next)
+	}
+	if next.EndOffset < p.pointer.EndOffset {
+		p.t.Fatalf("the repair lowered the end offset from %d to %d", p.pointer.EndOffset, next.EndOffset)
+	}
+	if next.StartOffset < p.pointer.StartOffset {
+		p.t.Fatalf("the repair lowered the start offset from %d to %d", p.pointer.StartOffset, next.StartOffset)
 	}
 	p.pointer = next
 	p.pointer.StaleGeneration = 0
@@ -197,9 +203,17 @@ func (p *partition) sweep(rng *rand.Rand, local int) {
 
 	plan := p.repair(o)
 	got, err := p.readCommitted(1 << 20)
-	if !slices.Equal(got, committed[:min(len(got), len(committed))]) || (err == nil && len(got) < len(committed)) ||
-		(err != nil && len(plan.Lost) == 0) || (local == 1 && len(plan.Lost) > 0) {
-		p.t.Fatalf("before accepting a loss, read %v, %v; want %v; plan %+v", got, err, committed, plan)
+	if !slices.Equal(got, committed[:min(len(got), len(committed))]) {
+		p.t.Fatalf("before accepting a loss, read %v, %v; want a prefix of %v; plan %+v", got, err, committed, plan)
+	}
+	if err == nil && len(got) < len(committed) {
+		p.t.Fatalf("before accepting a loss, read only %v without an error; want %v; plan %+v", got, committed, plan)
+	}
+	if err != nil && len(plan.Lost) == 0 {
+		p.t.Fatalf("the read failed although nothing is lost: %v; plan %+v", err, plan)
+	}
+	if local == 1 && len(plan.Lost) > 0 {
+		p.t.Fatalf("records are lost although the leader has all of them; plan %+v", plan)
 	}
 	if !p.repaired && len(harmed) == 1 && flipped &&
 		(len(plan.Lost) > 1 || (len(plan.Lost) == 1 && plan.Lost[0].To > plan.Lost[0].From+1) || plan.Aborted != nil) {
@@ -211,8 +225,11 @@ func (p *partition) sweep(rng *rand.Rand, local int) {
 	if again := p.repair(o); len(again.Damaged)+len(again.Found) > 0 {
 		p.t.Fatalf("after %+v, there remains %+v", plan, again)
 	}
-	if p.pointer.StartOffset != before.StartOffset || p.pointer.EndOffset != before.EndOffset || p.pointer.LastEpoch != before.LastEpoch {
-		p.t.Errorf("the pointer changed from %+v to %+v", before, p.pointer)
+	if now := p.pointer; now.StartOffset != before.StartOffset || now.EndOffset != before.EndOffset {
+		p.t.Errorf("the offsets changed from [%d, %d) to [%d, %d)", before.StartOffset, before.EndOffset, now.StartOffset, now.EndOffset)
+	}
+	if p.pointer.LastEpoch != before.LastEpoch {
+		p.t.Errorf("the last epoch changed from %d to %d", before.LastEpoch, p.pointer.LastEpoch)
 	}
 	want := slices.DeleteFunc(committed, func(offset int64) bool {
 		h, _ := batch.ParseHeader(p.batches[offset])
@@ -392,9 +409,16 @@ func TestLaterUploads(t *testing.T) {
 			later, err := p.cold().FindLater(t.Context(), p.leader.NewInventory(testStorageID, p.store.List), 0, false)
 			p.pointer.StaleGeneration = 1
 			p.repair(RepairOptions{})
+			must(t, err)
+			if later.Omitted != c.omitted {
+				t.Fatalf("omitted is %v, want %v: %+v", later.Omitted, c.omitted, later)
+			}
 			for _, got := range []metadata.RemoteLog{later.Log, p.pointer} {
-				if got.StartOffset != c.start || got.EndOffset != c.end || got.Bytes != p.pointer.Bytes || later.Omitted != c.omitted || err != nil {
-					t.Fatalf("got %+v, %+v, %v", got, later, err)
+				if got.StartOffset != c.start || got.EndOffset != c.end {
+					t.Fatalf("got the log %+v, want the offsets [%d, %d)", got, c.start, c.end)
+				}
+				if got.Bytes != p.pointer.Bytes {
+					t.Fatalf("the later log has %d bytes, want the repaired log's %d", got.Bytes, p.pointer.Bytes)
 				}
 				p.checkRead(p.leader.Log(testStorageID, p.key, got), query(c.start))
 			}

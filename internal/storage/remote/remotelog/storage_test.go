@@ -71,9 +71,16 @@ func TestS3Settings(t *testing.T) {
 	defer close(release)
 	must(t, openStore(t, s3Settings(server.URL, "storage.s3.kms.key=alias/logs")...).Put(t.Context(), "x", nil))
 	r := <-requests
-	if auth := r.Header.Get("Authorization"); r.URL.Path != "/logs/kafka/x" || !strings.Contains(auth, "Credential=key/") ||
-		!strings.Contains(auth, "/eu-west-3/") || r.Header.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") != "alias/logs" {
-		t.Errorf("request for %s with %v", r.URL, r.Header)
+	if r.URL.Path != "/logs/kafka/x" {
+		t.Errorf("the path is %s, want /logs/kafka/x", r.URL.Path)
+	}
+	for _, want := range []string{"Credential=key/", "/eu-west-3/"} {
+		if auth := r.Header.Get("Authorization"); !strings.Contains(auth, want) {
+			t.Errorf("the authorization %q lacks %q", auth, want)
+		}
+	}
+	if key := r.Header.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"); key != "alias/logs" {
+		t.Errorf("the KMS key is %q, want alias/logs", key)
 	}
 
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
