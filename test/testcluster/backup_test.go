@@ -74,8 +74,11 @@ func TestBackupsAreConsistentAcrossBrokers(t *testing.T) {
 				ends[i] = d.Partition(metadata.PartitionID{TopicID: d.Image.TopicByName("t").ID, Partition: int32(i)}).Log.EndOffset
 			}
 			total := ends[0] + ends[1] + ends[2]
-			if ends[0] < ends[1] || ends[1] < ends[2] || ends[0] > ends[2]+1 || total == 0 || total < previous {
-				c.T.Errorf("backup %s ends at the offsets %v, after one with %d records", name, ends, previous)
+			if ends[0] < ends[1] || ends[1] < ends[2] || ends[0] > ends[2]+1 {
+				c.T.Errorf("backup %s ends at the offsets %v, want them to descend by at most 1 in all", name, ends)
+			}
+			if least := max(previous, 1); total < least {
+				c.T.Errorf("backup %s has %d records, want at least %d", name, total, least)
 			}
 			previous = total
 		}

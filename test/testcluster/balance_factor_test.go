@@ -34,8 +34,13 @@ func (b balancing) mustBeWritable(topic string) {
 func (b balancing) mustHaveFactor(topic string, factor int) {
 	b.T.Helper()
 	for n, p := range b.newestImage().TopicByName(topic).Partitions() {
-		if len(p.Replicas) != factor || len(p.ISR) != factor || p.Leader != p.Replicas[0] {
-			b.T.Errorf("%s-%d is %+v, want %d replicas", topic, n, p, factor)
+		switch {
+		case len(p.Replicas) != factor:
+			b.T.Errorf("%s-%d has the replicas %v, want %d", topic, n, p.Replicas, factor)
+		case len(p.ISR) != factor:
+			b.T.Errorf("%s-%d has the ISR %v, want %d replicas", topic, n, p.ISR, factor)
+		case p.Leader != p.Replicas[0]:
+			b.T.Errorf("%s-%d is led by %d, want %d", topic, n, p.Leader, p.Replicas[0])
 		}
 	}
 }

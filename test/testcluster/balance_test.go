@@ -277,9 +277,11 @@ func TestRebalanceIsThrottledAndThenHasNothingToMove(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		estimate := b.now() + time.Duration(b.awaitCopying().RemainingSeconds)*time.Second
 		job := b.awaitCompleted(adminapi.Rebalance)
-		if took := (job.EndedMs - job.StartedMs) / 1000; took < plan.Seconds*8/10 || took > plan.Seconds*13/10 ||
-			(b.now()-estimate).Abs() > 12*time.Second {
-			t.Errorf("the job took %d s; %d s were planned, and the estimate was off by %v", took, plan.Seconds, b.now()-estimate)
+		if took := (job.EndedMs - job.StartedMs) / 1000; took < plan.Seconds*8/10 || took > plan.Seconds*13/10 {
+			t.Errorf("the job took %d s, want 80 to 130%% of the planned %d s", took, plan.Seconds)
+		}
+		if off := b.now() - estimate; off.Abs() > 12*time.Second {
+			t.Errorf("the estimate was off by %v, want at most 12 s", off)
 		}
 		for id := int32(1); id <= 4; id++ {
 			if replicas, leaders := b.hosted(id); replicas != 9 || leaders != 3 {
@@ -388,8 +390,14 @@ func TestDecommissionCoexistsWithOtherChanges(t *testing.T) {
 		b.CreateTopic("created", 10)
 		job := b.awaitCompleted(adminapi.Decommission)
 		got := b.newestImage().TopicByName("bulk").Partition(moving.Partition).Replicas
-		if replicas, _ := b.hosted(4); replicas > 0 || job.Skipped == 0 || !slices.Equal(got, []int32{3, 5, 1}) {
-			t.Errorf("%d replicas are left, and the manual reassignment ended as %v: %+v", replicas, got, job)
+		if replicas, _ := b.hosted(4); replicas > 0 {
+			t.Errorf("%d replicas are left, want none", replicas)
+		}
+		if job.Skipped == 0 {
+			t.Errorf("the job skipped no move: %+v", job)
+		}
+		if want := []int32{3, 5, 1}; !slices.Equal(got, want) {
+			t.Errorf("the manual reassignment ended as %v, want %v", got, want)
 		}
 
 		// The broker stays excluded across a restart, and is unregistered whenever it is down.
@@ -439,9 +447,14 @@ func TestDecommissionRemovesTheVoteOfTheActiveController(t *testing.T) {
 		resp, err := req.RequestWith(context.Background(), b.Client())
 		b.must(err)
 		voters := resp.Topics[0].Partitions[0].CurrentVoters
-		if replicas, _ := b.hosted(leaving.ID); replicas > 0 || len(voters) != 2 || voters[0].ReplicaID == leaving.ID ||
-			voters[1].ReplicaID == leaving.ID {
-			t.Fatalf("node %d has %d replicas, and the voters are %+v", leaving.ID, replicas, voters)
+		if replicas, _ := b.hosted(leaving.ID); replicas > 0 {
+			t.Fatalf("node %d has %d replicas, want none", leaving.ID, replicas)
+		}
+		if len(voters) != 2 {
+			t.Fatalf("the voters are %+v, want 2", voters)
+		}
+		if voters[0].ReplicaID == leaving.ID || voters[1].ReplicaID == leaving.ID {
+			t.Fatalf("node %d is still among the voters %+v", leaving.ID, voters)
 		}
 		leaving.Stop()
 		b.await("three brokers", func(s *adminapi.BalanceStatus) bool { return len(s.Brokers) == 3 })
@@ -544,8 +557,14 @@ func TestAutomaticBalancingIsOptIn(t *testing.T) {
 			b.Members[4].Start()
 			b.await("a second job", func(s *adminapi.BalanceStatus) bool { return s.Job.ID != first.ID })
 			job := b.awaitCompleted(adminapi.Rebalance)
-			if replicas, _ := b.hosted(5); replicas != 6 || job.StartedBy != "" || job.Throttle != 300_000 {
-				t.Fatalf("the new broker has %d replicas after %+v", replicas, job)
+			if replicas, _ := b.hosted(5); replicas != 6 {
+				t.Fatalf("the new broker has %d replicas, want 6, after %+v", replicas, job)
+			}
+			if job.StartedBy != "" {
+				t.Fatalf("the automatic job was started by %q, want nobody", job.StartedBy)
+			}
+			if job.Throttle != 300_000 {
+				t.Fatalf("the job's throttle is %d, want 300000", job.Throttle)
 			}
 
 			// A broker in maintenance may stay down.

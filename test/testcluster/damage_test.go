@@ -167,8 +167,10 @@ func TestUnrecoverableDamageAbortsStart(t *testing.T) {
 					t.Fatalf("%s: the node starts, or says nothing", k)
 				}
 				t.Logf("%s: %v", k, err)
-				if text := err.Error(); len(text) < 20 || strings.Contains(text, "panic") || strings.Contains(text, "BUG:") {
-					t.Errorf("%s: no sentence for people: %v", k, err)
+				if text := err.Error(); len(text) < 20 {
+					t.Errorf("%s: the error is too short to be a sentence for people: %v", k, err)
+				} else if strings.Contains(text, "panic") || strings.Contains(text, "BUG:") {
+					t.Errorf("%s: the error reports a bug instead of the damage: %v", k, err)
 				}
 				did["refused"]++
 				time.Sleep(w.c.randomDuration(0, time.Second))

@@ -177,8 +177,17 @@ func TestRestoredClusterDownloadsItsBackup(t *testing.T) {
 			c.expectNumbers(sourceRecords + 5)
 			broker := c.Client(adminapi.ClientOptions()...).Broker(2)
 			s, err := adminapi.Call[adminapi.RestoreStatus](c.T.Context(), broker, adminapi.RestoreStatusOperation, struct{}{})
-			if err != nil || !s.Lazy || s.Partitions != 4 || s.DownloadBytes != 0 || s.Error != "" {
-				t.Errorf("the status is %+v: %v", s, err)
+			switch {
+			case err != nil:
+				t.Errorf("getting the restore status: %v", err)
+			case !s.Lazy:
+				t.Error("the status does not show a lazy restore")
+			case s.Partitions != 4:
+				t.Errorf("the status has %d partitions, want 4", s.Partitions)
+			case s.DownloadBytes != 0:
+				t.Errorf("%d bytes are left to download, want none", s.DownloadBytes)
+			case s.Error != "":
+				t.Errorf("the status has the error %q", s.Error)
 			}
 			for _, m := range c.Members {
 				if lines := c.log.errorsOf(m.ID); len(lines) > 0 {

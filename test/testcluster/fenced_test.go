@@ -33,8 +33,17 @@ func TestAllBrokersAreFenced(t *testing.T) {
 		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.Client().SeedBrokers()[1])
 		c.noError(err)
 		p := resp.Topics[0].Partitions[0]
-		if len(resp.Brokers) != 2 || resp.ControllerID != -1 || p.Leader != -1 || p.ErrorCode != kerr.LeaderNotAvailable.Code {
-			t.Errorf("got %+v", resp)
+		if len(resp.Brokers) != 2 {
+			t.Errorf("got the brokers %+v, want 2", resp.Brokers)
+		}
+		if resp.ControllerID != -1 {
+			t.Errorf("the controller is %d, want -1", resp.ControllerID)
+		}
+		if p.Leader != -1 {
+			t.Errorf("the leader is %d, want -1", p.Leader)
+		}
+		if p.ErrorCode != kerr.LeaderNotAvailable.Code {
+			t.Errorf("the partition has the error %v, want %v", kerr.ErrorForCode(p.ErrorCode), kerr.LeaderNotAvailable)
 		}
 
 		o := sampler.Options{Bootstrap: []string{c.Members[1].Address()}, Dial: c.Net.dialer("10.0.2.1")}

@@ -187,8 +187,14 @@ func TestFullFollowerPausesUserTopics(t *testing.T) {
 		}
 		c.commitOffset("t", 1)
 		time.Sleep(30 * time.Second)
-		if inSync("t") || !inSync("__consumer_offsets") || c.newestImage().Broker(follower.ID).Fenced {
-			t.Fatalf("want the follower to be out of sync for the user topic only\n%s", c.log.tail())
+		if inSync("t") {
+			t.Fatalf("the follower is still in sync for the user topic\n%s", c.log.tail())
+		}
+		if !inSync("__consumer_offsets") {
+			t.Fatalf("the follower is out of sync for __consumer_offsets\n%s", c.log.tail())
+		}
+		if c.newestImage().Broker(follower.ID).Fenced {
+			t.Fatalf("the follower is fenced\n%s", c.log.tail())
 		}
 		follower.freeDisk()
 		c.Within(5*time.Second, "replication resumes", func() error {

@@ -115,8 +115,11 @@ func TestDelayQueueWithTransactionsAndBrokerTimestamps(t *testing.T) {
 		c.configureQueue("later", "share.delivery.delay.ms=20000", "share.isolation.level=read_committed")
 		var received atomic.Int64
 		defer c.runWorker("later", "jobs", func(r *kgo.Record) bool {
-			if age := time.Since(r.Timestamp); age < delay || age > delay+time.Second || string(r.Key) != "true" {
-				t.Errorf("record %d with committed=%s was delivered after %v", r.Offset, r.Key, age)
+			if age := time.Since(r.Timestamp); age < delay || age > delay+time.Second {
+				t.Errorf("record %d was delivered after %v, want %v to %v", r.Offset, age, delay, delay+time.Second)
+			}
+			if string(r.Key) != "true" {
+				t.Errorf("record %d with committed=%s was delivered, want only committed records", r.Offset, r.Key)
 			}
 			received.Add(1)
 			return true

@@ -152,9 +152,17 @@ func TestRecoverLostMajority(t *testing.T) {
 				c.mustHaveNumbers("t", 10)
 				after := survivor.image()
 				was, is := before.TopicByName("t").Partition(0), after.TopicByName("t").Partition(0)
-				if after.NextProducerID() < before.NextProducerID()+1e6 || is.LeaderEpoch < was.LeaderEpoch+1e4 ||
-					is.PartitionEpoch < was.PartitionEpoch+1e4 || after.Broker(3).Epoch < before.EndOffset()+1e6 {
-					t.Errorf("ids or epochs did not jump: next producer id %d, partition %+v, broker %+v", after.NextProducerID(), is, after.Broker(3))
+				if got, least := after.NextProducerID(), before.NextProducerID()+1e6; got < least {
+					t.Errorf("the next producer ID is %d, want a jump to at least %d", got, least)
+				}
+				if least := was.LeaderEpoch + 1e4; is.LeaderEpoch < least {
+					t.Errorf("the leader epoch is %d, want a jump to at least %d", is.LeaderEpoch, least)
+				}
+				if least := was.PartitionEpoch + 1e4; is.PartitionEpoch < least {
+					t.Errorf("the partition epoch is %d, want a jump to at least %d", is.PartitionEpoch, least)
+				}
+				if got, least := after.Broker(3).Epoch, before.EndOffset()+1e6; got < least {
+					t.Errorf("the broker epoch is %d, want a jump to at least %d", got, least)
 				}
 				for _, m := range lost {
 					if isDynamic {
@@ -379,8 +387,11 @@ func TestGrowFromOneNodeToThree(t *testing.T) {
 				}
 				was := c.kraftVersion()
 				c.upgradeToDynamic()
-				if is, err := c.kraftVersion(), c.setKRaftVersion(0); was != 0 || is != 1 || !errors.Is(err, kerr.InvalidUpdateVersion) {
-					t.Errorf("kraft.version was %d and is %d; the downgrade returned %v", was, is, err)
+				if is := c.kraftVersion(); was != 0 || is != 1 {
+					t.Errorf("kraft.version went from %d to %d, want from 0 to 1", was, is)
+				}
+				if err := c.setKRaftVersion(0); !errors.Is(err, kerr.InvalidUpdateVersion) {
+					t.Errorf("the downgrade returned %v, want %v", err, kerr.InvalidUpdateVersion)
 				}
 				one.Stop()
 				for i, m := range c.Members {

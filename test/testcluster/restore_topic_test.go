@@ -151,8 +151,15 @@ func restoreTwice(r topicRestoring, config string) {
 
 	result := r.restore(adminapi.RestoreTopic{Topic: "t", As: "copy", WithOffsets: true})
 	committed, err := admin.FetchOffsets(r.ctx, "g")
-	if r.must(err); committed["copy"][0].At != 3 || len(result.Groups) != 1 || len(result.Warnings) > 0 {
-		r.T.Errorf("offsets %+v after %+v", committed, result)
+	r.must(err)
+	if at := committed["copy"][0].At; at != 3 {
+		r.T.Errorf("the offset of the copy is %d, want 3", at)
+	}
+	if len(result.Groups) != 1 {
+		r.T.Errorf("the restore has the groups %+v, want one", result.Groups)
+	}
+	if len(result.Warnings) > 0 {
+		r.T.Errorf("the restore has the warnings %v, want none", result.Warnings)
 	}
 	r.expect("copy", "committed a b c")
 	r.expect("t", "committed a b open c late")

@@ -49,8 +49,13 @@ func TestStrayReplicasAreRemovedOnRestart(t *testing.T) {
 		c.AwaitBrokers(4)
 		time.Sleep(2 * time.Minute) // file.delete.delay.ms
 		left := m.directories("moves", "goes", "stays")
-		if len(left) != 2 || !strings.HasPrefix(left[0], "goes-0.") || !strings.HasSuffix(left[0], "-stray") || left[1] != "stays-0" {
-			t.Errorf("the broker has %v", left)
+		switch {
+		case len(left) != 2:
+			t.Errorf("the broker has %v, want 2 directories", left)
+		case !strings.HasPrefix(left[0], "goes-0.") || !strings.HasSuffix(left[0], "-stray"):
+			t.Errorf("the first directory is %s, want goes-0.*-stray", left[0])
+		case left[1] != "stays-0":
+			t.Errorf("the second directory is %s, want stays-0", left[1])
 		}
 	})
 }

@@ -61,8 +61,17 @@ func runDryRun(t *testing.T, data string) *round {
 func TestDryRunRecovery(t *testing.T) {
 	data := crashedDataDir(t)
 	r := runDryRun(t, data)
-	if len(r.violations) > 0 || len(r.h.Recoveries) != 1 || r.h.Recoveries[0].End != 4 || r.h.Recoveries[0].Synced != 3 {
-		t.Fatalf("%+v, %v", r.h.Recoveries, r.violations)
+	if len(r.violations) > 0 {
+		t.Fatalf("got the violations %v, want none", r.violations)
+	}
+	if len(r.h.Recoveries) != 1 {
+		t.Fatalf("got the recoveries %+v, want one", r.h.Recoveries)
+	}
+	if end := r.h.Recoveries[0].End; end != 4 {
+		t.Fatalf("the recovered log ends at %d, want 4", end)
+	}
+	if synced := r.h.Recoveries[0].Synced; synced != 3 {
+		t.Fatalf("the log was synced up to %d, want 3", synced)
 	}
 	if found := history.RecoverySafety(r.h); len(found) > 0 {
 		t.Error(found)

@@ -88,8 +88,10 @@ func TestMetadataFromSnapshots(t *testing.T) {
 				write(t, files, file, b)
 			}
 			err := Metadata(h, files, "/data", int32(node), node == 0)
-			if later := errors.Is(err, ErrStartsAtSnapshot); (err != nil && !later) || later != (node == 1 && c.later) {
+			if later, want := errors.Is(err, ErrStartsAtSnapshot), node == 1 && c.later; err != nil && !later {
 				t.Errorf("%s: node %d: %v", name, node, err)
+			} else if later != want {
+				t.Errorf("%s: node %d starts at a snapshot: %t, want %t", name, node, later, want)
 			}
 		}
 		if got := len(h.Metadata) - 6; got != c.images {

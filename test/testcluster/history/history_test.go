@@ -280,8 +280,11 @@ func TestEnvelope(t *testing.T) {
 	h.Final = h.Final[:2]
 	h.States[1].Leader = 2
 	found, measured := CheckAll(h, Envelope{MayLose: true})
-	if len(found) != 1 || !strings.HasPrefix(found[0], "I16") || len(measured) != 1 || !strings.HasPrefix(measured[0], "I1 ") {
-		t.Errorf("found %q, measured %q", found, measured)
+	if len(found) != 1 || !strings.HasPrefix(found[0], "I16") {
+		t.Errorf("found %q, want only I16", found)
+	}
+	if len(measured) != 1 || !strings.HasPrefix(measured[0], "I1 ") {
+		t.Errorf("measured %q, want only I1", measured)
 	}
 }
 

@@ -48,8 +48,14 @@ func TestWhileSuspended(t *testing.T) {
 				t.Error("process is still suspended")
 			}
 			p, err := os.FindProcess(n.Pid())
-			if err != nil || p.Kill() != nil || !n.AwaitExit(waittest.Timeout) {
-				t.Fatal("process did not exit", err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := p.Kill(); err != nil {
+				t.Fatalf("killing the process: %v", err)
+			}
+			if !n.AwaitExit(waittest.Timeout) {
+				t.Fatal("process did not exit")
 			}
 			n.c.running.Wait()
 			if got := len(n.UnexpectedExits()) > 0; got != watched {

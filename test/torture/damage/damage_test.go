@@ -115,8 +115,10 @@ func TestApplyAndRestore(t *testing.T) {
 				t.Fatal(err)
 			}
 			again, err := Apply(dir, k, rand.New(rand.NewPCG(seed, 0)))
-			if err != nil || again != what || !maps.Equal(content(t, dir), after) {
-				t.Errorf("%s: second run returned %q, want %q, %v", k, again, what, err)
+			if err != nil || again != what {
+				t.Errorf("%s: second run returned %q, %v; want %q", k, again, err, what)
+			} else if !maps.Equal(content(t, dir), after) {
+				t.Errorf("%s: second run left other files than the first", k)
 			}
 			if err := Restore(dir); err != nil {
 				t.Fatal(err)
@@ -147,8 +149,14 @@ func TestNothingToDamage(t *testing.T) {
 func TestTable(t *testing.T) {
 	seen := map[Kind]bool{}
 	for _, k := range Kinds() {
-		if seen[k] || k.Family() == "" || k.Promise() == "" {
-			t.Errorf("%s is duplicated or lacks a family or promise", k)
+		if seen[k] {
+			t.Errorf("%s is duplicated", k)
+		}
+		if k.Family() == "" {
+			t.Errorf("%s lacks a family", k)
+		}
+		if k.Promise() == "" {
+			t.Errorf("%s lacks a promise", k)
 		}
 		seen[k] = true
 	}

@@ -120,8 +120,10 @@ func TestFullDisk(t *testing.T) {
 	if err := d.FillTo(64 << 10); err != nil {
 		t.Fatal(err)
 	}
-	if free, err := d.FreeBytes(); err != nil || free < 32<<10 || free > 96<<10 {
-		t.Errorf("%d bytes are free, %v", free, err)
+	if free, err := d.FreeBytes(); err != nil {
+		t.Errorf("measuring the free space: %v", err)
+	} else if free < 32<<10 || free > 96<<10 {
+		t.Errorf("%d bytes are free, want 32 to 96 KiB", free)
 	}
 	if err := d.Fill(); err != nil {
 		t.Fatal(err)

@@ -41,8 +41,10 @@ func TestCommands(t *testing.T) {
 	if first, second := <-commands, <-commands; first != "clock-offset -26h0m0s\n" || second != "clock-offset 0s\n" {
 		t.Errorf("got commands %q and %q", first, second)
 	}
-	if hit, err := c.ClearDiskFault(); hit != 17 || err != nil || <-commands != "disk-right\n" {
-		t.Errorf("ClearDiskFault() = %d, %v", hit, err)
+	if hit, err := c.ClearDiskFault(); err != nil || hit != 17 {
+		t.Errorf("ClearDiskFault() = %d, %v; want 17", hit, err)
+	} else if got, want := <-commands, "disk-right\n"; got != want {
+		t.Errorf("got the command %q, want %q", got, want)
 	}
 	if err := (Control{socket + "x"}).SetClock(0); err == nil {
 		t.Error("got no error without a listening process")

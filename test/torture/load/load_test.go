@@ -23,8 +23,14 @@ func TestInvoke(t *testing.T) {
 		t.Fatalf("got %d records, want %d", len(l.H.Produces), len(want))
 	}
 	for i, p := range l.H.Produces {
-		if p.Value != want[i].Value || p.Outcome != want[i].Outcome || p.Offset != want[i].Offset {
-			t.Errorf("%+v, want %+v", p, want[i])
+		if p.Value != want[i].Value {
+			t.Errorf("record %d has the value %q, want %q", i, p.Value, want[i].Value)
+		}
+		if p.Outcome != want[i].Outcome {
+			t.Errorf("record %d has the outcome %v, want %v", i, p.Outcome, want[i].Outcome)
+		}
+		if p.Offset != want[i].Offset {
+			t.Errorf("record %d has the offset %d, want %d", i, p.Offset, want[i].Offset)
 		}
 	}
 	first(history.Unknown, 0)

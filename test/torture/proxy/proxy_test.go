@@ -99,8 +99,13 @@ func receive(c net.Conn) (correlation int32, body string, err error) {
 
 func expectResponse(t *testing.T, c net.Conn, correlation int32, body string) {
 	t.Helper()
-	if got, text, err := receive(c); err != nil || got != correlation || text != body {
-		t.Fatalf("%d, %d bytes, %v; want %d, %d bytes", got, len(text), err, correlation, len(body))
+	switch got, text, err := receive(c); {
+	case err != nil:
+		t.Fatalf("receiving response %d: %v", correlation, err)
+	case got != correlation:
+		t.Fatalf("the correlation ID is %d, want %d", got, correlation)
+	case text != body:
+		t.Fatalf("response %d has %d bytes that differ from the expected %d", correlation, len(text), len(body))
 	}
 }
 
@@ -112,8 +117,17 @@ func TestForwardsWithoutFault(t *testing.T) {
 		expectResponse(t, c, int32(i), body)
 	}
 	n := p.Counts("a")
-	if n.Connections != 1 || n.Frames != 6 || n.Bytes < 2*int64(len(big)) || n.HadEffect(Counts{}) {
-		t.Errorf("%v", n)
+	if n.Connections != 1 {
+		t.Errorf("counted %d connections, want 1", n.Connections)
+	}
+	if n.Frames != 6 {
+		t.Errorf("counted %d frames, want 6", n.Frames)
+	}
+	if least := 2 * int64(len(big)); n.Bytes < least {
+		t.Errorf("counted %d bytes, want at least %d", n.Bytes, least)
+	}
+	if n.HadEffect(Counts{}) {
+		t.Errorf("the proxy had an effect without a fault: %v", n)
 	}
 }
 

@@ -66,8 +66,10 @@ func TestEventClassification(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, e := range runFaults(t, 3, c.fault)[:3] {
-				if e.Missed != c.missed || (!e.Missed && e.Effective != c.bit) {
-					t.Errorf("%+v", e)
+				if e.Missed != c.missed {
+					t.Errorf("missed is %t, want %t: %+v", e.Missed, c.missed, e)
+				} else if !e.Missed && e.Effective != c.bit {
+					t.Errorf("effective is %t, want %t: %+v", e.Effective, c.bit, e)
 				}
 			}
 		})
