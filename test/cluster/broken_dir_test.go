@@ -51,8 +51,11 @@ func TestBrokenDirectory(t *testing.T) {
 	}
 	produce()
 	inBad, err := filepath.Glob(filepath.Join(bad, topic+"-*"))
-	if err != nil || len(inBad) == 0 || len(inBad) == partitions {
-		t.Fatalf("in the directory that breaks: %v, %v", inBad, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(inBad) == 0 || len(inBad) == partitions {
+		t.Fatalf("the directory that breaks has %v, want some but not all partitions", inBad)
 	}
 	broken.Stop(t)
 	meta := filepath.Join(bad, "meta.properties")

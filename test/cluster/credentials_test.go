@@ -51,8 +51,10 @@ func wantOutput(t *testing.T, code int, line string, texts ...string) string {
 	r := harness.BrolgaTools().WithEnv("BROLGA_USER_PASSWORD=the-new-password").Run(t, "", "brolga", strings.Fields(line)...)
 	output := r.Stdout + r.Stderr
 	for _, text := range texts {
-		if (code >= 0 && r.Code != code) || !strings.Contains(output, text) {
-			t.Errorf("brolga %s: want exit code %d and %q, got %d:\n%s", line, code, text, r.Code, output)
+		if code >= 0 && r.Code != code {
+			t.Errorf("brolga %s: got exit code %d, want %d:\n%s", line, r.Code, code, output)
+		} else if !strings.Contains(output, text) {
+			t.Errorf("brolga %s: the output lacks %q:\n%s", line, text, output)
 		}
 	}
 	return output
@@ -288,8 +290,13 @@ func checkOneRecord(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	f.AwaitBrokers(t, 3)
 	leader := leaderOf(t, f, "t", 3)
-	if got := harness.AllRecords(t, leader.Address, "t"); len(got) != 1 || string(got[0].Value) != "before" || got[0].Offset != 0 {
-		t.Errorf("got records %v", got)
+	switch got := harness.AllRecords(t, leader.Address, "t"); {
+	case len(got) != 1:
+		t.Errorf("got the records %v, want one", got)
+	case string(got[0].Value) != "before":
+		t.Errorf(`the record is %q, want "before"`, got[0].Value)
+	case got[0].Offset != 0:
+		t.Errorf("the record is at offset %d, want 0", got[0].Offset)
 	}
 }
 

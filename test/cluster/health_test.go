@@ -90,8 +90,11 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 			found = append(found, f.Name)
 		}
 	}
-	if len(found) < len(names) || !slices.Equal(found[:len(names)], names) || (len(names) == 0 && len(found) > 0) {
-		o.t.Errorf("doctor found %v, want %v\n%s", found, names, r.Stdout)
+	if len(found) < len(names) || !slices.Equal(found[:len(names)], names) {
+		o.t.Errorf("doctor found %v, want %v first\n%s", found, names, r.Stdout)
+	}
+	if len(names) == 0 && len(found) > 0 {
+		o.t.Errorf("doctor found %v, want nothing\n%s", found, r.Stdout)
 	}
 	return v
 }
@@ -126,14 +129,32 @@ func TestHealthThroughOutage(t *testing.T) {
 	f.Nodes[1].Freeze(t)
 	f.Nodes[2].Kill()
 	v := o.await("Brokers 2, 3 are down; no quorum", health.BrokerDown, health.NoQuorum)
-	if v.Verdict.Status != history.LevelBad || v.Verdict.StaleSince == nil || v.Stale.Records == nil || v.Controller != -1 ||
-		!v.Brokers[0].Online || v.Brokers[1].Online || v.Brokers[2].Online {
-		t.Errorf("the overview does not show the outage: %+v", v)
+	if v.Verdict.Status != history.LevelBad {
+		t.Errorf("the status is %v, want %v", v.Verdict.Status, history.LevelBad)
+	}
+	if v.Verdict.StaleSince == nil {
+		t.Error("the verdict is not marked as stale")
+	}
+	if v.Stale.Records == nil {
+		t.Error("Stale.Records is not set")
+	}
+	if v.Controller != -1 {
+		t.Errorf("the controller is %d, want -1", v.Controller)
+	}
+	for i, want := range []bool{true, false, false} {
+		if v.Brokers[i].Online != want {
+			t.Errorf("broker %d: online is %t, want %t", i+1, v.Brokers[i].Online, want)
+		}
 	}
 	var topic manage.Topic
-	body, err := httpGet(o.console + "/api/v1/clusters/brolga/topics/t")
-	if err != nil || json.Unmarshal(body, &topic) != nil || topic.StaleSince == nil || topic.In != -1 {
-		t.Errorf("the topic is not marked as stale: %s, %v", body, err)
+	if body, err := httpGet(o.console + "/api/v1/clusters/brolga/topics/t"); err != nil {
+		t.Errorf("getting the topic: %v", err)
+	} else if err := json.Unmarshal(body, &topic); err != nil {
+		t.Errorf("decoding the topic %s: %v", body, err)
+	} else if topic.StaleSince == nil {
+		t.Errorf("the topic is not marked as stale: %s", body)
+	} else if topic.In != -1 {
+		t.Errorf("the topic's write rate is %v, want -1 for unknown", topic.In)
 	}
 	if body, err := httpGet(o.console + "/api/v1/clusters"); err != nil || !strings.Contains(string(body), `"status":"degraded"`) {
 		t.Errorf("the cluster list does not show the outage: %s, %v", body, err)

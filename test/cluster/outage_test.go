@@ -158,8 +158,11 @@ func (p *pipeline) step(t *testing.T) {
 			}
 			for _, r := range fetches.Records() {
 				number, err := strconv.Atoi(string(r.Value))
-				if err != nil || number >= p.sent || p.copies[r.Topic][number] {
-					t.Fatalf("%s-%d has the aborted or duplicate record %q at offset %d", r.Topic, r.Partition, r.Value, r.Offset)
+				if err != nil || number >= p.sent {
+					t.Fatalf("%s-%d has the aborted record %q at offset %d, want a number below %d", r.Topic, r.Partition, r.Value, r.Offset, p.sent)
+				}
+				if p.copies[r.Topic][number] {
+					t.Fatalf("%s-%d has the duplicate record %q at offset %d", r.Topic, r.Partition, r.Value, r.Offset)
 				}
 				p.copies[r.Topic][number] = true
 			}

@@ -36,8 +36,13 @@ func TestQuotasInCluster(t *testing.T) {
 	app := f.Client(t, append(adminapi.ClientOptions(), kgo.ClientID("app"), kgo.TransactionalID("x"),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))...)
 	results, err := kadm.NewClient(app).AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{quotas(nil, 1, 1), quotas(new("app"), 1e12, 0.01)})
-	if err != nil || results[0].Err != nil || results[1].Err != nil {
-		t.Fatal(err, results)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range 2 {
+		if results[i].Err != nil {
+			t.Fatalf("setting the quotas of %v: %v", results[i].Entity, results[i].Err)
+		}
 	}
 	create := func(client *kgo.Client, broker int, topic string) error {
 		req := kmsg.NewPtrCreateTopicsRequest()

@@ -112,8 +112,13 @@ func checkRegistrations(t *testing.T, f *fleet.Fleet, clients []*sr.Client, ackn
 	ids, keys := map[int]bool{}, map[string]bool{}
 	for _, r := range harness.AllRecords(t, f.Addresses()[0], "_schemas") {
 		var s sr.SubjectSchema
-		if err := json.Unmarshal(r.Value, &s); err != nil || ids[s.ID] || keys[string(r.Key)] {
-			t.Errorf("duplicate or invalid record %s %s: %v", r.Key, r.Value, err)
+		switch err := json.Unmarshal(r.Value, &s); {
+		case err != nil:
+			t.Errorf("invalid record %s %s: %v", r.Key, r.Value, err)
+		case ids[s.ID]:
+			t.Errorf("the record %s %s reuses the ID %d", r.Key, r.Value, s.ID)
+		case keys[string(r.Key)]:
+			t.Errorf("the record %s %s reuses its key", r.Key, r.Value)
 		}
 		ids[s.ID], keys[string(r.Key)] = true, true
 	}

@@ -106,8 +106,13 @@ func TestGoClientCodecs(t *testing.T) {
 				t.Fatalf("%s: read %.10q", topic, harness.Values(got))
 			}
 			offsets, err := admin.ListOffsetsAfterMilli(t.Context(), time.Now().Add(-time.Hour).UnixMilli(), topic)
-			if found, _ := offsets.Lookup(topic, 0); err != nil || found.Offset != 0 || found.Timestamp != got[0].Timestamp {
-				t.Errorf("%s: a search for an hour ago found %+v, %v", topic, found, err)
+			switch found, _ := offsets.Lookup(topic, 0); {
+			case err != nil:
+				t.Errorf("%s: a search for an hour ago failed: %v", topic, err)
+			case found.Offset != 0:
+				t.Errorf("%s: a search for an hour ago found offset %d, want 0", topic, found.Offset)
+			case found.Timestamp != got[0].Timestamp:
+				t.Errorf("%s: a search for an hour ago found timestamp %d, want %d", topic, found.Timestamp, got[0].Timestamp)
 			}
 		}
 	}

@@ -83,16 +83,28 @@ func TestConsole(t *testing.T) {
 	keyed := request[records.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &text}}, Copies: 10, Compression: "zstd",
 	})
-	if len(keyless.Partitions) != 5 || len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 {
-		t.Errorf("written %+v and %+v", keyless.Partitions, keyed.Partitions)
+	if len(keyless.Partitions) != 5 {
+		t.Errorf("the records without a key went to %+v, want 5 partitions", keyless.Partitions)
+	}
+	if len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 {
+		t.Errorf("the records with a key went to %+v, want only partition 3", keyed.Partitions)
 	}
 	page := request[view.MessagePage](a, "GET", "topics/mytopic/messages?limit=100", nil)
 	if len(page.Messages) != 20 || page.Messages[0].Compression != "zstd" {
 		t.Errorf("%d messages", len(page.Messages))
 	}
 	topic := request[manage.Topic](a, "GET", "topics/mytopic", nil)
-	if topic.Records != 20 || topic.ReplicationFactor != 1 || topic.ID == "" || !topic.PartitionList[0].Replicas[0].InSync {
-		t.Errorf("topic %+v", topic)
+	if topic.Records != 20 {
+		t.Errorf("the topic has %d records, want 20", topic.Records)
+	}
+	if topic.ReplicationFactor != 1 {
+		t.Errorf("the replication factor is %d, want 1", topic.ReplicationFactor)
+	}
+	if topic.ID == "" {
+		t.Error("the topic has no ID")
+	}
+	if r := topic.PartitionList[0].Replicas[0]; !r.InSync {
+		t.Errorf("the replica of partition 0 is not in sync: %+v", r)
 	}
 	t.Run("group", func(t *testing.T) { consoleGroup(t, a, b) })
 	t.Run("configs", func(t *testing.T) { consoleConfigs(t, a) })
@@ -153,8 +165,14 @@ func consoleConfigs(t *testing.T, a *api) {
 		return fmt.Errorf("retention.ms was not changed")
 	})
 	d := request[view.TopicDefaults](a, "GET", "topic-defaults", nil)
-	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != harness.Nodes() {
-		t.Errorf("defaults: %d configs, %d partitions", len(d.Configs), d.Partitions)
+	if len(d.Configs) < 20 {
+		t.Errorf("the defaults have %d configs, want at least 20", len(d.Configs))
+	}
+	if d.Partitions < 1 {
+		t.Errorf("the defaults have %d partitions, want at least 1", d.Partitions)
+	}
+	if d.Brokers != harness.Nodes() {
+		t.Errorf("the defaults count %d brokers, want %d", d.Brokers, harness.Nodes())
 	}
 	request[jsontype.Done](a, "PATCH", "brokers/default/configs", manage.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
 	if configs := request[manage.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
@@ -164,8 +182,17 @@ func consoleConfigs(t *testing.T, a *api) {
 
 func consoleCluster(t *testing.T, a *api) {
 	o := request[view.Overview](a, "GET", "overview", nil)
-	if o.Verdict.Status != history.LevelGood || len(o.Brokers) != harness.Nodes() || o.ClusterID == "" || o.FirstRun {
-		t.Errorf("overview %+v", o)
+	if o.Verdict.Status != history.LevelGood {
+		t.Errorf("the verdict is %+v, want %v", o.Verdict, history.LevelGood)
+	}
+	if len(o.Brokers) != harness.Nodes() {
+		t.Errorf("the overview has %d brokers, want %d", len(o.Brokers), harness.Nodes())
+	}
+	if o.ClusterID == "" {
+		t.Error("the overview has no cluster ID")
+	}
+	if o.FirstRun {
+		t.Error("the overview shows a first run although a topic exists")
 	}
 	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != harness.Nodes() || q.Leader != o.Controller {
 		t.Errorf("quorum %+v", q)

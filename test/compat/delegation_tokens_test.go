@@ -179,22 +179,43 @@ func (b *delegationBroker) checkPermissions() {
 	own := createToken(alice, "", -1, "User:bob")
 	mac := hmac.New(sha512.New, []byte(delegationSecret))
 	mac.Write([]byte(own.TokenId))
-	if own.ErrorCode != wire.None || own.PrincipalName != "alice" || own.TokenRequesterPrincipalName != "alice" ||
-		!bytes.Equal(own.Hmac, mac.Sum(nil)) || own.ExpiryTimestampMs-own.IssueTimestampMs != dayMs ||
-		own.MaxTimestampMs-own.IssueTimestampMs != 7*dayMs {
-		t.Fatalf("created %+v", own)
+	switch {
+	case own.ErrorCode != wire.None:
+		t.Fatalf("creating a token: %s", own.ErrorCode.Name())
+	case own.PrincipalName != "alice":
+		t.Fatalf("the owner is %q, want alice", own.PrincipalName)
+	case own.TokenRequesterPrincipalName != "alice":
+		t.Fatalf("the requester is %q, want alice", own.TokenRequesterPrincipalName)
+	case !bytes.Equal(own.Hmac, mac.Sum(nil)):
+		t.Fatalf("the HMAC is %x, want %x", own.Hmac, mac.Sum(nil))
+	case own.ExpiryTimestampMs-own.IssueTimestampMs != dayMs:
+		t.Fatalf("the token expires after %d ms, want a day", own.ExpiryTimestampMs-own.IssueTimestampMs)
+	case own.MaxTimestampMs-own.IssueTimestampMs != 7*dayMs:
+		t.Fatalf("the maximum lifetime is %d ms, want 7 days", own.MaxTimestampMs-own.IssueTimestampMs)
 	}
 	expectCode(t, "a group as renewer", createToken(alice, "", -1, "Group:ops").ErrorCode, wire.InvalidPrincipalType)
 	denied := createToken(carol, "User:dave", -1)
-	if denied.ErrorCode != wire.DelegationTokenAuthorizationFailed || denied.PrincipalName != "dave" || denied.ExpiryTimestampMs != -1 {
-		t.Errorf("a token for another owner without an ACL: %+v", denied)
+	expectCode(t, "a token for another owner without an ACL", denied.ErrorCode, wire.DelegationTokenAuthorizationFailed)
+	if denied.PrincipalName != "dave" {
+		t.Errorf("the owner of the denied token is %q, want dave", denied.PrincipalName)
+	}
+	if denied.ExpiryTimestampMs != -1 {
+		t.Errorf("the denied token expires at %d, want -1", denied.ExpiryTimestampMs)
 	}
 	b.allow("carol", auth.UserResource, "User:dave", auth.CreateTokens)
 	var forDave *wire.CreateDelegationTokenResponse
 	awaitErrorCode(t, wire.None, func() wire.ErrorCode { forDave = createToken(carol, "User:dave", 60_000); return forDave.ErrorCode })
-	if forDave.PrincipalName != "dave" || forDave.TokenRequesterPrincipalName != "carol" ||
-		forDave.ExpiryTimestampMs != forDave.MaxTimestampMs || forDave.MaxTimestampMs-forDave.IssueTimestampMs != 60_000 {
-		t.Errorf("created %+v", forDave)
+	if forDave.PrincipalName != "dave" {
+		t.Errorf("the owner is %q, want dave", forDave.PrincipalName)
+	}
+	if forDave.TokenRequesterPrincipalName != "carol" {
+		t.Errorf("the requester is %q, want carol", forDave.TokenRequesterPrincipalName)
+	}
+	if forDave.ExpiryTimestampMs != forDave.MaxTimestampMs {
+		t.Errorf("the token expires at %d, want its maximum of %d", forDave.ExpiryTimestampMs, forDave.MaxTimestampMs)
+	}
+	if lifetime := forDave.MaxTimestampMs - forDave.IssueTimestampMs; lifetime != 60_000 {
+		t.Errorf("the maximum lifetime is %d ms, want 60000", lifetime)
 	}
 
 	awaitTokens(carol, nil, forDave)
@@ -249,8 +270,11 @@ func (b *delegationBroker) checkAuthentication() {
 	awaitErrorCode(t, wire.None, func() wire.ErrorCode { return dialRaw(t, b.sasl).authenticate(good.AsSha512Mechanism()).ErrorCode })
 	c := dialRaw(t, b.sasl)
 	r := c.authenticate(good.AsSha256Mechanism())
-	if r.ErrorCode != wire.None || r.SessionLifetimeMs > dayMs || r.SessionLifetimeMs < dayMs/2 {
-		t.Fatalf("got %+v, want a session that ends when the token expires", r)
+	if r.ErrorCode != wire.None {
+		t.Fatalf("authenticating with the token: %s", r.ErrorCode.Name())
+	}
+	if r.SessionLifetimeMs > dayMs || r.SessionLifetimeMs < dayMs/2 {
+		t.Fatalf("the session lasts %d ms, want it to end when the token expires, in about a day", r.SessionLifetimeMs)
 	}
 	expectAllTokenRequests(c, "authenticated with a token", wire.DelegationTokenRequestNotAllowed)
 

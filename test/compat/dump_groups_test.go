@@ -162,18 +162,38 @@ func dumpedGroup(t *testing.T, records map[string]groupRecord, want kadm.Describ
 	if err := json.Unmarshal(r.value.Data, &g); err != nil {
 		t.Fatal(err)
 	}
-	if g.ProtocolType != "consumer" || g.Protocol != want.Protocol || g.Generation < 1 || len(g.Members) != 1 {
-		t.Fatalf("the group is %+v, was described as %+v", g, want)
+	switch {
+	case g.ProtocolType != "consumer":
+		t.Fatalf("the protocol type is %q, want consumer", g.ProtocolType)
+	case g.Protocol != want.Protocol:
+		t.Fatalf("the protocol is %q, want %q", g.Protocol, want.Protocol)
+	case g.Generation < 1:
+		t.Fatalf("the generation is %d, want at least 1", g.Generation)
+	case len(g.Members) != 1:
+		t.Fatalf("got the members %+v, want one", g.Members)
 	}
 	m, d := g.Members[0], want.Members[0]
-	if m.MemberID != d.MemberID || g.Leader != d.MemberID || m.ClientID != "reader" || m.ClientHost != d.ClientHost ||
-		m.SessionTimeout != 30_000 {
-		t.Errorf("the member is %+v, was described as %+v", m, d)
+	if m.MemberID != d.MemberID {
+		t.Errorf("the member ID is %q, want %q", m.MemberID, d.MemberID)
+	}
+	if g.Leader != d.MemberID {
+		t.Errorf("the leader is %q, want %q", g.Leader, d.MemberID)
+	}
+	if m.ClientID != "reader" {
+		t.Errorf("the client ID is %q, want reader", m.ClientID)
+	}
+	if m.ClientHost != d.ClientHost {
+		t.Errorf("the client host is %q, want %q", m.ClientHost, d.ClientHost)
+	}
+	if m.SessionTimeout != 30_000 {
+		t.Errorf("the session timeout is %d ms, want 30000", m.SessionTimeout)
 	}
 	if !slices.Equal(m.Subscription.Topics, []string{"read"}) {
 		t.Errorf("got subscription %v", m.Subscription.Topics)
 	}
-	if a := m.Assignment.AssignedPartitions; len(a) != 1 || a[0].Topic != "read" || len(a[0].Partitions) != 3 {
-		t.Errorf("got assignment %+v", a)
+	if a := m.Assignment.AssignedPartitions; len(a) != 1 || a[0].Topic != "read" {
+		t.Errorf(`got the assignment %+v, want only the topic "read"`, a)
+	} else if len(a[0].Partitions) != 3 {
+		t.Errorf("got the assigned partitions %v, want 3", a[0].Partitions)
 	}
 }

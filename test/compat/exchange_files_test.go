@@ -89,8 +89,11 @@ func checkpoint(t *testing.T, b *harness.Broker, name string) []string {
 		return nil
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	if len(lines) < 2 || lines[0] != "0" || lines[1] != fmt.Sprint(len(lines)-2) {
-		t.Fatalf("%s is %q", name, text)
+	if len(lines) < 2 || lines[0] != "0" {
+		t.Fatalf("%s is %q, want it to begin with version 0 and a count", name, text)
+	}
+	if lines[1] != fmt.Sprint(len(lines)-2) {
+		t.Fatalf("%s has the count %s, want %d: %q", name, lines[1], len(lines)-2, text)
 	}
 	return lines[2:]
 }

@@ -57,8 +57,14 @@ func TestGroupAdmin(t *testing.T) {
 		members         int
 	}{"live": {"Stable", "range", 1}, "empty": {"Empty", "", 0}, "never": {"Dead", "", 0}} {
 		g := described[group]
-		if g.State != want.state || g.Protocol != want.protocol || len(g.Members) != want.members {
-			t.Errorf("%s: state %s, protocol %q, %d members", group, g.State, g.Protocol, len(g.Members))
+		if g.State != want.state {
+			t.Errorf("%s: the state is %s, want %s", group, g.State, want.state)
+		}
+		if g.Protocol != want.protocol {
+			t.Errorf("%s: the protocol is %q, want %q", group, g.Protocol, want.protocol)
+		}
+		if len(g.Members) != want.members {
+			t.Errorf("%s: got %d members, want %d", group, len(g.Members), want.members)
 		}
 	}
 
@@ -72,8 +78,15 @@ func groupOffsets(t *testing.T, admin *kadm.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o, _ := never.Lookup("read", 0); o.At != -1 || o.LeaderEpoch != -1 || o.Metadata != "" || o.Err != nil {
-		t.Errorf("a nonexistent group has committed offsets %+v", o)
+	switch o, _ := never.Lookup("read", 0); {
+	case o.Err != nil:
+		t.Errorf("the offset of a nonexistent group has the error %v", o.Err)
+	case o.At != -1:
+		t.Errorf("a nonexistent group has the offset %d, want -1", o.At)
+	case o.LeaderEpoch != -1:
+		t.Errorf("a nonexistent group has the leader epoch %d, want -1", o.LeaderEpoch)
+	case o.Metadata != "":
+		t.Errorf("a nonexistent group has the metadata %q, want none", o.Metadata)
 	}
 	var commit kadm.Offsets
 	commit.Add(kadm.Offset{Topic: "read", Partition: 0, At: 3, LeaderEpoch: 0, Metadata: "by hand"})
@@ -84,8 +97,13 @@ func groupOffsets(t *testing.T, admin *kadm.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o, _ := after.Lookup("read", 0); o.At != 3 || o.Metadata != "by hand" || o.LeaderEpoch != 0 {
-		t.Errorf("fetched back %+v", o)
+	switch o, _ := after.Lookup("read", 0); {
+	case o.At != 3:
+		t.Errorf("fetched back the offset %d, want 3", o.At)
+	case o.Metadata != "by hand":
+		t.Errorf(`fetched back the metadata %q, want "by hand"`, o.Metadata)
+	case o.LeaderEpoch != 0:
+		t.Errorf("fetched back the leader epoch %d, want 0", o.LeaderEpoch)
 	}
 	var reset kadm.Offsets // kafkajs commits -2 after an offset was out of range
 	reset.Add(kadm.Offset{Topic: "read", Partition: 1, At: -2, LeaderEpoch: -1})

@@ -191,8 +191,14 @@ func TestGroupResumesFromCommittedOffsets(t *testing.T) {
 				t.Fatal(err)
 			}
 			l := lags[group]
-			if l.Error() != nil || l.State != "Empty" || l.Lag.Total() != 0 {
-				t.Errorf("state %s, lag %d, error %v", l.State, l.Lag.Total(), l.Error())
+			if err := l.Error(); err != nil {
+				t.Fatal(err)
+			}
+			if l.State != "Empty" {
+				t.Errorf("the state is %s, want Empty", l.State)
+			}
+			if lag := l.Lag.Total(); lag != 0 {
+				t.Errorf("the lag is %d, want 0", lag)
 			}
 		})
 	}

@@ -285,8 +285,14 @@ func (q quotaCheck) fetch(t *testing.T) {
 		req.SessionEpoch = 0
 		resp := rudeCall[*kmsg.FetchResponse](t, dialRude(t, q.address, "reader"), req, 12)
 		about(t, attempt, resp.ThrottleMillis, 40*time.Second)
-		if resp.ErrorCode != 0 || resp.SessionID != 0 || len(resp.Topics) != 0 {
-			t.Errorf("%s: error %d, session %d, %d topics", attempt, resp.ErrorCode, resp.SessionID, len(resp.Topics))
+		if resp.ErrorCode != 0 {
+			t.Errorf("%s: got the error code %d, want 0", attempt, resp.ErrorCode)
+		}
+		if resp.SessionID != 0 {
+			t.Errorf("%s: got the session %d, want none", attempt, resp.SessionID)
+		}
+		if len(resp.Topics) != 0 {
+			t.Errorf("%s: got %d topics, want none", attempt, len(resp.Topics))
 		}
 	}
 }

@@ -191,8 +191,14 @@ func TestSchemaTakeOverCommand(t *testing.T) {
 	for _, yes := range []bool{false, true} {
 		out, commandErr := exec.Command(harness.Binary(t), "schema", "take-over", "--registry", url, fmt.Sprint("--yes=", yes)).CombinedOutput()
 		_, err := client.CreateSchema(t.Context(), "s", userSchemas()["avro"])
-		if (commandErr == nil) != yes || (err == nil) != yes || !strings.Contains(string(out), "not created by brolga") {
-			t.Errorf("--yes=%v: %v: %s\nregistration: %v", yes, commandErr, out, err)
+		if (commandErr == nil) != yes {
+			t.Errorf("--yes=%v: the command returned %v, want success: %t\n%s", yes, commandErr, yes, out)
+		}
+		if (err == nil) != yes {
+			t.Errorf("--yes=%v: the registration returned %v, want success: %t", yes, err, yes)
+		}
+		if want := "not created by brolga"; !strings.Contains(string(out), want) {
+			t.Errorf("--yes=%v: the output lacks %q:\n%s", yes, want, out)
 		}
 	}
 }

@@ -160,8 +160,13 @@ func TestSchemaRegistryElection(t *testing.T) {
 	if err != nil || joined.ErrorCode != 0 {
 		t.Fatalf("join: %v, code %d", err, joined.ErrorCode)
 	}
-	if len(joined.Members) != 1 || string(joined.Members[0].ProtocolMetadata) != string(identity) || joined.LeaderID != joined.MemberID {
-		t.Errorf("got leader %+v", joined)
+	if len(joined.Members) != 1 {
+		t.Errorf("got the members %+v, want one", joined.Members)
+	} else if got := joined.Members[0].ProtocolMetadata; string(got) != string(identity) {
+		t.Errorf("the member's metadata is %s, want %s", got, identity)
+	}
+	if joined.LeaderID != joined.MemberID {
+		t.Errorf("the leader is %q, want the only member %q", joined.LeaderID, joined.MemberID)
 	}
 	elected := []byte(`{"version":1,"error":0,"master":"` + joined.MemberID + `","master_identity":` + string(identity) + `}`)
 	sync := kmsg.NewPtrSyncGroupRequest()
@@ -169,15 +174,28 @@ func TestSchemaRegistryElection(t *testing.T) {
 	sync.ProtocolType, sync.Protocol = kmsg.StringPtr("sr"), kmsg.StringPtr("v0")
 	sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: elected}}
 	synced, err := sync.RequestWith(t.Context(), client)
-	if err != nil || synced.ErrorCode != 0 || string(synced.MemberAssignment) != string(elected) {
-		t.Errorf("sync: %v, code %d, %s", err, synced.ErrorCode, synced.MemberAssignment)
+	if err != nil {
+		t.Fatalf("sync: %v", err)
+	}
+	if synced.ErrorCode != 0 {
+		t.Errorf("sync: got the error code %d, want 0", synced.ErrorCode)
+	}
+	if string(synced.MemberAssignment) != string(elected) {
+		t.Errorf("the assignment is %s, want %s", synced.MemberAssignment, elected)
 	}
 	groups, err := harness.Admin(t, b.Address).DescribeGroups(t.Context(), "schema-registry")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if g := groups["schema-registry"]; g.State != "Stable" || g.ProtocolType != "sr" || g.Protocol != "v0" {
-		t.Errorf("the group is %+v", g)
+	g := groups["schema-registry"]
+	if g.State != "Stable" {
+		t.Errorf("the state is %s, want Stable", g.State)
+	}
+	if g.ProtocolType != "sr" {
+		t.Errorf("the protocol type is %q, want sr", g.ProtocolType)
+	}
+	if g.Protocol != "v0" {
+		t.Errorf("the protocol is %q, want v0", g.Protocol)
 	}
 }
 

@@ -66,13 +66,32 @@ func TestTelemetryProtocol(t *testing.T) {
 	c := dialRaw(t, b.Address)
 
 	idle := getSubscriptions(c, wire.UUID{})
-	if idle.ErrorCode != wire.None || idle.ClientInstanceId.IsZero() || len(idle.RequestedMetrics) > 0 || idle.PushIntervalMs != 300_000 ||
-		!idle.DeltaTemporality || idle.TelemetryMaxBytes != 1000 || !slices.Equal(idle.AcceptedCompressionTypes, codecs) {
-		t.Errorf("without a subscription: %+v", idle)
+	expectCode(t, "without a subscription", idle.ErrorCode, wire.None)
+	if idle.ClientInstanceId.IsZero() {
+		t.Error("no client instance ID was assigned")
+	}
+	if len(idle.RequestedMetrics) > 0 {
+		t.Errorf("without a subscription, the metrics %q are requested, want none", idle.RequestedMetrics)
+	}
+	if idle.PushIntervalMs != 300_000 {
+		t.Errorf("without a subscription, the interval is %d ms, want 300000", idle.PushIntervalMs)
+	}
+	if !idle.DeltaTemporality {
+		t.Error("the temporality is cumulative, want delta")
+	}
+	if idle.TelemetryMaxBytes != 1000 {
+		t.Errorf("a push may have %d bytes, want 1000", idle.TelemetryMaxBytes)
+	}
+	if !slices.Equal(idle.AcceptedCompressionTypes, codecs) {
+		t.Errorf("the accepted codecs are %v, want %v", idle.AcceptedCompressionTypes, codecs)
 	}
 	again := getSubscriptions(c, idle.ClientInstanceId)
-	if again.ErrorCode != wire.ThrottlingQuotaExceeded || !again.ClientInstanceId.IsZero() || again.PushIntervalMs != 0 {
-		t.Errorf("within the interval: %+v", again)
+	expectCode(t, "within the interval", again.ErrorCode, wire.ThrottlingQuotaExceeded)
+	if !again.ClientInstanceId.IsZero() {
+		t.Errorf("the throttled response has the client instance ID %v, want none", again.ClientInstanceId)
+	}
+	if again.PushIntervalMs != 0 {
+		t.Errorf("the throttled response has an interval of %d ms, want 0", again.PushIntervalMs)
 	}
 	expectCode(t, "push without a subscription", pushTelemetry(c, idle, nil), wire.None)
 

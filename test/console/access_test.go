@@ -100,8 +100,15 @@ func TestPresetsEqualKafkaACLs(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer resp.Body.Close()
-		if text, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode != http.StatusOK || json.Unmarshal(text, into) != nil {
-			t.Fatalf("%s %s: %v %s", method, path, err, text)
+		text, err := io.ReadAll(resp.Body)
+		if err != nil {
+			t.Fatalf("%s %s: %v", method, path, err)
+		}
+		if resp.StatusCode != http.StatusOK {
+			t.Fatalf("%s %s: got %s, want 200: %s", method, path, resp.Status, text)
+		}
+		if err := json.Unmarshal(text, into); err != nil {
+			t.Fatalf("%s %s: decoding %s: %v", method, path, text, err)
 		}
 	}
 	call("GET", "/meta", "", &meta)

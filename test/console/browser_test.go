@@ -61,7 +61,9 @@ func runBrowser(t *testing.T, file string, env ...string) {
 			}
 		})
 	}
-	if n == 0 || (err != nil && !t.Failed()) {
+	if n == 0 {
 		t.Errorf("the browser's tests did not run: %v\n%s", err, out)
+	} else if err != nil && !t.Failed() {
+		t.Errorf("the browser's run failed although its %d tests passed: %v\n%s", n, err, out)
 	}
 }

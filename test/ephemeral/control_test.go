@@ -58,8 +58,14 @@ func TestNormalServerRejectsTheTestFlags(t *testing.T) {
 		cmd := exec.CommandContext(ctx, harness.Binary(t), "server", flag)
 		cmd.Dir = t.TempDir()
 		out, err := cmd.CombinedOutput()
-		if left, _ := os.ReadDir(cmd.Dir); err == nil || len(left) > 0 || !strings.Contains(string(out), "requires --ephemeral") {
-			t.Errorf("%s: %v, left %v\n%s", flag, err, left, out)
+		if err == nil {
+			t.Errorf("%s: the command succeeded:\n%s", flag, out)
+		}
+		if left, _ := os.ReadDir(cmd.Dir); len(left) > 0 {
+			t.Errorf("%s: the command left %v, want nothing", flag, left)
+		}
+		if want := "requires --ephemeral"; !strings.Contains(string(out), want) {
+			t.Errorf("%s: the output lacks %q:\n%s", flag, want, out)
 		}
 	}
 }

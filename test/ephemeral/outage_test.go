@@ -73,8 +73,13 @@ func (c controlled) expectInSync(ids ...int) {
 		m, err := kmsg.NewPtrMetadataRequest().RequestWith(c.t.Context(), client.SeedBrokers()[0])
 		check(c.t, err)
 		for _, topic := range m.Topics {
-			if p := topic.Partitions[0]; len(m.Brokers) != len(ids) || len(p.ISR) != len(ids) || p.Leader < 0 {
-				c.t.Fatalf("node %d lists %d brokers and %+v for %s, want nodes %v", id, len(m.Brokers), p, *topic.Topic, ids)
+			switch p := topic.Partitions[0]; {
+			case len(m.Brokers) != len(ids):
+				c.t.Fatalf("node %d lists %d brokers, want the nodes %v", id, len(m.Brokers), ids)
+			case len(p.ISR) != len(ids):
+				c.t.Fatalf("node %d lists the ISR %v for %s, want the nodes %v", id, p.ISR, *topic.Topic, ids)
+			case p.Leader < 0:
+				c.t.Fatalf("node %d lists no leader for %s", id, *topic.Topic)
 			}
 		}
 	}

@@ -146,8 +146,14 @@ func TestServersAreReadyAndIndependent(t *testing.T) {
 		if got, want := len(m.Topics["t"].Partitions), []int{1, 4}[i]; got != want || m.Cluster != s.ClusterID {
 			t.Errorf("%d partitions in cluster %s, want %d in %s", got, m.Cluster, want, s.ClusterID)
 		}
-		if s.PID != s.cmd.Process.Pid || filepath.Dir(s.DataDir) != s.tmp || s.Listeners["PLAINTEXT"] != s.BootstrapServers {
-			t.Errorf("addresses: %+v", s)
+		if s.PID != s.cmd.Process.Pid {
+			t.Errorf("the reported PID is %d, want %d", s.PID, s.cmd.Process.Pid)
+		}
+		if filepath.Dir(s.DataDir) != s.tmp {
+			t.Errorf("the data directory is %s, want it in %s", s.DataDir, s.tmp)
+		}
+		if got := s.Listeners["PLAINTEXT"]; got != s.BootstrapServers {
+			t.Errorf("the PLAINTEXT listener is at %q, want %q", got, s.BootstrapServers)
 		}
 		get(t, s.ConsoleURL)
 		get(t, s.MetricsURL)
@@ -309,9 +315,17 @@ func TestRejectedStartLeavesNothingBehind(t *testing.T) {
 		var stderr bytes.Buffer
 		cmd.Env, cmd.Stderr = append(os.Environ(), "TMPDIR="+tmp), &stderr
 		out, _ := cmd.Output()
-		left, _ := os.ReadDir(tmp)
-		if code := cmd.ProcessState.ExitCode(); code != 1 || len(out) > 0 || len(left) > 0 || !strings.Contains(stderr.String(), want) {
-			t.Errorf("%s: exit code %d, output %q, left %v, error %q; want %q", args, code, out, left, &stderr, want)
+		if code := cmd.ProcessState.ExitCode(); code != 1 {
+			t.Errorf("%s: exit code %d, want 1: %s", args, code, &stderr)
+		}
+		if len(out) > 0 {
+			t.Errorf("%s: printed %q, want nothing", args, out)
+		}
+		if left, _ := os.ReadDir(tmp); len(left) > 0 {
+			t.Errorf("%s: left %v, want nothing", args, left)
+		}
+		if !strings.Contains(stderr.String(), want) {
+			t.Errorf("%s: the error is %q, want %q", args, &stderr, want)
 		}
 	}
 	if left, _ := os.ReadDir(own); len(left) != 1 {

@@ -134,8 +134,10 @@ func TestNodeRotationCanBeRepeated(t *testing.T) {
 				running = append(running, next)
 			}
 		}
-		if len(running) != 1 || strings.Contains(running[0], "first") || strings.Contains(running[0], "second") {
-			t.Errorf("restart %d failed, and the result is %q", failed, running)
+		if len(running) != 1 {
+			t.Errorf("restart %d failed, and the result is %q, want one configuration", failed, running)
+		} else if strings.Contains(running[0], "first") || strings.Contains(running[0], "second") {
+			t.Errorf(`restart %d failed, and the result is %q, want it without "first" and "second"`, failed, running[0])
 		}
 	}
 }

@@ -143,8 +143,13 @@ func ids(list string) []int {
 func (w *failoverLab) expectHealthy(all []partition) {
 	w.Helper()
 	for _, p := range all {
-		if len(p.replicas) != 3 || len(p.isr) != 3 || p.leader != p.replicas[0] {
-			w.Errorf("a new partition: %+v", p)
+		switch {
+		case len(p.replicas) != 3:
+			w.Errorf("the new partition %+v has %d replicas, want 3", p, len(p.replicas))
+		case len(p.isr) != 3:
+			w.Errorf("the new partition %+v has %d replicas in sync, want 3", p, len(p.isr))
+		case p.leader != p.replicas[0]:
+			w.Errorf("the new partition %+v is not led by its first replica", p)
 		}
 	}
 	if all[0].leader == all[1].leader {

@@ -17,8 +17,13 @@ func TestReleaseIsBuiltWithPatchedGo(t *testing.T) {
 		t.Fatal("the publish job does not run GoReleaser")
 	}
 	setup, _, found := strings.Cut(steps, "- run: make vulncheck")
-	if !found || strings.Contains(job, "continue-on-error") || strings.Contains(job, " if: ") {
-		t.Error("a failure of make vulncheck does not prevent the release")
+	if !found {
+		t.Error("the publish job does not run make vulncheck before the release")
+	}
+	for _, bypass := range []string{"continue-on-error", " if: "} {
+		if strings.Contains(job, bypass) {
+			t.Errorf("with %q in the publish job, a failure of make vulncheck may not prevent the release", bypass)
+		}
 	}
 	m := regexp.MustCompile(`go-version: ">=([\d.]+) .*\n +check-latest: true`).FindStringSubmatch(setup)
 	if m == nil || version.Compare("go"+m[1], oldestPatched) < 0 {

@@ -363,8 +363,14 @@ func TestChartInstallsRulesAndDashboardForItsRelease(t *testing.T) {
 			Panels []object
 		}
 		s.must(json.Unmarshal([]byte(text), &dashboard))
-		if dashboard.UID+".json" != name || len(dashboard.Panels) == 0 || !strings.Contains(text, `up{cluster=\"prod/brolga\"`) {
-			t.Errorf("%s is not the dashboard of the release:\n%s", name, text)
+		if dashboard.UID+".json" != name {
+			t.Errorf("%s has the UID %q, want its file name", name, dashboard.UID)
+		}
+		if len(dashboard.Panels) == 0 {
+			t.Errorf("%s has no panels", name)
+		}
+		if want := `up{cluster=\"prod/brolga\"`; !strings.Contains(text, want) {
+			t.Errorf("%s lacks the release's query %s:\n%s", name, want, text)
 		}
 	}
 }

@@ -94,8 +94,12 @@ func (s *site) compare(n, frozen *fleet.Node, req kmsg.Request, want wire.ErrorC
 	tookMs := time.Since(<-sent).Seconds() * 1000
 	codes := map[string]float64{}
 	countErrors(reflect.ValueOf(resp).Elem(), codes)
-	if tookMs < waitMs/2 || (want == wire.None && len(codes) > 0) || (want != wire.None && codes[want.Name()] == 0) {
-		s.Errorf("%s took %.0f ms and returned %v, want a wait and %s", api.Name, tookMs, codes, want.Name())
+	if (want == wire.None && len(codes) > 0) || (want != wire.None && codes[want.Name()] == 0) {
+		s.Errorf("%s returned %v, want %s", api.Name, codes, want.Name())
+		return resp
+	}
+	if tookMs < waitMs/2 {
+		s.Errorf("%s took %.0f ms, want a wait of at least %v ms", api.Name, tookMs, waitMs/2)
 		return resp
 	}
 	waittest.Eventually(s, func() (err error) {

@@ -43,7 +43,11 @@ func TestFencedProducerStaysFenced(t *testing.T) {
 
 	n.startKafka()
 	sameID, next, err := n.client(kgo.TransactionalID("writer")).ProducerID(n.Context())
-	if err != nil || sameID != id || next != epoch+1 {
-		t.Errorf("Kafka continues %d/%d with %d/%d and the error %v", id, epoch, sameID, next, err)
+	n.check(err)
+	if sameID != id {
+		t.Errorf("Kafka continues with the producer ID %d, want %d", sameID, id)
+	}
+	if next != epoch+1 {
+		t.Errorf("Kafka continues with the epoch %d, want %d", next, epoch+1)
 	}
 }

@@ -77,8 +77,13 @@ func TestOutageLosesNothing(t *testing.T) {
 	node.Start(t)
 	c.produce("t", 200, 300)
 	c.mustConsume("t", 100, 300)
-	if r, err := c.replica(node, "t"); err != nil || r.LocalStartOffset > 100 || r.StartOffset != 0 {
-		t.Fatalf("during the outage: %+v, %v", r, err)
+	switch r, err := c.replica(node, "t"); {
+	case err != nil:
+		t.Fatalf("describing the replica during the outage: %v", err)
+	case r.LocalStartOffset > 100:
+		t.Fatalf("during the outage, the local log starts at %d, want at most 100", r.LocalStartOffset)
+	case r.StartOffset != 0:
+		t.Fatalf("during the outage, the log starts at %d, want 0", r.StartOffset)
 	}
 
 	if err := store.Start(t.Context()); err != nil {
