@@ -35,7 +35,7 @@ type Cluster struct {
 	faults      fault.Injector
 	registry    *registry.Server // nil without a schema registry
 	registryURL string
-	closing     sync.Mutex
+	closing     sync.Mutex // serializes Close
 }
 
 // Start starts a cluster and returns when all of its brokers are ready for clients. The caller must call [Cluster.Close].
@@ -50,17 +50,21 @@ func Start(ctx context.Context, opts ...Option) (*Cluster, error) {
 	return c, nil
 }
 
+// start does the work of Start. If it fails, the caller must call Close to release what has been set up.
 func (c *Cluster) start(ctx context.Context, opts []Option) error {
 	o, err := newOptions(opts)
 	if err != nil {
 		return err
 	}
+
+	// No callback is needed for a node that fails: StopNode or Close returns its error.
 	if c.nodes, err = nodeset.New(o.nodes, func() {}); err != nil {
 		return err
 	}
 	if c.dir, err = os.MkdirTemp("", "brolga-embedded-"); err != nil {
 		return fmt.Errorf("failed to create the data directory: %w", err)
 	}
+
 	for id := 1; id <= o.nodes; id++ {
 		if err := c.addNode(id, o); err != nil {
 			return err
@@ -71,12 +75,14 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 			return err
 		}
 	}
+
 	if err := c.nodes.Start(ctx); err != nil {
 		return err
 	}
 	return c.seed(ctx, o.plan)
 }
 
+// addNode configures a node and registers how to start it, without starting it.
 func (c *Cluster) addNode(id int, o *options) error {
 	address, err := c.nodes.Reserve("127.0.0.1:0")
 	if err != nil {
@@ -86,21 +92,27 @@ func (c *Cluster) addNode(id int, o *options) error {
 	if err != nil {
 		return err
 	}
+
 	log := logging.New(o.log, logging.Options{JSON: cfg.String("log.format") == "json"}).With("node", id)
 	c.addrs = append(c.addrs, address)
 	c.logs = append(c.logs, log)
+
 	own := node.Options{Log: log, Faults: &c.faults, MaxReplicationFactor: o.maxReplicas}
 	own.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
+
 	c.nodes.Add(id, own, func(ctx context.Context, o node.Options) (*node.Node, io.Closer, error) {
+		// The registry is created after the nodes have been added, but before they start.
 		if c.registry != nil {
 			schemas := validation.New(log, time.Now)
 			schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
 			o.Schemas = schemas
 		}
+
 		n, err := node.Start(ctx, cfg, o)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		if c.registry != nil {
 			n.AdvertiseRegistry(c.registryURL, c.registry.HasSubjects)
 		}
@@ -148,6 +160,7 @@ func (c *Cluster) Close() error {
 	if c.nodes == nil || c.nodes.Closed() {
 		return nil
 	}
+
 	if c.registry != nil {
 		c.registry.Close()
 	}
@@ -158,6 +171,7 @@ func (c *Cluster) Close() error {
 	return wrap(errors.Join(err, os.RemoveAll(c.dir)))
 }
 
+// wrap converts an error of the node set to one of this package. It returns nil for nil.
 func wrap(err error) error {
 	switch {
 	case err == nil:

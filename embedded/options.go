@@ -88,9 +88,11 @@ func newOptions(opts []Option) (*options, error) {
 		set(o)
 	}
 	o.log = &lockedWriter{w: o.log}
+
 	if o.maxReplicas < 0 {
 		return nil, fmt.Errorf("invalid maximum replication factor %d: must not be negative", o.maxReplicas)
 	}
+
 	keys := slices.Collect(maps.Keys(o.config))
 	for id, props := range o.nodeConfig {
 		if id < 1 || id > o.nodes {
@@ -103,6 +105,7 @@ func newOptions(opts []Option) (*options, error) {
 			return nil, err
 		}
 	}
+
 	if len(o.files) > 1 {
 		return nil, fmt.Errorf("WithApplyFile can be used only once, but got %q", o.files)
 	}
@@ -120,6 +123,7 @@ func checkKey(key string) error {
 		"controller.quorum.voters", "controller.quorum.bootstrap.servers", "log.dir", "log.dirs", "metadata.log.dir":
 		return fmt.Errorf("invalid configuration: %s is set by package embedded and cannot be changed", key)
 	}
+
 	if strings.HasPrefix(key, "tables.") {
 		return fmt.Errorf("invalid configuration %s: an embedded cluster does not write tables", key)
 	}
@@ -145,9 +149,11 @@ func (c *Cluster) load(id int, address string, o *options) (*config.Static, erro
 		"metrics.listener":               "none",
 		"console.listener":               "none",
 	})
+
 	c.nodes.Join(id, props)
 	maps.Copy(props, o.config)
 	maps.Copy(props, o.nodeConfig[id])
+
 	cfg, err := config.LoadFrom(props, nil, config.Sources{File: os.ReadFile})
 	if err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ func (c *Cluster) startRegistry() error {
 	if err != nil {
 		return err
 	}
+
 	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.logs[0], Intercept: c.faults.ServeRegistry})
 	if err == nil {
 		c.registryURL, err = c.registry.Listen(address)

@@ -18,17 +18,21 @@ const maxLogLines = 200
 // is added to its output, unless [WithLog] is used.
 func New(tb testing.TB, opts ...Option) *Cluster {
 	tb.Helper()
+
+	// Cleanups run in reverse order, so this one reads the log after the cluster has been closed.
 	log := &logTail{}
 	tb.Cleanup(func() {
 		if tb.Failed() && len(log.lines) > 0 {
 			tb.Logf("end of the log of the embedded cluster:\n%s", bytes.Join(log.lines, nil))
 		}
 	})
+
 	// tb.Context is not used because it is already canceled in cleanup functions, which may also need a cluster.
 	c, err := Start(context.Background(), append([]Option{WithLog(log)}, opts...)...)
 	if err != nil {
 		tb.Fatal(err)
 	}
+
 	tb.Cleanup(func() {
 		if err := c.Close(); err != nil {
 			tb.Error(err)

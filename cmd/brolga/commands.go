@@ -43,6 +43,7 @@ The old metadata log is backed up first. Partition data is not changed.`,
 		Example: `brolga quorum recover server.properties --dry-run
 brolga quorum recover server.properties --other-voters-stopped`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			// --config is another way to give the file argument.
 			if cmd.Flags().Changed("config") {
 				args = append(args, local.File)
 			}
@@ -54,24 +55,29 @@ brolga quorum recover server.properties --other-voters-stopped`,
 			return recoverQuorum(c, &local)
 		},
 	})
+
 	local.Register(cmd)
 	cmd.Flags().BoolVar(&stopped, "other-voters-stopped", false, "confirm that all other voters are stopped; the same as --yes")
 	cmd.Flags().StringVar(&local.File, "config", "", "the properties file, as for kafka-storage")
 	cmd.Flag("config").Hidden = true
+
 	family := native.Family("quorum", "Recover a metadata quorum that has lost its majority", cmd)
 	family.GroupID = cli.Operations
 	return family
 }
 
+// recoverQuorum implements `brolga quorum recover`.
 func recoverQuorum(c *native.Call, local *nodeinfo.LocalArgs) error {
 	cfg, err := nodeinfo.LoadLocal(c.Env, local)
 	if err != nil {
 		return err
 	}
+
 	host := recovery.Host{Stdout: c.Env.Stdout, FS: vfs.OS, Dial: peer.DialTCP, Now: time.Now, Confirm: func(question string) error {
 		_, err := c.Confirm(question) // a dry run does not get here, so a "no" is an error
 		return err
 	}}
+
 	summary, err := host.Recover(cfg.Static, c.DryRun)
 	c.Set("log", summary)
 	c.Set("changed", !c.DryRun)

@@ -29,6 +29,7 @@ func main() {
 		env.ContainerConfig = containerConfig
 		health.RecordStart(os.Args)
 	}
+
 	os.Exit(cli.Run(env, os.Args[0], os.Args[1:], launchers(env)...))
 }
 
@@ -60,6 +61,7 @@ func runProxy(args []string, stdout, stderr io.Writer) int {
 	return daemon.RunProxy(args, nil, stdout, stderr)
 }
 
+// runContainerServer runs a node with the options that the container's entry point has prepared.
 func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
 	o := daemon.Options{Listen: s.Listen, Started: s.Started, Signals: s.Signals, Levels: s.Levels, AutoFormatted: true}
 	o.SecretUsers = s.SecretUsers

@@ -22,10 +22,10 @@ const maxRoundBytes = 900 << 10
 // max.message.bytes. A broker rejects a whole batch for one invalid record, so the rounds also shrink until that record is alone.
 type batchWriter struct {
 	client  *kgo.Client
-	timeout time.Duration // for a round
-	limit   int           // bytes in a round with more than one record
-	count   int           // records in a round
-	known   map[string]bool
+	timeout time.Duration   // for a round
+	limit   int             // bytes in a round with more than one record
+	count   int             // records in a round
+	known   map[string]bool // topics that have acknowledged a record
 	// stopsAtFailure makes the first rejected record the end of all writes.
 	stopsAtFailure bool
 	broken         error // why nothing more is sent
@@ -34,8 +34,11 @@ type batchWriter struct {
 func newBatchWriter(k *ReadWriter, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),
-		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.RecordRetries(1+int(timeout/backoff)*3/4))
+	client, err := NewProducerClient(k.ClientOptions, options,
+		kgo.ManualFlushing(),
+		kgo.MaxBufferedRecords(maxRoundBytes),
+		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
+		kgo.RecordRetries(1+int(timeout/backoff)*3/4))
 	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
 }
 
@@ -47,7 +50,8 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 	for len(records) > 0 && w.broken == nil {
 		round, size := w.nextRound(records)
 		var again []*kgo.Record
-		w.count = min(2*w.count, maxRoundBytes)
+
+		w.count = min(2*w.count, maxRoundBytes) // recovers from the halving below
 		for i, err := range w.send(ctx, round) {
 			r := round[i]
 			if failure.Denied(err) {
@@ -64,14 +68,18 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 				failed[r], first = err, cmp.Or(first, err)
 			}
 		}
+
 		records = records[len(round):]
 		if len(again) > 0 {
 			records = append(again, records...)
 		}
+
 		if w.stopsAtFailure {
 			w.broken = cmp.Or(w.broken, first)
 		}
 	}
+
+	// Records remain only if the writer is broken.
 	for _, r := range records {
 		failed[r] = w.broken
 	}
@@ -90,7 +98,8 @@ func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, siz
 	return records, size
 }
 
-// send produces a round and returns the outcome of each record.
+// send produces a round and returns the outcome of each record, which is context.DeadlineExceeded for one that is still pending when the
+// wait ends. It sets broken if the wait was cut short, if retries ran out, or if the broker has lost the producer's sequence.
 func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
 	var mu sync.Mutex
 	outcomes := slices.Repeat([]error{context.DeadlineExceeded}, len(round))
@@ -101,9 +110,11 @@ func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
 			outcomes[i] = err
 		})
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, w.timeout)
 	defer cancel()
 	w.broken = w.client.Flush(ctx)
+
 	mu.Lock()
 	defer mu.Unlock()
 	for _, err := range outcomes {
@@ -111,5 +122,6 @@ func (w *batchWriter) send(ctx context.Context, round []*kgo.Record) []error {
 			w.broken = err // each further round would wait just as long
 		}
 	}
-	return slices.Clone(outcomes)
+
+	return slices.Clone(outcomes) // the callbacks of pending records can still write to outcomes
 }

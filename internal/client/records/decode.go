@@ -25,6 +25,7 @@ func NewDecoder(ctx context.Context, k *ReadWriter, topic string, in Deserialize
 	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
 	d = Decoder{key: key, value: in.ValueDeserializer, Schemas: codec.NewDecoder(k.Registry, topic)}
 	d.Schemas.ValueType = k.TypeOf(topic)
+
 	if in.ProtoSubject != "" {
 		if err = k.CheckSubject(ctx, in.ProtoSubject); err == nil {
 			d.Schemas.ValueType, err = k.Registry.NamedType(ctx, in.ProtoSubject, in.ValueMessage)
@@ -32,9 +33,12 @@ func NewDecoder(ctx context.Context, k *ReadWriter, topic string, in Deserialize
 	} else if in.ValueMessage != "" {
 		err = failure.Invalid("protoSubject", "Name the subject that defines the Protobuf message.")
 	}
+
+	// A named type replaces only detection. The default deserializer is not applied then, because it would override the type.
 	if d.Schemas.ValueType == nil {
 		d.value = cmp.Or(d.value, k.Deserializers.ValueDeserializer)
 	}
+
 	return d, cmp.Or(err, d.key.check("keyDeserializer"), d.value.check("valueDeserializer"))
 }
 
@@ -48,6 +52,7 @@ func (k *ReadWriter) TypeOf(topic string) *codec.Encoder {
 	return nil
 }
 
+// check returns an error for a request's field if the deserializer is unknown.
 func (d Deserializer) check(field string) error {
 	if _, ok := serde.Lookup(string(d)); !ok && d != serde.Schema {
 		return failure.Invalid(field, "Unknown deserializer. Use one of "+strings.Join(d.Values(), ", ")+".")
@@ -55,6 +60,7 @@ func (d Deserializer) check(field string) error {
 	return nil
 }
 
+// detects reports whether the deserializer detects the format of each record.
 func (d Deserializer) detects() bool { return d == "" || d == serde.Auto }
 
 // Part decodes the key or the value of a record.
@@ -100,8 +106,10 @@ func DecodeHeaders(r *kgo.Record) []codec.Part {
 
 // RawRecord returns a record without applying any deserializer.
 func RawRecord(r *kgo.Record) DecodedRecord {
-	raw := DecodedRecord{Record: r, Key: codec.Undecoded(r.Key), Value: codec.Undecoded(r.Value),
-		Headers: make([]codec.Part, len(r.Headers))}
+	raw := DecodedRecord{
+		Record: r, Key: codec.Undecoded(r.Key), Value: codec.Undecoded(r.Value),
+		Headers: make([]codec.Part, len(r.Headers)),
+	}
 	for i, h := range r.Headers {
 		raw.Headers[i] = codec.Undecoded(h.Value)
 	}

@@ -79,12 +79,16 @@ func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
 	invalid := errors.New("invalid headers: each needs a name, and a value that is a string or null")
 	in := json.NewDecoder(bytes.NewReader(data))
 	in.DisallowUnknownFields()
+
+	// What is neither a map nor kcat's list must be a list of objects.
 	if data[0] != '{' && json.Unmarshal(data, new([]*string)) != nil {
 		if in.Decode((*[]JSONHeader)(h)) != nil {
 			return invalid
 		}
 		return nil
 	}
+
+	// In both other forms, the tokens after the opening bracket are alternating names and values.
 	_, _ = in.Token() // the caller has checked the syntax
 	for in.More() {
 		first, _ := in.Token()
@@ -94,6 +98,7 @@ func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
 		if !hasName || (!hasValue && second != nil) {
 			return invalid
 		}
+
 		header := JSONHeader{Name: &name}
 		if hasValue {
 			header.Value = &value
@@ -122,10 +127,12 @@ func NewJSONRecord(r *kgo.Record, key, value Decoded, nesting Nesting) *JSONReco
 		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
 		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]JSONHeader, len(r.Headers)),
 	}
+
 	j.Key, j.KeyEncoding = jsonField(&key, nesting)
 	j.Value, j.ValueEncoding = jsonField(&value, nesting)
 	j.KeyOriginal = originalOf(r.Key, key)
 	j.ValueOriginal = originalOf(r.Value, value)
+
 	for i, h := range r.Headers {
 		j.Headers[i].Name, j.Headers[i].NameEncoding = EncodeBytes([]byte(h.Key))
 		j.Headers[i].Value, j.Headers[i].ValueEncoding = EncodeBytes(h.Value)
@@ -162,10 +169,12 @@ func isObjectOrArray(text []byte) bool {
 	return len(start) > 0 && (start[0] == '{' || start[0] == '[') && json.Valid(text) && utf8.Valid(text)
 }
 
+// originalOf returns nil if the data was not decoded.
 func originalOf(raw []byte, d Decoded) *Original {
 	if d.Deserializer == "" {
 		return nil
 	}
+
 	o := &Original{Bytes: raw, Deserializer: d.Deserializer, Schema: d.Schema, TextCRC: crc32.ChecksumIEEE(d.Text)}
 	if d.Exact != nil {
 		if exact := d.Exact(); !bytes.Equal(exact, d.Text) {

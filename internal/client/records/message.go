@@ -30,10 +30,12 @@ func PayloadOf(part codec.Part, n int) Payload {
 	if len(b) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
 		return p
 	}
+
 	p.Format = KindBinary
 	p.Deserializer = Deserializer(part.Format)
 	p.Error = part.Problem
 	p.Schema = part.Schema()
+
 	shown := truncate(b, n)
 	p.Truncated = len(shown) < len(b)
 	if part.Format == serde.String || serde.IsText(b) {
@@ -41,6 +43,7 @@ func PayloadOf(part codec.Part, n int) Payload {
 	} else {
 		p.Encoding, p.Data = EncodingBase64, base64.StdEncoding.EncodeToString(shown)
 	}
+
 	if part.Converted() {
 		p.Format, p.Text = textKind(part.Text), string(truncate(part.Text, n))
 		p.TextTruncated = len(p.Text) < len(part.Text)
@@ -48,6 +51,7 @@ func PayloadOf(part codec.Part, n int) Payload {
 	return p
 }
 
+// truncate returns at most n bytes of b, without cutting a UTF-8 sequence in two.
 func truncate(b []byte, n int) []byte {
 	if len(b) <= n {
 		return b
@@ -88,16 +92,19 @@ func MessageOf(d DecodedRecord, n int) Message {
 		ProducerID: jsontype.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
 		DeadLetter: deadletter.Of(r.Headers) != nil,
 	}
+
+	// Each header is charged an overhead, so that the limit also applies to many empty ones.
 	const headerOverhead, minHeaderBytes = 128, 8 << 10
 	left := max(n, minHeaderBytes)
 	for i, h := range r.Headers {
 		if left <= 0 {
 			break
 		}
-		name := strings.Clone(wording.Clip(h.Key, max(n, PreviewBytes)))
+		name := strings.Clone(wording.Clip(h.Key, max(n, PreviewBytes))) // a substring would keep the whole name in memory
 		m.Headers = append(m.Headers, Header{Name: ValidUTF8(name), Value: PayloadOf(d.Headers[i], n)})
 		left -= headerOverhead + min(len(h.Key), n) + min(len(h.Value), n)
 	}
+
 	if r.Attrs.IsControl() {
 		m.Control = markerName(r.Key)
 	}
@@ -145,10 +152,12 @@ func describeInternal(r *kgo.Record) string {
 	if r.Topic != "__consumer_offsets" || r.Attrs.IsControl() {
 		return ""
 	}
+
 	key, err := wire.DecodeGroupRecordKey(r.Key)
 	if err != nil {
 		return ""
 	}
+
 	switch k := key.(type) {
 	case *wire.OffsetCommitKey:
 		if r.Value == nil {
@@ -200,10 +209,12 @@ type exportedHeader struct {
 func NewExportedRecord(d DecodedRecord) ExportedRecord {
 	r := d.Record
 	l := ExportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+
 	isBinary := func(p codec.Part) bool { return !utf8.Valid(p.Text) }
 	if isBinary(d.Key) || isBinary(d.Value) || slices.ContainsFunc(d.Headers, isBinary) {
 		l.Encoding = EncodingBase64
 	}
+
 	export := func(p codec.Part) (text *string, deserializer string) {
 		switch {
 		case p.Raw == nil:
@@ -215,6 +226,7 @@ func NewExportedRecord(d DecodedRecord) ExportedRecord {
 		}
 		return new(string(p.Raw)), ""
 	}
+
 	l.Key, l.KeyDeserializer = export(d.Key)
 	l.Value, l.ValueDeserializer = export(d.Value)
 	l.KeyError, l.ValueError = d.Key.Problem, d.Value.Problem
@@ -224,6 +236,7 @@ func NewExportedRecord(d DecodedRecord) ExportedRecord {
 	if d.Value.Converted() {
 		l.ValueSchema = d.Value.Schema()
 	}
+
 	l.Headers = make([]exportedHeader, len(r.Headers))
 	for i, h := range r.Headers {
 		l.Headers[i].Name = ValidUTF8(h.Key)

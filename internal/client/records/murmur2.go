@@ -24,6 +24,7 @@ func Murmur2(b []byte, step func(part []byte, k, h uint32)) int32 {
 		}
 		rest = rest[4:]
 	}
+
 	if len(rest) > 0 {
 		for i := len(rest) - 1; i >= 0; i-- {
 			h ^= uint32(rest[i]) << (8 * i)
@@ -33,6 +34,7 @@ func Murmur2(b []byte, step func(part []byte, k, h uint32)) int32 {
 			step(rest, 0, h)
 		}
 	}
+
 	h ^= h >> 13
 	h *= murmurM
 	h ^= h >> 15

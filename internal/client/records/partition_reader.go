@@ -39,6 +39,7 @@ const (
 	largestWindow = 20_000
 )
 
+// newPartitionReader returns a reader that starts at the offset at. maxBytes limits the records that it buffers when reading backward.
 func newPartitionReader(number int32, forward bool, at, stop int64, maxBytes int) *partitionReader {
 	r := &partitionReader{partition: number, forward: forward, next: at, stop: stop, window: firstWindow, maxBytes: maxBytes}
 	if !forward {
@@ -86,7 +87,8 @@ func (r *partitionReader) nextFetch() rangeread.Position {
 	return rangeread.Position{Partition: r.partition, Offset: r.readTo, End: r.next}
 }
 
-// add stores the fetched records for which keep returns true.
+// add takes the result of the fetch from nextFetch, and stores the records for which keep returns true. Deleted records are not an
+// error: f.Next is then the offset after them.
 func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
 	switch deleted := errors.Is(f.Err, rangeread.ErrDeleted); {
 	case deleted && !r.forward:
@@ -97,10 +99,12 @@ func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
 		r.err = f.Err
 		return
 	}
+
 	if r.forward {
 		r.addForward(f, keep)
 		return
 	}
+
 	for _, rec := range f.Records {
 		r.read += RecordBytes(rec)
 		if keep(rec) {
@@ -108,16 +112,21 @@ func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
 			r.bytes += RecordBytes(rec)
 		}
 	}
+
+	// The newest records are consumed first, so it is the oldest that make room. One always stays, so that the reader advances.
 	for r.bytes > r.maxBytes && len(r.found) > 1 {
 		r.bytes -= RecordBytes(r.found[0])
 		r.found[0], r.found = nil, r.found[1:]
 		r.from = r.found[0].Offset // earlier records will be read again later
 	}
+
+	// The window starts again, smaller, if more of it is left than has been read and the buffers are already too large.
 	if covered := f.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-f.Next > covered {
 		r.window = covered // the records are large: skip to a window that fits
 		r.startWindow()
 		return
 	}
+
 	if f.Next < r.next {
 		r.readTo = f.Next
 		return
@@ -130,9 +139,12 @@ func (r *partitionReader) finishWindow() {
 	slices.Reverse(r.found)
 	r.buf, r.found = r.found, nil
 	r.next = r.from
+
+	// If memory allows, the window grows when it has yielded few records or is below its initial size.
 	if r.read < r.maxBytes && (len(r.buf) < int(r.window)/4 || r.window < firstWindow) {
 		r.window = min(2*r.window, largestWindow)
 	}
+
 	if !r.done() {
 		r.startWindow()
 	}

@@ -44,6 +44,7 @@ func (k *ReadWriter) Plan(ctx context.Context, topic string, q MessageQuery) (*P
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Plan{k: k, Topic: t, Query: q}
 	if p.Decoder, err = NewDecoder(ctx, k, t.Name, q.Deserializers); err != nil {
 		return nil, err
@@ -54,10 +55,12 @@ func (k *ReadWriter) Plan(ctx context.Context, topic string, q MessageQuery) (*P
 	if p.fields, err = compileFields(q.Fields); err != nil {
 		return nil, err
 	}
+
 	partitions, err := ChoosePartitions(t, q.Partitions)
 	if err != nil {
 		return nil, err
 	}
+
 	isolation := int8(0)
 	if q.Isolation == ReadCommitted {
 		isolation = 1
@@ -65,6 +68,7 @@ func (k *ReadWriter) Plan(ctx context.Context, topic string, q MessageQuery) (*P
 	if p.Bounds, p.Unavailable, err = k.AvailableBounds(ctx, t, partitions, isolation); err != nil {
 		return nil, err
 	}
+
 	if q.Cursor != "" {
 		p.Cursor, err = decodeCursor(q.Cursor)
 		for number := range p.Bounds {
@@ -95,12 +99,14 @@ func compileFields(names []string) ([]filter.Field, error) {
 	if len(names) > maxFields {
 		return nil, failure.Invalid("fields", fmt.Sprintf("At most %d fields can be selected.", maxFields))
 	}
+
 	var all []filter.Field
 	for _, name := range names {
 		f, err := filter.CompileField(name)
 		if err != nil {
 			return nil, &failure.Error{
-				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is not a valid field: " + err.Error(),
+				Status: 400, Code: failure.CodeInvalid, Field: "fields",
+				Message: wording.Clip(name, 100) + " is not a valid field: " + err.Error(),
 			}
 		}
 		all = append(all, f)
@@ -113,10 +119,12 @@ func compileFields(names []string) ([]filter.Field, error) {
 func (p *Plan) Message(r *kgo.Record) Message {
 	decoded := p.Decoder.Decode(r)
 	m := MessageOf(decoded, PreviewBytes)
+
 	if p.Query.Search != "" {
 		lower := strings.ToLower(p.Query.Search)
 		m.Key.Hit, m.Value.Hit = excerpt(decoded.Key.Text, lower, m.Key), excerpt(decoded.Value.Text, lower, m.Value)
 	}
+
 	if len(p.fields) == 0 {
 		return m
 	}
@@ -141,6 +149,7 @@ func excerpt(b []byte, lower string, shown Payload) string {
 	if shown.Format == KindBinary || len(visible) == len(b) {
 		return ""
 	}
+
 	i := filter.IndexFold(b, lower)
 	if i < 0 || i+len(lower) <= len(visible) {
 		return ""
@@ -148,17 +157,20 @@ func excerpt(b []byte, lower string, shown Payload) string {
 	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+behind)]), "")
 }
 
-// CompileFilter combines a filter and a search text into one program.
+// CompileFilter combines a filter and a search text into one program, which is nil if there is neither.
 func CompileFilter(expression, search string) (*filter.Program, error) {
 	var program *filter.Program
 	if strings.TrimSpace(expression) != "" {
 		var err error
 		if program, err = filter.Compile(expression); err != nil {
 			e := err.(*filter.Error)
-			return nil, &failure.Error{Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
-				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1)}
+			return nil, &failure.Error{
+				Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
+				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1),
+			}
 		}
 	}
+
 	if len(search) > filter.MaxBytes {
 		return nil, failure.Invalid("q", "The search text is too long.")
 	}
@@ -168,7 +180,7 @@ func CompileFilter(expression, search string) (*filter.Program, error) {
 	return program, nil
 }
 
-// setOffsets determines the offsets for the requested position.
+// setOffsets sets Cursor for the requested position. It moves partitions that turn out to be unavailable from Bounds to Unavailable.
 func (p *Plan) setOffsets(ctx context.Context) error {
 	q := p.Query
 	p.Cursor = Cursor{Forward: q.Position != PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
@@ -182,10 +194,12 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
 		}
 	}
+
 	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
 	if q.Position == PositionTime {
 		times = p.OffsetsForTime(ctx, int64(*q.Timestamp))
 	}
+
 	for number, b := range p.Bounds {
 		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}
 		switch {
@@ -196,6 +210,7 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 			p.Cursor.At[number] = Clamp(int64(*q.Offset), b)
 		case q.Position == PositionTime:
 			l := times[at]
+			// The last partition is not skipped, because a query fails if it can read none.
 			if l.Err != nil && IsUnavailable(l.Err) && len(p.Bounds) > 1 {
 				p.Unavailable[number] = l.Err
 				delete(p.Bounds, number)
@@ -204,6 +219,7 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 			if l.Err != nil {
 				return failure.OfPartition(p.Topic.Name, number, l.Err)
 			}
+			// The offset is negative if no record is at or after the timestamp.
 			p.Cursor.At[number] = b.End
 			if l.Offset >= 0 {
 				p.Cursor.At[number] = min(l.Offset, b.End)
@@ -227,10 +243,13 @@ func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusteri
 
 // Scan creates a scan for a plan.
 func (p *Plan) Scan(budget Budget) *Scan {
-	s := &Scan{forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
-		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact}
+	s := &Scan{
+		forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
+		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact,
+	}
 	maps.Copy(s.unavailable, p.Unavailable)
 	s.Progress.Unavailable = s.unavailable.Summary()
+
 	maxBytes := int32(256 << 10)
 	if p.Filter != nil || budget == LongBudget || budget == noBudget {
 		maxBytes = 1 << 20
@@ -239,14 +258,18 @@ func (p *Plan) Scan(budget Budget) *Scan {
 	s.fetch.Committed, s.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
 	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
 	s.Times = newTimeRange(p.Query)
+
 	for _, number := range slices.Sorted(maps.Keys(p.Cursor.At)) {
 		b, ok := p.Bounds[number]
 		if !ok {
 			continue // the cursor was created for a different set of partitions
 		}
+
+		// The cursor can come from a user, and the log can have changed since it was created.
 		at, stop := Clamp(p.Cursor.At[number], b), Clamp(p.Cursor.Stop[number], b)
 		r := newPartitionReader(number, s.forward, at, stop, p.Topic.PartitionMemory())
 		s.readers = append(s.readers, r)
+
 		if n := stop - at; s.forward {
 			s.Progress.Total += jsontype.Int64(max(0, n))
 		} else {
@@ -298,6 +321,7 @@ func decodeCursor(text string) (Cursor, error) {
 	if len(text) > longest {
 		return c, wrong
 	}
+
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return c, wrong
@@ -305,6 +329,7 @@ func decodeCursor(text string) (Cursor, error) {
 	if json.Unmarshal(b, &c) != nil || len(c.At) == 0 || len(c.Back) > MaxBack {
 		return c, wrong
 	}
+
 	for p, at := range c.At {
 		if stop, ok := c.Stop[p]; !ok || at < 0 || stop < 0 || p < 0 {
 			return c, wrong
@@ -317,8 +342,8 @@ func decodeCursor(text string) (Cursor, error) {
 type TimeRange struct {
 	from, Until int64               // inclusive and exclusive
 	later       map[int32]recordRun // by partition, the current run of records past the end time
-	unread      OffsetRanges
-	Exhaustive  bool // never stop before the end of a partition
+	unread      OffsetRanges        // the offsets that stopIfPassed has cut off
+	Exhaustive  bool                // never stop before the end of a partition
 }
 
 // recordRun is the size of a sequence of consecutive records.
@@ -343,7 +368,7 @@ func newTimeRange(q MessageQuery) *TimeRange {
 	return t
 }
 
-// admit reports whether the next record of a partition is within the range.
+// admit reports whether the next record of a partition is within the range, and keeps count of those past the end time.
 func (t *TimeRange) admit(r *kgo.Record) bool {
 	at := r.Timestamp.UnixMilli()
 	if at >= t.Until {

@@ -30,8 +30,8 @@ type Producer struct {
 	o       StreamOptions
 	topic   *clusterinfo.Topic
 	writer  *batchWriter
-	online  []int32 // the partitions for records without a key
-	unkeyed int     // bytes, from a random start
+	online  []int32 // the partitions that had a leader at the start, for records without a key
+	unkeyed int     // bytes of records without a key, plus a random start; selects their partition
 }
 
 // StreamOptions configure a Producer.
@@ -54,6 +54,7 @@ func (k *ReadWriter) NewProducer(ctx context.Context, topic string, o StreamOpti
 	if err := k.CheckTopic(ctx, auth.Write, topic); err != nil {
 		return nil, err
 	}
+
 	for number, partition := range p.topic.Partitions {
 		if partition.Leader >= 0 {
 			p.online = append(p.online, int32(number))
@@ -63,6 +64,7 @@ func (k *ReadWriter) NewProducer(ctx context.Context, topic string, o StreamOpti
 		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
 	}
 	p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
+
 	if p.writer, err = newBatchWriter(k, o.ProducerOptions, o.Timeout); err != nil {
 		return nil, err
 	}
@@ -98,11 +100,13 @@ func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Pro
 	if !p.o.DryRun {
 		failed, err = p.writer.write(ctx, records)
 	}
+
 	for _, r := range records {
 		if failed[r] == nil {
 			AddProduced(result, r, nil, !p.o.DryRun)
 		}
 	}
+
 	firstFailed = slices.IndexFunc(records, func(r *kgo.Record) bool { return failed[r] != nil })
 	if firstFailed < 0 {
 		return 0, nil
@@ -113,7 +117,7 @@ func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Pro
 // maxListedRecords is the maximum number of records that a response lists individually.
 const maxListedRecords = 1000
 
-// AddProduced adds the result for a record.
+// AddProduced adds the outcome of a record to a result. written is false in a dry run, in which a record has no offset.
 func AddProduced(p *Produced, r *kgo.Record, err error, written bool) {
 	at := RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
 	if err != nil {
@@ -127,11 +131,13 @@ func AddProduced(p *Produced, r *kgo.Record, err error, written bool) {
 		}
 		addToRange(p, at)
 	}
+
 	if len(p.Records) < maxListedRecords {
 		p.Records = append(p.Records, at)
 	}
 }
 
+// addToRange counts a record in the range of its partition. The ranges are sorted by partition.
 func addToRange(p *Produced, at RecordAt) {
 	i, found := slices.BinarySearchFunc(p.Partitions, at.Partition, func(w WrittenRange, n int32) int { return int(w.Partition - n) })
 	if !found {

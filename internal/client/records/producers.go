@@ -55,6 +55,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 	if ps.closed {
 		return nil, nil, kgo.ErrClientClosed
 	}
+
 	p := ps.byOptions[options]
 	if p == nil {
 		client, err := NewProducerClient(ps.clientOptions, options)
@@ -64,6 +65,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 		p = &producer{client: client}
 		ps.byOptions[options] = p
 	}
+
 	p.users++
 	return p.client, func(failed bool) { ps.release(options, p, failed) }, nil
 }
@@ -77,12 +79,14 @@ func (ps *Producers) release(options ProducerOptions, p *producer, failed bool) 
 	ps.mu.Lock()
 	p.users--
 	p.idle = ps.now()
+	// Another user may have discarded the client already, and the pool may hold its replacement.
 	if failed && ps.byOptions[options] == p {
 		delete(ps.byOptions, options)
 		p.discarded = true
 	}
 	unused := p.discarded && p.users == 0
 	ps.mu.Unlock()
+
 	if unused {
 		p.client.Close()
 	}
@@ -101,12 +105,14 @@ func producerClientOptions(options ProducerOptions) []kgo.Opt {
 		kgo.MaxBufferedBytes(2 * MaxBatchBytes),
 		kgo.ProducerLinger(0),
 	}
+
 	switch options.Acks {
 	case "leader":
 		opts = append(opts, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	case "none":
 		opts = append(opts, kgo.RequiredAcks(kgo.NoAck()), kgo.DisableIdempotentWrite())
 	}
+
 	codec := map[string]kgo.CompressionCodec{
 		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
@@ -140,6 +146,7 @@ func (ps *Producers) closeIdle() {
 		}
 	}
 	ps.mu.Unlock()
+
 	for _, c := range idle {
 		c.Close()
 	}
@@ -151,6 +158,7 @@ func (ps *Producers) Close() {
 	all := ps.byOptions
 	ps.byOptions, ps.closed = map[ProducerOptions]*producer{}, true
 	ps.mu.Unlock()
+
 	for _, p := range all {
 		p.client.Close()
 	}
@@ -166,16 +174,19 @@ func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options Pr
 	if err != nil {
 		return err
 	}
+
 	writeCtx, cancel := context.WithTimeout(ctx, produceTimeout)
 	defer cancel()
 	responses := client.ProduceSync(writeCtx, records...)
 	release(responses.FirstErr() != nil)
+
 	var first error
 	// Results arrive in the order of the brokers' responses, but the caller needs them in request order.
 	failed := make(map[*kgo.Record]error, len(responses))
 	for _, a := range responses {
 		failed[a.Record] = a.Err
 	}
+
 	for _, r := range records {
 		err := failed[r]
 		if err != nil && first == nil {
@@ -186,6 +197,7 @@ func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options Pr
 	if result.Written == 0 && first != nil {
 		return ExplainProduceError(first)
 	}
+
 	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
 	if result.Failed > 0 {
 		f, _ := failure.Explain(ExplainProduceError(first))

@@ -29,6 +29,7 @@ func ChoosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
 		}
 		return all, nil
 	}
+
 	chosen = slices.Clone(chosen)
 	slices.Sort(chosen)
 	chosen = slices.Compact(chosen)
@@ -46,12 +47,16 @@ func (k *ReadWriter) ReadRecord(ctx context.Context, t *clusterinfo.Topic, parti
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
+
+	// A limit of one byte fetches just the first batch, which a broker returns whatever its size (KIP-74).
 	f := k.Reader(t, 1)
 	f.Control = true
 	got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
+	// An offset outside the log is reported below, like any other that has no record.
 	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
 		return nil, failure.OfPartition(t.Name, partition, got.Err)
 	}
+
 	for _, r := range got.Records {
 		if r.Offset == offset {
 			return r, nil

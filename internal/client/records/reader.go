@@ -48,7 +48,7 @@ type Reader struct {
 	in         Selection
 	p          *Plan
 	s          *Scan
-	noRegistry error
+	noRegistry error           // why locateRegistry has found none
 	resumed    map[int32]int64 // the committed offsets that Resume was given
 	warned     map[string]bool
 	positions  []rangeread.Position // where poll continues
@@ -76,6 +76,7 @@ func (k *ReadWriter) NewReader(ctx context.Context, in Selection, o ReaderOption
 	if in.Since != nil { // only a query with an end time checks the timestamp of each record
 		q.Position, q.Timestamp, q.Until = PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
+
 	p, err := k.StrictPlan(ctx, in.Topic, q)
 	if err != nil {
 		return nil, err
@@ -83,11 +84,13 @@ func (k *ReadWriter) NewReader(ctx context.Context, in Selection, o ReaderOption
 	if err := k.CheckTopic(ctx, auth.Read, in.Topic); err != nil {
 		return nil, err
 	}
+
 	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
 	p.Decoder.Schemas.Wait, p.Decoder.Schemas.Locate = o.Patience, r.locateRegistry
 	p.Decoder.Schemas.ValueType = in.ValueType
 	p.patience, p.Decoder.raw = o.Patience, in.Raw
 	p.exact, p.Decoder.Schemas.Strict = true, true
+
 	for _, partition := range slices.Sorted(maps.Keys(p.Bounds)) {
 		if in.Offset != nil {
 			r.seek(partition, *in.Offset)
@@ -105,6 +108,7 @@ func (r *Reader) startScan() {
 	r.s.KeepUndecodable = r.in.KeepUndecodable
 }
 
+// locateRegistry implements codec.Decoder.Locate.
 func (r *Reader) locateRegistry() *codec.Registry {
 	registry, err := r.o.Registry()
 	r.noRegistry = err
@@ -120,12 +124,13 @@ func (r *Reader) warn(text string) {
 	}
 }
 
-// seek advances the start of a partition.
+// seek advances the start of a partition, but never moves it back. A negative offset counts back from the end.
 func (r *Reader) seek(partition int32, offset int64) {
 	b := r.p.Bounds[partition]
 	if offset < 0 {
 		offset = Clamp(b.End+offset, b)
 	}
+
 	if Clamp(offset, b) != offset {
 		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
 	}
@@ -134,6 +139,7 @@ func (r *Reader) seek(partition int32, offset int64) {
 
 // KeepLast narrows the selection to its last n records.
 func (r *Reader) KeepLast(ctx context.Context, n int64) error {
+	// A backward scan finds the earliest of those records in each partition. A partition without any starts at its end.
 	backward := *r.p
 	backward.Cursor = Cursor{At: r.p.Cursor.Stop, Stop: r.p.Cursor.At}
 	s, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
@@ -148,7 +154,9 @@ func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 			return nil
 		})
 	}
+
 	err = cmp.Or(err, s.incomplete())
+	// If n is still positive, the scan has found fewer records than that, and the selection stays as it is.
 	if n == 0 {
 		r.p.Cursor.At = starts
 	}
@@ -193,8 +201,10 @@ func (k *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, e
 		if !follow {
 			r.warnOfOpenTransactions(ctx)
 		}
-		var own error // is returned as it is
+
+		var own error // the error of each, which is returned as it is
 		err := r.s.Run(ctx, func(record *kgo.Record) error {
+			// ErrStopScan would leave this record unconsumed, and Offsets would not include it.
 			if more, own = each(record); !more {
 				r.s.Stopped = "limit"
 			}
@@ -207,13 +217,14 @@ func (k *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, e
 			return r.explain(ctx, err)
 		}
 	}
+
 	if follow {
 		return k.follow(ctx, readers, each)
 	}
 	return nil
 }
 
-// explain words an error of a fetch.
+// explain converts the error of a fetch, which may be nil, to the form that the caller reports.
 func (r *Reader) explain(ctx context.Context, err error) error {
 	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(ctx), kerr.UnknownTopicID) {
 		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
@@ -225,10 +236,12 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 	if r.in.Uncommitted {
 		return
 	}
+
 	want := map[clusterinfo.TopicPartition]int64{}
 	for partition := range r.p.Bounds {
 		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
 	}
+
 	// In this order, records that are written between the two requests do not look like an open transaction.
 	ends := r.k.ListOffsets(ctx, 0, want)
 	for p, stable := range r.k.ListOffsets(ctx, 1, want) {
@@ -250,6 +263,7 @@ func (k *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordF
 			r.positions = append(r.positions, rangeread.Position{Partition: p.partition, Offset: p.next})
 		}
 	}
+
 	check := time.NewTicker(partitionCheckInterval)
 	defer check.Stop()
 	for wait := time.Duration(0); ; {
@@ -261,6 +275,7 @@ func (k *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordF
 			}
 		default:
 		}
+
 		// An idle topic or leader must not slow down a busy one, so only one fetch waits, and only after a round without records.
 		readers[0].s.fetch.MaxWait = wait
 		wait = idleWait
@@ -282,6 +297,7 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 	if err := ctx.Err(); err != nil {
 		return false, err
 	}
+
 	for i, at := range r.positions {
 		got := results[at.Partition]
 		if errors.Is(got.Err, rangeread.ErrDeleted) {
@@ -289,10 +305,12 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 		} else if got.Err != nil {
 			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, got.Err))
 		}
+
 		if got.Next > at.Offset {
 			r.positions[i].Offset = got.Next
 			advanced = true
 		}
+
 		for _, record := range got.Records {
 			if !r.Matches(record) {
 				continue
@@ -306,6 +324,7 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 	return advanced, nil
 }
 
+// addNewPartitions makes poll read the partitions that were added to the topic, from offset 0, unless the selection names partitions.
 func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic) {
 	if len(r.in.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
 		return
@@ -366,6 +385,7 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 	if key {
 		decoder = r.p.Decoder.key
 	}
+
 	switch {
 	case p.Converted() && p.Framed != nil:
 		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.Schema(), Exact: p.Framed.Editable}

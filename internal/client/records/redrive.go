@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// RedriveOptions configure a RedriveJob.
+// RedriveOptions configure the job of [Plan.NewRedrive].
 type RedriveOptions struct {
 	// Redrive selects records of the plan, and says how to send them. Its Search and Deserializers must already be in the plan.
 	Redrive
@@ -44,7 +44,10 @@ func (j *redriveJob) Run() (err error) {
 	ctx, p := j.ctx, j.p
 	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.Cursor.At)
 	j.denied = map[string]error{}
+
 	var warnings []string
+	// A dry run sends nothing and needs no lock. Unless MustTrack is set, a job that cannot find out whether the lock is held
+	// goes on without it.
 	var lock *redriveLock
 	if !j.in.DryRun {
 		switch lock, err = p.k.lockRedrive(ctx, p.Topic.Name); {
@@ -59,6 +62,8 @@ func (j *redriveJob) Run() (err error) {
 			warnings = append(warnings, "Failed to check for another redrive of this topic: "+f.Message)
 		}
 	}
+
+	// After an error, the log is still usable, but may lack records that were redriven.
 	if j.log, err = p.LoadRedriveLog(ctx); err != nil {
 		if j.in.MustTrack {
 			return j.untrackable(err)
@@ -67,6 +72,7 @@ func (j *redriveJob) Run() (err error) {
 		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
 	j.log.lock = lock
+
 	if j.metadata, err = p.k.Metadata(ctx); err != nil {
 		return err
 	}
@@ -76,6 +82,7 @@ func (j *redriveJob) Run() (err error) {
 		}
 		defer j.writer.close()
 	}
+
 	if len(j.in.Records) > 0 {
 		err = j.runChosen()
 	} else {
@@ -84,6 +91,7 @@ func (j *redriveJob) Run() (err error) {
 	if err != nil {
 		return err
 	}
+
 	warnings = append(warnings, j.warnings...)
 	if j.saveErr != nil {
 		f, _ := failure.Explain(j.saveErr)
@@ -94,6 +102,7 @@ func (j *redriveJob) Run() (err error) {
 	if j.in.DryRun && len(j.targets) > 0 {
 		warnings = append(warnings, "Every group that reads a destination topic receives these records, even if it has already processed them.")
 	}
+
 	j.done = jsontype.Done{DryRun: j.in.DryRun, Warnings: warnings}
 	return nil
 }
@@ -122,11 +131,11 @@ type redriveJob struct {
 	batch      []letter
 	batchBytes int
 	progress   RedriveProgress
-	targets    map[string]int64
-	reasons    map[string]int64
-	reported   time.Time
+	targets    map[string]int64 // records sent, by destination topic
+	reasons    map[string]int64 // failures, by message
+	reported   time.Time        // when Progress was last called
 	warnings   []string         // about records that could not be read
-	incomplete error            // see scan.incomplete
+	incomplete error            // see Scan.incomplete
 	denied     map[string]error // by target; the result of checking WRITE
 	unread     map[int32]int64  // the offset after the latest record of each partition
 	saveErr    error            // first error from saving the progress
@@ -145,6 +154,7 @@ const (
 	redriveBatchBytes = 8 << 20
 )
 
+// runChosen redrives the records that the options list.
 func (j *redriveJob) runChosen() error {
 	j.progress.Total = jsontype.Int64(len(j.in.Records))
 	for _, ref := range j.in.Records {
@@ -159,6 +169,7 @@ func (j *redriveJob) runChosen() error {
 	return j.flush()
 }
 
+// runAll redrives the records that a scan of the plan selects.
 func (j *redriveJob) runAll() error {
 	s := j.p.Scan(j.in.Budget)
 	s.expand = j.withPayload
@@ -182,11 +193,13 @@ func (j *redriveJob) runAll() error {
 // add adds a dead letter to the batch, and sends the batch if it is full.
 func (j *redriveJob) add(r *kgo.Record) error {
 	j.progress.Seen++
+	// If nothing is filtered out, the offsets between the previous record and this one have no record to redrive.
 	if len(j.in.Records) == 0 && j.p.Filter == nil && j.p.Query.Until == nil {
 		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
 		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
 		j.unread[r.Partition] = r.Offset + 1
 	}
+
 	if !j.in.Again && j.log.Has(r.Partition, r.Offset) {
 		j.progress.Before++
 	} else if back, err := j.restore(r); err != nil {
@@ -195,11 +208,13 @@ func (j *redriveJob) add(r *kgo.Record) error {
 		j.batch = append(j.batch, letter{r.Partition, r.Offset, back})
 		j.batchBytes += RecordBytes(r)
 	}
+
 	if len(j.batch) >= RedriveBatch || j.batchBytes >= redriveBatchBytes {
 		if err := j.flush(); err != nil {
 			return err
 		}
 	}
+
 	if now := j.p.k.Now(); now.Sub(j.reported) >= reportEvery {
 		j.reported = now
 		return j.in.Progress(j.now())
@@ -207,6 +222,7 @@ func (j *redriveJob) add(r *kgo.Record) error {
 	return nil
 }
 
+// fail counts a record that cannot be redriven.
 func (j *redriveJob) fail(err error) {
 	const maxReasons = 20
 	f, _ := failure.Explain(err)
@@ -224,6 +240,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if r.Attrs.IsControl() {
 		return nil, failure.Invalid("", "The record is a transaction marker.")
 	}
+
 	o := deadletter.Of(r.Headers)
 	t, err := j.destination(o)
 	if err != nil {
@@ -235,12 +252,14 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if t.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
 		return nil, failure.Invalid("", "The destination is "+SchemasTopic+", which only the schema registry should write to.")
 	}
+
 	if _, checked := j.denied[t.Name]; !checked {
 		j.denied[t.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, t.Name)
 	}
 	if err := j.denied[t.Name]; err != nil {
 		return nil, err
 	}
+
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.p.k.Now()}
 	if lacksPayload(r, o) {
 		original, err := j.original(r, o)
@@ -249,6 +268,8 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 		}
 		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
 	}
+
+	// The original partition applies only if the record returns to its own topic, and the partition still exists.
 	var partition *int32
 	if !j.in.ByKey && o != nil && o.Topic == t.Name && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
 		partition = &o.Partition
@@ -292,6 +313,7 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record,
 	if err != nil {
 		return nil, err
 	}
+
 	original, err := j.p.k.ReadRecord(j.ctx, t, o.Partition, o.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
@@ -299,6 +321,7 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record,
 		}
 		return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
 	}
+
 	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
 	const clockSkew = time.Second
 	if !j.in.IgnoreTimestamps && r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
@@ -315,12 +338,15 @@ func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
 	if !lacksPayload(r, o) {
 		return r
 	}
+
 	original, err := j.original(r, o)
 	if err == nil {
 		whole := *r
 		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
 		return &whole
 	}
+
+	// The filter may be able to decide without the payload, for example by the offset.
 	in := j.p.Decoder.Decode(r).ForFilter()
 	in.KeyUndecoded, in.ValueUndecoded, in.HeadersIncomplete = true, true, true
 	if _, undecided := j.p.Filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
@@ -339,6 +365,7 @@ func (j *redriveJob) flush() error {
 	}
 	batch := j.batch
 	j.batch, j.batchBytes = nil, 0
+
 	if j.writer == nil {
 		for _, l := range batch {
 			j.count(l)
@@ -346,16 +373,19 @@ func (j *redriveJob) flush() error {
 		}
 		return j.checkTracking()
 	}
+
 	if j.in.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
-		j.log.dirty[batch[0].partition] = true
+		j.log.dirty[batch[0].partition] = true // otherwise save may send nothing
 		if err := j.log.save(j.ctx); err != nil {
 			return j.untrackable(err)
 		}
 	}
+
 	records := make([]*kgo.Record, len(batch))
 	for i, l := range batch {
 		records[i] = l.back
 	}
+
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
 	failed, first := j.writer.write(context.WithoutCancel(j.ctx), records)
 	for _, l := range batch {
@@ -366,11 +396,13 @@ func (j *redriveJob) flush() error {
 		j.count(l)
 		j.log.add(l.partition, l.offset)
 	}
+
 	err := j.log.save(j.ctx)
 	if j.log.lock != nil && lostLock(err) {
 		return redriveLockLost()
 	}
 	j.saveErr = cmp.Or(j.saveErr, err)
+
 	if j.writer.broken != nil {
 		return ExplainProduceError(first) // the remaining batches would fail too
 	}
@@ -393,6 +425,7 @@ func (j *redriveJob) checkTracking() error {
 // ErrUntrackable is the failure of a redrive that cannot read or save which records have been redriven.
 var ErrUntrackable = errors.New("failed to track which records have been redriven")
 
+// untrackable returns ErrUntrackable with the explanation of its cause. A cancellation is returned as it is.
 func (j *redriveJob) untrackable(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return err
@@ -404,6 +437,7 @@ func (j *redriveJob) untrackable(err error) error {
 	return fmt.Errorf("%w. %s", ErrUntrackable, f.Message)
 }
 
+// count counts a record that was sent, or would be in a dry run.
 func (j *redriveJob) count(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++

@@ -21,7 +21,7 @@ import (
 )
 
 // RedriveGroupPrefix is the prefix of the groups that track the redriven dead letters. No consumer joins
-// these groups, so Groups omits them.
+// these groups, so the sampler's list of groups omits them unless they are requested by name.
 const RedriveGroupPrefix = "sent-back."
 
 // RedriveProtocolType is the protocol type with which a redrive joins such a group to lock it.
@@ -32,10 +32,10 @@ const RedriveProtocolType = "brolga-redrive"
 type RedriveLog struct {
 	k     *ReadWriter
 	topic *clusterinfo.Topic
-	lock  *redriveLock // nil if it is not held
-	at    map[int32]*deadletter.Offsets
-	dirty map[int32]bool
-	whole bool // false if the offset metadata had to be truncated
+	lock  *redriveLock                  // nil if it is not held
+	at    map[int32]*deadletter.Offsets // by partition
+	dirty map[int32]bool                // the partitions to save
+	whole bool                          // false if the offset metadata had to be truncated
 }
 
 // RedriveGroup returns the name of the group that stores a topic's redrive progress.
@@ -59,6 +59,7 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 	k, topic, bounds := p.k, p.Topic, p.Bounds
 	m := &RedriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
 		responses, err = kadm.NewClient(k.Client).FetchOffsets(ctx, RedriveGroup(topic.Name))
@@ -67,6 +68,7 @@ func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return m.startAt(bounds), err
 	}
+
 	for partition := range bounds {
 		if o, ok := responses.Lookup(topic.Name, partition); ok && o.Err == nil && o.At >= 0 {
 			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
@@ -75,6 +77,7 @@ func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 	return m.startAt(bounds), responses.Error()
 }
 
+// startAt gives each partition a set of offsets, in which those below the log start offset count as redriven.
 func (m *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
 	for partition, b := range bounds {
 		o := m.at[partition]
@@ -114,9 +117,11 @@ func (m *RedriveLog) save(ctx context.Context) error {
 	if len(m.dirty) == 0 {
 		return nil
 	}
+
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
+
 	topic := kmsg.OffsetCommitRequestTopic{Topic: m.topic.Name, TopicID: m.topic.ID}
 	for partition := range m.dirty {
 		text, whole := m.at[partition].Metadata()
@@ -125,11 +130,13 @@ func (m *RedriveLog) save(ctx context.Context) error {
 		offset.Partition, offset.Offset, offset.Metadata = partition, m.at[partition].Next, &text
 		topic.Partitions = append(topic.Partitions, offset)
 	}
+
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group, req.Topics = RedriveGroup(m.topic.Name), []kmsg.OffsetCommitRequestTopic{topic}
 	if m.lock != nil {
 		req.MemberID, req.Generation = m.lock.member, m.lock.generation
 	}
+
 	if err := awaitCoordinator(ctx, func(ctx context.Context) error { return m.commit(ctx, req) }); err != nil {
 		return err
 	}
@@ -137,6 +144,7 @@ func (m *RedriveLog) save(ctx context.Context) error {
 	return nil
 }
 
+// commit sends an OffsetCommit request and returns its first error.
 func (m *RedriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
 	resp, err := req.RequestWith(ctx, m.k.Client)
 	if err != nil {
@@ -181,25 +189,31 @@ func (k *ReadWriter) lockRedrive(ctx context.Context, topic string) (*redriveLoc
 	if err != nil {
 		return nil, err
 	}
+
 	l := &redriveLock{client: client, group: RedriveGroup(topic), instance: "redrive-" + rand.Text()}
 	held, stop := context.WithCancel(context.WithoutCancel(ctx)) // a canceled redrive still commits its last batch
 	l.stop = stop
+
 	if err := awaitCoordinator(ctx, l.join); err != nil {
 		l.release()
 		return nil, err
 	}
+
 	l.heartbeats.Go(func() { l.heartbeat(held) })
 	return l, nil
 }
 
+// join makes the lock's member join the group and completes the rebalance. It returns errRedriveLocked if the lock is held.
 func (l *redriveLock) join(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, redriveSessionTimeout)
 	defer cancel()
+
 	join := kmsg.NewPtrJoinGroupRequest()
 	join.Group, join.InstanceID, join.ProtocolType = l.group, &l.instance, RedriveProtocolType
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: l.instance}}
 	join.SessionTimeoutMillis = int32(redriveSessionTimeout.Milliseconds())
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
+
 	joined, err := join.RequestWith(ctx, l.client)
 	if err != nil {
 		return err
@@ -244,6 +258,7 @@ func (l *redriveLock) release() {
 	l.stop()
 	l.heartbeats.Wait()
 	defer l.client.Close()
+
 	const timeout = 2 * time.Second
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

@@ -41,11 +41,11 @@ type Scan struct {
 	Deleted         OffsetRanges // offsets that were deleted before they were read
 	undecodable     OffsetRanges // offsets on which the filter failed
 	undecided       int          // records that were skipped because they could not be decoded
-	firstProblem    string
+	firstProblem    string       // the first error of the filter
 
 	started  time.Time
 	Progress Progress
-	Stopped  string
+	Stopped  string               // why the scan has stopped early: "limit", "time" or "bytes"
 	Report   func(Progress) error // nil if progress is not needed
 	reported time.Time
 }
@@ -81,14 +81,17 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 		if err := s.fetchMissing(ctx); err != nil {
 			return err
 		}
+
 		r := s.nextReader()
 		if r == nil {
+			// No record is buffered, either because all readers are done or because the scan was stopped.
 			s.Progress.Complete = s.Stopped == "" && len(s.unavailable) == 0
 			break
 		}
 		if s.Stopped != "" {
 			break
 		}
+
 		err := each(r.buf[0])
 		if errors.Is(err, ErrStopScan) {
 			s.Stopped = "limit"
@@ -99,6 +102,7 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 		}
 		r.buf[0], r.buf = nil, r.buf[1:]
 	}
+
 	s.Progress.Stopped = s.Stopped
 	s.Progress.Millis = jsontype.Millis(s.now().Sub(s.started).Milliseconds())
 	return nil
@@ -118,6 +122,7 @@ func (s *Scan) nextReader() *partitionReader {
 	return best
 }
 
+// before reports whether a comes before b in the direction of the scan. The partition decides between equal timestamps.
 func (s *Scan) before(a, b *kgo.Record) bool {
 	switch {
 	case a.Timestamp.Equal(b.Timestamp):
@@ -141,13 +146,16 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 		if len(positions) == 0 {
 			return nil
 		}
+
 		if err := s.CheckBudget(); err != nil || s.Stopped != "" {
 			return err
 		}
+
 		got := s.fetch.Read(ctx, positions)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+
 		for _, r := range s.readers {
 			f, ok := got[r.partition]
 			if !ok {
@@ -165,6 +173,7 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 				return failure.OfPartition(s.fetch.Name, r.partition, r.err)
 			}
 		}
+		// After its first fetch, a strict scan is under way and waits longer; see jobPatience.
 		if s.strict {
 			s.fetch.Patience = cmp.Or(s.patience, jobPatience)
 		}
@@ -182,6 +191,7 @@ func (s *Scan) skipUnavailable(r *partitionReader) bool {
 	return true
 }
 
+// updateWarning makes Progress name the unavailable partitions, the deleted offsets and the offsets that Times has cut off.
 func (s *Scan) updateWarning() {
 	s.Progress.Unavailable = s.Deleted.AddWarning(s.unavailable.Summary())
 	if s.Times != nil && s.Times.unread.Count > 0 {
@@ -209,16 +219,19 @@ func (s *Scan) CheckFinished() error {
 			unread.Add(r.partition, min(at, r.stop), max(at, r.stop))
 		}
 	}
+
 	if s.Stopped == "limit" || unread.Count == 0 {
 		return nil
 	}
-	return &failure.Error{Status: http.StatusServiceUnavailable, Code: failure.CodeTimedOut,
+	return &failure.Error{
+		Status: http.StatusServiceUnavailable, Code: failure.CodeTimedOut,
 		Message: fmt.Sprintf("The limit of %.0f minutes or %d GiB was reached before reading %s.",
 			s.budget.Time.Minutes(), s.budget.Bytes>>30, &unread),
-		Hint: "Continue from these offsets, or select a smaller range."}
+		Hint: "Continue from these offsets, or select a smaller range.",
+	}
 }
 
-// CheckBudget checks the budget and reports the progress.
+// CheckBudget sets Stopped if the budget is used up, and reports the progress if that is due. The error is that of Report.
 func (s *Scan) CheckBudget() error {
 	now := s.now()
 	s.Progress.Millis = jsontype.Millis(now.Sub(s.started).Milliseconds())
@@ -228,6 +241,7 @@ func (s *Scan) CheckBudget() error {
 	case int64(s.Progress.Bytes) > s.budget.Bytes:
 		s.Stopped = "bytes"
 	}
+
 	if s.Report == nil || now.Sub(s.reported) < reportEvery {
 		return nil
 	}
@@ -235,22 +249,25 @@ func (s *Scan) CheckBudget() error {
 	return s.Report(s.Progress)
 }
 
-// matches applies the time range and the filter to a record.
+// matches applies the time range and the filter to a record, and counts it in Progress.
 func (s *Scan) matches(r *kgo.Record) bool {
 	s.Progress.Scanned++
 	s.Progress.Bytes += jsontype.Int64(RecordBytes(r))
 	if s.Times != nil && !s.Times.admit(r) {
 		return false
 	}
+
 	if s.filter == nil {
 		s.Progress.Matched++
 		return true
 	}
+
 	if s.expand != nil {
 		if r = s.expand(r); r == nil {
 			return false
 		}
 	}
+
 	decoded := s.decoder.Decode(r)
 	hit, problem, err := s.applyFilter(decoded)
 	if problem != "" {
@@ -260,17 +277,20 @@ func (s *Scan) matches(r *kgo.Record) bool {
 		s.undecided++
 		err = errors.New(problem) // the decoded record might have matched
 	}
+
 	if err != nil {
 		s.Progress.Errors++
 		if s.firstProblem == "" {
 			s.firstProblem = wording.Clip(err.Error(), 200)
 		}
+		// One offset more than can be listed is added, which makes the text end with "and others".
 		if s.undecodable.Count <= maxListedRanges {
 			s.undecodable.Add(r.Partition, r.Offset, r.Offset+1)
 			s.Progress.Problem = fmt.Sprintf("%s (%s)", s.firstProblem, &s.undecodable)
 		}
 		return false
 	}
+
 	if hit {
 		s.Progress.Matched++
 	}
@@ -283,6 +303,7 @@ func (s *Scan) applyFilter(d DecodedRecord) (hit bool, problem string, err error
 	if s.exact { // otherwise the raw bytes may match, because the user sees them
 		in.KeyUndecoded, in.ValueUndecoded = d.Key.Problem != "", d.Value.Problem != ""
 	}
+
 	hit, err = s.filter.Match(in)
 	switch {
 	case errors.Is(err, filter.ErrUndecoded):

@@ -47,12 +47,14 @@ func (k *ReadWriter) AvailableBounds(
 		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: p}
 		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
+
 	// The requests run concurrently, so that an unresponsive broker costs only one timeout.
 	var first map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
 	var running sync.WaitGroup
 	running.Go(func() { first = k.ListOffsets(ctx, isolation, starts) })
 	last := k.ListOffsets(ctx, isolation, ends)
 	running.Wait()
+
 	bounds := map[int32]clusterinfo.Bounds{}
 	for at, end := range last {
 		start := first[at]
@@ -68,6 +70,7 @@ func (k *ReadWriter) AvailableBounds(
 			return nil, nil, failure.OfPartition(t.Name, at.Partition, end.Err)
 		}
 	}
+
 	if len(bounds) == 0 && len(skipped) > 0 {
 		return nil, nil, skipped.err(t.Name)
 	}
@@ -89,6 +92,7 @@ func (u SkippedPartitions) Summary() Unavailable {
 	if len(u) == 0 {
 		return Unavailable{}
 	}
+
 	numbers := slices.Sorted(maps.Keys(u))
 	cause := "leader not responding"
 	switch err := u[numbers[0]]; {
@@ -107,6 +111,7 @@ func (u SkippedPartitions) Summary() Unavailable {
 	case errors.Is(err, errMissedFirstPage):
 		cause = "missing since the first page; refresh to retry"
 	}
+
 	const maxListed = 20
 	list := wording.IDs(numbers[:min(len(numbers), maxListed)])
 	if len(numbers) > maxListed {
@@ -116,6 +121,7 @@ func (u SkippedPartitions) Summary() Unavailable {
 	if len(numbers) > 1 {
 		warning = fmt.Sprintf("Partitions %s are unavailable (%s). Their records are not included.", list, cause)
 	}
+
 	for _, p := range numbers[:min(len(numbers), maxListedRanges)] {
 		if failed, ok := errors.AsType[*failure.ReadError](u[p]); ok {
 			warning += fmt.Sprintf(" Reading partition %d stopped at offset %d.", p, failed.Offset)
@@ -137,7 +143,7 @@ type OffsetRanges struct {
 func (o *OffsetRanges) Add(partition int32, from, to int64) {
 	o.Count++
 	switch {
-	case o.Count > maxListedRanges:
+	case o.Count > maxListedRanges: // counted, but not listed
 	case to == from+1:
 		o.listed = append(o.listed, fmt.Sprintf("offset %d of partition %d", from, partition))
 	default:

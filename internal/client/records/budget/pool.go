@@ -13,8 +13,8 @@ import (
 type Pool struct {
 	bytes      *fair.Semaphore[string]
 	user       string
-	limit      int64 // for one user
-	collecting *sync.Mutex
+	limit      int64       // for one user
+	collecting *sync.Mutex // held while a garbage collection is forced and awaited
 }
 
 // New returns a pool of total bytes, of which one user can hold four fifths.
@@ -57,20 +57,25 @@ func (p *Pool) Buffer(size, overhead int64) ([]byte, error) {
 	if err := p.acquireCollecting(size + overhead); err != nil {
 		return nil, err
 	}
+
 	b := make([]byte, size)
 	runtime.AddCleanup(&b[0], p.Release, size+overhead)
 	return b[:0], nil
 }
 
+// acquireCollecting is Acquire, but forces a garbage collection and waits for released buffers before it gives up. It does not do so
+// for more than one user can ever hold.
 func (p *Pool) acquireCollecting(n int64) error {
 	if err := p.Acquire(n); err == nil || n > p.limit {
 		return err
 	}
+
 	p.collecting.Lock()
 	defer p.collecting.Unlock()
-	if p.Acquire(n) == nil {
+	if p.Acquire(n) == nil { // the previous holder's collection may have freed enough
 		return nil
 	}
+
 	runtime.GC()
 	// Cleanups run in the background. The wait also limits how often collections are forced.
 	const polls, pause = 100, 5 * time.Millisecond

@@ -75,8 +75,8 @@ type excerpt struct {
 	limit    int64 // bytes, including overhead; the first record is kept even if it is larger
 	largest  int64 // Reads.RecordBytes
 	data     []byte
-	overhead int64
-	records  int
+	overhead int64 // bytes that the client library will allocate for the records
+	records  int   // number of records in data
 	full     bool
 	in       *bufio.Reader
 	// distant has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
@@ -92,11 +92,14 @@ func (b *Reads) DecodeRecords(
 	if len(p.RecordBatches) > magicAt && p.RecordBatches[magicAt] < batch.Magic {
 		return kgo.ProcessFetchPartition(o, p, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
+
 	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, largest: b.RecordBytes, distant: map[int64]int64{}}
+	// The batches before an error are returned without it. The next fetch starts with the batch that has failed.
 	err := e.read(p.RecordBatches, b.BatchBytes)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
 	}
+
 	// The library's allocations can be charged only now that the records have been counted.
 	if int64(cap(e.data)) <= 2*limit || e.overhead > max(limit, 4<<10) {
 		if int64(cap(e.data)+len(e.data))+e.overhead+limit > b.memory.limit && e.records == 1 {
@@ -108,9 +111,12 @@ func (b *Reads) DecodeRecords(
 		}
 		e.data = append(kept, e.data...)
 	}
+
+	// The library need not check CRCs, because read has checked those of the original batches.
 	trimmed := *p
 	trimmed.RecordBatches, o.DisableCRCValidation = e.data, true
 	part, next = kgo.ProcessFetchPartition(o, &trimmed, decompressed{}, nil)
+
 	charged := context.WithValue(context.Background(), bufferKey{}, e.data)
 	for _, r := range part.Records {
 		r.Context = charged // keeps the buffer referenced even if the record has no key or value
@@ -121,6 +127,7 @@ func (b *Reads) DecodeRecords(
 	return part, next
 }
 
+// bufferKey is the key under which a record's context refers to the charged buffer.
 type bufferKey struct{}
 
 // read appends batches until the excerpt is full. On error, data contains the batches before the failing one.
@@ -133,6 +140,7 @@ func (e *excerpt) read(batches []byte, batchBytes int64) error {
 		if h.Size() > len(batches) {
 			return nil // a response may end with a partial batch
 		}
+
 		raw := batches[:h.Size()]
 		batches = batches[h.Size():]
 		if h.LastOffset() < e.from {
@@ -141,6 +149,7 @@ func (e *excerpt) read(batches []byte, batchBytes int64) error {
 		if !batch.CheckCRC(raw) {
 			return kerr.CorruptMessage
 		}
+
 		start := len(e.data)
 		limited := &io.LimitedReader{N: max(batch.OutputCap(len(raw)), batchBytes)}
 		err = batch.Stream(h.Codec(), raw[batch.HeaderSize:], func(r io.Reader) error {
@@ -167,28 +176,34 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 		e.in = bufio.NewReader(records)
 	}
 	e.in.Reset(records)
+
+	// The header is written last, when the number of records and their length are known.
 	start, count, last := len(e.data), int32(0), int32(0)
 	if err := e.grow(batch.HeaderSize); err != nil {
 		return err
 	}
 	e.data = e.data[:start+batch.HeaderSize]
+
 	previous := int32(-1)
 	for range h.Count {
 		size, delta, timestampDelta, err := e.peekRecord()
 		if err != nil {
 			return err
 		}
+
 		// Brokers may not have looked inside a compressed batch. A wrong offset would make the reader skip other records.
 		if delta <= previous || delta > h.LastOffsetDelta {
 			return kerr.CorruptMessage
 		}
 		previous = delta
+
 		if h.BaseOffset+int64(delta) < e.from {
 			if _, err := e.in.Discard(size); err != nil {
 				return err
 			}
 			continue
 		}
+
 		if e.records == 0 {
 			e.from = h.BaseOffset + int64(delta)
 		}
@@ -197,13 +212,15 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 			e.full = err != nil && e.records > 0 // the next fetch reports the error
 		}
 		if e.full {
-			h.LastOffsetDelta = last
+			h.LastOffsetDelta = last // makes the next fetch continue within this batch
 			break
 		}
 		if err != nil {
 			return err
 		}
+
 		count, last = count+1, delta
+
 		ms := h.BaseTimestamp + timestampDelta
 		if h.LogAppendTime() {
 			ms = h.MaxTimestamp
@@ -212,10 +229,12 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 			e.distant[h.BaseOffset+int64(delta)] = ms
 		}
 	}
+
 	if e.full && count == 0 {
 		e.data = e.data[:start]
 		return nil
 	}
+
 	h.Count, h.BatchLength = count, h.BatchLength+int32(len(e.data)-start-h.Size())
 	batch.PutHeader(e.data[start:], h)
 	return nil
@@ -228,6 +247,7 @@ func (e *excerpt) peekRecord() (size int, delta int32, timestampDelta int64, err
 	if n <= 0 || length <= 0 || length > math.MaxInt32-binary.MaxVarintLen64 || len(b) <= n {
 		return 0, 0, 0, io.ErrUnexpectedEOF
 	}
+
 	timestampDelta, rest := cutVarint(b[n+1:]) // skip the attributes
 	offset, rest := cutVarint(rest)
 	if rest == nil || offset < 0 || offset > math.MaxInt32 {
@@ -244,6 +264,7 @@ func (e *excerpt) readRecord(size int) error {
 	if e.largest > 0 && int64(size) > e.largest {
 		return ErrRecordMemory
 	}
+
 	if err := e.grow(size); err != nil {
 		return err
 	}
@@ -251,6 +272,7 @@ func (e *excerpt) readRecord(size int) error {
 	if _, err := io.ReadFull(e.in, record); err != nil {
 		return err
 	}
+
 	headers, headerBytes, ok := countHeaders(record)
 	switch {
 	case !ok:
@@ -258,6 +280,7 @@ func (e *excerpt) readRecord(size int) error {
 	case headers > maxHeaders:
 		return ErrRecordTooLarge
 	}
+
 	e.data = e.data[:len(e.data)+size]
 	e.overhead += recordOverhead + headers*headerOverhead + headerBytes // the library copies header keys
 	e.records++
@@ -295,8 +318,8 @@ func countHeaders(record []byte) (count, size int64, ok bool) {
 	count = int64(r.Varint())
 	size = int64(len(r.Src))
 	for i := int64(0); i < count && r.Ok(); i++ {
-		r.VarintBytes()
-		r.VarintBytes()
+		r.VarintBytes() // key
+		r.VarintBytes() // value
 	}
 	return count, size, r.Ok() && count >= 0
 }

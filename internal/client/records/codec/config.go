@@ -48,10 +48,13 @@ func ParseURLs(list string) (Config, error) {
 		if one = strings.TrimSpace(one); one == "" {
 			continue
 		}
+
 		u, ok := web.ParseURL(one)
 		if !ok || u.Hostname() == "" || strings.ContainsAny(one, "?#") {
 			return Config{}, errors.New("invalid schema registry URL: expected http[s]://[user:password@]host:port[/path]")
 		}
+
+		// There is one login for all servers: that of the last URL that has one.
 		if u.User != nil {
 			c.User = u.User.Username()
 			c.Password, _ = u.User.Password()
@@ -59,6 +62,7 @@ func ParseURLs(list string) (Config, error) {
 		u.User = nil
 		c.URLs = append(c.URLs, strings.TrimSuffix(u.String(), "/"))
 	}
+
 	if len(c.URLs) > maxURLs {
 		return Config{}, fmt.Errorf("a schema registry can have at most %d URLs", maxURLs)
 	}
@@ -109,6 +113,7 @@ func (c *Config) TopicOf(subject string, exists func(topic string) bool) (topic 
 			return topic, part
 		}
 	}
+
 	// Without the dot of a namespace, a record name cannot be told apart from the end of another topic's name.
 	if i := strings.LastIndexByte(subject, '-'); i > 0 && strings.Contains(subject[i:], ".") && exists(subject[:i]) {
 		return subject[:i], ""

@@ -29,6 +29,7 @@ const (
 	// maxDecoderBytes limits the memory of the schemas that a Decoder holds. Each lookup counts as at least 1 KiB.
 	maxDecoderBytes = 32 << 20
 
+	// usageTTL and maxUsages limit a Registry's cache of usages.
 	usageTTL  = time.Minute
 	maxUsages = 1000
 )
@@ -62,11 +63,11 @@ type Decoder struct {
 	ValueType *Encoder
 
 	lookups map[lookupKey]*lookup
-	bytes   int
-	period  time.Time // start of the current budgetPeriod
-	waited  time.Duration
-	failed  map[budgetKey]int
-	outage  string // why the latest lookup failed, if the registry was unavailable
+	bytes   int               // estimated memory of lookups
+	period  time.Time         // start of the current budgetPeriod
+	waited  time.Duration     // in the current period
+	failed  map[budgetKey]int // failed lookups in the current period
+	outage  string            // why the latest lookup failed, if the registry was unavailable
 }
 
 type lookupKey struct {
@@ -74,6 +75,7 @@ type lookupKey struct {
 	subject string // the topic's subject
 }
 
+// budgetKey selects one of the limits on failed lookups.
 type budgetKey struct {
 	key      bool
 	evidence evidence
@@ -83,7 +85,7 @@ type budgetKey struct {
 type lookup struct {
 	started time.Time
 	done    chan struct{}
-	counted bool
+	counted bool // the decoder has seen the result, and added it to bytes or failed
 	schema  *schema.Schema
 	usage   usage
 	err     error
@@ -91,7 +93,7 @@ type lookup struct {
 
 // usage lists the versions that have a schema.
 type usage struct {
-	number   int
+	number   int // the numeric ID, also of a schema that was looked up by GUID
 	versions []SubjectVersion
 	expires  time.Time
 }
@@ -109,7 +111,7 @@ type Decoded struct {
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
 
-	writer schemaclient.Framed
+	writer schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
 }
 
 // Editable returns JSON that Encoder converts back to the same data, or nil.
@@ -130,7 +132,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	switch {
 	case !framed:
 		return Decoded{Problem: "The data has no schema ID, neither in its first bytes nor in a header."}, !detect
-	case !detect || data.Header != nil:
+	case !detect || data.Header != nil: // explicit
 	case id.Number <= 0 && !id.IsGUID():
 		return out, false
 	case id.IsGUID() || id.Number >= maxLikelyID || len(data.Bytes) == 8:
@@ -138,10 +140,12 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	default:
 		strength = likely
 	}
+
 	out.Schema = &RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
 	if id.IsGUID() {
 		out.Schema.GUID = id.String()
 	}
+
 	if d.registry == nil && d.Locate != nil {
 		d.registry = d.Locate()
 	}
@@ -149,6 +153,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)
 		return out, strength == explicit || (strength == likely && (len(data.Bytes) != 16 || (d.Strict && !isUUID(data.Bytes))))
 	}
+
 	data.Subject = d.registry.SubjectOf(d.topic, key)
 	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
 	if l == nil {
@@ -158,6 +163,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
 		return out, unsettled || strength == explicit || (strength == likely && !isUUID(data.Bytes))
 	}
+
 	own := d.decodeWith(l, data, &out)
 	if out.Text == nil {
 		return out, strength == explicit || (strength == likely && !isUUID(data.Bytes))
@@ -177,6 +183,7 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 	if f.Message, f.Payload, err = l.schema.Type().Payload(data.Bytes, data.Header); err == nil {
 		out.Text, err = serde.Convert(f.Payload, func(b []byte) ([]byte, error) { return l.schema.DecodePlain(b, f.Message) })
 	}
+
 	v, name := out.Schema, ""
 	v.Type, v.ID = SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
 	if err != nil {
@@ -187,7 +194,9 @@ func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (o
 			v.Message = name
 		}
 	}
+
 	out.writer = f
+	// The topic's own subjects are those of its template and of TopicRecordNameStrategy. Without one, the first subject is shown.
 	i := slices.IndexFunc(l.usage.versions, func(u SubjectVersion) bool {
 		return u.Subject == data.Subject || u.Subject == d.topic+"-"+name
 	})
@@ -204,12 +213,15 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 	if l != nil && l.counted && l.err == nil {
 		return l, ""
 	}
+
 	now := d.registry.now()
 	if now.Sub(d.period) > budgetPeriod {
 		d.period, d.waited = now, 0
 		clear(d.failed)
 	}
+
 	mayStart := d.waited < d.Wait && d.failed[budget] < budget.evidence.maxFailures()
+	// A failed lookup is repeated after retryAfter. One that is still running is awaited again.
 	if mayStart && (l == nil || (l.counted && now.Sub(l.started) > retryAfter)) {
 		if d.bytes += 1 << 10; d.bytes > maxDecoderBytes {
 			clear(d.lookups)
@@ -219,6 +231,7 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 		d.lookups[k] = l
 		go d.registry.run(l, k)
 	}
+
 	switch {
 	case l == nil && d.waited < d.Wait:
 		return nil, cmp.Or(d.outage, fmt.Sprintf("Schema %s was not looked up, because too many other lookups failed.", k.id))
@@ -229,12 +242,14 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 		d.bytes += l.schema.Size()
 		return l, ""
 	}
+
 	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, Reason(l.err))
 	if ErrorCode(l.err) == sr.ErrSchemaNotFound.Code {
 		problem = fmt.Sprintf("Schema %s is not in the schema registry, or you are not allowed to read it.", k.id)
-	} else if ErrorCode(l.err) == 0 {
+	} else if ErrorCode(l.err) == 0 { // not an error code of the registry
 		d.outage = Reason(l.err)
 	}
+
 	if !l.counted {
 		l.counted = true
 		d.failed[budget]++
@@ -250,6 +265,7 @@ func (d *Decoder) await(l *lookup) bool {
 	if d.waited >= d.Wait {
 		return false
 	}
+
 	started, timer := d.registry.now(), time.NewTimer(d.Wait-d.waited)
 	defer timer.Stop()
 	select {
@@ -280,6 +296,7 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 	if ok && r.now().Before(u.expires) {
 		return u
 	}
+
 	u = usage{number: int(k.id.Number), expires: r.now().Add(usageTTL)}
 	prefix, _ := schemaclient.SplitContext(k.subject)
 	if k.id.IsGUID() {
@@ -292,14 +309,17 @@ func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
 			prefix = ":" + ids[0].Context + ":"
 		}
 	}
+
 	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", u.number), &u.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
 		return u
 	}
+
 	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
 	if i := slices.IndexFunc(u.versions, func(v SubjectVersion) bool { return v.Subject == k.subject }); i >= 0 {
 		u.versions = u.versions[i : i+1]
 	}
 	u.versions = slices.Clone(u.versions[:min(len(u.versions), 20)])
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.usages) >= maxUsages {

@@ -20,9 +20,9 @@ import (
 type Encoder struct {
 	schema   *schema.Schema
 	id       schema.ID
-	message  []int
+	message  []int // the index path of the Protobuf message
 	inHeader bool
-	named    bool
+	named    bool // no schema ID is written
 }
 
 // Encoder fetches the selected schema. topicSubject selects the context in which an ID is looked up.
@@ -44,6 +44,7 @@ func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject st
 	if err != nil {
 		return nil, Explain(err)
 	}
+
 	if in.Message != "" {
 		messages := e.schema.Messages()
 		i := slices.IndexFunc(messages, func(m schema.Message) bool { return m.Name == in.Message })
@@ -55,6 +56,7 @@ func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject st
 	return e, nil
 }
 
+// selectVersion sets the ID and the schema of e from the subject and version that are selected.
 func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in RecordSchema) error {
 	d, err := r.Definition(ctx, in.Subject, in.Version)
 	if err != nil {
@@ -111,23 +113,28 @@ func (e *Encoder) Encode(r *kgo.Record, key bool) error {
 	if key {
 		data, field = &r.Key, "key"
 	}
+
 	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == schema.Header(key) })
 	if *data == nil {
 		return nil
 	}
+
 	if len(*data) > serde.MaxInputBytes {
 		return failure.Invalid(field, fmt.Sprintf("At most %d MiB of JSON can be serialized with a schema.", serde.MaxInputBytes>>20))
 	}
+
 	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.EncodePlain(text, e.message) })
 	if err != nil && e.named {
 		return failure.Invalid(field, fmt.Sprintf("The %s must be JSON for the message %s. %s", field, e.Message(), Sentence(err.Error())))
 	} else if err != nil {
 		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, Sentence(err.Error())))
 	}
+
 	if e.named {
 		*data = payload
 		return nil
 	}
+
 	id := e.schema.Type().AppendID(nil, e.id, e.message)
 	if e.inHeader {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: schema.Header(key), Value: id})

@@ -61,6 +61,7 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 			return nil, err
 		}
 	}
+
 	// Only the files that may define the message are compiled, because a directory can have thousands.
 	short := message[strings.LastIndexByte(message, '.')+1:]
 	definition := regexp.MustCompile(`message\s+` + regexp.QuoteMeta(strings.ToValidUTF8(short, "")) + `\b`)
@@ -70,13 +71,16 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 		if err != nil {
 			return nil, err
 		}
+		// A single file is compiled in any case, so that the error can list the messages that it has.
 		if len(files) > 1 && !definition.Match(text) {
 			continue
 		}
+
 		s, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: string(text), Dependencies: appendImports(nil, roots, text)})
 		if err != nil {
 			return nil, fmt.Errorf("failed to compile %s (if it has imports, name the directory that they are relative to): %w", file, err)
 		}
+
 		switch e, err := namedType(s, message, file); {
 		case err != nil:
 			missing = err
@@ -86,6 +90,7 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 			found = e
 		}
 	}
+
 	if found == nil {
 		return nil, missing
 	}

@@ -40,10 +40,13 @@ func Deserialize(raw []byte, deserializer string) Part {
 	if len(raw) == 0 {
 		return p
 	}
+
 	d, ok := serde.Lookup(deserializer)
 	if !ok {
 		d = serde.Detector{}
 	}
+
+	// A failure of detection is not reported, because the data may be in no known format.
 	switch v, err := d.Deserialize(raw); {
 	case err == nil:
 		p.Value = v
@@ -62,12 +65,14 @@ func (d *Decoder) Part(r *kgo.Record, key bool, deserializer string) Part {
 	if raw == nil || (!detects(deserializer) && deserializer != serde.Schema) {
 		return Deserialize(raw, deserializer)
 	}
+
 	framed, ok := d.Decode(r, key, detects(deserializer))
 	if !ok && !key && d.ValueType != nil {
 		framed = d.ValueType.Decode(raw)
 	} else if !ok {
 		return Deserialize(raw, deserializer)
 	}
+
 	p := Part{Raw: raw, Value: serde.Value{Text: raw}, Problem: framed.Problem, Framed: &framed}
 	if framed.Problem == "" {
 		p.Value = serde.Value{Format: serde.Schema, Text: framed.Text}

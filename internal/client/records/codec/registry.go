@@ -35,7 +35,7 @@ type Dialer = func(ctx context.Context, network, address string) (net.Conn, erro
 // Registry is a connection to a schema registry with one set of credentials. It is safe for concurrent use.
 type Registry struct {
 	Config
-	ctx    context.Context
+	ctx    context.Context // bounds the lookups, which outlive their requests
 	now    func() time.Time
 	Client *schemaclient.Client
 
@@ -49,7 +49,7 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 	var next http.RoundTripper
 	urls := c.URLs
 	if c.BuiltIn != nil {
-		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"}
+		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"} // the URL is a placeholder: BuiltIn does not dial
 	} else {
 		t := &http.Transport{
 			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: ParallelRequests, MaxConnsPerHost: 4 * ParallelRequests,
@@ -64,6 +64,7 @@ func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.T
 			next = bearerTransport{t, c.Token}
 		}
 	}
+
 	o := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
 	if c.User != "" {
 		o.Login = url.UserPassword(c.User, c.Password)
@@ -107,6 +108,7 @@ func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	var rejection struct {
@@ -116,6 +118,7 @@ func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode >= http.StatusBadRequest:
+		// The body of an error is passed on only if it has a registry's error code.
 		if json.Unmarshal(body, &rejection) != nil || rejection.Code == 0 {
 			body = fmt.Appendf(nil, `{"message":"HTTP status %d"}`, resp.StatusCode)
 		}
@@ -124,6 +127,7 @@ func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	case len(body) > 0 && !json.Valid(body):
 		return nil, errors.New("the response is not JSON; check the URL")
 	}
+
 	checked := *resp
 	checked.Body = io.NopCloser(bytes.NewReader(body))
 	return &checked, nil
@@ -155,6 +159,7 @@ func Explain(err error) error {
 	if own, ok := errors.AsType[*failure.Error](err); ok {
 		return own
 	}
+
 	f := &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable}
 	response, rejected := errors.AsType[*sr.ResponseError](err)
 	network, unreachable := errors.AsType[*url.Error](err)

@@ -43,10 +43,12 @@ func (o *Offsets) AddRange(from, to int64) {
 	}
 }
 
+// add adds a range, merging it with those that it overlaps or adjoins.
 func (o *Offsets) add(n offsetRange) {
 	if n.last < o.Next {
 		return
 	}
+
 	from, _ := slices.BinarySearchFunc(o.ranges, n.first, func(r offsetRange, first int64) int { return compare(r.last+1, first) })
 	to := from
 	for to < len(o.ranges) && o.ranges[to].first <= n.last+1 {
@@ -54,7 +56,8 @@ func (o *Offsets) add(n offsetRange) {
 		to++
 	}
 	o.ranges = slices.Replace(o.ranges, from, to, n)
-	o.StartAt(o.Next)
+
+	o.StartAt(o.Next) // the first range may now adjoin Next
 }
 
 func compare(a, b int64) int {
@@ -118,11 +121,12 @@ func ParseOffsets(next int64, metadata string) *Offsets {
 	if !ok {
 		return o
 	}
+
 	at := o.Next
 	for _, part := range strings.Fields(text) {
 		gap, length, _ := strings.Cut(part, "+")
 		skip, err := strconv.ParseInt(gap, 36, 64)
-		n, err2 := strconv.ParseInt("0"+length, 36, 64)
+		n, err2 := strconv.ParseInt("0"+length, 36, 64) // the length is omitted for a single offset
 		if err != nil || err2 != nil || skip < 0 || at+skip+n < at {
 			return o // not written by Metadata
 		}

@@ -76,15 +76,17 @@ func Of(headers []kgo.RecordHeader) *Origin {
 	if !ok {
 		return nil
 	}
+
 	at := map[string][]byte{}
 	for _, h := range headers {
 		if name, ok := strings.CutPrefix(h.Key, f.prefix); ok {
 			at[name] = h.Value
 		}
 	}
-	if len(at[f.topic]) == 0 {
+	if len(at[f.topic]) == 0 { // a later header with the same name can be empty
 		return nil
 	}
+
 	o := &Origin{By: f.by, Topic: string(at[f.topic]), Partition: int32(number(at[f.partition], 4)), Offset: number(at[f.offset], 8),
 		Reader: string(at[f.reader]), Error: string(at[f.class]), Message: string(at[f.message]), Trace: string(at[f.trace])}
 	if f.by == "spring" && o.Error == "" {

@@ -25,6 +25,7 @@ func (n compareNode) test(r *Record) (bool, error) {
 		})
 		return !hit && inner == nil
 	})
+
 	switch {
 	case err != nil:
 		return false, err
@@ -45,6 +46,7 @@ func satisfies(op string, a, b value) bool {
 	if a.isNull() || b.isNull() {
 		return false
 	}
+
 	switch op {
 	case "contains":
 		return strings.Contains(a.text, b.text)
@@ -53,6 +55,7 @@ func satisfies(op string, a, b value) bool {
 	case "endsWith":
 		return strings.HasSuffix(a.text, b.text)
 	}
+
 	c, ok := a.compare(b)
 	switch op {
 	case "<":

@@ -28,8 +28,8 @@ type scanner struct {
 	depth int
 }
 
-// find calls fn with each value that a path selects, until fn returns false. It validates the document only up to the
-// point where the search ends.
+// find calls fn with each value that a path selects, until fn returns false. It validates the rest of the document's top-level value
+// even then, so it can return an error after fn has been called. Anything after that value is ignored.
 func find(doc []byte, path []step, fn func(raw []byte) bool) error {
 	s := &scanner{b: doc}
 	s.space()
@@ -49,6 +49,7 @@ func (s *scanner) walk(path []step, fn func([]byte) bool) (bool, error) {
 		}
 		return fn(s.b[from:s.i]), nil
 	}
+
 	if s.i >= len(s.b) {
 		return false, errNotJSON
 	}
@@ -69,11 +70,13 @@ func (s *scanner) walkObject(path []step, fn func([]byte) bool) (more bool, err 
 			return err
 		}
 		hit := s.isName(s.b[from:s.i], path[0].name)
+
 		s.space()
 		if !s.accept(':') {
 			return errNotJSON
 		}
 		s.space()
+
 		if !hit || !more {
 			return s.skip()
 		}
@@ -97,17 +100,20 @@ func (s *scanner) walkArray(path []step, fn func([]byte) bool) (more bool, err e
 	return more, err
 }
 
-// elements visits the elements of the current array or object.
+// elements calls each at the start of every element of the current array or object, whose closing bracket is end. each must advance
+// past the element.
 func (s *scanner) elements(end byte, each func(n int) error) error {
 	if s.depth++; s.depth > maxDepth {
 		return errNotJSON
 	}
-	s.i++
+
+	s.i++ // the opening bracket
 	s.space()
 	if s.accept(end) {
 		s.depth--
 		return nil
 	}
+
 	for n := 0; ; n++ {
 		if err := each(n); err != nil {
 			return err
@@ -162,6 +168,7 @@ func (s *scanner) skip() error {
 	case 'n':
 		return s.word("null")
 	}
+
 	n, ok := scanNumber(s.b, s.i)
 	if !ok {
 		return errNotJSON

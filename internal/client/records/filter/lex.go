@@ -36,6 +36,7 @@ func lex(src string) ([]token, error) {
 	if !utf8.ValidString(src) {
 		return nil, &Error{0, 1, "The expression is not valid UTF-8."}
 	}
+
 	r := []rune(src)
 	var all []token
 	for i := 0; i < len(r); {
@@ -88,6 +89,7 @@ func lexText(r []rune, from int) (token, error) {
 			b.WriteRune(r[i])
 			continue
 		}
+
 		i++
 		if i == len(r) {
 			break
@@ -116,6 +118,7 @@ func lexNumber(r []rune, from int) (token, error) {
 			(strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1]))) {
 		i++
 	}
+
 	text := strings.ReplaceAll(string(r[from:i]), "_", "")
 	if _, ok := parseNumber([]byte(text)); !ok {
 		return token{}, &Error{from, i - from, "Invalid number."}
@@ -123,12 +126,14 @@ func lexNumber(r []rune, from int) (token, error) {
 	return token{tokNumber, text, from, i - from}, nil
 }
 
+// lexSymbol returns the symbol at an index. Those of two characters are tried first, so that <= is not taken for <.
 func lexSymbol(r []rune, from int) (token, error) {
 	for _, sign := range []string{"==", "!=", "<=", ">=", "&&", "||", "<", ">", "!", "(", ")", "[", "]", ",", ".", "*"} {
 		if strings.HasPrefix(string(r[from:min(len(r), from+2)]), sign) {
 			return token{tokSymbol, sign, from, len(sign)}, nil
 		}
 	}
+
 	switch r[from] {
 	case '=':
 		return token{}, &Error{from, 1, "Use == instead of = for comparisons."}

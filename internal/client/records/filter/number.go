@@ -24,14 +24,17 @@ func parseNumber(b []byte) (number, bool) {
 	if !isNumber(b) || len(b) > maxDigits {
 		return number{}, false
 	}
+
 	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil {
 		return number{whole: n}, true
 	}
+
 	if i := bytes.IndexAny(b, "eE"); i >= 0 {
 		if e, err := strconv.Atoi(string(b[i+1:])); err != nil || e > maxExponent || e < -maxExponent {
 			return number{}, false
 		}
 	}
+
 	rat, ok := new(big.Rat).SetString(string(b))
 	return number{rat: rat}, ok
 }
@@ -80,12 +83,14 @@ func scanNumber(b []byte, i int) (int, bool) {
 		return i, false
 	}
 	i = n
+
 	if i < len(b) && b[i] == '.' {
 		if n = digits(b, i+1); n == i+1 {
 			return i, false
 		}
 		i = n
 	}
+
 	if i < len(b) && (b[i] == 'e' || b[i] == 'E') {
 		i++
 		if i < len(b) && (b[i] == '+' || b[i] == '-') {

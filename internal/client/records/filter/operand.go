@@ -28,7 +28,7 @@ func (c constant) String() string { return c.source }
 // field is a field of the record, with an optional JSON path.
 type field struct {
 	name   string
-	header string
+	header string // the name of the header, if name is "headers"
 	path   []step
 }
 
@@ -47,6 +47,7 @@ func (f field) each(r *Record, fn func(value) bool) error {
 		fn(value{kind: textual, text: r.Topic})
 		return nil
 	}
+
 	b, there := f.bytes(r)
 	switch {
 	case f.name == "key" && r.KeyUndecoded, f.name == "value" && r.ValueUndecoded, !there && r.HeadersIncomplete:
@@ -61,11 +62,14 @@ func (f field) each(r *Record, fn func(value) bool) error {
 		fn(value{})
 		return nil
 	}
+
 	found := false
 	err := find(b, f.path, func(raw []byte) bool {
 		found = true
 		return fn(jsonValue(raw))
 	})
+
+	// Invalid JSON does not matter if a value was found before it.
 	if err != nil && !found {
 		return fmt.Errorf("%s: %w", f.name, err)
 	}

@@ -24,10 +24,12 @@ func Compile(src string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	root, err := p.or()
 	if err != nil {
 		return nil, err
 	}
+
 	if t := p.peek(); t.kind != tokEnd {
 		return nil, p.errorAt(t, "Expected && (and), || (or) or the end of the expression.")
 	}
@@ -43,10 +45,12 @@ func CompileField(src string) (Field, error) {
 	if err != nil {
 		return Field{}, err
 	}
+
 	of, err := p.operand()
 	if err != nil {
 		return Field{}, err
 	}
+
 	if t := p.peek(); t.kind != tokEnd {
 		return Field{}, p.errorAt(t, "Unexpected text after the field name.")
 	}
@@ -74,6 +78,7 @@ func newParser(src string) (*parser, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &parser{patterns: maxPatternCost, tokens: tokens}
 	if p.is(tokEnd, "") {
 		return nil, &Error{0, 0, "The expression is empty."}
@@ -81,6 +86,7 @@ func newParser(src string) (*parser, error) {
 	return p, nil
 }
 
+// parser is a recursive descent parser. Its methods or, and, not and condition parse the levels of precedence, from lowest to highest.
 type parser struct {
 	patterns pattern.Budget // what is left for further regular expressions
 	tokens   []token
@@ -90,6 +96,7 @@ type parser struct {
 
 func (p *parser) peek() token { return p.tokens[p.i] }
 
+// next consumes a token. It does not advance beyond tokEnd.
 func (p *parser) next() token {
 	t := p.tokens[p.i]
 	if t.kind != tokEnd {
@@ -98,6 +105,7 @@ func (p *parser) next() token {
 	return t
 }
 
+// is reports whether the next token has a kind and one of the texts, without consuming it.
 func (p *parser) is(kind tokenKind, texts ...string) bool {
 	t := p.peek()
 	return t.kind == kind && slices.Contains(texts, t.text)
@@ -118,6 +126,7 @@ func (p *parser) or() (node, error) {
 		return nil, p.errorAt(p.peek(), "The expression is nested too deeply.")
 	}
 	defer func() { p.depth-- }()
+
 	a, err := p.and()
 	for err == nil && (p.is(tokSymbol, "||") || p.is(tokName, "or")) {
 		p.next()
@@ -147,6 +156,7 @@ func (p *parser) not() (node, error) {
 		p.next()
 		negations++
 	}
+
 	a, err := p.condition()
 	if negations%2 == 1 {
 		a = notNode{a}
@@ -166,16 +176,19 @@ func (p *parser) condition() (node, error) {
 		}
 		return a, p.expect(")")
 	}
+
 	if p.is(tokName, "has") {
 		p.next()
 		a, err := p.argument()
 		return hasNode{a}, err
 	}
+
 	first := p.peek()
 	a, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
+
 	switch op := p.peek(); {
 	case p.is(tokSymbol, operators...) || p.is(tokName, wordOperators...):
 		p.next()
@@ -187,6 +200,8 @@ func (p *parser) condition() (node, error) {
 		p.next()
 		return p.regularExpression(a)
 	}
+
+	// An operand without an operator is a search if it is a string, and otherwise tests for true.
 	switch first.kind {
 	case tokText:
 		return Anywhere(first.text).root, nil
@@ -208,6 +223,8 @@ func (p *parser) comparison(a operand, op string) (node, error) {
 	if hasWildcard(a) && hasWildcard(b) {
 		return nil, p.errorAt(at, "Only one side of a comparison can use [*].")
 	}
+
+	// The timestamp field can be on either side.
 	if a, err = p.parseTime(a, b, at); err != nil {
 		return nil, err
 	}
@@ -236,6 +253,7 @@ func (p *parser) parseTime(o, with operand, at token) (operand, error) {
 	if !isText || c.kind != textual || !isField || f.name != "timestamp" {
 		return o, nil
 	}
+
 	for _, layout := range []string{
 		time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
 	} {
@@ -244,6 +262,7 @@ func (p *parser) parseTime(o, with operand, at token) (operand, error) {
 			return c, nil
 		}
 	}
+
 	if _, ok := parseNumber([]byte(c.text)); ok {
 		return o, nil
 	}
@@ -254,6 +273,7 @@ func (p *parser) list(a operand) (node, error) {
 	if err := p.expect("["); err != nil {
 		return nil, err
 	}
+
 	n := inNode{a: a}
 	for {
 		at := p.peek()
@@ -264,9 +284,11 @@ func (p *parser) list(a operand) (node, error) {
 		if _, ok := b.(constant); !ok {
 			return nil, p.errorAt(at, "A list can contain only strings and numbers.")
 		}
+
 		if b, err = p.parseTime(b, a, at); err != nil {
 			return nil, err
 		}
+
 		n.list = append(n.list, b)
 		if !p.is(tokSymbol, ",") {
 			return n, p.expect("]")
@@ -280,10 +302,12 @@ func (p *parser) regularExpression(a operand) (node, error) {
 	if t.kind != tokText {
 		return nil, p.errorAt(t, "Expected a quoted regular expression after matches.")
 	}
+
 	parsed, err := p.patterns.Parse(t.text)
 	if errors.Is(err, pattern.ErrTooLarge) {
 		return nil, p.errorAt(t, "The regular expression is too large. Use smaller repetition counts.")
 	}
+
 	var re *regexp.Regexp
 	if err == nil {
 		re, err = parsed.Compile()
@@ -297,11 +321,13 @@ func (p *parser) regularExpression(a operand) (node, error) {
 // maxPatternCost is the budget for all regular expressions of a filter.
 const maxPatternCost = 5000
 
+// argument parses the parenthesized argument of a function.
 func (p *parser) argument() (operand, error) {
 	if p.depth++; p.depth > maxNesting {
 		return nil, p.errorAt(p.peek(), "The expression is nested too deeply.")
 	}
 	defer func() { p.depth-- }()
+
 	if err := p.expect("("); err != nil {
 		return nil, err
 	}
@@ -320,11 +346,12 @@ func (p *parser) operand() (operand, error) {
 	case tokText:
 		return constant{value{kind: textual, text: t.text}, strconv.Quote(t.text)}, nil
 	case tokNumber:
-		n, _ := parseNumber([]byte(t.text))
+		n, _ := parseNumber([]byte(t.text)) // lexNumber has validated it
 		return constant{value{kind: numeric, num: n, text: t.text}, t.text}, nil
 	case tokSymbol:
 		return nil, p.errorAt(t, t.text+" is not allowed here.")
 	}
+
 	switch t.text {
 	case "true", "false":
 		return constant{value{kind: boolean, bool: t.text == "true", text: t.text}, t.text}, nil
@@ -356,6 +383,7 @@ func (p *parser) path(t token) (operand, error) {
 		}
 		f.path = append(f.path, s)
 	}
+
 	if t.text == "key" || t.text == "value" {
 		return f, nil
 	}
@@ -365,6 +393,7 @@ func (p *parser) path(t token) (operand, error) {
 	return field{name: "headers", header: f.path[0].name, path: f.path[1:]}, nil
 }
 
+// step parses .name, ["name"], [0] or [*].
 func (p *parser) step() (step, error) {
 	if p.next().text == "." {
 		t := p.next()
@@ -373,6 +402,7 @@ func (p *parser) step() (step, error) {
 		}
 		return step{name: t.text}, nil
 	}
+
 	t := p.next()
 	s := step{name: t.text}
 	switch t.kind {

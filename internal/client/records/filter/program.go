@@ -60,6 +60,7 @@ type (
 	notNode struct{ a node }
 )
 
+// test matches if either side does, even if the other one fails.
 func (n orNode) test(r *Record) (bool, error) {
 	a, err := n.a.test(r)
 	if err == nil && a {
@@ -69,6 +70,8 @@ func (n orNode) test(r *Record) (bool, error) {
 	if err2 == nil && b {
 		return true, nil
 	}
+
+	// Neither side matches. An error that means that the record might match takes precedence over one that does not.
 	if errors.Is(err, ErrUndecoded) || (err != nil && !IsUndecided(err2)) {
 		return false, err
 	}
@@ -79,6 +82,7 @@ func (n orNode) String() string { return "(" + n.a.String() + " || " + n.b.Strin
 
 func (n andNode) test(r *Record) (bool, error) {
 	a, err := n.a.test(r)
+	// If the left side is undecided, the right side can still rule out a match.
 	if IsUndecided(err) {
 		if b, err2 := n.b.test(r); err2 == nil && !b {
 			return false, nil
@@ -157,6 +161,7 @@ func IndexFold(b []byte, lower string) int {
 	if len(lower) == 0 {
 		return 0
 	}
+
 	ascii := true
 	for _, c := range []byte(lower) {
 		ascii = ascii && c < 0x80
@@ -164,11 +169,13 @@ func IndexFold(b []byte, lower string) int {
 	if !ascii {
 		return bytes.Index(bytes.ToLower(b), []byte(lower))
 	}
+
 	first := lower[0]
 	upper := first
 	if first >= 'a' && first <= 'z' {
 		upper -= 'a' - 'A'
 	}
+
 	for i := 0; i+len(lower) <= len(b); i++ {
 		if (b[i] == first || b[i] == upper) && foldEqual(b[i:i+len(lower)], lower) {
 			return i
@@ -177,6 +184,7 @@ func IndexFold(b []byte, lower string) int {
 	return -1
 }
 
+// foldEqual reports whether b in lower case equals lower, an ASCII string of the same length.
 func foldEqual(b []byte, lower string) bool {
 	for i, c := range b {
 		if c >= 'A' && c <= 'Z' {

@@ -13,7 +13,7 @@ const (
 	boolean
 	numeric
 	textual
-	other // a JSON object or array, as raw text
+	other // a JSON object, an array or a number beyond the limits, as raw text
 )
 
 // value is the value of an operand for one record.
@@ -40,6 +40,7 @@ func jsonValue(raw []byte) value {
 	case '{', '[':
 		return value{kind: other, text: string(raw)}
 	}
+
 	if n, ok := parseNumber(raw); ok {
 		return value{kind: numeric, num: n, text: string(raw)}
 	}

@@ -28,6 +28,7 @@ func (r *Reader) Poll(ctx context.Context, positions []Position) map[int32]Resul
 			all[at.Partition] = at.failed(kerr.LeaderNotAvailable)
 		}
 	}
+
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	for leader, part := range byLeader {
@@ -42,6 +43,7 @@ func (r *Reader) Poll(ctx context.Context, positions []Position) map[int32]Resul
 	return all
 }
 
+// failed returns the result of a read that has not advanced.
 func (at Position) failed(err error) Result {
 	return Result{Next: at.Offset, Err: &failure.ReadError{Offset: at.Offset, Err: err}}
 }
@@ -81,6 +83,7 @@ func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, positions []P
 			return ctx.Err()
 		}
 	}
+
 	resp, err := r.request(positions).RequestWith(ctx, broker)
 	if err != nil {
 		return err
@@ -88,16 +91,20 @@ func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, positions []P
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
+
+	// A broker that throttles a client responds without records.
 	withheld := failure.ErrStalled
 	if resp.ThrottleMillis > 0 {
 		withheld = failure.ErrThrottled
 	}
+
 	parts := map[int32]*kmsg.FetchResponseTopicPartition{}
 	for _, t := range resp.Topics {
 		for i := range t.Partitions {
 			parts[t.Partitions[i].Partition] = &t.Partitions[i]
 		}
 	}
+
 	for _, at := range positions {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -113,6 +120,7 @@ func (r *Reader) request(positions []Position) *kmsg.FetchRequest {
 	if r.Committed {
 		req.IsolationLevel = 1
 	}
+
 	t := kmsg.FetchRequestTopic{Topic: r.Name, TopicID: r.ID}
 	for _, at := range positions {
 		p := kmsg.NewFetchRequestTopicPartition()
@@ -137,11 +145,13 @@ func (r *Reader) decode(at Position, p *kmsg.FetchResponseTopicPartition, withhe
 	case p.DivergingEpoch.EndOffset >= 0:
 		return at.failed(ErrDiverged)
 	}
+
 	o := kgo.ProcessFetchPartitionOpts{KeepControlRecords: r.Control, Offset: at.Offset, Topic: r.Name, Partition: at.Partition}
 	logEnd := p.HighWatermark
 	if r.Committed {
 		o.IsolationLevel, logEnd = kgo.ReadCommitted(), p.LastStableOffset
 	}
+
 	var part kgo.FetchPartition
 	var next int64
 	if r.Decode != nil {
@@ -152,6 +162,7 @@ func (r *Reader) decode(at Position, p *kmsg.FetchResponseTopicPartition, withhe
 	if n := len(part.Records); n > 0 {
 		next = max(next, part.Records[n-1].Offset+1)
 	}
+
 	switch {
 	case next > at.Offset: // the next read reports any error in the rest
 	case part.Err != nil:
@@ -163,6 +174,7 @@ func (r *Reader) decode(at Position, p *kmsg.FetchResponseTopicPartition, withhe
 	default:
 		return Result{Next: at.Offset, PastEnd: at.Offset > logEnd}
 	}
+
 	if at.End > 0 && next > at.End {
 		next = at.End
 		part.Records = slices.DeleteFunc(part.Records, func(r *kgo.Record) bool { return r.Offset >= at.End })
@@ -181,9 +193,11 @@ func (r *Reader) outOfRange(ctx context.Context, broker kmsg.Requestor, at Posit
 	if err != nil {
 		return at.failed(err)
 	}
+
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return at.failed(kerr.UnknownTopicOrPartition)
 	}
+
 	start := resp.Topics[0].Partitions[0]
 	switch {
 	case start.ErrorCode != 0:
@@ -191,6 +205,7 @@ func (r *Reader) outOfRange(ctx context.Context, broker kmsg.Requestor, at Posit
 	case start.Offset <= at.Offset:
 		return at.failed(kerr.OffsetOutOfRange)
 	}
+
 	deleted := at.failed(ErrDeleted)
 	deleted.Next = start.Offset
 	if at.End > 0 {

@@ -101,10 +101,11 @@ func (r *Reader) Read(ctx context.Context, positions []Position) map[int32]Resul
 			if _, retried := all[at.Partition]; !retried || got.Err == nil || ctx.Err() == nil {
 				all[at.Partition] = got // otherwise the earlier error has the cause
 			}
+
 			switch {
 			case errors.Is(got.Err, failure.ErrThrottled):
 				deadline = began.Add(max(r.Patience, throttledPatience))
-			case errors.Is(got.Err, failure.ErrStalled):
+			case errors.Is(got.Err, failure.ErrStalled): // retried without looking up the leaders
 			case isTransient(got.Err):
 				moved = true
 			default:
@@ -112,6 +113,7 @@ func (r *Reader) Read(ctx context.Context, positions []Position) map[int32]Resul
 			}
 			again = append(again, at)
 		}
+
 		positions = again
 		if len(again) == 0 || !time.Now().Before(deadline) || sched.Sleep(ctx, backoff.Next()) != nil {
 			return all

@@ -65,6 +65,7 @@ func (w *jsonWriter) cborItem(depth int) (err error) {
 		w.out = append(w.out, '}')
 		return err
 	}
+
 	var value any
 	if w.in, err = cborMode().UnmarshalFirst(w.in, &value); err != nil {
 		return err

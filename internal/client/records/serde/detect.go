@@ -36,13 +36,16 @@ func candidates(data []byte) []builtin {
 	if stringKeys {
 		names = append(names, MessagePack)
 	}
-	major := data[0] >> 5
+
+	major := data[0] >> 5 // the major type of CBOR
 	if major == cborMap || (len(data) > 3 && string(data[:3]) == cborMagic) {
 		names = append(names, CBOR)
 	}
+
 	if len(data) == 16 && data[8]>>6 == 0b10 { // the variant of RFC 9562
 		return append(names, UUID)
 	}
+
 	if msgp.NextType(data) == msgp.ArrayType {
 		names = append(names, MessagePack)
 	}
@@ -52,6 +55,7 @@ func candidates(data []byte) []builtin {
 	if isMap && !stringKeys { // a CBOR array of short strings also looks like this
 		names = append(names, MessagePack)
 	}
+
 	switch len(data) {
 	case 4:
 		names = append(names, Int)

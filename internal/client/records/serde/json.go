@@ -38,10 +38,12 @@ func (w *jsonWriter) container(isMap bool, depth int, more func(n uint64) bool, 
 	if depth >= MaxDepth {
 		return errTooDeep
 	}
+
 	brackets := "[]"
 	if isMap {
 		brackets = "{}"
 	}
+
 	w.out = append(w.out, brackets[0])
 	for n := uint64(0); more(n); n++ {
 		if len(w.out) > MaxOutputBytes {
@@ -59,6 +61,7 @@ func (w *jsonWriter) container(isMap bool, depth int, more func(n uint64) bool, 
 			return err
 		}
 	}
+
 	w.out = append(w.out, brackets[1])
 	return nil
 }
@@ -69,8 +72,9 @@ func (w *jsonWriter) key(depth int, item func(depth int) error) error {
 	if err := item(depth); err != nil {
 		return err
 	}
+
 	switch w.out[start] {
-	case '"':
+	case '"': // already a string
 	case '[', '{':
 		return errMapKey
 	default:
@@ -128,6 +132,7 @@ func (w *jsonWriter) text(s string) error {
 	if !utf8.ValidString(s) {
 		return errNotUTF8
 	}
+
 	w.out = append(w.out, '"')
 	for i := range len(s) {
 		switch c := s[i]; {

@@ -11,10 +11,12 @@ func decodeMessagePack(data []byte) ([]byte, error) {
 	return w.finish(w.msgpackItem(0))
 }
 
+// msgpackItem converts the next item.
 func (w *jsonWriter) msgpackItem(depth int) (err error) {
 	var size uint32
 	var value any
 	more := func(n uint64) bool { return n < uint64(size) }
+
 	switch msgp.NextType(w.in) {
 	case msgp.MapType:
 		if size, w.in, err = msgp.ReadMapHeaderBytes(w.in); err != nil {
@@ -44,6 +46,7 @@ func (w *jsonWriter) msgpackExtension() error {
 	}
 	item := w.in[:len(w.in)-len(rest)]
 	w.in = rest
+
 	const ext8, ext32, timestamp = 0xc7, 0xc9, -1
 	at := 1 // the position of the type, which follows the length if there is one
 	if item[0] >= ext8 && item[0] <= ext32 {
@@ -56,6 +59,7 @@ func (w *jsonWriter) msgpackExtension() error {
 		}
 		return w.scalar(t)
 	}
+
 	w.out = fmt.Appendf(w.out, `{"extension":%d,"data":"%x"}`, int8(item[at]), item[at+1:])
 	return nil
 }

@@ -41,7 +41,7 @@ const (
 	Hex         = "hex"
 )
 
-// Schema is the name of the deserializer that uses a schema registry. Package schemas implements it.
+// Schema is the name of the deserializer that uses a schema registry. Package codec implements it.
 const Schema = "schema"
 
 // Names returns the names that Lookup accepts.
@@ -119,8 +119,10 @@ func Convert(data []byte, convert func([]byte) ([]byte, error)) ([]byte, error) 
 	} else if len(data) > largeInput {
 		slots = largeSlots
 	}
+
 	slots <- struct{}{}
 	defer func() { <-slots }()
+
 	switch out, err := convert(data); {
 	case err != nil:
 		return nil, err
@@ -138,6 +140,7 @@ func decodeString(data []byte) ([]byte, error) {
 	return data, nil
 }
 
+// fixed returns a converter for data of exactly size bytes.
 func fixed(size int, format func([]byte) []byte) func([]byte) ([]byte, error) {
 	return func(data []byte) ([]byte, error) {
 		if len(data) != size {
