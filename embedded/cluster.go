@@ -52,25 +52,25 @@ func Start(ctx context.Context, opts ...Option) (*Cluster, error) {
 
 // start does the work of Start. If it fails, the caller must call Close to release what has been set up.
 func (c *Cluster) start(ctx context.Context, opts []Option) error {
-	o, err := newOptions(opts)
+	settings, err := newOptions(opts)
 	if err != nil {
 		return err
 	}
 
 	// No callback is needed for a node that fails: StopNode or Close returns its error.
-	if c.nodes, err = nodeset.New(o.nodes, func() {}); err != nil {
+	if c.nodes, err = nodeset.New(settings.nodes, func() {}); err != nil {
 		return err
 	}
 	if c.dir, err = os.MkdirTemp("", "brolga-embedded-"); err != nil {
 		return fmt.Errorf("failed to create the data directory: %w", err)
 	}
 
-	for id := 1; id <= o.nodes; id++ {
-		if err := c.addNode(id, o); err != nil {
+	for id := 1; id <= settings.nodes; id++ {
+		if err := c.addNode(id, settings); err != nil {
 			return err
 		}
 	}
-	if o.registry || o.plan.NeedsRegistry() {
+	if settings.registry || settings.plan.NeedsRegistry() {
 		if err := c.startRegistry(); err != nil {
 			return err
 		}
@@ -79,36 +79,36 @@ func (c *Cluster) start(ctx context.Context, opts []Option) error {
 	if err := c.nodes.Start(ctx); err != nil {
 		return err
 	}
-	return c.seed(ctx, o.plan)
+	return c.seed(ctx, settings.plan)
 }
 
 // addNode configures a node and registers how to start it, without starting it.
-func (c *Cluster) addNode(id int, o *options) error {
+func (c *Cluster) addNode(id int, settings *options) error {
 	address, err := c.nodes.Reserve("127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	cfg, err := c.load(id, address, o)
+	cfg, err := c.load(id, address, settings)
 	if err != nil {
 		return err
 	}
 
-	log := logging.New(o.log, logging.Options{JSON: cfg.String("log.format") == "json"}).With("node", id)
+	log := logging.New(settings.log, logging.Options{JSON: cfg.String("log.format") == "json"}).With("node", id)
 	c.addrs = append(c.addrs, address)
 	c.logs = append(c.logs, log)
 
-	own := node.Options{Log: log, Faults: &c.faults, MaxReplicationFactor: o.maxReplicas}
-	own.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
+	nodeOpts := node.Options{Log: log, Faults: &c.faults, MaxReplicationFactor: settings.maxReplicas}
+	nodeOpts.Space = diskspace.FromEnv(os.Getenv, func(message string) { log.Warn(message) })
 
-	c.nodes.Add(id, own, func(ctx context.Context, o node.Options) (*node.Node, io.Closer, error) {
+	c.nodes.Add(id, nodeOpts, func(ctx context.Context, opts node.Options) (*node.Node, io.Closer, error) {
 		// The registry is created after the nodes have been added, but before they start.
 		if c.registry != nil {
 			schemas := validation.New(log, time.Now)
 			schemas.SetRegistry(validation.BuiltIn{Server: c.registry})
-			o.Schemas = schemas
+			opts.Schemas = schemas
 		}
 
-		n, err := node.Start(ctx, cfg, o)
+		n, err := node.Start(ctx, cfg, opts)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -83,20 +83,20 @@ func WithSchemaRegistry() Option { return func(o *options) { o.registry = true }
 func WithApplyFile(path string) Option { return func(o *options) { o.files = append(o.files, path) } }
 
 func newOptions(opts []Option) (*options, error) {
-	o := &options{nodes: 1, config: config.Properties{}, nodeConfig: map[int]config.Properties{}, log: io.Discard}
+	settings := &options{nodes: 1, config: config.Properties{}, nodeConfig: map[int]config.Properties{}, log: io.Discard}
 	for _, set := range opts {
-		set(o)
+		set(settings)
 	}
-	o.log = &lockedWriter{w: o.log}
+	settings.log = &lockedWriter{w: settings.log}
 
-	if o.maxReplicas < 0 {
-		return nil, fmt.Errorf("invalid maximum replication factor %d: must not be negative", o.maxReplicas)
+	if settings.maxReplicas < 0 {
+		return nil, fmt.Errorf("invalid maximum replication factor %d: must not be negative", settings.maxReplicas)
 	}
 
-	keys := slices.Collect(maps.Keys(o.config))
-	for id, props := range o.nodeConfig {
-		if id < 1 || id > o.nodes {
-			return nil, fmt.Errorf("invalid node %d in WithNodeConfig: the nodes are 1 to %d", id, o.nodes)
+	keys := slices.Collect(maps.Keys(settings.config))
+	for id, props := range settings.nodeConfig {
+		if id < 1 || id > settings.nodes {
+			return nil, fmt.Errorf("invalid node %d in WithNodeConfig: the nodes are 1 to %d", id, settings.nodes)
 		}
 		keys = slices.AppendSeq(keys, maps.Keys(props))
 	}
@@ -106,14 +106,14 @@ func newOptions(opts []Option) (*options, error) {
 		}
 	}
 
-	if len(o.files) > 1 {
-		return nil, fmt.Errorf("WithApplyFile can be used only once, but got %q", o.files)
+	if len(settings.files) > 1 {
+		return nil, fmt.Errorf("WithApplyFile can be used only once, but got %q", settings.files)
 	}
 	var err error
-	if len(o.files) == 1 {
-		o.plan.File, err = apply.Load(o.files[0], os.LookupEnv)
+	if len(settings.files) == 1 {
+		settings.plan.File, err = apply.Load(settings.files[0], os.LookupEnv)
 	}
-	return o, err
+	return settings, err
 }
 
 // checkKey rejects the keys that would break the cluster or have no effect on it.
@@ -138,8 +138,8 @@ func checkKey(key string) error {
 }
 
 // load returns the validated configuration of the node with an ID and a client address.
-func (c *Cluster) load(id int, address string, o *options) (*config.Static, error) {
-	props := nodeset.Defaults(o.nodes)
+func (c *Cluster) load(id int, address string, settings *options) (*config.Static, error) {
+	props := nodeset.Defaults(settings.nodes)
 	maps.Copy(props, config.Properties{
 		"node.id":                        strconv.Itoa(id),
 		"log.dirs":                       filepath.Join(c.dir, strconv.Itoa(id)),
@@ -151,8 +151,8 @@ func (c *Cluster) load(id int, address string, o *options) (*config.Static, erro
 	})
 
 	c.nodes.Join(id, props)
-	maps.Copy(props, o.config)
-	maps.Copy(props, o.nodeConfig[id])
+	maps.Copy(props, settings.config)
+	maps.Copy(props, settings.nodeConfig[id])
 
 	cfg, err := config.LoadFrom(props, nil, config.Sources{File: os.ReadFile})
 	if err != nil {

@@ -28,17 +28,17 @@ func New(tb testing.TB, opts ...Option) *Cluster {
 	})
 
 	// tb.Context is not used because it is already canceled in cleanup functions, which may also need a cluster.
-	c, err := Start(context.Background(), append([]Option{WithLog(log)}, opts...)...)
+	cluster, err := Start(context.Background(), append([]Option{WithLog(log)}, opts...)...)
 	if err != nil {
 		tb.Fatal(err)
 	}
 
 	tb.Cleanup(func() {
-		if err := c.Close(); err != nil {
+		if err := cluster.Close(); err != nil {
 			tb.Error(err)
 		}
 	})
-	return c
+	return cluster
 }
 
 // logTail keeps the last lines of a log. It may be read once the cluster is closed.

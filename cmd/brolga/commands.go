@@ -67,20 +67,20 @@ brolga quorum recover server.properties --other-voters-stopped`,
 }
 
 // recoverQuorum implements `brolga quorum recover`.
-func recoverQuorum(c *native.Call, local *nodeinfo.LocalArgs) error {
-	cfg, err := nodeinfo.LoadLocal(c.Env, local)
+func recoverQuorum(call *native.Call, local *nodeinfo.LocalArgs) error {
+	cfg, err := nodeinfo.LoadLocal(call.Env, local)
 	if err != nil {
 		return err
 	}
 
-	host := recovery.Host{Stdout: c.Env.Stdout, FS: vfs.OS, Dial: peer.DialTCP, Now: time.Now, Confirm: func(question string) error {
-		_, err := c.Confirm(question) // a dry run does not get here, so a "no" is an error
+	host := recovery.Host{Stdout: call.Env.Stdout, FS: vfs.OS, Dial: peer.DialTCP, Now: time.Now, Confirm: func(question string) error {
+		_, err := call.Confirm(question) // a dry run does not get here, so a "no" is an error
 		return err
 	}}
 
-	summary, err := host.Recover(cfg.Static, c.DryRun)
-	c.Set("log", summary)
-	c.Set("changed", !c.DryRun)
+	summary, err := host.Recover(cfg.Static, call.DryRun)
+	call.Set("log", summary)
+	call.Set("changed", !call.DryRun)
 	return err
 }
 

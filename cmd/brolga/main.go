@@ -62,10 +62,12 @@ func runProxy(args []string, stdout, stderr io.Writer) int {
 }
 
 // runContainerServer runs a node with the options that the container's entry point has prepared.
-func runContainerServer(args []string, s container.Options, stdout, stderr io.Writer) int {
-	o := daemon.Options{Listen: s.Listen, Started: s.Started, Signals: s.Signals, Levels: s.Levels, AutoFormatted: true}
-	o.SecretUsers = s.SecretUsers
-	return daemon.RunWith(args, o, stdout, stderr)
+func runContainerServer(args []string, prepared container.Options, stdout, stderr io.Writer) int {
+	opts := daemon.Options{
+		Listen: prepared.Listen, Started: prepared.Started, Signals: prepared.Signals, Levels: prepared.Levels, AutoFormatted: true,
+	}
+	opts.SecretUsers = prepared.SecretUsers
+	return daemon.RunWith(args, opts, stdout, stderr)
 }
 
 // runContainer implements `brolga container`, providing it with the server, the console and the tools.

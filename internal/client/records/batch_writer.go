@@ -31,10 +31,10 @@ type batchWriter struct {
 	broken         error // why nothing more is sent
 }
 
-func newBatchWriter(k *ReadWriter, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+func newBatchWriter(rw *ReadWriter, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
-	client, err := NewProducerClient(k.ClientOptions, options,
+	client, err := NewProducerClient(rw.ClientOptions, options,
 		kgo.ManualFlushing(),
 		kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
@@ -45,37 +45,37 @@ func newBatchWriter(k *ReadWriter, options ProducerOptions, timeout time.Duratio
 func (w *batchWriter) close() { w.client.Close() }
 
 // write returns the errors of the records that were not acknowledged, and the first of those errors.
-func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed map[*kgo.Record]error, first error) {
+func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed map[*kgo.Record]error, firstErr error) {
 	failed = map[*kgo.Record]error{}
 	for len(records) > 0 && w.broken == nil {
 		round, size := w.nextRound(records)
-		var again []*kgo.Record
+		var retry []*kgo.Record
 
 		w.count = min(2*w.count, maxRoundBytes) // recovers from the halving below
 		for i, err := range w.send(ctx, round) {
-			r := round[i]
+			record := round[i]
 			if failure.Denied(err) {
-				err = failure.NeedOnTopic("WRITE", r.Topic)
+				err = failure.NeedOnTopic("WRITE", record.Topic)
 			}
 			switch {
 			case err == nil:
-				w.known[r.Topic] = true
+				w.known[record.Topic] = true
 			case len(round) > 1 && (errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge)):
-				again, w.limit = append(again, r), size/2
+				retry, w.limit = append(retry, record), size/2
 			case len(round) > 1 && (errors.Is(err, kerr.InvalidRecord) || errors.Is(err, kerr.InvalidTimestamp)):
-				again, w.count = append(again, r), len(round)/2
+				retry, w.count = append(retry, record), len(round)/2
 			default:
-				failed[r], first = err, cmp.Or(first, err)
+				failed[record], firstErr = err, cmp.Or(firstErr, err)
 			}
 		}
 
 		records = records[len(round):]
-		if len(again) > 0 {
-			records = append(again, records...)
+		if len(retry) > 0 {
+			records = append(retry, records...)
 		}
 
 		if w.stopsAtFailure {
-			w.broken = cmp.Or(w.broken, first)
+			w.broken = cmp.Or(w.broken, firstErr)
 		}
 	}
 
@@ -83,7 +83,7 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 	for _, r := range records {
 		failed[r] = w.broken
 	}
-	return failed, cmp.Or(first, w.broken)
+	return failed, cmp.Or(firstErr, w.broken)
 }
 
 // nextRound returns a prefix of records and its size. It ends with the first record for a new topic: while the client looks up a

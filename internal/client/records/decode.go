@@ -21,30 +21,30 @@ type Decoder struct {
 }
 
 // NewDecoder returns a decoder for the records of a topic. It fails if a deserializer, a subject or a message is unknown.
-func NewDecoder(ctx context.Context, k *ReadWriter, topic string, in Deserializers) (d Decoder, err error) {
-	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
-	d = Decoder{key: key, value: in.ValueDeserializer, Schemas: codec.NewDecoder(k.Registry, topic)}
-	d.Schemas.ValueType = k.TypeOf(topic)
+func NewDecoder(ctx context.Context, rw *ReadWriter, topic string, deserializers Deserializers) (decoder Decoder, err error) {
+	key := cmp.Or(deserializers.KeyDeserializer, rw.Deserializers.KeyDeserializer)
+	decoder = Decoder{key: key, value: deserializers.ValueDeserializer, Schemas: codec.NewDecoder(rw.Registry, topic)}
+	decoder.Schemas.ValueType = rw.TypeOf(topic)
 
-	if in.ProtoSubject != "" {
-		if err = k.CheckSubject(ctx, in.ProtoSubject); err == nil {
-			d.Schemas.ValueType, err = k.Registry.NamedType(ctx, in.ProtoSubject, in.ValueMessage)
+	if deserializers.ProtoSubject != "" {
+		if err = rw.CheckSubject(ctx, deserializers.ProtoSubject); err == nil {
+			decoder.Schemas.ValueType, err = rw.Registry.NamedType(ctx, deserializers.ProtoSubject, deserializers.ValueMessage)
 		}
-	} else if in.ValueMessage != "" {
+	} else if deserializers.ValueMessage != "" {
 		err = failure.Invalid("protoSubject", "Name the subject that defines the Protobuf message.")
 	}
 
 	// A named type replaces only detection. The default deserializer is not applied then, because it would override the type.
-	if d.Schemas.ValueType == nil {
-		d.value = cmp.Or(d.value, k.Deserializers.ValueDeserializer)
+	if decoder.Schemas.ValueType == nil {
+		decoder.value = cmp.Or(decoder.value, rw.Deserializers.ValueDeserializer)
 	}
 
-	return d, cmp.Or(err, d.key.check("keyDeserializer"), d.value.check("valueDeserializer"))
+	return decoder, cmp.Or(err, decoder.key.check("keyDeserializer"), decoder.value.check("valueDeserializer"))
 }
 
 // TypeOf returns the named type that is configured for the values of a topic, or nil.
-func (k *ReadWriter) TypeOf(topic string) *codec.Encoder {
-	for _, t := range k.Types {
+func (rw *ReadWriter) TypeOf(topic string) *codec.Encoder {
+	for _, t := range rw.Types {
 		if t.Topics.MatchString(topic) {
 			return t.Type
 		}

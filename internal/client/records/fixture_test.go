@@ -43,8 +43,8 @@ func connect(t *testing.T, fake *kfake.Cluster) *fixture {
 	}
 	t.Cleanup(k.Close)
 	now := time.Now()
-	cluster := &records.ReadWriter{Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Now: func() time.Time { return now }}
-	f := &fixture{ReadWriter: cluster, t: t, fake: fake, sampler: k}
+	rw := &records.ReadWriter{Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Now: func() time.Time { return now }}
+	f := &fixture{ReadWriter: rw, t: t, fake: fake, sampler: k}
 	f.loadTopics()
 	return f
 }

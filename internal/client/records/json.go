@@ -77,22 +77,22 @@ type JSONHeaders []JSONHeader
 // UnmarshalJSON keeps the order of the headers, and those with the same name.
 func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
 	invalid := errors.New("invalid headers: each needs a name, and a value that is a string or null")
-	in := json.NewDecoder(bytes.NewReader(data))
-	in.DisallowUnknownFields()
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.DisallowUnknownFields()
 
 	// What is neither a map nor kcat's list must be a list of objects.
 	if data[0] != '{' && json.Unmarshal(data, new([]*string)) != nil {
-		if in.Decode((*[]JSONHeader)(h)) != nil {
+		if decoder.Decode((*[]JSONHeader)(h)) != nil {
 			return invalid
 		}
 		return nil
 	}
 
 	// In both other forms, the tokens after the opening bracket are alternating names and values.
-	_, _ = in.Token() // the caller has checked the syntax
-	for in.More() {
-		first, _ := in.Token()
-		second, _ := in.Token()
+	_, _ = decoder.Token() // the caller has checked the syntax
+	for decoder.More() {
+		first, _ := decoder.Token()
+		second, _ := decoder.Token()
 		name, hasName := first.(string)
 		value, hasValue := second.(string)
 		if !hasName || (!hasValue && second != nil) {
@@ -122,46 +122,47 @@ const (
 )
 
 // NewJSONRecord converts a record whose key and value have been decoded. It adds the Original of a part that names its deserializer.
-func NewJSONRecord(r *kgo.Record, key, value Decoded, nesting Nesting) *JSONRecord[any] {
-	j := &JSONRecord[any]{
-		Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(r.Timestamp.UnixMilli()),
-		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]JSONHeader, len(r.Headers)),
+func NewJSONRecord(record *kgo.Record, key, value Decoded, nesting Nesting) *JSONRecord[any] {
+	out := &JSONRecord[any]{
+		Topic: record.Topic, Partition: &record.Partition, Offset: &record.Offset, Timestamp: new(record.Timestamp.UnixMilli()),
+		KeyError: key.Problem, ValueError: value.Problem, Headers: make([]JSONHeader, len(record.Headers)),
 	}
 
-	j.Key, j.KeyEncoding = jsonField(&key, nesting)
-	j.Value, j.ValueEncoding = jsonField(&value, nesting)
-	j.KeyOriginal = originalOf(r.Key, key)
-	j.ValueOriginal = originalOf(r.Value, value)
+	out.Key, out.KeyEncoding = jsonField(&key, nesting)
+	out.Value, out.ValueEncoding = jsonField(&value, nesting)
+	out.KeyOriginal = originalOf(record.Key, key)
+	out.ValueOriginal = originalOf(record.Value, value)
 
-	for i, h := range r.Headers {
-		j.Headers[i].Name, j.Headers[i].NameEncoding = EncodeBytes([]byte(h.Key))
-		j.Headers[i].Value, j.Headers[i].ValueEncoding = EncodeBytes(h.Value)
+	for i, h := range record.Headers {
+		out.Headers[i].Name, out.Headers[i].NameEncoding = EncodeBytes([]byte(h.Key))
+		out.Headers[i].Value, out.Headers[i].ValueEncoding = EncodeBytes(h.Value)
 	}
-	return j
+	return out
 }
 
-// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing or the escapes, it updates d.
-func jsonField(d *Decoded, nesting Nesting) (field any, encoding string) {
+// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing or the escapes, it updates
+// decoded.
+func jsonField(decoded *Decoded, nesting Nesting) (field any, encoding string) {
 	switch {
-	case nesting == NestNone || !isObjectOrArray(d.Text):
-		return EncodeBytes(d.Text)
+	case nesting == NestNone || !isObjectOrArray(decoded.Text):
+		return EncodeBytes(decoded.Text)
 	case nesting == NestAll:
-		return json.RawMessage(d.Text), "" // encoding it removes the line breaks
-	case !serde.IsText(d.Text) || !IsUnicode(d.Text):
-		return EncodeBytes(d.Text)
+		return json.RawMessage(decoded.Text), "" // encoding it removes the line breaks
+	case !serde.IsText(decoded.Text) || !IsUnicode(decoded.Text):
+		return EncodeBytes(decoded.Text)
 	}
 
 	var compact bytes.Buffer
-	_ = json.Compact(&compact, d.Text) // the text is valid
+	_ = json.Compact(&compact, decoded.Text) // the text is valid
 	// Since Go 1.27, the encoder escapes these separators even in a RawMessage.
 	printed := bytes.ReplaceAll(compact.Bytes(), []byte("\u2028"), []byte(`\u2028`))
 	printed = bytes.ReplaceAll(printed, []byte("\u2029"), []byte(`\u2029`))
 
-	if !bytes.Equal(printed, d.Text) { // an exact copy needs the original bytes
-		d.Text = printed
-		d.Deserializer = cmp.Or(d.Deserializer, "json")
+	if !bytes.Equal(printed, decoded.Text) { // an exact copy needs the original bytes
+		decoded.Text = printed
+		decoded.Deserializer = cmp.Or(decoded.Deserializer, "json")
 	}
-	return json.RawMessage(d.Text), ""
+	return json.RawMessage(decoded.Text), ""
 }
 
 func isObjectOrArray(text []byte) bool {

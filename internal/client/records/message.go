@@ -23,32 +23,32 @@ import (
 // PreviewBytes is how much of a key, a value or a field a list of records shows.
 const PreviewBytes = 256
 
-// PayloadOf returns at most n bytes of the raw data and of the decoded text, for display.
-func PayloadOf(part codec.Part, n int) Payload {
-	b := part.Raw
-	p := Payload{Null: b == nil, Size: len(b), Encoding: EncodingText, Format: KindEmpty}
-	if len(b) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
-		return p
+// PayloadOf returns at most maxBytes of the raw data and of the decoded text, for display.
+func PayloadOf(part codec.Part, maxBytes int) Payload {
+	raw := part.Raw
+	payload := Payload{Null: raw == nil, Size: len(raw), Encoding: EncodingText, Format: KindEmpty}
+	if len(raw) == 0 && !part.Converted() { // with the schema ID in a header, zero bytes can be a message
+		return payload
 	}
 
-	p.Format = KindBinary
-	p.Deserializer = Deserializer(part.Format)
-	p.Error = part.Problem
-	p.Schema = part.Schema()
+	payload.Format = KindBinary
+	payload.Deserializer = Deserializer(part.Format)
+	payload.Error = part.Problem
+	payload.Schema = part.Schema()
 
-	shown := truncate(b, n)
-	p.Truncated = len(shown) < len(b)
-	if part.Format == serde.String || serde.IsText(b) {
-		p.Format, p.Data = textKind(b), string(shown)
+	shown := truncate(raw, maxBytes)
+	payload.Truncated = len(shown) < len(raw)
+	if part.Format == serde.String || serde.IsText(raw) {
+		payload.Format, payload.Data = textKind(raw), string(shown)
 	} else {
-		p.Encoding, p.Data = EncodingBase64, base64.StdEncoding.EncodeToString(shown)
+		payload.Encoding, payload.Data = EncodingBase64, base64.StdEncoding.EncodeToString(shown)
 	}
 
 	if part.Converted() {
-		p.Format, p.Text = textKind(part.Text), string(truncate(part.Text, n))
-		p.TextTruncated = len(p.Text) < len(part.Text)
+		payload.Format, payload.Text = textKind(part.Text), string(truncate(part.Text, maxBytes))
+		payload.TextTruncated = len(payload.Text) < len(part.Text)
 	}
-	return p
+	return payload
 }
 
 // truncate returns at most n bytes of b, without cutting a UTF-8 sequence in two.
@@ -81,38 +81,38 @@ func textKind(b []byte) PayloadKind {
 	return KindText
 }
 
-// MessageOf converts a record for display, truncating its key, value and each header to n bytes. Headers beyond a total
+// MessageOf converts a record for display, truncating its key, value and each header to maxBytes. Headers beyond a total
 // size limit are omitted.
-func MessageOf(d DecodedRecord, n int) Message {
-	r := d.Record
-	m := Message{
-		Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli()),
-		LogAppendTime: r.Attrs.TimestampType() == 1, Key: PayloadOf(d.Key, n), Value: PayloadOf(d.Value, n),
-		Compression: CodecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
-		ProducerID: jsontype.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
-		DeadLetter: deadletter.Of(r.Headers) != nil,
+func MessageOf(decoded DecodedRecord, maxBytes int) Message {
+	record := decoded.Record
+	message := Message{
+		Partition: record.Partition, Offset: jsontype.Int64(record.Offset), Timestamp: jsontype.Int64(record.Timestamp.UnixMilli()),
+		LogAppendTime: record.Attrs.TimestampType() == 1, Key: PayloadOf(decoded.Key, maxBytes), Value: PayloadOf(decoded.Value, maxBytes),
+		Compression: CodecName(record.Attrs.CompressionType()), LeaderEpoch: record.LeaderEpoch,
+		ProducerID: jsontype.Int64(record.ProducerID), ProducerEpoch: int32(record.ProducerEpoch), Transactional: record.Attrs.IsTransactional(),
+		DeadLetter: deadletter.Of(record.Headers) != nil,
 	}
 
 	// Each header is charged an overhead, so that the limit also applies to many empty ones.
 	const headerOverhead, minHeaderBytes = 128, 8 << 10
-	left := max(n, minHeaderBytes)
-	for i, h := range r.Headers {
+	left := max(maxBytes, minHeaderBytes)
+	for i, h := range record.Headers {
 		if left <= 0 {
 			break
 		}
-		name := strings.Clone(wording.Clip(h.Key, max(n, PreviewBytes))) // a substring would keep the whole name in memory
-		m.Headers = append(m.Headers, Header{Name: ValidUTF8(name), Value: PayloadOf(d.Headers[i], n)})
-		left -= headerOverhead + min(len(h.Key), n) + min(len(h.Value), n)
+		name := strings.Clone(wording.Clip(h.Key, max(maxBytes, PreviewBytes))) // a substring would keep the whole name in memory
+		message.Headers = append(message.Headers, Header{Name: ValidUTF8(name), Value: PayloadOf(decoded.Headers[i], maxBytes)})
+		left -= headerOverhead + min(len(h.Key), maxBytes) + min(len(h.Value), maxBytes)
 	}
 
-	if r.Attrs.IsControl() {
-		m.Control = markerName(r.Key)
+	if record.Attrs.IsControl() {
+		message.Control = markerName(record.Key)
 	}
-	m.Note = describeInternal(r)
-	if m.Note == "" && len(m.Headers) < len(r.Headers) {
-		m.Note = fmt.Sprintf("Only %d of %d headers are shown.", len(m.Headers), len(r.Headers))
+	message.Note = describeInternal(record)
+	if message.Note == "" && len(message.Headers) < len(record.Headers) {
+		message.Note = fmt.Sprintf("Only %d of %d headers are shown.", len(message.Headers), len(record.Headers))
 	}
-	return m
+	return message
 }
 
 // ValidUTF8 returns s unchanged if it is valid UTF-8, and as a quoted Go string otherwise.
@@ -148,30 +148,30 @@ func markerName(key []byte) string {
 
 // describeInternal returns a summary of a __consumer_offsets record. It returns "" for other records and for those it
 // cannot decode.
-func describeInternal(r *kgo.Record) string {
-	if r.Topic != "__consumer_offsets" || r.Attrs.IsControl() {
+func describeInternal(record *kgo.Record) string {
+	if record.Topic != "__consumer_offsets" || record.Attrs.IsControl() {
 		return ""
 	}
 
-	key, err := wire.DecodeGroupRecordKey(r.Key)
+	key, err := wire.DecodeGroupRecordKey(record.Key)
 	if err != nil {
 		return ""
 	}
 
 	switch k := key.(type) {
 	case *wire.OffsetCommitKey:
-		if r.Value == nil {
+		if record.Value == nil {
 			return fmt.Sprintf("Group %s: committed offset for %s-%d deleted.", k.Group, k.Topic, k.Partition)
 		}
-		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
+		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), record.Value)
 		if v, ok := value.(*wire.OffsetCommitValue); ok && err == nil {
 			return fmt.Sprintf("Group %s: committed offset for %s-%d is %d.", k.Group, k.Topic, k.Partition, v.Offset)
 		}
 	case *wire.GroupMetadataKey:
-		if r.Value == nil {
+		if record.Value == nil {
 			return fmt.Sprintf("Group %s deleted.", k.Group)
 		}
-		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
+		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), record.Value)
 		if v, ok := value.(*wire.GroupMetadataValue); ok && err == nil {
 			return fmt.Sprintf("Group %s: generation %d with %s.", k.Group, v.Generation, wording.Count(len(v.Members), "member"))
 		}
@@ -206,13 +206,15 @@ type exportedHeader struct {
 }
 
 // NewExportedRecord writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
-func NewExportedRecord(d DecodedRecord) ExportedRecord {
-	r := d.Record
-	l := ExportedRecord{Partition: r.Partition, Offset: jsontype.Int64(r.Offset), Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+func NewExportedRecord(decoded DecodedRecord) ExportedRecord {
+	record := decoded.Record
+	out := ExportedRecord{
+		Partition: record.Partition, Offset: jsontype.Int64(record.Offset), Timestamp: jsontype.Int64(record.Timestamp.UnixMilli()),
+	}
 
 	isBinary := func(p codec.Part) bool { return !utf8.Valid(p.Text) }
-	if isBinary(d.Key) || isBinary(d.Value) || slices.ContainsFunc(d.Headers, isBinary) {
-		l.Encoding = EncodingBase64
+	if isBinary(decoded.Key) || isBinary(decoded.Value) || slices.ContainsFunc(decoded.Headers, isBinary) {
+		out.Encoding = EncodingBase64
 	}
 
 	export := func(p codec.Part) (text *string, deserializer string) {
@@ -221,26 +223,26 @@ func NewExportedRecord(d DecodedRecord) ExportedRecord {
 			return nil, ""
 		case p.Converted():
 			return new(string(p.Text)), p.Format
-		case l.Encoding == EncodingBase64:
+		case out.Encoding == EncodingBase64:
 			return new(base64.StdEncoding.EncodeToString(p.Raw)), ""
 		}
 		return new(string(p.Raw)), ""
 	}
 
-	l.Key, l.KeyDeserializer = export(d.Key)
-	l.Value, l.ValueDeserializer = export(d.Value)
-	l.KeyError, l.ValueError = d.Key.Problem, d.Value.Problem
-	if d.Key.Converted() {
-		l.KeySchema = d.Key.Schema()
+	out.Key, out.KeyDeserializer = export(decoded.Key)
+	out.Value, out.ValueDeserializer = export(decoded.Value)
+	out.KeyError, out.ValueError = decoded.Key.Problem, decoded.Value.Problem
+	if decoded.Key.Converted() {
+		out.KeySchema = decoded.Key.Schema()
 	}
-	if d.Value.Converted() {
-		l.ValueSchema = d.Value.Schema()
+	if decoded.Value.Converted() {
+		out.ValueSchema = decoded.Value.Schema()
 	}
 
-	l.Headers = make([]exportedHeader, len(r.Headers))
-	for i, h := range r.Headers {
-		l.Headers[i].Name = ValidUTF8(h.Key)
-		l.Headers[i].Value, l.Headers[i].Deserializer = export(d.Headers[i])
+	out.Headers = make([]exportedHeader, len(record.Headers))
+	for i, h := range record.Headers {
+		out.Headers[i].Name = ValidUTF8(h.Key)
+		out.Headers[i].Value, out.Headers[i].Deserializer = export(decoded.Headers[i])
 	}
-	return l
+	return out
 }

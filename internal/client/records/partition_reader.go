@@ -40,8 +40,8 @@ const (
 )
 
 // newPartitionReader returns a reader that starts at the offset at. maxBytes limits the records that it buffers when reading backward.
-func newPartitionReader(number int32, forward bool, at, stop int64, maxBytes int) *partitionReader {
-	r := &partitionReader{partition: number, forward: forward, next: at, stop: stop, window: firstWindow, maxBytes: maxBytes}
+func newPartitionReader(partition int32, forward bool, at, stop int64, maxBytes int) *partitionReader {
+	r := &partitionReader{partition: partition, forward: forward, next: at, stop: stop, window: firstWindow, maxBytes: maxBytes}
 	if !forward {
 		r.startWindow()
 	}
@@ -88,24 +88,24 @@ func (r *partitionReader) nextFetch() rangeread.Position {
 }
 
 // add takes the result of the fetch from nextFetch, and stores the records for which keep returns true. Deleted records are not an
-// error: f.Next is then the offset after them.
-func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
-	switch deleted := errors.Is(f.Err, rangeread.ErrDeleted); {
+// error: result.Next is then the offset after them.
+func (r *partitionReader) add(result rangeread.Result, keep func(*kgo.Record) bool) {
+	switch deleted := errors.Is(result.Err, rangeread.ErrDeleted); {
 	case deleted && !r.forward:
-		r.stop = f.Next
+		r.stop = result.Next
 		r.startWindow()
 		return
-	case f.Err != nil && !deleted:
-		r.err = f.Err
+	case result.Err != nil && !deleted:
+		r.err = result.Err
 		return
 	}
 
 	if r.forward {
-		r.addForward(f, keep)
+		r.addForward(result, keep)
 		return
 	}
 
-	for _, rec := range f.Records {
+	for _, rec := range result.Records {
 		r.read += RecordBytes(rec)
 		if keep(rec) {
 			r.found = append(r.found, rec)
@@ -121,14 +121,14 @@ func (r *partitionReader) add(f rangeread.Result, keep func(*kgo.Record) bool) {
 	}
 
 	// The window starts again, smaller, if more of it is left than has been read and the buffers are already too large.
-	if covered := f.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-f.Next > covered {
+	if covered := result.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-result.Next > covered {
 		r.window = covered // the records are large: skip to a window that fits
 		r.startWindow()
 		return
 	}
 
-	if f.Next < r.next {
-		r.readTo = f.Next
+	if result.Next < r.next {
+		r.readTo = result.Next
 		return
 	}
 	r.finishWindow()
@@ -150,13 +150,13 @@ func (r *partitionReader) finishWindow() {
 	}
 }
 
-func (r *partitionReader) addForward(f rangeread.Result, keep func(*kgo.Record) bool) {
-	for _, rec := range f.Records {
+func (r *partitionReader) addForward(result rangeread.Result, keep func(*kgo.Record) bool) {
+	for _, rec := range result.Records {
 		if keep(rec) {
 			r.buf = append(r.buf, rec)
 		}
 	}
-	r.next = f.Next
+	r.next = result.Next
 }
 
 // RecordBytes estimates the uncompressed size of a record.

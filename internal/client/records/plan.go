@@ -39,57 +39,57 @@ type Plan struct {
 }
 
 // Plan determines where a query starts and ends in each available partition.
-func (k *ReadWriter) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
-	_, t, err := k.FindTopic(ctx, topic)
+func (rw *ReadWriter) Plan(ctx context.Context, name string, query MessageQuery) (*Plan, error) {
+	_, topic, err := rw.FindTopic(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 
-	p := &Plan{k: k, Topic: t, Query: q}
-	if p.Decoder, err = NewDecoder(ctx, k, t.Name, q.Deserializers); err != nil {
+	plan := &Plan{k: rw, Topic: topic, Query: query}
+	if plan.Decoder, err = NewDecoder(ctx, rw, topic.Name, query.Deserializers); err != nil {
 		return nil, err
 	}
-	if p.Filter, err = CompileFilter(q.Filter, q.Search); err != nil {
+	if plan.Filter, err = CompileFilter(query.Filter, query.Search); err != nil {
 		return nil, err
 	}
-	if p.fields, err = compileFields(q.Fields); err != nil {
+	if plan.fields, err = compileFields(query.Fields); err != nil {
 		return nil, err
 	}
 
-	partitions, err := ChoosePartitions(t, q.Partitions)
+	partitions, err := ChoosePartitions(topic, query.Partitions)
 	if err != nil {
 		return nil, err
 	}
 
 	isolation := int8(0)
-	if q.Isolation == ReadCommitted {
+	if query.Isolation == ReadCommitted {
 		isolation = 1
 	}
-	if p.Bounds, p.Unavailable, err = k.AvailableBounds(ctx, t, partitions, isolation); err != nil {
+	if plan.Bounds, plan.Unavailable, err = rw.AvailableBounds(ctx, topic, partitions, isolation); err != nil {
 		return nil, err
 	}
 
-	if q.Cursor != "" {
-		p.Cursor, err = decodeCursor(q.Cursor)
-		for number := range p.Bounds {
-			if _, ok := p.Cursor.At[number]; !ok {
-				p.Unavailable[number] = errMissedFirstPage
+	if query.Cursor != "" {
+		plan.Cursor, err = decodeCursor(query.Cursor)
+		for number := range plan.Bounds {
+			if _, ok := plan.Cursor.At[number]; !ok {
+				plan.Unavailable[number] = errMissedFirstPage
 			}
 		}
-		return p, err
+		return plan, err
 	}
-	return p, p.setOffsets(ctx)
+	return plan, plan.setOffsets(ctx)
 }
 
 // StrictPlan is Plan for operations that write what they read, and therefore must not
 // skip a partition.
-func (k *ReadWriter) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
-	p, err := k.Plan(ctx, topic, q)
+func (rw *ReadWriter) StrictPlan(ctx context.Context, topic string, query MessageQuery) (*Plan, error) {
+	plan, err := rw.Plan(ctx, topic, query)
 	if err != nil {
 		return nil, err
 	}
-	p.Strict = true
-	return p, p.Unavailable.err(p.Topic.Name)
+	plan.Strict = true
+	return plan, plan.Unavailable.err(plan.Topic.Name)
 }
 
 // maxFields is the maximum number of fields extracted from each record.
@@ -116,35 +116,35 @@ func compileFields(names []string) ([]filter.Field, error) {
 
 // Message converts a record for a list. The result has a preview of the key and value, the requested fields, and an
 // excerpt around the search match if the match lies beyond the preview.
-func (p *Plan) Message(r *kgo.Record) Message {
-	decoded := p.Decoder.Decode(r)
-	m := MessageOf(decoded, PreviewBytes)
+func (p *Plan) Message(record *kgo.Record) Message {
+	decoded := p.Decoder.Decode(record)
+	message := MessageOf(decoded, PreviewBytes)
 
 	if p.Query.Search != "" {
 		lower := strings.ToLower(p.Query.Search)
-		m.Key.Hit, m.Value.Hit = excerpt(decoded.Key.Text, lower, m.Key), excerpt(decoded.Value.Text, lower, m.Value)
+		message.Key.Hit, message.Value.Hit = excerpt(decoded.Key.Text, lower, message.Key), excerpt(decoded.Value.Text, lower, message.Value)
 	}
 
 	if len(p.fields) == 0 {
-		return m
+		return message
 	}
-	seen := decoded.ForFilter()
-	for _, f := range p.fields {
-		text, ok := f.Text(seen)
+	input := decoded.ForFilter()
+	for _, field := range p.fields {
+		text, ok := field.Text(input)
 		text = strings.ToValidUTF8(wording.Clip(text, PreviewBytes), "\uFFFD")
 		if ok {
-			m.Fields = append(m.Fields, &text)
+			message.Fields = append(message.Fields, &text)
 		} else {
-			m.Fields = append(m.Fields, nil)
+			message.Fields = append(message.Fields, nil)
 		}
 	}
-	return m
+	return message
 }
 
 // excerpt returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
 // is already visible in shown.
 func excerpt(b []byte, lower string, shown Payload) string {
-	const before, behind = 40, 120
+	const before, after = 40, 120
 	visible := cmp.Or(shown.Text, shown.Data)
 	if shown.Format == KindBinary || len(visible) == len(b) {
 		return ""
@@ -154,7 +154,7 @@ func excerpt(b []byte, lower string, shown Payload) string {
 	if i < 0 || i+len(lower) <= len(visible) {
 		return ""
 	}
-	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+behind)]), "")
+	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+after)]), "")
 }
 
 // CompileFilter combines a filter and a search text into one program, which is nil if there is neither.
@@ -163,10 +163,10 @@ func CompileFilter(expression, search string) (*filter.Program, error) {
 	if strings.TrimSpace(expression) != "" {
 		var err error
 		if program, err = filter.Compile(expression); err != nil {
-			e := err.(*filter.Error)
+			syntaxErr := err.(*filter.Error)
 			return nil, &failure.Error{
-				Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
-				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1),
+				Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: syntaxErr.Text,
+				Hint: fmt.Sprintf("The error is at position %d.", syntaxErr.Pos+1),
 			}
 		}
 	}
@@ -182,52 +182,52 @@ func CompileFilter(expression, search string) (*filter.Program, error) {
 
 // setOffsets sets Cursor for the requested position. It moves partitions that turn out to be unavailable from Bounds to Unavailable.
 func (p *Plan) setOffsets(ctx context.Context) error {
-	q := p.Query
-	p.Cursor = Cursor{Forward: q.Position != PositionNewest && q.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
-	switch q.Position {
+	query := p.Query
+	p.Cursor = Cursor{Forward: query.Position != PositionNewest && query.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
+	switch query.Position {
 	case PositionOffset:
-		if q.Offset == nil || *q.Offset < 0 {
+		if query.Offset == nil || *query.Offset < 0 {
 			return failure.Invalid("offset", "A non-negative offset is required when the position is \"offset\".")
 		}
 	case PositionTime:
-		if q.Timestamp == nil || *q.Timestamp < 0 {
+		if query.Timestamp == nil || *query.Timestamp < 0 {
 			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
 		}
 	}
 
 	times := map[clusterinfo.TopicPartition]clusterinfo.ListedOffset{}
-	if q.Position == PositionTime {
-		times = p.OffsetsForTime(ctx, int64(*q.Timestamp))
+	if query.Position == PositionTime {
+		times = p.OffsetsForTime(ctx, int64(*query.Timestamp))
 	}
 
-	for number, b := range p.Bounds {
-		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}
+	for partition, bounds := range p.Bounds {
+		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: partition}
 		switch {
 		case !p.Cursor.Forward:
-			p.Cursor.At[number], p.Cursor.Stop[number] = b.End, b.Start
+			p.Cursor.At[partition], p.Cursor.Stop[partition] = bounds.End, bounds.Start
 			continue
-		case q.Position == PositionOffset:
-			p.Cursor.At[number] = Clamp(int64(*q.Offset), b)
-		case q.Position == PositionTime:
-			l := times[at]
+		case query.Position == PositionOffset:
+			p.Cursor.At[partition] = Clamp(int64(*query.Offset), bounds)
+		case query.Position == PositionTime:
+			listed := times[at]
 			// The last partition is not skipped, because a query fails if it can read none.
-			if l.Err != nil && IsUnavailable(l.Err) && len(p.Bounds) > 1 {
-				p.Unavailable[number] = l.Err
-				delete(p.Bounds, number)
+			if listed.Err != nil && IsUnavailable(listed.Err) && len(p.Bounds) > 1 {
+				p.Unavailable[partition] = listed.Err
+				delete(p.Bounds, partition)
 				continue
 			}
-			if l.Err != nil {
-				return failure.OfPartition(p.Topic.Name, number, l.Err)
+			if listed.Err != nil {
+				return failure.OfPartition(p.Topic.Name, partition, listed.Err)
 			}
 			// The offset is negative if no record is at or after the timestamp.
-			p.Cursor.At[number] = b.End
-			if l.Offset >= 0 {
-				p.Cursor.At[number] = min(l.Offset, b.End)
+			p.Cursor.At[partition] = bounds.End
+			if listed.Offset >= 0 {
+				p.Cursor.At[partition] = min(listed.Offset, bounds.End)
 			}
 		default:
-			p.Cursor.At[number] = b.Start
+			p.Cursor.At[partition] = bounds.Start
 		}
-		p.Cursor.Stop[number] = b.End
+		p.Cursor.Stop[partition] = bounds.End
 	}
 	return nil
 }
@@ -243,40 +243,40 @@ func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusteri
 
 // Scan creates a scan for a plan.
 func (p *Plan) Scan(budget Budget) *Scan {
-	s := &Scan{
+	scan := &Scan{
 		forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
 		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact,
 	}
-	maps.Copy(s.unavailable, p.Unavailable)
-	s.Progress.Unavailable = s.unavailable.Summary()
+	maps.Copy(scan.unavailable, p.Unavailable)
+	scan.Progress.Unavailable = scan.unavailable.Summary()
 
 	maxBytes := int32(256 << 10)
 	if p.Filter != nil || budget == LongBudget || budget == noBudget {
 		maxBytes = 1 << 20
 	}
-	s.fetch = p.k.Reader(p.Topic, maxBytes)
-	s.fetch.Committed, s.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
-	s.patience, s.fetch.Patience = p.patience, cmp.Or(p.patience, s.fetch.Patience)
-	s.Times = newTimeRange(p.Query)
+	scan.fetch = p.k.Reader(p.Topic, maxBytes)
+	scan.fetch.Committed, scan.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
+	scan.patience, scan.fetch.Patience = p.patience, cmp.Or(p.patience, scan.fetch.Patience)
+	scan.Times = newTimeRange(p.Query)
 
-	for _, number := range slices.Sorted(maps.Keys(p.Cursor.At)) {
-		b, ok := p.Bounds[number]
+	for _, partition := range slices.Sorted(maps.Keys(p.Cursor.At)) {
+		bounds, ok := p.Bounds[partition]
 		if !ok {
 			continue // the cursor was created for a different set of partitions
 		}
 
 		// The cursor can come from a user, and the log can have changed since it was created.
-		at, stop := Clamp(p.Cursor.At[number], b), Clamp(p.Cursor.Stop[number], b)
-		r := newPartitionReader(number, s.forward, at, stop, p.Topic.PartitionMemory())
-		s.readers = append(s.readers, r)
+		at, stop := Clamp(p.Cursor.At[partition], bounds), Clamp(p.Cursor.Stop[partition], bounds)
+		r := newPartitionReader(partition, scan.forward, at, stop, p.Topic.PartitionMemory())
+		scan.readers = append(scan.readers, r)
 
-		if n := stop - at; s.forward {
-			s.Progress.Total += jsontype.Int64(max(0, n))
+		if n := stop - at; scan.forward {
+			scan.Progress.Total += jsontype.Int64(max(0, n))
 		} else {
-			s.Progress.Total += jsontype.Int64(max(0, -n))
+			scan.Progress.Total += jsontype.Int64(max(0, -n))
 		}
 	}
-	return s
+	return scan
 }
 
 // Clamp limits an offset to the bounds of the log.
@@ -315,27 +315,27 @@ func (c Cursor) Encode() string {
 }
 
 func decodeCursor(text string) (Cursor, error) {
-	wrong := failure.Invalid("cursor", "Invalid cursor.")
-	const longest = 1 << 20
-	var c Cursor
-	if len(text) > longest {
-		return c, wrong
+	invalid := failure.Invalid("cursor", "Invalid cursor.")
+	const maxBytes = 1 << 20
+	var cursor Cursor
+	if len(text) > maxBytes {
+		return cursor, invalid
 	}
 
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return c, wrong
+		return cursor, invalid
 	}
-	if json.Unmarshal(b, &c) != nil || len(c.At) == 0 || len(c.Back) > MaxBack {
-		return c, wrong
+	if json.Unmarshal(b, &cursor) != nil || len(cursor.At) == 0 || len(cursor.Back) > MaxBack {
+		return cursor, invalid
 	}
 
-	for p, at := range c.At {
-		if stop, ok := c.Stop[p]; !ok || at < 0 || stop < 0 || p < 0 {
-			return c, wrong
+	for partition, at := range cursor.At {
+		if stop, ok := cursor.Stop[partition]; !ok || at < 0 || stop < 0 || partition < 0 {
+			return cursor, invalid
 		}
 	}
-	return c, nil
+	return cursor, nil
 }
 
 // TimeRange selects records by timestamp. Producers choose timestamps, so the first record past the end time does not end the range.

@@ -46,30 +46,30 @@ type StreamOptions struct {
 }
 
 // NewProducer checks that the topic exists and may be written to.
-func (k *ReadWriter) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
-	p := &Producer{o: o, Warnings: SchemasWarning(AltersSchemas, topic)}
-	if _, p.topic, err = k.FindTopic(ctx, topic); err != nil {
+func (rw *ReadWriter) NewProducer(ctx context.Context, topic string, opts StreamOptions) (_ *Producer, err error) {
+	producer := &Producer{o: opts, Warnings: SchemasWarning(AltersSchemas, topic)}
+	if _, producer.topic, err = rw.FindTopic(ctx, topic); err != nil {
 		return nil, err
 	}
-	if err := k.CheckTopic(ctx, auth.Write, topic); err != nil {
+	if err := rw.CheckTopic(ctx, auth.Write, topic); err != nil {
 		return nil, err
 	}
 
-	for number, partition := range p.topic.Partitions {
+	for number, partition := range producer.topic.Partitions {
 		if partition.Leader >= 0 {
-			p.online = append(p.online, int32(number))
+			producer.online = append(producer.online, int32(number))
 		}
 	}
-	if len(p.online) == 0 {
+	if len(producer.online) == 0 {
 		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
 	}
-	p.unkeyed = rand.IntN(len(p.online)) * stickyBytes
+	producer.unkeyed = rand.IntN(len(producer.online)) * stickyBytes
 
-	if p.writer, err = newBatchWriter(k, o.ProducerOptions, o.Timeout); err != nil {
+	if producer.writer, err = newBatchWriter(rw, opts.ProducerOptions, opts.Timeout); err != nil {
 		return nil, err
 	}
-	p.writer.stopsAtFailure = true
-	return p, nil
+	producer.writer.stopsAtFailure = true
+	return producer, nil
 }
 
 // Close closes the producer's connections.
@@ -118,32 +118,32 @@ func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Pro
 const maxListedRecords = 1000
 
 // AddProduced adds the outcome of a record to a result. written is false in a dry run, in which a record has no offset.
-func AddProduced(p *Produced, r *kgo.Record, err error, written bool) {
-	at := RecordAt{Partition: r.Partition, Offset: -1, Timestamp: jsontype.Int64(r.Timestamp.UnixMilli())}
+func AddProduced(result *Produced, record *kgo.Record, err error, written bool) {
+	at := RecordAt{Partition: record.Partition, Offset: -1, Timestamp: jsontype.Int64(record.Timestamp.UnixMilli())}
 	if err != nil {
-		f, _ := failure.Explain(ExplainProduceError(err))
-		at.Problem = f.Message
-		p.Failed++
+		explained, _ := failure.Explain(ExplainProduceError(err))
+		at.Problem = explained.Message
+		result.Failed++
 	} else {
 		if written {
-			at.Offset = jsontype.Int64(r.Offset)
-			p.Written++
+			at.Offset = jsontype.Int64(record.Offset)
+			result.Written++
 		}
-		addToRange(p, at)
+		addToRange(result, at)
 	}
 
-	if len(p.Records) < maxListedRecords {
-		p.Records = append(p.Records, at)
+	if len(result.Records) < maxListedRecords {
+		result.Records = append(result.Records, at)
 	}
 }
 
 // addToRange counts a record in the range of its partition. The ranges are sorted by partition.
-func addToRange(p *Produced, at RecordAt) {
-	i, found := slices.BinarySearchFunc(p.Partitions, at.Partition, func(w WrittenRange, n int32) int { return int(w.Partition - n) })
+func addToRange(result *Produced, at RecordAt) {
+	i, found := slices.BinarySearchFunc(result.Partitions, at.Partition, func(w WrittenRange, n int32) int { return int(w.Partition - n) })
 	if !found {
-		p.Partitions = slices.Insert(p.Partitions, i, WrittenRange{Partition: at.Partition, First: at.Offset, Last: at.Offset})
+		result.Partitions = slices.Insert(result.Partitions, i, WrittenRange{Partition: at.Partition, First: at.Offset, Last: at.Offset})
 	}
-	w := &p.Partitions[i]
+	w := &result.Partitions[i]
 	w.Count++
 	w.First, w.Last = min(w.First, at.Offset), max(w.Last, at.Offset)
 }

@@ -56,18 +56,18 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 		return nil, nil, kgo.ErrClientClosed
 	}
 
-	p := ps.byOptions[options]
-	if p == nil {
+	pooled := ps.byOptions[options]
+	if pooled == nil {
 		client, err := NewProducerClient(ps.clientOptions, options)
 		if err != nil {
 			return nil, nil, err
 		}
-		p = &producer{client: client}
-		ps.byOptions[options] = p
+		pooled = &producer{client: client}
+		ps.byOptions[options] = pooled
 	}
 
-	p.users++
-	return p.client, func(failed bool) { ps.release(options, p, failed) }, nil
+	pooled.users++
+	return pooled.client, func(failed bool) { ps.release(options, pooled, failed) }, nil
 }
 
 // NewProducerClient returns a producer that is not shared. The caller must close it.
@@ -75,20 +75,20 @@ func NewProducerClient(clientOptions []kgo.Opt, options ProducerOptions, extra .
 	return kgo.NewClient(slices.Concat(clientOptions, producerClientOptions(options), extra)...)
 }
 
-func (ps *Producers) release(options ProducerOptions, p *producer, failed bool) {
+func (ps *Producers) release(options ProducerOptions, pooled *producer, failed bool) {
 	ps.mu.Lock()
-	p.users--
-	p.idle = ps.now()
+	pooled.users--
+	pooled.idle = ps.now()
 	// Another user may have discarded the client already, and the pool may hold its replacement.
-	if failed && ps.byOptions[options] == p {
+	if failed && ps.byOptions[options] == pooled {
 		delete(ps.byOptions, options)
-		p.discarded = true
+		pooled.discarded = true
 	}
-	unused := p.discarded && p.users == 0
+	unused := pooled.discarded && pooled.users == 0
 	ps.mu.Unlock()
 
 	if unused {
-		p.client.Close()
+		pooled.client.Close()
 	}
 }
 
@@ -169,8 +169,8 @@ const produceTimeout = 20 * time.Second
 
 // Write produces records in order and adds each outcome to result. It returns an error only if no record was
 // written.
-func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options ProducerOptions, result *Produced) error {
-	client, release, err := ps.Acquire(options)
+func Write(ctx context.Context, producers *Producers, records []*kgo.Record, options ProducerOptions, result *Produced) error {
+	client, release, err := producers.Acquire(options)
 	if err != nil {
 		return err
 	}
@@ -180,28 +180,28 @@ func Write(ctx context.Context, ps *Producers, records []*kgo.Record, options Pr
 	responses := client.ProduceSync(writeCtx, records...)
 	release(responses.FirstErr() != nil)
 
-	var first error
+	var firstErr error
 	// Results arrive in the order of the brokers' responses, but the caller needs them in request order.
-	failed := make(map[*kgo.Record]error, len(responses))
-	for _, a := range responses {
-		failed[a.Record] = a.Err
+	outcomes := make(map[*kgo.Record]error, len(responses))
+	for _, resp := range responses {
+		outcomes[resp.Record] = resp.Err
 	}
 
 	for _, r := range records {
-		err := failed[r]
-		if err != nil && first == nil {
-			first = err
+		err := outcomes[r]
+		if err != nil && firstErr == nil {
+			firstErr = err
 		}
 		AddProduced(result, r, err, true)
 	}
-	if result.Written == 0 && first != nil {
-		return ExplainProduceError(first)
+	if result.Written == 0 && firstErr != nil {
+		return ExplainProduceError(firstErr)
 	}
 
 	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
 	if result.Failed > 0 {
-		f, _ := failure.Explain(ExplainProduceError(first))
-		result.Problem = f.Message
+		explained, _ := failure.Explain(ExplainProduceError(firstErr))
+		result.Problem = explained.Message
 		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "record"))
 	}
 	return nil

@@ -21,9 +21,9 @@ import (
 )
 
 // ChoosePartitions validates, sorts and deduplicates partition numbers. An empty list selects all partitions.
-func ChoosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
+func ChoosePartitions(topic *clusterinfo.Topic, chosen []int32) ([]int32, error) {
 	if len(chosen) == 0 {
-		all := make([]int32, len(t.Partitions))
+		all := make([]int32, len(topic.Partitions))
 		for i := range all {
 			all[i] = int32(i)
 		}
@@ -34,30 +34,30 @@ func ChoosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
 	slices.Sort(chosen)
 	chosen = slices.Compact(chosen)
 	for _, p := range chosen {
-		if p < 0 || int(p) >= len(t.Partitions) {
+		if p < 0 || int(p) >= len(topic.Partitions) {
 			return nil, failure.Invalid("partitions",
-				fmt.Sprintf("Topic %s has no partition %d. Valid partitions are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
+				fmt.Sprintf("Topic %s has no partition %d. Valid partitions are 0 to %d.", wording.Clip(topic.Name, 249), p, len(topic.Partitions)-1))
 		}
 	}
 	return chosen, nil
 }
 
 // ReadRecord fetches the record at an offset, which may be a control record.
-func (k *ReadWriter) ReadRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
-	if partition < 0 || int(partition) >= len(t.Partitions) {
+func (rw *ReadWriter) ReadRecord(ctx context.Context, topic *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
+	if partition < 0 || int(partition) >= len(topic.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
 
 	// A limit of one byte fetches just the first batch, which a broker returns whatever its size (KIP-74).
-	f := k.Reader(t, 1)
-	f.Control = true
-	got := f.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
+	reader := rw.Reader(topic, 1)
+	reader.Control = true
+	result := reader.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
 	// An offset outside the log is reported below, like any other that has no record.
-	if got.Err != nil && !errors.Is(got.Err, kerr.OffsetOutOfRange) && !errors.Is(got.Err, rangeread.ErrDeleted) {
-		return nil, failure.OfPartition(t.Name, partition, got.Err)
+	if result.Err != nil && !errors.Is(result.Err, kerr.OffsetOutOfRange) && !errors.Is(result.Err, rangeread.ErrDeleted) {
+		return nil, failure.OfPartition(topic.Name, partition, result.Err)
 	}
 
-	for _, r := range got.Records {
+	for _, r := range result.Records {
 		if r.Offset == offset {
 			return r, nil
 		}
@@ -68,14 +68,14 @@ func (k *ReadWriter) ReadRecord(ctx context.Context, t *clusterinfo.Topic, parti
 
 // ChoosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
 // it selects partitions round-robin.
-func (k *ReadWriter) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
+func (rw *ReadWriter) ChoosePartition(topic *clusterinfo.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
 		return *requested
 	case key != nil:
-		return PartitionOf(key, len(t.Partitions))
+		return PartitionOf(key, len(topic.Partitions))
 	}
-	return int32((k.nextPartition.Add(1) - 1) % uint64(len(t.Partitions)))
+	return int32((rw.nextPartition.Add(1) - 1) % uint64(len(topic.Partitions)))
 }
 
 // ReadWriter reads and writes the records of a cluster, as one principal. It is safe for concurrent use if its Topics are.

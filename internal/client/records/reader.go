@@ -65,42 +65,42 @@ type ReaderOptions struct {
 }
 
 // NewReader validates a selection. It fails if a selected partition is unavailable.
-func (k *ReadWriter) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
-	q := MessageQuery{
-		Position: PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
-		Deserializers: in.Deserializers,
+func (rw *ReadWriter) NewReader(ctx context.Context, selection Selection, opts ReaderOptions) (*Reader, error) {
+	query := MessageQuery{
+		Position: PositionOldest, Partitions: selection.Partitions, Filter: selection.Filter, Search: selection.Search, Until: selection.Until,
+		Deserializers: selection.Deserializers,
 	}
-	if !in.Uncommitted {
-		q.Isolation = ReadCommitted
+	if !selection.Uncommitted {
+		query.Isolation = ReadCommitted
 	}
-	if in.Since != nil { // only a query with an end time checks the timestamp of each record
-		q.Position, q.Timestamp, q.Until = PositionTime, in.Since, cmp.Or(in.Until, new(jsontype.Int64(math.MaxInt64)))
+	if selection.Since != nil { // only a query with an end time checks the timestamp of each record
+		query.Position, query.Timestamp, query.Until = PositionTime, selection.Since, cmp.Or(selection.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
 
-	p, err := k.StrictPlan(ctx, in.Topic, q)
+	plan, err := rw.StrictPlan(ctx, selection.Topic, query)
 	if err != nil {
 		return nil, err
 	}
-	if err := k.CheckTopic(ctx, auth.Read, in.Topic); err != nil {
+	if err := rw.CheckTopic(ctx, auth.Read, selection.Topic); err != nil {
 		return nil, err
 	}
 
-	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
-	p.Decoder.Schemas.Wait, p.Decoder.Schemas.Locate = o.Patience, r.locateRegistry
-	p.Decoder.Schemas.ValueType = in.ValueType
-	p.patience, p.Decoder.raw = o.Patience, in.Raw
-	p.exact, p.Decoder.Schemas.Strict = true, true
+	reader := &Reader{k: rw, o: opts, in: selection, p: plan, warned: map[string]bool{}}
+	plan.Decoder.Schemas.Wait, plan.Decoder.Schemas.Locate = opts.Patience, reader.locateRegistry
+	plan.Decoder.Schemas.ValueType = selection.ValueType
+	plan.patience, plan.Decoder.raw = opts.Patience, selection.Raw
+	plan.exact, plan.Decoder.Schemas.Strict = true, true
 
-	for _, partition := range slices.Sorted(maps.Keys(p.Bounds)) {
-		if in.Offset != nil {
-			r.seek(partition, *in.Offset)
+	for _, partition := range slices.Sorted(maps.Keys(plan.Bounds)) {
+		if selection.Offset != nil {
+			reader.seek(partition, *selection.Offset)
 		}
-		if in.UntilOffset != nil {
-			p.Cursor.Stop[partition] = min(p.Cursor.Stop[partition], *in.UntilOffset)
+		if selection.UntilOffset != nil {
+			plan.Cursor.Stop[partition] = min(plan.Cursor.Stop[partition], *selection.UntilOffset)
 		}
 	}
-	r.startScan()
-	return r, nil
+	reader.startScan()
+	return reader, nil
 }
 
 func (r *Reader) startScan() {
@@ -142,10 +142,10 @@ func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 	// A backward scan finds the earliest of those records in each partition. A partition without any starts at its end.
 	backward := *r.p
 	backward.Cursor = Cursor{At: r.p.Cursor.Stop, Stop: r.p.Cursor.At}
-	s, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
+	scan, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
 	var err error
 	if n > 0 {
-		err = s.Run(ctx, func(record *kgo.Record) error {
+		err = scan.Run(ctx, func(record *kgo.Record) error {
 			starts[record.Partition] = record.Offset
 			n--
 			if n == 0 {
@@ -155,7 +155,7 @@ func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 		})
 	}
 
-	err = cmp.Or(err, s.incomplete())
+	err = cmp.Or(err, scan.incomplete())
 	// If n is still positive, the scan has found fewer records than that, and the selection stays as it is.
 	if n == 0 {
 		r.p.Cursor.At = starts
@@ -195,31 +195,31 @@ type RecordFunc func(*kgo.Record) (more bool, err error)
 
 // Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
 // partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
-func (k *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
+func (rw *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
 	more := true
-	for _, r := range readers {
+	for _, reader := range readers {
 		if !follow {
-			r.warnOfOpenTransactions(ctx)
+			reader.warnOfOpenTransactions(ctx)
 		}
 
-		var own error // the error of each, which is returned as it is
-		err := r.s.Run(ctx, func(record *kgo.Record) error {
+		var eachErr error // the error of each, which is returned as it is
+		err := reader.s.Run(ctx, func(record *kgo.Record) error {
 			// ErrStopScan would leave this record unconsumed, and Offsets would not include it.
-			if more, own = each(record); !more {
-				r.s.Stopped = "limit"
+			if more, eachErr = each(record); !more {
+				reader.s.Stopped = "limit"
 			}
-			return own
+			return eachErr
 		})
 		switch {
-		case own != nil:
-			return own
+		case eachErr != nil:
+			return eachErr
 		case err != nil || !more:
-			return r.explain(ctx, err)
+			return reader.explain(ctx, err)
 		}
 	}
 
 	if follow {
-		return k.follow(ctx, readers, each)
+		return rw.follow(ctx, readers, each)
 	}
 	return nil
 }
@@ -252,7 +252,7 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 }
 
 // follow continues finished scans without an end.
-func (k *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
+func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	for _, r := range readers {
 		r.s.fetch.MaxWait = 0
@@ -269,9 +269,9 @@ func (k *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordF
 	for wait := time.Duration(0); ; {
 		select {
 		case <-check.C:
-			m := k.RefreshMetadata(ctx)
+			metadata := rw.RefreshMetadata(ctx)
 			for _, r := range readers {
-				r.addNewPartitions(ctx, m.Topics[r.in.Topic])
+				r.addNewPartitions(ctx, metadata.Topics[r.in.Topic])
 			}
 		default:
 		}
@@ -299,19 +299,19 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 	}
 
 	for i, at := range r.positions {
-		got := results[at.Partition]
-		if errors.Is(got.Err, rangeread.ErrDeleted) {
-			r.Missed(at.Partition, at.Offset, got.Next)
-		} else if got.Err != nil {
-			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, got.Err))
+		result := results[at.Partition]
+		if errors.Is(result.Err, rangeread.ErrDeleted) {
+			r.Missed(at.Partition, at.Offset, result.Next)
+		} else if result.Err != nil {
+			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, result.Err))
 		}
 
-		if got.Next > at.Offset {
-			r.positions[i].Offset = got.Next
+		if result.Next > at.Offset {
+			r.positions[i].Offset = result.Next
 			advanced = true
 		}
 
-		for _, record := range got.Records {
+		for _, record := range result.Records {
 			if !r.Matches(record) {
 				continue
 			}
@@ -381,35 +381,35 @@ type Decoded struct {
 
 // Decode decodes the key or the value of a record, and warns if that fails.
 func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
-	p, decoder := r.p.Decoder.Part(record, key), r.p.Decoder.value
+	part, deserializer := r.p.Decoder.Part(record, key), r.p.Decoder.value
 	if key {
-		decoder = r.p.Decoder.key
+		deserializer = r.p.Decoder.key
 	}
 
 	switch {
-	case p.Converted() && p.Framed != nil:
-		return Decoded{Text: p.Text, Deserializer: p.Format, Schema: p.Schema(), Exact: p.Framed.Editable}
-	case p.Converted():
-		if decoder.detects() {
-			r.warn("Some binary data looks like the format " + p.Format + ", and is decoded as such. See --raw and the deserializer flags.")
+	case part.Converted() && part.Framed != nil:
+		return Decoded{Text: part.Text, Deserializer: part.Format, Schema: part.Schema(), Exact: part.Framed.Editable}
+	case part.Converted():
+		if deserializer.detects() {
+			r.warn("Some binary data looks like the format " + part.Format + ", and is decoded as such. See --raw and the deserializer flags.")
 		}
-		return Decoded{Text: p.Text, Deserializer: p.Format}
-	case p.Schema().HasID() && r.noRegistry != nil:
-		p.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
-		r.warn(p.Problem)
-		if decoder.detects() {
-			return Decoded{Text: p.Text, Problem: p.Problem, NoRegistry: r.noRegistry}
+		return Decoded{Text: part.Text, Deserializer: part.Format}
+	case part.Schema().HasID() && r.noRegistry != nil:
+		part.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
+		r.warn(part.Problem)
+		if deserializer.detects() {
+			return Decoded{Text: part.Text, Problem: part.Problem, NoRegistry: r.noRegistry}
 		}
-	case p.Problem != "":
-		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, p.Problem))
+	case part.Problem != "":
+		r.warn(fmt.Sprintf("Offset %d of partition %d: %s", record.Offset, record.Partition, part.Problem))
 	}
-	return Decoded{Text: p.Text, Problem: p.Problem}
+	return Decoded{Text: part.Text, Problem: part.Problem}
 }
 
-// NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of o must be empty. Each job of a
-// reader covers the same offsets.
-func (r *Reader) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
+// NewRedrive returns a job for the selected dead letters, without a budget. The Records and Search of opts must be empty. Each job
+// of a reader covers the same offsets.
+func (r *Reader) NewRedrive(ctx context.Context, opts RedriveOptions) *redriveJob {
 	r.warnOfOpenTransactions(ctx)
-	o.Budget = noBudget
-	return r.p.NewRedrive(ctx, o)
+	opts.Budget = noBudget
+	return r.p.NewRedrive(ctx, opts)
 }

@@ -35,14 +35,14 @@ type RedriveOptions struct {
 }
 
 // NewRedrive returns a job for the dead letters of a plan from StrictPlan. The job ends when ctx is canceled.
-func (p *Plan) NewRedrive(ctx context.Context, o RedriveOptions) *redriveJob {
-	return &redriveJob{ctx: ctx, p: p, in: o}
+func (p *Plan) NewRedrive(ctx context.Context, opts RedriveOptions) *redriveJob {
+	return &redriveJob{ctx: ctx, p: p, in: opts}
 }
 
 // Run sends the records. It must be called only once.
 func (j *redriveJob) Run() (err error) {
-	ctx, p := j.ctx, j.p
-	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(p.Cursor.At)
+	ctx, plan := j.ctx, j.p
+	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(plan.Cursor.At)
 	j.denied = map[string]error{}
 
 	var warnings []string
@@ -50,11 +50,11 @@ func (j *redriveJob) Run() (err error) {
 	// goes on without it.
 	var lock *redriveLock
 	if !j.in.DryRun {
-		switch lock, err = p.k.lockRedrive(ctx, p.Topic.Name); {
+		switch lock, err = plan.k.lockRedrive(ctx, plan.Topic.Name); {
 		case err == nil:
 			defer lock.release()
 		case errors.Is(err, errRedriveLocked):
-			return redriveRunning(p.Topic.Name)
+			return redriveRunning(plan.Topic.Name)
 		case j.in.MustTrack:
 			return j.untrackable(err)
 		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
@@ -64,7 +64,7 @@ func (j *redriveJob) Run() (err error) {
 	}
 
 	// After an error, the log is still usable, but may lack records that were redriven.
-	if j.log, err = p.LoadRedriveLog(ctx); err != nil {
+	if j.log, err = plan.LoadRedriveLog(ctx); err != nil {
 		if j.in.MustTrack {
 			return j.untrackable(err)
 		}
@@ -73,11 +73,11 @@ func (j *redriveJob) Run() (err error) {
 	}
 	j.log.lock = lock
 
-	if j.metadata, err = p.k.Metadata(ctx); err != nil {
+	if j.metadata, err = plan.k.Metadata(ctx); err != nil {
 		return err
 	}
 	if !j.in.DryRun {
-		if j.writer, err = newBatchWriter(p.k, ProducerOptions{}, cmp.Or(p.patience, produceTimeout)); err != nil {
+		if j.writer, err = newBatchWriter(plan.k, ProducerOptions{}, cmp.Or(plan.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
@@ -171,17 +171,17 @@ func (j *redriveJob) runChosen() error {
 
 // runAll redrives the records that a scan of the plan selects.
 func (j *redriveJob) runAll() error {
-	s := j.p.Scan(j.in.Budget)
-	s.expand = j.withPayload
-	j.progress.Total = s.Progress.Total
-	if err := s.Run(j.ctx, j.add); err != nil {
+	scan := j.p.Scan(j.in.Budget)
+	scan.expand = j.withPayload
+	j.progress.Total = scan.Progress.Total
+	if err := scan.Run(j.ctx, j.add); err != nil {
 		return err
 	}
 	if err := j.flush(); err != nil {
 		return err
 	}
-	j.warnings, j.incomplete = s.Warnings(), s.incomplete()
-	if !s.Progress.Complete {
+	j.warnings, j.incomplete = scan.Warnings(), scan.incomplete()
+	if !scan.Progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
 			Hint: "Run the redrive again to continue where it stopped.",
@@ -191,22 +191,22 @@ func (j *redriveJob) runAll() error {
 }
 
 // add adds a dead letter to the batch, and sends the batch if it is full.
-func (j *redriveJob) add(r *kgo.Record) error {
+func (j *redriveJob) add(record *kgo.Record) error {
 	j.progress.Seen++
 	// If nothing is filtered out, the offsets between the previous record and this one have no record to redrive.
 	if len(j.in.Records) == 0 && j.p.Filter == nil && j.p.Query.Until == nil {
 		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
-		j.log.at[r.Partition].AddRange(j.unread[r.Partition], r.Offset)
-		j.unread[r.Partition] = r.Offset + 1
+		j.log.at[record.Partition].AddRange(j.unread[record.Partition], record.Offset)
+		j.unread[record.Partition] = record.Offset + 1
 	}
 
-	if !j.in.Again && j.log.Has(r.Partition, r.Offset) {
+	if !j.in.Again && j.log.Has(record.Partition, record.Offset) {
 		j.progress.Before++
-	} else if back, err := j.restore(r); err != nil {
+	} else if restored, err := j.restore(record); err != nil {
 		j.fail(err)
 	} else {
-		j.batch = append(j.batch, letter{r.Partition, r.Offset, back})
-		j.batchBytes += RecordBytes(r)
+		j.batch = append(j.batch, letter{record.Partition, record.Offset, restored})
+		j.batchBytes += RecordBytes(record)
 	}
 
 	if len(j.batch) >= RedriveBatch || j.batchBytes >= redriveBatchBytes {
@@ -236,85 +236,87 @@ func (j *redriveJob) fail(err error) {
 
 // restore reconstructs the original record from a dead letter. The record gets a new timestamp, because retention could
 // delete a record with an old one immediately.
-func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
-	if r.Attrs.IsControl() {
+func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
+	if record.Attrs.IsControl() {
 		return nil, failure.Invalid("", "The record is a transaction marker.")
 	}
 
-	o := deadletter.Of(r.Headers)
-	t, err := j.destination(o)
+	origin := deadletter.Of(record.Headers)
+	target, err := j.destination(origin)
 	if err != nil {
 		return nil, err
 	}
-	if t.Name == j.p.Topic.Name {
+	if target.Name == j.p.Topic.Name {
 		return nil, failure.Invalid("", "The destination is the dead letter topic itself.")
 	}
-	if t.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
+	if target.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
 		return nil, failure.Invalid("", "The destination is "+SchemasTopic+", which only the schema registry should write to.")
 	}
 
-	if _, checked := j.denied[t.Name]; !checked {
-		j.denied[t.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, t.Name)
+	if _, checked := j.denied[target.Name]; !checked {
+		j.denied[target.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, target.Name)
 	}
-	if err := j.denied[t.Name]; err != nil {
+	if err := j.denied[target.Name]; err != nil {
 		return nil, err
 	}
 
-	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.p.k.Now()}
-	if lacksPayload(r, o) {
-		original, err := j.original(r, o)
+	restored := &kgo.Record{
+		Topic: target.Name, Key: record.Key, Value: record.Value, Headers: deadletter.Without(record.Headers), Timestamp: j.p.k.Now(),
+	}
+	if lacksPayload(record, origin) {
+		original, err := j.original(record, origin)
 		if err != nil {
 			return nil, err
 		}
-		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
+		restored.Key, restored.Value, restored.Headers = original.Key, original.Value, original.Headers
 	}
 
 	// The original partition applies only if the record returns to its own topic, and the partition still exists.
 	var partition *int32
-	if !j.in.ByKey && o != nil && o.Topic == t.Name && o.Partition >= 0 && int(o.Partition) < len(t.Partitions) {
-		partition = &o.Partition
+	if !j.in.ByKey && origin != nil && origin.Topic == target.Name && origin.Partition >= 0 && int(origin.Partition) < len(target.Partitions) {
+		partition = &origin.Partition
 	}
-	back.Partition = j.p.k.ChoosePartition(t, partition, back.Key)
-	return back, nil
+	restored.Partition = j.p.k.ChoosePartition(target, partition, restored.Key)
+	return restored, nil
 }
 
 // NoOrigin is the reason why a record without the headers of a dead letter cannot be redriven.
 const NoOrigin = "The record has no header that identifies its original topic."
 
-// destination returns the topic to send a dead letter to. o is nil if its headers do not name an origin.
-func (j *redriveJob) destination(o *deadletter.Origin) (*clusterinfo.Topic, error) {
+// destination returns the topic to send a dead letter to. origin is nil if its headers do not name an origin.
+func (j *redriveJob) destination(origin *deadletter.Origin) (*clusterinfo.Topic, error) {
 	switch {
 	case j.in.To != "":
 		return j.metadata.Topic(j.in.To)
-	case o == nil:
+	case origin == nil:
 		return nil, failure.Invalid("", NoOrigin)
 	}
-	return j.originalTopic(o)
+	return j.originalTopic(origin)
 }
 
-func (j *redriveJob) originalTopic(o *deadletter.Origin) (*clusterinfo.Topic, error) {
-	t, err := j.metadata.Topic(o.Topic)
+func (j *redriveJob) originalTopic(origin *deadletter.Origin) (*clusterinfo.Topic, error) {
+	topic, err := j.metadata.Topic(origin.Topic)
 	if err != nil {
-		return nil, failure.NotFound("The original topic " + wording.Clip(ValidUTF8(o.Topic), 249) +
+		return nil, failure.NotFound("The original topic " + wording.Clip(ValidUTF8(origin.Topic), 249) +
 			" no longer exists, or you may not describe it.")
 	}
-	return t, nil
+	return topic, nil
 }
 
 // lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case for share
 // groups, unless errors.deadletterqueue.copy.record.enable is set.
-func lacksPayload(r *kgo.Record, o *deadletter.Origin) bool {
-	return o != nil && o.By == "share" && r.Key == nil && r.Value == nil
+func lacksPayload(record *kgo.Record, origin *deadletter.Origin) bool {
+	return origin != nil && origin.By == "share" && record.Key == nil && record.Value == nil
 }
 
 // original reads the record to which a dead letter without a payload points.
-func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record, error) {
-	t, err := j.originalTopic(o)
+func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*kgo.Record, error) {
+	topic, err := j.originalTopic(origin)
 	if err != nil {
 		return nil, err
 	}
 
-	original, err := j.p.k.ReadRecord(j.ctx, t, o.Partition, o.Offset)
+	original, err := j.p.k.ReadRecord(j.ctx, topic, origin.Partition, origin.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
 			return nil, err
@@ -324,35 +326,36 @@ func (j *redriveJob) original(r *kgo.Record, o *deadletter.Origin) (*kgo.Record,
 
 	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
 	const clockSkew = time.Second
-	if !j.in.IgnoreTimestamps && r.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(r.Timestamp) > clockSkew {
+	if !j.in.IgnoreTimestamps && record.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(record.Timestamp) > clockSkew {
 		return nil, failure.NotFound("The dead letter has no payload, and the record at its original offset is newer than the failure. " +
-			"The topic " + t.Name + " was probably re-created. If its timestamps are in the future instead, use brolga redrive --ignore-timestamps.")
+			"The topic " + topic.Name +
+			" was probably re-created. If its timestamps are in the future instead, use brolga redrive --ignore-timestamps.")
 	}
 	return original, nil
 }
 
 // withPayload returns a dead letter as the filter should see it: with the key, value and headers that would be sent. If the filter
 // needs them and they cannot be read, it counts a failure and returns nil.
-func (j *redriveJob) withPayload(r *kgo.Record) *kgo.Record {
-	o := deadletter.Of(r.Headers)
-	if !lacksPayload(r, o) {
-		return r
+func (j *redriveJob) withPayload(record *kgo.Record) *kgo.Record {
+	origin := deadletter.Of(record.Headers)
+	if !lacksPayload(record, origin) {
+		return record
 	}
 
-	original, err := j.original(r, o)
+	original, err := j.original(record, origin)
 	if err == nil {
-		whole := *r
-		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, r.Headers)
+		whole := *record
+		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, record.Headers)
 		return &whole
 	}
 
 	// The filter may be able to decide without the payload, for example by the offset.
-	in := j.p.Decoder.Decode(r).ForFilter()
-	in.KeyUndecoded, in.ValueUndecoded, in.HeadersIncomplete = true, true, true
-	if _, undecided := j.p.Filter.Match(in); !errors.Is(undecided, filter.ErrUndecoded) {
-		return r
+	input := j.p.Decoder.Decode(record).ForFilter()
+	input.KeyUndecoded, input.ValueUndecoded, input.HeadersIncomplete = true, true, true
+	if _, matchErr := j.p.Filter.Match(input); !errors.Is(matchErr, filter.ErrUndecoded) {
+		return record
 	}
-	if j.in.Again || !j.log.Has(r.Partition, r.Offset) {
+	if j.in.Again || !j.log.Has(record.Partition, record.Offset) {
 		j.fail(err)
 	}
 	return nil
@@ -387,7 +390,7 @@ func (j *redriveJob) flush() error {
 	}
 
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
-	failed, first := j.writer.write(context.WithoutCancel(j.ctx), records)
+	failed, firstErr := j.writer.write(context.WithoutCancel(j.ctx), records)
 	for _, l := range batch {
 		if err := failed[l.back]; err != nil {
 			j.fail(ExplainProduceError(err))
@@ -404,7 +407,7 @@ func (j *redriveJob) flush() error {
 	j.saveErr = cmp.Or(j.saveErr, err)
 
 	if j.writer.broken != nil {
-		return ExplainProduceError(first) // the remaining batches would fail too
+		return ExplainProduceError(firstErr) // the remaining batches would fail too
 	}
 	return cmp.Or(j.checkTracking(), j.ctx.Err())
 }

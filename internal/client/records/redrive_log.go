@@ -58,7 +58,7 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 // LoadRedriveLog fetches the redrive progress of the partitions of the plan. The result is usable even after an error.
 func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 	k, topic, bounds := p.k, p.Topic, p.Bounds
-	m := &RedriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+	log := &RedriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
 
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
@@ -66,55 +66,55 @@ func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 		return err
 	})
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return m.startAt(bounds), err
+		return log.startAt(bounds), err
 	}
 
 	for partition := range bounds {
 		if o, ok := responses.Lookup(topic.Name, partition); ok && o.Err == nil && o.At >= 0 {
-			m.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
+			log.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
 		}
 	}
-	return m.startAt(bounds), responses.Error()
+	return log.startAt(bounds), responses.Error()
 }
 
 // startAt gives each partition a set of offsets, in which those below the log start offset count as redriven.
-func (m *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
+func (l *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
 	for partition, b := range bounds {
-		o := m.at[partition]
-		if o == nil {
-			o = &deadletter.Offsets{}
-			m.at[partition] = o
+		offsets := l.at[partition]
+		if offsets == nil {
+			offsets = &deadletter.Offsets{}
+			l.at[partition] = offsets
 		}
-		o.StartAt(b.Start)
+		offsets.StartAt(b.Start)
 	}
-	return m
+	return l
 }
 
 // Count returns how many records of a partition have been redriven, from an offset on.
-func (m *RedriveLog) Count(partition int32, from int64) int64 { return m.at[partition].Count(from) }
+func (l *RedriveLog) Count(partition int32, from int64) int64 { return l.at[partition].Count(from) }
 
 // Has reports whether a record has been redriven.
-func (m *RedriveLog) Has(partition int32, offset int64) bool { return m.at[partition].Has(offset) }
+func (l *RedriveLog) Has(partition int32, offset int64) bool { return l.at[partition].Has(offset) }
 
-func (m *RedriveLog) add(partition int32, offset int64) {
-	m.at[partition].Add(offset)
-	m.dirty[partition] = true
+func (l *RedriveLog) add(partition int32, offset int64) {
+	l.at[partition].Add(offset)
+	l.dirty[partition] = true
 }
 
 // fits reports whether the offset metadata has room for all offsets.
-func (m *RedriveLog) fits() bool {
-	for partition := range m.dirty {
-		if _, whole := m.at[partition].Metadata(); !whole {
+func (l *RedriveLog) fits() bool {
+	for partition := range l.dirty {
+		if _, whole := l.at[partition].Metadata(); !whole {
 			return false
 		}
 	}
-	return m.whole
+	return l.whole
 }
 
 // save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already
 // been produced.
-func (m *RedriveLog) save(ctx context.Context) error {
-	if len(m.dirty) == 0 {
+func (l *RedriveLog) save(ctx context.Context) error {
+	if len(l.dirty) == 0 {
 		return nil
 	}
 
@@ -122,31 +122,31 @@ func (m *RedriveLog) save(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 
-	topic := kmsg.OffsetCommitRequestTopic{Topic: m.topic.Name, TopicID: m.topic.ID}
-	for partition := range m.dirty {
-		text, whole := m.at[partition].Metadata()
-		m.whole = m.whole && whole
+	topic := kmsg.OffsetCommitRequestTopic{Topic: l.topic.Name, TopicID: l.topic.ID}
+	for partition := range l.dirty {
+		text, whole := l.at[partition].Metadata()
+		l.whole = l.whole && whole
 		offset := kmsg.NewOffsetCommitRequestTopicPartition()
-		offset.Partition, offset.Offset, offset.Metadata = partition, m.at[partition].Next, &text
+		offset.Partition, offset.Offset, offset.Metadata = partition, l.at[partition].Next, &text
 		topic.Partitions = append(topic.Partitions, offset)
 	}
 
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Group, req.Topics = RedriveGroup(m.topic.Name), []kmsg.OffsetCommitRequestTopic{topic}
-	if m.lock != nil {
-		req.MemberID, req.Generation = m.lock.member, m.lock.generation
+	req.Group, req.Topics = RedriveGroup(l.topic.Name), []kmsg.OffsetCommitRequestTopic{topic}
+	if l.lock != nil {
+		req.MemberID, req.Generation = l.lock.member, l.lock.generation
 	}
 
-	if err := awaitCoordinator(ctx, func(ctx context.Context) error { return m.commit(ctx, req) }); err != nil {
+	if err := awaitCoordinator(ctx, func(ctx context.Context) error { return l.commit(ctx, req) }); err != nil {
 		return err
 	}
-	clear(m.dirty)
+	clear(l.dirty)
 	return nil
 }
 
 // commit sends an OffsetCommit request and returns its first error.
-func (m *RedriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
-	resp, err := req.RequestWith(ctx, m.k.Client)
+func (l *RedriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
+	resp, err := req.RequestWith(ctx, l.k.Client)
 	if err != nil {
 		return err
 	}
@@ -183,24 +183,24 @@ type redriveLock struct {
 
 // lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
 // returns errRedriveLocked if the lock is held. The caller must call release.
-func (k *ReadWriter) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
+func (rw *ReadWriter) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
-	client, err := kgo.NewClient(k.ClientOptions...)
+	client, err := kgo.NewClient(rw.ClientOptions...)
 	if err != nil {
 		return nil, err
 	}
 
-	l := &redriveLock{client: client, group: RedriveGroup(topic), instance: "redrive-" + rand.Text()}
+	lock := &redriveLock{client: client, group: RedriveGroup(topic), instance: "redrive-" + rand.Text()}
 	held, stop := context.WithCancel(context.WithoutCancel(ctx)) // a canceled redrive still commits its last batch
-	l.stop = stop
+	lock.stop = stop
 
-	if err := awaitCoordinator(ctx, l.join); err != nil {
-		l.release()
+	if err := awaitCoordinator(ctx, lock.join); err != nil {
+		lock.release()
 		return nil, err
 	}
 
-	l.heartbeats.Go(func() { l.heartbeat(held) })
-	return l, nil
+	lock.heartbeats.Go(func() { lock.heartbeat(held) })
+	return lock, nil
 }
 
 // join makes the lock's member join the group and completes the rebalance. It returns errRedriveLocked if the lock is held.

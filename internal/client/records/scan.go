@@ -82,8 +82,8 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 			return err
 		}
 
-		r := s.nextReader()
-		if r == nil {
+		reader := s.nextReader()
+		if reader == nil {
 			// No record is buffered, either because all readers are done or because the scan was stopped.
 			s.Progress.Complete = s.Stopped == "" && len(s.unavailable) == 0
 			break
@@ -92,7 +92,7 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 			break
 		}
 
-		err := each(r.buf[0])
+		err := each(reader.buf[0])
 		if errors.Is(err, ErrStopScan) {
 			s.Stopped = "limit"
 			break
@@ -100,7 +100,7 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 		if err != nil {
 			return err
 		}
-		r.buf[0], r.buf = nil, r.buf[1:]
+		reader.buf[0], reader.buf = nil, reader.buf[1:]
 	}
 
 	s.Progress.Stopped = s.Stopped
@@ -151,26 +151,26 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 			return err
 		}
 
-		got := s.fetch.Read(ctx, positions)
+		results := s.fetch.Read(ctx, positions)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 
-		for _, r := range s.readers {
-			f, ok := got[r.partition]
+		for _, reader := range s.readers {
+			result, ok := results[reader.partition]
 			if !ok {
 				continue
 			}
-			if errors.Is(f.Err, rangeread.ErrDeleted) {
-				s.Deleted.Add(r.partition, min(r.next, r.stop), f.Next)
+			if errors.Is(result.Err, rangeread.ErrDeleted) {
+				s.Deleted.Add(reader.partition, min(reader.next, reader.stop), result.Next)
 				s.updateWarning()
 			}
-			r.add(f, s.matches)
-			if s.Times != nil && s.Times.stopIfPassed(r, s.budget.Bytes/lookaheadShare/int64(len(s.readers))) {
+			reader.add(result, s.matches)
+			if s.Times != nil && s.Times.stopIfPassed(reader, s.budget.Bytes/lookaheadShare/int64(len(s.readers))) {
 				s.updateWarning()
 			}
-			if r.err != nil && !s.skipUnavailable(r) {
-				return failure.OfPartition(s.fetch.Name, r.partition, r.err)
+			if reader.err != nil && !s.skipUnavailable(reader) {
+				return failure.OfPartition(s.fetch.Name, reader.partition, reader.err)
 			}
 		}
 		// After its first fetch, a strict scan is under way and waits longer; see jobPatience.
@@ -250,10 +250,10 @@ func (s *Scan) CheckBudget() error {
 }
 
 // matches applies the time range and the filter to a record, and counts it in Progress.
-func (s *Scan) matches(r *kgo.Record) bool {
+func (s *Scan) matches(record *kgo.Record) bool {
 	s.Progress.Scanned++
-	s.Progress.Bytes += jsontype.Int64(RecordBytes(r))
-	if s.Times != nil && !s.Times.admit(r) {
+	s.Progress.Bytes += jsontype.Int64(RecordBytes(record))
+	if s.Times != nil && !s.Times.admit(record) {
 		return false
 	}
 
@@ -263,12 +263,12 @@ func (s *Scan) matches(r *kgo.Record) bool {
 	}
 
 	if s.expand != nil {
-		if r = s.expand(r); r == nil {
+		if record = s.expand(record); record == nil {
 			return false
 		}
 	}
 
-	decoded := s.decoder.Decode(r)
+	decoded := s.decoder.Decode(record)
 	hit, problem, err := s.applyFilter(decoded)
 	if problem != "" {
 		if s.KeepUndecodable {
@@ -285,7 +285,7 @@ func (s *Scan) matches(r *kgo.Record) bool {
 		}
 		// One offset more than can be listed is added, which makes the text end with "and others".
 		if s.undecodable.Count <= maxListedRanges {
-			s.undecodable.Add(r.Partition, r.Offset, r.Offset+1)
+			s.undecodable.Add(record.Partition, record.Offset, record.Offset+1)
 			s.Progress.Problem = fmt.Sprintf("%s (%s)", s.firstProblem, &s.undecodable)
 		}
 		return false
@@ -298,18 +298,18 @@ func (s *Scan) matches(r *kgo.Record) bool {
 }
 
 // applyFilter returns a problem if the result is unknown because the record could not be decoded.
-func (s *Scan) applyFilter(d DecodedRecord) (hit bool, problem string, err error) {
-	in := d.ForFilter()
+func (s *Scan) applyFilter(decoded DecodedRecord) (hit bool, problem string, err error) {
+	input := decoded.ForFilter()
 	if s.exact { // otherwise the raw bytes may match, because the user sees them
-		in.KeyUndecoded, in.ValueUndecoded = d.Key.Problem != "", d.Value.Problem != ""
+		input.KeyUndecoded, input.ValueUndecoded = decoded.Key.Problem != "", decoded.Value.Problem != ""
 	}
 
-	hit, err = s.filter.Match(in)
+	hit, err = s.filter.Match(input)
 	switch {
 	case errors.Is(err, filter.ErrUndecoded):
-		problem = cmp.Or(d.Value.Problem, d.Key.Problem)
+		problem = cmp.Or(decoded.Value.Problem, decoded.Key.Problem)
 	case !hit && !s.exact:
-		problem = d.schemaProblem()
+		problem = decoded.schemaProblem()
 	}
 	return hit, problem, err
 }

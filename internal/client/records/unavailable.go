@@ -34,30 +34,30 @@ func IsUnavailable(err error) bool {
 
 // AvailableBounds returns the offset ranges of the partitions that can be read, and the other
 // partitions. It fails if none can be read.
-func (k *ReadWriter) AvailableBounds(
-	ctx context.Context, t *clusterinfo.Topic, partitions []int32, isolation int8,
+func (rw *ReadWriter) AvailableBounds(
+	ctx context.Context, topic *clusterinfo.Topic, partitions []int32, isolation int8,
 ) (map[int32]clusterinfo.Bounds, SkippedPartitions, error) {
 	skipped := SkippedPartitions{}
 	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
-		if t.Partitions[p].Leader < 0 {
+		if topic.Partitions[p].Leader < 0 {
 			skipped[p] = kerr.LeaderNotAvailable
 			continue
 		}
-		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: p}
+		at := clusterinfo.TopicPartition{Topic: topic.Name, Partition: p}
 		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
 
 	// The requests run concurrently, so that an unresponsive broker costs only one timeout.
-	var first map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
+	var startOffsets map[clusterinfo.TopicPartition]clusterinfo.ListedOffset
 	var running sync.WaitGroup
-	running.Go(func() { first = k.ListOffsets(ctx, isolation, starts) })
-	last := k.ListOffsets(ctx, isolation, ends)
+	running.Go(func() { startOffsets = rw.ListOffsets(ctx, isolation, starts) })
+	endOffsets := rw.ListOffsets(ctx, isolation, ends)
 	running.Wait()
 
 	bounds := map[int32]clusterinfo.Bounds{}
-	for at, end := range last {
-		start := first[at]
+	for at, end := range endOffsets {
+		start := startOffsets[at]
 		if start.Err != nil {
 			end.Err = start.Err
 		}
@@ -67,35 +67,35 @@ func (k *ReadWriter) AvailableBounds(
 		case IsUnavailable(end.Err):
 			skipped[at.Partition] = end.Err
 		default:
-			return nil, nil, failure.OfPartition(t.Name, at.Partition, end.Err)
+			return nil, nil, failure.OfPartition(topic.Name, at.Partition, end.Err)
 		}
 	}
 
 	if len(bounds) == 0 && len(skipped) > 0 {
-		return nil, nil, skipped.err(t.Name)
+		return nil, nil, skipped.err(topic.Name)
 	}
 	return bounds, skipped, ctx.Err()
 }
 
 // err returns the error of the first unavailable partition, or nil. It is for operations that must
 // not skip partitions.
-func (u SkippedPartitions) err(topic string) error {
-	if len(u) == 0 {
+func (s SkippedPartitions) err(topic string) error {
+	if len(s) == 0 {
 		return nil
 	}
-	first := slices.Min(slices.Collect(maps.Keys(u)))
-	return failure.OfPartition(topic, first, u[first])
+	first := slices.Min(slices.Collect(maps.Keys(s)))
+	return failure.OfPartition(topic, first, s[first])
 }
 
 // Summary lists the partitions, with a warning that names the cause for the first.
-func (u SkippedPartitions) Summary() Unavailable {
-	if len(u) == 0 {
+func (s SkippedPartitions) Summary() Unavailable {
+	if len(s) == 0 {
 		return Unavailable{}
 	}
 
-	numbers := slices.Sorted(maps.Keys(u))
+	partitions := slices.Sorted(maps.Keys(s))
 	cause := "leader not responding"
-	switch err := u[numbers[0]]; {
+	switch err := s[partitions[0]]; {
 	case errors.Is(err, kerr.LeaderNotAvailable):
 		cause = "no leader"
 	case errors.Is(err, kerr.KafkaStorageError):
@@ -113,21 +113,21 @@ func (u SkippedPartitions) Summary() Unavailable {
 	}
 
 	const maxListed = 20
-	list := wording.IDs(numbers[:min(len(numbers), maxListed)])
-	if len(numbers) > maxListed {
-		list = fmt.Sprintf("%s (%d in total)", list, len(numbers))
+	list := wording.IDs(partitions[:min(len(partitions), maxListed)])
+	if len(partitions) > maxListed {
+		list = fmt.Sprintf("%s (%d in total)", list, len(partitions))
 	}
 	warning := fmt.Sprintf("Partition %s is unavailable (%s). Its records are not included.", list, cause)
-	if len(numbers) > 1 {
+	if len(partitions) > 1 {
 		warning = fmt.Sprintf("Partitions %s are unavailable (%s). Their records are not included.", list, cause)
 	}
 
-	for _, p := range numbers[:min(len(numbers), maxListedRanges)] {
-		if failed, ok := errors.AsType[*failure.ReadError](u[p]); ok {
+	for _, p := range partitions[:min(len(partitions), maxListedRanges)] {
+		if failed, ok := errors.AsType[*failure.ReadError](s[p]); ok {
 			warning += fmt.Sprintf(" Reading partition %d stopped at offset %d.", p, failed.Offset)
 		}
 	}
-	return Unavailable{UnavailablePartitions: numbers, Warning: warning}
+	return Unavailable{UnavailablePartitions: partitions, Warning: warning}
 }
 
 // maxListedRanges limits the offsets that a message names.

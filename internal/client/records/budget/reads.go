@@ -86,16 +86,16 @@ type excerpt struct {
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
 // next, which after ErrRecordTooLarge or ErrRecordMemory is that of the record.
 func (b *Reads) DecodeRecords(
-	o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition, limit int64,
+	opts kgo.ProcessFetchPartitionOpts, resp *kmsg.FetchResponseTopicPartition, limit int64,
 ) (part kgo.FetchPartition, next int64) {
 	const magicAt = 16
-	if len(p.RecordBatches) > magicAt && p.RecordBatches[magicAt] < batch.Magic {
-		return kgo.ProcessFetchPartition(o, p, &legacyDecompressor{left: maxLegacyBytes}, nil)
+	if len(resp.RecordBatches) > magicAt && resp.RecordBatches[magicAt] < batch.Magic {
+		return kgo.ProcessFetchPartition(opts, resp, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
 
-	e := excerpt{memory: b.memory, from: o.Offset, limit: limit, largest: b.RecordBytes, distant: map[int64]int64{}}
+	e := excerpt{memory: b.memory, from: opts.Offset, limit: limit, largest: b.RecordBytes, distant: map[int64]int64{}}
 	// The batches before an error are returned without it. The next fetch starts with the batch that has failed.
-	err := e.read(p.RecordBatches, b.BatchBytes)
+	err := e.read(resp.RecordBatches, b.BatchBytes)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
 	}
@@ -107,15 +107,15 @@ func (b *Reads) DecodeRecords(
 		}
 		kept, err := b.memory.Buffer(int64(len(e.data)), e.overhead)
 		if err != nil {
-			return kgo.FetchPartition{Err: err}, o.Offset
+			return kgo.FetchPartition{Err: err}, opts.Offset
 		}
 		e.data = append(kept, e.data...)
 	}
 
 	// The library need not check CRCs, because read has checked those of the original batches.
-	trimmed := *p
-	trimmed.RecordBatches, o.DisableCRCValidation = e.data, true
-	part, next = kgo.ProcessFetchPartition(o, &trimmed, decompressed{}, nil)
+	trimmed := *resp
+	trimmed.RecordBatches, opts.DisableCRCValidation = e.data, true
+	part, next = kgo.ProcessFetchPartition(opts, &trimmed, decompressed{}, nil)
 
 	charged := context.WithValue(context.Background(), bufferKey{}, e.data)
 	for _, r := range part.Records {
@@ -133,17 +133,17 @@ type bufferKey struct{}
 // read appends batches until the excerpt is full. On error, data contains the batches before the failing one.
 func (e *excerpt) read(batches []byte, batchBytes int64) error {
 	for !e.full && len(batches) >= batch.HeaderSize {
-		h, err := batch.ParseHeader(batches)
+		header, err := batch.ParseHeader(batches)
 		if err != nil {
 			return kerr.CorruptMessage
 		}
-		if h.Size() > len(batches) {
+		if header.Size() > len(batches) {
 			return nil // a response may end with a partial batch
 		}
 
-		raw := batches[:h.Size()]
-		batches = batches[h.Size():]
-		if h.LastOffset() < e.from {
+		raw := batches[:header.Size()]
+		batches = batches[header.Size():]
+		if header.LastOffset() < e.from {
 			continue
 		}
 		if !batch.CheckCRC(raw) {
@@ -152,9 +152,9 @@ func (e *excerpt) read(batches []byte, batchBytes int64) error {
 
 		start := len(e.data)
 		limited := &io.LimitedReader{N: max(batch.OutputCap(len(raw)), batchBytes)}
-		err = batch.Stream(h.Codec(), raw[batch.HeaderSize:], func(r io.Reader) error {
+		err = batch.Stream(header.Codec(), raw[batch.HeaderSize:], func(r io.Reader) error {
 			limited.R = r
-			return e.readBatch(h, limited)
+			return e.readBatch(header, limited)
 		})
 		if err != nil {
 			e.data = e.data[:start]
@@ -171,33 +171,33 @@ func (e *excerpt) read(batches []byte, batchBytes int64) error {
 }
 
 // readBatch appends a batch, or as many of its records as fit.
-func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
+func (e *excerpt) readBatch(header batch.Header, records io.Reader) error {
 	if e.in == nil {
 		e.in = bufio.NewReader(records)
 	}
 	e.in.Reset(records)
 
 	// The header is written last, when the number of records and their length are known.
-	start, count, last := len(e.data), int32(0), int32(0)
+	start, count, lastDelta := len(e.data), int32(0), int32(0)
 	if err := e.grow(batch.HeaderSize); err != nil {
 		return err
 	}
 	e.data = e.data[:start+batch.HeaderSize]
 
-	previous := int32(-1)
-	for range h.Count {
+	previousDelta := int32(-1)
+	for range header.Count {
 		size, delta, timestampDelta, err := e.peekRecord()
 		if err != nil {
 			return err
 		}
 
 		// Brokers may not have looked inside a compressed batch. A wrong offset would make the reader skip other records.
-		if delta <= previous || delta > h.LastOffsetDelta {
+		if delta <= previousDelta || delta > header.LastOffsetDelta {
 			return kerr.CorruptMessage
 		}
-		previous = delta
+		previousDelta = delta
 
-		if h.BaseOffset+int64(delta) < e.from {
+		if header.BaseOffset+int64(delta) < e.from {
 			if _, err := e.in.Discard(size); err != nil {
 				return err
 			}
@@ -205,28 +205,28 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 		}
 
 		if e.records == 0 {
-			e.from = h.BaseOffset + int64(delta)
+			e.from = header.BaseOffset + int64(delta)
 		}
 		if e.full = e.records > 0 && int64(len(e.data)+size)+e.overhead > e.limit; !e.full {
 			err = e.readRecord(size)
 			e.full = err != nil && e.records > 0 // the next fetch reports the error
 		}
 		if e.full {
-			h.LastOffsetDelta = last // makes the next fetch continue within this batch
+			header.LastOffsetDelta = lastDelta // makes the next fetch continue within this batch
 			break
 		}
 		if err != nil {
 			return err
 		}
 
-		count, last = count+1, delta
+		count, lastDelta = count+1, delta
 
-		ms := h.BaseTimestamp + timestampDelta
-		if h.LogAppendTime() {
-			ms = h.MaxTimestamp
+		timestampMs := header.BaseTimestamp + timestampDelta
+		if header.LogAppendTime() {
+			timestampMs = header.MaxTimestamp
 		}
-		if (time.Duration(ms) * time.Millisecond).Milliseconds() != ms {
-			e.distant[h.BaseOffset+int64(delta)] = ms
+		if (time.Duration(timestampMs) * time.Millisecond).Milliseconds() != timestampMs {
+			e.distant[header.BaseOffset+int64(delta)] = timestampMs
 		}
 	}
 
@@ -235,8 +235,8 @@ func (e *excerpt) readBatch(h batch.Header, records io.Reader) error {
 		return nil
 	}
 
-	h.Count, h.BatchLength = count, h.BatchLength+int32(len(e.data)-start-h.Size())
-	batch.PutHeader(e.data[start:], h)
+	header.Count, header.BatchLength = count, header.BatchLength+int32(len(e.data)-start-header.Size())
+	batch.PutHeader(e.data[start:], header)
 	return nil
 }
 

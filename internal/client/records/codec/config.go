@@ -43,30 +43,30 @@ const maxURLs = 10
 // ParseURLs parses a comma-separated list of URLs, which may contain credentials. It returns the zero Config for an
 // empty list. The error does not contain the input.
 func ParseURLs(list string) (Config, error) {
-	var c Config
-	for one := range strings.SplitSeq(list, ",") {
-		if one = strings.TrimSpace(one); one == "" {
+	var config Config
+	for entry := range strings.SplitSeq(list, ",") {
+		if entry = strings.TrimSpace(entry); entry == "" {
 			continue
 		}
 
-		u, ok := web.ParseURL(one)
-		if !ok || u.Hostname() == "" || strings.ContainsAny(one, "?#") {
+		u, ok := web.ParseURL(entry)
+		if !ok || u.Hostname() == "" || strings.ContainsAny(entry, "?#") {
 			return Config{}, errors.New("invalid schema registry URL: expected http[s]://[user:password@]host:port[/path]")
 		}
 
 		// There is one login for all servers: that of the last URL that has one.
 		if u.User != nil {
-			c.User = u.User.Username()
-			c.Password, _ = u.User.Password()
+			config.User = u.User.Username()
+			config.Password, _ = u.User.Password()
 		}
 		u.User = nil
-		c.URLs = append(c.URLs, strings.TrimSuffix(u.String(), "/"))
+		config.URLs = append(config.URLs, strings.TrimSuffix(u.String(), "/"))
 	}
 
-	if len(c.URLs) > maxURLs {
+	if len(config.URLs) > maxURLs {
 		return Config{}, fmt.Errorf("a schema registry can have at most %d URLs", maxURLs)
 	}
-	return c, nil
+	return config, nil
 }
 
 // Configured reports whether the cluster has a registry.

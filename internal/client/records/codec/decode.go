@@ -123,10 +123,10 @@ func (d Decoded) Editable() []byte {
 	return text
 }
 
-// Decode decodes the key or the value of r, which must not be null. If detect is true, ok is false for data that is
-// probably in another format.
-func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool) {
-	data := schemaclient.DataOf(r, key)
+// Decode decodes the key or the value of a record, which must not be null. If detect is true, ok is false for data
+// that is probably in another format.
+func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok bool) {
+	data := schemaclient.DataOf(record, key)
 	id, _, framed := schema.Unframe(data.Bytes, data.Header)
 	strength := explicit
 	switch {
@@ -155,8 +155,8 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	}
 
 	data.Subject = d.registry.SubjectOf(d.topic, key)
-	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
-	if l == nil {
+	found, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
+	if found == nil {
 		out.Problem = problem
 		tried := d.lookups[lookupKey{id, data.Subject}]
 		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
@@ -164,7 +164,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 		return out, unsettled || strength == explicit || (strength == likely && !isUUID(data.Bytes))
 	}
 
-	own := d.decodeWith(l, data, &out)
+	own := d.decodeWith(found, data, &out)
 	if out.Text == nil {
 		return out, strength == explicit || (strength == likely && !isUUID(data.Bytes))
 	}
@@ -178,40 +178,40 @@ func isUUID(data []byte) bool {
 }
 
 // decodeWith fills in out, and reports whether the schema is registered under one of the topic's subjects.
-func (d *Decoder) decodeWith(l *lookup, data schemaclient.Data, out *Decoded) (own bool) {
-	f, err := schemaclient.Framed{Schema: l.schema}, error(nil)
-	if f.Message, f.Payload, err = l.schema.Type().Payload(data.Bytes, data.Header); err == nil {
-		out.Text, err = serde.Convert(f.Payload, func(b []byte) ([]byte, error) { return l.schema.DecodePlain(b, f.Message) })
+func (d *Decoder) decodeWith(found *lookup, data schemaclient.Data, out *Decoded) (own bool) {
+	framed, err := schemaclient.Framed{Schema: found.schema}, error(nil)
+	if framed.Message, framed.Payload, err = found.schema.Type().Payload(data.Bytes, data.Header); err == nil {
+		out.Text, err = serde.Convert(framed.Payload, func(b []byte) ([]byte, error) { return found.schema.DecodePlain(b, framed.Message) })
 	}
 
-	v, name := out.Schema, ""
-	v.Type, v.ID = SchemaType(l.schema.Type()), cmp.Or(v.ID, l.usage.number)
+	info, name := out.Schema, ""
+	info.Type, info.ID = SchemaType(found.schema.Type()), cmp.Or(info.ID, found.usage.number)
 	if err != nil {
 		out.Problem = "The data does not match its schema. " + Sentence(err.Error())
 	} else {
-		name = l.schema.RecordName(f.Message)
-		if l.schema.Type() == schema.Protobuf {
-			v.Message = name
+		name = found.schema.RecordName(framed.Message)
+		if found.schema.Type() == schema.Protobuf {
+			info.Message = name
 		}
 	}
 
-	out.writer = f
+	out.writer = framed
 	// The topic's own subjects are those of its template and of TopicRecordNameStrategy. Without one, the first subject is shown.
-	i := slices.IndexFunc(l.usage.versions, func(u SubjectVersion) bool {
+	i := slices.IndexFunc(found.usage.versions, func(u SubjectVersion) bool {
 		return u.Subject == data.Subject || u.Subject == d.topic+"-"+name
 	})
-	if len(l.usage.versions) > 0 {
-		u := l.usage.versions[max(i, 0)]
-		v.Subject, v.Version = u.Subject, u.Version
+	if len(found.usage.versions) > 0 {
+		u := found.usage.versions[max(i, 0)]
+		info.Subject, info.Version = u.Subject, u.Version
 	}
 	return i >= 0
 }
 
 // find returns the successful lookup of a schema, or nil and the reason.
-func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem string) {
-	l := d.lookups[k]
-	if l != nil && l.counted && l.err == nil {
-		return l, ""
+func (d *Decoder) find(key lookupKey, budget budgetKey) (found *lookup, problem string) {
+	entry := d.lookups[key]
+	if entry != nil && entry.counted && entry.err == nil {
+		return entry, ""
 	}
 
 	now := d.registry.now()
@@ -222,36 +222,36 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 
 	mayStart := d.waited < d.Wait && d.failed[budget] < budget.evidence.maxFailures()
 	// A failed lookup is repeated after retryAfter. One that is still running is awaited again.
-	if mayStart && (l == nil || (l.counted && now.Sub(l.started) > retryAfter)) {
+	if mayStart && (entry == nil || (entry.counted && now.Sub(entry.started) > retryAfter)) {
 		if d.bytes += 1 << 10; d.bytes > maxDecoderBytes {
 			clear(d.lookups)
 			d.bytes = 0
 		}
-		l = &lookup{started: now, done: make(chan struct{})}
-		d.lookups[k] = l
-		go d.registry.run(l, k)
+		entry = &lookup{started: now, done: make(chan struct{})}
+		d.lookups[key] = entry
+		go d.registry.run(entry, key)
 	}
 
 	switch {
-	case l == nil && d.waited < d.Wait:
-		return nil, cmp.Or(d.outage, fmt.Sprintf("Schema %s was not looked up, because too many other lookups failed.", k.id))
-	case l == nil || !d.await(l):
+	case entry == nil && d.waited < d.Wait:
+		return nil, cmp.Or(d.outage, fmt.Sprintf("Schema %s was not looked up, because too many other lookups failed.", key.id))
+	case entry == nil || !d.await(entry):
 		return nil, "The schema registry did not respond in time."
-	case l.err == nil:
-		l.counted, d.outage = true, ""
-		d.bytes += l.schema.Size()
-		return l, ""
+	case entry.err == nil:
+		entry.counted, d.outage = true, ""
+		d.bytes += entry.schema.Size()
+		return entry, ""
 	}
 
-	problem = fmt.Sprintf("Failed to load schema %s. %s", k.id, Reason(l.err))
-	if ErrorCode(l.err) == sr.ErrSchemaNotFound.Code {
-		problem = fmt.Sprintf("Schema %s is not in the schema registry, or you are not allowed to read it.", k.id)
-	} else if ErrorCode(l.err) == 0 { // not an error code of the registry
-		d.outage = Reason(l.err)
+	problem = fmt.Sprintf("Failed to load schema %s. %s", key.id, Reason(entry.err))
+	if ErrorCode(entry.err) == sr.ErrSchemaNotFound.Code {
+		problem = fmt.Sprintf("Schema %s is not in the schema registry, or you are not allowed to read it.", key.id)
+	} else if ErrorCode(entry.err) == 0 { // not an error code of the registry
+		d.outage = Reason(entry.err)
 	}
 
-	if !l.counted {
-		l.counted = true
+	if !entry.counted {
+		entry.counted = true
 		d.failed[budget]++
 	}
 	return nil, problem
@@ -289,44 +289,44 @@ func (r *Registry) run(l *lookup, k lookupKey) {
 }
 
 // usageOf returns the versions that have a schema, as far as the registry reports them.
-func (r *Registry) usageOf(ctx context.Context, k lookupKey) usage {
+func (r *Registry) usageOf(ctx context.Context, key lookupKey) usage {
 	r.mu.Lock()
-	u, ok := r.usages[k]
+	result, ok := r.usages[key]
 	r.mu.Unlock()
-	if ok && r.now().Before(u.expires) {
-		return u
+	if ok && r.now().Before(result.expires) {
+		return result
 	}
 
-	u = usage{number: int(k.id.Number), expires: r.now().Add(usageTTL)}
-	prefix, _ := schemaclient.SplitContext(k.subject)
-	if k.id.IsGUID() {
-		ids, err := r.Client.SchemaIDsByGUID(ctx, k.id.String())
+	result = usage{number: int(key.id.Number), expires: r.now().Add(usageTTL)}
+	prefix, _ := schemaclient.SplitContext(key.subject)
+	if key.id.IsGUID() {
+		ids, err := r.Client.SchemaIDsByGUID(ctx, key.id.String())
 		if err != nil || len(ids) == 0 {
-			return u
+			return result
 		}
-		u.number = ids[0].ID
+		result.number = ids[0].ID
 		if ids[0].Context != "." && ids[0].Context != "" {
 			prefix = ":" + ids[0].Context + ":"
 		}
 	}
 
-	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", u.number), &u.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
-		return u
+	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", result.number), &result.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
+		return result
 	}
 
 	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
-	if i := slices.IndexFunc(u.versions, func(v SubjectVersion) bool { return v.Subject == k.subject }); i >= 0 {
-		u.versions = u.versions[i : i+1]
+	if i := slices.IndexFunc(result.versions, func(v SubjectVersion) bool { return v.Subject == key.subject }); i >= 0 {
+		result.versions = result.versions[i : i+1]
 	}
-	u.versions = slices.Clone(u.versions[:min(len(u.versions), 20)])
+	result.versions = slices.Clone(result.versions[:min(len(result.versions), 20)])
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.usages) >= maxUsages {
 		clear(r.usages)
 	}
-	r.usages[k] = u
-	return u
+	r.usages[key] = result
+	return result
 }
 
 // ForgetUsages is called after versions were added or removed.

@@ -26,18 +26,18 @@ type Encoder struct {
 }
 
 // Encoder fetches the selected schema. topicSubject selects the context in which an ID is looked up.
-func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject string) (*Encoder, error) {
-	e := &Encoder{inHeader: in.InHeader}
+func (r *Registry) Encoder(ctx context.Context, selected RecordSchema, topicSubject string) (*Encoder, error) {
+	encoder := &Encoder{inHeader: selected.InHeader}
 	var err error
 	switch {
-	case in.ID < 0 || in.ID > math.MaxInt32 || in.Version < 0:
+	case selected.ID < 0 || selected.ID > math.MaxInt32 || selected.Version < 0:
 		return nil, failure.Invalid("", "Invalid schema ID or version.")
-	case in.ID != 0 || in.GUID != "":
-		if e.id, err = parseID(int32(in.ID), in.GUID); err == nil {
-			e.schema, err = r.Client.Schema(ctx, e.id, topicSubject)
+	case selected.ID != 0 || selected.GUID != "":
+		if encoder.id, err = parseID(int32(selected.ID), selected.GUID); err == nil {
+			encoder.schema, err = r.Client.Schema(ctx, encoder.id, topicSubject)
 		}
-	case in.Subject != "":
-		err = r.selectVersion(ctx, e, in)
+	case selected.Subject != "":
+		err = r.selectVersion(ctx, encoder, selected)
 	default:
 		return nil, failure.Invalid("", "A schema must be selected by id, guid or subject.")
 	}
@@ -45,30 +45,30 @@ func (r *Registry) Encoder(ctx context.Context, in RecordSchema, topicSubject st
 		return nil, Explain(err)
 	}
 
-	if in.Message != "" {
-		messages := e.schema.Messages()
-		i := slices.IndexFunc(messages, func(m schema.Message) bool { return m.Name == in.Message })
+	if selected.Message != "" {
+		messages := encoder.schema.Messages()
+		i := slices.IndexFunc(messages, func(m schema.Message) bool { return m.Name == selected.Message })
 		if i < 0 {
-			return nil, failure.Invalid("message", "The schema has no message "+wording.Clip(in.Message, 200)+".")
+			return nil, failure.Invalid("message", "The schema has no message "+wording.Clip(selected.Message, 200)+".")
 		}
-		e.message = messages[i].Index
+		encoder.message = messages[i].Index
 	}
-	return e, nil
+	return encoder, nil
 }
 
-// selectVersion sets the ID and the schema of e from the subject and version that are selected.
-func (r *Registry) selectVersion(ctx context.Context, e *Encoder, in RecordSchema) error {
-	d, err := r.Definition(ctx, in.Subject, in.Version)
+// selectVersion sets the ID and the schema of encoder from the subject and version that are selected.
+func (r *Registry) selectVersion(ctx context.Context, encoder *Encoder, selected RecordSchema) error {
+	definition, err := r.Definition(ctx, selected.Subject, selected.Version)
 	if err != nil {
 		return err
 	}
-	if !in.InHeader { // Confluent's serializers write the ID in a prefix and the GUID in a header
-		d.GUID = ""
+	if !selected.InHeader { // Confluent's serializers write the ID in a prefix and the GUID in a header
+		definition.GUID = ""
 	}
-	if e.id, err = parseID(d.ID, d.GUID); err != nil {
+	if encoder.id, err = parseID(definition.ID, definition.GUID); err != nil {
 		return err
 	}
-	e.schema, err = r.Client.Parse(ctx, d)
+	encoder.schema, err = r.Client.Parse(ctx, definition)
 	return err
 }
 
@@ -106,15 +106,15 @@ func (e *Encoder) IsFirstMessage() bool {
 	return len(e.message) == 0 || slices.Equal(e.message, []int{0})
 }
 
-// Encode replaces the JSON in the key or the value of r with its serialized form. Null stays null. An existing schema ID
-// header is removed, because consumers would prefer it to the new ID.
-func (e *Encoder) Encode(r *kgo.Record, key bool) error {
-	data, field := &r.Value, "value"
+// Encode replaces the JSON in the key or the value of a record with its serialized form. Null stays null. An existing schema
+// ID header is removed, because consumers would prefer it to the new ID.
+func (e *Encoder) Encode(record *kgo.Record, key bool) error {
+	data, field := &record.Value, "value"
 	if key {
-		data, field = &r.Key, "key"
+		data, field = &record.Key, "key"
 	}
 
-	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == schema.Header(key) })
+	record.Headers = slices.DeleteFunc(record.Headers, func(h kgo.RecordHeader) bool { return h.Key == schema.Header(key) })
 	if *data == nil {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (e *Encoder) Encode(r *kgo.Record, key bool) error {
 
 	id := e.schema.Type().AppendID(nil, e.id, e.message)
 	if e.inHeader {
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: schema.Header(key), Value: id})
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: schema.Header(key), Value: id})
 		id = []byte{} // an empty payload must not become null
 	}
 	*data = append(id, payload...)

@@ -76,18 +76,18 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 			continue
 		}
 
-		s, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: string(text), Dependencies: appendImports(nil, roots, text)})
+		parsed, err := schema.Parse(schema.Source{Type: schema.Protobuf, Text: string(text), Dependencies: appendImports(nil, roots, text)})
 		if err != nil {
 			return nil, fmt.Errorf("failed to compile %s (if it has imports, name the directory that they are relative to): %w", file, err)
 		}
 
-		switch e, err := namedType(s, message, file); {
+		switch encoder, err := namedType(parsed, message, file); {
 		case err != nil:
 			missing = err
-		case found != nil && found.schema.Canonical() != s.Canonical():
+		case found != nil && found.schema.Canonical() != parsed.Canonical():
 			return nil, fmt.Errorf("both %s and another file define the message %s; name only one of them", file, message)
 		default:
-			found = e
+			found = encoder
 		}
 	}
 

@@ -45,35 +45,36 @@ type Registry struct {
 
 // Open returns a registry without sending a request. dial connects to http URLs and dialTLS to https URLs; dial may be
 // nil. Idle connections are closed when ctx is canceled.
-func Open(ctx context.Context, c Config, dial, dialTLS Dialer, now func() time.Time) (*Registry, error) {
+func Open(ctx context.Context, config Config, dial, dialTLS Dialer, now func() time.Time) (*Registry, error) {
 	var next http.RoundTripper
-	urls := c.URLs
-	if c.BuiltIn != nil {
-		next, urls = c.BuiltIn(c.Principal, c.From), []string{"http://localhost"} // the URL is a placeholder: BuiltIn does not dial
+	urls := config.URLs
+	if config.BuiltIn != nil {
+		// The URL is a placeholder, because BuiltIn does not dial.
+		next, urls = config.BuiltIn(config.Principal, config.From), []string{"http://localhost"}
 	} else {
-		t := &http.Transport{
+		transport := &http.Transport{
 			DialContext: dial, DialTLSContext: dialTLS, MaxIdleConnsPerHost: ParallelRequests, MaxConnsPerHost: 4 * ParallelRequests,
 			IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 		}
 		if len(urls) > 1 {
-			t.ResponseHeaderTimeout = requestTimeout / 3 // leaves time for the next server if one is frozen
+			transport.ResponseHeaderTimeout = requestTimeout / 3 // leaves time for the next server if one is frozen
 		}
-		context.AfterFunc(ctx, t.CloseIdleConnections)
-		next = t
-		if c.Token != nil {
-			next = bearerTransport{t, c.Token}
+		context.AfterFunc(ctx, transport.CloseIdleConnections)
+		next = transport
+		if config.Token != nil {
+			next = bearerTransport{transport, config.Token}
 		}
 	}
 
-	o := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
-	if c.User != "" {
-		o.Login = url.UserPassword(c.User, c.Password)
+	opts := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
+	if config.User != "" {
+		opts.Login = url.UserPassword(config.User, config.Password)
 	}
-	client, err := schemaclient.New(o)
+	client, err := schemaclient.New(opts)
 	if err != nil {
 		return nil, err
 	}
-	return &Registry{Config: c, ctx: ctx, now: now, Client: client, usages: map[lookupKey]usage{}}, nil
+	return &Registry{Config: config, ctx: ctx, now: now, Client: client, usages: map[lookupKey]usage{}}, nil
 }
 
 // FromClient returns the registry behind an existing client, with the default subject names.
@@ -160,18 +161,19 @@ func Explain(err error) error {
 		return own
 	}
 
-	f := &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable}
+	explained := &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeNotAvailable}
 	response, rejected := errors.AsType[*sr.ResponseError](err)
 	network, unreachable := errors.AsType[*url.Error](err)
 	switch text := Sentence(err.Error()); {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || (unreachable && network.Timeout()):
-		f.Status, f.Code, f.Message = http.StatusGatewayTimeout, failure.CodeTimedOut, "The schema registry did not respond in time."
+		explained.Status, explained.Code, explained.Message = http.StatusGatewayTimeout, failure.CodeTimedOut,
+			"The schema registry did not respond in time."
 	case unreachable:
-		f.Message = "The schema registry is unavailable: " + wording.Clip(network.Err.Error(), 300) + "."
+		explained.Message = "The schema registry is unavailable: " + wording.Clip(network.Err.Error(), 300) + "."
 	case !rejected:
 		return failure.Invalid("schema", text)
 	case response.StatusCode == http.StatusUnauthorized:
-		f.Message = "The schema registry rejected the credentials."
+		explained.Message = "The schema registry rejected the credentials."
 	case response.StatusCode == http.StatusForbidden:
 		return failure.Forbidden("The schema registry denied access: " + text)
 	case schemaclient.IsNotFound(err):
@@ -179,11 +181,11 @@ func Explain(err error) error {
 	case response.ErrorCode == sr.ErrInvalidSchema.Code:
 		return failure.Invalid("schema", text)
 	case response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusUnprocessableEntity:
-		f.Status, f.Code, f.Message = http.StatusConflict, failure.CodeInvalid, text
+		explained.Status, explained.Code, explained.Message = http.StatusConflict, failure.CodeInvalid, text
 	default:
-		f.Message = "The schema registry returned an error: " + text
+		explained.Message = "The schema registry returned an error: " + text
 	}
-	return f
+	return explained
 }
 
 // Reason returns the user-facing message of an error.

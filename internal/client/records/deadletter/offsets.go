@@ -44,18 +44,18 @@ func (o *Offsets) AddRange(from, to int64) {
 }
 
 // add adds a range, merging it with those that it overlaps or adjoins.
-func (o *Offsets) add(n offsetRange) {
-	if n.last < o.Next {
+func (o *Offsets) add(added offsetRange) {
+	if added.last < o.Next {
 		return
 	}
 
-	from, _ := slices.BinarySearchFunc(o.ranges, n.first, func(r offsetRange, first int64) int { return compare(r.last+1, first) })
+	from, _ := slices.BinarySearchFunc(o.ranges, added.first, func(r offsetRange, first int64) int { return compare(r.last+1, first) })
 	to := from
-	for to < len(o.ranges) && o.ranges[to].first <= n.last+1 {
-		n.first, n.last = min(n.first, o.ranges[to].first), max(n.last, o.ranges[to].last)
+	for to < len(o.ranges) && o.ranges[to].first <= added.last+1 {
+		added.first, added.last = min(added.first, o.ranges[to].first), max(added.last, o.ranges[to].last)
 		to++
 	}
-	o.ranges = slices.Replace(o.ranges, from, to, n)
+	o.ranges = slices.Replace(o.ranges, from, to, added)
 
 	o.StartAt(o.Next) // the first range may now adjoin Next
 }
@@ -116,22 +116,22 @@ func (o *Offsets) Metadata() (text string, whole bool) {
 
 // ParseOffsets decodes the set stored in a committed offset and its metadata.
 func ParseOffsets(next int64, metadata string) *Offsets {
-	o := &Offsets{Next: max(0, next)}
+	offsets := &Offsets{Next: max(0, next)}
 	text, ok := strings.CutPrefix(metadata, mark)
 	if !ok {
-		return o
+		return offsets
 	}
 
-	at := o.Next
+	at := offsets.Next
 	for _, part := range strings.Fields(text) {
 		gap, length, _ := strings.Cut(part, "+")
-		skip, err := strconv.ParseInt(gap, 36, 64)
-		n, err2 := strconv.ParseInt("0"+length, 36, 64) // the length is omitted for a single offset
-		if err != nil || err2 != nil || skip < 0 || at+skip+n < at {
-			return o // not written by Metadata
+		skip, gapErr := strconv.ParseInt(gap, 36, 64)
+		n, lengthErr := strconv.ParseInt("0"+length, 36, 64) // the length is omitted for a single offset
+		if gapErr != nil || lengthErr != nil || skip < 0 || at+skip+n < at {
+			return offsets // not written by Metadata
 		}
-		o.add(offsetRange{at + skip, at + skip + n})
+		offsets.add(offsetRange{at + skip, at + skip + n})
 		at += skip + n
 	}
-	return o
+	return offsets
 }

@@ -72,30 +72,38 @@ func latest(headers []kgo.RecordHeader) (family, bool) {
 // Of returns the origin described by a record's headers, or nil if there is none. If the record has failed several
 // times, it describes the latest failure.
 func Of(headers []kgo.RecordHeader) *Origin {
-	f, ok := latest(headers)
+	source, ok := latest(headers)
 	if !ok {
 		return nil
 	}
 
-	at := map[string][]byte{}
+	values := map[string][]byte{}
 	for _, h := range headers {
-		if name, ok := strings.CutPrefix(h.Key, f.prefix); ok {
-			at[name] = h.Value
+		if name, ok := strings.CutPrefix(h.Key, source.prefix); ok {
+			values[name] = h.Value
 		}
 	}
-	if len(at[f.topic]) == 0 { // a later header with the same name can be empty
+	if len(values[source.topic]) == 0 { // a later header with the same name can be empty
 		return nil
 	}
 
-	o := &Origin{By: f.by, Topic: string(at[f.topic]), Partition: int32(number(at[f.partition], 4)), Offset: number(at[f.offset], 8),
-		Reader: string(at[f.reader]), Error: string(at[f.class]), Message: string(at[f.message]), Trace: string(at[f.trace])}
-	if f.by == "spring" && o.Error == "" {
-		o.Error = string(at["exception-fqcn"])
+	origin := &Origin{
+		By:        source.by,
+		Topic:     string(values[source.topic]),
+		Partition: int32(number(values[source.partition], 4)),
+		Offset:    number(values[source.offset], 8),
+		Reader:    string(values[source.reader]),
+		Error:     string(values[source.class]),
+		Message:   string(values[source.message]),
+		Trace:     string(values[source.trace]),
 	}
-	if n := number(at[f.at], 2); f.at != "" && n > 0 {
-		o.Attempts = int(n)
+	if source.by == "spring" && origin.Error == "" {
+		origin.Error = string(values["exception-fqcn"])
 	}
-	return o
+	if n := number(values[source.at], 2); source.at != "" && n > 0 {
+		origin.Attempts = int(n)
+	}
+	return origin
 }
 
 // number decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is

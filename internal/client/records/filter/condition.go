@@ -17,20 +17,20 @@ type compareNode struct {
 
 func (n compareNode) test(r *Record) (bool, error) {
 	hit := false
-	var inner error
+	var innerErr error
 	err := n.a.each(r, func(a value) bool {
-		inner = n.b.each(r, func(b value) bool {
+		innerErr = n.b.each(r, func(b value) bool {
 			hit = satisfies(n.op, a, b)
 			return !hit
 		})
-		return !hit && inner == nil
+		return !hit && innerErr == nil
 	})
 
 	switch {
 	case err != nil:
 		return false, err
-	case inner != nil:
-		return false, inner
+	case innerErr != nil:
+		return false, innerErr
 	case n.op == "!=":
 		return !hit, nil
 	}

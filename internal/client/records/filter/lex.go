@@ -37,64 +37,64 @@ func lex(src string) ([]token, error) {
 		return nil, &Error{0, 1, "The expression is not valid UTF-8."}
 	}
 
-	r := []rune(src)
-	var all []token
-	for i := 0; i < len(r); {
-		switch c := r[i]; {
+	runes := []rune(src)
+	var tokens []token
+	for i := 0; i < len(runes); {
+		switch c := runes[i]; {
 		case unicode.IsSpace(c):
 			i++
 		case c == '"' || c == '\'':
-			t, err := lexText(r, i)
+			t, err := lexText(runes, i)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, t)
+			tokens = append(tokens, t)
 			i += t.len
-		case (c >= '0' && c <= '9') || (c == '-' && i+1 < len(r) && r[i+1] >= '0' && r[i+1] <= '9'):
-			t, err := lexNumber(r, i)
+		case (c >= '0' && c <= '9') || (c == '-' && i+1 < len(runes) && runes[i+1] >= '0' && runes[i+1] <= '9'):
+			t, err := lexNumber(runes, i)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, t)
+			tokens = append(tokens, t)
 			i += t.len
 		case isNameStart(c):
-			n := i + 1
-			for n < len(r) && (isNameStart(r[n]) || unicode.IsDigit(r[n])) {
-				n++
+			end := i + 1
+			for end < len(runes) && (isNameStart(runes[end]) || unicode.IsDigit(runes[end])) {
+				end++
 			}
-			all = append(all, token{tokName, string(r[i:n]), i, n - i})
-			i = n
+			tokens = append(tokens, token{tokName, string(runes[i:end]), i, end - i})
+			i = end
 		default:
-			t, err := lexSymbol(r, i)
+			t, err := lexSymbol(runes, i)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, t)
+			tokens = append(tokens, t)
 			i += t.len
 		}
 	}
-	return append(all, token{tokEnd, "", len(r), 0}), nil
+	return append(tokens, token{tokEnd, "", len(runes), 0}), nil
 }
 
 func isNameStart(c rune) bool { return c == '_' || c == '$' || unicode.IsLetter(c) }
 
-func lexText(r []rune, from int) (token, error) {
-	quote := r[from]
+func lexText(runes []rune, from int) (token, error) {
+	quote := runes[from]
 	var b strings.Builder
-	for i := from + 1; i < len(r); i++ {
+	for i := from + 1; i < len(runes); i++ {
 		switch {
-		case r[i] == quote:
+		case runes[i] == quote:
 			return token{tokText, b.String(), from, i + 1 - from}, nil
-		case r[i] != '\\':
-			b.WriteRune(r[i])
+		case runes[i] != '\\':
+			b.WriteRune(runes[i])
 			continue
 		}
 
 		i++
-		if i == len(r) {
+		if i == len(runes) {
 			break
 		}
-		switch r[i] {
+		switch runes[i] {
 		case 'n':
 			b.WriteByte('\n')
 		case 't':
@@ -102,24 +102,24 @@ func lexText(r []rune, from int) (token, error) {
 		case 'r':
 			b.WriteByte('\r')
 		case '\\', '"', '\'':
-			b.WriteRune(r[i])
+			b.WriteRune(runes[i])
 		default: // unknown escapes are preserved for use in regular expressions
 			b.WriteByte('\\')
-			b.WriteRune(r[i])
+			b.WriteRune(runes[i])
 		}
 	}
-	return token{}, &Error{from, len(r) - from, "Missing closing quote."}
+	return token{}, &Error{from, len(runes) - from, "Missing closing quote."}
 }
 
-func lexNumber(r []rune, from int) (token, error) {
+func lexNumber(runes []rune, from int) (token, error) {
 	i := from + 1
-	for i < len(r) &&
-		(unicode.IsDigit(r[i]) || strings.ContainsRune(".eE_", r[i]) ||
-			(strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1]))) {
+	for i < len(runes) &&
+		(unicode.IsDigit(runes[i]) || strings.ContainsRune(".eE_", runes[i]) ||
+			(strings.ContainsRune("+-", runes[i]) && strings.ContainsRune("eE", runes[i-1]))) {
 		i++
 	}
 
-	text := strings.ReplaceAll(string(r[from:i]), "_", "")
+	text := strings.ReplaceAll(string(runes[from:i]), "_", "")
 	if _, ok := parseNumber([]byte(text)); !ok {
 		return token{}, &Error{from, i - from, "Invalid number."}
 	}
@@ -127,18 +127,18 @@ func lexNumber(r []rune, from int) (token, error) {
 }
 
 // lexSymbol returns the symbol at an index. Those of two characters are tried first, so that <= is not taken for <.
-func lexSymbol(r []rune, from int) (token, error) {
-	for _, sign := range []string{"==", "!=", "<=", ">=", "&&", "||", "<", ">", "!", "(", ")", "[", "]", ",", ".", "*"} {
-		if strings.HasPrefix(string(r[from:min(len(r), from+2)]), sign) {
-			return token{tokSymbol, sign, from, len(sign)}, nil
+func lexSymbol(runes []rune, from int) (token, error) {
+	for _, symbol := range []string{"==", "!=", "<=", ">=", "&&", "||", "<", ">", "!", "(", ")", "[", "]", ",", ".", "*"} {
+		if strings.HasPrefix(string(runes[from:min(len(runes), from+2)]), symbol) {
+			return token{tokSymbol, symbol, from, len(symbol)}, nil
 		}
 	}
 
-	switch r[from] {
+	switch runes[from] {
 	case '=':
 		return token{}, &Error{from, 1, "Use == instead of = for comparisons."}
 	case '&', '|':
-		return token{}, &Error{from, 1, fmt.Sprintf("Unexpected single %c. Use && (and) or || (or).", r[from])}
+		return token{}, &Error{from, 1, fmt.Sprintf("Unexpected single %c. Use && (and) or || (or).", runes[from])}
 	}
-	return token{}, &Error{from, 1, fmt.Sprintf("Unexpected character %q.", r[from])}
+	return token{}, &Error{from, 1, fmt.Sprintf("Unexpected character %q.", runes[from])}
 }

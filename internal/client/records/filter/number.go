@@ -78,17 +78,17 @@ func scanNumber(b []byte, i int) (int, bool) {
 	if i < len(b) && b[i] == '-' {
 		i++
 	}
-	n := digits(b, i)
-	if n == i || (b[i] == '0' && n > i+1) {
+	end := digits(b, i)
+	if end == i || (b[i] == '0' && end > i+1) {
 		return i, false
 	}
-	i = n
+	i = end
 
 	if i < len(b) && b[i] == '.' {
-		if n = digits(b, i+1); n == i+1 {
+		if end = digits(b, i+1); end == i+1 {
 			return i, false
 		}
-		i = n
+		i = end
 	}
 
 	if i < len(b) && (b[i] == 'e' || b[i] == 'E') {
@@ -96,10 +96,10 @@ func scanNumber(b []byte, i int) (int, bool) {
 		if i < len(b) && (b[i] == '+' || b[i] == '-') {
 			i++
 		}
-		if n = digits(b, i); n == i {
+		if end = digits(b, i); end == i {
 			return i, false
 		}
-		i = n
+		i = end
 	}
 	return i, true
 }

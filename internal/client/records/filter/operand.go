@@ -32,27 +32,27 @@ type field struct {
 	path   []step
 }
 
-func (f field) each(r *Record, fn func(value) bool) error {
+func (f field) each(record *Record, fn func(value) bool) error {
 	switch f.name {
 	case "partition":
-		fn(value{kind: numeric, num: number{whole: int64(r.Partition)}, text: strconv.Itoa(int(r.Partition))})
+		fn(value{kind: numeric, num: number{whole: int64(record.Partition)}, text: strconv.Itoa(int(record.Partition))})
 		return nil
 	case "offset":
-		fn(value{kind: numeric, num: number{whole: r.Offset}, text: strconv.FormatInt(r.Offset, 10)})
+		fn(value{kind: numeric, num: number{whole: record.Offset}, text: strconv.FormatInt(record.Offset, 10)})
 		return nil
 	case "timestamp":
-		fn(value{kind: numeric, num: number{whole: r.Timestamp}, text: strconv.FormatInt(r.Timestamp, 10)})
+		fn(value{kind: numeric, num: number{whole: record.Timestamp}, text: strconv.FormatInt(record.Timestamp, 10)})
 		return nil
 	case "topic":
-		fn(value{kind: textual, text: r.Topic})
+		fn(value{kind: textual, text: record.Topic})
 		return nil
 	}
 
-	b, there := f.bytes(r)
+	b, present := f.bytes(record)
 	switch {
-	case f.name == "key" && r.KeyUndecoded, f.name == "value" && r.ValueUndecoded, !there && r.HeadersIncomplete:
+	case f.name == "key" && record.KeyUndecoded, f.name == "value" && record.ValueUndecoded, !present && record.HeadersIncomplete:
 		return ErrUndecoded
-	case !there:
+	case !present:
 		fn(value{})
 		return nil
 	case len(f.path) == 0:

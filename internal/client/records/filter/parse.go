@@ -113,9 +113,9 @@ func (p *parser) is(kind tokenKind, texts ...string) bool {
 
 func (p *parser) errorAt(t token, text string) error { return &Error{t.pos, max(1, t.len), text} }
 
-func (p *parser) expect(sign string) error {
-	if !p.is(tokSymbol, sign) {
-		return p.errorAt(p.peek(), "Expected "+sign+" here.")
+func (p *parser) expect(symbol string) error {
+	if !p.is(tokSymbol, symbol) {
+		return p.errorAt(p.peek(), "Expected "+symbol+" here.")
 	}
 	p.next()
 	return nil
@@ -184,7 +184,7 @@ func (p *parser) condition() (node, error) {
 	}
 
 	first := p.peek()
-	a, err := p.operand()
+	left, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
@@ -192,13 +192,13 @@ func (p *parser) condition() (node, error) {
 	switch op := p.peek(); {
 	case p.is(tokSymbol, operators...) || p.is(tokName, wordOperators...):
 		p.next()
-		return p.comparison(a, op.text)
+		return p.comparison(left, op.text)
 	case p.is(tokName, "in"):
 		p.next()
-		return p.list(a)
+		return p.list(left)
 	case p.is(tokName, "matches"):
 		p.next()
-		return p.regularExpression(a)
+		return p.regularExpression(left)
 	}
 
 	// An operand without an operator is a search if it is a string, and otherwise tests for true.
@@ -208,28 +208,28 @@ func (p *parser) condition() (node, error) {
 	case tokNumber:
 		return nil, p.errorAt(first, "A number is not a condition. Compare it with a field.")
 	}
-	if f, ok := a.(field); ok && len(f.path) == 0 && f.header == "" {
+	if f, ok := left.(field); ok && len(f.path) == 0 && f.header == "" {
 		return nil, p.errorAt(first, first.text+" is not a condition. Compare it with a value, for example "+first.text+` == "…".`)
 	}
-	return truthNode{a}, nil
+	return truthNode{left}, nil
 }
 
-func (p *parser) comparison(a operand, op string) (node, error) {
+func (p *parser) comparison(left operand, op string) (node, error) {
 	at := p.peek()
-	b, err := p.operand()
+	right, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
-	if hasWildcard(a) && hasWildcard(b) {
+	if hasWildcard(left) && hasWildcard(right) {
 		return nil, p.errorAt(at, "Only one side of a comparison can use [*].")
 	}
 
 	// The timestamp field can be on either side.
-	if a, err = p.parseTime(a, b, at); err != nil {
+	if left, err = p.parseTime(left, right, at); err != nil {
 		return nil, err
 	}
-	b, err = p.parseTime(b, a, at)
-	return compareNode{a, b, op}, err
+	right, err = p.parseTime(right, left, at)
+	return compareNode{left, right, op}, err
 }
 
 // hasWildcard reports whether an operand has several values. Comparing two such operands would be
@@ -246,66 +246,66 @@ func hasWildcard(o operand) bool {
 	return false
 }
 
-// parseTime converts o to a timestamp if it is a string literal that is compared with the timestamp field.
-func (p *parser) parseTime(o, with operand, at token) (operand, error) {
-	c, isText := o.(constant)
+// parseTime converts candidate to a timestamp if it is a string literal that is compared with the timestamp field.
+func (p *parser) parseTime(candidate, with operand, at token) (operand, error) {
+	literal, isLiteral := candidate.(constant)
 	f, isField := with.(field)
-	if !isText || c.kind != textual || !isField || f.name != "timestamp" {
-		return o, nil
+	if !isLiteral || literal.kind != textual || !isField || f.name != "timestamp" {
+		return candidate, nil
 	}
 
 	for _, layout := range []string{
 		time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
 	} {
-		if t, err := time.ParseInLocation(layout, c.text, time.UTC); err == nil {
-			c.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
-			return c, nil
+		if t, err := time.ParseInLocation(layout, literal.text, time.UTC); err == nil {
+			literal.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
+			return literal, nil
 		}
 	}
 
-	if _, ok := parseNumber([]byte(c.text)); ok {
-		return o, nil
+	if _, ok := parseNumber([]byte(literal.text)); ok {
+		return candidate, nil
 	}
 	return nil, p.errorAt(at, "Invalid time. Use the form 2026-11-23T10:00:00Z or milliseconds since 1970.")
 }
 
-func (p *parser) list(a operand) (node, error) {
+func (p *parser) list(left operand) (node, error) {
 	if err := p.expect("["); err != nil {
 		return nil, err
 	}
 
-	n := inNode{a: a}
+	in := inNode{a: left}
 	for {
 		at := p.peek()
-		b, err := p.operand()
+		item, err := p.operand()
 		if err != nil {
 			return nil, err
 		}
-		if _, ok := b.(constant); !ok {
+		if _, ok := item.(constant); !ok {
 			return nil, p.errorAt(at, "A list can contain only strings and numbers.")
 		}
 
-		if b, err = p.parseTime(b, a, at); err != nil {
+		if item, err = p.parseTime(item, left, at); err != nil {
 			return nil, err
 		}
 
-		n.list = append(n.list, b)
+		in.list = append(in.list, item)
 		if !p.is(tokSymbol, ",") {
-			return n, p.expect("]")
+			return in, p.expect("]")
 		}
 		p.next()
 	}
 }
 
-func (p *parser) regularExpression(a operand) (node, error) {
-	t := p.next()
-	if t.kind != tokText {
-		return nil, p.errorAt(t, "Expected a quoted regular expression after matches.")
+func (p *parser) regularExpression(left operand) (node, error) {
+	tok := p.next()
+	if tok.kind != tokText {
+		return nil, p.errorAt(tok, "Expected a quoted regular expression after matches.")
 	}
 
-	parsed, err := p.patterns.Parse(t.text)
+	parsed, err := p.patterns.Parse(tok.text)
 	if errors.Is(err, pattern.ErrTooLarge) {
-		return nil, p.errorAt(t, "The regular expression is too large. Use smaller repetition counts.")
+		return nil, p.errorAt(tok, "The regular expression is too large. Use smaller repetition counts.")
 	}
 
 	var re *regexp.Regexp
@@ -313,9 +313,9 @@ func (p *parser) regularExpression(a operand) (node, error) {
 		re, err = parsed.Compile()
 	}
 	if err != nil {
-		return nil, p.errorAt(t, "Invalid regular expression: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
+		return nil, p.errorAt(tok, "Invalid regular expression: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
 	}
-	return matchNode{a, re, parsed}, nil
+	return matchNode{left, re, parsed}, nil
 }
 
 // maxPatternCost is the budget for all regular expressions of a filter.
@@ -339,24 +339,24 @@ func (p *parser) argument() (operand, error) {
 }
 
 func (p *parser) operand() (operand, error) {
-	t := p.next()
-	switch t.kind {
+	tok := p.next()
+	switch tok.kind {
 	case tokEnd:
-		return nil, p.errorAt(t, "Unexpected end of expression.")
+		return nil, p.errorAt(tok, "Unexpected end of expression.")
 	case tokText:
-		return constant{value{kind: textual, text: t.text}, strconv.Quote(t.text)}, nil
+		return constant{value{kind: textual, text: tok.text}, strconv.Quote(tok.text)}, nil
 	case tokNumber:
-		n, _ := parseNumber([]byte(t.text)) // lexNumber has validated it
-		return constant{value{kind: numeric, num: n, text: t.text}, t.text}, nil
+		n, _ := parseNumber([]byte(tok.text)) // lexNumber has validated it
+		return constant{value{kind: numeric, num: n, text: tok.text}, tok.text}, nil
 	case tokSymbol:
-		return nil, p.errorAt(t, t.text+" is not allowed here.")
+		return nil, p.errorAt(tok, tok.text+" is not allowed here.")
 	}
 
-	switch t.text {
+	switch tok.text {
 	case "true", "false":
-		return constant{value{kind: boolean, bool: t.text == "true", text: t.text}, t.text}, nil
+		return constant{value{kind: boolean, bool: tok.text == "true", text: tok.text}, tok.text}, nil
 	case "null":
-		return constant{value{kind: null}, t.text}, nil
+		return constant{value{kind: null}, tok.text}, nil
 	case "size":
 		a, err := p.argument()
 		return sizeOf{a}, err
@@ -364,18 +364,18 @@ func (p *parser) operand() (operand, error) {
 		a, err := p.argument()
 		return lowerOf{a}, err
 	case "partition", "offset", "timestamp", "topic":
-		return field{name: t.text}, nil
+		return field{name: tok.text}, nil
 	case "key", "value", "headers", "header":
-		return p.path(t)
+		return p.path(tok)
 	}
-	return nil, p.errorAt(t,
+	return nil, p.errorAt(tok,
 		fmt.Sprintf("Unknown field %q. The fields are key, value, headers, partition, offset, timestamp and topic. Strings must be "+
-			"quoted.", t.text))
+			"quoted.", tok.text))
 }
 
 // path parses the steps after key, value or headers.
-func (p *parser) path(t token) (operand, error) {
-	f := field{name: t.text}
+func (p *parser) path(root token) (operand, error) {
+	f := field{name: root.text}
 	for p.is(tokSymbol, ".", "[") {
 		s, err := p.step()
 		if err != nil {
@@ -384,11 +384,11 @@ func (p *parser) path(t token) (operand, error) {
 		f.path = append(f.path, s)
 	}
 
-	if t.text == "key" || t.text == "value" {
+	if root.text == "key" || root.text == "value" {
 		return f, nil
 	}
 	if len(f.path) == 0 || f.path[0].name == "" {
-		return nil, p.errorAt(t, `Specify a header name, as in headers.trace or headers["x-trace"].`)
+		return nil, p.errorAt(root, `Specify a header name, as in headers.trace or headers["x-trace"].`)
 	}
 	return field{name: "headers", header: f.path[0].name, path: f.path[1:]}, nil
 }
@@ -396,33 +396,33 @@ func (p *parser) path(t token) (operand, error) {
 // step parses .name, ["name"], [0] or [*].
 func (p *parser) step() (step, error) {
 	if p.next().text == "." {
-		t := p.next()
-		if t.kind != tokName {
-			return step{}, p.errorAt(t, `Expected a name after the dot. Use brackets and quotes for other names, as in ["a b"].`)
+		tok := p.next()
+		if tok.kind != tokName {
+			return step{}, p.errorAt(tok, `Expected a name after the dot. Use brackets and quotes for other names, as in ["a b"].`)
 		}
-		return step{name: t.text}, nil
+		return step{name: tok.text}, nil
 	}
 
-	t := p.next()
-	s := step{name: t.text}
-	switch t.kind {
+	tok := p.next()
+	parsed := step{name: tok.text}
+	switch tok.kind {
 	case tokText:
-		if t.text == "" {
-			return step{}, p.errorAt(t, "The name must not be empty.")
+		if tok.text == "" {
+			return step{}, p.errorAt(tok, "The name must not be empty.")
 		}
 	case tokNumber:
-		n, err := strconv.Atoi(t.text)
+		n, err := strconv.Atoi(tok.text)
 		if err != nil || n < 0 {
-			return step{}, p.errorAt(t, "An index must be a non-negative integer.")
+			return step{}, p.errorAt(tok, "An index must be a non-negative integer.")
 		}
-		s = step{index: n}
+		parsed = step{index: n}
 	case tokSymbol:
-		if t.text != "*" {
-			return step{}, p.errorAt(t, "Expected an index, * or a quoted name in the brackets.")
+		if tok.text != "*" {
+			return step{}, p.errorAt(tok, "Expected an index, * or a quoted name in the brackets.")
 		}
-		s = step{index: anyIndex}
+		parsed = step{index: anyIndex}
 	default:
-		return step{}, p.errorAt(t, "Expected an index, * or a quoted name in the brackets.")
+		return step{}, p.errorAt(tok, "Expected an index, * or a quoted name in the brackets.")
 	}
-	return s, p.expect("]")
+	return parsed, p.expect("]")
 }

@@ -62,34 +62,34 @@ type (
 
 // test matches if either side does, even if the other one fails.
 func (n orNode) test(r *Record) (bool, error) {
-	a, err := n.a.test(r)
-	if err == nil && a {
+	left, leftErr := n.a.test(r)
+	if leftErr == nil && left {
 		return true, nil
 	}
-	b, err2 := n.b.test(r)
-	if err2 == nil && b {
+	right, rightErr := n.b.test(r)
+	if rightErr == nil && right {
 		return true, nil
 	}
 
 	// Neither side matches. An error that means that the record might match takes precedence over one that does not.
-	if errors.Is(err, ErrUndecoded) || (err != nil && !IsUndecided(err2)) {
-		return false, err
+	if errors.Is(leftErr, ErrUndecoded) || (leftErr != nil && !IsUndecided(rightErr)) {
+		return false, leftErr
 	}
-	return false, err2
+	return false, rightErr
 }
 
 func (n orNode) String() string { return "(" + n.a.String() + " || " + n.b.String() + ")" }
 
 func (n andNode) test(r *Record) (bool, error) {
-	a, err := n.a.test(r)
+	left, leftErr := n.a.test(r)
 	// If the left side is undecided, the right side can still rule out a match.
-	if IsUndecided(err) {
-		if b, err2 := n.b.test(r); err2 == nil && !b {
+	if IsUndecided(leftErr) {
+		if right, rightErr := n.b.test(r); rightErr == nil && !right {
 			return false, nil
 		}
 	}
-	if err != nil || !a {
-		return false, err
+	if leftErr != nil || !left {
+		return false, leftErr
 	}
 	return n.b.test(r)
 }

@@ -19,28 +19,28 @@ const maxResponseBytes = 8 << 20
 
 // Poll is like Read, but makes only one attempt. The leaders are queried in parallel.
 func (r *Reader) Poll(ctx context.Context, positions []Position) map[int32]Result {
-	all := make(map[int32]Result, len(positions))
+	results := make(map[int32]Result, len(positions))
 	byLeader := map[int32][]Position{}
 	for _, at := range positions {
 		if leader := r.Topic.Leader(at.Partition); leader >= 0 {
 			byLeader[leader] = append(byLeader[leader], at)
 		} else {
-			all[at.Partition] = at.failed(kerr.LeaderNotAvailable)
+			results[at.Partition] = at.failed(kerr.LeaderNotAvailable)
 		}
 	}
 
 	var mu sync.Mutex
 	var running sync.WaitGroup
-	for leader, part := range byLeader {
+	for leader, own := range byLeader {
 		running.Go(func() {
-			got := r.pollLeader(ctx, r.Topic.Broker(leader), part)
+			got := r.pollLeader(ctx, r.Topic.Broker(leader), own)
 			mu.Lock()
 			defer mu.Unlock()
-			maps.Copy(all, got)
+			maps.Copy(results, got)
 		})
 	}
 	running.Wait()
-	return all
+	return results
 }
 
 // failed returns the result of a read that has not advanced.
@@ -51,26 +51,26 @@ func (at Position) failed(err error) Result {
 // pollLeader fetches from one broker. As long as some partitions advance, it repeats the request for those that got nothing,
 // because only the first partition of a response may exceed the size limits (KIP-74).
 func (r *Reader) pollLeader(ctx context.Context, broker kmsg.Requestor, positions []Position) map[int32]Result {
-	all := make(map[int32]Result, len(positions))
+	results := make(map[int32]Result, len(positions))
 	for len(positions) > 0 {
-		err := r.fetch(ctx, broker, positions, all)
-		var rest []Position
+		err := r.fetch(ctx, broker, positions, results)
+		var stalled []Position
 		for _, at := range positions {
 			switch {
 			case err != nil:
-				all[at.Partition] = at.failed(err)
-			case errors.Is(all[at.Partition].Err, kerr.OffsetOutOfRange):
-				all[at.Partition] = r.outOfRange(ctx, broker, at)
-			case errors.Is(all[at.Partition].Err, failure.ErrStalled):
-				rest = append(rest, at)
+				results[at.Partition] = at.failed(err)
+			case errors.Is(results[at.Partition].Err, kerr.OffsetOutOfRange):
+				results[at.Partition] = r.outOfRange(ctx, broker, at)
+			case errors.Is(results[at.Partition].Err, failure.ErrStalled):
+				stalled = append(stalled, at)
 			}
 		}
-		if len(rest) == len(positions) {
+		if len(stalled) == len(positions) {
 			break
 		}
-		positions = rest
+		positions = stalled
 	}
-	return all
+	return results
 }
 
 // fetch sends one request and stores a result for each position.
@@ -121,43 +121,43 @@ func (r *Reader) request(positions []Position) *kmsg.FetchRequest {
 		req.IsolationLevel = 1
 	}
 
-	t := kmsg.FetchRequestTopic{Topic: r.Name, TopicID: r.ID}
+	topic := kmsg.FetchRequestTopic{Topic: r.Name, TopicID: r.ID}
 	for _, at := range positions {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.FetchOffset, p.PartitionMaxBytes = at.Partition, at.Offset, r.MaxBytes
 		if at.Epochs != nil {
 			p.CurrentLeaderEpoch, p.LastFetchedEpoch = at.Epochs.Leader, at.Epochs.LastRecord
 		}
-		t.Partitions = append(t.Partitions, p)
+		topic.Partitions = append(topic.Partitions, p)
 	}
-	req.Topics = append(req.Topics, t)
+	req.Topics = append(req.Topics, topic)
 	return req
 }
 
 // decode interprets the response for a position, which is nil if the broker has omitted it. withheld is the error to return if
 // it lacks records that should exist.
-func (r *Reader) decode(at Position, p *kmsg.FetchResponseTopicPartition, withheld error) Result {
+func (r *Reader) decode(at Position, resp *kmsg.FetchResponseTopicPartition, withheld error) Result {
 	switch {
-	case p == nil:
+	case resp == nil:
 		return at.failed(withheld)
-	case p.ErrorCode != 0:
-		return at.failed(kerr.ErrorForCode(p.ErrorCode))
-	case p.DivergingEpoch.EndOffset >= 0:
+	case resp.ErrorCode != 0:
+		return at.failed(kerr.ErrorForCode(resp.ErrorCode))
+	case resp.DivergingEpoch.EndOffset >= 0:
 		return at.failed(ErrDiverged)
 	}
 
-	o := kgo.ProcessFetchPartitionOpts{KeepControlRecords: r.Control, Offset: at.Offset, Topic: r.Name, Partition: at.Partition}
-	logEnd := p.HighWatermark
+	opts := kgo.ProcessFetchPartitionOpts{KeepControlRecords: r.Control, Offset: at.Offset, Topic: r.Name, Partition: at.Partition}
+	logEnd := resp.HighWatermark
 	if r.Committed {
-		o.IsolationLevel, logEnd = kgo.ReadCommitted(), p.LastStableOffset
+		opts.IsolationLevel, logEnd = kgo.ReadCommitted(), resp.LastStableOffset
 	}
 
 	var part kgo.FetchPartition
 	var next int64
 	if r.Decode != nil {
-		part, next = r.Decode(o, p)
+		part, next = r.Decode(opts, resp)
 	} else {
-		part, next = kgo.ProcessFetchPartition(o, p, kgo.DefaultDecompressor(), nil)
+		part, next = kgo.ProcessFetchPartition(opts, resp, kgo.DefaultDecompressor(), nil)
 	}
 	if n := len(part.Records); n > 0 {
 		next = max(next, part.Records[n-1].Offset+1)

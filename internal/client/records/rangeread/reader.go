@@ -94,31 +94,31 @@ func (r *Reader) Read(ctx context.Context, positions []Position) map[int32]Resul
 	backoff := sched.Backoff{Min: 10 * time.Millisecond, Max: 250 * time.Millisecond}
 	for {
 		results := r.Poll(ctx, positions)
-		var again []Position
-		moved := false
+		var retry []Position
+		mayHaveMoved := false
 		for _, at := range positions {
-			got := results[at.Partition]
-			if _, retried := all[at.Partition]; !retried || got.Err == nil || ctx.Err() == nil {
-				all[at.Partition] = got // otherwise the earlier error has the cause
+			result := results[at.Partition]
+			if _, retried := all[at.Partition]; !retried || result.Err == nil || ctx.Err() == nil {
+				all[at.Partition] = result // otherwise the earlier error has the cause
 			}
 
 			switch {
-			case errors.Is(got.Err, failure.ErrThrottled):
+			case errors.Is(result.Err, failure.ErrThrottled):
 				deadline = began.Add(max(r.Patience, throttledPatience))
-			case errors.Is(got.Err, failure.ErrStalled): // retried without looking up the leaders
-			case isTransient(got.Err):
-				moved = true
+			case errors.Is(result.Err, failure.ErrStalled): // retried without looking up the leaders
+			case isTransient(result.Err):
+				mayHaveMoved = true
 			default:
 				continue
 			}
-			again = append(again, at)
+			retry = append(retry, at)
 		}
 
-		positions = again
-		if len(again) == 0 || !time.Now().Before(deadline) || sched.Sleep(ctx, backoff.Next()) != nil {
+		positions = retry
+		if len(retry) == 0 || !time.Now().Before(deadline) || sched.Sleep(ctx, backoff.Next()) != nil {
 			return all
 		}
-		if moved && r.Topic.Refresh(ctx) != nil {
+		if mayHaveMoved && r.Topic.Refresh(ctx) != nil {
 			return all
 		}
 	}

@@ -48,11 +48,11 @@ func (w *jsonWriter) msgpackExtension() error {
 	w.in = rest
 
 	const ext8, ext32, timestamp = 0xc7, 0xc9, -1
-	at := 1 // the position of the type, which follows the length if there is one
+	typeAt := 1 // the position of the type, which follows the length if there is one
 	if item[0] >= ext8 && item[0] <= ext32 {
-		at += 1 << (item[0] - ext8)
+		typeAt += 1 << (item[0] - ext8)
 	}
-	if int8(item[at]) == timestamp {
+	if int8(item[typeAt]) == timestamp {
 		t, _, err := msgp.ReadTimeBytes(item)
 		if err != nil {
 			return err
@@ -60,6 +60,6 @@ func (w *jsonWriter) msgpackExtension() error {
 		return w.scalar(t)
 	}
 
-	w.out = fmt.Appendf(w.out, `{"extension":%d,"data":"%x"}`, int8(item[at]), item[at+1:])
+	w.out = fmt.Appendf(w.out, `{"extension":%d,"data":"%x"}`, int8(item[typeAt]), item[typeAt+1:])
 	return nil
 }
