@@ -88,7 +88,7 @@ func (c *Cluster) addNode(id int, settings *options) error {
 	if err != nil {
 		return err
 	}
-	cfg, err := c.load(id, address, settings)
+	cfg, err := c.loadConfig(id, address, settings)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (c *Cluster) BootstrapServers() string { return strings.Join(c.Addrs(), ","
 // failed, StopNode returns the cause.
 func (c *Cluster) StopNode(id int) error {
 	if err := c.nodes.Stop(id); !errors.Is(err, nodeset.ErrStopped) {
-		return wrap(err)
+		return wrapError(err)
 	}
 	return nil
 }
@@ -145,11 +145,13 @@ func (c *Cluster) StopNode(id int) error {
 // restores the majority waits for all started nodes. Stopped nodes can therefore be started one by one, in any order.
 //
 // If ctx ends or two minutes pass first, the node is stopped again and StartNode returns an error.
-func (c *Cluster) StartNode(ctx context.Context, id int) error { return wrap(c.nodes.Start(ctx, id)) }
+func (c *Cluster) StartNode(ctx context.Context, id int) error {
+	return wrapError(c.nodes.Start(ctx, id))
+}
 
 // RestartNode is [Cluster.StopNode] followed by [Cluster.StartNode].
 func (c *Cluster) RestartNode(ctx context.Context, id int) error {
-	return wrap(c.nodes.Restart(ctx, id))
+	return wrapError(c.nodes.Restart(ctx, id))
 }
 
 // Close stops all nodes, releases their ports and deletes their data. It returns the errors of nodes that have failed.
@@ -168,11 +170,11 @@ func (c *Cluster) Close() error {
 	for _, log := range c.logs {
 		logging.Flush(log)
 	}
-	return wrap(errors.Join(err, os.RemoveAll(c.dir)))
+	return wrapError(errors.Join(err, os.RemoveAll(c.dir)))
 }
 
-// wrap converts an error of the node set to one of this package. It returns nil for nil.
-func wrap(err error) error {
+// wrapError converts an error of the node set to one of this package. It returns nil for nil.
+func wrapError(err error) error {
 	switch {
 	case err == nil:
 		return nil

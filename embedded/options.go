@@ -130,15 +130,17 @@ func checkKey(key string) error {
 	if strings.HasPrefix(key, "http.proxy.") {
 		return fmt.Errorf("invalid configuration %s: an embedded cluster has no HTTP proxy", key)
 	}
-	if strings.HasPrefix(key, "console.") || strings.Contains(key, "schema.registry.") || key == "confluent.basic.auth.user.info" ||
-		strings.HasPrefix(key, "confluent.ssl.") {
+
+	forRegistry := strings.Contains(key, "schema.registry.") || key == "confluent.basic.auth.user.info" ||
+		strings.HasPrefix(key, "confluent.ssl.")
+	if strings.HasPrefix(key, "console.") || forRegistry {
 		return fmt.Errorf("invalid configuration %s: an embedded cluster has no console, and WithSchemaRegistry has no settings", key)
 	}
 	return nil
 }
 
-// load returns the validated configuration of the node with an ID and a client address.
-func (c *Cluster) load(id int, address string, settings *options) (*config.Static, error) {
+// loadConfig returns the validated configuration of the node with an ID and a client address.
+func (c *Cluster) loadConfig(id int, address string, settings *options) (*config.Static, error) {
 	props := nodeset.Defaults(settings.nodes)
 	maps.Copy(props, config.Properties{
 		"node.id":                        strconv.Itoa(id),

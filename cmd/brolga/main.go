@@ -64,9 +64,9 @@ func runProxy(args []string, stdout, stderr io.Writer) int {
 // runContainerServer runs a node with the options that the container's entry point has prepared.
 func runContainerServer(args []string, prepared container.Options, stdout, stderr io.Writer) int {
 	opts := daemon.Options{
-		Listen: prepared.Listen, Started: prepared.Started, Signals: prepared.Signals, Levels: prepared.Levels, AutoFormatted: true,
+		Listen: prepared.Listen, Started: prepared.Started, Signals: prepared.Signals, Levels: prepared.Levels,
+		SecretUsers: prepared.SecretUsers, AutoFormatted: true,
 	}
-	opts.SecretUsers = prepared.SecretUsers
 	return daemon.RunWith(args, opts, stdout, stderr)
 }
 

@@ -21,11 +21,11 @@ const maxRoundBytes = 900 << 10
 // per partition, and makes the rounds smaller if a topic rejects their size. It therefore needs no permission to read
 // max.message.bytes. A broker rejects a whole batch for one invalid record, so the rounds also shrink until that record is alone.
 type batchWriter struct {
-	client  *kgo.Client
-	timeout time.Duration   // for a round
-	limit   int             // bytes in a round with more than one record
-	count   int             // records in a round
-	known   map[string]bool // topics that have acknowledged a record
+	client      *kgo.Client
+	timeout     time.Duration   // for a round
+	maxBytes    int             // bytes in a round with more than one record
+	maxRecords  int             // records in a round
+	knownTopics map[string]bool // topics that have acknowledged a record
 	// stopsAtFailure makes the first rejected record the end of all writes.
 	stopsAtFailure bool
 	broken         error // why nothing more is sent
@@ -39,7 +39,13 @@ func newBatchWriter(rw *ReadWriter, options ProducerOptions, timeout time.Durati
 		kgo.MaxBufferedRecords(maxRoundBytes),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
 		kgo.RecordRetries(1+int(timeout/backoff)*3/4))
-	return &batchWriter{client: client, timeout: timeout, limit: maxRoundBytes, count: maxRoundBytes, known: map[string]bool{}}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return &batchWriter{
+		client: client, timeout: timeout, maxBytes: maxRoundBytes, maxRecords: maxRoundBytes, knownTopics: map[string]bool{},
+	}, nil
 }
 
 func (w *batchWriter) close() { w.client.Close() }
@@ -51,7 +57,7 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 		round, size := w.nextRound(records)
 		var retry []*kgo.Record
 
-		w.count = min(2*w.count, maxRoundBytes) // recovers from the halving below
+		w.maxRecords = min(2*w.maxRecords, maxRoundBytes) // recovers from the halving below
 		for i, err := range w.send(ctx, round) {
 			record := round[i]
 			if failure.Denied(err) {
@@ -59,13 +65,16 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 			}
 			switch {
 			case err == nil:
-				w.known[record.Topic] = true
+				w.knownTopics[record.Topic] = true
 			case len(round) > 1 && (errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge)):
-				retry, w.limit = append(retry, record), size/2
+				retry = append(retry, record)
+				w.maxBytes = size / 2
 			case len(round) > 1 && (errors.Is(err, kerr.InvalidRecord) || errors.Is(err, kerr.InvalidTimestamp)):
-				retry, w.count = append(retry, record), len(round)/2
+				retry = append(retry, record)
+				w.maxRecords = len(round) / 2
 			default:
-				failed[record], firstErr = err, cmp.Or(firstErr, err)
+				failed[record] = err
+				firstErr = cmp.Or(firstErr, err)
 			}
 		}
 
@@ -90,8 +99,12 @@ func (w *batchWriter) write(ctx context.Context, records []*kgo.Record) (failed 
 // topic it may form several batches, and one of them could overtake another that is rejected.
 func (w *batchWriter) nextRound(records []*kgo.Record) (round []*kgo.Record, size int) {
 	for i, r := range records {
-		if i > 0 && (i == w.count || size+RecordBytes(r) > w.limit || !w.known[records[i-1].Topic]) {
-			return records[:i], size
+		if i > 0 {
+			full := i == w.maxRecords || size+RecordBytes(r) > w.maxBytes
+			afterNewTopic := !w.knownTopics[records[i-1].Topic]
+			if full || afterNewTopic {
+				return records[:i], size
+			}
 		}
 		size += RecordBytes(r)
 	}

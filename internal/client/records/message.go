@@ -74,8 +74,15 @@ func trimPartialRune(b []byte) []byte {
 
 // textKind distinguishes JSON from other text. Above one megabyte it checks only the first byte.
 func textKind(b []byte) PayloadKind {
-	const enough = 1 << 20
-	if (len(b) > enough && (b[0] == '{' || b[0] == '[')) || (len(b) <= enough && filter.LooksLikeJSON(b)) {
+	const maxParsedBytes = 1 << 20
+	var isJSON bool
+	if len(b) > maxParsedBytes {
+		isJSON = b[0] == '{' || b[0] == '['
+	} else {
+		isJSON = filter.LooksLikeJSON(b)
+	}
+
+	if isJSON {
 		return KindJSON
 	}
 	return KindText
@@ -84,10 +91,12 @@ func textKind(b []byte) PayloadKind {
 // MessageOf converts a record for display, truncating its key, value and each header to maxBytes. Headers beyond a total
 // size limit are omitted.
 func MessageOf(decoded DecodedRecord, maxBytes int) Message {
+	const logAppendTime = 1
 	record := decoded.Record
 	message := Message{
 		Partition: record.Partition, Offset: jsontype.Int64(record.Offset), Timestamp: jsontype.Int64(record.Timestamp.UnixMilli()),
-		LogAppendTime: record.Attrs.TimestampType() == 1, Key: PayloadOf(decoded.Key, maxBytes), Value: PayloadOf(decoded.Value, maxBytes),
+		LogAppendTime: record.Attrs.TimestampType() == logAppendTime,
+		Key:           PayloadOf(decoded.Key, maxBytes), Value: PayloadOf(decoded.Value, maxBytes),
 		Compression: CodecName(record.Attrs.CompressionType()), LeaderEpoch: record.LeaderEpoch,
 		ProducerID: jsontype.Int64(record.ProducerID), ProducerEpoch: int32(record.ProducerEpoch), Transactional: record.Attrs.IsTransactional(),
 		DeadLetter: deadletter.Of(record.Headers) != nil,

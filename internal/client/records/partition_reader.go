@@ -24,13 +24,13 @@ type partitionReader struct {
 	err       error
 
 	// State of the current window when reading backward:
-	window   int64 // size in offsets
-	from     int64 // first offset of the window
-	readTo   int64 // next offset to fetch within the window
-	found    []*kgo.Record
-	bytes    int // size of the records in found
-	read     int // size of all records in the window, whose buffers found retains
-	maxBytes int // upper limit for bytes
+	window     int64 // size in offsets
+	from       int64 // first offset of the window
+	readTo     int64 // next offset to fetch within the window
+	found      []*kgo.Record
+	foundBytes int // size of the records in found
+	readBytes  int // size of all records in the window, whose buffers found retains
+	maxBytes   int // upper limit for foundBytes
 }
 
 // Initial and maximum window size, in offsets, when reading backward.
@@ -75,8 +75,8 @@ func (r *partitionReader) startWindow() {
 	r.from = max(r.stop, r.next-r.window)
 	r.readTo = r.from
 	r.found = nil
-	r.bytes = 0
-	r.read = 0
+	r.foundBytes = 0
+	r.readBytes = 0
 }
 
 // nextFetch returns the position of the next fetch.
@@ -106,22 +106,24 @@ func (r *partitionReader) add(result rangeread.Result, keep func(*kgo.Record) bo
 	}
 
 	for _, rec := range result.Records {
-		r.read += RecordBytes(rec)
+		r.readBytes += RecordBytes(rec)
 		if keep(rec) {
 			r.found = append(r.found, rec)
-			r.bytes += RecordBytes(rec)
+			r.foundBytes += RecordBytes(rec)
 		}
 	}
 
 	// The newest records are consumed first, so it is the oldest that make room. One always stays, so that the reader advances.
-	for r.bytes > r.maxBytes && len(r.found) > 1 {
-		r.bytes -= RecordBytes(r.found[0])
-		r.found[0], r.found = nil, r.found[1:]
+	for r.foundBytes > r.maxBytes && len(r.found) > 1 {
+		r.foundBytes -= RecordBytes(r.found[0])
+		r.found[0] = nil
+		r.found = r.found[1:]
 		r.from = r.found[0].Offset // earlier records will be read again later
 	}
 
 	// The window starts again, smaller, if more of it is left than has been read and the buffers are already too large.
-	if covered := result.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-result.Next > covered {
+	covered, remaining := result.Next-r.from, r.next-result.Next
+	if r.readBytes > 2*r.maxBytes && covered > 0 && remaining > covered {
 		r.window = covered // the records are large: skip to a window that fits
 		r.startWindow()
 		return
@@ -140,8 +142,10 @@ func (r *partitionReader) finishWindow() {
 	r.buf, r.found = r.found, nil
 	r.next = r.from
 
-	// If memory allows, the window grows when it has yielded few records or is below its initial size.
-	if r.read < r.maxBytes && (len(r.buf) < int(r.window)/4 || r.window < firstWindow) {
+	// The window grows if memory allows, so that a selective filter needs fewer fetches.
+	fewFound := len(r.buf) < int(r.window)/4
+	shrunk := r.window < firstWindow
+	if r.readBytes < r.maxBytes && (fewFound || shrunk) {
 		r.window = min(2*r.window, largestWindow)
 	}
 

@@ -23,7 +23,7 @@ import (
 
 // Plan is a validated query, with the offsets to read.
 type Plan struct {
-	k      *ReadWriter
+	rw     *ReadWriter
 	Topic  *clusterinfo.Topic
 	Bounds map[int32]clusterinfo.Bounds
 	Cursor Cursor
@@ -45,7 +45,7 @@ func (rw *ReadWriter) Plan(ctx context.Context, name string, query MessageQuery)
 		return nil, err
 	}
 
-	plan := &Plan{k: rw, Topic: topic, Query: query}
+	plan := &Plan{rw: rw, Topic: topic, Query: query}
 	if plan.Decoder, err = NewDecoder(ctx, rw, topic.Name, query.Deserializers); err != nil {
 		return nil, err
 	}
@@ -61,24 +61,28 @@ func (rw *ReadWriter) Plan(ctx context.Context, name string, query MessageQuery)
 		return nil, err
 	}
 
-	isolation := int8(0)
+	isolation := isolationUncommitted
 	if query.Isolation == ReadCommitted {
-		isolation = 1
+		isolation = isolationCommitted
 	}
 	if plan.Bounds, plan.Unavailable, err = rw.AvailableBounds(ctx, topic, partitions, isolation); err != nil {
 		return nil, err
 	}
 
-	if query.Cursor != "" {
-		plan.Cursor, err = decodeCursor(query.Cursor)
-		for number := range plan.Bounds {
-			if _, ok := plan.Cursor.At[number]; !ok {
-				plan.Unavailable[number] = errMissedFirstPage
-			}
-		}
-		return plan, err
+	if query.Cursor == "" {
+		return plan, plan.setOffsets(ctx)
 	}
-	return plan, plan.setOffsets(ctx)
+
+	if plan.Cursor, err = decodeCursor(query.Cursor); err != nil {
+		return nil, err
+	}
+	// A partition that the first page did not read has no position from which to continue.
+	for partition := range plan.Bounds {
+		if _, ok := plan.Cursor.At[partition]; !ok {
+			plan.Unavailable[partition] = errMissedFirstPage
+		}
+	}
+	return plan, nil
 }
 
 // StrictPlan is Plan for operations that write what they read, and therefore must not
@@ -122,7 +126,8 @@ func (p *Plan) Message(record *kgo.Record) Message {
 
 	if p.Query.Search != "" {
 		lower := strings.ToLower(p.Query.Search)
-		message.Key.Hit, message.Value.Hit = excerpt(decoded.Key.Text, lower, message.Key), excerpt(decoded.Value.Text, lower, message.Value)
+		message.Key.Hit = excerpt(decoded.Key.Text, lower, message.Key)
+		message.Value.Hit = excerpt(decoded.Value.Text, lower, message.Value)
 	}
 
 	if len(p.fields) == 0 {
@@ -154,7 +159,8 @@ func excerpt(b []byte, lower string, shown Payload) string {
 	if i < 0 || i+len(lower) <= len(visible) {
 		return ""
 	}
-	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+after)]), "")
+	start, end := max(0, i-before), min(len(b), i+len(lower)+after)
+	return strings.ToValidUTF8(string(b[start:end]), "")
 }
 
 // CompileFilter combines a filter and a search text into one program, which is nil if there is neither.
@@ -183,7 +189,8 @@ func CompileFilter(expression, search string) (*filter.Program, error) {
 // setOffsets sets Cursor for the requested position. It moves partitions that turn out to be unavailable from Bounds to Unavailable.
 func (p *Plan) setOffsets(ctx context.Context) error {
 	query := p.Query
-	p.Cursor = Cursor{Forward: query.Position != PositionNewest && query.Position != "", At: map[int32]int64{}, Stop: map[int32]int64{}}
+	forward := query.Position != PositionNewest && query.Position != ""
+	p.Cursor = Cursor{Forward: forward, At: map[int32]int64{}, Stop: map[int32]int64{}}
 	switch query.Position {
 	case PositionOffset:
 		if query.Offset == nil || *query.Offset < 0 {
@@ -203,7 +210,7 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 	for partition, bounds := range p.Bounds {
 		at := clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: partition}
 		switch {
-		case !p.Cursor.Forward:
+		case !forward:
 			p.Cursor.At[partition], p.Cursor.Stop[partition] = bounds.End, bounds.Start
 			continue
 		case query.Position == PositionOffset:
@@ -238,13 +245,13 @@ func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusteri
 	for number := range p.Bounds {
 		want[clusterinfo.TopicPartition{Topic: p.Topic.Name, Partition: number}] = timestamp
 	}
-	return p.k.ListOffsets(ctx, 0, want)
+	return p.rw.ListOffsets(ctx, isolationUncommitted, want)
 }
 
 // Scan creates a scan for a plan.
 func (p *Plan) Scan(budget Budget) *Scan {
 	scan := &Scan{
-		forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.k.Now,
+		forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.rw.Now,
 		decoder: p.Decoder, unavailable: SkippedPartitions{}, strict: p.Strict, exact: p.exact,
 	}
 	maps.Copy(scan.unavailable, p.Unavailable)
@@ -254,9 +261,11 @@ func (p *Plan) Scan(budget Budget) *Scan {
 	if p.Filter != nil || budget == LongBudget || budget == noBudget {
 		maxBytes = 1 << 20
 	}
-	scan.fetch = p.k.Reader(p.Topic, maxBytes)
-	scan.fetch.Committed, scan.fetch.Control = p.Query.Isolation == ReadCommitted, p.Query.Control
-	scan.patience, scan.fetch.Patience = p.patience, cmp.Or(p.patience, scan.fetch.Patience)
+	scan.fetcher = p.rw.Reader(p.Topic, maxBytes)
+	scan.fetcher.Committed = p.Query.Isolation == ReadCommitted
+	scan.fetcher.Control = p.Query.Control
+	scan.fetcher.Patience = cmp.Or(p.patience, scan.fetcher.Patience)
+	scan.patience = p.patience
 	scan.Times = newTimeRange(p.Query)
 
 	for _, partition := range slices.Sorted(maps.Keys(p.Cursor.At)) {
@@ -270,11 +279,11 @@ func (p *Plan) Scan(budget Budget) *Scan {
 		r := newPartitionReader(partition, scan.forward, at, stop, p.Topic.PartitionMemory())
 		scan.readers = append(scan.readers, r)
 
-		if n := stop - at; scan.forward {
-			scan.Progress.Total += jsontype.Int64(max(0, n))
-		} else {
-			scan.Progress.Total += jsontype.Int64(max(0, -n))
+		offsets := stop - at
+		if !scan.forward {
+			offsets = at - stop
 		}
+		scan.Progress.Total += jsontype.Int64(max(0, offsets))
 	}
 	return scan
 }
@@ -373,7 +382,7 @@ func (t *TimeRange) admit(r *kgo.Record) bool {
 	at := r.Timestamp.UnixMilli()
 	if at >= t.Until {
 		run := t.later[r.Partition]
-		t.later[r.Partition] = recordRun{run.records + 1, run.bytes + int64(RecordBytes(r))}
+		t.later[r.Partition] = recordRun{records: run.records + 1, bytes: run.bytes + int64(RecordBytes(r))}
 		return false
 	}
 	delete(t.later, r.Partition)
@@ -382,9 +391,13 @@ func (t *TimeRange) admit(r *kgo.Record) bool {
 
 // stopIfPassed stops a forward reader whose last lookahead bytes were all past the end time, and reports whether it did.
 func (t *TimeRange) stopIfPassed(r *partitionReader, lookahead int64) bool {
-	if run := t.later[r.partition]; t.Exhaustive || !r.forward || r.done() || run.records < minLookahead || run.bytes < lookahead {
+	if t.Exhaustive || !r.forward || r.done() {
 		return false
 	}
+	if run := t.later[r.partition]; run.records < minLookahead || run.bytes < lookahead {
+		return false
+	}
+
 	t.unread.Add(r.partition, r.next, r.stop)
 	r.stop = r.next
 	return true

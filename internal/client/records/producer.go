@@ -27,11 +27,11 @@ type Producer struct {
 	// Warnings has the reasons not to write to this topic.
 	Warnings []string
 
-	o       StreamOptions
-	topic   *clusterinfo.Topic
-	writer  *batchWriter
-	online  []int32 // the partitions that had a leader at the start, for records without a key
-	unkeyed int     // bytes of records without a key, plus a random start; selects their partition
+	opts         StreamOptions
+	topic        *clusterinfo.Topic
+	writer       *batchWriter
+	online       []int32 // the partitions that had a leader at the start, for records without a key
+	unkeyedBytes int     // bytes of records without a key, plus a random start; selects their partition
 }
 
 // StreamOptions configure a Producer.
@@ -47,7 +47,7 @@ type StreamOptions struct {
 
 // NewProducer checks that the topic exists and may be written to.
 func (rw *ReadWriter) NewProducer(ctx context.Context, topic string, opts StreamOptions) (_ *Producer, err error) {
-	producer := &Producer{o: opts, Warnings: SchemasWarning(AltersSchemas, topic)}
+	producer := &Producer{opts: opts, Warnings: SchemasWarning(AltersSchemas, topic)}
 	if _, producer.topic, err = rw.FindTopic(ctx, topic); err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (rw *ReadWriter) NewProducer(ctx context.Context, topic string, opts Stream
 	if len(producer.online) == 0 {
 		return nil, failure.OfPartition(topic, 0, kerr.LeaderNotAvailable)
 	}
-	producer.unkeyed = rand.IntN(len(producer.online)) * stickyBytes
+	producer.unkeyedBytes = rand.IntN(len(producer.online)) * stickyBytes
 
 	if producer.writer, err = newBatchWriter(rw, opts.ProducerOptions, opts.Timeout); err != nil {
 		return nil, err
@@ -87,23 +87,23 @@ func (p *Producer) Prepare(r *kgo.Record) (err error) {
 	case r.Key != nil:
 		r.Partition = PartitionOf(r.Key, p.Partitions())
 	default:
-		r.Partition = p.online[p.unkeyed/stickyBytes%len(p.online)]
-		p.unkeyed += min(RecordBytes(r), stickyBytes)
+		r.Partition = p.online[p.unkeyedBytes/stickyBytes%len(p.online)]
+		p.unkeyedBytes += min(RecordBytes(r), stickyBytes)
 	}
-	return p.o.Explain(err)
+	return p.opts.Explain(err)
 }
 
 // Write produces prepared records, and adds them to the counts and the partitions of result. If it fails, it returns the index
 // of the first record that was not acknowledged. Later records may have been written to other partitions, but not to that one.
 func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Produced) (firstFailed int, err error) {
 	var failed map[*kgo.Record]error
-	if !p.o.DryRun {
+	if !p.opts.DryRun {
 		failed, err = p.writer.write(ctx, records)
 	}
 
 	for _, r := range records {
 		if failed[r] == nil {
-			AddProduced(result, r, nil, !p.o.DryRun)
+			AddProduced(result, r, nil, !p.opts.DryRun)
 		}
 	}
 
@@ -111,7 +111,7 @@ func (p *Producer) Write(ctx context.Context, records []*kgo.Record, result *Pro
 	if firstFailed < 0 {
 		return 0, nil
 	}
-	return firstFailed, p.o.Explain(ExplainProduceError(err))
+	return firstFailed, p.opts.Explain(ExplainProduceError(err))
 }
 
 // maxListedRecords is the maximum number of records that a response lists individually.

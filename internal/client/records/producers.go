@@ -19,7 +19,7 @@ type Producers struct {
 	now           func() time.Time
 
 	mu        sync.Mutex
-	byOptions map[ProducerOptions]*producer
+	byOptions map[ProducerOptions]*pooledProducer
 	closed    bool
 }
 
@@ -29,10 +29,10 @@ type ProducerOptions struct {
 	Acks        string
 }
 
-type producer struct {
-	client *kgo.Client
-	users  int
-	idle   time.Time // when it was last released
+type pooledProducer struct {
+	client     *kgo.Client
+	users      int
+	releasedAt time.Time
 	// discarded is set once it has left the pool. Its last user closes it.
 	discarded bool
 }
@@ -44,7 +44,7 @@ const MaxBatchBytes = 32 << 20
 
 // NewProducers returns an empty pool, whose clients connect with clientOptions.
 func NewProducers(clientOptions []kgo.Opt, now func() time.Time) *Producers {
-	return &Producers{clientOptions: clientOptions, now: now, byOptions: map[ProducerOptions]*producer{}}
+	return &Producers{clientOptions: clientOptions, now: now, byOptions: map[ProducerOptions]*pooledProducer{}}
 }
 
 // Acquire returns a client with the given options, and a function that releases it. A client that is released as failed is not
@@ -62,7 +62,7 @@ func (ps *Producers) Acquire(options ProducerOptions) (client *kgo.Client, relea
 		if err != nil {
 			return nil, nil, err
 		}
-		pooled = &producer{client: client}
+		pooled = &pooledProducer{client: client}
 		ps.byOptions[options] = pooled
 	}
 
@@ -75,10 +75,10 @@ func NewProducerClient(clientOptions []kgo.Opt, options ProducerOptions, extra .
 	return kgo.NewClient(slices.Concat(clientOptions, producerClientOptions(options), extra)...)
 }
 
-func (ps *Producers) release(options ProducerOptions, pooled *producer, failed bool) {
+func (ps *Producers) release(options ProducerOptions, pooled *pooledProducer, failed bool) {
 	ps.mu.Lock()
 	pooled.users--
-	pooled.idle = ps.now()
+	pooled.releasedAt = ps.now()
 	// Another user may have discarded the client already, and the pool may hold its replacement.
 	if failed && ps.byOptions[options] == pooled {
 		delete(ps.byOptions, options)
@@ -140,7 +140,7 @@ func (ps *Producers) closeIdle() {
 	var idle []*kgo.Client
 	ps.mu.Lock()
 	for options, p := range ps.byOptions {
-		if p.users == 0 && ps.now().Sub(p.idle) > producerIdleTime {
+		if p.users == 0 && ps.now().Sub(p.releasedAt) > producerIdleTime {
 			idle = append(idle, p.client)
 			delete(ps.byOptions, options)
 		}
@@ -156,7 +156,8 @@ func (ps *Producers) closeIdle() {
 func (ps *Producers) Close() {
 	ps.mu.Lock()
 	all := ps.byOptions
-	ps.byOptions, ps.closed = map[ProducerOptions]*producer{}, true
+	ps.byOptions = map[ProducerOptions]*pooledProducer{}
+	ps.closed = true
 	ps.mu.Unlock()
 
 	for _, p := range all {

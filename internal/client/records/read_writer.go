@@ -53,7 +53,8 @@ func (rw *ReadWriter) ReadRecord(ctx context.Context, topic *clusterinfo.Topic, 
 	reader.Control = true
 	result := reader.Read(ctx, []rangeread.Position{{Partition: partition, Offset: offset}})[partition]
 	// An offset outside the log is reported below, like any other that has no record.
-	if result.Err != nil && !errors.Is(result.Err, kerr.OffsetOutOfRange) && !errors.Is(result.Err, rangeread.ErrDeleted) {
+	outsideLog := errors.Is(result.Err, kerr.OffsetOutOfRange) || errors.Is(result.Err, rangeread.ErrDeleted)
+	if result.Err != nil && !outsideLog {
 		return nil, failure.OfPartition(topic.Name, partition, result.Err)
 	}
 
@@ -94,6 +95,12 @@ type ReadWriter struct {
 
 	nextPartition atomic.Uint64 // round-robin counter for records without a key
 }
+
+// The isolation levels of Topics.ListOffsets.
+const (
+	isolationUncommitted int8 = 0
+	isolationCommitted   int8 = 1
+)
 
 // Topics locates the partitions and offsets of a cluster's topics. sampler.Sampler implements it.
 type Topics interface {

@@ -43,11 +43,11 @@ type Selection struct {
 
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
 type Reader struct {
-	k          *ReadWriter
-	o          ReaderOptions
-	in         Selection
-	p          *Plan
-	s          *Scan
+	rw         *ReadWriter
+	opts       ReaderOptions
+	selection  Selection
+	plan       *Plan
+	scan       *Scan
 	noRegistry error           // why locateRegistry has found none
 	resumed    map[int32]int64 // the committed offsets that Resume was given
 	warned     map[string]bool
@@ -58,7 +58,7 @@ type Reader struct {
 type ReaderOptions struct {
 	// Patience limits each wait for a broker or the schema registry.
 	Patience time.Duration
-	// Registry returns the schema registry. It is called when a schema is needed, if the cluster has no registry.
+	// Registry returns the schema registry. It is called when a schema is needed, if the ReadWriter has no Registry.
 	Registry func() (*codec.Registry, error)
 	// Explain converts the errors of reading to the form that the caller reports. It must return nil for nil.
 	Explain func(error) error
@@ -74,7 +74,8 @@ func (rw *ReadWriter) NewReader(ctx context.Context, selection Selection, opts R
 		query.Isolation = ReadCommitted
 	}
 	if selection.Since != nil { // only a query with an end time checks the timestamp of each record
-		query.Position, query.Timestamp, query.Until = PositionTime, selection.Since, cmp.Or(selection.Until, new(jsontype.Int64(math.MaxInt64)))
+		query.Position, query.Timestamp = PositionTime, selection.Since
+		query.Until = cmp.Or(selection.Until, new(jsontype.Int64(math.MaxInt64)))
 	}
 
 	plan, err := rw.StrictPlan(ctx, selection.Topic, query)
@@ -85,11 +86,16 @@ func (rw *ReadWriter) NewReader(ctx context.Context, selection Selection, opts R
 		return nil, err
 	}
 
-	reader := &Reader{k: rw, o: opts, in: selection, p: plan, warned: map[string]bool{}}
-	plan.Decoder.Schemas.Wait, plan.Decoder.Schemas.Locate = opts.Patience, reader.locateRegistry
-	plan.Decoder.Schemas.ValueType = selection.ValueType
-	plan.patience, plan.Decoder.raw = opts.Patience, selection.Raw
-	plan.exact, plan.Decoder.Schemas.Strict = true, true
+	reader := &Reader{rw: rw, opts: opts, selection: selection, plan: plan, warned: map[string]bool{}}
+	plan.patience = opts.Patience
+	plan.exact = true
+	plan.Decoder.raw = selection.Raw
+
+	schemas := plan.Decoder.Schemas
+	schemas.Wait = opts.Patience
+	schemas.Locate = reader.locateRegistry
+	schemas.ValueType = selection.ValueType
+	schemas.Strict = true
 
 	for _, partition := range slices.Sorted(maps.Keys(plan.Bounds)) {
 		if selection.Offset != nil {
@@ -104,13 +110,13 @@ func (rw *ReadWriter) NewReader(ctx context.Context, selection Selection, opts R
 }
 
 func (r *Reader) startScan() {
-	r.s = r.p.Scan(noBudget)
-	r.s.KeepUndecodable = r.in.KeepUndecodable
+	r.scan = r.plan.Scan(noBudget)
+	r.scan.KeepUndecodable = r.selection.KeepUndecodable
 }
 
 // locateRegistry implements codec.Decoder.Locate.
 func (r *Reader) locateRegistry() *codec.Registry {
-	registry, err := r.o.Registry()
+	registry, err := r.opts.Registry()
 	r.noRegistry = err
 	return registry
 }
@@ -120,13 +126,13 @@ func (r *Reader) warn(text string) {
 	const maxWarnings = 20
 	if !r.warned[text] && len(r.warned) < maxWarnings {
 		r.warned[text] = true
-		r.in.Warn(text)
+		r.selection.Warn(text)
 	}
 }
 
 // seek advances the start of a partition, but never moves it back. A negative offset counts back from the end.
 func (r *Reader) seek(partition int32, offset int64) {
-	b := r.p.Bounds[partition]
+	b := r.plan.Bounds[partition]
 	if offset < 0 {
 		offset = Clamp(b.End+offset, b)
 	}
@@ -134,15 +140,16 @@ func (r *Reader) seek(partition int32, offset int64) {
 	if Clamp(offset, b) != offset {
 		r.warn(fmt.Sprintf("Offset %d is outside partition %d, which starts at %d and ends at %d.", offset, partition, b.Start, b.End))
 	}
-	r.p.Cursor.At[partition] = max(r.p.Cursor.At[partition], Clamp(offset, b))
+	r.plan.Cursor.At[partition] = max(r.plan.Cursor.At[partition], Clamp(offset, b))
 }
 
 // KeepLast narrows the selection to its last n records.
 func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 	// A backward scan finds the earliest of those records in each partition. A partition without any starts at its end.
-	backward := *r.p
-	backward.Cursor = Cursor{At: r.p.Cursor.Stop, Stop: r.p.Cursor.At}
-	scan, starts := backward.Scan(noBudget), maps.Clone(r.p.Cursor.Stop)
+	backward := *r.plan
+	backward.Cursor = Cursor{At: r.plan.Cursor.Stop, Stop: r.plan.Cursor.At}
+	scan := backward.Scan(noBudget)
+	starts := maps.Clone(r.plan.Cursor.Stop)
 	var err error
 	if n > 0 {
 		err = scan.Run(ctx, func(record *kgo.Record) error {
@@ -158,18 +165,18 @@ func (r *Reader) KeepLast(ctx context.Context, n int64) error {
 	err = cmp.Or(err, scan.incomplete())
 	// If n is still positive, the scan has found fewer records than that, and the selection stays as it is.
 	if n == 0 {
-		r.p.Cursor.At = starts
+		r.plan.Cursor.At = starts
 	}
 	r.startScan()
-	return r.o.Explain(err)
+	return r.opts.Explain(err)
 }
 
 // Topic returns the name of the topic.
-func (r *Reader) Topic() string { return r.in.Topic }
+func (r *Reader) Topic() string { return r.selection.Topic }
 
 // Resume starts at a group's committed offsets, by partition.
 func (r *Reader) Resume(committed map[int32]int64) {
-	for partition := range r.p.Bounds {
+	for partition := range r.plan.Bounds {
 		if offset, ok := committed[partition]; ok {
 			r.seek(partition, max(0, offset))
 		}
@@ -180,11 +187,12 @@ func (r *Reader) Resume(committed map[int32]int64) {
 
 // Offsets returns how far Read has got, as the offsets to commit.
 func (r *Reader) Offsets() kadm.Offsets {
+	const noLeaderEpoch = -1
 	offsets := kadm.Offsets{}
-	for _, p := range r.s.readers {
+	for _, p := range r.scan.readers {
 		// The group can be beyond the last stable offset, and must not be moved back.
 		if before, ok := r.resumed[p.partition]; !ok || p.position() > before {
-			offsets.AddOffset(r.in.Topic, p.partition, p.position(), -1)
+			offsets.AddOffset(r.selection.Topic, p.partition, p.position(), noLeaderEpoch)
 		}
 	}
 	return offsets
@@ -203,10 +211,10 @@ func (rw *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, 
 		}
 
 		var eachErr error // the error of each, which is returned as it is
-		err := reader.s.Run(ctx, func(record *kgo.Record) error {
+		err := reader.scan.Run(ctx, func(record *kgo.Record) error {
 			// ErrStopScan would leave this record unconsumed, and Offsets would not include it.
 			if more, eachErr = each(record); !more {
-				reader.s.Stopped = "limit"
+				reader.scan.Stopped = "limit"
 			}
 			return eachErr
 		})
@@ -226,25 +234,25 @@ func (rw *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, 
 
 // explain converts the error of a fetch, which may be nil, to the form that the caller reports.
 func (r *Reader) explain(ctx context.Context, err error) error {
-	if err != nil && errors.Is(r.s.fetch.Topic.Refresh(ctx), kerr.UnknownTopicID) {
-		return fmt.Errorf("topic %s was deleted while it was being read", r.in.Topic)
+	if err != nil && errors.Is(r.scan.fetcher.Topic.Refresh(ctx), kerr.UnknownTopicID) {
+		return fmt.Errorf("topic %s was deleted while it was being read", r.selection.Topic)
 	}
-	return r.o.Explain(err)
+	return r.opts.Explain(err)
 }
 
 func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
-	if r.in.Uncommitted {
+	if r.selection.Uncommitted {
 		return
 	}
 
 	want := map[clusterinfo.TopicPartition]int64{}
-	for partition := range r.p.Bounds {
-		want[clusterinfo.TopicPartition{Topic: r.in.Topic, Partition: partition}] = clusterinfo.AtEnd
+	for partition := range r.plan.Bounds {
+		want[clusterinfo.TopicPartition{Topic: r.selection.Topic, Partition: partition}] = clusterinfo.AtEnd
 	}
 
 	// In this order, records that are written between the two requests do not look like an open transaction.
-	ends := r.k.ListOffsets(ctx, 0, want)
-	for p, stable := range r.k.ListOffsets(ctx, 1, want) {
+	ends := r.rw.ListOffsets(ctx, isolationUncommitted, want)
+	for p, stable := range r.rw.ListOffsets(ctx, isolationCommitted, want) {
 		if stable.Err == nil && stable.Offset < ends[p].Offset {
 			r.warn(fmt.Sprintf("An open transaction hides the records of partition %d from offset %d on.", p.Partition, stable.Offset))
 		}
@@ -255,11 +263,11 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	for _, r := range readers {
-		r.s.fetch.MaxWait = 0
-		for _, warning := range r.s.Warnings() {
+		r.scan.fetcher.MaxWait = 0
+		for _, warning := range r.scan.Warnings() {
 			r.warn(warning)
 		}
-		for _, p := range r.s.readers {
+		for _, p := range r.scan.readers {
 			r.positions = append(r.positions, rangeread.Position{Partition: p.partition, Offset: p.next})
 		}
 	}
@@ -271,17 +279,17 @@ func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each Record
 		case <-check.C:
 			metadata := rw.RefreshMetadata(ctx)
 			for _, r := range readers {
-				r.addNewPartitions(ctx, metadata.Topics[r.in.Topic])
+				r.addNewPartitions(ctx, metadata.Topics[r.selection.Topic])
 			}
 		default:
 		}
 
 		// An idle topic or leader must not slow down a busy one, so only one fetch waits, and only after a round without records.
-		readers[0].s.fetch.MaxWait = wait
+		readers[0].scan.fetcher.MaxWait = wait
 		wait = idleWait
 		for _, r := range readers {
 			advanced, err := r.poll(ctx, each)
-			if err != nil || r.s.Stopped != "" {
+			if err != nil || r.scan.Stopped != "" {
 				return err
 			}
 			if advanced {
@@ -293,7 +301,7 @@ func (rw *ReadWriter) follow(ctx context.Context, readers []*Reader, each Record
 
 // poll fetches once from each partition, and reports whether any of them had new offsets.
 func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err error) {
-	results := r.s.fetch.Read(ctx, r.positions)
+	results := r.scan.fetcher.Read(ctx, r.positions)
 	if err := ctx.Err(); err != nil {
 		return false, err
 	}
@@ -303,7 +311,7 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 		if errors.Is(result.Err, rangeread.ErrDeleted) {
 			r.Missed(at.Partition, at.Offset, result.Next)
 		} else if result.Err != nil {
-			return false, r.explain(ctx, failure.OfPartition(r.in.Topic, at.Partition, result.Err))
+			return false, r.explain(ctx, failure.OfPartition(r.selection.Topic, at.Partition, result.Err))
 		}
 
 		if result.Next > at.Offset {
@@ -316,7 +324,7 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 				continue
 			}
 			if more, err := each(record); err != nil || !more {
-				r.s.Stopped = "limit"
+				r.scan.Stopped = "limit"
 				return advanced, err
 			}
 		}
@@ -326,10 +334,10 @@ func (r *Reader) poll(ctx context.Context, each RecordFunc) (advanced bool, err 
 
 // addNewPartitions makes poll read the partitions that were added to the topic, from offset 0, unless the selection names partitions.
 func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic) {
-	if len(r.in.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
+	if len(r.selection.Partitions) > 0 || topic == nil || len(topic.Partitions) <= len(r.positions) {
 		return
 	}
-	if r.s.fetch.Topic.Refresh(ctx) != nil { // the next fetch reports a deleted topic
+	if r.scan.fetcher.Topic.Refresh(ctx) != nil { // the next fetch reports a deleted topic
 		return
 	}
 	for len(r.positions) < len(topic.Partitions) {
@@ -339,16 +347,16 @@ func (r *Reader) addNewPartitions(ctx context.Context, topic *clusterinfo.Topic)
 
 // Missed notes that the offsets [from, to) were deleted before they could be read.
 func (r *Reader) Missed(partition int32, from, to int64) {
-	r.s.Deleted.Add(partition, from, to)
+	r.scan.Deleted.Add(partition, from, to)
 	r.warn(fmt.Sprintf("Offsets %d to %d of partition %d were deleted before they could be read.", from, to-1, partition))
 }
 
 // Matches applies the selection to a record that has arrived after the reader was created.
 func (r *Reader) Matches(record *kgo.Record) bool {
-	problems := r.s.Progress.Errors
-	matches := (r.in.Offset == nil || record.Offset >= *r.in.Offset) && r.s.matches(record)
-	if r.s.Progress.Errors > problems {
-		r.warn("Skipping records on which the filter cannot be evaluated: " + r.s.firstProblem)
+	problems := r.scan.Progress.Errors
+	matches := (r.selection.Offset == nil || record.Offset >= *r.selection.Offset) && r.scan.matches(record)
+	if r.scan.Progress.Errors > problems {
+		r.warn("Skipping records on which the filter cannot be evaluated: " + r.scan.firstProblem)
 	}
 	return matches
 }
@@ -356,10 +364,10 @@ func (r *Reader) Matches(record *kgo.Record) bool {
 // Finish returns an error if records that might have been selected were skipped. Otherwise it warns about those to which
 // the filter does not apply.
 func (r *Reader) Finish() error {
-	err := r.s.incomplete()
+	err := r.scan.incomplete()
 	if err == nil {
-		for _, warning := range r.s.Warnings() {
-			r.in.Warn(warning)
+		for _, warning := range r.scan.Warnings() {
+			r.selection.Warn(warning)
 		}
 	}
 	return err
@@ -381,9 +389,10 @@ type Decoded struct {
 
 // Decode decodes the key or the value of a record, and warns if that fails.
 func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
-	part, deserializer := r.p.Decoder.Part(record, key), r.p.Decoder.value
+	part := r.plan.Decoder.Part(record, key)
+	deserializer := r.plan.Decoder.value
 	if key {
-		deserializer = r.p.Decoder.key
+		deserializer = r.plan.Decoder.key
 	}
 
 	switch {
@@ -411,5 +420,5 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 func (r *Reader) NewRedrive(ctx context.Context, opts RedriveOptions) *redriveJob {
 	r.warnOfOpenTransactions(ctx)
 	opts.Budget = noBudget
-	return r.p.NewRedrive(ctx, opts)
+	return r.plan.NewRedrive(ctx, opts)
 }

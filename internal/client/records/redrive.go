@@ -36,26 +36,28 @@ type RedriveOptions struct {
 
 // NewRedrive returns a job for the dead letters of a plan from StrictPlan. The job ends when ctx is canceled.
 func (p *Plan) NewRedrive(ctx context.Context, opts RedriveOptions) *redriveJob {
-	return &redriveJob{ctx: ctx, p: p, in: opts}
+	return &redriveJob{ctx: ctx, plan: p, opts: opts}
 }
 
 // Run sends the records. It must be called only once.
 func (j *redriveJob) Run() (err error) {
-	ctx, plan := j.ctx, j.p
-	j.targets, j.reasons, j.unread = map[string]int64{}, map[string]int64{}, maps.Clone(plan.Cursor.At)
+	ctx, plan := j.ctx, j.plan
+	j.targets, j.reasons = map[string]int64{}, map[string]int64{}
+	j.nextOffsets = maps.Clone(plan.Cursor.At)
 	j.denied = map[string]error{}
 
 	var warnings []string
 	// A dry run sends nothing and needs no lock. Unless MustTrack is set, a job that cannot find out whether the lock is held
 	// goes on without it.
 	var lock *redriveLock
-	if !j.in.DryRun {
-		switch lock, err = plan.k.lockRedrive(ctx, plan.Topic.Name); {
+	if !j.opts.DryRun {
+		lock, err = plan.rw.lockRedrive(ctx, plan.Topic.Name)
+		switch {
 		case err == nil:
 			defer lock.release()
 		case errors.Is(err, errRedriveLocked):
 			return redriveRunning(plan.Topic.Name)
-		case j.in.MustTrack:
+		case j.opts.MustTrack:
 			return j.untrackable(err)
 		case !failure.Denied(err): // a denial also prevents saving the progress, which has its own warning
 			f, _ := failure.Explain(err)
@@ -65,7 +67,7 @@ func (j *redriveJob) Run() (err error) {
 
 	// After an error, the log is still usable, but may lack records that were redriven.
 	if j.log, err = plan.LoadRedriveLog(ctx); err != nil {
-		if j.in.MustTrack {
+		if j.opts.MustTrack {
 			return j.untrackable(err)
 		}
 		f, _ := failure.Explain(err)
@@ -73,17 +75,17 @@ func (j *redriveJob) Run() (err error) {
 	}
 	j.log.lock = lock
 
-	if j.metadata, err = plan.k.Metadata(ctx); err != nil {
+	if j.metadata, err = plan.rw.Metadata(ctx); err != nil {
 		return err
 	}
-	if !j.in.DryRun {
-		if j.writer, err = newBatchWriter(plan.k, ProducerOptions{}, cmp.Or(plan.patience, produceTimeout)); err != nil {
+	if !j.opts.DryRun {
+		if j.writer, err = newBatchWriter(plan.rw, ProducerOptions{}, cmp.Or(plan.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
 	}
 
-	if len(j.in.Records) > 0 {
+	if len(j.opts.Records) > 0 {
 		err = j.runChosen()
 	} else {
 		err = j.runAll()
@@ -99,17 +101,17 @@ func (j *redriveJob) Run() (err error) {
 	} else if !j.log.whole {
 		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
-	if j.in.DryRun && len(j.targets) > 0 {
+	if j.opts.DryRun && len(j.targets) > 0 {
 		warnings = append(warnings, "Every group that reads a destination topic receives these records, even if it has already processed them.")
 	}
 
-	j.done = jsontype.Done{DryRun: j.in.DryRun, Warnings: warnings}
+	j.done = jsontype.Done{DryRun: j.opts.DryRun, Warnings: warnings}
 	return nil
 }
 
 // Result describes what the job has done, without a command line. The counts are valid even after an error.
 func (j *redriveJob) Result() RedriveEnd {
-	end := RedriveEnd{Done: j.done, RedriveProgress: j.now()}
+	end := RedriveEnd{Done: j.done, RedriveProgress: j.currentProgress()}
 	end.Message = j.message()
 	return end
 }
@@ -121,31 +123,31 @@ func (j *redriveJob) Incomplete() error { return j.incomplete }
 // each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
 type redriveJob struct {
 	ctx      context.Context
-	p        *Plan
-	in       RedriveOptions
+	plan     *Plan
+	opts     RedriveOptions
 	writer   *batchWriter // nil in a dry run
 	log      *RedriveLog
 	metadata *clusterinfo.Metadata
 	done     jsontype.Done // set when the job has finished
 
-	batch      []letter
-	batchBytes int
-	progress   RedriveProgress
-	targets    map[string]int64 // records sent, by destination topic
-	reasons    map[string]int64 // failures, by message
-	reported   time.Time        // when Progress was last called
-	warnings   []string         // about records that could not be read
-	incomplete error            // see Scan.incomplete
-	denied     map[string]error // by target; the result of checking WRITE
-	unread     map[int32]int64  // the offset after the latest record of each partition
-	saveErr    error            // first error from saving the progress
+	batch       []letter
+	batchBytes  int
+	progress    RedriveProgress
+	targets     map[string]int64 // records sent, by destination topic
+	reasons     map[string]int64 // failures, by message
+	reported    time.Time        // when Progress was last called
+	warnings    []string         // about records that could not be read
+	incomplete  error            // see Scan.incomplete
+	denied      map[string]error // by target; the result of checking WRITE
+	nextOffsets map[int32]int64  // the offset after the latest record of each partition
+	saveErr     error            // first error from saving the progress
 }
 
 // letter pairs the position of a dead letter with the record to produce to its original topic.
 type letter struct {
 	partition int32
 	offset    int64
-	back      *kgo.Record
+	restored  *kgo.Record
 }
 
 // Maximum number of records and bytes in a batch.
@@ -156,9 +158,9 @@ const (
 
 // runChosen redrives the records that the options list.
 func (j *redriveJob) runChosen() error {
-	j.progress.Total = jsontype.Int64(len(j.in.Records))
-	for _, ref := range j.in.Records {
-		r, err := j.p.k.ReadRecord(j.ctx, j.p.Topic, ref.Partition, int64(ref.Offset))
+	j.progress.Total = jsontype.Int64(len(j.opts.Records))
+	for _, ref := range j.opts.Records {
+		r, err := j.plan.rw.ReadRecord(j.ctx, j.plan.Topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return err
 		}
@@ -171,7 +173,7 @@ func (j *redriveJob) runChosen() error {
 
 // runAll redrives the records that a scan of the plan selects.
 func (j *redriveJob) runAll() error {
-	scan := j.p.Scan(j.in.Budget)
+	scan := j.plan.Scan(j.opts.Budget)
 	scan.expand = j.withPayload
 	j.progress.Total = scan.Progress.Total
 	if err := scan.Run(j.ctx, j.add); err != nil {
@@ -194,18 +196,19 @@ func (j *redriveJob) runAll() error {
 func (j *redriveJob) add(record *kgo.Record) error {
 	j.progress.Seen++
 	// If nothing is filtered out, the offsets between the previous record and this one have no record to redrive.
-	if len(j.in.Records) == 0 && j.p.Filter == nil && j.p.Query.Until == nil {
+	unfiltered := len(j.opts.Records) == 0 && j.plan.Filter == nil && j.plan.Query.Until == nil
+	if unfiltered {
 		// Transaction markers and compaction leave gaps, each of which would otherwise take up room in the log.
-		j.log.at[record.Partition].AddRange(j.unread[record.Partition], record.Offset)
-		j.unread[record.Partition] = record.Offset + 1
+		j.log.redriven[record.Partition].AddRange(j.nextOffsets[record.Partition], record.Offset)
+		j.nextOffsets[record.Partition] = record.Offset + 1
 	}
 
-	if !j.in.Again && j.log.Has(record.Partition, record.Offset) {
+	if !j.opts.Again && j.log.Has(record.Partition, record.Offset) {
 		j.progress.Before++
 	} else if restored, err := j.restore(record); err != nil {
-		j.fail(err)
+		j.countFailure(err)
 	} else {
-		j.batch = append(j.batch, letter{record.Partition, record.Offset, restored})
+		j.batch = append(j.batch, letter{partition: record.Partition, offset: record.Offset, restored: restored})
 		j.batchBytes += RecordBytes(record)
 	}
 
@@ -215,15 +218,15 @@ func (j *redriveJob) add(record *kgo.Record) error {
 		}
 	}
 
-	if now := j.p.k.Now(); now.Sub(j.reported) >= reportEvery {
+	if now := j.plan.rw.Now(); now.Sub(j.reported) >= reportEvery {
 		j.reported = now
-		return j.in.Progress(j.now())
+		return j.opts.Progress(j.currentProgress())
 	}
 	return nil
 }
 
-// fail counts a record that cannot be redriven.
-func (j *redriveJob) fail(err error) {
+// countFailure counts a record that cannot be redriven.
+func (j *redriveJob) countFailure(err error) {
 	const maxReasons = 20
 	f, _ := failure.Explain(err)
 	j.progress.Failed++
@@ -246,7 +249,7 @@ func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	if target.Name == j.p.Topic.Name {
+	if target.Name == j.plan.Topic.Name {
 		return nil, failure.Invalid("", "The destination is the dead letter topic itself.")
 	}
 	if target.Name == SchemasTopic { // anyone who can write a dead letter chooses its headers
@@ -254,14 +257,14 @@ func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
 	}
 
 	if _, checked := j.denied[target.Name]; !checked {
-		j.denied[target.Name] = j.p.k.CheckTopic(j.ctx, auth.Write, target.Name)
+		j.denied[target.Name] = j.plan.rw.CheckTopic(j.ctx, auth.Write, target.Name)
 	}
 	if err := j.denied[target.Name]; err != nil {
 		return nil, err
 	}
 
 	restored := &kgo.Record{
-		Topic: target.Name, Key: record.Key, Value: record.Value, Headers: deadletter.Without(record.Headers), Timestamp: j.p.k.Now(),
+		Topic: target.Name, Key: record.Key, Value: record.Value, Headers: deadletter.Without(record.Headers), Timestamp: j.plan.rw.Now(),
 	}
 	if lacksPayload(record, origin) {
 		original, err := j.original(record, origin)
@@ -273,10 +276,11 @@ func (j *redriveJob) restore(record *kgo.Record) (*kgo.Record, error) {
 
 	// The original partition applies only if the record returns to its own topic, and the partition still exists.
 	var partition *int32
-	if !j.in.ByKey && origin != nil && origin.Topic == target.Name && origin.Partition >= 0 && int(origin.Partition) < len(target.Partitions) {
+	toOrigin := origin != nil && origin.Topic == target.Name
+	if !j.opts.ByKey && toOrigin && origin.Partition >= 0 && int(origin.Partition) < len(target.Partitions) {
 		partition = &origin.Partition
 	}
-	restored.Partition = j.p.k.ChoosePartition(target, partition, restored.Key)
+	restored.Partition = j.plan.rw.ChoosePartition(target, partition, restored.Key)
 	return restored, nil
 }
 
@@ -286,8 +290,8 @@ const NoOrigin = "The record has no header that identifies its original topic."
 // destination returns the topic to send a dead letter to. origin is nil if its headers do not name an origin.
 func (j *redriveJob) destination(origin *deadletter.Origin) (*clusterinfo.Topic, error) {
 	switch {
-	case j.in.To != "":
-		return j.metadata.Topic(j.in.To)
+	case j.opts.To != "":
+		return j.metadata.Topic(j.opts.To)
 	case origin == nil:
 		return nil, failure.Invalid("", NoOrigin)
 	}
@@ -316,7 +320,7 @@ func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*k
 		return nil, err
 	}
 
-	original, err := j.p.k.ReadRecord(j.ctx, topic, origin.Partition, origin.Offset)
+	original, err := j.plan.rw.ReadRecord(j.ctx, topic, origin.Partition, origin.Offset)
 	if err != nil {
 		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
 			return nil, err
@@ -326,7 +330,8 @@ func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*k
 
 	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.
 	const clockSkew = time.Second
-	if !j.in.IgnoreTimestamps && record.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(record.Timestamp) > clockSkew {
+	originalIsNewer := record.Timestamp.UnixMilli() > 0 && original.Timestamp.Sub(record.Timestamp) > clockSkew
+	if originalIsNewer && !j.opts.IgnoreTimestamps {
 		return nil, failure.NotFound("The dead letter has no payload, and the record at its original offset is newer than the failure. " +
 			"The topic " + topic.Name +
 			" was probably re-created. If its timestamps are in the future instead, use brolga redrive --ignore-timestamps.")
@@ -345,18 +350,19 @@ func (j *redriveJob) withPayload(record *kgo.Record) *kgo.Record {
 	original, err := j.original(record, origin)
 	if err == nil {
 		whole := *record
-		whole.Key, whole.Value, whole.Headers = original.Key, original.Value, slices.Concat(original.Headers, record.Headers)
+		whole.Key, whole.Value = original.Key, original.Value
+		whole.Headers = slices.Concat(original.Headers, record.Headers)
 		return &whole
 	}
 
 	// The filter may be able to decide without the payload, for example by the offset.
-	input := j.p.Decoder.Decode(record).ForFilter()
+	input := j.plan.Decoder.Decode(record).ForFilter()
 	input.KeyUndecoded, input.ValueUndecoded, input.HeadersIncomplete = true, true, true
-	if _, matchErr := j.p.Filter.Match(input); !errors.Is(matchErr, filter.ErrUndecoded) {
+	if _, matchErr := j.plan.Filter.Match(input); !errors.Is(matchErr, filter.ErrUndecoded) {
 		return record
 	}
-	if j.in.Again || !j.log.Has(record.Partition, record.Offset) {
-		j.fail(err)
+	if j.opts.Again || !j.log.Has(record.Partition, record.Offset) {
+		j.countFailure(err)
 	}
 	return nil
 }
@@ -369,15 +375,15 @@ func (j *redriveJob) flush() error {
 	batch := j.batch
 	j.batch, j.batchBytes = nil, 0
 
-	if j.writer == nil {
+	if j.writer == nil { // a dry run
 		for _, l := range batch {
-			j.count(l)
+			j.countSent(l)
 			j.log.add(l.partition, l.offset)
 		}
 		return j.checkTracking()
 	}
 
-	if j.in.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
+	if j.opts.MustTrack && j.progress.Sent == 0 { // find out whether commits succeed before anything is sent
 		j.log.dirty[batch[0].partition] = true // otherwise save may send nothing
 		if err := j.log.save(j.ctx); err != nil {
 			return j.untrackable(err)
@@ -386,17 +392,17 @@ func (j *redriveJob) flush() error {
 
 	records := make([]*kgo.Record, len(batch))
 	for i, l := range batch {
-		records[i] = l.back
+		records[i] = l.restored
 	}
 
 	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
 	failed, firstErr := j.writer.write(context.WithoutCancel(j.ctx), records)
 	for _, l := range batch {
-		if err := failed[l.back]; err != nil {
-			j.fail(ExplainProduceError(err))
+		if err := failed[l.restored]; err != nil {
+			j.countFailure(ExplainProduceError(err))
 			continue
 		}
-		j.count(l)
+		j.countSent(l)
 		j.log.add(l.partition, l.offset)
 	}
 
@@ -415,7 +421,7 @@ func (j *redriveJob) flush() error {
 // checkTracking enforces MustTrack after a batch.
 func (j *redriveJob) checkTracking() error {
 	switch {
-	case !j.in.MustTrack:
+	case !j.opts.MustTrack:
 		return nil
 	case j.saveErr != nil:
 		return j.untrackable(j.saveErr)
@@ -435,21 +441,21 @@ func (j *redriveJob) untrackable(err error) error {
 	}
 	f, _ := failure.Explain(err)
 	if failure.Denied(err) {
-		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+RedriveGroup(j.p.Topic.Name)))
+		return fmt.Errorf("%w. %s", ErrUntrackable, failure.Need("READ", "group "+RedriveGroup(j.plan.Topic.Name)))
 	}
 	return fmt.Errorf("%w. %s", ErrUntrackable, f.Message)
 }
 
-// count counts a record that was sent, or would be in a dry run.
-func (j *redriveJob) count(l letter) {
+// countSent counts a record that was sent, or would be in a dry run.
+func (j *redriveJob) countSent(l letter) {
 	const maxTargets = 100
 	j.progress.Sent++
-	if _, known := j.targets[l.back.Topic]; known || len(j.targets) < maxTargets || j.in.Budget == noBudget {
-		j.targets[l.back.Topic]++
+	if _, known := j.targets[l.restored.Topic]; known || len(j.targets) < maxTargets || j.opts.Budget == noBudget {
+		j.targets[l.restored.Topic]++
 	}
 }
 
-func (j *redriveJob) now() RedriveProgress {
+func (j *redriveJob) currentProgress() RedriveProgress {
 	p := j.progress
 	p.Targets, p.Reasons = sortedCounts(j.targets), sortedCounts(j.reasons)
 	return p
@@ -471,8 +477,12 @@ func sortedCounts(counts map[string]int64) []TopicCount {
 }
 
 func (j *redriveJob) message() string {
-	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.in.DryRun]
-	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.Topic.Name, verb)
+	verb := "redriven"
+	if j.opts.DryRun {
+		verb = "will be redriven"
+	}
+
+	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.plan.Topic.Name, verb)
 	if j.progress.Before > 0 {
 		text += fmt.Sprintf(" %d already redriven.", j.progress.Before)
 	}

@@ -30,18 +30,18 @@ const RedriveProtocolType = "brolga-redrive"
 // RedriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
 // of a group, so all consoles and commands share it.
 type RedriveLog struct {
-	k     *ReadWriter
-	topic *clusterinfo.Topic
-	lock  *redriveLock                  // nil if it is not held
-	at    map[int32]*deadletter.Offsets // by partition
-	dirty map[int32]bool                // the partitions to save
-	whole bool                          // false if the offset metadata had to be truncated
+	rw       *ReadWriter
+	topic    *clusterinfo.Topic
+	lock     *redriveLock                  // nil if it is not held
+	redriven map[int32]*deadletter.Offsets // by partition
+	dirty    map[int32]bool                // the partitions to save
+	whole    bool                          // false if the offset metadata had to be truncated
 }
 
 // RedriveGroup returns the name of the group that stores a topic's redrive progress.
 func RedriveGroup(topic string) string { return RedriveGroupPrefix + topic }
 
-// awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. The cluster's client
+// awaitCoordinator repeats a request for a few seconds while the group's coordinator is starting or moving. ReadWriter.Client
 // gives up sooner than Kafka needs to create __consumer_offsets for the first group.
 func awaitCoordinator(ctx context.Context, request func(context.Context) error) error {
 	const attempts, backoff = 8, 400 * time.Millisecond
@@ -57,12 +57,12 @@ func awaitCoordinator(ctx context.Context, request func(context.Context) error) 
 
 // LoadRedriveLog fetches the redrive progress of the partitions of the plan. The result is usable even after an error.
 func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
-	k, topic, bounds := p.k, p.Topic, p.Bounds
-	log := &RedriveLog{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
+	topic, bounds := p.Topic, p.Bounds
+	log := &RedriveLog{rw: p.rw, topic: topic, redriven: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
 
 	var responses kadm.OffsetResponses
 	err := awaitCoordinator(ctx, func(ctx context.Context) (err error) {
-		responses, err = kadm.NewClient(k.Client).FetchOffsets(ctx, RedriveGroup(topic.Name))
+		responses, err = kadm.NewClient(p.rw.Client).FetchOffsets(ctx, RedriveGroup(topic.Name))
 		return err
 	})
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
@@ -71,7 +71,7 @@ func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 
 	for partition := range bounds {
 		if o, ok := responses.Lookup(topic.Name, partition); ok && o.Err == nil && o.At >= 0 {
-			log.at[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
+			log.redriven[partition] = deadletter.ParseOffsets(o.At, o.Metadata)
 		}
 	}
 	return log.startAt(bounds), responses.Error()
@@ -80,10 +80,10 @@ func (p *Plan) LoadRedriveLog(ctx context.Context) (*RedriveLog, error) {
 // startAt gives each partition a set of offsets, in which those below the log start offset count as redriven.
 func (l *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
 	for partition, b := range bounds {
-		offsets := l.at[partition]
+		offsets := l.redriven[partition]
 		if offsets == nil {
 			offsets = &deadletter.Offsets{}
-			l.at[partition] = offsets
+			l.redriven[partition] = offsets
 		}
 		offsets.StartAt(b.Start)
 	}
@@ -91,20 +91,24 @@ func (l *RedriveLog) startAt(bounds map[int32]clusterinfo.Bounds) *RedriveLog {
 }
 
 // Count returns how many records of a partition have been redriven, from an offset on.
-func (l *RedriveLog) Count(partition int32, from int64) int64 { return l.at[partition].Count(from) }
+func (l *RedriveLog) Count(partition int32, from int64) int64 {
+	return l.redriven[partition].Count(from)
+}
 
 // Has reports whether a record has been redriven.
-func (l *RedriveLog) Has(partition int32, offset int64) bool { return l.at[partition].Has(offset) }
+func (l *RedriveLog) Has(partition int32, offset int64) bool {
+	return l.redriven[partition].Has(offset)
+}
 
 func (l *RedriveLog) add(partition int32, offset int64) {
-	l.at[partition].Add(offset)
+	l.redriven[partition].Add(offset)
 	l.dirty[partition] = true
 }
 
 // fits reports whether the offset metadata has room for all offsets.
 func (l *RedriveLog) fits() bool {
 	for partition := range l.dirty {
-		if _, whole := l.at[partition].Metadata(); !whole {
+		if _, whole := l.redriven[partition].Metadata(); !whole {
 			return false
 		}
 	}
@@ -124,10 +128,10 @@ func (l *RedriveLog) save(ctx context.Context) error {
 
 	topic := kmsg.OffsetCommitRequestTopic{Topic: l.topic.Name, TopicID: l.topic.ID}
 	for partition := range l.dirty {
-		text, whole := l.at[partition].Metadata()
+		text, whole := l.redriven[partition].Metadata()
 		l.whole = l.whole && whole
 		offset := kmsg.NewOffsetCommitRequestTopicPartition()
-		offset.Partition, offset.Offset, offset.Metadata = partition, l.at[partition].Next, &text
+		offset.Partition, offset.Offset, offset.Metadata = partition, l.redriven[partition].Next, &text
 		topic.Partitions = append(topic.Partitions, offset)
 	}
 
@@ -146,7 +150,7 @@ func (l *RedriveLog) save(ctx context.Context) error {
 
 // commit sends an OffsetCommit request and returns its first error.
 func (l *RedriveLog) commit(ctx context.Context, req *kmsg.OffsetCommitRequest) error {
-	resp, err := req.RequestWith(ctx, l.k.Client)
+	resp, err := req.RequestWith(ctx, l.rw.Client)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 
 // Scan reads the partitions of a topic in parallel and merges the records by time.
 type Scan struct {
-	fetch    *rangeread.Reader
+	fetcher  *rangeread.Reader
 	readers  []*partitionReader
 	forward  bool
 	Times    *TimeRange // nil without an end time
@@ -59,9 +59,9 @@ type Budget struct {
 
 // Budgets for a scan whose caller waits for the result, for one that reports its progress, and for a command.
 var (
-	ShortBudget = Budget{5 * time.Second, 256 << 20}
-	LongBudget  = Budget{10 * time.Minute, 64 << 30}
-	noBudget    = Budget{math.MaxInt64, math.MaxInt64}
+	ShortBudget = Budget{Time: 5 * time.Second, Bytes: 256 << 20}
+	LongBudget  = Budget{Time: 10 * time.Minute, Bytes: 64 << 30}
+	noBudget    = Budget{Time: math.MaxInt64, Bytes: math.MaxInt64}
 )
 
 // jobPatience is how long a copy, export or redrive waits for a partition once it is under way, when giving up is costly.
@@ -100,7 +100,8 @@ func (s *Scan) Run(ctx context.Context, each func(*kgo.Record) error) error {
 		if err != nil {
 			return err
 		}
-		reader.buf[0], reader.buf = nil, reader.buf[1:]
+		reader.buf[0] = nil
+		reader.buf = reader.buf[1:]
 	}
 
 	s.Progress.Stopped = s.Stopped
@@ -151,7 +152,7 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 			return err
 		}
 
-		results := s.fetch.Read(ctx, positions)
+		results := s.fetcher.Read(ctx, positions)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -166,16 +167,18 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 				s.updateWarning()
 			}
 			reader.add(result, s.matches)
-			if s.Times != nil && s.Times.stopIfPassed(reader, s.budget.Bytes/lookaheadShare/int64(len(s.readers))) {
+
+			lookahead := s.budget.Bytes / lookaheadShare / int64(len(s.readers))
+			if s.Times != nil && s.Times.stopIfPassed(reader, lookahead) {
 				s.updateWarning()
 			}
 			if reader.err != nil && !s.skipUnavailable(reader) {
-				return failure.OfPartition(s.fetch.Name, reader.partition, reader.err)
+				return failure.OfPartition(s.fetcher.Name, reader.partition, reader.err)
 			}
 		}
 		// After its first fetch, a strict scan is under way and waits longer; see jobPatience.
 		if s.strict {
-			s.fetch.Patience = cmp.Or(s.patience, jobPatience)
+			s.fetcher.Patience = cmp.Or(s.patience, jobPatience)
 		}
 	}
 }

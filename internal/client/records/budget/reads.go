@@ -39,7 +39,7 @@ func NewReads(memory int64) *Reads {
 
 // For returns a view of the budget that charges a user.
 func (b *Reads) For(user string) *Reads {
-	return &Reads{b.memory.For(user), b.Fetches, b.BatchBytes, b.RecordBytes}
+	return &Reads{memory: b.memory.For(user), Fetches: b.Fetches, BatchBytes: b.BatchBytes, RecordBytes: b.RecordBytes}
 }
 
 const (
@@ -70,17 +70,17 @@ var ErrBatchTooLarge = failure.WithMessage(kerr.CorruptMessage,
 // excerpt collects as many records of a response as fit within a limit, as uncompressed batches. A batch can expand by
 // a factor of several thousand, so it is decompressed as a stream.
 type excerpt struct {
-	memory   *Pool
-	from     int64 // the first offset to keep; it advances to that of the first record
-	limit    int64 // bytes, including overhead; the first record is kept even if it is larger
-	largest  int64 // Reads.RecordBytes
-	data     []byte
-	overhead int64 // bytes that the client library will allocate for the records
-	records  int   // number of records in data
-	full     bool
-	in       *bufio.Reader
-	// distant has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
-	distant map[int64]int64
+	memory      *Pool
+	from        int64 // the first offset to keep; it advances to that of the first record
+	limit       int64 // bytes, including overhead; the first record is kept even if it is larger
+	recordLimit int64 // Reads.RecordBytes
+	data        []byte
+	overhead    int64 // bytes that the client library will allocate for the records
+	records     int   // number of records in data
+	full        bool
+	in          *bufio.Reader
+	// distantTimestamps has the timestamps that the client library would garble, because they overflow as nanoseconds, by offset.
+	distantTimestamps map[int64]int64
 }
 
 // DecodeRecords decodes the first records of a response, using about limit bytes of memory. next is the offset to fetch
@@ -93,17 +93,21 @@ func (b *Reads) DecodeRecords(
 		return kgo.ProcessFetchPartition(opts, resp, &legacyDecompressor{left: maxLegacyBytes}, nil)
 	}
 
-	e := excerpt{memory: b.memory, from: opts.Offset, limit: limit, largest: b.RecordBytes, distant: map[int64]int64{}}
+	e := excerpt{memory: b.memory, from: opts.Offset, limit: limit, recordLimit: b.RecordBytes, distantTimestamps: map[int64]int64{}}
 	// The batches before an error are returned without it. The next fetch starts with the batch that has failed.
 	err := e.read(resp.RecordBatches, b.BatchBytes)
 	if len(e.data) == 0 {
 		return kgo.FetchPartition{Err: err}, e.from
 	}
 
-	// The library's allocations can be charged only now that the records have been counted.
-	if int64(cap(e.data)) <= 2*limit || e.overhead > max(limit, 4<<10) {
-		if int64(cap(e.data)+len(e.data))+e.overhead+limit > b.memory.limit && e.records == 1 {
-			return kgo.FetchPartition{Err: ErrRecordTooLarge}, e.from // both copies would never fit
+	// The library's allocations can be charged only now that the records have been counted. grow has not charged a buffer of
+	// ordinary size at all, and an oversized one with limit as its overhead.
+	uncharged := int64(cap(e.data)) <= 2*limit
+	undercharged := e.overhead > max(limit, 4<<10)
+	if uncharged || undercharged {
+		bothCopies := int64(cap(e.data)+len(e.data)) + e.overhead + limit
+		if bothCopies > b.memory.limit && e.records == 1 {
+			return kgo.FetchPartition{Err: ErrRecordTooLarge}, e.from // they would never fit
 		}
 		kept, err := b.memory.Buffer(int64(len(e.data)), e.overhead)
 		if err != nil {
@@ -114,13 +118,14 @@ func (b *Reads) DecodeRecords(
 
 	// The library need not check CRCs, because read has checked those of the original batches.
 	trimmed := *resp
-	trimmed.RecordBatches, opts.DisableCRCValidation = e.data, true
+	trimmed.RecordBatches = e.data
+	opts.DisableCRCValidation = true
 	part, next = kgo.ProcessFetchPartition(opts, &trimmed, decompressed{}, nil)
 
 	charged := context.WithValue(context.Background(), bufferKey{}, e.data)
 	for _, r := range part.Records {
 		r.Context = charged // keeps the buffer referenced even if the record has no key or value
-		if ms, ok := e.distant[r.Offset]; ok {
+		if ms, ok := e.distantTimestamps[r.Offset]; ok {
 			r.Timestamp = time.UnixMilli(ms)
 		}
 	}
@@ -178,12 +183,13 @@ func (e *excerpt) readBatch(header batch.Header, records io.Reader) error {
 	e.in.Reset(records)
 
 	// The header is written last, when the number of records and their length are known.
-	start, count, lastDelta := len(e.data), int32(0), int32(0)
+	start := len(e.data)
 	if err := e.grow(batch.HeaderSize); err != nil {
 		return err
 	}
 	e.data = e.data[:start+batch.HeaderSize]
 
+	var count, lastDelta int32 // of the records that are kept
 	previousDelta := int32(-1)
 	for range header.Count {
 		size, delta, timestampDelta, err := e.peekRecord()
@@ -207,7 +213,8 @@ func (e *excerpt) readBatch(header batch.Header, records io.Reader) error {
 		if e.records == 0 {
 			e.from = header.BaseOffset + int64(delta)
 		}
-		if e.full = e.records > 0 && int64(len(e.data)+size)+e.overhead > e.limit; !e.full {
+		e.full = e.records > 0 && int64(len(e.data)+size)+e.overhead > e.limit
+		if !e.full {
 			err = e.readRecord(size)
 			e.full = err != nil && e.records > 0 // the next fetch reports the error
 		}
@@ -219,14 +226,16 @@ func (e *excerpt) readBatch(header batch.Header, records io.Reader) error {
 			return err
 		}
 
-		count, lastDelta = count+1, delta
+		count++
+		lastDelta = delta
 
 		timestampMs := header.BaseTimestamp + timestampDelta
 		if header.LogAppendTime() {
 			timestampMs = header.MaxTimestamp
 		}
-		if (time.Duration(timestampMs) * time.Millisecond).Milliseconds() != timestampMs {
-			e.distant[header.BaseOffset+int64(delta)] = timestampMs
+		overflows := (time.Duration(timestampMs) * time.Millisecond).Milliseconds() != timestampMs
+		if overflows {
+			e.distantTimestamps[header.BaseOffset+int64(delta)] = timestampMs
 		}
 	}
 
@@ -235,7 +244,8 @@ func (e *excerpt) readBatch(header batch.Header, records io.Reader) error {
 		return nil
 	}
 
-	header.Count, header.BatchLength = count, header.BatchLength+int32(len(e.data)-start-header.Size())
+	header.Count = count
+	header.BatchLength += int32(len(e.data) - start - header.Size())
 	batch.PutHeader(e.data[start:], header)
 	return nil
 }
@@ -261,7 +271,7 @@ func (e *excerpt) readRecord(size int) error {
 	if size > maxRecordBytes {
 		return ErrRecordTooLarge
 	}
-	if e.largest > 0 && int64(size) > e.largest {
+	if e.recordLimit > 0 && int64(size) > e.recordLimit {
 		return ErrRecordMemory
 	}
 

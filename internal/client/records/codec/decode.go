@@ -46,6 +46,9 @@ const (
 // maxLikelyID is far above the IDs of most registries, yet only one in 4,096 random prefixes is below it.
 const maxLikelyID = 1 << 20
 
+// The sizes of a long and of a UUID, either of which can start with what looks like a schema ID.
+const longBytes, uuidBytes = 8, 16
+
 // maxFailures returns how many lookups may fail in each budgetPeriod, for keys and for values.
 func (e evidence) maxFailures() int { return [...]int{weak: 4, likely: 16, explicit: 64}[e] }
 
@@ -111,15 +114,15 @@ type Decoded struct {
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
 
-	writer schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
+	framed schemaclient.Framed // what Editable decodes again; its Schema is nil for a named type
 }
 
 // Editable returns JSON that Encoder converts back to the same data, or nil.
 func (d Decoded) Editable() []byte {
-	if d.Text == nil || d.writer.Schema == nil {
+	if d.Text == nil || d.framed.Schema == nil {
 		return d.Text
 	}
-	text, _ := serde.Convert(d.writer.Payload, func(b []byte) ([]byte, error) { return d.writer.Schema.DecodeEditable(b, d.writer.Message) })
+	text, _ := serde.Convert(d.framed.Payload, func(b []byte) ([]byte, error) { return d.framed.Schema.DecodeEditable(b, d.framed.Message) })
 	return text
 }
 
@@ -135,11 +138,13 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 	case !detect || data.Header != nil: // explicit
 	case id.Number <= 0 && !id.IsGUID():
 		return out, false
-	case id.IsGUID() || id.Number >= maxLikelyID || len(data.Bytes) == 8:
+	case id.IsGUID() || id.Number >= maxLikelyID || len(data.Bytes) == longBytes:
 		strength = weak
 	default:
 		strength = likely
 	}
+	// This decides whether a failure is reported, or the data is left to the detection of other formats.
+	probablyFramed := strength == explicit || (strength == likely && !isUUID(data.Bytes))
 
 	out.Schema = &RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}
 	if id.IsGUID() {
@@ -151,7 +156,8 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 	}
 	if d.registry == nil {
 		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)
-		return out, strength == explicit || (strength == likely && (len(data.Bytes) != 16 || (d.Strict && !isUUID(data.Bytes))))
+		mayBeUUID := len(data.Bytes) == uuidBytes && !d.Strict
+		return out, strength == explicit || (probablyFramed && !mayBeUUID)
 	}
 
 	data.Subject = d.registry.SubjectOf(d.topic, key)
@@ -161,31 +167,34 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 		tried := d.lookups[lookupKey{id, data.Subject}]
 		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
 		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
-		return out, unsettled || strength == explicit || (strength == likely && !isUUID(data.Bytes))
+		return out, unsettled || probablyFramed
 	}
 
 	own := d.decodeWith(found, data, &out)
 	if out.Text == nil {
-		return out, strength == explicit || (strength == likely && !isUUID(data.Bytes))
+		return out, probablyFramed
 	}
 	// Every long between 2^24 and 2^32 starts with a small ID, and its last three bytes are often valid data.
-	return out, own || strength == explicit || len(data.Bytes) != 8
+	return out, own || strength == explicit || len(data.Bytes) != longBytes
 }
 
 // isUUID reports whether data has the size, version and variant of an RFC 9562 UUID.
 func isUUID(data []byte) bool {
-	return len(data) == 16 && data[6]>>4 >= 1 && data[6]>>4 <= 8 && data[8]>>6 == 0b10
+	return len(data) == uuidBytes && data[6]>>4 >= 1 && data[6]>>4 <= 8 && data[8]>>6 == 0b10
 }
 
 // decodeWith fills in out, and reports whether the schema is registered under one of the topic's subjects.
 func (d *Decoder) decodeWith(found *lookup, data schemaclient.Data, out *Decoded) (own bool) {
-	framed, err := schemaclient.Framed{Schema: found.schema}, error(nil)
+	framed := schemaclient.Framed{Schema: found.schema}
+	var err error
 	if framed.Message, framed.Payload, err = found.schema.Type().Payload(data.Bytes, data.Header); err == nil {
 		out.Text, err = serde.Convert(framed.Payload, func(b []byte) ([]byte, error) { return found.schema.DecodePlain(b, framed.Message) })
 	}
 
-	info, name := out.Schema, ""
-	info.Type, info.ID = SchemaType(found.schema.Type()), cmp.Or(info.ID, found.usage.number)
+	info := out.Schema
+	info.Type = SchemaType(found.schema.Type())
+	info.ID = cmp.Or(info.ID, found.usage.number)
+	var name string
 	if err != nil {
 		out.Problem = "The data does not match its schema. " + Sentence(err.Error())
 	} else {
@@ -195,7 +204,7 @@ func (d *Decoder) decodeWith(found *lookup, data schemaclient.Data, out *Decoded
 		}
 	}
 
-	out.writer = framed
+	out.framed = framed
 	// The topic's own subjects are those of its template and of TopicRecordNameStrategy. Without one, the first subject is shown.
 	i := slices.IndexFunc(found.usage.versions, func(u SubjectVersion) bool {
 		return u.Subject == data.Subject || u.Subject == d.topic+"-"+name
@@ -222,14 +231,15 @@ func (d *Decoder) find(key lookupKey, budget budgetKey) (found *lookup, problem 
 
 	mayStart := d.waited < d.Wait && d.failed[budget] < budget.evidence.maxFailures()
 	// A failed lookup is repeated after retryAfter. One that is still running is awaited again.
-	if mayStart && (entry == nil || (entry.counted && now.Sub(entry.started) > retryAfter)) {
+	due := entry == nil || (entry.counted && now.Sub(entry.started) > retryAfter)
+	if mayStart && due {
 		if d.bytes += 1 << 10; d.bytes > maxDecoderBytes {
 			clear(d.lookups)
 			d.bytes = 0
 		}
 		entry = &lookup{started: now, done: make(chan struct{})}
 		d.lookups[key] = entry
-		go d.registry.run(entry, key)
+		go d.registry.runLookup(entry, key)
 	}
 
 	switch {
@@ -266,7 +276,8 @@ func (d *Decoder) await(l *lookup) bool {
 		return false
 	}
 
-	started, timer := d.registry.now(), time.NewTimer(d.Wait-d.waited)
+	started := d.registry.now()
+	timer := time.NewTimer(d.Wait - d.waited)
 	defer timer.Stop()
 	select {
 	case <-l.done:
@@ -278,8 +289,8 @@ func (d *Decoder) await(l *lookup) bool {
 	}
 }
 
-// run performs a lookup. It outlives the request, so that a slow registry's response is cached for the next one.
-func (r *Registry) run(l *lookup, k lookupKey) {
+// runLookup performs a lookup. It outlives the request, so that a slow registry's response is cached for the next one.
+func (r *Registry) runLookup(l *lookup, k lookupKey) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(r.ctx, requestTimeout)
 	defer cancel()

@@ -81,7 +81,8 @@ func ReadNamedType(paths []string, message string) (found *Encoder, _ error) {
 			return nil, fmt.Errorf("failed to compile %s (if it has imports, name the directory that they are relative to): %w", file, err)
 		}
 
-		switch encoder, err := namedType(parsed, message, file); {
+		encoder, err := namedType(parsed, message, file)
+		switch {
 		case err != nil:
 			missing = err
 		case found != nil && found.schema.Canonical() != parsed.Canonical():

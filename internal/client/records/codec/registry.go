@@ -166,8 +166,8 @@ func Explain(err error) error {
 	network, unreachable := errors.AsType[*url.Error](err)
 	switch text := Sentence(err.Error()); {
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || (unreachable && network.Timeout()):
-		explained.Status, explained.Code, explained.Message = http.StatusGatewayTimeout, failure.CodeTimedOut,
-			"The schema registry did not respond in time."
+		explained.Status, explained.Code = http.StatusGatewayTimeout, failure.CodeTimedOut
+		explained.Message = "The schema registry did not respond in time."
 	case unreachable:
 		explained.Message = "The schema registry is unavailable: " + wording.Clip(network.Err.Error(), 300) + "."
 	case !rejected:
@@ -181,7 +181,8 @@ func Explain(err error) error {
 	case response.ErrorCode == sr.ErrInvalidSchema.Code:
 		return failure.Invalid("schema", text)
 	case response.StatusCode == http.StatusConflict || response.StatusCode == http.StatusUnprocessableEntity:
-		explained.Status, explained.Code, explained.Message = http.StatusConflict, failure.CodeInvalid, text
+		explained.Status, explained.Code = http.StatusConflict, failure.CodeInvalid
+		explained.Message = text
 	default:
 		explained.Message = "The schema registry returned an error: " + text
 	}

@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ func (o *Offsets) Has(offset int64) bool {
 	if o == nil {
 		return false
 	}
-	i, ok := slices.BinarySearchFunc(o.ranges, offset, func(r offsetRange, at int64) int {
+	_, ok := slices.BinarySearchFunc(o.ranges, offset, func(r offsetRange, at int64) int {
 		switch {
 		case r.last < at:
 			return -1
@@ -29,7 +30,6 @@ func (o *Offsets) Has(offset int64) bool {
 		}
 		return 0
 	})
-	_ = i
 	return ok || offset < o.Next
 }
 
@@ -49,7 +49,7 @@ func (o *Offsets) add(added offsetRange) {
 		return
 	}
 
-	from, _ := slices.BinarySearchFunc(o.ranges, added.first, func(r offsetRange, first int64) int { return compare(r.last+1, first) })
+	from, _ := slices.BinarySearchFunc(o.ranges, added.first, func(r offsetRange, first int64) int { return cmp.Compare(r.last+1, first) })
 	to := from
 	for to < len(o.ranges) && o.ranges[to].first <= added.last+1 {
 		added.first, added.last = min(added.first, o.ranges[to].first), max(added.last, o.ranges[to].last)
@@ -58,16 +58,6 @@ func (o *Offsets) add(added offsetRange) {
 	o.ranges = slices.Replace(o.ranges, from, to, added)
 
 	o.StartAt(o.Next) // the first range may now adjoin Next
-}
-
-func compare(a, b int64) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 // StartAt adds all offsets below start, the log start offset, to the set.
@@ -91,14 +81,14 @@ func (o *Offsets) Count(start int64) int64 {
 // MaxMetadata is the default of offset.metadata.max.bytes.
 const MaxMetadata = 4096
 
-// mark is the prefix of the text that Metadata returns.
-const mark = "sent back:"
+// metadataPrefix is the prefix of the text that Metadata returns.
+const metadataPrefix = "sent back:"
 
 // Metadata encodes the ranges above Next as base-36 gaps and lengths. If the text would exceed MaxMetadata, the highest
 // ranges are omitted and whole is false.
 func (o *Offsets) Metadata() (text string, whole bool) {
 	var b strings.Builder
-	b.WriteString(mark)
+	b.WriteString(metadataPrefix)
 	at := o.Next
 	for _, r := range o.ranges {
 		part := strconv.FormatInt(r.first-at, 36)
@@ -117,7 +107,7 @@ func (o *Offsets) Metadata() (text string, whole bool) {
 // ParseOffsets decodes the set stored in a committed offset and its metadata.
 func ParseOffsets(next int64, metadata string) *Offsets {
 	offsets := &Offsets{Next: max(0, next)}
-	text, ok := strings.CutPrefix(metadata, mark)
+	text, ok := strings.CutPrefix(metadata, metadataPrefix)
 	if !ok {
 		return offsets
 	}

@@ -22,23 +22,23 @@ type Origin struct {
 	Attempts  int // delivery attempts; 0 if unknown
 }
 
-// family describes the dead letter headers of one framework, which share a prefix.
-type family struct {
-	by, prefix                        string
-	topic, partition, offset          string
-	reader, class, message, trace, at string
-	more                              string // prefix of additional headers to strip on redrive
+// framework describes the dead letter headers of one framework, which share a prefix.
+type framework struct {
+	by, prefix                              string
+	topic, partition, offset                string
+	reader, class, message, trace, attempts string
+	extraPrefix                             string // prefix of additional headers to strip on redrive
 }
 
-func families() []family {
-	return []family{
+func frameworks() []framework {
+	return []framework{
 		{by: "connect", prefix: "__connect.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "connector.name",
 			class: "exception.class.name", message: "exception.message", trace: "exception.stacktrace"},
 		{by: "spring", prefix: "kafka_dlt-", topic: "original-topic", partition: "original-partition", offset: "original-offset",
 			reader: "original-consumer-group",
-			class:  "exception-cause-fqcn", message: "exception-message", trace: "exception-stacktrace", more: "retry_topic-"},
+			class:  "exception-cause-fqcn", message: "exception-message", trace: "exception-stacktrace", extraPrefix: "retry_topic-"},
 		{by: "share", prefix: "__dlq.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "group",
-			message: "message", at: "delivery.count"},
+			message: "message", attempts: "delivery.count"},
 		{by: "streams", prefix: "__streams.errors.", topic: "topic", partition: "partition", offset: "offset",
 			class: "exception", message: "message", trace: "stacktrace"},
 		{by: "skip", prefix: skipPrefix, topic: "topic", partition: "partition", offset: "offset", reader: "group"},
@@ -56,9 +56,9 @@ func Skipped(r *kgo.Record, group string) []kgo.RecordHeader {
 		kgo.RecordHeader{Key: skipPrefix + "group", Value: []byte(group)})
 }
 
-// latest returns the framework that has handled a record's latest failure. Each appends its headers to the existing ones.
-func latest(headers []kgo.RecordHeader) (family, bool) {
-	all := families()
+// latestFramework returns the framework that has handled a record's latest failure. Each appends its headers to the existing ones.
+func latestFramework(headers []kgo.RecordHeader) (framework, bool) {
+	all := frameworks()
 	for _, h := range slices.Backward(headers) {
 		for _, f := range all {
 			if name, ok := strings.CutPrefix(h.Key, f.prefix); ok && name == f.topic && len(h.Value) > 0 {
@@ -66,13 +66,13 @@ func latest(headers []kgo.RecordHeader) (family, bool) {
 			}
 		}
 	}
-	return family{}, false
+	return framework{}, false
 }
 
 // Of returns the origin described by a record's headers, or nil if there is none. If the record has failed several
 // times, it describes the latest failure.
 func Of(headers []kgo.RecordHeader) *Origin {
-	source, ok := latest(headers)
+	source, ok := latestFramework(headers)
 	if !ok {
 		return nil
 	}
@@ -90,8 +90,8 @@ func Of(headers []kgo.RecordHeader) *Origin {
 	origin := &Origin{
 		By:        source.by,
 		Topic:     string(values[source.topic]),
-		Partition: int32(number(values[source.partition], 4)),
-		Offset:    number(values[source.offset], 8),
+		Partition: int32(parseNumber(values[source.partition], 4)),
+		Offset:    parseNumber(values[source.offset], 8),
 		Reader:    string(values[source.reader]),
 		Error:     string(values[source.class]),
 		Message:   string(values[source.message]),
@@ -100,15 +100,15 @@ func Of(headers []kgo.RecordHeader) *Origin {
 	if source.by == "spring" && origin.Error == "" {
 		origin.Error = string(values["exception-fqcn"])
 	}
-	if n := number(values[source.at], 2); source.at != "" && n > 0 {
+	if n := parseNumber(values[source.attempts], 2); source.attempts != "" && n > 0 {
 		origin.Attempts = int(n)
 	}
 	return origin
 }
 
-// number decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is
+// parseNumber decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is
 // neither.
-func number(b []byte, size int) int64 {
+func parseNumber(b []byte, size int) int64 {
 	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil && n >= 0 {
 		return n
 	}
@@ -124,8 +124,8 @@ func number(b []byte, size int) int64 {
 // Without returns the headers except those of the framework that has handled the latest failure. If they were kept, Spring would
 // not retry the record. The headers of other frameworks were part of the record that failed.
 func Without(headers []kgo.RecordHeader) []kgo.RecordHeader {
-	f, ok := latest(headers)
+	f, ok := latestFramework(headers)
 	return slices.DeleteFunc(slices.Clone(headers), func(h kgo.RecordHeader) bool {
-		return ok && (strings.HasPrefix(h.Key, f.prefix) || (f.more != "" && strings.HasPrefix(h.Key, f.more)))
+		return ok && (strings.HasPrefix(h.Key, f.prefix) || (f.extraPrefix != "" && strings.HasPrefix(h.Key, f.extraPrefix)))
 	})
 }

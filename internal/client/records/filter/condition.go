@@ -97,9 +97,9 @@ func (n inNode) String() string {
 
 // matchNode matches an operand against a regular expression.
 type matchNode struct {
-	a    operand
-	re   *regexp.Regexp
-	cost *pattern.Pattern
+	a       operand
+	re      *regexp.Regexp
+	pattern *pattern.Pattern
 }
 
 var errRegexpCost = errors.New("the text is too long for this regular expression")
@@ -107,7 +107,7 @@ var errRegexpCost = errors.New("the text is too long for this regular expression
 func (n matchNode) test(r *Record) (bool, error) {
 	hit, steps := false, 0
 	err := n.a.each(r, func(v value) bool {
-		if steps += n.cost.Steps(len(v.text)); steps > pattern.MaxSteps {
+		if steps += n.pattern.Steps(len(v.text)); steps > pattern.MaxSteps {
 			return false
 		}
 		hit = !v.isNull() && n.re.MatchString(v.text)

@@ -32,7 +32,7 @@ type scanner struct {
 // even then, so it can return an error after fn has been called. Anything after that value is ignored.
 func find(doc []byte, path []step, fn func(raw []byte) bool) error {
 	s := &scanner{b: doc}
-	s.space()
+	s.skipSpace()
 	if _, err := s.walk(path, fn); err != nil {
 		return err
 	}
@@ -66,16 +66,16 @@ func (s *scanner) walkObject(path []step, fn func([]byte) bool) (more bool, err 
 	more = true
 	err = s.elements('}', func(int) error {
 		from := s.i
-		if err := s.text(); err != nil {
+		if err := s.skipString(); err != nil {
 			return err
 		}
 		hit := s.isName(s.b[from:s.i], path[0].name)
 
-		s.space()
+		s.skipSpace()
 		if !s.accept(':') {
 			return errNotJSON
 		}
-		s.space()
+		s.skipSpace()
 
 		if !hit || !more {
 			return s.skip()
@@ -108,7 +108,7 @@ func (s *scanner) elements(end byte, each func(n int) error) error {
 	}
 
 	s.i++ // the opening bracket
-	s.space()
+	s.skipSpace()
 	if s.accept(end) {
 		s.depth--
 		return nil
@@ -118,7 +118,7 @@ func (s *scanner) elements(end byte, each func(n int) error) error {
 		if err := each(n); err != nil {
 			return err
 		}
-		s.space()
+		s.skipSpace()
 		if s.accept(end) {
 			s.depth--
 			return nil
@@ -126,7 +126,7 @@ func (s *scanner) elements(end byte, each func(n int) error) error {
 		if !s.accept(',') {
 			return errNotJSON
 		}
-		s.space()
+		s.skipSpace()
 	}
 }
 
@@ -147,26 +147,26 @@ func (s *scanner) skip() error {
 	switch s.b[s.i] {
 	case '{':
 		return s.elements('}', func(int) error {
-			if err := s.text(); err != nil {
+			if err := s.skipString(); err != nil {
 				return err
 			}
-			s.space()
+			s.skipSpace()
 			if !s.accept(':') {
 				return errNotJSON
 			}
-			s.space()
+			s.skipSpace()
 			return s.skip()
 		})
 	case '[':
 		return s.elements(']', func(int) error { return s.skip() })
 	case '"':
-		return s.text()
+		return s.skipString()
 	case 't':
-		return s.word("true")
+		return s.skipWord("true")
 	case 'f':
-		return s.word("false")
+		return s.skipWord("false")
 	case 'n':
-		return s.word("null")
+		return s.skipWord("null")
 	}
 
 	n, ok := scanNumber(s.b, s.i)
@@ -177,7 +177,7 @@ func (s *scanner) skip() error {
 	return nil
 }
 
-func (s *scanner) text() error {
+func (s *scanner) skipString() error {
 	if !s.accept('"') {
 		return errNotJSON
 	}
@@ -197,7 +197,7 @@ func (s *scanner) text() error {
 	return errNotJSON
 }
 
-func (s *scanner) word(w string) error {
+func (s *scanner) skipWord(w string) error {
 	if s.i+len(w) > len(s.b) || string(s.b[s.i:s.i+len(w)]) != w {
 		return errNotJSON
 	}
@@ -213,7 +213,7 @@ func (s *scanner) accept(c byte) bool {
 	return false
 }
 
-func (s *scanner) space() {
+func (s *scanner) skipSpace() {
 	for s.i < len(s.b) && (s.b[s.i] == ' ' || s.b[s.i] == '\t' || s.b[s.i] == '\n' || s.b[s.i] == '\r') {
 		s.i++
 	}
@@ -231,13 +231,13 @@ func unquote(quoted []byte) string {
 // LooksLikeJSON reports whether b is a JSON object or array.
 func LooksLikeJSON(b []byte) bool {
 	s := &scanner{b: b}
-	s.space()
+	s.skipSpace()
 	if s.i >= len(b) || (b[s.i] != '{' && b[s.i] != '[') || !utf8.Valid(b) {
 		return false
 	}
 	if s.skip() != nil {
 		return false
 	}
-	s.space()
+	s.skipSpace()
 	return s.i == len(b)
 }

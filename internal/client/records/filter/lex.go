@@ -21,13 +21,13 @@ const (
 	tokEnd tokenKind = iota
 	tokName
 	tokNumber
-	tokText
+	tokString
 	tokSymbol
 )
 
 type token struct {
 	kind     tokenKind
-	text     string // without its quotes for tokText
+	text     string // without its quotes for tokString
 	pos, len int    // in characters
 }
 
@@ -44,13 +44,13 @@ func lex(src string) ([]token, error) {
 		case unicode.IsSpace(c):
 			i++
 		case c == '"' || c == '\'':
-			t, err := lexText(runes, i)
+			t, err := lexString(runes, i)
 			if err != nil {
 				return nil, err
 			}
 			tokens = append(tokens, t)
 			i += t.len
-		case (c >= '0' && c <= '9') || (c == '-' && i+1 < len(runes) && runes[i+1] >= '0' && runes[i+1] <= '9'):
+		case isASCIIDigit(c) || (c == '-' && i+1 < len(runes) && isASCIIDigit(runes[i+1])):
 			t, err := lexNumber(runes, i)
 			if err != nil {
 				return nil, err
@@ -76,15 +76,17 @@ func lex(src string) ([]token, error) {
 	return append(tokens, token{tokEnd, "", len(runes), 0}), nil
 }
 
+func isASCIIDigit(c rune) bool { return c >= '0' && c <= '9' }
+
 func isNameStart(c rune) bool { return c == '_' || c == '$' || unicode.IsLetter(c) }
 
-func lexText(runes []rune, from int) (token, error) {
+func lexString(runes []rune, from int) (token, error) {
 	quote := runes[from]
 	var b strings.Builder
 	for i := from + 1; i < len(runes); i++ {
 		switch {
 		case runes[i] == quote:
-			return token{tokText, b.String(), from, i + 1 - from}, nil
+			return token{tokString, b.String(), from, i + 1 - from}, nil
 		case runes[i] != '\\':
 			b.WriteRune(runes[i])
 			continue
@@ -113,10 +115,11 @@ func lexText(runes []rune, from int) (token, error) {
 
 func lexNumber(runes []rune, from int) (token, error) {
 	i := from + 1
-	for i < len(runes) &&
-		(unicode.IsDigit(runes[i]) || strings.ContainsRune(".eE_", runes[i]) ||
-			(strings.ContainsRune("+-", runes[i]) && strings.ContainsRune("eE", runes[i-1]))) {
-		i++
+	for ; i < len(runes); i++ {
+		isExponentSign := strings.ContainsRune("+-", runes[i]) && strings.ContainsRune("eE", runes[i-1])
+		if !unicode.IsDigit(runes[i]) && !strings.ContainsRune(".eE_", runes[i]) && !isExponentSign {
+			break
+		}
 	}
 
 	text := strings.ReplaceAll(string(runes[from:i]), "_", "")

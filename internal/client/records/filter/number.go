@@ -2,6 +2,7 @@ package filter
 
 import (
 	"bytes"
+	"cmp"
 	"math/big"
 	"strconv"
 )
@@ -49,13 +50,7 @@ func (n number) ratio() *big.Rat {
 // compare returns -1, 0 or 1 if n is less than, equal to or greater than m.
 func (n number) compare(m number) int {
 	if n.rat == nil && m.rat == nil {
-		switch {
-		case n.whole < m.whole:
-			return -1
-		case n.whole > m.whole:
-			return 1
-		}
-		return 0
+		return cmp.Compare(n.whole, m.whole)
 	}
 	return n.ratio().Cmp(m.ratio())
 }
@@ -66,7 +61,7 @@ func isNumber(b []byte) bool {
 	return ok && n == len(b)
 }
 
-func digits(b []byte, i int) int {
+func skipDigits(b []byte, i int) int {
 	for i < len(b) && b[i] >= '0' && b[i] <= '9' {
 		i++
 	}
@@ -78,14 +73,14 @@ func scanNumber(b []byte, i int) (int, bool) {
 	if i < len(b) && b[i] == '-' {
 		i++
 	}
-	end := digits(b, i)
+	end := skipDigits(b, i)
 	if end == i || (b[i] == '0' && end > i+1) {
 		return i, false
 	}
 	i = end
 
 	if i < len(b) && b[i] == '.' {
-		if end = digits(b, i+1); end == i+1 {
+		if end = skipDigits(b, i+1); end == i+1 {
 			return i, false
 		}
 		i = end
@@ -96,7 +91,7 @@ func scanNumber(b []byte, i int) (int, bool) {
 		if i < len(b) && (b[i] == '+' || b[i] == '-') {
 			i++
 		}
-		if end = digits(b, i); end == i {
+		if end = skipDigits(b, i); end == i {
 			return i, false
 		}
 		i = end

@@ -79,7 +79,7 @@ func newParser(src string) (*parser, error) {
 		return nil, err
 	}
 
-	p := &parser{patterns: maxPatternCost, tokens: tokens}
+	p := &parser{patternBudget: maxPatternCost, tokens: tokens}
 	if p.is(tokEnd, "") {
 		return nil, &Error{0, 0, "The expression is empty."}
 	}
@@ -88,10 +88,10 @@ func newParser(src string) (*parser, error) {
 
 // parser is a recursive descent parser. Its methods or, and, not and condition parse the levels of precedence, from lowest to highest.
 type parser struct {
-	patterns pattern.Budget // what is left for further regular expressions
-	tokens   []token
-	i        int
-	depth    int
+	patternBudget pattern.Budget // what is left for further regular expressions
+	tokens        []token
+	i             int
+	depth         int
 }
 
 func (p *parser) peek() token { return p.tokens[p.i] }
@@ -203,7 +203,7 @@ func (p *parser) condition() (node, error) {
 
 	// An operand without an operator is a search if it is a string, and otherwise tests for true.
 	switch first.kind {
-	case tokText:
+	case tokString:
 		return Anywhere(first.text).root, nil
 	case tokNumber:
 		return nil, p.errorAt(first, "A number is not a condition. Compare it with a field.")
@@ -299,11 +299,11 @@ func (p *parser) list(left operand) (node, error) {
 
 func (p *parser) regularExpression(left operand) (node, error) {
 	tok := p.next()
-	if tok.kind != tokText {
+	if tok.kind != tokString {
 		return nil, p.errorAt(tok, "Expected a quoted regular expression after matches.")
 	}
 
-	parsed, err := p.patterns.Parse(tok.text)
+	parsed, err := p.patternBudget.Parse(tok.text)
 	if errors.Is(err, pattern.ErrTooLarge) {
 		return nil, p.errorAt(tok, "The regular expression is too large. Use smaller repetition counts.")
 	}
@@ -343,7 +343,7 @@ func (p *parser) operand() (operand, error) {
 	switch tok.kind {
 	case tokEnd:
 		return nil, p.errorAt(tok, "Unexpected end of expression.")
-	case tokText:
+	case tokString:
 		return constant{value{kind: textual, text: tok.text}, strconv.Quote(tok.text)}, nil
 	case tokNumber:
 		n, _ := parseNumber([]byte(tok.text)) // lexNumber has validated it
@@ -369,8 +369,8 @@ func (p *parser) operand() (operand, error) {
 		return p.path(tok)
 	}
 	return nil, p.errorAt(tok,
-		fmt.Sprintf("Unknown field %q. The fields are key, value, headers, partition, offset, timestamp and topic. Strings must be "+
-			"quoted.", tok.text))
+		fmt.Sprintf("Unknown field %q. The fields are key, value, headers, partition, offset, timestamp and topic. "+
+			"Strings must be quoted.", tok.text))
 }
 
 // path parses the steps after key, value or headers.
@@ -406,7 +406,7 @@ func (p *parser) step() (step, error) {
 	tok := p.next()
 	parsed := step{name: tok.text}
 	switch tok.kind {
-	case tokText:
+	case tokString:
 		if tok.text == "" {
 			return step{}, p.errorAt(tok, "The name must not be empty.")
 		}

@@ -116,9 +116,10 @@ func (r *Reader) fetch(ctx context.Context, broker kmsg.Requestor, positions []P
 
 func (r *Reader) request(positions []Position) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(r.MaxWait.Milliseconds()), 1, maxResponseBytes
+	req.MaxWaitMillis = int32(r.MaxWait.Milliseconds())
+	req.MinBytes, req.MaxBytes = 1, maxResponseBytes
 	if r.Committed {
-		req.IsolationLevel = 1
+		req.IsolationLevel = 1 // read_committed
 	}
 
 	topic := kmsg.FetchRequestTopic{Topic: r.Name, TopicID: r.ID}
@@ -149,7 +150,8 @@ func (r *Reader) decode(at Position, resp *kmsg.FetchResponseTopicPartition, wit
 	opts := kgo.ProcessFetchPartitionOpts{KeepControlRecords: r.Control, Offset: at.Offset, Topic: r.Name, Partition: at.Partition}
 	logEnd := resp.HighWatermark
 	if r.Committed {
-		opts.IsolationLevel, logEnd = kgo.ReadCommitted(), resp.LastStableOffset
+		opts.IsolationLevel = kgo.ReadCommitted()
+		logEnd = resp.LastStableOffset
 	}
 
 	var part kgo.FetchPartition

@@ -40,7 +40,8 @@ func decodeCBOR(data []byte) ([]byte, error) {
 // cborItem converts the next item. The input must be well-formed. Containers are not unmarshaled by
 // the library, which would allocate about 50 bytes for each byte of an array of empty maps.
 func (w *jsonWriter) cborItem(depth int) (err error) {
-	major, indefinite := w.in[0]>>5, w.in[0]&0x1f == cborIndefinite
+	major := w.in[0] >> 5
+	indefinite := w.in[0]&0x1f == cborIndefinite
 	argument, content := cborHead(w.in)
 	switch {
 	case major == cborArray || major == cborMap:
