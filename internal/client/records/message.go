@@ -109,7 +109,7 @@ func MessageOf(decoded DecodedRecord, maxBytes int) Message {
 		if left <= 0 {
 			break
 		}
-		name := strings.Clone(wording.Clip(h.Key, max(maxBytes, PreviewBytes))) // a substring would keep the whole name in memory
+		name := strings.Clone(wording.Clip(h.Key, max(maxBytes, PreviewBytes)))
 		message.Headers = append(message.Headers, Header{Name: ValidUTF8(name), Value: PayloadOf(decoded.Headers[i], maxBytes)})
 		left -= headerOverhead + min(len(h.Key), maxBytes) + min(len(h.Value), maxBytes)
 	}

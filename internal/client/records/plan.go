@@ -217,7 +217,7 @@ func (p *Plan) setOffsets(ctx context.Context) error {
 			p.Cursor.At[partition] = Clamp(int64(*query.Offset), bounds)
 		case query.Position == PositionTime:
 			listed := times[at]
-			// The last partition is not skipped, because a query fails if it can read none.
+			// The only remaining partition is not skipped, because a query fails if it can read none.
 			if listed.Err != nil && IsUnavailable(listed.Err) && len(p.Bounds) > 1 {
 				p.Unavailable[partition] = listed.Err
 				delete(p.Bounds, partition)

@@ -41,7 +41,7 @@ type Scan struct {
 	Deleted         OffsetRanges // offsets that were deleted before they were read
 	undecodable     OffsetRanges // offsets on which the filter failed
 	undecided       int          // records that were skipped because they could not be decoded
-	firstProblem    string       // the first error of the filter
+	firstProblem    string       // why the filter first failed, or could not decide
 
 	started  time.Time
 	Progress Progress
@@ -176,7 +176,7 @@ func (s *Scan) fetchMissing(ctx context.Context) error {
 				return failure.OfPartition(s.fetcher.Name, reader.partition, reader.err)
 			}
 		}
-		// After its first fetch, a strict scan is under way and waits longer; see jobPatience.
+		// After its first fetch, a strict scan is under way and waits for jobPatience, unless the plan has its own limit.
 		if s.strict {
 			s.fetcher.Patience = cmp.Or(s.patience, jobPatience)
 		}

@@ -201,7 +201,7 @@ func (p *parser) condition() (node, error) {
 		return p.regularExpression(left)
 	}
 
-	// An operand without an operator is a search if it is a string, and otherwise tests for true.
+	// An operand without an operator is a search if it is a string. Others test for true, except for the mistakes rejected here.
 	switch first.kind {
 	case tokString:
 		return Anywhere(first.text).root, nil
