@@ -21,6 +21,7 @@ export class ApiError extends Error {
     return this.code === "FORBIDDEN" || this.code.endsWith("_AUTHORIZATION_FAILED");
   }
 
+  /** Returns e if it is an ApiError. Anything else is taken to be a network failure. */
   static of(e: unknown): ApiError {
     if (e instanceof ApiError) return e;
     return new ApiError(
@@ -33,13 +34,14 @@ export class ApiError extends Error {
 
 type Query = Record<string, string | number | boolean | string[] | number[] | undefined>;
 
-/** Returns the URL of a route under /api/v1, including the query string. */
+/** Returns the URL of a route under /api/v1. Parameters that are undefined, empty or false are left out of the query string. */
 export function address(path: string, query: Query = {}): string {
   const q = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value === undefined || value === "" || value === false) continue;
     for (const v of Array.isArray(value) ? value : [value]) q.append(name, String(v));
   }
+
   const text = q.toString();
   return `${basePath}/api/v1${path}${text ? `?${text}` : ""}`;
 }
@@ -60,7 +62,7 @@ export async function request<T>(method: string, path: string, query: Query = {}
   return (response.status === 204 ? undefined : await response.json()) as T;
 }
 
-/** Converts an error response to an ApiError. */
+/** Converts an error response to an ApiError. A 401 also raises the event that useLogin listens for. */
 export async function failure(response: Response): Promise<ApiError> {
   if (response.status === 401) dispatchEvent(new Event("brolga:login"));
   try {

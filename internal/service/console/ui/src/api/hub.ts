@@ -6,6 +6,7 @@ import { readEvents, stalledAfterMs } from "./sse.ts";
 import type { Follow, StreamEvent, Subscribe, Subscription } from "./types.ts";
 
 interface Tab {
+  /** 0 until the tab registers. Each registration gets a new ID, so that late events of the previous one are not delivered. */
   id: number;
   port: MessagePort;
   subs: Map<string, Subscription>;
@@ -15,9 +16,12 @@ interface Tab {
 
 const tabs = new Map<number, Tab>();
 let lastTabId = 0;
+/** The server's ID of the stream, or "" while there is none. */
 let streamId = "";
 let connection: FromHub["connection"];
+/** Aborts the current stream, after which run() reconnects. */
 let channel = new AbortController();
+/** Resumes run() if it is waiting for a tab. */
 let wake = () => {};
 
 const send = (tab: Tab, message: FromHub) => tab.port.postMessage(message);
@@ -31,8 +35,10 @@ function qualify<T extends { name: string }>(tab: Tab, list: Iterable<T>): T[] {
   return [...list].map((s) => ({ ...s, name: `${tab.id}/${s.name}` }));
 }
 
+/** Changes the subscriptions of the stream. Without a stream the change is dropped, because onEvent sends them all when one opens. */
 async function updateSubscriptions(change: Subscribe): Promise<void> {
   if (!streamId) return wake();
+
   try {
     await post(`/stream/${seg(streamId)}`, change);
   } catch (e) {
@@ -54,9 +60,11 @@ function route(event: StreamEvent): void {
 
 function onEvent(event: StreamEvent): void {
   if (!event.hello) return route(event);
+
   streamId = event.hello.id;
   connection = "open";
   broadcast({ connection });
+  // A new stream has no subscriptions yet.
   const all = [...tabs.values()];
   void updateSubscriptions({
     add: all.flatMap((t) => qualify(t, t.subs.values())),
@@ -66,12 +74,13 @@ function onEvent(event: StreamEvent): void {
 
 let stallTimer: ReturnType<typeof setTimeout> | undefined;
 
-/** Reports a server that is frozen or unreachable, long before the stream times out. */
+/** Restarts the timer that reports a frozen or unreachable server, long before the stream times out. */
 function onLine(): void {
   if (connection === "stalled") {
     connection = "open";
     broadcast({ connection });
   }
+
   clearTimeout(stallTimer);
   stallTimer = setTimeout(() => {
     connection = "stalled";
@@ -86,6 +95,7 @@ async function run(): Promise<void> {
       await new Promise<void>((done) => {
         wake = done;
       });
+
     const since = performance.now();
     channel = new AbortController();
     try {
@@ -93,10 +103,12 @@ async function run(): Promise<void> {
     } catch {
       // Retry after any error. The tabs show that the connection is lost.
     }
+
     clearTimeout(stallTimer);
     streamId = "";
     connection = "lost";
     broadcast({ connection });
+    // A stream that lasted for a while resets the backoff. The loop doubles this value to the initial one.
     if (performance.now() - since > 10_000) wait = 125;
     await new Promise((r) => setTimeout(r, wait));
   }
@@ -104,24 +116,27 @@ async function run(): Promise<void> {
 
 function removeTab(tab: Tab): void {
   if (!tabs.delete(tab.id)) return;
-  if (tabs.size === 0) return channel.abort();
+  if (tabs.size === 0) return channel.abort(); // closing the stream ends its subscriptions
   void updateSubscriptions({ remove: qualify(tab, [...tab.subs.values(), ...tab.tails.values()]).map((s) => s.name) });
 }
 
 function onMessage(tab: Tab, m: ToHub): void {
   tab.lastSeen = performance.now();
   if (m.unregister) return removeTab(tab);
+
   if (m.register) {
-    removeTab(tab);
+    removeTab(tab); // a tab that registers again replaces its subscriptions
     Object.assign(tab, { id: ++lastTabId, subs: new Map(), tails: new Map() });
     tabs.set(tab.id, tab);
     if (connection) send(tab, { connection });
     wake();
   } else if (!tabs.has(tab.id)) return send(tab, { reregister: true });
+
   for (const name of m.remove ?? []) if (!tab.subs.delete(name)) tab.tails.delete(name);
   for (const s of m.add ?? []) tab.subs.set(s.name, s);
   for (const f of m.follow ?? []) tab.tails.set(f.name, f);
   if (!m.add?.length && !m.follow?.length && !m.remove?.length) return;
+
   void updateSubscriptions({
     add: qualify(tab, m.add ?? []),
     follow: qualify(tab, m.follow ?? []),

@@ -20,6 +20,7 @@ export interface Live<T> {
 
 interface View {
   subscription: Subscription;
+  /** The number of mounted components that use the view. */
   users: number;
   state: Live<unknown>;
 }
@@ -55,6 +56,7 @@ export function setPaused(pause: boolean): void {
   notify();
 }
 
+/** The data that arrived during a pause, by view. */
 const buffered = new Map<string, unknown>();
 /** The latest data of each view. It is updated even while paused, because deltas are applied to it. */
 const latest = new Map<string, unknown>();
@@ -64,12 +66,14 @@ function update(name: string, state: Live<unknown>): void {
   if (view) view.state = state;
 }
 
+/** Publishes new data. A pause holds it back, unless the view has nothing to show yet. */
 function show(name: string, data: unknown): void {
   latest.set(name, data);
   if (paused && views.get(name)?.state.data !== undefined) buffered.set(name, data);
   else update(name, { data });
 }
 
+/** Applies an event of the stream. A delta that has no snapshot to apply to is dropped. */
 function handle(event: StreamEvent): void {
   if (event.tail) return tails.get(event.tail.sub)?.onEvent(event.tail.event);
   if (event.snapshot) {
@@ -95,12 +99,14 @@ function receive({ event, connection: now, login, reregister }: FromHub): void {
   if (event) handle(event);
   if (login) dispatchEvent(new Event("brolga:login"));
   if (reregister) register();
+
   if (!now) return;
   connection = now;
-  if (now === "lost") latest.clear();
+  if (now === "lost") latest.clear(); // the next stream starts with new snapshots
   notify();
 }
 
+/** Sends all subscriptions and tails to the hub. A hidden tab does so when it becomes visible. */
 function register(): void {
   if (document.visibilityState === "hidden") return;
   registered = true;
@@ -126,7 +132,9 @@ export function connect(): void {
     register();
   };
   const fallBackToPolling = () => void import("./poll.ts").then((m) => listen(m.pollingPort()));
+
   try {
+    // The CSP requires Trusted Types, so in a browser that has them the URL of a worker must come from a policy.
     const factory = (
       globalThis as { trustedTypes?: { createPolicy: (name: string, factory: object) => { createScriptURL: (url: string) => string } } }
     ).trustedTypes;
@@ -137,6 +145,7 @@ export function connect(): void {
   } catch {
     fallBackToPolling(); // SharedWorker is not supported
   }
+
   let timer = 0;
   addEventListener(
     "visibilitychange",
@@ -148,7 +157,7 @@ export function connect(): void {
     true,
   );
   addEventListener("pagehide", unregister);
-  addEventListener("pageshow", (e) => e.persisted && register());
+  addEventListener("pageshow", (e) => e.persisted && register()); // restored from the back/forward cache
   setInterval(() => send({}), heartbeatMs);
 }
 
@@ -167,6 +176,7 @@ export function follow(
   onEvent: (event: TailEvent) => void,
 ): { end: () => void; pause: (paused: boolean, skip: boolean) => Promise<void> } {
   const name = `tail-${++lastTail}`;
+  // The server's ID of the tail. There is none when polling, in which case the port does the pausing.
   let id = "";
   const tail: Tail = {
     follow: { name, cluster, topic, query },
@@ -175,6 +185,7 @@ export function follow(
       onEvent(event);
     },
   };
+
   tails.set(name, tail);
   send({ follow: [tail.follow] });
   return {
@@ -194,6 +205,7 @@ const subscriptionNames = new Map<string, string>();
 
 /** Subscribes to a view while the component is mounted. Pass undefined to skip the subscription. */
 export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined): Live<T> {
+  // Callers pass a new object on each render, so the effect depends on its JSON.
   const key = subscription ? JSON.stringify(subscription) : "";
   useEffect(() => {
     if (!key) return;
@@ -210,6 +222,7 @@ export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined)
       views.set(name, view);
       send({ add: [view.subscription] });
     }
+
     view.users++;
     notify();
     return () => {
@@ -227,4 +240,5 @@ export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined)
   return useSyncExternalStore(subscribeStore, () => views.get(subscriptionNames.get(key) ?? "")?.state ?? none) as Live<T>;
 }
 
+/** The state of a view without a subscription. useSyncExternalStore needs the same object on each call. */
 const none: Live<unknown> = {};

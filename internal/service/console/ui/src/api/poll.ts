@@ -13,7 +13,9 @@ interface Tail {
   follow: Follow;
   /** The next offset of each partition. Undefined before the first poll. */
   next?: Map<number, bigint>;
+  /** The growth of the end offsets since the first poll. */
   seen: bigint;
+  /** The number of records emitted after the first poll. */
   sent: number;
   paused: boolean;
 }
@@ -23,11 +25,13 @@ export function pollingPort(): HubPort {
   const subs = new Map<string, Subscription>();
   const tails = new Map<string, Tail>();
   let timer = 0;
+
   const emit = (data: FromHub) => port.onmessage?.({ data });
   const emitEvent = (event: Omit<StreamEvent, "seq">) => emit({ event: { seq: "0", ...event } });
 
   const pollViews = async (at: Subscription[]) => {
     if (at.length === 0) return;
+
     const stallTimer = setTimeout(() => emit({ connection: "stalled" }), stalledAfterMs);
     try {
       const { events } = await post<Looks>("/look", { at });
@@ -40,6 +44,7 @@ export function pollingPort(): HubPort {
       clearTimeout(stallTimer);
     }
   };
+
   const poll = async () => {
     await Promise.all([
       pollViews([...subs.values()]),
@@ -47,6 +52,7 @@ export function pollingPort(): HubPort {
     ]);
     if (subs.size + tails.size > 0) timer = window.setTimeout(() => void poll(), intervalMs);
   };
+
   const port: HubPort = {
     onmessage: null,
     postMessage: (m: ToHub) => {
@@ -54,11 +60,15 @@ export function pollingPort(): HubPort {
         subs.clear();
         tails.clear();
       }
+
       for (const name of m.remove ?? []) if (!subs.delete(name)) tails.delete(name);
       for (const s of m.add ?? []) subs.set(s.name, s);
       for (const f of m.follow ?? []) tails.set(f.name, { follow: f, seen: 0n, sent: 0, paused: false });
+
       const target = m.pause && tails.get(m.pause.name);
       if (target) Object.assign(target, { paused: m.pause!.paused, next: m.pause!.skip ? undefined : target.next });
+
+      // A new subscription does not wait for the next interval.
       if (!m.register && !m.add?.length && !m.follow?.length) return;
       clearTimeout(timer);
       timer = window.setTimeout(() => void poll());
@@ -70,6 +80,7 @@ export function pollingPort(): HubPort {
 /** Fetches the newest page of a topic and emits the records that are new since the last poll. */
 async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void> {
   if (t.paused) return;
+
   const { cluster, topic, query } = t.follow;
   try {
     const page = await get<MessagePage>(`/clusters/${seg(cluster)}/topics/${seg(topic)}/messages`, {
@@ -78,16 +89,21 @@ async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void
       position: "newest",
       limit: maxRecords,
     });
+
+    // The first poll emits only the existing records that the query asks for. The page is newest first, and a tail oldest first.
     const previous = t.next;
     const isNew = (m: Message) => !previous || BigInt(m.offset) >= (previous.get(m.partition) ?? 0n);
     const messages = page.messages
       .filter(isNew)
       .slice(0, previous ? maxRecords : query.back)
       .reverse();
+
     t.next = new Map(page.ranges.map((r) => [r.partition, BigInt(r.end)]));
     const received = previous ? page.ranges.reduce((n, r) => n + BigInt(r.end) - (previous.get(r.partition) ?? BigInt(r.start)), 0n) : 0n;
     t.seen += received;
     if (previous) t.sent += messages.length;
+
+    // With a search, there is no telling how many of the records that were not fetched would have matched.
     const unfiltered = !query.q && !query.filter;
     if (messages.length > 0) emit({ messages });
     emit({
@@ -104,7 +120,7 @@ async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void
     });
   } catch (e) {
     const { code, message, hint, field, denied } = ApiError.of(e);
-    if (denied) t.paused = true;
+    if (denied) t.paused = true; // a denied request must not be retried
     emit({ error: { code, message, hint, field } });
   }
 }

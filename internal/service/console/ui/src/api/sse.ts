@@ -13,6 +13,7 @@ export async function readEvents(url: string, signal: AbortSignal, onItem: (data
   const timeout = new AbortController();
   const resetTimeout = () => setTimeout(() => timeout.abort(), idleTimeoutMs);
   let timer = resetTimeout();
+
   try {
     const response = await fetch(url, {
       signal: AbortSignal.any([signal, timeout.signal]),
@@ -49,12 +50,14 @@ export async function readNdjson<T>(url: string, body: unknown, signal: AbortSig
 /** The maximum length of a line, which bounds memory use. */
 const maxLine = 64 << 20;
 
+/** Calls onItem with each line of body, without its line ending. */
 async function readLines(body: ReadableStream<Uint8Array>, onItem: (line: string) => void): Promise<void> {
   const reader = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array>).getReader();
   let rest = "";
   for (;;) {
     const { value, done } = await reader.read();
     if (done) break;
+
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
     if (rest.length > maxLine) throw new ApiError("INTERNAL", "The server response contains a line that is too long.");

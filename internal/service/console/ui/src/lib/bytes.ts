@@ -9,6 +9,7 @@ export function toHex(bytes: Uint8Array): string {
 export function fromHex(text: string): Uint8Array | undefined {
   const digits = text.replaceAll(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-fA-F]/.test(digits)) return undefined;
+
   const bytes = new Uint8Array(digits.length / 2);
   for (let i = 0; i < bytes.length; i++) bytes[i] = parseInt(digits.slice(2 * i, 2 * i + 2), 16);
   return bytes;
@@ -32,5 +33,6 @@ export function asText(bytes: Uint8Array, lines: boolean): string | undefined {
   } catch {
     return undefined;
   }
+
   return (lines ? /[\0-\x08\v-\x1f\x7f\ufeff]/ : /[\0-\x08\n-\x1f\x7f\ufeff]/).test(text) ? undefined : text;
 }

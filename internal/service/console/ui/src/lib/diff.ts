@@ -12,11 +12,14 @@ const maxCells = 4_000_000;
 export function diffLines(before: string, after: string): DiffLine[] {
   const [a, b] = [before.split("\n"), after.split("\n")];
   const [keysA, keysB] = [a, b].map((lines) => lines.map((line) => line.replace(/,$/, ""))) as [string[], string[]];
+
+  // The lines that both texts start and end with need no table.
   let start = 0;
   while (start < a.length && start < b.length && keysA[start] === keysB[start]) start++;
   let [endA, endB] = [a.length, b.length];
   while (endA > start && endB > start && keysA[endA - 1] === keysB[endB - 1]) [endA, endB] = [endA - 1, endB - 1];
 
+  // For the lines in between, at(i, j) is the length of the longest common subsequence of a from i and b from j.
   const width = endB - start + 1;
   const exact = (endA - start + 1) * width <= maxCells;
   const common = new Uint16Array(exact ? (endA - start + 1) * width : 0);
@@ -46,10 +49,12 @@ export function collapse(lines: DiffLine[], context: number): (DiffLine | number
   for (let from = 0; from < lines.length; ) {
     let to = from;
     while (to < lines.length && !isChanged(lines[to]!)) to++;
+
     const [head, tail] = [from === 0 ? 0 : context, to === lines.length ? 0 : context];
     const hidden = to - from - head - tail;
     if (hidden > context) out.push(...lines.slice(from, from + head), hidden, ...lines.slice(to - tail, to));
     else out.push(...lines.slice(from, to));
+
     if (to < lines.length) out.push(lines[to]!);
     from = to + 1;
   }

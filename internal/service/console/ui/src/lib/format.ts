@@ -32,6 +32,7 @@ export function bytes(value: string | number | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
   let n = Number(value);
   if (n < 0) return "–";
+
   let unit = 0;
   while (n >= 1024 && unit < units.length - 1) {
     n /= 1024;
@@ -52,15 +53,18 @@ export function duration(value: string | number | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
   let ms = Number(value);
   if (!Number.isFinite(ms)) return "–";
+
   const sign = ms < 0 ? "-" : "";
   ms = Math.abs(ms);
   if (ms < 1000) return `${sign}${ms > 0 && ms < 10 ? Number(ms.toFixed(1)) : Math.round(ms)} ms`;
+
   const parts: [number, string][] = [
     [86_400_000, "d"],
     [3_600_000, "h"],
     [60_000, "min"],
     [1000, "s"],
   ];
+
   const first = parts.findIndex(([size]) => ms >= size);
   const [size, name] = parts[first]!;
   let text = `${sign}${Math.floor(ms / size)} ${name}`;
@@ -73,6 +77,7 @@ export function duration(value: string | number | null | undefined): string {
 export type Zone = "local" | "UTC";
 
 function formatter(zone: Zone): Intl.DateTimeFormat {
+  // The Swedish locale writes dates in the order of ISO 8601, with a decimal comma that time() replaces.
   return new Intl.DateTimeFormat("sv-SE", {
     timeZone: zone === "UTC" ? "UTC" : undefined,
     year: "numeric",

@@ -18,6 +18,7 @@ class Scanner {
   at = 0;
   constructor(readonly text: string) {}
 
+  /** Consumes and returns a match of the sticky pattern at the current position. */
   take(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.at;
     const found = pattern.exec(this.text)?.[0];
@@ -25,6 +26,7 @@ class Scanner {
     return found;
   }
 
+  /** Skips whitespace and returns the next character without consuming it, or "" at the end. */
   skip(): string {
     this.take(space);
     return this.text[this.at] ?? "";
@@ -49,12 +51,15 @@ export function parseJson(text: string): Json | undefined {
 
 function parseValue(s: Scanner, depth: number): Json {
   if (depth > maxDepth) throw new SyntaxError("nesting too deep");
+
   const next = s.skip();
   if (next === "{") return parseObject(s, depth);
   if (next === "[") return parseArray(s, depth);
   if (next === '"') return { kind: "string", text: parseString(s) };
+
   const digits = s.take(number);
   if (digits !== undefined) return { kind: "number", text: digits };
+
   const word = s.take(literal);
   if (word === undefined) throw new SyntaxError(`unexpected ${next} at ${s.at}`);
   return { kind: "literal", text: word };

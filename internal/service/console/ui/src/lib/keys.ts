@@ -10,20 +10,25 @@ export function typing(target: EventTarget | null): boolean {
  * ("mod+k"). Only the last kind works while an input has focus.
  */
 export function useKeys(shortcuts: Record<string, () => void>): void {
+  // The effect has no dependency list, because shortcuts is a new object on each render.
   useEffect(() => {
     let before = "";
     let at = 0;
+
     const onKey = (e: KeyboardEvent) => {
       const mod = e.ctrlKey || e.metaKey;
       if (e.altKey || (!mod && (typing(e.target) || document.querySelector("dialog[open]")))) return;
+
       const sequence = e.timeStamp - at < 1000 ? `${before} ${e.key}` : "";
       const run = shortcuts[mod ? `mod+${e.key.toLowerCase()}` : sequence] ?? (mod ? undefined : shortcuts[e.key]);
       before = e.key;
       at = e.timeStamp;
+
       if (!run) return;
       e.preventDefault();
       run();
     };
+
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
   });

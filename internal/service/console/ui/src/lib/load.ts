@@ -15,9 +15,9 @@ export interface Loaded<T> {
  */
 export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promise<T>, intervalMs?: number): Loaded<T> {
   const [state, setState] = useState<{ key: string; data?: T; error?: ApiError }>({ key });
-  const [generation, setGeneration] = useState(0);
+  const [generation, setGeneration] = useState(0); // incremented to reload
   const [loading, setLoading] = useState(true);
-  const send = useEffectEvent(request);
+  const send = useEffectEvent(request); // callers pass a new function on each render, which must not repeat the request
 
   useEffect(() => {
     const stop = new AbortController();
@@ -33,8 +33,10 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
   }, [key, generation]);
 
   const reload = useCallback(() => setGeneration((n) => n + 1), []);
+  // The state still belongs to the previous key until the new request completes.
   const current = state.key === key;
   const denied = current && state.error?.denied;
+
   useEffect(() => {
     if (!intervalMs || denied || loading) return; // a poll must not abort a request that is slower than the interval
     const timer = setInterval(() => document.visibilityState === "visible" && reload(), intervalMs);

@@ -37,17 +37,19 @@ export function hexDump(data: Uint8Array, limit = maxHexLines): string {
     const text = line.map((b) => (b >= 32 && b < 127 ? String.fromCharCode(b) : ".")).join("");
     lines.push(`${at.toString(16).padStart(8, "0")}  ${hex}  ${text}`);
   }
+
   if (data.length > limit * 16) lines.push(`… ${data.length - limit * 16} more bytes`);
   return lines.join("\n");
 }
 
-/** The maximum number of existing records that a tail sends when it starts. */
+/** The number of newest records that are checked for duplicates. It matches the existing records that LiveTail asks for at the start. */
 const overlap = 50;
 const dedupKey = (m: Message) => `${messageId(m)}/${m.timestamp}`;
 
 /** A ring buffer of the newest records of a live tail. */
 export class Ring {
   private readonly items: (Message | undefined)[];
+  /** The index that the next record is written to. */
   private next = 0;
   length = 0;
   /** The number of evicted records. */

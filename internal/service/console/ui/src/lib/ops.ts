@@ -12,6 +12,7 @@ export function applyOps(data: unknown, ops: Op[]): unknown {
 
 function applyOp(data: unknown, op: Op, depth: number): unknown {
   if (depth === op.path.length) return op.value;
+
   const name = op.path[depth]!;
   const last = depth === op.path.length - 1;
   if (Array.isArray(data)) {
@@ -20,6 +21,7 @@ function applyOp(data: unknown, op: Op, depth: number): unknown {
     else copy[Number(name)] = applyOp(copy[Number(name)], op, depth + 1);
     return copy;
   }
+
   const copy = { ...(data as Record<string, unknown>) };
   if (last && op.remove) delete copy[name];
   else copy[name] = applyOp(copy[name], op, depth + 1);

@@ -13,10 +13,12 @@ export function useDenied(cluster: string, page: string, name: string, readOnly:
   const { data, reload } = useLoad(JSON.stringify([cluster, page, topic, group]), async (signal) =>
     cluster ? get<Permissions>(api(cluster, "/permissions"), { topic, group }, signal) : undefined,
   );
+
   useEffect(() => {
     addEventListener("focus", reload);
     return () => removeEventListener("focus", reload);
   }, [reload]);
+
   return useMemo(() => {
     const lists = { cluster: data?.deniedOnCluster, topic: data?.deniedOnTopic, group: data?.deniedOnGroup };
     const names = { cluster: "the cluster", topic: `topic ${topic}`, group: `group ${group}` };

@@ -21,7 +21,7 @@ function set(next: Toast[]): void {
 /** Shows a notification. Errors stay until dismissed; others disappear after 10 seconds. */
 export function toast(level: Level, text: string, command?: string): void {
   const id = ++last;
-  set([...toasts.slice(-3), { id, level, text, command }]);
+  set([...toasts.slice(-3), { id, level, text, command }]); // at most four are shown
   if (level !== "bad") setTimeout(() => dismiss(id), 10_000);
 }
 

@@ -1,6 +1,7 @@
 // Human-readable durations and sizes, such as "7 days" or "1.5 GiB", for configs measured in milliseconds,
 // seconds, minutes, hours or bytes.
 
+/** The size in milliseconds, the name to display and the accepted spellings of each unit. */
 const durationUnits: [number, string, string[]][] = [
   [86_400_000, "day", ["d", "day", "days"]],
   [3_600_000, "hour", ["h", "hour", "hours"]],
@@ -15,7 +16,9 @@ const inMs: Record<string, number> = { ms: 1, seconds: 1000, minutes: 60_000, ho
 /** Converts a human-readable amount to the config's unit. Returns the input unchanged if it cannot be parsed. */
 export function parseAmount(text: string, unit: string | undefined): string {
   const parts = [...text.trim().matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*,?\s*/gi)];
+  // The amounts must make up the whole text.
   if (parts.length === 0 || parts.map((p) => p[0]).join("") !== text.trim()) return text;
+
   let sum = 0;
   for (const [, number, word] of parts) {
     const size = sizeOf(word!.toLowerCase(), unit);
@@ -25,11 +28,13 @@ export function parseAmount(text: string, unit: string | undefined): string {
   return Number.isSafeInteger(sum) ? String(sum) : text;
 }
 
+/** Returns how many of the config's units one word, such as "gib" or "days", stands for. */
 function sizeOf(word: string, unit: string | undefined): number | undefined {
   if (unit === "bytes") {
     const at = ["b", "k", "m", "g", "t"].indexOf(word[0]!);
     return at >= 0 && /^(b|bytes?|[kmgt](i?b)?)$/.test(word) ? 1024 ** at : undefined;
   }
+
   const ms = weeks.includes(word) ? 7 * 86_400_000 : durationUnits.find(([, , names]) => names.includes(word))?.[0];
   return unit && inMs[unit] && ms ? ms / inMs[unit] : undefined;
 }
@@ -41,6 +46,7 @@ const unlimitedValues = ["9223372036854775807", "2147483647"];
 export function formatAmount(value: string | null | undefined, unit: string | undefined): string | undefined {
   if (!value || !/^\d{1,15}$/.test(value) || value === "0" || unlimitedValues.includes(value)) return undefined;
   let n = Number(value);
+
   if (unit === "bytes") {
     let at = 0;
     while (n >= 1024 && n % 1024 === 0 && at < sizes.length - 1) {
@@ -49,6 +55,7 @@ export function formatAmount(value: string | null | undefined, unit: string | un
     }
     return at > 0 ? `${n} ${sizes[at]}` : undefined;
   }
+
   if (!unit || !inMs[unit]) return undefined;
   n *= inMs[unit];
   const parts: string[] = [];

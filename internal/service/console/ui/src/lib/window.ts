@@ -15,6 +15,7 @@ export interface RowWindow {
 export function useWindow(): RowWindow {
   const [range, setRange] = useState({ offset: 0, limit: block });
   const onRange = useCallback((first: number, last: number) => {
+    // Rounding to blocks, with a quarter of a block to spare on each side, keeps most scrolling from changing the subscription.
     const offset = Math.max(0, Math.floor((first - block / 4) / block) * block);
     const limit = Math.min(3 * block, Math.ceil((last + block / 4 - offset + 1) / block) * block);
     setRange((old) => (old.offset === offset && old.limit === limit ? old : { offset, limit }));

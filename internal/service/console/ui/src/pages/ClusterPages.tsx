@@ -29,7 +29,7 @@ const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
 const DocsPage = lazy(() => import("./docs/DocsPage.tsx"));
 const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
-/** Routes to the pages of a cluster. */
+/** Routes to the pages of a cluster. The page of a topic, group or other resource has a key, so that another one starts with new state. */
 export function ClusterPages() {
   return (
     <Suspense fallback={null}>

@@ -19,6 +19,7 @@ const levels = { online: "good", degraded: "bad", connecting: "info", offline: "
 export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Meta }) {
   const [adding, setAdding] = useState(false);
   const [removing, setRemoving] = useState<Cluster>();
+
   return (
     <Page
       title="Clusters"
@@ -90,11 +91,13 @@ function AddCluster({ onClose }: { onClose: () => void }) {
   const [readOnly, setReadOnly] = useState(false);
   const [properties, setProperties] = useState("");
   const [registry, setRegistry] = useState({ url: "", username: "", password: "", certificates: "" });
+
   const registryInput = (name: keyof typeof registry) => ({
     className: "input",
     value: registry[name],
     onChange: (e: { target: { value: string } }) => setRegistry({ ...registry, [name]: e.target.value }),
   });
+
   const bootstrapServers = servers.split(/[\s,]+/).filter(Boolean);
   const body: NewCluster = {
     name,
@@ -103,6 +106,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
     properties: parseProperties(properties),
     schemaRegistry: registry.url.trim() ? registry : undefined,
   };
+
   return (
     <ChangeDialog
       title="Add cluster"
@@ -147,6 +151,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
   );
 }
 
+/** Parses key=value lines, skipping blank lines and # comments. */
 function parseProperties(text: string): Record<string, string> {
   const lines = text
     .split("\n")

@@ -20,7 +20,8 @@ interface Props {
 /** Deletes several topics or groups. It previews the result for each and stays open if any deletion fails. */
 export function BulkDelete({ noun, names: selected, change, warning, onClose, onDone }: Props) {
   const [names] = useState(selected); // the selection changes after deletion
-  const [result, setResult] = useState<BulkResult>();
+  const [result, setResult] = useState<BulkResult>(); // set only if a deletion failed
+
   if (result) {
     return (
       <Dialog title={`Delete ${plural(names.length, noun)}`} onClose={onClose}>
@@ -34,11 +35,13 @@ export function BulkDelete({ noun, names: selected, change, warning, onClose, on
       </Dialog>
     );
   }
+
   const done = (r: BulkResult) => {
     onDone();
     if (r.results.some((i) => !i.ok)) setResult(r);
     else onClose();
   };
+
   return (
     <ChangeDialog<BulkResult>
       title={`Delete ${plural(names.length, noun)}`}

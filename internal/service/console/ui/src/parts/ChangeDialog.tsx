@@ -61,12 +61,15 @@ export function fieldError(dryRun: DryRun<Done>, field: string): string | undefi
 /** Sends a debounced dry run whenever the change is modified. */
 export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T> {
   const [dryRun, setDryRun] = useState<DryRun<T>>({});
+  // Callers pass a new object on each render, so the effect depends on its JSON.
   const key = change ? JSON.stringify(change) : "";
+
   useEffect(() => {
     if (!key) {
       setDryRun({});
       return;
     }
+
     const stop = new AbortController();
     const { method, path, body } = JSON.parse(key) as Change;
     let timer = 0;
@@ -79,12 +82,14 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
       setDryRun({ ...now, of: key });
       if (rejected(now) && !now.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
     };
+
     timer = window.setTimeout(() => void send(), 200);
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
   }, [key]);
+
   return dryRun;
 }
 
@@ -96,38 +101,47 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const [found, setFound] = useState<string[]>();
   const [accepted, setAccepted] = useState<string[]>([]);
   const mounted = useRef(true);
+
+  // An error, and the risks that were found or accepted, apply only to the change that was submitted or shown.
   const changeKey = p.change ? JSON.stringify(p.change) : "";
   useEffect(() => {
     setFailed(undefined);
     setFound(undefined);
     setAccepted([]);
   }, [changeKey]);
+
+  // The user can close the dialog while a request is in flight.
   useEffect(() => {
     mounted.current = true;
     return () => {
       mounted.current = false;
     };
   }, []);
+
   const latest = useDryRun<T>(p.change);
   const problem = failed ?? latest.error;
   const dryRun = { ...latest, error: problem };
   const risks = found ?? latest.result?.risks ?? [];
   const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
+
   // A destructive change must be the one that its preview shows.
   const previewed = !p.danger || typeof p.children !== "function" || latest.of === changeKey;
   const confirmed = previewed && (!p.confirm || typed === p.confirm) && (!p.checkRisks || accepts(risks));
+
   const submit = async (e: FormEvent) => {
     e.preventDefault();
     if (!p.change || !confirmed || busy) return;
+
     setBusy(true);
     setFailed(undefined);
     try {
       if (p.checkRisks) {
         // The latest dry run may be that of an earlier value, or may have failed.
         const now = (await request<T>(p.change.method, p.change.path, { dryRun: true }, p.change.body)).risks ?? [];
-        if (!mounted.current) return;
+        if (!mounted.current) return; // closing the dialog during the check cancels the change
         if (!accepts(now)) return setFound(now);
       }
+
       const result = await request<T>(p.change.method, p.change.path, {}, p.change.body);
       toast(result.warnings.length > 0 ? "warning" : "good", [result.message, ...result.warnings].join(" "), result.command);
       p.onDone?.(result);
@@ -138,6 +152,7 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
       if (mounted.current) setBusy(false);
     }
   };
+
   return (
     <Dialog title={p.title} onClose={p.onClose} wide={p.wide}>
       <form className="stack" onSubmit={(e) => void submit(e)}>

@@ -11,6 +11,7 @@ import { Icon } from "./Icon.tsx";
 /** Copies text to the clipboard, fetching it first if necessary, and briefly shows a confirmation. */
 export function CopyButton({ text, label = "Copy" }: { text: string | (() => Promise<string>); label?: string }) {
   const [done, setDone] = useState(false);
+
   const copy = async () => {
     let whole: string;
     try {
@@ -18,10 +19,12 @@ export function CopyButton({ text, label = "Copy" }: { text: string | (() => Pro
     } catch (e) {
       return toast("bad", `Failed to copy: ${ApiError.of(e).message}`);
     }
+
     await write(whole);
     setDone(true);
     setTimeout(() => setDone(false), 1500);
   };
+
   return (
     <button type="button" className="btn quiet small" onClick={() => void copy()} aria-label={done ? "Copied" : label} title={label}>
       <Icon name={done ? "good" : "copy"} size={14} />
@@ -40,6 +43,7 @@ async function write(text: string): Promise<void> {
 function copyBySelection(text: string): void {
   const area = document.createElement("textarea");
   area.value = text;
+  // An open modal dialog makes the rest of the page inert, so that text there cannot be selected.
   (document.querySelector("dialog[open]") ?? document.body).append(area);
   area.select();
   document.execCommand("copy");
@@ -51,10 +55,12 @@ function useShell(command: string, onChange?: (text: string) => void) {
   const { containerServers } = useCluster();
   const { inContainer } = useSettings();
   const adapted = containerServers ? forContainer(command, containerServers) : command;
+
   const choose = (checked: boolean) => {
     change({ inContainer: checked });
     onChange?.(checked ? adapted : command);
   };
+
   const choice = adapted !== command && <Check label="Inside a container" checked={inContainer} onChange={choose} />;
   return { text: inContainer ? adapted : command, choice };
 }
@@ -63,10 +69,12 @@ function useShell(command: string, onChange?: (text: string) => void) {
 export function CommandLine(p: { text: string }) {
   const { text, choice } = useShell(p.text);
   if (!text) return null;
+
   return (
     <div className={css.command}>
       <Icon name="terminal" />
       <code className={css.text}>
+        {/* split() puts the captured options at the odd indexes. Their style keeps them on one line. */}
         {text.split(/(--[\w-]+)/).map((part, i) =>
           i % 2 ? (
             <span key={i} className={css.option}>
@@ -85,11 +93,14 @@ export function CommandLine(p: { text: string }) {
 
 /** A button that copies and displays the command equivalent to the current view or action. */
 export function Command(p: { text: string }) {
+  // The popover says "Copied", so choosing the other shell copies again.
   const { text, choice } = useShell(p.text, (changed) => void write(changed));
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const shown = useRef<HTMLDivElement>(null);
+
   if (!text) return null;
+
   const click = async () => {
     const box = shown.current!;
     const { top, bottom, left } = button.current!.getBoundingClientRect();
@@ -98,6 +109,7 @@ export function Command(p: { text: string }) {
     box.style.top = `${bottom + box.offsetHeight + 12 < innerHeight ? bottom + 4 : Math.max(8, top - box.offsetHeight - 4)}px`;
     await write(text);
   };
+
   return (
     <>
       <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void click()}>

@@ -24,15 +24,17 @@ const sources: Record<string, string> = {
   unknown: "unknown",
 };
 
-/** Lists and edits the configs of a topic or a broker, with their sources and documentation. */
+/** Lists and edits the configs of a topic or a broker, with their documentation. own lists the sources that count as overrides. */
 export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>; path: string; own: string[] }) {
   const { denied } = useCluster();
   const [query, set] = useQuery();
   const [editing, setEditing] = useState<Config>();
+
   const words = (query.get("config") ?? "").toLowerCase().split(/\s+/).filter(Boolean);
   const onlySet = query.get("set") === "1";
   const matches = (c: Config) =>
     words.every((w) => c.name.includes(w) || (c.doc ?? "").toLowerCase().includes(w)) && (!onlySet || own.includes(c.source));
+
   return (
     <div className="stack">
       <div className="row">
@@ -120,6 +122,7 @@ const subjectRank = (subject: string) =>
 function Value({ config: c }: { config: Config }) {
   if (c.sensitive) return <span className="muted">hidden</span>;
   if (c.value === null || c.value === "") return <span className="muted">{c.value === null ? "–" : "empty"}</span>;
+
   const words = isUnlimited(c.value, c.unit) ? "unlimited" : formatAmount(c.value, c.unit);
   return words ? (
     <>
@@ -145,8 +148,11 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
   const [text, setText] = useState(formatAmount(c.value, c.unit) ?? c.value ?? "");
   const value = parseAmount(text, c.unit);
   const [unset, setUnset] = useState(false);
+
   const body: ConfigChange = unset ? { unset: [c.name] } : { set: { [c.name]: value } };
+  // Synonyms are in order of precedence, so this one takes effect if the config is unset.
   const next = c.synonyms.find((s) => s.source !== c.source);
+
   return (
     <ChangeDialog
       title={c.name}

@@ -57,6 +57,7 @@ interface Props<T> {
  */
 export function DataTable<T>(p: Props<T>) {
   const [sort, setSort] = useState<Sort>();
+  // With onSort the server sorts, and with onRange only the rows near the visible ones are loaded.
   const complete = !p.onSort && !p.onRange && !p.partial;
   if (!complete) return <VirtualTable {...p} />;
 
@@ -74,16 +75,21 @@ function VirtualTable<T>(p: Props<T>) {
   const items = virtual.getVirtualItems();
   const first = items[0]?.index ?? 0;
   const last = items.at(-1)?.index ?? 0;
+
   const { onRange } = p;
   useEffect(() => onRange?.(first, last), [onRange, first, last]);
+
   const { reveal } = p;
   useEffect(() => {
     if (reveal) virtual.scrollToIndex(reveal.index, { align: "auto" });
   }, [reveal, virtual]);
+
   const click = (e: MouseEvent, row: T) => {
     const inner = (e.target as HTMLElement).closest("a, button, input, label");
+    // Selecting text with the mouse also ends in a click.
     if (!inner && getSelection()?.isCollapsed !== false) p.onRow?.(row);
   };
+
   const phone = usePhone();
   const columns = phone && p.phoneColumns ? moveToFront(p.columns, p.phoneColumns) : p.columns;
   const gridTemplateColumns = columns.map((c) => (isFixed(c) ? `minmax(min-content, ${c.width})` : c.width)).join(" ");
@@ -127,7 +133,7 @@ function VirtualTable<T>(p: Props<T>) {
                 <div
                   key={row ? p.rowKey(row) : `ghost-${item.index}`}
                   role="row"
-                  aria-rowindex={item.index + 2}
+                  aria-rowindex={item.index + 2} // 1-based, and the header is the first row
                   className={`${css.row} ${row && p.selected?.(row) ? css.selected : ""} ${p.onRow ? css.opens : ""}`}
                   onClick={row && p.onRow ? (e) => click(e, row) : undefined}
                   style={{ minHeight: rowHeight }}

@@ -13,28 +13,33 @@ interface Props {
 export function Dialog({ title, onClose, children, wide = false }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
+
   useEffect(() => {
     const dialog = ref.current;
     const before = document.activeElement;
     if (dialog && !dialog.open) dialog.showModal();
+
     // By default the browser would focus the close button.
     const first = dialog?.querySelector<HTMLElement>("[data-first]") ?? dialog?.querySelector<HTMLElement>("input, select, textarea");
     first?.focus();
+
     return () => {
       dialog?.close();
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);
+
   return (
     <dialog
       ref={ref}
       className={`${css.dialog} ${wide ? css.wide : ""}`}
       aria-labelledby={id}
       onCancel={(e) => {
-        e.preventDefault();
+        e.preventDefault(); // the parent closes the dialog by unmounting it
         onClose();
       }}
       onMouseDown={(e) => {
+        // A press on the backdrop has the dialog element itself as its target.
         if (e.target === ref.current) onClose();
       }}
     >

@@ -28,6 +28,7 @@ export function Findings({ findings }: { findings: Finding[] }) {
 function Card({ finding: f, consequences }: { finding: Finding; consequences: Finding[] }) {
   const { zone } = useSettings();
   const level = consequences.some((c) => c.status === "bad") ? "bad" : f.status;
+
   return (
     <li className={css.card} data-level={level}>
       <div className={css.head}>
@@ -67,8 +68,10 @@ function Card({ finding: f, consequences }: { finding: Finding; consequences: Fi
 function Links({ finding: f }: { finding: Finding }) {
   const { id } = useCluster();
   const [expanded, setExpanded] = useState(false);
+
   const links = expanded ? f.affects : f.affects.slice(0, initialLinks);
   const more = f.affects.length - links.length + (f.omitted ?? 0);
+
   return (
     <>
       {f.waiting?.map((p, i, all) => (
@@ -87,6 +90,7 @@ function Links({ finding: f }: { finding: Finding }) {
               Skip…
             </Link>
           )}
+          {/* The limit belongs to the group, so only the first of its consecutive records offers to set it. */}
           {all[i - 1]?.group !== p.group && (
             <Link className="btn small" href={`${to.group(id, p.group)}?limit=1`}>
               Set limit…
@@ -124,6 +128,7 @@ function describe(cluster: string, { kind, name }: Affected): [href: string, ico
   if (kind === "broker") return [to.broker(cluster, Number(name)), "brokers", `Broker ${name}`];
   if (kind === "topic") return [to.topic(cluster, name, "partitions"), "topics", name];
   if (kind === "group") return [to.group(cluster, name), "groups", name];
+
   const item = navItems.find((p) => p.page === name);
   return [to.cluster(cluster, name), item?.icon ?? "right", item?.name ?? name];
 }

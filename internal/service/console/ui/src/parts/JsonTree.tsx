@@ -17,6 +17,7 @@ export function JsonTree({ value }: { value: Json }) {
 function Node({ name, value, depth }: { name?: string; value: Json; depth: number }) {
   const [open, setOpen] = useState(depth < 2);
   const [shown, setShown] = useState(step);
+
   const label =
     name === undefined ? null : (
       <>
@@ -31,6 +32,7 @@ function Node({ name, value, depth }: { name?: string; value: Json; depth: numbe
       </div>
     );
   }
+
   const members: [string, Json][] = value.kind === "object" ? value.entries : value.items.map((v, i) => [String(i), v]);
   const sum = value.kind === "object" ? `{ ${members.length} }` : `[ ${members.length} ]`;
   return (

@@ -20,27 +20,30 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
   const open = () => {
     const at = button.current!.getBoundingClientRect();
     const list = menu.current!;
-    list.showPopover();
+    list.showPopover(); // a hidden popover has no size to measure
     list.style.top = `${Math.min(at.bottom + 4, innerHeight - list.offsetHeight - 8)}px`;
     list.style.left = `${Math.max(8, Math.min(at.left, innerWidth - list.offsetWidth - 8))}px`;
     list.querySelector<HTMLElement>("[role=menuitem]:not(:disabled)")?.focus();
   };
+
   const close = () => {
     menu.current!.hidePopover();
     button.current!.focus();
   };
+
   const onKey = (e: KeyboardEvent) => {
     const all = [...menu.current!.querySelectorAll<HTMLElement>("[role=menuitem]:not(:disabled)")];
     const at = all.indexOf(document.activeElement as HTMLElement);
     const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: all.length - 1 }[e.key];
     if (to !== undefined) {
       e.preventDefault();
-      all.at(to % all.length)?.focus();
+      all.at(to % all.length)?.focus(); // wraps around at both ends
     } else if (e.key === "Tab" || e.key === "Escape") {
       e.preventDefault();
       close();
     }
   };
+
   return (
     <>
       <button ref={button} type="button" className="btn" aria-haspopup="menu" aria-controls={id} onClick={open}>

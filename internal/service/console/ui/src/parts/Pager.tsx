@@ -4,10 +4,12 @@ import { count } from "../lib/format.ts";
 export function Pager(p: { offset: number; size: number; total: number; onChange: (offset: string | null) => void }) {
   const { offset, size, total } = p;
   if (offset === 0 && total <= size) return null;
+
   const turn = (by: number) => {
     p.onChange(offset + by > 0 ? String(offset + by) : null);
     scrollTo(0, 0);
   };
+
   return (
     <nav className="row" aria-label="Pages">
       <button type="button" className="btn small" disabled={offset <= 0} onClick={() => turn(-size)}>

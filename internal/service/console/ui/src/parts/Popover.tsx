@@ -2,8 +2,9 @@ import { type ReactNode, useId, useRef } from "react";
 import { Icon } from "./Icon.tsx";
 
 interface Props {
-  /** The button text. name is the accessible name of the popover. */
+  /** The button text. */
   label: string;
+  /** The accessible name of the popover. */
   name: string;
   onOpen?: () => void;
   children: ReactNode;
@@ -14,6 +15,7 @@ export function Popover({ label, name, onOpen, children }: Props) {
   const id = useId();
   const pop = useRef<HTMLDivElement>(null);
   const button = useRef<HTMLButtonElement>(null);
+
   const open = () => {
     const at = button.current!.getBoundingClientRect();
     onOpen?.();
@@ -21,6 +23,7 @@ export function Popover({ label, name, onOpen, children }: Props) {
     pop.current!.style.top = `${at.bottom + 4}px`;
     pop.current!.style.left = `${Math.max(8, Math.min(at.left, innerWidth - pop.current!.offsetWidth - 8))}px`;
   };
+
   return (
     <>
       <button ref={button} type="button" className="btn quiet" aria-haspopup="dialog" aria-controls={id} onClick={open}>

@@ -5,10 +5,11 @@ import { useSettings } from "../lib/settings.ts";
 import { Status } from "./Status.tsx";
 import css from "./Status.module.css";
 
-/** Shows a sampled value. If staleSince is set, the value is marked as stale, with the time of the sample. */
+/** Shows a sampled value. If staleSince is set, the value is marked as stale. It is the time of the last sample, or 0 if there is none. */
 export function Sampled({ staleSince, children }: { staleSince: number | undefined; children: ReactNode }) {
   const { zone } = useSettings();
   if (staleSince === undefined) return children;
+
   const label = staleSince > 0 ? `Stale: last updated ${recent(staleSince, zone)}` : "Incomplete: no current data";
   return (
     <span className={css.stale} title={label} data-stale>

@@ -11,10 +11,11 @@ export function Sparkline({
   label: string;
 }) {
   const known = values.filter((v): v is number => v !== null);
-  const top = Math.max(...known, 1e-9);
+  const top = Math.max(...known, 1e-9); // not 0, because values are divided by it
   const step = values.length > 1 ? (width - 2) / (values.length - 1) : 0;
+
   let path = "";
-  let pen = "M";
+  let pen = "M"; // the SVG command for the next point: move after a gap, otherwise draw a line
   values.forEach((v, i) => {
     if (v === null) {
       pen = "M";
@@ -23,6 +24,7 @@ export function Sparkline({
     path += `${pen}${(1 + i * step).toFixed(1)} ${(height - 2 - (v / top) * (height - 4)).toFixed(1)}`;
     pen = "L";
   });
+
   return (
     <svg width={width} height={height} viewBox={`0 0 ${width} ${height}`} role="img" aria-label={label} preserveAspectRatio="none">
       <path d={path} fill="none" stroke="var(--accent)" strokeWidth={1.5} vectorEffect="non-scaling-stroke" />

@@ -11,14 +11,16 @@ export function Term({ name, children }: { name: TermName; children?: ReactNode 
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const pop = useRef<HTMLDivElement>(null);
+
   const open = () => {
     const at = button.current!.getBoundingClientRect();
     const box = pop.current!;
-    box.showPopover();
+    box.showPopover(); // a hidden popover has no size to measure
     box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - box.offsetWidth - 8))}px`;
     const below = at.bottom + 6;
     box.style.top = `${below + box.offsetHeight > innerHeight ? Math.max(8, at.top - box.offsetHeight - 6) : below}px`;
   };
+
   return (
     <>
       <button ref={button} type="button" className={css.term} aria-haspopup="dialog" aria-controls={id} onClick={open}>

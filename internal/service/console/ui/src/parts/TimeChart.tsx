@@ -35,14 +35,18 @@ const colors = ["--chart-1", "--chart-2", "--chart-3"];
 export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, markers = [] }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
-  const [at, setAt] = useState<number | null>(null);
+  const [at, setAt] = useState<number | null>(null); // the index of the time under the pointer
   const { theme, zone } = useSettings();
   const dark = useDark();
-  const names = series.map((s) => s.name).join("\n");
+
+  const names = series.map((s) => s.name).join("\n"); // a string, so that the effect compares the names by value
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
   const known = series.some((s) => s.values.some((v) => v !== null));
+  // The chart's callbacks outlive the render that created them, so they read these props through an effect event.
   const latest = useEffectEvent(() => ({ format, markers }));
 
+  // The chart is rebuilt only when its appearance changes, and the next effect sets new values. theme and dark are dependencies because
+  // the colors are resolved here.
   useEffect(() => {
     const element = host.current!;
     const line = colors.map((v) => resolve(element, v));
@@ -53,6 +57,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
       ticks: { show: false },
       font: `11px ${getComputedStyle(element).fontFamily}`,
     };
+
     const chart = new uPlot(
       {
         width: element.clientWidth || 320,
@@ -60,7 +65,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         legend: { show: false },
         padding: [14, 24, 0, 0],
         series: [
-          {},
+          {}, // the time axis
           ...names.split("\n").map(
             (name, i): uPlot.Series => ({
               label: name,
@@ -103,22 +108,25 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
       element,
     );
     plot.current = chart;
+
     const resize = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }));
     resize.observe(element);
+
     return () => {
       resize.disconnect();
       chart.destroy();
       plot.current = null;
     };
-    // The chart is rebuilt only when its appearance changes. New values are set below.
   }, [names, theme, dark, zone, height]);
 
+  // setData also redraws the markers. They are compared by time, because the array can be new on each render.
   useEffect(() => plot.current?.setData(data), [times, series, markers.map((m) => m.at).join()]);
 
   const shown = series.map((s) => {
     const value = at === null ? s.values.at(-1) : s.values[at];
     return { name: s.name, text: value === null || value === undefined ? "–" : format(value) };
   });
+
   return (
     <div className={css.box}>
       <div className={css.head}>
@@ -150,12 +158,14 @@ function drawMarkers(u: uPlot, markers: Marker[], color: string) {
   ctx.lineWidth = scale;
   ctx.textBaseline = "top";
   ctx.setLineDash([4 * scale, 3 * scale]);
+
   const visible = markers.filter((m) => m.at / 1000 >= u.scales.x!.min!);
   ctx.textAlign = "left";
   const taken: { left: number; right: number }[] = [];
   for (const m of visible) {
     const x = Math.min(u.valToPos(m.at / 1000, "x", true), bbox.left + bbox.width);
     ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
+
     const width = ctx.measureText(m.label).width + 8 * scale;
     const left = Math.min(Math.max(x - width / 2, bbox.left), ctx.canvas.width - width);
     const right = left + width;
@@ -185,6 +195,7 @@ function resolve(near: HTMLElement, token: string): string {
   return color;
 }
 
+/** Returns whether the system prefers a dark color scheme. */
 function useDark(): boolean {
   const [dark, setDark] = useState(() => matchMedia("(prefers-color-scheme: dark)").matches);
   useEffect(() => {

@@ -16,29 +16,33 @@ interface Props {
 export function TimeInput({ value, onChange, label, ...rest }: Props) {
   const { zone } = useSettings();
   const calendar = useRef<HTMLInputElement>(null);
+
   const written = value
     ? time(value, zone)
         .replace(/\.000|\s*Z$/g, "")
         .trim()
     : "";
   const [text, setText] = useState(written);
-  const [typed, setTyped] = useState(value);
+  const [typed, setTyped] = useState(value); // the value that text last stood for
+
+  // A value that the user has just typed keeps its text. Any other value, or another time zone, replaces it.
   useEffect(() => {
     if (value !== typed) {
       setText(written);
       setTyped(value);
     }
-    // Preserve the text while the user is typing; reformat it when the value or time zone changes.
   }, [value]);
   useEffect(() => setText(written), [zone]);
+
   const put = (now: string) => {
     setText(now);
     const ms = parseTime(now, zone);
-    if (now && !ms) return;
+    if (now && !ms) return; // incomplete text leaves the value as it is
     setTyped(ms);
     onChange(ms);
   };
   const wrong = text !== "" && !parseTime(text, zone);
+
   return (
     <span className={css.time}>
       <input

@@ -7,7 +7,7 @@ import { useLoad } from "../lib/load.ts";
 interface Props {
   value: string;
   onChange: (topic: string) => void;
-  /** Suggestions that are listed first, even when the input is empty. */
+  /** Suggestions that are listed first while the input is empty. */
   first?: string[];
   placeholder?: string;
   id?: string;
@@ -21,6 +21,7 @@ export function TopicInput({ value, onChange, first = [], ...input }: Props) {
   const list = useId();
   const found = useLoad(`topic-names/${id}/${value}`, (signal) => get<TopicPage>(api(id, "/topics"), { q: value, limit: 20 }, signal)).data;
   const names = [...new Set([...(value ? [] : first), ...(found?.topics ?? []).map((t) => t.name)])];
+
   return (
     <>
       <input

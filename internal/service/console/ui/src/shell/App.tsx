@@ -39,6 +39,7 @@ function Shell({ meta }: { meta: Meta }) {
   const [, params] = useRoute("/clusters/:id/*?");
   const [palette, setPalette] = useState(false);
   const [menu, setMenu] = useState(false);
+
   const list = useLive<ClusterList>({ kind: "clusters" });
   const clusters = list.data?.clusters ?? [];
   const id = params?.id ? decodeURIComponent(params.id) : (meta.defaultCluster ?? clusters[0]?.id ?? "");
@@ -49,8 +50,12 @@ function Shell({ meta }: { meta: Meta }) {
   const schemaRegistry = row?.schemaRegistry ?? false;
   const containerServers = row?.containerServers;
   const { keyDeserializer, valueDeserializer } = row?.defaults ?? {};
+
+  // The path is /clusters/ID/PAGE/NAME/TAB.
   const [page = "", name = ""] = path.split("/").slice(3);
   const denied = useDenied(id, page, decodeSegment(name), readOnly);
+
+  // The context depends on single fields of the row, so that a change of its other fields does not replace it.
   const cluster = useMemo(
     () => ({
       id,

@@ -26,10 +26,13 @@ export function HealthBanner() {
   const [path] = useLocation();
   const phone = usePhone();
   const liveness = useLiveness();
+
   const health = displayedHealth(liveness);
+  // displayedHealth returns the verdict itself unless it is outdated, in which case its findings are too.
   const findings = health === liveness.verdict ? (liveness.verdict?.findings ?? []) : [];
   const [first, ...others] = causes(findings).filter((f) => f.status !== "info");
   if (!health || path === to.cluster(id, "overview")) return null;
+
   const summary = phone && health.status === "good" ? "Healthy" : health.sentence;
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>

@@ -27,6 +27,7 @@ export function Login({ meta }: { meta: Meta }) {
   const [user, setUser] = useState("");
   const [password, setPassword] = useState("");
   const [error, setError] = useState<{ message: string; hint?: string } | undefined>(meta.loginError);
+
   const submit = async (e: FormEvent) => {
     e.preventDefault();
     try {
@@ -36,11 +37,13 @@ export function Login({ meta }: { meta: Meta }) {
       setError(ApiError.of(problem));
     }
   };
+
   const signOn = () =>
     post<SSORedirect>("/login/sso", { next: location.pathname.slice(basePath.length) + location.search }).then(
       (to) => location.assign(to.url),
       (problem: unknown) => setError(ApiError.of(problem)),
     );
+
   return (
     <main className={css.login}>
       <form className="stack" onSubmit={(e) => void submit(e)}>

@@ -22,10 +22,13 @@ export function Palette({ onClose }: { onClose: () => void }) {
   const [at, setAt] = useState(0);
   const id = useId();
   const entries = useEntries(text, onClose);
-  const current = Math.min(at, Math.max(entries.length - 1, 0));
+  const current = Math.min(at, Math.max(entries.length - 1, 0)); // the list can shrink under the selection
+
+  // The focus stays in the input, so the browser does not scroll to the selected entry by itself.
   useEffect(() => {
     document.getElementById(`${id}-${current}`)?.scrollIntoView({ block: "nearest" });
   }, [id, current]);
+
   const onKey = (e: KeyboardEvent) => {
     if (e.key === "ArrowDown") setAt(Math.min(current + 1, entries.length - 1));
     else if (e.key === "ArrowUp") setAt(Math.max(current - 1, 0));
@@ -33,6 +36,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
     else return;
     e.preventDefault();
   };
+
   return (
     <Dialog title="Go to" onClose={onClose}>
       <div className={css.box}>
@@ -73,26 +77,31 @@ export function Palette({ onClose }: { onClose: () => void }) {
   );
 }
 
+/** Returns the pages and actions that match text, followed by the topics, groups and brokers that the server finds. */
 function useEntries(text: string, onClose: () => void): Entry[] {
   const cluster = useCluster();
   const [, navigate] = useLocation();
   const [found, setFound] = useState<Entry[]>([]);
+
   const go = (path: string) => () => {
     onClose();
     navigate(path);
   };
+
   useEffect(() => {
     const stop = new AbortController();
     const timer = setTimeout(() => void search(), 120);
     const search = async () => {
       const c = cluster.id;
       const query = { q: text, limit: 20 };
+      // A request that fails leaves out only its own kind of entries.
       const [topics, groups, brokers] = await Promise.allSettled([
         get<TopicPage>(api(c, "/topics"), { ...query, internal: true }, stop.signal),
         get<GroupPage>(api(c, "/groups"), query, stop.signal),
         get<BrokerList>(api(c, "/brokers"), {}, stop.signal),
       ]);
       if (stop.signal.aborted) return;
+
       const list: Entry[] = [];
       if (topics.status === "fulfilled")
         for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topic(c, t.name)) });
@@ -106,6 +115,7 @@ function useEntries(text: string, onClose: () => void): Entry[] {
         }
       setFound(list);
     };
+
     return () => {
       clearTimeout(timer);
       stop.abort();
@@ -125,6 +135,7 @@ function useEntries(text: string, onClose: () => void): Entry[] {
     { name: "Show times in UTC", kind: "Action", icon: "clock", run: act(() => change({ zone: "UTC" })) },
     { name: "Show local times", kind: "Action", icon: "clock", run: act(() => change({ zone: "local" })) },
   ];
+
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   // The results may be for an earlier, shorter query. Filter them again so that Enter cannot select a stale match.
   return [...fixed, ...found].filter((e) => words.every((w) => e.name.toLowerCase().includes(w)));

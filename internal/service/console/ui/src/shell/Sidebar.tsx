@@ -12,6 +12,7 @@ interface NavItem {
   icon: IconName;
   /** The shortcut that follows "g". */
   key: string;
+  /** The feature that a cluster must have for the item to be listed. */
   only?: "lab" | "transactions" | "connect";
 }
 

@@ -14,6 +14,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
   const [, navigate] = useLocation();
   const { theme, zone } = useSettings();
   const paused = usePaused();
+
   return (
     <header className={css.bar}>
       <button type="button" className={`btn quiet ${css.burger}`} aria-label="Menu" onClick={onMenu}>

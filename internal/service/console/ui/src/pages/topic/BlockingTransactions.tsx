@@ -17,6 +17,7 @@ export function useBlockers(topic: string): ReadonlyMap<number, Blocker> {
   const live = useLive<TransactionPage>(
     transactions ? { kind: "transactions", cluster: id, transactions: { topic, limit: 100 } } : undefined,
   );
+
   const blockers = new Map<number, Blocker>();
   for (const transaction of live.data?.transactions ?? [])
     for (const at of transaction.partitionList) if (at.holdsUp) blockers.set(at.partition, { transaction, at });
@@ -28,9 +29,11 @@ const maxShown = 3;
 /** Shows a note for each of the oldest transactions that block a topic's consumers. */
 export function BlockingTransactions({ topic, blockers }: { topic: string; blockers: ReadonlyMap<number, Blocker> }) {
   const { id } = useCluster();
+
   const byProducer = new Map<Transaction, number[]>();
   for (const { transaction, at } of blockers.values()) byProducer.set(transaction, [...(byProducer.get(transaction) ?? []), at.partition]);
   if (byProducer.size === 0) return null;
+
   const all = [...byProducer];
   return (
     <Note level={all.some(([t]) => t.hanging) ? "bad" : all.some(([t]) => t.groups.length > 0) ? "warning" : "info"}>

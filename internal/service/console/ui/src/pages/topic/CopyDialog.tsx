@@ -19,14 +19,18 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [addOriginHeaders, setOrigin] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
   const [error, setError] = useState<ApiError>();
-  const running = useRef<AbortController>(null);
+  const running = useRef<AbortController>(null); // set while a copy runs
+
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
+  // A limit of 0 copies all matches.
   const body: CopyRange = { ...apiQuery({ ...view, position }), limit: 0, to, keepPartition, keepTimestamp, addOriginHeaders };
+
   const run = async (e: FormEvent) => {
     e.preventDefault();
     running.current = new AbortController();
     setError(undefined);
     setProgress(undefined);
+
     try {
       await readNdjson<CopyEvent>(address(api(id, `/topics/${seg(topic)}/messages/copy`)), body, running.current.signal, (event) => {
         if (event.progress) setProgress(event.progress);
@@ -42,10 +46,12 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
     }
     running.current = null;
   };
+
   const close = () => {
     running.current?.abort();
     onClose();
   };
+
   return (
     <Dialog title={`Copy records from ${topic}`} onClose={close}>
       <form className="stack" onSubmit={(e) => void run(e)}>

@@ -16,6 +16,7 @@ export function DataFlowTab({ topic }: { topic: string }) {
   return (
     <>
       <Show of={loaded}>{(flow) => <Flows flow={flow} rows={10} />}</Show>
+      {/* In a read-only console, denied() gives a reason even for READ, so it is left to the brokers. */}
       {(readOnly || !denied("topic", "READ")) && <ProducerState topic={topic} />}
     </>
   );

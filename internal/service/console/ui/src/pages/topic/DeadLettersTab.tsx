@@ -35,17 +35,22 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   const [selected, setSelected] = useState<ReadonlyMap<string, DeadLetter>>(new Map());
   const [sending, setSending] = useState<Redrive>();
   const [open, setOpen] = useState<DeadLetter>();
+
   const q = query.get("q") ?? "";
   const cursor = query.get("cursor") ?? "";
   const path = api(cluster, `/topics/${seg(topic)}/dead-letters`);
   const deserializers = readDeserializers(cluster, topic);
   const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
+
+  // A record can be redriven only if its origin is known. Other pages may have such records.
   const redrivable = page.data?.next || page.data?.previous || page.data?.letters.some((l) => l.origin);
+
   const toggle = (l: DeadLetter) => {
     const next = new Map(selected);
     if (!next.delete(id(l))) next.set(id(l), l);
     setSelected(next);
   };
+
   const columns: Column<DeadLetter>[] = [
     {
       id: "select",
@@ -100,6 +105,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : l.origin ? <Status level="none">pending</Status> : "–"),
     },
   ];
+
   return (
     <div className="stack">
       <div className="row">

@@ -18,6 +18,7 @@ export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topi
   const [partition, setPartition] = useState("0");
   const [offset, setOffset] = useState("");
   const [when, setWhen] = useState("");
+
   const body = bodyOf(mode, partition, offset, when);
   return (
     <ChangeDialog<DeletedRecords>
@@ -86,6 +87,7 @@ export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topi
   );
 }
 
+/** Returns the request, or undefined while the form is incomplete. An empty partition stands for all of them. */
 function bodyOf(mode: Mode, partition: string, offset: string, when: string): DeleteRecords | undefined {
   const partitions = partition === "" ? [] : [Number(partition)];
   switch (mode) {

@@ -21,19 +21,23 @@ export function Fields({ topic, deserializers, selected, onChange }: Props) {
   const { id } = useCluster();
   const [suggestions, setSuggestions] = useState<string[]>();
   const [text, setText] = useState("");
+
   const select = (fields: string[]) => {
     rememberFields(topic, fields);
     onChange(fields);
   };
+
   const loadSuggestions = () => {
     if (!suggestions)
       suggestFields(api(id, `/topics/${seg(topic)}/messages`), deserializers).then(setSuggestions, () => setSuggestions([]));
   };
+
   const add = (e: FormEvent) => {
     e.preventDefault();
     if (text.trim() && !selected.includes(text.trim())) select([...selected, text.trim()]);
     setText("");
   };
+
   const names = [...new Set([...selected, ...(suggestions ?? [])])];
   return (
     <Popover label={selected.length > 0 ? `${selected.length} columns` : "Columns"} name="Columns" onOpen={loadSuggestions}>
@@ -65,11 +69,13 @@ export function Fields({ topic, deserializers, selected, onChange }: Props) {
   );
 }
 
-/** Returns the field paths of the newest record with a JSON key or value. */
+/** Returns the paths of the fields and headers of the newest record with a JSON key or value, among the last 20. */
 async function suggestFields(path: string, deserializers: Deserializers): Promise<string[]> {
   const page = await get<MessagePage>(path, { limit: 20, ...deserializers });
   const newest = page.messages.find((m) => m.value.format === "json" || m.key.format === "json");
   if (!newest) return [];
+
+  // The records of a page can be truncated, and would then not parse.
   const m = await get<Message>(`${path}/${newest.partition}/${newest.offset}`, { ...deserializers });
   const json = (["value", "key"] as const).flatMap((part) => {
     const parsed = m[part].format === "json" ? parseJson(m[part].text ?? m[part].data) : undefined;

@@ -15,6 +15,7 @@ export function GroupsTab({ topic }: { topic: string }) {
   const { id, denied } = useCluster();
   const [setting, setSetting] = useState(false);
   const live = useLive<GroupPage>({ kind: "topicGroups", cluster: id, topic });
+
   return (
     <>
       <div className="row">

@@ -7,9 +7,11 @@ import type { DraftHeader } from "./produceDraft.ts";
 /** Edits the headers of a record to produce. */
 export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; onChange: (headers: DraftHeader[]) => void }) {
   const put = (i: number, entry: DraftHeader) => onChange(headers.map((h, j) => (j === i ? entry : h)));
+
   return (
     <div className="stack tight">
       {headers.map((h, i) => {
+        // An edit builds the header without its kept index, so that it is no longer copied from the original record.
         const write = (value: Part) => put(i, { name: h.name, value: { ...value, kept: undefined } });
         return (
           <div key={i} className={css.headerRow}>

@@ -25,6 +25,7 @@ interface Props {
 /** Shows new records as they arrive, newest first, and counts dropped records. */
 export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
   const { id } = useCluster();
+  // The ring is changed in place, and rerender shows the changes at most once per frame.
   const ring = useRef(new Ring(maxRecords));
   const tail = useRef<ReturnType<typeof follow>>(null);
   const [, rerender] = useState(0);
@@ -32,6 +33,7 @@ export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
   const [error, setError] = useState<ApiError>();
   const [paused, setPaused] = useState(false);
 
+  // The effect runs once, because the cluster, the topic and the view are part of this component's key.
   useEffect(() => {
     let frame = 0;
     const handle = (event: TailEvent) => {
@@ -45,13 +47,13 @@ export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
         rerender((n) => n + 1);
       });
     };
+
     const { partitions, q, filter, isolation, fields, deserializers } = view;
     tail.current = follow(id, topic, { partitions, q, filter, isolation, fields, ...deserializers, back: 50 }, handle);
     return () => {
       tail.current?.end();
       cancelAnimationFrame(frame);
     };
-    // The view is part of this component's key.
   }, []);
 
   const setTailPaused = async (pause: boolean, skip = false) => {
@@ -62,6 +64,7 @@ export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
       setError(ApiError.of(e));
     }
   };
+
   const dropped = status && status.dropped !== "0" ? status.dropped : undefined;
   return (
     <div className="stack tight">

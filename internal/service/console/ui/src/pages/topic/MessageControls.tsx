@@ -54,7 +54,7 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
       )}
       <Searches topic={topic} />
       <Fields
-        key={JSON.stringify(view.deserializers)}
+        key={JSON.stringify(view.deserializers)} // discards the suggestions, which depend on the deserializers
         topic={topic}
         deserializers={view.deserializers}
         selected={view.fields}
@@ -78,8 +78,10 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
 function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
   const selected = view.deserializers;
   const { id, defaults, schemaRegistry } = useCluster();
+
   const effective = (param: keyof Deserializers) => selected[param] ?? defaults[param] ?? "auto";
   const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer").replace("auto", selected.valueMessage ?? "auto")];
+
   const field = (label: string, param: keyof Deserializers) => (
     <Field label={label}>
       <select
@@ -98,11 +100,14 @@ function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
       </select>
     </Field>
   );
+
+  // A Protobuf type replaces the detection of the "auto" deserializer, so that one is selected with it.
   const nameType = (form: FormData) => {
     const type = { protoSubject: String(form.get("subject")).trim(), valueMessage: String(form.get("message")).trim() };
     storeDeserializers(id, topic, { ...selected, ...type, valueDeserializer: "auto" });
     set({ ...type, valueDeserializer: "auto" });
   };
+
   const committed = view.isolation === "read_committed";
   const changed = [(key !== "auto" || value !== "auto") && `${key} / ${value}`, committed && "committed"].filter(Boolean).join(", ");
   return (
@@ -142,6 +147,7 @@ function Partitions({ selected, partitions, set }: { selected: number[] } & Pick
     const list = selected.includes(p) ? selected.filter((c) => c !== p) : [...selected, p].sort((a, b) => a - b);
     set({ partitions: list.join(",") || null });
   };
+
   const summary = selected.length > 3 ? `${selected.length} of ${partitions}` : selected.join(", ");
   return (
     <Popover label={summary ? `Partitions: ${summary}` : "Partitions"} name="Partitions">
@@ -164,12 +170,14 @@ function Partitions({ selected, partitions, set }: { selected: number[] } & Pick
 function Offset({ value, onSet }: { value: string; onSet: (value: string) => void }) {
   const [text, setText] = useState(value);
   const apply = useEffectEvent(onSet);
-  useEffect(() => setText(value), [value]);
+
+  useEffect(() => setText(value), [value]); // the URL can also change by other means, such as the Back button
   useEffect(() => {
     if (text === value) return;
     const timer = setTimeout(() => apply(text), 500);
     return () => clearTimeout(timer);
   }, [text, value]);
+
   return (
     <input
       className={`input ${css.offset}`}

@@ -24,13 +24,17 @@ interface Props {
 export function MessagePages({ topic, view, selected, onOpen, onClose, onProduce }: Props) {
   const { id, denied } = useCluster();
   const [cursor, setCursor] = useState("");
+  // The cursor identifies the request, because the topic and the view are part of this component's key.
   const loaded = useLoad(`messages/${cursor}`, (signal) =>
     get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal),
   );
+
+  // Reading from the beginning completes a step of the tutorial.
   const readFromStart = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
   useEffect(() => {
     if (readFromStart) markRead(id, topic);
   }, [readFromStart, id, topic]);
+
   return (
     <div className="stack tight">
       <Show of={loaded}>

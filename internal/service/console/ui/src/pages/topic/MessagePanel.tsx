@@ -29,6 +29,7 @@ interface Props {
   topic: string;
   partitions: number;
   deserializers: Deserializers;
+  /** The record's messageId. */
   selected: string;
   onClose: () => void;
   onWritten: (result: Produced) => void;
@@ -40,12 +41,14 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
   const [maxBytes, setMaxBytes] = useState(initialBytes);
   const [dialog, setDialog] = useState<"resend" | "edit">();
   const [redrive, setRedrive] = useState<Redrive>();
+
   const at = selected.lastIndexOf("-");
   const path = api(id, `/topics/${seg(topic)}/messages/${seg(selected.slice(0, at))}/${seg(selected.slice(at + 1))}`);
   const loaded = useLoad(JSON.stringify([path, maxBytes, deserializers]), (signal) =>
     get<Message>(path, { maxBytes: maxBytes, ...deserializers }, signal),
   );
   const more = maxBytes < fullBytes ? () => setMaxBytes(fullBytes) : undefined;
+
   return (
     <aside className={css.panel} aria-label="Record">
       <div className={css.panelHead}>

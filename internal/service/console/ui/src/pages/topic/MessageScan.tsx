@@ -36,9 +36,12 @@ export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
   const stop = useRef<AbortController>(null);
   const { progress, done } = found;
 
+  // Only the cursor is a dependency, because the cluster, the topic and the view are part of this component's key.
   useEffect(() => {
     const abort = new AbortController();
     stop.current = abort;
+
+    // Events accumulate here, and are copied to React's state at most once per frame.
     const state: ScanState = { messages: [], done: false };
     let frame = 0;
     const show = () => {
@@ -47,6 +50,7 @@ export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
         setFound({ ...state, messages: state.messages.slice() });
       });
     };
+
     const path = address(api(id, `/topics/${seg(topic)}/messages/scan`));
     readNdjson<ScanEvent>(path, { ...apiQuery(view), cursor: cursor || undefined }, abort.signal, (event) => {
       if (event.message) state.messages.push(event.message);
@@ -62,11 +66,11 @@ export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
         state.done = true;
         show();
       });
+
     return () => {
       abort.abort();
       cancelAnimationFrame(frame);
     };
-    // The view is part of this component's key.
   }, [cursor]);
 
   const fraction = progress && progress.total !== "0" ? Math.min(1, Number(progress.scanned) / Number(progress.total)) : 0;

@@ -15,6 +15,7 @@ interface Props {
   view: View;
   total: number;
   row: (i: number) => Message | undefined;
+  /** The messageId of the open record, or "" if there is none. */
   selected: string;
   onOpen: (m: Message) => void;
   onClose: () => void;
@@ -29,14 +30,19 @@ export function MessageTable(p: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
   const reveal = useArrowKeys(p);
+
   const shape = phone ? { rowHeight: 52, headless: true } : p.selected ? {} : { minWidth: 720 + 120 * p.view.fields.length };
+
+  // A live tail can hold 100,000 records, too many to inspect on each render.
   const first = Array.from({ length: Math.min(p.total, 500) }, (_, i) => p.row(i));
   const problem = first.flatMap((m) => [m?.value, m?.key]).find((part) => part?.schema && part.error)?.error;
   const hasDeadLetter = first.some((m) => m?.deadLetter);
+
   const onDeadLetter = useContext(OnDeadLetter);
   useEffect(() => {
     if (hasDeadLetter) onDeadLetter(true);
   }, [hasDeadLetter, onDeadLetter]);
+
   return (
     <>
       {problem && <Note level="warning">Some records are shown as raw bytes. {problem}</Note>}
@@ -63,8 +69,11 @@ export function MessageTable(p: Props) {
 /** Handles keyboard navigation while a record is open. Returns the row to scroll into view. */
 function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index: number } | undefined {
   const [reveal, setReveal] = useState<{ index: number }>();
+
+  // The effect has no dependency list, so that the listener sees the current rows.
   useEffect(() => {
     if (!selected) return;
+
     const onKey = (e: KeyboardEvent) => {
       const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
       if (
@@ -77,9 +86,12 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
         document.querySelector("dialog[open], :popover-open")
       )
         return;
+
       if (!step) return onClose();
       if (e.target instanceof Element && e.target.closest("pre")) return; // let the arrow keys scroll it
       e.preventDefault();
+
+      // If the open record is not in the list, either arrow opens the first one.
       let at = 0;
       while (at < total && (row(at) === undefined || messageId(row(at)!) !== selected)) at++;
       const next = at < total ? at + step : 0;
@@ -88,6 +100,7 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
       setReveal({ index: next });
       onOpen(m);
     };
+
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
   });
@@ -142,6 +155,7 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
+  // An open record takes up part of the width.
   return selected ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
 }
 
@@ -212,6 +226,7 @@ function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: strin
 /** Highlights the occurrences of the search text. */
 function Highlighted({ text, q }: { text: string; q: string }) {
   if (!q) return text;
+
   const lower = text.toLowerCase();
   const parts: ReactNode[] = [];
   let from = 0;

@@ -28,22 +28,28 @@ interface Props {
 export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const [generation, setGeneration] = useState(0);
+  const [generation, setGeneration] = useState(0); // incremented by Refresh
   const [copying, setCopying] = useState(false);
+
   const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
   useEffect(() => {
     if (query.get("valueMessage")) storeDeserializers(id, topic, view.deserializers); // Produce needs a link's type on the other tabs too
   });
+
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
   const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
   const close = () => ((history.state as { opened?: boolean } | null)?.opened ? history.back() : set({ message: null }, true));
+
+  // The list starts again whenever its key changes. A produce request changes it too, except for a live tail, which receives the records.
   const [seen, setSeen] = useState({ written, turn: 0 });
   if (seen.written !== written) setSeen({ written, turn: seen.turn + 1 });
   const key = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.turn]);
+
   const exported = (format: "ndjson" | "csv", raw = false) =>
-    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw });
+    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw }); // a limit of 0 exports all
   const props = { topic, view, selected, onOpen: open, onClose: close };
+
   return (
     <div className="stack">
       <MessageControls

@@ -26,9 +26,11 @@ interface Props {
 export function PartField({ label, part: p, onChange, nullMeaning, hint, error, rows, first, source, onToggleSchema }: Props) {
   const lines = rows !== undefined || Boolean(p.schema);
   if (p.long) return <LargePart label={label} part={p} onChange={onChange} source={source} lines={lines} />;
+
   const other = toggleHex(p, lines);
   const now = bytesOfPart(p);
   const type = (text: string) => onChange({ ...p, text, kept: undefined, example: undefined });
+
   const props = {
     className: `input ${p.hex || lines ? "mono" : ""}`,
     value: p.text,
@@ -39,6 +41,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
     onChange: (e: { target: { value: string } }) => type(e.target.value),
   };
   const input: ReactElement<object> = lines ? <textarea rows={rows ?? 3} {...props} /> : <input {...props} />;
+
   const aside = (
     <span className={css.aside}>
       {p.text === "" ? (
@@ -79,6 +82,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
       )}
     </span>
   );
+
   return (
     <div className="stack tight">
       <Field

@@ -21,6 +21,7 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
   const { denied } = useCluster();
   const [electing, setElecting] = useState(false);
   const blockers = useBlockers(t.name);
+
   const notPreferred = t.partitionList.filter((p) => !p.preferred).length;
   return (
     <div className="stack">

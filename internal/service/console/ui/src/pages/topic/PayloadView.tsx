@@ -28,7 +28,9 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
   const decoded = p.text !== undefined;
   const textTruncated = decoded ? p.textTruncated : p.truncated;
   const json = useMemo(() => (p.format === "json" && !textTruncated ? parseJson(p.text ?? p.data) : undefined), [p, textTruncated]);
+
   const [selected, setSelected] = useState<Mode>();
+  // The first mode is the default.
   const modes: Mode[] = [
     ...(json ? (["tree", "pretty"] as const) : []),
     ...(decoded ? (["decoded"] as const) : []),
@@ -36,6 +38,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
     "hex",
   ];
   const mode = selected && modes.includes(selected) ? selected : modes[0]!;
+
   if (p.null)
     return (
       <section className="stack tight">
@@ -43,8 +46,10 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
         <p className={css.null}>null</p>
       </section>
     );
+
   const showsBytes = mode === "hex" || mode === "raw";
   const text = mode === "hex" ? hexDump(bytesOf(p)) : mode === "raw" ? p.data : mode === "decoded" ? p.text! : prettyJson(json!);
+
   /** Returns the complete data in the selected mode, downloading it if the payload is truncated. */
   const fullText = async () => {
     let data = bytesOf(p);
@@ -55,6 +60,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
     }
     return mode === "hex" ? hexDump(data, Infinity) : new TextDecoder("utf-8", { ignoreBOM: true }).decode(data);
   };
+
   return (
     <section className="stack tight">
       <div className="row">

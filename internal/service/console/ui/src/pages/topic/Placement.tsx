@@ -4,6 +4,7 @@ import css from "./Placement.module.css";
 /** The maximum number of partitions in the diagram. The table lists all of them. */
 const maxPartitions = 256;
 
+/** The letter and the label of each kind of replica. */
 const kinds = {
   leader: ["L", "leader"],
   follower: ["F", "in-sync follower"],
@@ -25,6 +26,7 @@ export function Placement({ partitions }: { partitions: Partition[] }) {
   const shown = partitions.slice(0, maxPartitions);
   const brokers = [...new Set(shown.flatMap((p) => p.replicas.map((r) => r.broker)))].sort((a, b) => a - b);
   const used = new Set(shown.flatMap((p) => p.replicas.map((r) => kindOf(p, r))));
+
   return (
     <div className="stack tight">
       <div className={css.wrap} tabIndex={0} role="region" aria-label="Replica placement, scrollable">
@@ -86,6 +88,7 @@ function Row({ broker, partitions }: { broker: number; partitions: Partition[] }
   );
 }
 
+/** Returns the text alternative of the grid, for the first 32 partitions. */
 function describe(partitions: Partition[]): string {
   return partitions
     .slice(0, 32)

@@ -28,15 +28,19 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const { id, limits, schemaRegistry } = useCluster();
   const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
   const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(topic, { ...d, ...p }));
+
   const subjects = useLoad(`topic-subjects/${id}/${topic}/${schemaRegistry}`, async (signal) =>
     schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined,
   ).data;
   const { protoSubject, valueMessage } = readDeserializers(id, topic, new URLSearchParams(location.search));
+  // The subjects arrive after the form has opened. A template keeps the schemas of its record.
   useEffect(() => {
     if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects, Boolean(valueMessage)));
   }, [subjects, template, valueMessage]);
+
   const toggleSchema = (part: PayloadPart) =>
     schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects?.[`${part}Subject`] ?? "", template) }) : undefined;
+
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
   const total = (messages?.length ?? 0) * copies;
@@ -44,6 +48,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression, protoSubject, valueMessage };
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
+
   const { text, hex } = draft.value;
   const json = draft.value.schema
     ? "JSON, which is validated and serialized with the schema"
@@ -52,6 +57,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
         ? "Valid JSON"
         : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type"
       : undefined;
+
   return (
     <ChangeDialog<Produced>
       title={template ? `Edit and send to ${topic}` : `Produce to ${topic}`}

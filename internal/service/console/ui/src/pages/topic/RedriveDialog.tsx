@@ -31,9 +31,11 @@ export function RedriveDialog({
   const [progress, setProgress] = useState<RedriveProgress>();
   const [error, setError] = useState<ApiError>();
   const running = useRef<AbortController>(null);
+
   const path = api(id, `/topics/${seg(topic)}/redrive`);
   const body: Redrive = { ...request, again, byKey };
 
+  // The dry run is repeated whenever an option changes.
   useEffect(() => {
     const stop = new AbortController();
     setDryRun(undefined);
@@ -43,6 +45,7 @@ export function RedriveDialog({
       if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
       if (e.end) {
         setDryRun(e.end);
+        // Only a run that skips the records that were already redriven counts them. The count is kept, because the checkbox depends on it.
         if (!again) setBefore(Number(e.end.before));
       }
     }).catch((e: unknown) => !stop.signal.aborted && setError(ApiError.of(e)));
@@ -53,6 +56,7 @@ export function RedriveDialog({
     running.current = new AbortController();
     setError(undefined);
     setProgress({ seen: "0", total: dryRun?.total ?? "0", sent: "0", before: "0", failed: "0", targets: [], reasons: [] });
+
     try {
       await readNdjson<RedriveEvent>(address(path), body, running.current.signal, (e) => {
         if (e.progress) setProgress(e.progress);
@@ -69,14 +73,17 @@ export function RedriveDialog({
     } catch (e) {
       if (!running.current.signal.aborted) setError(ApiError.of(e));
     }
+
     running.current = null;
     setProgress(undefined);
-    onDone?.();
+    onDone?.(); // also after a failure or a stop, because some records may have been written
   };
+
   const close = () => {
     running.current?.abort(); // in-flight records are still written and tracked
     onClose();
   };
+
   return (
     <Dialog title="Redrive dead letters" onClose={close}>
       {!dryRun && !error && !progress && (

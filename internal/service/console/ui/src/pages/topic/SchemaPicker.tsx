@@ -20,11 +20,14 @@ interface Props {
 /** Selects the schema that a key or value is serialized with. Until the user types, the text is a generated example. */
 export function SchemaPicker({ label, part, onChange }: Props) {
   const { id } = useCluster();
+
   const s = part.schema;
   const name = useDebounced(s.subject ?? "");
   const subject = useLoad(subjectPath(id, name), async (signal) => (name ? get<Subject>(subjectPath(id, name), {}, signal) : undefined));
+  // The loaded subject lags behind the input, which is debounced.
   const found = subject.data?.name === s.subject ? subject.data : undefined;
   const version = useVersion(found?.name ?? "", s.version).data;
+
   const path = version && `${subjectPath(id, version.subject)}/versions/${version.version}/example`;
   const loaded = useLoad(JSON.stringify([path, s.message]), async (signal) =>
     path ? get<SchemaExample>(path, { message: s.message }, signal) : undefined,
@@ -32,6 +35,7 @@ export function SchemaPicker({ label, part, onChange }: Props) {
   const example = loaded.data && formatted(loaded.data.json);
 
   const insert = () => onChange({ ...part, text: example!, example: true, kept: undefined });
+  // A new example replaces the text unless the user has edited it. A change of the part alone must not run the effect.
   const refreshExample = useEffectEvent(() => {
     if (part.example) insert();
   });
@@ -41,6 +45,7 @@ export function SchemaPicker({ label, part, onChange }: Props) {
 
   const select = (schema: RecordSchema) => onChange({ ...part, kept: undefined, schema });
   const problem = s.subject === name ? (subject.error ?? loaded.error)?.message : undefined;
+
   return (
     <div className={`stack tight ${css.box}`} role="group" aria-label={`${label} schema`}>
       <div className={css.controls}>

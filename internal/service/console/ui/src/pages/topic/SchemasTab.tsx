@@ -17,10 +17,12 @@ export default function SchemasTab({ topic }: { topic: string }) {
   const path = api(id, `/topics/${seg(topic)}/subjects`);
   const loaded = useLoad(path, (signal) => get<TopicSubjects>(path, {}, signal));
   const restriction = useRestriction(loaded.data?.registry);
+
   return (
     <Show of={loaded}>
       {(v) => {
         if (!v.registry.configured) return <NoRegistry />;
+
         const names = { value: v.valueSubject, key: v.keySubject };
         const buttons = (["value", "key"] as const)
           .filter((part) => !v.subjects.some((s) => s.name === names[part]))
@@ -29,6 +31,7 @@ export default function SchemasTab({ topic }: { topic: string }) {
               Register {part} schema…
             </button>
           ));
+
         return (
           <>
             <RegistryNotice registry={v.registry} />

@@ -22,10 +22,14 @@ export function SearchBox({ q, filter, onSet }: Props) {
   const [plain, setPlain] = useState(filter === ""); // search as text even if it looks like a filter
   const [verdict, setVerdict] = useState<FilterVerdict & { of: string }>();
   const id = useId();
+
   const expression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
   const meant = suggestFilter(text);
   const known = verdict?.of === text ? verdict : undefined;
-  useEffect(() => setText(value), [value]);
+
+  useEffect(() => setText(value), [value]); // the URL can also change by other means, such as a saved search
+
+  // The server checks an expression while it is typed, and only a valid one starts a search.
   useEffect(() => {
     if (!expression) return;
     const stop = new AbortController();
@@ -40,11 +44,13 @@ export function SearchBox({ q, filter, onSet }: Props) {
       stop.abort();
     };
   }, [text, expression]);
+
   const search = (asText = !expression) => {
     setPlain(asText);
     if (asText) onSet({ q: text || null, filter: null });
     else if (known?.ok) onSet({ q: null, filter: text });
   };
+
   const searchAfterPause = useEffectEvent(() => search());
   const ready = text !== value && (!expression || known?.ok);
   useEffect(() => {
@@ -52,6 +58,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
     const timer = setTimeout(() => searchAfterPause(), debounceMs);
     return () => clearTimeout(timer);
   }, [ready, text]);
+
   return (
     <>
       <input

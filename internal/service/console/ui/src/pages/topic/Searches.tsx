@@ -25,6 +25,7 @@ const parts = [
   "valueMessage",
 ];
 
+/** Returns the parameters of query that a saved search stores. */
 const only = (query: URLSearchParams) =>
   new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
 
@@ -35,8 +36,11 @@ export function Searches({ topic }: { topic: string }) {
   const [saved, setSaved] = useState<SavedSearch[]>();
   const [name, setName] = useState("");
   const [error, setError] = useState<ApiError>();
+
   const path = api(id, `/topics/${seg(topic)}/searches`);
   const now = only(query);
+
+  /** Makes a change, if there is one, and reloads the list. */
   const run = async (change?: () => Promise<unknown>) => {
     try {
       await change?.();
@@ -46,14 +50,18 @@ export function Searches({ topic }: { topic: string }) {
       setError(ApiError.of(e));
     }
   };
+
   const save = (e: FormEvent) => {
     e.preventDefault();
     void run(() => request<Done>("POST", path, {}, { name, query: now })).then(() => setName(""));
   };
+
   const apply = (s: SavedSearch) => {
     const next = new URLSearchParams(s.query);
+    // Parameters that the search lacks are removed, and so is the open record.
     set(Object.fromEntries([...parts, "message"].map((part) => [part, part === "message" ? null : next.get(part)])));
   };
+
   return (
     <Popover label="Saved" name="Saved searches" onOpen={() => void run()}>
       <strong>Saved searches</strong>

@@ -26,6 +26,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
   const [newest, setNewest] = useState("");
   const job = useJob(id, topic);
   const r = job?.result;
+
   return (
     <div className="stack">
       <div className="row">
@@ -88,11 +89,13 @@ export default function StatisticsTab({ topic }: { topic: string }) {
 function Result({ topic, result: r }: { topic: string; result: Statistics }) {
   const { id } = useCluster();
   const { zone } = useSettings();
+
   const part = (n: string) => (r.records === "0" ? "" : ` (${percent(Number(n) / Number(r.records))})`);
   const at = r.times.times;
   const edge = Number(r.stepMs); // so that a single bucket is a peak, not a dot
   const times = at.length > 0 ? [at[0]! - edge, ...at, at.at(-1)! + edge] : [];
   const step = { 60_000: "minute", 3_600_000: "hour", 86_400_000: "day" }[Number(r.stepMs)] ?? duration(r.stepMs);
+
   return (
     <>
       <Facts
@@ -179,6 +182,7 @@ function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
         <p className="muted">none</p>
       </Section>
     );
+
   return (
     <Section
       title={title}

@@ -14,9 +14,12 @@ export default function TableTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const flags = useConnectionFlags();
   const loaded = useLoad(`table/${id}/${topic}`, (signal) => get<TopicTable>(api(id, `/topics/${seg(topic)}/table`), {}, signal), 5000);
+
   // After a failed refresh, the table must not look current.
   const current = loaded.error ? { ...loaded, data: undefined } : loaded;
+  // A name that starts with a dash would be taken for an option.
   const create = topic.startsWith("-") ? `brolga table create${flags} -- ${topic}` : `brolga table create ${topic}${flags}`;
+
   return (
     <Show of={current}>
       {(table) => (
@@ -45,6 +48,7 @@ function Details({ table: t }: { table: TopicTable }) {
   const level = levels[t.state] ?? "info";
   const status = t.behind && level !== "bad" ? <Status level="warning">behind</Status> : <Status level={level}>{t.state}</Status>;
   if (t.location === "") return status;
+
   const columns = [...t.columns.filter((c) => !c.kafka), ...t.columns.filter((c) => c.kafka)];
   return (
     <>

@@ -42,12 +42,15 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const [written, setWritten] = useState<Produced>();
   const [deletions, setDeletions] = useState(0); // the key of the tabs that list records, so that they reload
   const [hasDeadLetters, setHasDeadLetters] = useState(false);
+
   const live = useLive<Topic>({ kind: "topic", cluster: id, topic });
   const t = live.data;
   const address = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
+
   if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
     return <NotFound title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
+
   return (
     <Page
       title={topic}
@@ -175,6 +178,7 @@ function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: To
   const [, navigate] = useLocation();
   const [value, setValue] = useState("");
   const path = api(id, `/topics/${seg(t.name)}`);
+
   switch (open) {
     case "partitions":
       return (

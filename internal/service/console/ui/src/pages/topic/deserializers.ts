@@ -27,11 +27,13 @@ export function readDeserializers(cluster: string, topic: string, query?: URLSea
   } catch {
     // Storage is unavailable; only the URL applies.
   }
+
   const read = (param: string) => {
     const name = query?.get(param) ?? stored.get(param);
     return name && Object.hasOwn(deserializerLabels, name) ? (name as Deserializer) : undefined;
   };
   const text = (param: string) => (query?.get(param) ?? stored.get(param)) || undefined;
+
   const type = { protoSubject: text("protoSubject"), valueMessage: text("valueMessage") };
   return { keyDeserializer: read("keyDeserializer"), valueDeserializer: read("valueDeserializer"), ...type };
 }

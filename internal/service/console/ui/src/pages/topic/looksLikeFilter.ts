@@ -1,4 +1,6 @@
+/** Matches a field of the filter language with its path, such as value.items[0]. */
 const field = String.raw`(?:key|value|headers?|partition|offset|timestamp|topic)\b(?:\.[\w.]+|\[[^\]]*\])*`;
+/** Matches the start of an expression: after any negations and parentheses, a call, a string and a logical operator, or a comparison. */
 const begins = new RegExp(
   String.raw`^(?:[\s(!]|not\s)*(?:(?:has|size|lower)\s*\(|"(?:[^"\\]|\\.)*"\s*(?:&&|\|\||and\b|or\b)|${field}\s*(?:[=!<>]|(?:contains|startsWith|endsWith|matches|in)\b))`,
 );

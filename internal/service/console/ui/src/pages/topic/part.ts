@@ -32,6 +32,8 @@ export const maxBinaryBytes = 1 << 16;
 export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   const plain = asText(bytes, lines);
   if (plain !== undefined) return { text: plain, hex: false, none: false, kept: true };
+
+  // Text can still be edited if all of its lines end with CRLF, because bytesOfPart restores the carriage returns.
   const unix = lines
     ? asText(
         bytes.filter((b, i) => b !== 13 || bytes[i + 1] !== 10),
@@ -41,17 +43,20 @@ export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   if (unix !== undefined && unix.split("\n").length - 1 === bytes.filter((b, i) => b === 13 && bytes[i + 1] === 10).length) {
     return { text: unix, hex: false, none: false, crlf: true, kept: true };
   }
+
   return { text: toHex(bytes), hex: true, none: false, kept: true };
 }
 
 /** Converts a record's payload to a part. */
 export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
+
   if (p.schema && p.editable) {
     const json = parseJson(p.editable);
     const schema = p.schema.id || p.schema.guid ? p.schema : undefined; // otherwise the server applies the topic's named type
     return { text: json ? prettyJson(json) : p.editable, hex: false, none: true, kept: true, schema };
   }
+
   const binary = p.encoding === "base64";
   if (p.truncated || p.size > (binary ? maxBinaryBytes : maxTextBytes))
     return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
@@ -69,6 +74,7 @@ export function bytesOfPart(p: Part): Uint8Array | null | undefined {
 export function toggleHex(p: Part, lines: boolean): Part | undefined {
   const bytes = bytesOfPart(p);
   if (!bytes) return bytes === null ? { ...p, hex: !p.hex } : undefined;
+
   if (!p.hex) return { ...p, hex: true, crlf: undefined, text: toHex(bytes) };
   const other = partOfBytes(bytes, lines);
   return other.hex ? undefined : { ...other, kept: p.kept };

@@ -39,6 +39,7 @@ export function draftOf(topic: string, template?: Message): Draft {
       compression: template.compression, // the record may exceed the size limit uncompressed
     };
   }
+
   try {
     return { ...empty, ...(JSON.parse(sessionStorage.getItem(key(topic)) ?? "{}") as Partial<Draft>) };
   } catch {
@@ -63,11 +64,15 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
   if (parts.some((p) => bytesOfPart(p) === undefined)) return undefined;
   if (parts.some((p) => p.schema && !(p.schema.subject || p.schema.id || p.schema.guid))) return undefined;
   if (parts.some((p) => p.example && p.text === "")) return undefined; // it is still loading
+
+  // One encoding applies to the key, the value and the headers, so any edited hex makes all of them base64.
   const plain = !parts.some((p) => p.hex && !p.kept);
   const encode = (p: Part) => {
     const bytes = bytesOfPart(p)!;
     return bytes === null ? undefined : plain ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : toBase64(bytes);
   };
+
+  // The server copies the unchanged parts from the original record, so they are not sent.
   const keep = (["key", "value"] as const).filter((name) => d[name].kept);
   const header = (h: DraftHeader): NewHeader =>
     h.kept === undefined ? { name: h.name, value: encode(h.value) ?? null } : { name: "", value: null, keep: h.kept };
@@ -82,6 +87,7 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
     from: d.from,
     keep: d.from && keep,
   };
+
   if (!d.eachLine || d.value.kept || d.value.hex) return [message];
   return d.value.text
     .split("\n")

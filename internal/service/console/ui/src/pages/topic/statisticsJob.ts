@@ -19,7 +19,7 @@ const jobs = new Map<string, Job>();
 const listeners = new Set<() => void>();
 
 function set(name: string, job: Job): void {
-  jobs.delete(name);
+  jobs.delete(name); // moves the job to the end of the map, so that the least recently updated ones are evicted first
   jobs.set(name, job);
   for (const old of jobs.keys()) if (jobs.size > maxJobs && !jobs.get(old)!.running) jobs.delete(old);
   for (const listener of listeners) listener();
@@ -37,9 +37,11 @@ export function useJob(cluster: string, topic: string): Job | undefined {
   );
 }
 
+/** Starts a scan of a topic, and stops the previous one. */
 export async function start(cluster: string, topic: string, query: StatisticsQuery): Promise<void> {
   const name = nameOf(cluster, topic);
   jobs.get(name)?.stop();
+
   const control = new AbortController();
   let job: Job = { running: true, at: Date.now(), stop: () => control.abort() };
   const change = (patch: Partial<Job>) => {
@@ -47,6 +49,7 @@ export async function start(cluster: string, topic: string, query: StatisticsQue
     job = { ...job, ...patch, at: Date.now() };
     set(name, job);
   };
+
   set(name, job);
   try {
     await readNdjson<StatisticsEvent>(address(api(cluster, `/topics/${seg(topic)}/statistics`)), query, control.signal, (e) => {

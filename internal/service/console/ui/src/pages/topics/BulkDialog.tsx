@@ -27,11 +27,13 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [[name, value], setConfig] = useState<[string, string]>(["", ""]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
+
   const body: BulkTopics = { action, topics };
   if (action === "config") {
     if (value === "") body.unset = [name];
     else body.set = { [name]: parseAmount(value, unitOf(defaults?.configs, name)) };
   }
+
   return (
     <ChangeDialog<BulkResult>
       title={`${names[action]} ${plural(topics.length, "topic")}`}

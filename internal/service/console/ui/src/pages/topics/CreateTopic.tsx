@@ -28,14 +28,17 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [factor, setFactor] = useState("");
   const [configs, setConfigs] = useState<[string, string][]>([]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
+
   const problem = nameProblem(name);
   const many = partitions && !(Number.isInteger(Number(partitions)) && Number(partitions) > 0) ? "Must be a positive integer." : undefined;
+  // -1 selects the broker's default.
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
     configs: Object.fromEntries(configs.filter(([k, v]) => k && v).map(([k, v]) => [k, parseAmount(v, unitOf(defaults?.configs, k))])),
   };
+
   return (
     <ChangeDialog
       title="Create topic"
@@ -43,7 +46,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       change={name && !problem && !many ? { method: "POST", path: api(id, "/topics"), body } : undefined}
       fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]}
-      onDone={() => setTimeout(() => navigate(to.topic(id, name)))}
+      onDone={() => setTimeout(() => navigate(to.topic(id, name)))} // after onClose, which navigates too
     >
       {(dryRun) => (
         <>

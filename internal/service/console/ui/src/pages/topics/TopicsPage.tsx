@@ -30,6 +30,7 @@ export function TopicsPage() {
   const [query, set] = useQuery();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<Bulk>();
+
   const filter = {
     q: query.get("q") ?? "",
     internal: showInternal,
@@ -38,9 +39,11 @@ export function TopicsPage() {
     health: query.get("health") ?? "",
   };
   const key = JSON.stringify([cluster.id, filter]);
+
   const view = useWindow();
   const live = useLive<Rows>({ kind: "topics", cluster: cluster.id, topics: { ...filter, offset: view.offset, limit: view.limit } });
   const row = useWindowRows(key, view.offset, live.data?.topics);
+  // Each window is a new subscription, which has no data at first. The table must keep its height meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
 
   const toggle = (name: string) => {
@@ -48,6 +51,7 @@ export function TopicsPage() {
     if (!next.delete(name)) next.add(name);
     setSelected(next);
   };
+
   return (
     <Page
       title="Topics"
