@@ -36,13 +36,13 @@ type Query = Record<string, string | number | boolean | string[] | number[] | un
 
 /** Returns the URL of a route under /api/v1. Parameters that are undefined, empty or false are left out of the query string. */
 export function address(path: string, query: Query = {}): string {
-  const q = new URLSearchParams();
+  const params = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value === undefined || value === "" || value === false) continue;
-    for (const v of Array.isArray(value) ? value : [value]) q.append(name, String(v));
+    for (const v of Array.isArray(value) ? value : [value]) params.append(name, String(v));
   }
 
-  const text = q.toString();
+  const text = params.toString();
   return `${basePath}/api/v1${path}${text ? `?${text}` : ""}`;
 }
 

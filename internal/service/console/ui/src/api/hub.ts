@@ -20,7 +20,7 @@ let lastTabId = 0;
 let streamId = "";
 let connection: FromHub["connection"];
 /** Aborts the current stream, after which run() reconnects. */
-let channel = new AbortController();
+let streamAbort = new AbortController();
 /** Resumes run() if it is waiting for a tab. */
 let wake = () => {};
 
@@ -43,7 +43,7 @@ async function updateSubscriptions(change: Subscribe): Promise<void> {
     await post(`/stream/${seg(streamId)}`, change);
   } catch (e) {
     const { code, message, hint, field } = ApiError.of(e);
-    if (code === "NOT_FOUND" || code === "UNREACHABLE") return channel.abort(); // reconnecting resends all subscriptions
+    if (code === "NOT_FOUND" || code === "UNREACHABLE") return streamAbort.abort(); // reconnecting resends all subscriptions
     for (const s of change.add ?? []) route({ seq: "0", error: { sub: s.name, problem: { code, message, hint, field } } });
   }
 }
@@ -52,9 +52,9 @@ async function updateSubscriptions(change: Subscribe): Promise<void> {
 function route(event: StreamEvent): void {
   const part = event.snapshot ?? event.delta ?? event.tail ?? event.error;
   if (!part) return;
-  const at = part.sub.indexOf("/");
-  const tab = tabs.get(Number(part.sub.slice(0, at)));
-  part.sub = part.sub.slice(at + 1);
+  const slash = part.sub.indexOf("/");
+  const tab = tabs.get(Number(part.sub.slice(0, slash)));
+  part.sub = part.sub.slice(slash + 1);
   if (tab) send(tab, { event });
 }
 
@@ -90,16 +90,17 @@ function onLine(): void {
 
 /** Keeps the stream open while any tab is connected, reconnecting with exponential backoff. */
 async function run(): Promise<void> {
-  for (let wait = 250; ; wait = Math.min(wait * 2, 5000)) {
-    if (tabs.size === 0)
+  for (let backoffMs = 250; ; backoffMs = Math.min(backoffMs * 2, 5000)) {
+    if (tabs.size === 0) {
       await new Promise<void>((done) => {
         wake = done;
       });
+    }
 
-    const since = performance.now();
-    channel = new AbortController();
+    const startedAt = performance.now();
+    streamAbort = new AbortController();
     try {
-      await readEvents(address("/stream"), channel.signal, (data) => onEvent(JSON.parse(data) as StreamEvent), onLine);
+      await readEvents(address("/stream"), streamAbort.signal, (data) => onEvent(JSON.parse(data) as StreamEvent), onLine);
     } catch {
       // Retry after any error. The tabs show that the connection is lost.
     }
@@ -109,38 +110,40 @@ async function run(): Promise<void> {
     connection = "lost";
     broadcast({ connection });
     // A stream that lasted for a while resets the backoff. The loop doubles this value to the initial one.
-    if (performance.now() - since > 10_000) wait = 125;
-    await new Promise((r) => setTimeout(r, wait));
+    if (performance.now() - startedAt > 10_000) backoffMs = 125;
+    await new Promise((resolve) => setTimeout(resolve, backoffMs));
   }
 }
 
 function removeTab(tab: Tab): void {
   if (!tabs.delete(tab.id)) return;
-  if (tabs.size === 0) return channel.abort(); // closing the stream ends its subscriptions
+  if (tabs.size === 0) return streamAbort.abort(); // closing the stream ends its subscriptions
   void updateSubscriptions({ remove: qualify(tab, [...tab.subs.values(), ...tab.tails.values()]).map((s) => s.name) });
 }
 
-function onMessage(tab: Tab, m: ToHub): void {
+function onMessage(tab: Tab, message: ToHub): void {
   tab.lastSeen = performance.now();
-  if (m.unregister) return removeTab(tab);
+  if (message.unregister) return removeTab(tab);
 
-  if (m.register) {
+  if (message.register) {
     removeTab(tab); // a tab that registers again replaces its subscriptions
     Object.assign(tab, { id: ++lastTabId, subs: new Map(), tails: new Map() });
     tabs.set(tab.id, tab);
     if (connection) send(tab, { connection });
     wake();
-  } else if (!tabs.has(tab.id)) return send(tab, { reregister: true });
+  } else if (!tabs.has(tab.id)) {
+    return send(tab, { reregister: true });
+  }
 
-  for (const name of m.remove ?? []) if (!tab.subs.delete(name)) tab.tails.delete(name);
-  for (const s of m.add ?? []) tab.subs.set(s.name, s);
-  for (const f of m.follow ?? []) tab.tails.set(f.name, f);
-  if (!m.add?.length && !m.follow?.length && !m.remove?.length) return;
+  for (const name of message.remove ?? []) if (!tab.subs.delete(name)) tab.tails.delete(name);
+  for (const s of message.add ?? []) tab.subs.set(s.name, s);
+  for (const f of message.follow ?? []) tab.tails.set(f.name, f);
+  if (!message.add?.length && !message.follow?.length && !message.remove?.length) return;
 
   void updateSubscriptions({
-    add: qualify(tab, m.add ?? []),
-    follow: qualify(tab, m.follow ?? []),
-    remove: m.remove?.map((name) => `${tab.id}/${name}`),
+    add: qualify(tab, message.add ?? []),
+    follow: qualify(tab, message.follow ?? []),
+    remove: message.remove?.map((name) => `${tab.id}/${name}`),
   });
 }
 

@@ -36,13 +36,13 @@ function notify(): void {
   if (frame) return;
   frame = requestAnimationFrame(() => {
     frame = 0;
-    for (const f of listeners) f();
+    for (const listener of listeners) listener();
   });
 }
 
-function subscribeStore(f: () => void): () => void {
-  listeners.add(f);
-  return () => listeners.delete(f);
+function subscribeStore(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
 }
 
 export const useConnection = (): Connection => useSyncExternalStore(subscribeStore, () => connection);
@@ -81,8 +81,9 @@ function handle(event: StreamEvent): void {
   } else if (event.delta && latest.has(event.delta.sub)) {
     show(event.delta.sub, applyOps(latest.get(event.delta.sub), event.delta.ops as Op[]));
   } else if (event.error) {
-    const p = event.error.problem;
-    update(event.error.sub, { data: views.get(event.error.sub)?.state.data, error: new ApiError(p.code, p.message, p.hint, p.field) });
+    const problem = event.error.problem;
+    const error = new ApiError(problem.code, problem.message, problem.hint, problem.field);
+    update(event.error.sub, { data: views.get(event.error.sub)?.state.data, error });
   }
   notify();
 }
@@ -95,14 +96,14 @@ function send(message: ToHub): void {
   if (registered) port?.postMessage(message);
 }
 
-function receive({ event, connection: now, login, reregister }: FromHub): void {
+function receive({ event, connection: newConnection, login, reregister }: FromHub): void {
   if (event) handle(event);
   if (login) dispatchEvent(new Event("brolga:login"));
   if (reregister) register();
 
-  if (!now) return;
-  connection = now;
-  if (now === "lost") latest.clear(); // the next stream starts with new snapshots
+  if (!newConnection) return;
+  connection = newConnection;
+  if (newConnection === "lost") latest.clear(); // the next stream starts with new snapshots
   notify();
 }
 
@@ -124,6 +125,17 @@ const hiddenTimeoutMs = 60_000;
 /** The interval between heartbeats to the hub. */
 const heartbeatMs = 30_000;
 
+interface TrustedTypes {
+  createPolicy: (name: string, rules: object) => { createScriptURL: (url: string) => string };
+}
+
+/** The CSP requires Trusted Types, so in a browser that has them the URL of a worker must come from a policy. */
+function trustedHubUrl(): string {
+  const { trustedTypes } = globalThis as { trustedTypes?: TrustedTypes };
+  if (!trustedTypes) return hubUrl;
+  return trustedTypes.createPolicy("brolga", { createScriptURL: (url: string) => url }).createScriptURL(hubUrl);
+}
+
 /** Connects to the hub for the lifetime of the tab. */
 export function connect(): void {
   const listen = (to: HubPort) => {
@@ -134,24 +146,19 @@ export function connect(): void {
   const fallBackToPolling = () => void import("./poll.ts").then((m) => listen(m.pollingPort()));
 
   try {
-    // The CSP requires Trusted Types, so in a browser that has them the URL of a worker must come from a policy.
-    const factory = (
-      globalThis as { trustedTypes?: { createPolicy: (name: string, factory: object) => { createScriptURL: (url: string) => string } } }
-    ).trustedTypes;
-    const url = factory ? factory.createPolicy("brolga", { createScriptURL: (u: string) => u }).createScriptURL(hubUrl) : hubUrl;
-    const worker = new SharedWorker(url, { name: basePath });
+    const worker = new SharedWorker(trustedHubUrl(), { name: basePath });
     worker.onerror = fallBackToPolling;
     listen(worker.port as HubPort);
   } catch {
     fallBackToPolling(); // SharedWorker is not supported
   }
 
-  let timer = 0;
+  let hiddenTimer = 0;
   addEventListener(
     "visibilitychange",
     () => {
-      clearTimeout(timer);
-      if (document.visibilityState === "hidden") timer = window.setTimeout(unregister, hiddenTimeoutMs);
+      clearTimeout(hiddenTimer);
+      if (document.visibilityState === "hidden") hiddenTimer = window.setTimeout(unregister, hiddenTimeoutMs);
       else if (!registered) register();
     },
     true,
@@ -166,7 +173,7 @@ interface Tail {
   onEvent: (event: TailEvent) => void;
 }
 const tails = new Map<string, Tail>();
-let lastTail = 0;
+let lastTailId = 0;
 
 /** Starts a live tail of a topic. The returned functions stop, pause and resume it. */
 export function follow(
@@ -175,7 +182,7 @@ export function follow(
   query: TailQuery,
   onEvent: (event: TailEvent) => void,
 ): { end: () => void; pause: (paused: boolean, skip: boolean) => Promise<void> } {
-  const name = `tail-${++lastTail}`;
+  const name = `tail-${++lastTailId}`;
   // The server's ID of the tail. There is none when polling, in which case the port does the pausing.
   let id = "";
   const tail: Tail = {
@@ -237,8 +244,8 @@ export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined)
       }, 500);
     };
   }, [key]);
-  return useSyncExternalStore(subscribeStore, () => views.get(subscriptionNames.get(key) ?? "")?.state ?? none) as Live<T>;
+  return useSyncExternalStore(subscribeStore, () => views.get(subscriptionNames.get(key) ?? "")?.state ?? noState) as Live<T>;
 }
 
 /** The state of a view without a subscription. useSyncExternalStore needs the same object on each call. */
-const none: Live<unknown> = {};
+const noState: Live<unknown> = {};

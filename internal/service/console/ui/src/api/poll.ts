@@ -55,21 +55,25 @@ export function pollingPort(): HubPort {
 
   const port: HubPort = {
     onmessage: null,
-    postMessage: (m: ToHub) => {
-      if (m.register || m.unregister) {
+    postMessage: (message: ToHub) => {
+      if (message.register || message.unregister) {
         subs.clear();
         tails.clear();
       }
 
-      for (const name of m.remove ?? []) if (!subs.delete(name)) tails.delete(name);
-      for (const s of m.add ?? []) subs.set(s.name, s);
-      for (const f of m.follow ?? []) tails.set(f.name, { follow: f, seen: 0n, sent: 0, paused: false });
+      for (const name of message.remove ?? []) if (!subs.delete(name)) tails.delete(name);
+      for (const s of message.add ?? []) subs.set(s.name, s);
+      for (const f of message.follow ?? []) tails.set(f.name, { follow: f, seen: 0n, sent: 0, paused: false });
 
-      const target = m.pause && tails.get(m.pause.name);
-      if (target) Object.assign(target, { paused: m.pause!.paused, next: m.pause!.skip ? undefined : target.next });
+      const { pause } = message;
+      const target = pause && tails.get(pause.name);
+      if (target) {
+        target.paused = pause.paused;
+        if (pause.skip) target.next = undefined;
+      }
 
       // A new subscription does not wait for the next interval.
-      if (!m.register && !m.add?.length && !m.follow?.length) return;
+      if (!message.register && !message.add?.length && !message.follow?.length) return;
       clearTimeout(timer);
       timer = window.setTimeout(() => void poll());
     },
@@ -78,10 +82,10 @@ export function pollingPort(): HubPort {
 }
 
 /** Fetches the newest page of a topic and emits the records that are new since the last poll. */
-async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void> {
-  if (t.paused) return;
+async function pollTail(tail: Tail, emit: (event: TailEvent) => void): Promise<void> {
+  if (tail.paused) return;
 
-  const { cluster, topic, query } = t.follow;
+  const { cluster, topic, query } = tail.follow;
   try {
     const page = await get<MessagePage>(`/clusters/${seg(cluster)}/topics/${seg(topic)}/messages`, {
       ...query,
@@ -91,17 +95,18 @@ async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void
     });
 
     // The first poll emits only the existing records that the query asks for. The page is newest first, and a tail oldest first.
-    const previous = t.next;
+    const previous = tail.next;
     const isNew = (m: Message) => !previous || BigInt(m.offset) >= (previous.get(m.partition) ?? 0n);
     const messages = page.messages
       .filter(isNew)
       .slice(0, previous ? maxRecords : query.back)
       .reverse();
 
-    t.next = new Map(page.ranges.map((r) => [r.partition, BigInt(r.end)]));
-    const received = previous ? page.ranges.reduce((n, r) => n + BigInt(r.end) - (previous.get(r.partition) ?? BigInt(r.start)), 0n) : 0n;
-    t.seen += received;
-    if (previous) t.sent += messages.length;
+    tail.next = new Map(page.ranges.map((r) => [r.partition, BigInt(r.end)]));
+    let received = 0n;
+    if (previous) for (const range of page.ranges) received += BigInt(range.end) - (previous.get(range.partition) ?? BigInt(range.start));
+    tail.seen += received;
+    if (previous) tail.sent += messages.length;
 
     // With a search, there is no telling how many of the records that were not fetched would have matched.
     const unfiltered = !query.q && !query.filter;
@@ -109,10 +114,10 @@ async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void
     emit({
       status: {
         paused: false,
-        seen: String(t.seen),
-        matched: String(unfiltered ? t.seen : t.sent),
-        sent: String(t.sent),
-        dropped: unfiltered && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0",
+        seen: String(tail.seen),
+        matched: String(unfiltered ? tail.seen : tail.sent),
+        sent: String(tail.sent),
+        dropped: unfiltered && tail.seen > tail.sent ? String(tail.seen - BigInt(tail.sent)) : "0",
         errors: "0",
         warning: page.progress.warning,
         rate: Number(received) / (intervalMs / 1000),
@@ -120,7 +125,7 @@ async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void
     });
   } catch (e) {
     const { code, message, hint, field, denied } = ApiError.of(e);
-    if (denied) t.paused = true; // a denied request must not be retried
+    if (denied) tail.paused = true; // a denied request must not be retried
     emit({ error: { code, message, hint, field } });
   }
 }

@@ -11,8 +11,8 @@ export const stalledAfterMs = 8000;
  */
 export async function readEvents(url: string, signal: AbortSignal, onItem: (data: string) => void, onLine?: () => void): Promise<void> {
   const timeout = new AbortController();
-  const resetTimeout = () => setTimeout(() => timeout.abort(), idleTimeoutMs);
-  let timer = resetTimeout();
+  const startIdleTimer = () => setTimeout(() => timeout.abort(), idleTimeoutMs);
+  let timer = startIdleTimer();
 
   try {
     const response = await fetch(url, {
@@ -23,7 +23,7 @@ export async function readEvents(url: string, signal: AbortSignal, onItem: (data
     if (!response.ok || !response.body) throw await failure(response);
     await readLines(response.body, (line) => {
       clearTimeout(timer);
-      timer = resetTimeout();
+      timer = startIdleTimer();
       onLine?.();
       if (line.startsWith("data:")) onItem(line.slice(line.startsWith("data: ") ? 6 : 5));
     });

@@ -34,5 +34,6 @@ export function asText(bytes: Uint8Array, lines: boolean): string | undefined {
     return undefined;
   }
 
-  return (lines ? /[\0-\x08\v-\x1f\x7f\ufeff]/ : /[\0-\x08\n-\x1f\x7f\ufeff]/).test(text) ? undefined : text;
+  const unsafe = lines ? /[\0-\x08\v-\x1f\x7f\ufeff]/ : /[\0-\x08\n-\x1f\x7f\ufeff]/;
+  return unsafe.test(text) ? undefined : text;
 }

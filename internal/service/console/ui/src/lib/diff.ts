@@ -11,7 +11,9 @@ const maxCells = 4_000_000;
 /** Compares two texts line by line. A trailing comma does not count as a difference, because JSON adds one before a new line. */
 export function diffLines(before: string, after: string): DiffLine[] {
   const [a, b] = [before.split("\n"), after.split("\n")];
-  const [keysA, keysB] = [a, b].map((lines) => lines.map((line) => line.replace(/,$/, ""))) as [string[], string[]];
+  const keyOf = (line: string) => line.replace(/,$/, "");
+  const keysA = a.map(keyOf);
+  const keysB = b.map(keyOf);
 
   // The lines that both texts start and end with need no table.
   let start = 0;
@@ -34,7 +36,8 @@ export function diffLines(before: string, after: string): DiffLine[] {
   let [i, j] = [0, 0];
   while (i < a.length || j < b.length) {
     const outside = i < start || (i >= endA && j >= endB);
-    if (outside || (exact && i < endA && j < endB && keysA[i] === keysB[j])) lines.push({ text: b[j]!, before: ++i, after: ++j });
+    const equal = exact && i < endA && j < endB && keysA[i] === keysB[j];
+    if (outside || equal) lines.push({ text: b[j]!, before: ++i, after: ++j });
     else if (i < endA && (j === endB || at(i + 1, j) >= at(i, j + 1))) lines.push({ text: a[i]!, before: ++i });
     else lines.push({ text: b[j]!, after: ++j });
   }
@@ -50,7 +53,8 @@ export function collapse(lines: DiffLine[], context: number): (DiffLine | number
     let to = from;
     while (to < lines.length && !isChanged(lines[to]!)) to++;
 
-    const [head, tail] = [from === 0 ? 0 : context, to === lines.length ? 0 : context];
+    const head = from === 0 ? 0 : context;
+    const tail = to === lines.length ? 0 : context;
     const hidden = to - from - head - tail;
     if (hidden > context) out.push(...lines.slice(from, from + head), hidden, ...lines.slice(to - tail, to));
     else out.push(...lines.slice(from, to));

@@ -30,15 +30,17 @@ const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 /** Formats a size in bytes with a binary unit. */
 export function bytes(value: string | number | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
-  let n = Number(value);
-  if (n < 0) return "–";
+  let size = Number(value);
+  if (size < 0) return "–";
 
   let unit = 0;
-  while (n >= 1024 && unit < units.length - 1) {
-    n /= 1024;
+  while (size >= 1024 && unit < units.length - 1) {
+    size /= 1024;
     unit++;
   }
-  return `${unit === 0 || n >= 100 || Number.isInteger(n) ? Math.round(n) : n.toFixed(1)} ${units[unit]}`;
+
+  const whole = unit === 0 || size >= 100 || Number.isInteger(size);
+  return `${whole ? Math.round(size) : size.toFixed(1)} ${units[unit]}`;
 }
 
 /** Formats a per-second rate. The API uses -1 for an unknown rate. */

@@ -40,67 +40,71 @@ class Scanner {
 
 /** Parses a single JSON value. Returns undefined for invalid input. */
 export function parseJson(text: string): Json | undefined {
-  const s = new Scanner(text);
+  const scanner = new Scanner(text);
   try {
-    const value = parseValue(s, 0);
-    return s.skip() === "" ? value : undefined;
+    const value = parseValue(scanner, 0);
+    return scanner.skip() === "" ? value : undefined;
   } catch {
     return undefined;
   }
 }
 
-function parseValue(s: Scanner, depth: number): Json {
+function parseValue(scanner: Scanner, depth: number): Json {
   if (depth > maxDepth) throw new SyntaxError("nesting too deep");
 
-  const next = s.skip();
-  if (next === "{") return parseObject(s, depth);
-  if (next === "[") return parseArray(s, depth);
-  if (next === '"') return { kind: "string", text: parseString(s) };
+  const next = scanner.skip();
+  if (next === "{") return parseObject(scanner, depth);
+  if (next === "[") return parseArray(scanner, depth);
+  if (next === '"') return { kind: "string", text: parseString(scanner) };
 
-  const digits = s.take(number);
+  const digits = scanner.take(number);
   if (digits !== undefined) return { kind: "number", text: digits };
 
-  const word = s.take(literal);
-  if (word === undefined) throw new SyntaxError(`unexpected ${next} at ${s.at}`);
+  const word = scanner.take(literal);
+  if (word === undefined) throw new SyntaxError(`unexpected ${next} at ${scanner.at}`);
   return { kind: "literal", text: word };
 }
 
-function parseString(s: Scanner): string {
-  const raw = s.take(string);
-  if (raw === undefined) throw new SyntaxError(`expected a string at ${s.at}`);
+function parseString(scanner: Scanner): string {
+  const raw = scanner.take(string);
+  if (raw === undefined) throw new SyntaxError(`expected a string at ${scanner.at}`);
   return JSON.parse(raw) as string;
 }
 
-function parseObject(s: Scanner, depth: number): Json {
+function parseObject(scanner: Scanner, depth: number): Json {
   const entries: [string, Json][] = [];
-  s.expect("{");
-  if (s.skip() === "}") s.at++;
-  else
-    for (;;) {
-      s.skip();
-      const key = parseString(s);
-      s.expect(":");
-      entries.push([key, parseValue(s, depth + 1)]);
-      if (s.skip() === ",") s.at++;
-      else break;
-    }
-  if (entries.length > 0) s.expect("}");
+  scanner.expect("{");
+  if (scanner.skip() === "}") {
+    scanner.at++;
+    return { kind: "object", entries };
+  }
+
+  for (;;) {
+    scanner.skip();
+    const key = parseString(scanner);
+    scanner.expect(":");
+    entries.push([key, parseValue(scanner, depth + 1)]);
+    if (scanner.skip() === ",") scanner.at++;
+    else break;
+  }
+  scanner.expect("}");
   return { kind: "object", entries };
 }
 
-function parseArray(s: Scanner, depth: number): Json {
+function parseArray(scanner: Scanner, depth: number): Json {
   const items: Json[] = [];
-  s.expect("[");
-  if (s.skip() === "]") {
-    s.at++;
+  scanner.expect("[");
+  if (scanner.skip() === "]") {
+    scanner.at++;
     return { kind: "array", items };
   }
+
   for (;;) {
-    items.push(parseValue(s, depth + 1));
-    if (s.skip() === ",") s.at++;
+    items.push(parseValue(scanner, depth + 1));
+    if (scanner.skip() === ",") scanner.at++;
     else break;
   }
-  s.expect("]");
+  scanner.expect("]");
   return { kind: "array", items };
 }
 

@@ -12,17 +12,18 @@ export function typing(target: EventTarget | null): boolean {
 export function useKeys(shortcuts: Record<string, () => void>): void {
   // The effect has no dependency list, because shortcuts is a new object on each render.
   useEffect(() => {
-    let before = "";
-    let at = 0;
+    let previousKey = "";
+    let previousTime = 0;
 
     const onKey = (e: KeyboardEvent) => {
       const mod = e.ctrlKey || e.metaKey;
-      if (e.altKey || (!mod && (typing(e.target) || document.querySelector("dialog[open]")))) return;
+      if (e.altKey) return;
+      if (!mod && (typing(e.target) || document.querySelector("dialog[open]"))) return;
 
-      const sequence = e.timeStamp - at < 1000 ? `${before} ${e.key}` : "";
-      const run = shortcuts[mod ? `mod+${e.key.toLowerCase()}` : sequence] ?? (mod ? undefined : shortcuts[e.key]);
-      before = e.key;
-      at = e.timeStamp;
+      const sequence = e.timeStamp - previousTime < 1000 ? `${previousKey} ${e.key}` : "";
+      const run = mod ? shortcuts[`mod+${e.key.toLowerCase()}`] : (shortcuts[sequence] ?? shortcuts[e.key]);
+      previousKey = e.key;
+      previousTime = e.timeStamp;
 
       if (!run) return;
       e.preventDefault();

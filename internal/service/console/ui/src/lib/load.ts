@@ -34,8 +34,8 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
 
   const reload = useCallback(() => setGeneration((n) => n + 1), []);
   // The state still belongs to the previous key until the new request completes.
-  const current = state.key === key;
-  const denied = current && state.error?.denied;
+  const isCurrent = state.key === key;
+  const denied = isCurrent && state.error?.denied;
 
   useEffect(() => {
     if (!intervalMs || denied || loading) return; // a poll must not abort a request that is slower than the interval
@@ -43,5 +43,5 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
     return () => clearInterval(timer);
   }, [intervalMs, denied, loading, reload]);
 
-  return { data: current ? state.data : undefined, error: current ? state.error : undefined, loading, reload };
+  return { data: isCurrent ? state.data : undefined, error: isCurrent ? state.error : undefined, loading, reload };
 }

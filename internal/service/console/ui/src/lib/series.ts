@@ -16,9 +16,12 @@ export const timeRange = (first: number, last: number): [number, number] => [Mat
 /** Returns the mean of each value and those in the preceding window. Gaps remain. */
 export function smooth(times: number[], values: (number | null)[], windowMs: number): (number | null)[] {
   return values.map((value, i) => {
+    if (value === null) return null;
+
     let from = i;
     while (from > 0 && values[from - 1] !== null && times[i]! - times[from - 1]! < windowMs) from--;
-    return value === null ? null : values.slice(from, i + 1).reduce((sum: number, v) => sum + v!, 0) / (i + 1 - from);
+    const inWindow = values.slice(from, i + 1);
+    return inWindow.reduce((sum: number, v) => sum + v!, 0) / inWindow.length;
   });
 }
 

@@ -10,7 +10,7 @@ export interface Toast {
 }
 
 let toasts: Toast[] = [];
-let last = 0;
+let lastId = 0;
 const listeners = new Set<() => void>();
 
 function set(next: Toast[]): void {
@@ -20,7 +20,7 @@ function set(next: Toast[]): void {
 
 /** Shows a notification. Errors stay until dismissed; others disappear after 10 seconds. */
 export function toast(level: Level, text: string, command?: string): void {
-  const id = ++last;
+  const id = ++lastId;
   set([...toasts.slice(-3), { id, level, text, command }]); // at most four are shown
   if (level !== "bad") setTimeout(() => dismiss(id), 10_000);
 }

@@ -31,8 +31,8 @@ export function parseAmount(text: string, unit: string | undefined): string {
 /** Returns how many of the config's units one word, such as "gib" or "days", stands for. */
 function sizeOf(word: string, unit: string | undefined): number | undefined {
   if (unit === "bytes") {
-    const at = ["b", "k", "m", "g", "t"].indexOf(word[0]!);
-    return at >= 0 && /^(b|bytes?|[kmgt](i?b)?)$/.test(word) ? 1024 ** at : undefined;
+    const power = ["b", "k", "m", "g", "t"].indexOf(word[0]!);
+    return power >= 0 && /^(b|bytes?|[kmgt](i?b)?)$/.test(word) ? 1024 ** power : undefined;
   }
 
   const ms = weeks.includes(word) ? 7 * 86_400_000 : durationUnits.find(([, , names]) => names.includes(word))?.[0];
@@ -45,24 +45,24 @@ const unlimitedValues = ["9223372036854775807", "2147483647"];
 /** Formats a value so that parseAmount() parses it back exactly. Returns undefined if the plain number is just as readable. */
 export function formatAmount(value: string | null | undefined, unit: string | undefined): string | undefined {
   if (!value || !/^\d{1,15}$/.test(value) || value === "0" || unlimitedValues.includes(value)) return undefined;
-  let n = Number(value);
+  let rest = Number(value);
 
   if (unit === "bytes") {
-    let at = 0;
-    while (n >= 1024 && n % 1024 === 0 && at < sizes.length - 1) {
-      n /= 1024;
-      at++;
+    let power = 0;
+    while (rest >= 1024 && rest % 1024 === 0 && power < sizes.length - 1) {
+      rest /= 1024;
+      power++;
     }
-    return at > 0 ? `${n} ${sizes[at]}` : undefined;
+    return power > 0 ? `${rest} ${sizes[power]}` : undefined;
   }
 
   if (!unit || !inMs[unit]) return undefined;
-  n *= inMs[unit];
+  rest *= inMs[unit];
   const parts: string[] = [];
   for (const [size, name] of durationUnits) {
-    const many = Math.floor(n / size);
-    if (many > 0) parts.push(`${many} ${name}${many > 1 && size > 1 ? "s" : ""}`);
-    n %= size;
+    const whole = Math.floor(rest / size);
+    if (whole > 0) parts.push(`${whole} ${name}${whole > 1 && size > 1 ? "s" : ""}`);
+    rest %= size;
   }
   return parts.length <= 2 ? parts.join(" ") : undefined;
 }

@@ -33,35 +33,35 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
         label="Clusters"
         rows={list.data?.clusters ?? []}
         columns={[
-          { title: "Name", value: (c) => c.name },
-          { title: "State", value: (c) => c.status },
-          { title: "Bootstrap servers", value: (c) => c.bootstrapServers.join(", ") },
-          { title: "Version", value: (c) => c.version },
-          { title: "Brokers", num: true, value: (c) => amount(c.brokers) },
-          { title: "Topics", num: true, value: (c) => amount(c.topics) },
-          { title: "Partitions", num: true, value: (c) => amount(c.partitions) },
-          { title: "Source", value: (c) => sources[c.source] },
+          { title: "Name", value: (cluster) => cluster.name },
+          { title: "State", value: (cluster) => cluster.status },
+          { title: "Bootstrap servers", value: (cluster) => cluster.bootstrapServers.join(", ") },
+          { title: "Version", value: (cluster) => cluster.version },
+          { title: "Brokers", num: true, value: (cluster) => amount(cluster.brokers) },
+          { title: "Topics", num: true, value: (cluster) => amount(cluster.topics) },
+          { title: "Partitions", num: true, value: (cluster) => amount(cluster.partitions) },
+          { title: "Source", value: (cluster) => sources[cluster.source] },
           { title: "" },
         ]}
       >
-        {(c) => (
-          <tr key={c.id}>
+        {(cluster) => (
+          <tr key={cluster.id}>
             <td>
-              <Link href={to.cluster(c.id)}>{c.name}</Link>
+              <Link href={to.cluster(cluster.id)}>{cluster.name}</Link>
             </td>
             <td className="wrap">
-              <Status level={levels[c.status]}>{c.status}</Status>
-              {c.problem && <div className="muted">{c.problem}</div>}
+              <Status level={levels[cluster.status]}>{cluster.status}</Status>
+              {cluster.problem && <div className="muted">{cluster.problem}</div>}
             </td>
-            <td className="mono wrap">{c.bootstrapServers.join(", ")}</td>
-            <td>{c.version || "–"}</td>
-            <td className="num">{count(c.brokers)}</td>
-            <td className="num">{count(c.topics)}</td>
-            <td className="num">{count(c.partitions)}</td>
-            <td>{sources[c.source]}</td>
+            <td className="mono wrap">{cluster.bootstrapServers.join(", ")}</td>
+            <td>{cluster.version || "–"}</td>
+            <td className="num">{count(cluster.brokers)}</td>
+            <td className="num">{count(cluster.topics)}</td>
+            <td className="num">{count(cluster.partitions)}</td>
+            <td>{sources[cluster.source]}</td>
             <td>
-              {c.source === "added" && (
-                <button type="button" className="btn small" onClick={() => setRemoving(c)}>
+              {cluster.source === "added" && (
+                <button type="button" className="btn small" onClick={() => setRemoving(cluster)}>
                   Remove
                 </button>
               )}
@@ -155,12 +155,12 @@ function AddCluster({ onClose }: { onClose: () => void }) {
 function parseProperties(text: string): Record<string, string> {
   const lines = text
     .split("\n")
-    .map((l) => l.trim())
-    .filter((l) => l && !l.startsWith("#"));
+    .map((line) => line.trim())
+    .filter((line) => line && !line.startsWith("#"));
   return Object.fromEntries(
-    lines.map((l) => {
-      const at = l.indexOf("=");
-      return at < 0 ? [l, ""] : [l.slice(0, at).trim(), l.slice(at + 1).trim()];
+    lines.map((line) => {
+      const at = line.indexOf("=");
+      return at < 0 ? [line, ""] : [line.slice(0, at).trim(), line.slice(at + 1).trim()];
     }),
   );
 }

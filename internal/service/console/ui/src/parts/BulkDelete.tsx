@@ -36,7 +36,7 @@ export function BulkDelete({ noun, names: selected, change, warning, onClose, on
     );
   }
 
-  const done = (r: BulkResult) => {
+  const showFailuresOrClose = (r: BulkResult) => {
     onDone();
     if (r.results.some((i) => !i.ok)) setResult(r);
     else onClose();
@@ -50,7 +50,7 @@ export function BulkDelete({ noun, names: selected, change, warning, onClose, on
       confirm={names.length === 1 ? names[0] : String(names.length)}
       change={change}
       onClose={onClose}
-      onDone={done}
+      onDone={showFailuresOrClose}
       keepOpen
     >
       {(dryRun) => (

@@ -47,8 +47,8 @@ export interface DryRun<T> {
 const transientCodes = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
 
 /** Returns whether the dry run shows that the server would reject the change. */
-const rejected = (t: DryRun<Done & { blocked?: string }>) =>
-  Boolean(t.result?.blocked) || (t.error !== undefined && !transientCodes.includes(t.error.code));
+const rejected = (dryRun: DryRun<Done & { blocked?: string }>) =>
+  Boolean(dryRun.result?.blocked) || (dryRun.error !== undefined && !transientCodes.includes(dryRun.error.code));
 
 /** The retry interval of a rejected dry run. It may succeed later, for example after a group's members leave. */
 const retryMs = 2000;
@@ -74,13 +74,13 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
     const { method, path, body } = JSON.parse(key) as Change;
     let timer = 0;
     const send = async () => {
-      const now: DryRun<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
+      const outcome: DryRun<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
         (result) => ({ result }),
         (e: unknown) => ({ error: ApiError.of(e) }),
       );
       if (stop.signal.aborted) return;
-      setDryRun({ ...now, of: key });
-      if (rejected(now) && !now.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
+      setDryRun({ ...outcome, of: key });
+      if (rejected(outcome) && !outcome.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
     };
 
     timer = window.setTimeout(() => void send(), 200);
@@ -94,19 +94,19 @@ export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T>
 }
 
 /** A dialog for a mutating request. It validates the form with dry runs and shows the equivalent command. */
-export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
+export function ChangeDialog<T extends Done = Done>(props: Props<T>) {
   const [busy, setBusy] = useState(false);
   const [typed, setTyped] = useState("");
-  const [failed, setFailed] = useState<ApiError>();
-  const [found, setFound] = useState<string[]>();
+  const [submitError, setSubmitError] = useState<ApiError>();
+  const [risksOnSubmit, setRisksOnSubmit] = useState<string[]>();
   const [accepted, setAccepted] = useState<string[]>([]);
   const mounted = useRef(true);
 
   // An error, and the risks that were found or accepted, apply only to the change that was submitted or shown.
-  const changeKey = p.change ? JSON.stringify(p.change) : "";
+  const changeKey = props.change ? JSON.stringify(props.change) : "";
   useEffect(() => {
-    setFailed(undefined);
-    setFound(undefined);
+    setSubmitError(undefined);
+    setRisksOnSubmit(undefined);
     setAccepted([]);
   }, [changeKey]);
 
@@ -118,61 +118,63 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
     };
   }, []);
 
-  const latest = useDryRun<T>(p.change);
-  const problem = failed ?? latest.error;
+  const latest = useDryRun<T>(props.change);
+  const problem = submitError ?? latest.error;
   const dryRun = { ...latest, error: problem };
-  const risks = found ?? latest.result?.risks ?? [];
+  const risks = risksOnSubmit ?? latest.result?.risks ?? [];
   const accepts = (all: string[]) => all.every((risk) => accepted.includes(risk));
 
   // A destructive change must be the one that its preview shows.
-  const previewed = !p.danger || typeof p.children !== "function" || latest.of === changeKey;
-  const confirmed = previewed && (!p.confirm || typed === p.confirm) && (!p.checkRisks || accepts(risks));
+  const previewed = !props.danger || typeof props.children !== "function" || latest.of === changeKey;
+  const nameTyped = !props.confirm || typed === props.confirm;
+  const risksAccepted = !props.checkRisks || accepts(risks);
+  const confirmed = previewed && nameTyped && risksAccepted;
 
   const submit = async (e: FormEvent) => {
     e.preventDefault();
-    if (!p.change || !confirmed || busy) return;
+    if (!props.change || !confirmed || busy) return;
 
     setBusy(true);
-    setFailed(undefined);
+    setSubmitError(undefined);
     try {
-      if (p.checkRisks) {
+      if (props.checkRisks) {
         // The latest dry run may be that of an earlier value, or may have failed.
-        const now = (await request<T>(p.change.method, p.change.path, { dryRun: true }, p.change.body)).risks ?? [];
+        const currentRisks = (await request<T>(props.change.method, props.change.path, { dryRun: true }, props.change.body)).risks ?? [];
         if (!mounted.current) return; // closing the dialog during the check cancels the change
-        if (!accepts(now)) return setFound(now);
+        if (!accepts(currentRisks)) return setRisksOnSubmit(currentRisks);
       }
 
-      const result = await request<T>(p.change.method, p.change.path, {}, p.change.body);
+      const result = await request<T>(props.change.method, props.change.path, {}, props.change.body);
       toast(result.warnings.length > 0 ? "warning" : "good", [result.message, ...result.warnings].join(" "), result.command);
-      p.onDone?.(result);
-      if (!p.keepOpen) p.onClose();
-    } catch (problem) {
-      if (mounted.current) setFailed(ApiError.of(problem));
+      props.onDone?.(result);
+      if (!props.keepOpen) props.onClose();
+    } catch (thrown) {
+      if (mounted.current) setSubmitError(ApiError.of(thrown));
     } finally {
       if (mounted.current) setBusy(false);
     }
   };
 
   return (
-    <Dialog title={p.title} onClose={p.onClose} wide={p.wide}>
+    <Dialog title={props.title} onClose={props.onClose} wide={props.wide}>
       <form className="stack" onSubmit={(e) => void submit(e)}>
-        {typeof p.children === "function" ? p.children(dryRun) : p.children}
-        {p.confirm && (
-          <Field label={`Type ${p.confirm} to confirm`}>
+        {typeof props.children === "function" ? props.children(dryRun) : props.children}
+        {props.confirm && (
+          <Field label={`Type ${props.confirm} to confirm`}>
             <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value)} />
           </Field>
         )}
-        {problem && !p.fields?.includes(problem.field) && (
+        {problem && !props.fields?.includes(problem.field) && (
           <Note level="bad">
             {problem.message} {problem.hint}
           </Note>
         )}
-        {[...(dryRun.result?.warnings ?? []), ...risks].map((w) => (
-          <Note key={w} level="warning">
-            {w}
+        {[...(dryRun.result?.warnings ?? []), ...risks].map((warning) => (
+          <Note key={warning} level="warning">
+            {warning}
           </Note>
         ))}
-        {p.checkRisks && risks.length > 0 && (
+        {props.checkRisks && risks.length > 0 && (
           <Check label="I accept this risk" checked={accepts(risks)} onChange={(on) => setAccepted(on ? risks : [])} />
         )}
         <DialogButtons>
@@ -181,15 +183,15 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
               <Command text={dryRun.result.command} />
             </span>
           )}
-          <button type="button" className="btn" onClick={p.onClose}>
+          <button type="button" className="btn" onClick={props.onClose}>
             Cancel
           </button>
           <button
             type="submit"
-            className={`btn ${p.danger ? "danger" : "primary"}`}
-            disabled={!p.change || !confirmed || busy || rejected(latest)}
+            className={`btn ${props.danger ? "danger" : "primary"}`}
+            disabled={!props.change || !confirmed || busy || rejected(latest)}
           >
-            {busy ? "Working…" : p.action}
+            {busy ? "Working…" : props.action}
           </button>
         </DialogButtons>
       </form>

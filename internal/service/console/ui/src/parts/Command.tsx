@@ -10,7 +10,7 @@ import { Icon } from "./Icon.tsx";
 
 /** Copies text to the clipboard, fetching it first if necessary, and briefly shows a confirmation. */
 export function CopyButton({ text, label = "Copy" }: { text: string | (() => Promise<string>); label?: string }) {
-  const [done, setDone] = useState(false);
+  const [copied, setCopied] = useState(false);
 
   const copy = async () => {
     let whole: string;
@@ -20,19 +20,19 @@ export function CopyButton({ text, label = "Copy" }: { text: string | (() => Pro
       return toast("bad", `Failed to copy: ${ApiError.of(e).message}`);
     }
 
-    await write(whole);
-    setDone(true);
-    setTimeout(() => setDone(false), 1500);
+    await writeClipboard(whole);
+    setCopied(true);
+    setTimeout(() => setCopied(false), 1500);
   };
 
   return (
-    <button type="button" className="btn quiet small" onClick={() => void copy()} aria-label={done ? "Copied" : label} title={label}>
-      <Icon name={done ? "good" : "copy"} size={14} />
+    <button type="button" className="btn quiet small" onClick={() => void copy()} aria-label={copied ? "Copied" : label} title={label}>
+      <Icon name={copied ? "good" : "copy"} size={14} />
     </button>
   );
 }
 
-async function write(text: string): Promise<void> {
+async function writeClipboard(text: string): Promise<void> {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
@@ -66,8 +66,8 @@ function useShell(command: string, onChange?: (text: string) => void) {
 }
 
 /** Shows a command or an address with a copy button. */
-export function CommandLine(p: { text: string }) {
-  const { text, choice } = useShell(p.text);
+export function CommandLine(props: { text: string }) {
+  const { text, choice } = useShell(props.text);
   if (!text) return null;
 
   return (
@@ -92,30 +92,31 @@ export function CommandLine(p: { text: string }) {
 }
 
 /** A button that copies and displays the command equivalent to the current view or action. */
-export function Command(p: { text: string }) {
+export function Command(props: { text: string }) {
   // The popover says "Copied", so choosing the other shell copies again.
-  const { text, choice } = useShell(p.text, (changed) => void write(changed));
+  const { text, choice } = useShell(props.text, (changed) => void writeClipboard(changed));
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
-  const shown = useRef<HTMLDivElement>(null);
+  const popover = useRef<HTMLDivElement>(null);
 
   if (!text) return null;
 
-  const click = async () => {
-    const box = shown.current!;
+  const showAndCopy = async () => {
+    const box = popover.current!;
     const { top, bottom, left } = button.current!.getBoundingClientRect();
     box.showPopover();
     box.style.left = `${Math.max(8, Math.min(left, innerWidth - box.offsetWidth - 8))}px`;
-    box.style.top = `${bottom + box.offsetHeight + 12 < innerHeight ? bottom + 4 : Math.max(8, top - box.offsetHeight - 4)}px`;
-    await write(text);
+    const fitsBelow = bottom + box.offsetHeight + 12 < innerHeight;
+    box.style.top = `${fitsBelow ? bottom + 4 : Math.max(8, top - box.offsetHeight - 4)}px`;
+    await writeClipboard(text);
   };
 
   return (
     <>
-      <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void click()}>
+      <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void showAndCopy()}>
         <Icon name="terminal" size={14} /> Copy as command
       </button>
-      <div ref={shown} id={id} popover="auto" role="group" aria-label="Command" className={`popover ${css.shown}`}>
+      <div ref={popover} id={id} popover="auto" role="group" aria-label="Command" className={`popover ${css.shown}`}>
         <p className={css.copied} role="status">
           <Icon name="good" size={14} /> Copied
         </p>

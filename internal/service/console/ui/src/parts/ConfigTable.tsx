@@ -27,19 +27,21 @@ const sources: Record<string, string> = {
 /** Lists and edits the configs of a topic or a broker, with their documentation. own lists the sources that count as overrides. */
 export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>; path: string; own: string[] }) {
   const { denied } = useCluster();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [editing, setEditing] = useState<Config>();
 
   const words = (query.get("config") ?? "").toLowerCase().split(/\s+/).filter(Boolean);
-  const onlySet = query.get("set") === "1";
-  const matches = (c: Config) =>
-    words.every((w) => c.name.includes(w) || (c.doc ?? "").toLowerCase().includes(w)) && (!onlySet || own.includes(c.source));
+  const overridesOnly = query.get("set") === "1";
+  const isOverride = (config: Config) => own.includes(config.source);
+  const mentions = (config: Config, word: string) => config.name.includes(word) || (config.doc ?? "").toLowerCase().includes(word);
+  const matches = (config: Config) => words.every((word) => mentions(config, word)) && (!overridesOnly || isOverride(config));
+  const resource = own.includes("topic") ? "topic" : "cluster";
 
   return (
     <div className="stack">
       <div className="row">
-        <Search label="Search configs" value={query.get("config") ?? ""} onChange={(q) => set({ config: q }, true)} />
-        <Check label="Overrides only" checked={onlySet} onChange={(on) => set({ set: on ? "1" : null }, true)} />
+        <Search label="Search configs" value={query.get("config") ?? ""} onChange={(q) => setQuery({ config: q }, true)} />
+        <Check label="Overrides only" checked={overridesOnly} onChange={(on) => setQuery({ set: on ? "1" : null }, true)} />
       </div>
       <Show of={loaded}>
         {({ configs }) => (
@@ -56,26 +58,26 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
                     {subject}
                   </th>
                 </tr>
-                {list.map((c) => (
-                  <tr key={c.name}>
+                {list.map((config) => (
+                  <tr key={config.name}>
                     <td>
-                      <span className={css.name}>{c.name}</span>
-                      {c.doc && <div className={css.doc}>{c.doc}</div>}
+                      <span className={css.name}>{config.name}</span>
+                      {config.doc && <div className={css.doc}>{config.doc}</div>}
                     </td>
-                    <td className={`${css.value} ${own.includes(c.source) ? css.set : ""}`}>
-                      <Value config={c} />
+                    <td className={`${css.value} ${isOverride(config) ? css.set : ""}`}>
+                      <Value config={config} />
                     </td>
-                    <td className={own.includes(c.source) ? "nowrap" : "nowrap muted"}>{sources[c.source]}</td>
+                    <td className={isOverride(config) ? "nowrap" : "nowrap muted"}>{sources[config.source]}</td>
                     <td className="num nowrap">
-                      {c.readOnly ? (
+                      {config.readOnly ? (
                         <span className="muted">requires restart</span>
                       ) : (
                         <button
                           type="button"
                           className="btn small"
-                          {...disabledBy(denied(own.includes("topic") ? "topic" : "cluster", "ALTER_CONFIGS"))}
-                          aria-label={`Change ${c.name}`}
-                          onClick={() => setEditing(c)}
+                          {...disabledBy(denied(resource, "ALTER_CONFIGS"))}
+                          aria-label={`Change ${config.name}`}
+                          onClick={() => setEditing(config)}
                         >
                           Change
                         </button>
@@ -89,13 +91,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
         )}
       </Show>
       {editing && (
-        <EditConfig
-          config={editing}
-          path={path}
-          isSet={own.includes(editing.source)}
-          onClose={() => setEditing(undefined)}
-          onDone={loaded.reload}
-        />
+        <EditConfig config={editing} path={path} isSet={isOverride(editing)} onClose={() => setEditing(undefined)} onDone={loaded.reload} />
       )}
     </div>
   );
@@ -105,7 +101,8 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
 function bySubject(configs: Config[], own: string[]): [string, Config[]][] {
   const groups = new Map<string, Config[]>([["Overrides", configs.filter((c) => own.includes(c.source))]]);
   const others = configs.filter((c) => !own.includes(c.source));
-  for (const subject of [...new Set(others.map((c) => c.subject))].sort((a, b) => subjectRank(a) - subjectRank(b) || a.localeCompare(b))) {
+  const subjects = [...new Set(others.map((c) => c.subject))].sort((a, b) => subjectRank(a) - subjectRank(b) || a.localeCompare(b));
+  for (const subject of subjects) {
     groups.set(
       subject,
       others.filter((c) => c.subject === subject),
@@ -115,24 +112,27 @@ function bySubject(configs: Config[], own: string[]): [string, Config[]][] {
 }
 
 /** Ranks frequently changed categories first and "Other" last. */
-const subjectRank = (subject: string) =>
-  ["Retention", "Records", "Replication", "Compaction"].indexOf(subject) + 1 || (subject === "Other" ? 99 : 50);
+function subjectRank(subject: string): number {
+  const rank = ["Retention", "Records", "Replication", "Compaction"].indexOf(subject);
+  if (rank >= 0) return rank;
+  return subject === "Other" ? 99 : 50;
+}
 
 /** Shows a config value in human-readable form, with the raw value below it. */
-function Value({ config: c }: { config: Config }) {
-  if (c.sensitive) return <span className="muted">hidden</span>;
-  if (c.value === null || c.value === "") return <span className="muted">{c.value === null ? "–" : "empty"}</span>;
+function Value({ config }: { config: Config }) {
+  if (config.sensitive) return <span className="muted">hidden</span>;
+  if (config.value === null || config.value === "") return <span className="muted">{config.value === null ? "–" : "empty"}</span>;
 
-  const words = isUnlimited(c.value, c.unit) ? "unlimited" : formatAmount(c.value, c.unit);
-  return words ? (
+  const readable = isUnlimited(config.value, config.unit) ? "unlimited" : formatAmount(config.value, config.unit);
+  return readable ? (
     <>
-      {words}
+      {readable}
       <div className="muted">
-        <code>{c.value}</code>
+        <code>{config.value}</code>
       </div>
     </>
   ) : (
-    <code>{c.value}</code>
+    <code>{config.value}</code>
   );
 }
 
@@ -144,43 +144,39 @@ interface EditProps {
   onDone: () => void;
 }
 
-function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
-  const [text, setText] = useState(formatAmount(c.value, c.unit) ?? c.value ?? "");
-  const value = parseAmount(text, c.unit);
+function EditConfig({ config, path, isSet, onClose, onDone }: EditProps) {
+  const [text, setText] = useState(formatAmount(config.value, config.unit) ?? config.value ?? "");
+  const value = parseAmount(text, config.unit);
   const [unset, setUnset] = useState(false);
 
-  const body: ConfigChange = unset ? { unset: [c.name] } : { set: { [c.name]: value } };
+  const body: ConfigChange = unset ? { unset: [config.name] } : { set: { [config.name]: value } };
   // Synonyms are in order of precedence, so this one takes effect if the config is unset.
-  const next = c.synonyms.find((s) => s.source !== c.source);
+  const fallback = config.synonyms.find((s) => s.source !== config.source);
+
+  const hints = [
+    value !== text && `${value} ${config.unit}`,
+    config.rule,
+    value === text && config.unit && `in ${config.unit}, or with a unit such as ${config.unit === "bytes" ? "1 GiB" : "7 days"}`,
+    config.default !== null && `default ${formatAmount(config.default, config.unit) ?? (config.default || "empty")}`,
+  ].filter(Boolean);
 
   return (
     <ChangeDialog
-      title={c.name}
+      title={config.name}
       action={unset ? "Unset" : "Set"}
       checkRisks
       onClose={onClose}
       onDone={onDone}
-      fields={[`configs.${c.name}`]}
-      change={unset || value !== (c.value ?? "") ? { method: "PATCH", path, body } : undefined}
+      fields={[`configs.${config.name}`]}
+      change={unset || value !== (config.value ?? "") ? { method: "PATCH", path, body } : undefined}
     >
       {(dryRun) => (
         <>
-          <p>{c.doc}</p>
-          <Field
-            label="Value"
-            error={fieldError(dryRun, `configs.${c.name}`)}
-            hint={[
-              value !== text && `${value} ${c.unit}`,
-              c.rule,
-              value === text && c.unit && `in ${c.unit}, or with a unit such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`,
-              c.default !== null && `default ${formatAmount(c.default, c.unit) ?? (c.default || "empty")}`,
-            ]
-              .filter(Boolean)
-              .join(", ")}
-          >
-            {c.values.length > 0 && c.type !== "list" ? (
+          <p>{config.doc}</p>
+          <Field label="Value" error={fieldError(dryRun, `configs.${config.name}`)} hint={hints.join(", ")}>
+            {config.values.length > 0 && config.type !== "list" ? (
               <select className="input" data-first disabled={unset} value={text} onChange={(e) => setText(e.target.value)}>
-                {c.values.map((v) => (
+                {config.values.map((v) => (
                   <option key={v}>{v}</option>
                 ))}
               </select>
@@ -189,13 +185,15 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
                 className="input mono"
                 data-first
                 disabled={unset}
-                type={c.sensitive ? "password" : "text"}
+                type={config.sensitive ? "password" : "text"}
                 value={text}
                 onChange={(e) => setText(e.target.value)}
               />
             )}
           </Field>
-          {isSet && <Check label={`Unset (revert to ${next?.value ?? c.default ?? "the default"})`} checked={unset} onChange={setUnset} />}
+          {isSet && (
+            <Check label={`Unset (revert to ${fallback?.value ?? config.default ?? "the default"})`} checked={unset} onChange={setUnset} />
+          )}
         </>
       )}
     </ChangeDialog>

@@ -55,44 +55,49 @@ interface Props<T> {
  * A virtualized table that renders only the visible rows. It follows the ARIA table pattern, so screen readers
  * can report the row position.
  */
-export function DataTable<T>(p: Props<T>) {
+export function DataTable<T>(props: Props<T>) {
   const [sort, setSort] = useState<Sort>();
   // With onSort the server sorts, and with onRange only the rows near the visible ones are loaded.
-  const complete = !p.onSort && !p.onRange && !p.partial;
-  if (!complete) return <VirtualTable {...p} />;
+  const complete = !props.onSort && !props.onRange && !props.partial;
+  if (!complete) return <VirtualTable {...props} />;
 
-  const columns = p.columns.map((c) => ({ ...c, sortable: c.value !== undefined }));
+  const columns = props.columns.map((c) => ({ ...c, sortable: c.value !== undefined }));
   const value = columns.find((c) => c.id === sort?.by)?.value;
-  const rows = Array.from({ length: p.total }, (_, i) => p.row(i));
+  const rows = Array.from({ length: props.total }, (_, i) => props.row(i));
   const sorted = sort && value ? sortRows(rows, (row) => (row === undefined ? undefined : value(row)), sort.descending) : rows;
-  return <VirtualTable {...p} columns={columns} row={(i) => sorted[i]} sort={sort} onSort={setSort} />;
+  return <VirtualTable {...props} columns={columns} row={(i) => sorted[i]} sort={sort} onSort={setSort} />;
 }
 
-function VirtualTable<T>(p: Props<T>) {
+function VirtualTable<T>(props: Props<T>) {
   const scroll = useRef<HTMLDivElement>(null);
-  const rowHeight = p.rowHeight ?? 36;
-  const virtual = useVirtualizer({ count: p.total, getScrollElement: () => scroll.current, estimateSize: () => rowHeight, overscan: 12 });
+  const rowHeight = props.rowHeight ?? 36;
+  const virtual = useVirtualizer({
+    count: props.total,
+    getScrollElement: () => scroll.current,
+    estimateSize: () => rowHeight,
+    overscan: 12,
+  });
   const items = virtual.getVirtualItems();
   const first = items[0]?.index ?? 0;
   const last = items.at(-1)?.index ?? 0;
 
-  const { onRange } = p;
+  const { onRange } = props;
   useEffect(() => onRange?.(first, last), [onRange, first, last]);
 
-  const { reveal } = p;
+  const { reveal } = props;
   useEffect(() => {
     if (reveal) virtual.scrollToIndex(reveal.index, { align: "auto" });
   }, [reveal, virtual]);
 
-  const click = (e: MouseEvent, row: T) => {
+  const onRowClick = (e: MouseEvent, row: T) => {
     const inner = (e.target as HTMLElement).closest("a, button, input, label");
     // Selecting text with the mouse also ends in a click.
-    if (!inner && getSelection()?.isCollapsed !== false) p.onRow?.(row);
+    if (!inner && getSelection()?.isCollapsed !== false) props.onRow?.(row);
   };
 
   const phone = usePhone();
-  const columns = phone && p.phoneColumns ? moveToFront(p.columns, p.phoneColumns) : p.columns;
-  const gridTemplateColumns = columns.map((c) => (isFixed(c) ? `minmax(min-content, ${c.width})` : c.width)).join(" ");
+  const columns = phone && props.phoneColumns ? moveToFront(props.columns, props.phoneColumns) : props.columns;
+  const gridTemplateColumns = columns.map((column) => (isFixed(column) ? `minmax(min-content, ${column.width})` : column.width)).join(" ");
 
   return (
     <div
@@ -100,55 +105,55 @@ function VirtualTable<T>(p: Props<T>) {
       className={css.scroll}
       tabIndex={0}
       role="region"
-      aria-label={`${p.label}, scrollable`}
-      style={p.height ? ({ "--table-height": p.height } as React.CSSProperties) : undefined}
+      aria-label={`${props.label}, scrollable`}
+      style={props.height ? ({ "--table-height": props.height } as React.CSSProperties) : undefined}
     >
       <div
         className={css.table}
         role="table"
-        aria-label={p.label}
-        aria-rowcount={p.total + 1}
-        style={{ minWidth: p.minWidth, gridTemplateColumns }}
+        aria-label={props.label}
+        aria-rowcount={props.total + 1}
+        style={{ minWidth: props.minWidth, gridTemplateColumns }}
       >
-        <div className={p.headless ? "sr" : css.head} role="rowgroup">
+        <div className={props.headless ? "sr" : css.head} role="rowgroup">
           <div role="row" aria-rowindex={1}>
-            {columns.map((c) => (
-              <HeadCell key={c.id} column={c} sort={p.sort} onSort={p.onSort} />
+            {columns.map((column) => (
+              <HeadCell key={column.id} column={column} sort={props.sort} onSort={props.onSort} />
             ))}
           </div>
         </div>
-        {p.total === 0 ? (
+        {props.total === 0 ? (
           <div className={css.body} role="rowgroup">
             <div role="row">
               <div role="cell" className={css.empty}>
-                {p.empty ?? "No data."}
+                {props.empty ?? "No data."}
               </div>
             </div>
           </div>
         ) : (
           <div className={css.body} role="rowgroup" style={{ height: virtual.getTotalSize(), paddingTop: items[0]?.start }}>
             {items.map((item) => {
-              const row = p.row(item.index);
+              const row = props.row(item.index);
               return (
                 <div
-                  key={row ? p.rowKey(row) : `ghost-${item.index}`}
+                  key={row ? props.rowKey(row) : `ghost-${item.index}`}
                   role="row"
                   aria-rowindex={item.index + 2} // 1-based, and the header is the first row
-                  className={`${css.row} ${row && p.selected?.(row) ? css.selected : ""} ${p.onRow ? css.opens : ""}`}
-                  onClick={row && p.onRow ? (e) => click(e, row) : undefined}
+                  className={`${css.row} ${row && props.selected?.(row) ? css.selected : ""} ${props.onRow ? css.opens : ""}`}
+                  onClick={row && props.onRow ? (e) => onRowClick(e, row) : undefined}
                   style={{ minHeight: rowHeight }}
                   data-index={item.index}
                   ref={virtual.measureElement}
                 >
-                  {columns.map((c) => (
+                  {columns.map((column) => (
                     <div
-                      key={c.id}
+                      key={column.id}
                       role="cell"
-                      className={`${isFixed(c) ? css.fixed : css.cell} ${c.num ? css.num : ""}`}
-                      data-preview={c.preview}
-                      data-icon-only={c.iconOnly}
+                      className={`${isFixed(column) ? css.fixed : css.cell} ${column.num ? css.num : ""}`}
+                      data-preview={column.preview}
+                      data-icon-only={column.iconOnly}
                     >
-                      {row ? (c.cell ?? c.value)?.(row, item.index) : <div className={css.ghost} />}
+                      {row ? (column.cell ?? column.value)?.(row, item.index) : <div className={css.ghost} />}
                     </div>
                   ))}
                 </div>
@@ -167,19 +172,28 @@ const isFixed = (c: { width: string }) => c.width.endsWith("px");
 function moveToFront<T>(columns: Column<T>[], ids: string[]): Column<T>[] {
   const status = columns.filter((c) => c.id === "health" || c.id === "state");
   const width = `calc(100vw - ${status.length > 0 ? 190 : 210}px)`;
+  const phoneWidth = (column: Column<T>) => {
+    if (!isFixed(column)) return width;
+    return column.num ? "52px" : "20px";
+  };
+
   const front = [
-    ...columns.filter((c) => ids.includes(c.id)).map((c) => ({ ...c, width: !isFixed(c) ? width : c.num ? "52px" : "20px" })),
+    ...columns.filter((c) => ids.includes(c.id)).map((c) => ({ ...c, width: phoneWidth(c) })),
     ...status.map((c) => ({ ...c, width: "20px", iconOnly: true, sortable: false, head: <span className="sr">{c.title}</span> })),
   ];
   return [...front, ...columns.filter((c) => !front.some((f) => f.id === c.id))];
 }
 
-function HeadCell<T>({ column: c, sort, onSort }: { column: Column<T>; sort?: Sort; onSort?: (sort: Sort) => void }) {
-  const sortable = c.sortable && onSort;
+function HeadCell<T>({ column, sort, onSort }: { column: Column<T>; sort?: Sort; onSort?: (sort: Sort) => void }) {
+  const sortable = column.sortable && onSort;
   return (
-    <div role="columnheader" className={`${css.headCell} ${c.num ? css.num : ""}`} aria-sort={sortable ? direction(c.id, sort) : undefined}>
-      {heading(c)}
-      {sortable && <SortButton id={c.id} num={c.num === true} sort={sort} onSort={onSort} />}
+    <div
+      role="columnheader"
+      className={`${css.headCell} ${column.num ? css.num : ""}`}
+      aria-sort={sortable ? direction(column.id, sort) : undefined}
+    >
+      {heading(column)}
+      {sortable && <SortButton id={column.id} num={column.num === true} sort={sort} onSort={onSort} />}
     </div>
   );
 }

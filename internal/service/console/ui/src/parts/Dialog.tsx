@@ -12,11 +12,11 @@ interface Props {
 /** A modal based on the native dialog element, which traps focus and closes on Escape. */
 export function Dialog({ title, onClose, children, wide = false }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
-  const id = useId();
+  const titleId = useId();
 
   useEffect(() => {
     const dialog = ref.current;
-    const before = document.activeElement;
+    const previousFocus = document.activeElement;
     if (dialog && !dialog.open) dialog.showModal();
 
     // By default the browser would focus the close button.
@@ -25,7 +25,7 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
 
     return () => {
       dialog?.close();
-      if (before instanceof HTMLElement) before.focus();
+      if (previousFocus instanceof HTMLElement) previousFocus.focus();
     };
   }, []);
 
@@ -33,7 +33,7 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
     <dialog
       ref={ref}
       className={`${css.dialog} ${wide ? css.wide : ""}`}
-      aria-labelledby={id}
+      aria-labelledby={titleId}
       onCancel={(e) => {
         e.preventDefault(); // the parent closes the dialog by unmounting it
         onClose();
@@ -44,7 +44,7 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
       }}
     >
       <div className={css.head}>
-        <h2 id={id}>{title}</h2>
+        <h2 id={titleId}>{title}</h2>
         <button type="button" className="btn quiet small" aria-label="Close" onClick={onClose}>
           <Icon name="close" />
         </button>

@@ -14,7 +14,8 @@ interface FieldProps {
 /** An input with a label, a hint and a validation error. */
 export function Field({ label, hint, error, aside, children }: FieldProps) {
   const id = useId();
-  const about = hint || error ? `${id}-about` : undefined;
+  const description = error || hint;
+  const descriptionId = description ? `${id}-about` : undefined;
   return (
     <div className={css.field}>
       {aside ? (
@@ -29,14 +30,10 @@ export function Field({ label, hint, error, aside, children }: FieldProps) {
           {label}
         </label>
       )}
-      {cloneElement(children, { id, "aria-describedby": about, "aria-invalid": error ? true : undefined })}
-      {error ? (
-        <span id={about} className={css.error}>
-          {error}
-        </span>
-      ) : hint ? (
-        <span id={about} className={css.hint}>
-          {hint}
+      {cloneElement(children, { id, "aria-describedby": descriptionId, "aria-invalid": error ? true : undefined })}
+      {description ? (
+        <span id={descriptionId} className={error ? css.error : css.hint}>
+          {description}
         </span>
       ) : null}
     </div>

@@ -25,82 +25,85 @@ export function Findings({ findings }: { findings: Finding[] }) {
   );
 }
 
-function Card({ finding: f, consequences }: { finding: Finding; consequences: Finding[] }) {
+function Card({ finding, consequences }: { finding: Finding; consequences: Finding[] }) {
   const { zone } = useSettings();
-  const level = consequences.some((c) => c.status === "bad") ? "bad" : f.status;
+  const level = consequences.some((consequence) => consequence.status === "bad") ? "bad" : finding.status;
 
   return (
     <li className={css.card} data-level={level}>
       <div className={css.head}>
-        <strong>{f.brief ? `${f.brief}.` : f.sentence}</strong>
-        {f.since && <span className={css.since}>since {recent(f.since, zone).slice(0, -3)}</span>}
+        <strong>{finding.brief ? `${finding.brief}.` : finding.sentence}</strong>
+        {finding.since && <span className={css.since}>since {recent(finding.since, zone).slice(0, -3)}</span>}
         <Status level={level} pill>
           {severities[level]}
         </Status>
       </div>
-      {f.brief && !f.waiting && <p>{f.sentence}</p>}
-      <Links finding={f} />
+      {finding.brief && !finding.waiting && <p>{finding.sentence}</p>}
+      <Links finding={finding} />
       {consequences.length > 0 && (
         <div className={css.consequences} role="group" aria-label="Consequences">
           <span className="muted">Consequences</span>
-          {consequences.map((c) => (
-            <details key={c.code}>
-              <summary>{c.brief}</summary>
+          {consequences.map((consequence) => (
+            <details key={consequence.code}>
+              <summary>{consequence.brief}</summary>
               <p>
-                {c.sentence} {c.fix}
+                {consequence.sentence} {consequence.fix}
               </p>
-              <Links finding={c} />
+              <Links finding={consequence} />
             </details>
           ))}
         </div>
       )}
-      {(f.fix || f.command) && (
-        <details open={f.waiting?.some((p) => p.deleted)}>
+      {(finding.fix || finding.command) && (
+        <details open={finding.waiting?.some((p) => p.deleted)}>
           <summary>What to do</summary>
-          {f.fix && <p>{f.fix}</p>}
-          <CommandLine text={f.command ?? ""} />
+          {finding.fix && <p>{finding.fix}</p>}
+          <CommandLine text={finding.command ?? ""} />
         </details>
       )}
     </li>
   );
 }
 
-function Links({ finding: f }: { finding: Finding }) {
+function Links({ finding }: { finding: Finding }) {
   const { id } = useCluster();
   const [expanded, setExpanded] = useState(false);
 
-  const links = expanded ? f.affects : f.affects.slice(0, initialLinks);
-  const more = f.affects.length - links.length + (f.omitted ?? 0);
+  const links = expanded ? finding.affects : finding.affects.slice(0, initialLinks);
+  const more = finding.affects.length - links.length + (finding.omitted ?? 0);
 
   return (
     <>
-      {f.waiting?.map((p, i, all) => (
-        <div key={`${p.group}/${p.topic}/${p.partition}`} className={css.waiting}>
+      {finding.waiting?.map((record, i, all) => (
+        <div key={`${record.group}/${record.topic}/${record.partition}`} className={css.waiting}>
           <span>
-            {p.group} at {p.topic}-{p.partition}, offset {p.offset}
+            {record.group} at {record.topic}-{record.partition}, offset {record.offset}
           </span>
-          <span>Wait: {duration(p.wait)}</span>
-          <span className="muted">Limit: {p.limit < 0 ? "none" : duration(p.limit)}</span>
-          {p.deleted && <Status level="warning">Deleted unread: up to {count(p.deleted)}</Status>}
-          <Link className="btn small" href={`${to.record(id, p.topic, p.partition, p.offset)}&message=${p.partition}-${p.offset}`}>
+          <span>Wait: {duration(record.wait)}</span>
+          <span className="muted">Limit: {record.limit < 0 ? "none" : duration(record.limit)}</span>
+          {record.deleted && <Status level="warning">Deleted unread: up to {count(record.deleted)}</Status>}
+          <Link
+            className="btn small"
+            href={`${to.record(id, record.topic, record.partition, record.offset)}&message=${record.partition}-${record.offset}`}
+          >
             View record
           </Link>
-          {p.skippable && (
-            <Link className="btn small" href={`${to.group(id, p.group)}?skip=${p.topic}:${p.partition}`}>
+          {record.skippable && (
+            <Link className="btn small" href={`${to.group(id, record.group)}?skip=${record.topic}:${record.partition}`}>
               Skip…
             </Link>
           )}
           {/* The limit belongs to the group, so only the first of its consecutive records offers to set it. */}
-          {all[i - 1]?.group !== p.group && (
-            <Link className="btn small" href={`${to.group(id, p.group)}?limit=1`}>
+          {all[i - 1]?.group !== record.group && (
+            <Link className="btn small" href={`${to.group(id, record.group)}?limit=1`}>
               Set limit…
             </Link>
           )}
         </div>
       ))}
       <div className={css.links}>
-        {links.map((a) => {
-          const [href, icon, label] = describe(id, a);
+        {links.map((affected) => {
+          const [href, icon, label] = describe(id, affected);
           return (
             <Link key={href} href={href} className={css.chip}>
               <Icon name={icon} size={13} />
@@ -108,8 +111,8 @@ function Links({ finding: f }: { finding: Finding }) {
             </Link>
           );
         })}
-        {f.producer && (
-          <Link href={to.transaction(id, f.producer)} className={css.chip}>
+        {finding.producer && (
+          <Link href={to.transaction(id, finding.producer)} className={css.chip}>
             <Icon name="transactions" size={13} />
             View transaction
           </Link>

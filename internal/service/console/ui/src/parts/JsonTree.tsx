@@ -34,12 +34,12 @@ function Node({ name, value, depth }: { name?: string; value: Json; depth: numbe
   }
 
   const members: [string, Json][] = value.kind === "object" ? value.entries : value.items.map((v, i) => [String(i), v]);
-  const sum = value.kind === "object" ? `{ ${members.length} }` : `[ ${members.length} ]`;
+  const summary = value.kind === "object" ? `{ ${members.length} }` : `[ ${members.length} ]`;
   return (
     <details open={open} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>
         {label}
-        <span className="muted">{sum}</span>
+        <span className="muted">{summary}</span>
       </summary>
       {open && (
         <ul>

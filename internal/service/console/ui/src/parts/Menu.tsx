@@ -32,12 +32,12 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
   };
 
   const onKey = (e: KeyboardEvent) => {
-    const all = [...menu.current!.querySelectorAll<HTMLElement>("[role=menuitem]:not(:disabled)")];
-    const at = all.indexOf(document.activeElement as HTMLElement);
-    const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: all.length - 1 }[e.key];
+    const enabled = [...menu.current!.querySelectorAll<HTMLElement>("[role=menuitem]:not(:disabled)")];
+    const at = enabled.indexOf(document.activeElement as HTMLElement);
+    const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: enabled.length - 1 }[e.key];
     if (to !== undefined) {
       e.preventDefault();
-      all.at(to % all.length)?.focus(); // wraps around at both ends
+      enabled.at(to % enabled.length)?.focus(); // wraps around at both ends
     } else if (e.key === "Tab" || e.key === "Escape") {
       e.preventDefault();
       close();

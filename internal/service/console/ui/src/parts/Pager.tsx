@@ -1,12 +1,12 @@
 import { count } from "../lib/format.ts";
 
 /** Turns the pages of a list that has more than one. onChange gets the new offset as a URL parameter. */
-export function Pager(p: { offset: number; size: number; total: number; onChange: (offset: string | null) => void }) {
-  const { offset, size, total } = p;
+export function Pager(props: { offset: number; size: number; total: number; onChange: (offset: string | null) => void }) {
+  const { offset, size, total } = props;
   if (offset === 0 && total <= size) return null;
 
   const turn = (by: number) => {
-    p.onChange(offset + by > 0 ? String(offset + by) : null);
+    props.onChange(offset + by > 0 ? String(offset + by) : null);
     scrollTo(0, 0);
   };
 

@@ -13,15 +13,16 @@ interface Props {
 /** A button that opens a popover. */
 export function Popover({ label, name, onOpen, children }: Props) {
   const id = useId();
-  const pop = useRef<HTMLDivElement>(null);
+  const popover = useRef<HTMLDivElement>(null);
   const button = useRef<HTMLButtonElement>(null);
 
   const open = () => {
-    const at = button.current!.getBoundingClientRect();
+    const anchor = button.current!.getBoundingClientRect();
     onOpen?.();
-    pop.current!.showPopover();
-    pop.current!.style.top = `${at.bottom + 4}px`;
-    pop.current!.style.left = `${Math.max(8, Math.min(at.left, innerWidth - pop.current!.offsetWidth - 8))}px`;
+    const box = popover.current!;
+    box.showPopover();
+    box.style.top = `${anchor.bottom + 4}px`;
+    box.style.left = `${Math.max(8, Math.min(anchor.left, innerWidth - box.offsetWidth - 8))}px`;
   };
 
   return (
@@ -29,7 +30,7 @@ export function Popover({ label, name, onOpen, children }: Props) {
       <button ref={button} type="button" className="btn quiet" aria-haspopup="dialog" aria-controls={id} onClick={open}>
         {label} <Icon name="down" size={14} />
       </button>
-      <div ref={pop} id={id} popover="auto" role="dialog" aria-label={name} className="popover stack tight">
+      <div ref={popover} id={id} popover="auto" role="dialog" aria-label={name} className="popover stack tight">
         {children}
       </div>
     </>

@@ -11,9 +11,11 @@ export function Sampled({ staleSince, children }: { staleSince: number | undefin
   if (staleSince === undefined) return children;
 
   const label = staleSince > 0 ? `Stale: last updated ${recent(staleSince, zone)}` : "Incomplete: no current data";
+  const hasValue = children !== "–";
+  const qualifier = staleSince > 0 ? "stale" : "partial";
   return (
     <span className={css.stale} title={label} data-stale>
-      {children !== "–" && children} <small aria-hidden>{children === "–" ? "no data" : staleSince > 0 ? "stale" : "partial"}</small>
+      {hasValue && children} <small aria-hidden>{hasValue ? qualifier : "no data"}</small>
       <span className="sr"> ({label})</span>
     </span>
   );
@@ -23,8 +25,9 @@ export const brokerStateLabel = (state: BrokerState) => (state === "down" ? "off
 
 /** The observed state of a broker. */
 export function BrokerStatus({ state, pill = false }: { state: BrokerState; pill?: boolean }) {
+  const problemLevel = state === "fenced" ? "warning" : "bad";
   return (
-    <Status level={state === "online" ? "good" : state === "fenced" ? "warning" : "bad"} pill={pill}>
+    <Status level={state === "online" ? "good" : problemLevel} pill={pill}>
       {brokerStateLabel(state)}
     </Status>
   );

@@ -23,14 +23,19 @@ export interface BaseColumn<T> {
 export const heading = <T,>(column: BaseColumn<T>) => column.head ?? (column.title || <span className="sr">Actions</span>);
 
 /** Returns the aria-sort attribute of a column header. */
-export const direction = (id: string, sort?: Sort) => (sort?.by !== id ? "none" : sort.descending ? "descending" : "ascending");
+export function direction(id: string, sort?: Sort) {
+  if (sort?.by !== id) return "none";
+  return sort.descending ? "descending" : "ascending";
+}
+
+const arrows = { none: "sort", descending: "down", ascending: "up" } as const;
 
 /** Makes the column header that contains it sort the table. Numeric columns start with their largest value. */
 export function SortButton({ id, num, sort, onSort }: { id: string; num: boolean; sort?: Sort; onSort: (sort: Sort) => void }) {
   const descending = sort?.by === id ? !sort.descending : num;
   return (
     <span className={css.arrow}>
-      <Icon name={sort?.by !== id ? "sort" : sort.descending ? "down" : "up"} size={12} />
+      <Icon name={arrows[direction(id, sort)]} size={12} />
       <button type="button" aria-label="Sort" onClick={() => onSort({ by: id, descending })} />
     </span>
   );

@@ -21,7 +21,9 @@ export function Sparkline({
       pen = "M";
       return;
     }
-    path += `${pen}${(1 + i * step).toFixed(1)} ${(height - 2 - (v / top) * (height - 4)).toFixed(1)}`;
+    const x = 1 + i * step;
+    const y = height - 2 - (v / top) * (height - 4);
+    path += `${pen}${x.toFixed(1)} ${y.toFixed(1)}`;
     pen = "L";
   });
 

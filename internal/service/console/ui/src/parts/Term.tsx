@@ -10,15 +10,16 @@ export function Term({ name, children }: { name: TermName; children?: ReactNode 
   const cluster = useCluster();
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
-  const pop = useRef<HTMLDivElement>(null);
+  const popover = useRef<HTMLDivElement>(null);
 
   const open = () => {
-    const at = button.current!.getBoundingClientRect();
-    const box = pop.current!;
+    const anchor = button.current!.getBoundingClientRect();
+    const box = popover.current!;
     box.showPopover(); // a hidden popover has no size to measure
-    box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - box.offsetWidth - 8))}px`;
-    const below = at.bottom + 6;
-    box.style.top = `${below + box.offsetHeight > innerHeight ? Math.max(8, at.top - box.offsetHeight - 6) : below}px`;
+    box.style.left = `${Math.max(8, Math.min(anchor.left, innerWidth - box.offsetWidth - 8))}px`;
+    const below = anchor.bottom + 6;
+    const above = Math.max(8, anchor.top - box.offsetHeight - 6);
+    box.style.top = `${below + box.offsetHeight > innerHeight ? above : below}px`;
   };
 
   return (
@@ -26,7 +27,7 @@ export function Term({ name, children }: { name: TermName; children?: ReactNode 
       <button ref={button} type="button" className={css.term} aria-haspopup="dialog" aria-controls={id} onClick={open}>
         {children ?? term.title}
       </button>
-      <div ref={pop} id={id} popover="auto" className={css.pop} role="dialog" aria-label={term.title}>
+      <div ref={popover} id={id} popover="auto" className={css.pop} role="dialog" aria-label={term.title}>
         <p className={css.name}>{term.title}</p>
         <p>{term.text}</p>
         {term.keys.length > 0 && (

@@ -35,28 +35,38 @@ const colors = ["--chart-1", "--chart-2", "--chart-3"];
 export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, markers = [] }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
-  const [at, setAt] = useState<number | null>(null); // the index of the time under the pointer
+  const [hovered, setHovered] = useState<number | null>(null); // the index of the time under the pointer
   const { theme, zone } = useSettings();
   const dark = useDark();
 
   const names = series.map((s) => s.name).join("\n"); // a string, so that the effect compares the names by value
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
-  const known = series.some((s) => s.values.some((v) => v !== null));
+  const hasValues = series.some((s) => s.values.some((v) => v !== null));
   // The chart's callbacks outlive the render that created them, so they read these props through an effect event.
-  const latest = useEffectEvent(() => ({ format, markers }));
+  const latestProps = useEffectEvent(() => ({ format, markers }));
 
   // The chart is rebuilt only when its appearance changes, and the next effect sets new values. theme and dark are dependencies because
   // the colors are resolved here.
   useEffect(() => {
     const element = host.current!;
-    const line = colors.map((v) => resolve(element, v));
-    const warn = resolve(element, "--warn");
+    const lineColors = colors.map((v) => resolve(element, v));
+    const markerColor = resolve(element, "--warn");
     const axis: uPlot.Axis = {
       stroke: resolve(element, "--muted"),
       grid: { stroke: resolve(element, "--line"), width: 1 },
       ticks: { show: false },
       font: `11px ${getComputedStyle(element).fontFamily}`,
     };
+
+    const lines = names.split("\n").map(
+      (name, i): uPlot.Series => ({
+        label: name,
+        stroke: lineColors[i],
+        width: 1.5,
+        points: { show: false, size: 4, fill: lineColors[i], filter: (u, index) => isolatedPoints(u.data[index]!) },
+        fill: i === 0 ? lineColors[i]!.replace("rgb(", "rgba(").replace(")", ", 0.08)") : undefined,
+      }),
+    );
 
     const chart = new uPlot(
       {
@@ -66,15 +76,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         padding: [14, 24, 0, 0],
         series: [
           {}, // the time axis
-          ...names.split("\n").map(
-            (name, i): uPlot.Series => ({
-              label: name,
-              stroke: line[i],
-              width: 1.5,
-              points: { show: false, size: 4, fill: line[i], filter: (u, index) => isolatedPoints(u.data[index]!) },
-              fill: i === 0 ? line[i]!.replace("rgb(", "rgba(").replace(")", ", 0.08)") : undefined,
-            }),
-          ),
+          ...lines,
         ],
         axes: [
           {
@@ -91,7 +93,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
             gap: 6,
             space: 20,
             incrs: binary ? powersOfTwo : undefined,
-            values: (_, ticks) => distinct(ticks.map((v) => latest().format(v))),
+            values: (_, ticks) => distinct(ticks.map((v) => latestProps().format(v))),
           },
         ],
         scales: {
@@ -100,8 +102,8 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
         hooks: {
-          draw: [(u) => drawMarkers(u, latest().markers, warn)],
-          setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)],
+          draw: [(u) => drawMarkers(u, latestProps().markers, markerColor)],
+          setCursor: [(u) => setHovered(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)],
         },
       },
       data,
@@ -122,8 +124,8 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   // setData also redraws the markers. They are compared by time, because the array can be new on each render.
   useEffect(() => plot.current?.setData(data), [times, series, markers.map((m) => m.at).join()]);
 
-  const shown = series.map((s) => {
-    const value = at === null ? s.values.at(-1) : s.values[at];
+  const legend = series.map((s) => {
+    const value = hovered === null ? s.values.at(-1) : s.values[hovered];
     return { name: s.name, text: value === null || value === undefined ? "–" : format(value) };
   });
 
@@ -131,9 +133,9 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
     <div className={css.box}>
       <div className={css.head}>
         {title && <h3>{title}</h3>}
-        {at !== null && times[at] !== undefined && <span className="muted">{time(times[at], zone).slice(0, 19)}</span>}
+        {hovered !== null && times[hovered] !== undefined && <span className="muted">{time(times[hovered], zone).slice(0, 19)}</span>}
         <ul className={css.legend}>
-          {shown.map((s, i) => (
+          {legend.map((s, i) => (
             <li key={s.name}>
               <span className={css.key} style={{ background: `var(${colors[i]})` }} /> {s.name} <b>{s.text}</b>
             </li>
@@ -141,16 +143,16 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
         </ul>
       </div>
       <div className={css.plot}>
-        <div ref={host} className="chart" role="img" aria-label={`${label}: ${shown.map((s) => `${s.name} ${s.text}`).join(", ")}`} />
-        {!known && empty && <p className={css.empty}>{empty}</p>}
+        <div ref={host} className="chart" role="img" aria-label={`${label}: ${legend.map((s) => `${s.name} ${s.text}`).join(", ")}`} />
+        {!hasValues && empty && <p className={css.empty}>{empty}</p>}
       </div>
     </div>
   );
 }
 
 /** Draws a dashed line for each marker in the visible range, and the labels for which there is room. */
-function drawMarkers(u: uPlot, markers: Marker[], color: string) {
-  const { ctx, bbox } = u;
+function drawMarkers(chart: uPlot, markers: Marker[], color: string) {
+  const { ctx, bbox } = chart;
   const scale = uPlot.pxRatio;
   ctx.save();
   ctx.strokeStyle = color;
@@ -159,19 +161,19 @@ function drawMarkers(u: uPlot, markers: Marker[], color: string) {
   ctx.textBaseline = "top";
   ctx.setLineDash([4 * scale, 3 * scale]);
 
-  const visible = markers.filter((m) => m.at / 1000 >= u.scales.x!.min!);
+  const visible = markers.filter((marker) => marker.at / 1000 >= chart.scales.x!.min!);
   ctx.textAlign = "left";
   const taken: { left: number; right: number }[] = [];
-  for (const m of visible) {
-    const x = Math.min(u.valToPos(m.at / 1000, "x", true), bbox.left + bbox.width);
+  for (const marker of visible) {
+    const x = Math.min(chart.valToPos(marker.at / 1000, "x", true), bbox.left + bbox.width);
     ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
 
-    const width = ctx.measureText(m.label).width + 8 * scale;
+    const width = ctx.measureText(marker.label).width + 8 * scale;
     const left = Math.min(Math.max(x - width / 2, bbox.left), ctx.canvas.width - width);
     const right = left + width;
     if (left < 0 || taken.some((other) => left < other.right && other.left < right)) continue;
     taken.push({ left, right });
-    ctx.fillText(m.label, left, 0);
+    ctx.fillText(marker.label, left, 0);
   }
   ctx.restore();
 }

@@ -17,31 +17,31 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
   const { zone } = useSettings();
   const calendar = useRef<HTMLInputElement>(null);
 
-  const written = value
+  const formatted = value
     ? time(value, zone)
         .replace(/\.000|\s*Z$/g, "")
         .trim()
     : "";
-  const [text, setText] = useState(written);
-  const [typed, setTyped] = useState(value); // the value that text last stood for
+  const [text, setText] = useState(formatted);
+  const [typedValue, setTypedValue] = useState(value); // the value that text last stood for
 
   // A value that the user has just typed keeps its text. Any other value, or another time zone, replaces it.
   useEffect(() => {
-    if (value !== typed) {
-      setText(written);
-      setTyped(value);
+    if (value !== typedValue) {
+      setText(formatted);
+      setTypedValue(value);
     }
   }, [value]);
-  useEffect(() => setText(written), [zone]);
+  useEffect(() => setText(formatted), [zone]);
 
-  const put = (now: string) => {
-    setText(now);
-    const ms = parseTime(now, zone);
-    if (now && !ms) return; // incomplete text leaves the value as it is
-    setTyped(ms);
+  const edit = (newText: string) => {
+    setText(newText);
+    const ms = parseTime(newText, zone);
+    if (newText && !ms) return; // incomplete text leaves the value as it is
+    setTypedValue(ms);
     onChange(ms);
   };
-  const wrong = text !== "" && !parseTime(text, zone);
+  const invalid = text !== "" && !parseTime(text, zone);
 
   return (
     <span className={css.time}>
@@ -50,11 +50,11 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
         className="input"
         size={22}
         aria-label={label}
-        aria-invalid={wrong || undefined}
+        aria-invalid={invalid || undefined}
         placeholder="2026-12-31 23:59"
         autoComplete="off"
         value={text}
-        onChange={(e) => put(e.target.value)}
+        onChange={(e) => edit(e.target.value)}
       />
       <button
         type="button"
@@ -72,7 +72,7 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
         tabIndex={-1}
         aria-hidden="true"
         value={text.trim().replace(" ", "T").slice(0, 19)}
-        onChange={(e) => put(e.target.value.replace("T", " "))}
+        onChange={(e) => edit(e.target.value.replace("T", " "))}
       />
     </span>
   );

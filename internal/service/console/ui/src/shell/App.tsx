@@ -23,11 +23,11 @@ import { TopBar } from "./TopBar.tsx";
 
 /** The root component. It shows the login form or the application shell. */
 export function App() {
-  const needed = useLogin();
+  const loginNeeded = useLogin();
   const meta = useLoad("meta", (signal) => get<Meta>("/meta", {}, signal));
   return (
     <Router base={basePath}>
-      <Show of={meta}>{(m) => (needed || (m.loginRequired && !m.user) ? <Login meta={m} /> : <Shell meta={m} />)}</Show>
+      <Show of={meta}>{(m) => (loginNeeded || (m.loginRequired && !m.user) ? <Login meta={m} /> : <Shell meta={m} />)}</Show>
       <Toasts />
     </Router>
   );
@@ -37,8 +37,8 @@ function Shell({ meta }: { meta: Meta }) {
   const [path, navigate] = useLocation();
   const search = useSearch();
   const [, params] = useRoute("/clusters/:id/*?");
-  const [palette, setPalette] = useState(false);
-  const [menu, setMenu] = useState(false);
+  const [paletteOpen, setPaletteOpen] = useState(false);
+  const [menuOpen, setMenuOpen] = useState(false);
 
   const list = useLive<ClusterList>({ kind: "clusters" });
   const clusters = list.data?.clusters ?? [];
@@ -75,16 +75,16 @@ function Shell({ meta }: { meta: Meta }) {
   // Reset focus and scroll position on navigation, for keyboard and screen reader users. Switching tabs does not
   // count.
   const place = path.split("/").slice(0, 5).join("/");
-  const before = useRef(place);
+  const previousPlace = useRef(place);
   useEffect(() => {
-    if (before.current === place) return;
-    before.current = place;
+    if (previousPlace.current === place) return;
+    previousPlace.current = place;
     document.getElementById("main")?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [place]);
 
   useKeys({
-    "mod+k": () => setPalette(true),
+    "mod+k": () => setPaletteOpen(true),
     "/": focusSearch,
     ...Object.fromEntries(navItems.map((p) => [`g ${p.key}`, () => navigate(to.cluster(id, p.page))])),
   });
@@ -102,9 +102,9 @@ function Shell({ meta }: { meta: Meta }) {
         Skip to content
       </a>
       <div className={css.shell}>
-        <Sidebar open={menu} onClose={() => setMenu(false)} meta={meta} />
+        <Sidebar open={menuOpen} onClose={() => setMenuOpen(false)} meta={meta} />
         <div className={css.main}>
-          <TopBar clusters={clusters} onMenu={() => setMenu(true)} onPalette={() => setPalette(true)} />
+          <TopBar clusters={clusters} onMenu={() => setMenuOpen(true)} onPalette={() => setPaletteOpen(true)} />
           <main id="main" tabIndex={-1}>
             <StaleGuard>
               <Boundary at={`${path}?${search}`}>
@@ -120,7 +120,7 @@ function Shell({ meta }: { meta: Meta }) {
           </main>
         </div>
       </div>
-      {palette && <Palette onClose={() => setPalette(false)} />}
+      {paletteOpen && <Palette onClose={() => setPaletteOpen(false)} />}
     </Cluster.Provider>
   );
 }

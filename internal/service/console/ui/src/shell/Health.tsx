@@ -33,17 +33,13 @@ export function HealthBanner() {
   const [first, ...others] = causes(findings).filter((f) => f.status !== "info");
   if (!health || path === to.cluster(id, "overview")) return null;
 
-  const summary = phone && health.status === "good" ? "Healthy" : health.sentence;
+  let summary = phone && health.status === "good" ? "Healthy" : health.sentence;
+  if (first) summary = others.length > 0 ? `${first.brief}, and ${plural(others.length, "more problem")}` : `${first.brief}.`;
+
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite" title={health.sentence}>
       <Status level={health.status} pill>
-        <span className="clip">
-          {first && others.length > 0
-            ? `${first.brief}, and ${plural(others.length, "more problem")}`
-            : first
-              ? `${first.brief}.`
-              : summary}
-        </span>
+        <span className="clip">{summary}</span>
       </Status>
     </Link>
   );

@@ -19,10 +19,10 @@ interface Entry {
 /** The command palette (Ctrl-K), which searches pages, topics, groups, brokers and actions by name. */
 export function Palette({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState("");
-  const [at, setAt] = useState(0);
+  const [selected, setSelected] = useState(0);
   const id = useId();
   const entries = useEntries(text, onClose);
-  const current = Math.min(at, Math.max(entries.length - 1, 0)); // the list can shrink under the selection
+  const current = Math.min(selected, Math.max(entries.length - 1, 0)); // the list can shrink under the selection
 
   // The focus stays in the input, so the browser does not scroll to the selected entry by itself.
   useEffect(() => {
@@ -30,8 +30,8 @@ export function Palette({ onClose }: { onClose: () => void }) {
   }, [id, current]);
 
   const onKey = (e: KeyboardEvent) => {
-    if (e.key === "ArrowDown") setAt(Math.min(current + 1, entries.length - 1));
-    else if (e.key === "ArrowUp") setAt(Math.max(current - 1, 0));
+    if (e.key === "ArrowDown") setSelected(Math.min(current + 1, entries.length - 1));
+    else if (e.key === "ArrowUp") setSelected(Math.max(current - 1, 0));
     else if (e.key === "Enter") entries[current]?.run();
     else return;
     e.preventDefault();
@@ -52,7 +52,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           aria-label="Go to"
           onChange={(e) => {
             setText(e.target.value);
-            setAt(0);
+            setSelected(0);
           }}
           onKeyDown={onKey}
         />
@@ -65,7 +65,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
               aria-selected={i === current}
               className={`${css.item} ${i === current ? css.active : ""}`}
               onClick={e.run}
-              onMouseMove={() => setAt(i)}
+              onMouseMove={() => setSelected(i)}
             >
               <Icon name={e.icon} /> <span className="clip">{e.name}</span> <span className={css.kind}>{e.kind}</span>
             </li>
@@ -92,27 +92,32 @@ function useEntries(text: string, onClose: () => void): Entry[] {
     const stop = new AbortController();
     const timer = setTimeout(() => void search(), 120);
     const search = async () => {
-      const c = cluster.id;
+      const clusterId = cluster.id;
       const query = { q: text, limit: 20 };
       // A request that fails leaves out only its own kind of entries.
       const [topics, groups, brokers] = await Promise.allSettled([
-        get<TopicPage>(api(c, "/topics"), { ...query, internal: true }, stop.signal),
-        get<GroupPage>(api(c, "/groups"), query, stop.signal),
-        get<BrokerList>(api(c, "/brokers"), {}, stop.signal),
+        get<TopicPage>(api(clusterId, "/topics"), { ...query, internal: true }, stop.signal),
+        get<GroupPage>(api(clusterId, "/groups"), query, stop.signal),
+        get<BrokerList>(api(clusterId, "/brokers"), {}, stop.signal),
       ]);
       if (stop.signal.aborted) return;
 
       const list: Entry[] = [];
-      if (topics.status === "fulfilled")
-        for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topic(c, t.name)) });
-      if (groups.status === "fulfilled")
-        for (const g of groups.value.groups) list.push({ name: g.name, kind: "Group", icon: "groups", run: go(to.group(c, g.name)) });
-      if (brokers.status === "fulfilled")
-        for (const b of brokers.value.brokers) {
-          const name = `Broker ${b.id}`;
+      if (topics.status === "fulfilled") {
+        for (const topic of topics.value.topics)
+          list.push({ name: topic.name, kind: "Topic", icon: "topics", run: go(to.topic(clusterId, topic.name)) });
+      }
+      if (groups.status === "fulfilled") {
+        for (const group of groups.value.groups)
+          list.push({ name: group.name, kind: "Group", icon: "groups", run: go(to.group(clusterId, group.name)) });
+      }
+      if (brokers.status === "fulfilled") {
+        for (const broker of brokers.value.brokers) {
+          const name = `Broker ${broker.id}`;
           if (name.toLowerCase().includes(text.toLowerCase()))
-            list.push({ name, kind: `${b.host}:${b.port}`, icon: "brokers", run: go(to.broker(c, b.id)) });
+            list.push({ name, kind: `${broker.host}:${broker.port}`, icon: "brokers", run: go(to.broker(clusterId, broker.id)) });
         }
+      }
       setFound(list);
     };
 

@@ -96,18 +96,18 @@ export function Sidebar({ open, onClose, meta }: { open: boolean; onClose: () =>
                 {title}
               </div>
             )}
-            {navItemsOf(cluster, items).map((p) => {
-              const address = to.cluster(cluster.id, p.page);
-              const here = path === address || path.startsWith(`${address}/`);
+            {navItemsOf(cluster, items).map((item) => {
+              const address = to.cluster(cluster.id, item.page);
+              const isCurrent = path === address || path.startsWith(`${address}/`);
               return (
                 <Link
-                  key={p.page}
+                  key={item.page}
                   href={address}
-                  className={`${css.link} ${here ? css.current : ""}`}
-                  aria-current={here ? "page" : undefined}
+                  className={`${css.link} ${isCurrent ? css.current : ""}`}
+                  aria-current={isCurrent ? "page" : undefined}
                   onClick={onClose}
                 >
-                  <Icon name={p.icon} /> {p.name}
+                  <Icon name={item.icon} /> {item.name}
                 </Link>
               );
             })}

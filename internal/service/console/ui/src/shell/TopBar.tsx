@@ -8,6 +8,7 @@ import { HealthBanner } from "./Health.tsx";
 import css from "./Shell.module.css";
 
 const nextTheme = { auto: "light", light: "dark", dark: "auto" } as const;
+const themeIcons = { auto: "auto", light: "sun", dark: "moon" } as const;
 
 export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]; onMenu: () => void; onPalette: () => void }) {
   const cluster = useCluster();
@@ -69,7 +70,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           aria-label={`Theme: ${theme}`}
           onClick={() => change({ theme: nextTheme[theme] })}
         >
-          <Icon name={theme === "dark" ? "moon" : theme === "light" ? "sun" : "auto"} />
+          <Icon name={themeIcons[theme]} />
         </button>
       </div>
     </header>

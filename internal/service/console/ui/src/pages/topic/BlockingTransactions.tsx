@@ -3,7 +3,7 @@ import { useLive } from "../../api/live.ts";
 import type { Transaction, TransactionPage, TransactionPartition } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, plural } from "../../lib/format.ts";
-import { Note } from "../../parts/Status.tsx";
+import { type Level, Note } from "../../parts/Status.tsx";
 
 /** An open transaction that blocks read_committed consumers of a partition. */
 export interface Blocker {
@@ -36,16 +36,14 @@ export function BlockingTransactions({ topic, blockers }: { topic: string; block
 
   const all = [...byProducer];
   return (
-    <Note level={all.some(([t]) => t.hanging) ? "bad" : all.some(([t]) => t.groups.length > 0) ? "warning" : "info"}>
-      {all.slice(0, maxShown).map(([t, partitions]) => (
-        <p key={t.producerId}>
+    <Note level={severity([...byProducer.keys()])}>
+      {all.slice(0, maxShown).map(([transaction, partitions]) => (
+        <p key={transaction.producerId}>
           {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${describePartitions(partitions)} are`} blocked by{" "}
-          <Link href={to.transaction(id, t.producerId)}>
-            {t.id ? `transaction ${t.id}` : t.hanging ? "a hanging transaction" : "a transaction"}
-          </Link>{" "}
-          of producer {t.producerId}
-          {t.began !== undefined && <>, open for {duration(Math.max(0, t.asOf - t.began))}</>}. <code>read_committed</code> consumers cannot
-          advance until it completes.
+          <Link href={to.transaction(id, transaction.producerId)}>{describeTransaction(transaction)}</Link> of producer{" "}
+          {transaction.producerId}
+          {transaction.began !== undefined && <>, open for {duration(Math.max(0, transaction.asOf - transaction.began))}</>}.{" "}
+          <code>read_committed</code> consumers cannot advance until it completes.
         </p>
       ))}
       {all.length > maxShown && (
@@ -57,6 +55,16 @@ export function BlockingTransactions({ topic, blockers }: { topic: string; block
       )}
     </Note>
   );
+}
+
+function severity(transactions: Transaction[]): Level {
+  if (transactions.some((t) => t.hanging)) return "bad";
+  return transactions.some((t) => t.groups.length > 0) ? "warning" : "info";
+}
+
+function describeTransaction({ id, hanging }: Transaction): string {
+  if (id) return `transaction ${id}`;
+  return hanging ? "a hanging transaction" : "a transaction";
 }
 
 /** Lists a few partitions by number, or returns their count if there are many. */

@@ -16,7 +16,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [to, setTo] = useState("");
   const [keepPartition, setKeepPartition] = useState(false);
   const [keepTimestamp, setKeepTimestamp] = useState(true);
-  const [addOriginHeaders, setOrigin] = useState(true);
+  const [addOriginHeaders, setAddOriginHeaders] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
   const [error, setError] = useState<ApiError>();
   const running = useRef<AbortController>(null); // set while a copy runs
@@ -61,7 +61,7 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         </Field>
         <Check label="Keep partition numbers" checked={keepPartition} onChange={setKeepPartition} />
         <Check label="Keep timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />
-        <Check label="Add headers with the source topic, partition and offset" checked={addOriginHeaders} onChange={setOrigin} />
+        <Check label="Add headers with the source topic, partition and offset" checked={addOriginHeaders} onChange={setAddOriginHeaders} />
         {progress && (
           <p role="status">
             {count(progress.written)} written, {count(progress.scanned)} of {count(progress.total)} scanned

@@ -25,29 +25,29 @@ const writers: Record<Origin["by"], string> = {
   streams: "Kafka Streams",
   skip: "An operator who skipped it",
 };
-const id = (l: DeadLetter) => `${l.partition}-${l.offset}`;
+const letterId = (letter: DeadLetter) => `${letter.partition}-${letter.offset}`;
 
 /** Lists the records in a dead letter topic with their errors, and redrives them to their source topics. */
 export default function DeadLettersTab({ topic }: { topic: string }) {
   const { id: cluster, readOnly } = useCluster();
   const { zone } = useSettings();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [selected, setSelected] = useState<ReadonlyMap<string, DeadLetter>>(new Map());
-  const [sending, setSending] = useState<Redrive>();
+  const [redrive, setRedrive] = useState<Redrive>();
   const [open, setOpen] = useState<DeadLetter>();
 
   const q = query.get("q") ?? "";
   const cursor = query.get("cursor") ?? "";
   const path = api(cluster, `/topics/${seg(topic)}/dead-letters`);
   const deserializers = readDeserializers(cluster, topic);
-  const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
+  const loaded = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
 
   // A record can be redriven only if its origin is known. Other pages may have such records.
-  const redrivable = page.data?.next || page.data?.previous || page.data?.letters.some((l) => l.origin);
+  const redrivable = loaded.data?.next || loaded.data?.previous || loaded.data?.letters.some((letter) => letter.origin);
 
-  const toggle = (l: DeadLetter) => {
+  const toggle = (letter: DeadLetter) => {
     const next = new Map(selected);
-    if (!next.delete(id(l))) next.set(id(l), l);
+    if (!next.delete(letterId(letter))) next.set(letterId(letter), letter);
     setSelected(next);
   };
 
@@ -57,13 +57,13 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       title: "",
       head: <span className="sr">Select</span>,
       width: "20px",
-      cell: (l) => (
+      cell: (letter) => (
         <input
           type="checkbox"
-          aria-label={`Select partition ${l.partition}, offset ${l.offset}`}
-          disabled={!l.origin}
-          checked={selected.has(id(l))}
-          onChange={() => toggle(l)}
+          aria-label={`Select partition ${letter.partition}, offset ${letter.offset}`}
+          disabled={!letter.origin}
+          checked={selected.has(letterId(letter))}
+          onChange={() => toggle(letter)}
         />
       ),
     },
@@ -71,11 +71,11 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "why",
       title: "Error",
       width: "minmax(200px, 3fr)",
-      value: (l) => l.origin && errorSummary(l.origin),
-      cell: (l) =>
-        l.origin ? (
-          <button type="button" className="btn text" onClick={() => setOpen(l)}>
-            {errorSummary(l.origin).replace(/^(.{240}).+/su, "$1…")}
+      value: (letter) => letter.origin && errorSummary(letter.origin),
+      cell: (letter) =>
+        letter.origin ? (
+          <button type="button" className="btn text" onClick={() => setOpen(letter)}>
+            {errorSummary(letter.origin).replace(/^(.{240}).+/su, "$1…")}
           </button>
         ) : (
           <span className="muted">no error headers</span>
@@ -85,37 +85,48 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "from",
       title: "Source",
       width: "minmax(140px, 2fr)",
-      value: (l) => l.origin && `${l.origin.topic} ${l.origin.partition}@${l.origin.offset}`,
-      cell: (l) => (l.origin ? <SourceLink origin={l.origin} /> : <span className="muted">unknown</span>),
+      value: (letter) => letter.origin && `${letter.origin.topic} ${letter.origin.partition}@${letter.origin.offset}`,
+      cell: (letter) => (letter.origin ? <SourceLink origin={letter.origin} /> : <span className="muted">unknown</span>),
     },
-    { id: "time", title: "Failed at", width: "200px", value: (l) => amount(l.timestamp), cell: (l) => time(l.timestamp, zone) },
+    {
+      id: "time",
+      title: "Failed at",
+      width: "200px",
+      value: (letter) => amount(letter.timestamp),
+      cell: (letter) => time(letter.timestamp, zone),
+    },
     {
       id: "key",
       title: "Key",
       preview: true,
       width: "fit-content(280px)",
-      value: (l) => (l.key.null ? "null" : oneLine(l.key)),
-      cell: (l) => <span className="mono">{l.key.null ? "null" : oneLine(l.key)}</span>,
+      value: (letter) => (letter.key.null ? "null" : oneLine(letter.key)),
+      cell: (letter) => <span className="mono">{letter.key.null ? "null" : oneLine(letter.key)}</span>,
     },
     {
       id: "state",
       title: "State",
       width: "112px",
-      value: (l) => (l.sentBack ? "redriven" : l.origin && "pending"),
-      cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : l.origin ? <Status level="none">pending</Status> : "–"),
+      value: (letter) => (letter.sentBack ? "redriven" : letter.origin && "pending"),
+      cell: (letter) => {
+        if (letter.sentBack) return <Status level="good">redriven</Status>;
+        return letter.origin ? <Status level="none">pending</Status> : "–";
+      },
     },
   ];
 
   return (
     <div className="stack">
       <div className="row">
-        <Search label="Search dead letters" value={q} onChange={(q) => set({ q, cursor: null }, true)} />
+        <Search label="Search dead letters" value={q} onChange={(q) => setQuery({ q, cursor: null }, true)} />
         {selected.size > 0 && (
           <button
             type="button"
             className="btn primary"
             disabled={readOnly}
-            onClick={() => setSending({ records: [...selected.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}
+            onClick={() =>
+              setRedrive({ records: [...selected.values()].map((letter) => ({ partition: letter.partition, offset: letter.offset })) })
+            }
           >
             Redrive {count(selected.size)}…
           </button>
@@ -124,21 +135,21 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
           type="button"
           className="btn"
           disabled={readOnly || !redrivable}
-          onClick={() => setSending(q ? { q, ...deserializers } : {})}
+          onClick={() => setRedrive(q ? { q, ...deserializers } : {})}
         >
           Redrive {q ? "all matching" : "all"}…
         </button>
-        {page.data && (
+        {loaded.data && (
           <span className="muted">
-            {plural(page.data.total, "record")}, {count(page.data.sentBack)} redriven
+            {plural(loaded.data.total, "record")}, {count(loaded.data.sentBack)} redriven
           </span>
         )}
       </div>
-      {page.data?.problem && <Note level="warning">Failed to load the redrive history: {page.data.problem}</Note>}
-      {page.data?.progress.warning && <Note level="warning">{page.data.progress.warning}</Note>}
-      <Show of={page}>
-        {(p) =>
-          p.letters.length === 0 ? (
+      {loaded.data?.problem && <Note level="warning">Failed to load the redrive history: {loaded.data.problem}</Note>}
+      {loaded.data?.progress.warning && <Note level="warning">{loaded.data.progress.warning}</Note>}
+      <Show of={loaded}>
+        {(page) =>
+          page.letters.length === 0 ? (
             <Empty title={q ? "No matching records" : "No dead letters"} guide="use/console">
               Records appear here when a consumer fails to process them and writes them to this topic.
             </Empty>
@@ -147,20 +158,25 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
               <DataTable
                 label="Dead letters"
                 columns={columns}
-                total={p.letters.length}
-                partial={Boolean(p.previous || p.next)}
-                row={(i) => p.letters[i]}
-                rowKey={id}
+                total={page.letters.length}
+                partial={Boolean(page.previous || page.next)}
+                row={(i) => page.letters[i]}
+                rowKey={letterId}
                 minWidth={860}
-                selected={(l) => selected.has(id(l))}
+                selected={(letter) => selected.has(letterId(letter))}
                 onRow={setOpen}
               />
-              {(p.previous || p.next) && (
+              {(page.previous || page.next) && (
                 <div className="row">
-                  <button type="button" className="btn small" disabled={!p.previous} onClick={() => set({ cursor: p.previous ?? null })}>
+                  <button
+                    type="button"
+                    className="btn small"
+                    disabled={!page.previous}
+                    onClick={() => setQuery({ cursor: page.previous ?? null })}
+                  >
                     Newer
                   </button>
-                  <button type="button" className="btn small" disabled={!p.next} onClick={() => set({ cursor: p.next ?? null })}>
+                  <button type="button" className="btn small" disabled={!page.next} onClick={() => setQuery({ cursor: page.next ?? null })}>
                     Older
                   </button>
                 </div>
@@ -176,18 +192,18 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
           onClose={() => setOpen(undefined)}
           onSend={() => {
             setOpen(undefined);
-            setSending({ records: [{ partition: open.partition, offset: open.offset }] });
+            setRedrive({ records: [{ partition: open.partition, offset: open.offset }] });
           }}
         />
       )}
-      {sending && (
+      {redrive && (
         <RedriveDialog
           topic={topic}
-          request={sending}
-          onClose={() => setSending(undefined)}
+          request={redrive}
+          onClose={() => setRedrive(undefined)}
           onDone={() => {
             setSelected(new Map());
-            page.reload();
+            loaded.reload();
           }}
         />
       )}
@@ -196,24 +212,27 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
 }
 
 /** Returns the simple name of the exception and its message. */
-function errorSummary(o: Origin): string {
-  return [o.error?.split(".").at(-1), o.message].filter(Boolean).join(": ") || `Not processed by ${o.reader ?? writers[o.by]}`;
+function errorSummary(origin: Origin): string {
+  return (
+    [origin.error?.split(".").at(-1), origin.message].filter(Boolean).join(": ") ||
+    `Not processed by ${origin.reader ?? writers[origin.by]}`
+  );
 }
 
-function SourceLink({ origin: o }: { origin: Origin }) {
+function SourceLink({ origin }: { origin: Origin }) {
   const { id: cluster } = useCluster();
-  const known = o.partition >= 0 && o.offset !== "-1";
+  const known = origin.partition >= 0 && origin.offset !== "-1";
   return (
-    <Link href={`${to.topic(cluster, o.topic)}${known ? `?from=offset&offset=${o.offset}&partitions=${o.partition}` : ""}`}>
-      {o.topic}
-      {known && ` ${o.partition}@${o.offset}`}
+    <Link href={`${to.topic(cluster, origin.topic)}${known ? `?from=offset&offset=${origin.offset}&partitions=${origin.partition}` : ""}`}>
+      {origin.topic}
+      {known && ` ${origin.partition}@${origin.offset}`}
     </Link>
   );
 }
 
 function DeadLetterDialog({
   topic,
-  letter: l,
+  letter,
   onClose,
   onSend,
 }: {
@@ -223,34 +242,34 @@ function DeadLetterDialog({
   onSend: () => void;
 }) {
   const { id: cluster, readOnly } = useCluster();
-  const o = l.origin;
+  const origin = letter.origin;
   return (
-    <Dialog title={`Partition ${l.partition}, offset ${l.offset}`} onClose={onClose} wide>
-      {o && (
+    <Dialog title={`Partition ${letter.partition}, offset ${letter.offset}`} onClose={onClose} wide>
+      {origin && (
         <>
-          <p>{errorSummary(o)}</p>
+          <p>{errorSummary(origin)}</p>
           <Facts
             facts={[
-              ["Source", <SourceLink origin={o} />],
-              ["Written by", writers[o.by]],
-              ["Consumer", o.reader || "–"],
-              ["Delivery attempts", o.attempts ? count(o.attempts) : "–"],
-              ["Exception", o.error || "–"],
-              ["State", l.sentBack ? "redriven" : "pending"],
+              ["Source", <SourceLink origin={origin} />],
+              ["Written by", writers[origin.by]],
+              ["Consumer", origin.reader || "–"],
+              ["Delivery attempts", origin.attempts ? count(origin.attempts) : "–"],
+              ["Exception", origin.error || "–"],
+              ["State", letter.sentBack ? "redriven" : "pending"],
             ]}
           />
-          {o.trace && (
+          {origin.trace && (
             <pre className="input mono" tabIndex={0} aria-label="Stack trace">
-              {o.trace}
+              {origin.trace}
             </pre>
           )}
         </>
       )}
       <DialogButtons>
-        <Link className="btn" href={`${to.topic(cluster, topic)}?message=${id(l)}`}>
+        <Link className="btn" href={`${to.topic(cluster, topic)}?message=${letterId(letter)}`}>
           View record
         </Link>
-        <button type="button" className="btn primary" disabled={readOnly || !o} onClick={onSend}>
+        <button type="button" className="btn primary" disabled={readOnly || !origin} onClick={onSend}>
           Redrive…
         </button>
       </DialogButtons>

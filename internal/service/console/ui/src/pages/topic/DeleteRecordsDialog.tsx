@@ -12,7 +12,7 @@ import { TimeInput } from "../../parts/TimeInput.tsx";
 type Mode = "offset" | "time" | "all";
 
 /** Previews and deletes the records at the start of partitions. */
-export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topic; onClose: () => void; onDone: () => void }) {
+export function DeleteRecordsDialog({ topic, onClose, onDone }: { topic: Topic; onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
   const [mode, setMode] = useState<Mode>("offset");
   const [partition, setPartition] = useState("0");
@@ -22,13 +22,13 @@ export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topi
   const body = bodyOf(mode, partition, offset, when);
   return (
     <ChangeDialog<DeletedRecords>
-      title={`Delete records from ${t.name}`}
+      title={`Delete records from ${topic.name}`}
       action="Delete"
       danger
       onClose={onClose}
       onDone={onDone}
       fields={["offset"]}
-      change={body && { method: "POST", path: api(id, `/topics/${seg(t.name)}/delete-records`), body }}
+      change={body && { method: "POST", path: api(id, `/topics/${seg(topic.name)}/delete-records`), body }}
     >
       {(dryRun) => (
         <>
@@ -43,7 +43,7 @@ export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topi
             <Field label="Partition">
               <select className="input" value={partition} onChange={(e) => setPartition(e.target.value)}>
                 {mode !== "offset" && <option value="">All</option>}
-                {t.partitionList.map((p) => (
+                {topic.partitionList.map((p) => (
                   <option key={p.partition}>{p.partition}</option>
                 ))}
               </select>

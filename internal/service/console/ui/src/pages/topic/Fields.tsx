@@ -72,14 +72,14 @@ export function Fields({ topic, deserializers, selected, onChange }: Props) {
 /** Returns the paths of the fields and headers of the newest record with a JSON key or value, among the last 20. */
 async function suggestFields(path: string, deserializers: Deserializers): Promise<string[]> {
   const page = await get<MessagePage>(path, { limit: 20, ...deserializers });
-  const newest = page.messages.find((m) => m.value.format === "json" || m.key.format === "json");
+  const newest = page.messages.find((message) => message.value.format === "json" || message.key.format === "json");
   if (!newest) return [];
 
   // The records of a page can be truncated, and would then not parse.
-  const m = await get<Message>(`${path}/${newest.partition}/${newest.offset}`, { ...deserializers });
+  const message = await get<Message>(`${path}/${newest.partition}/${newest.offset}`, { ...deserializers });
   const json = (["value", "key"] as const).flatMap((part) => {
-    const parsed = m[part].format === "json" ? parseJson(m[part].text ?? m[part].data) : undefined;
+    const parsed = message[part].format === "json" ? parseJson(message[part].text ?? message[part].data) : undefined;
     return parsed ? fieldNames(parsed, part) : [];
   });
-  return [...json, ...m.headers.map((h) => `headers[${JSON.stringify(h.name)}]`)];
+  return [...json, ...message.headers.map((h) => `headers[${JSON.stringify(h.name)}]`)];
 }

@@ -13,19 +13,19 @@ const ResetDialog = lazy(() => import("../groups/ResetDialog.tsx").then((m) => (
 /** Lists the groups that consume a topic. */
 export function GroupsTab({ topic }: { topic: string }) {
   const { id, denied } = useCluster();
-  const [setting, setSetting] = useState(false);
+  const [resetting, setResetting] = useState(false);
   const live = useLive<GroupPage>({ kind: "topicGroups", cluster: id, topic });
 
   return (
     <>
       <div className="row">
-        <button type="button" className="btn small" {...disabledBy(denied("topic", "READ"))} onClick={() => setSetting(true)}>
+        <button type="button" className="btn small" {...disabledBy(denied("topic", "READ"))} onClick={() => setResetting(true)}>
           Set group offsets…
         </button>
       </div>
-      {setting && (
+      {resetting && (
         <Suspense fallback={null}>
-          <ResetDialog topic={topic} onClose={() => setSetting(false)} onDone={() => undefined} />
+          <ResetDialog topic={topic} onClose={() => setResetting(false)} onDone={() => undefined} />
         </Suspense>
       )}
       <Show of={{ ...live, loading: false, reload: () => undefined }}>

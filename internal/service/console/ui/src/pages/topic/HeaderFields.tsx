@@ -6,43 +6,43 @@ import type { DraftHeader } from "./produceDraft.ts";
 
 /** Edits the headers of a record to produce. */
 export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; onChange: (headers: DraftHeader[]) => void }) {
-  const put = (i: number, entry: DraftHeader) => onChange(headers.map((h, j) => (j === i ? entry : h)));
+  const replace = (i: number, entry: DraftHeader) => onChange(headers.map((header, j) => (j === i ? entry : header)));
 
   return (
     <div className="stack tight">
-      {headers.map((h, i) => {
+      {headers.map((header, i) => {
         // An edit builds the header without its kept index, so that it is no longer copied from the original record.
-        const write = (value: Part) => put(i, { name: h.name, value: { ...value, kept: undefined } });
+        const setValue = (value: Part) => replace(i, { name: header.name, value: { ...value, kept: undefined } });
         return (
           <div key={i} className={css.headerRow}>
             <input
               className="input"
               aria-label="Header name"
               placeholder="header"
-              value={h.name}
-              disabled={h.value.long !== undefined}
-              onChange={(e) => put(i, { name: e.target.value, value: { ...h.value, kept: undefined } })}
+              value={header.name}
+              disabled={header.value.long !== undefined}
+              onChange={(e) => replace(i, { name: e.target.value, value: { ...header.value, kept: undefined } })}
             />
-            {h.value.long ? (
-              <span className="grow muted">{bytes(h.value.long.size)}, sent unchanged</span>
+            {header.value.long ? (
+              <span className="grow muted">{bytes(header.value.long.size)}, sent unchanged</span>
             ) : (
               <input
-                className={`input grow ${h.value.hex ? "mono" : ""}`}
-                aria-label={`Value of header ${h.name}${h.value.hex ? ", in hex" : ""}`}
-                aria-invalid={bytesOfPart(h.value) === undefined || undefined}
-                placeholder={h.value.none ? "null" : "empty"}
-                value={h.value.text}
-                onChange={(e) => write({ ...h.value, text: e.target.value })}
+                className={`input grow ${header.value.hex ? "mono" : ""}`}
+                aria-label={`Value of header ${header.name}${header.value.hex ? ", in hex" : ""}`}
+                aria-invalid={bytesOfPart(header.value) === undefined || undefined}
+                placeholder={header.value.none ? "null" : "empty"}
+                value={header.value.text}
+                onChange={(e) => setValue({ ...header.value, text: e.target.value })}
               />
             )}
-            {h.value.hex && <span className="muted">hex</span>}
-            {h.value.text === "" && !h.value.long && (
+            {header.value.hex && <span className="muted">hex</span>}
+            {header.value.text === "" && !header.value.long && (
               <button
                 type="button"
                 className="btn small quiet"
-                aria-pressed={h.value.none}
-                aria-label={`Header ${h.name} is null`}
-                onClick={() => write({ ...h.value, none: !h.value.none })}
+                aria-pressed={header.value.none}
+                aria-label={`Header ${header.name} is null`}
+                onClick={() => setValue({ ...header.value, none: !header.value.none })}
               >
                 null
               </button>
@@ -50,7 +50,7 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
             <button
               type="button"
               className="btn quiet"
-              aria-label={`Remove header ${h.name}`}
+              aria-label={`Remove header ${header.name}`}
               onClick={() => onChange(headers.filter((_, j) => j !== i))}
             >
               <Icon name="close" />

@@ -80,9 +80,10 @@ function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
   const { id, defaults, schemaRegistry } = useCluster();
 
   const effective = (param: keyof Deserializers) => selected[param] ?? defaults[param] ?? "auto";
-  const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer").replace("auto", selected.valueMessage ?? "auto")];
+  const key = effective("keyDeserializer");
+  const value = effective("valueDeserializer").replace("auto", selected.valueMessage ?? "auto");
 
-  const field = (label: string, param: keyof Deserializers) => (
+  const deserializerField = (label: string, param: keyof Deserializers) => (
     <Field label={label}>
       <select
         className="input"
@@ -102,20 +103,21 @@ function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
   );
 
   // A Protobuf type replaces the detection of the "auto" deserializer, so that one is selected with it.
-  const nameType = (form: FormData) => {
+  const applyProtobufType = (form: FormData) => {
     const type = { protoSubject: String(form.get("subject")).trim(), valueMessage: String(form.get("message")).trim() };
     storeDeserializers(id, topic, { ...selected, ...type, valueDeserializer: "auto" });
     set({ ...type, valueDeserializer: "auto" });
   };
 
   const committed = view.isolation === "read_committed";
-  const changed = [(key !== "auto" || value !== "auto") && `${key} / ${value}`, committed && "committed"].filter(Boolean).join(", ");
+  const customized = key !== "auto" || value !== "auto";
+  const summary = [customized && `${key} / ${value}`, committed && "committed"].filter(Boolean).join(", ");
   return (
-    <Popover label={changed ? `Options: ${changed}` : "Options"} name="Options">
-      {field("Key deserializer", "keyDeserializer")}
-      {field("Value deserializer", "valueDeserializer")}
+    <Popover label={summary ? `Options: ${summary}` : "Options"} name="Options">
+      {deserializerField("Key deserializer", "keyDeserializer")}
+      {deserializerField("Value deserializer", "valueDeserializer")}
       {(schemaRegistry || selected.protoSubject) && (
-        <form className="stack tight" action={nameType}>
+        <form className="stack tight" action={applyProtobufType}>
           <Field label="Protobuf message" hint="For values without a schema ID">
             <input className="input" name="message" placeholder="shop.Order" defaultValue={selected.valueMessage} />
           </Field>

@@ -42,33 +42,35 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
   const [dialog, setDialog] = useState<"resend" | "edit">();
   const [redrive, setRedrive] = useState<Redrive>();
 
-  const at = selected.lastIndexOf("-");
-  const path = api(id, `/topics/${seg(topic)}/messages/${seg(selected.slice(0, at))}/${seg(selected.slice(at + 1))}`);
+  const dash = selected.lastIndexOf("-");
+  const partition = selected.slice(0, dash);
+  const offset = selected.slice(dash + 1);
+  const path = api(id, `/topics/${seg(topic)}/messages/${seg(partition)}/${seg(offset)}`);
   const loaded = useLoad(JSON.stringify([path, maxBytes, deserializers]), (signal) =>
-    get<Message>(path, { maxBytes: maxBytes, ...deserializers }, signal),
+    get<Message>(path, { maxBytes, ...deserializers }, signal),
   );
-  const more = maxBytes < fullBytes ? () => setMaxBytes(fullBytes) : undefined;
+  const showMore = maxBytes < fullBytes ? () => setMaxBytes(fullBytes) : undefined;
 
   return (
     <aside className={css.panel} aria-label="Record">
       <div className={css.panelHead}>
         <h2>
-          Partition {selected.slice(0, at)}, offset {selected.slice(at + 1)}
+          Partition {partition}, offset {offset}
         </h2>
         <button type="button" className="btn quiet small" aria-label="Close record" onClick={onClose}>
           <Icon name="close" />
         </button>
       </div>
       <Show of={loaded}>
-        {(m) => (
+        {(message) => (
           <>
             <div className="row">
-              {m.deadLetter && (
+              {message.deadLetter && (
                 <button
                   type="button"
                   className="btn small primary"
                   disabled={readOnly}
-                  onClick={() => setRedrive({ records: [{ partition: m.partition, offset: m.offset }] })}
+                  onClick={() => setRedrive({ records: [{ partition: message.partition, offset: message.offset }] })}
                 >
                   Redrive…
                 </button>
@@ -81,18 +83,24 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
               </button>
               <CopyButton text={location.href} label="Copy link to this record" />
             </div>
-            <PayloadView name="Key" payload={m.key} download={address(`${path}/key`)} onMore={more} />
-            <PayloadView name="Value" payload={m.value} download={address(`${path}/value`)} onMore={more} />
-            <Headers headers={m.headers} path={path} />
-            <MessageFacts message={m} />
+            <PayloadView name="Key" payload={message.key} download={address(`${path}/key`)} onMore={showMore} />
+            <PayloadView name="Value" payload={message.value} download={address(`${path}/value`)} onMore={showMore} />
+            <Headers headers={message.headers} path={path} />
+            <MessageFacts message={message} />
             <RecordsCommand
               topic={topic}
-              query={{ position: "offset", partitions: [m.partition], offset: m.offset, limit: 1, ...deserializers }}
+              query={{ position: "offset", partitions: [message.partition], offset: message.offset, limit: 1, ...deserializers }}
             />
             {redrive && <RedriveDialog topic={topic} request={redrive} onClose={() => setRedrive(undefined)} />}
-            {dialog === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setDialog(undefined)} />}
+            {dialog === "resend" && <ResendDialog topic={topic} message={message} onClose={() => setDialog(undefined)} />}
             {dialog === "edit" && (
-              <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setDialog(undefined)} onDone={onWritten} />
+              <ProduceDialog
+                topic={topic}
+                partitions={partitions}
+                template={message}
+                onClose={() => setDialog(undefined)}
+                onDone={onWritten}
+              />
             )}
           </>
         )}
@@ -118,12 +126,12 @@ function Headers({ headers, path }: { headers: Header[]; path: string }) {
             </tr>
           </thead>
           <tbody>
-            {headers.map((h, i) => (
+            {headers.map((header, i) => (
               <tr key={i}>
-                <td className="muted">{h.name}&nbsp;</td>
+                <td className="muted">{header.name}&nbsp;</td>
                 <td>
-                  {oneLine(h.value)}{" "}
-                  {h.value.truncated && (
+                  {oneLine(header.value)}{" "}
+                  {header.value.truncated && (
                     <a href={address(`${path}/header-${i}`)} download>
                       download
                     </a>
@@ -138,21 +146,27 @@ function Headers({ headers, path }: { headers: Header[]; path: string }) {
   );
 }
 
-function MessageFacts({ message: m }: { message: Message }) {
+function MessageFacts({ message }: { message: Message }) {
   const { zone } = useSettings();
+  const outcomeText = message.outcome === "committed" ? "committed" : ""; // "aborted" and "open" have a badge
+
   return (
     <Facts
       facts={[
-        [m.logAppendTime ? "Log append time" : "Create time", <span key={messageId(m)}>{time(m.timestamp, zone)}</span>, "time"],
-        ["Compression", m.compression],
-        ["Leader epoch", m.leaderEpoch],
-        ["Producer", m.producerId === "-1" ? "not idempotent" : `${m.producerId}, epoch ${m.producerEpoch}`],
+        [
+          message.logAppendTime ? "Log append time" : "Create time",
+          <span key={messageId(message)}>{time(message.timestamp, zone)}</span>,
+          "time",
+        ],
+        ["Compression", message.compression],
+        ["Leader epoch", message.leaderEpoch],
+        ["Producer", message.producerId === "-1" ? "not idempotent" : `${message.producerId}, epoch ${message.producerEpoch}`],
         [
           "Transaction",
-          m.transactional ? (
+          message.transactional ? (
             <>
-              <OutcomeBadge message={m} />
-              {m.outcome === "committed" ? "committed" : m.outcome ? "" : "yes"}
+              <OutcomeBadge message={message} />
+              {message.outcome ? outcomeText : "yes"}
             </>
           ) : (
             "no"

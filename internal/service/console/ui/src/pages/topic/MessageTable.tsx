@@ -26,17 +26,18 @@ interface Props {
 export const OnDeadLetter = createContext<(found: true) => void>(() => undefined);
 
 /** A table of records. Clicking a row opens its details; the arrow keys move between records and Escape closes the details. */
-export function MessageTable(p: Props) {
+export function MessageTable(props: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
-  const reveal = useArrowKeys(p);
+  const reveal = useArrowKeys(props);
 
-  const shape = phone ? { rowHeight: 52, headless: true } : p.selected ? {} : { minWidth: 720 + 120 * p.view.fields.length };
+  const wideShape = props.selected ? {} : { minWidth: 720 + 120 * props.view.fields.length };
+  const shape = phone ? { rowHeight: 52, headless: true } : wideShape;
 
   // A live tail can hold 100,000 records, too many to inspect on each render.
-  const first = Array.from({ length: Math.min(p.total, 500) }, (_, i) => p.row(i));
-  const problem = first.flatMap((m) => [m?.value, m?.key]).find((part) => part?.schema && part.error)?.error;
-  const hasDeadLetter = first.some((m) => m?.deadLetter);
+  const sample = Array.from({ length: Math.min(props.total, 500) }, (_, i) => props.row(i));
+  const schemaError = sample.flatMap((m) => [m?.value, m?.key]).find((part) => part?.schema && part.error)?.error;
+  const hasDeadLetter = sample.some((m) => m?.deadLetter);
 
   const onDeadLetter = useContext(OnDeadLetter);
   useEffect(() => {
@@ -45,20 +46,20 @@ export function MessageTable(p: Props) {
 
   return (
     <>
-      {problem && <Note level="warning">Some records are shown as raw bytes. {problem}</Note>}
+      {schemaError && <Note level="warning">Some records are shown as raw bytes. {schemaError}</Note>}
       <DataTable
         key={phone ? "phone" : "wide"}
         label="Records"
-        columns={phone ? compactColumns(zone, p) : columns(zone, p)}
-        total={p.total}
+        columns={phone ? compactColumns(zone, props) : columns(zone, props)}
+        total={props.total}
         partial
-        row={p.row}
+        row={props.row}
         rowKey={messageId}
         rowHeight={32}
-        selected={(m) => messageId(m) === p.selected}
-        onRow={p.onOpen}
+        selected={(m) => messageId(m) === props.selected}
+        onRow={props.onOpen}
         reveal={reveal}
-        empty={p.empty}
+        empty={props.empty}
         height="calc(100vh - 300px)"
         {...shape}
       />
@@ -76,16 +77,9 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
 
     const onKey = (e: KeyboardEvent) => {
       const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-      if (
-        (!step && e.key !== "Escape") ||
-        e.defaultPrevented ||
-        e.ctrlKey ||
-        e.metaKey ||
-        e.altKey ||
-        typing(e.target) ||
-        document.querySelector("dialog[open], :popover-open")
-      )
-        return;
+      if (!step && e.key !== "Escape") return;
+      if (e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey) return;
+      if (typing(e.target) || document.querySelector("dialog[open], :popover-open")) return;
 
       if (!step) return onClose();
       if (e.target instanceof Element && e.target.closest("pre")) return; // let the arrow keys scroll it
@@ -95,10 +89,10 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
       let at = 0;
       while (at < total && (row(at) === undefined || messageId(row(at)!) !== selected)) at++;
       const next = at < total ? at + step : 0;
-      const m = row(next);
-      if (!m) return;
+      const message = row(next);
+      if (!message) return;
       setReveal({ index: next });
-      onOpen(m);
+      onOpen(message);
     };
 
     addEventListener("keydown", onKey);
@@ -107,15 +101,15 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
   return reveal;
 }
 
-function OpenButton({ message: m, onOpen, at }: { message: Message; onOpen: (m: Message) => void; at?: string }) {
+function OpenButton({ message, onOpen, at }: { message: Message; onOpen: (message: Message) => void; at?: string }) {
   return (
     <button
       type="button"
       className={css.open}
-      aria-label={`Open partition ${m.partition} offset ${m.offset}${at ? ` at ${at}` : ""}`}
-      onClick={() => onOpen(m)}
+      aria-label={`Open partition ${message.partition} offset ${message.offset}${at ? ` at ${at}` : ""}`}
+      onClick={() => onOpen(message)}
     >
-      {at ?? m.offset}
+      {at ?? message.offset}
     </button>
   );
 }
@@ -182,43 +176,44 @@ function compactColumns(zone: Zone, { view, onOpen }: Props): Column<Message>[] 
   ];
 }
 
-function Value({ message: m, q }: { message: Message; q: string }) {
-  if (m.control) return <span className={css.null}>transaction {m.control}</span>;
-  if (m.note) return <>{m.note}</>;
+function Value({ message, q }: { message: Message; q: string }) {
+  if (message.control) return <span className={css.null}>transaction {message.control}</span>;
+  if (message.note) return <>{message.note}</>;
   return (
     <>
-      <OutcomeBadge message={m} />
-      {m.deadLetter && <span className={`${css.outcome} ${css.deadLetter}`}>dead letter</span>}
-      <Line payload={m.value} q={q} tombstone />
+      <OutcomeBadge message={message} />
+      {message.deadLetter && <span className={`${css.outcome} ${css.deadLetter}`}>dead letter</span>}
+      <Line payload={message.value} q={q} tombstone />
     </>
   );
 }
 
 /** Shows a badge on a record whose transaction is aborted or still open. */
-export function OutcomeBadge({ message: m }: { message: Message }) {
-  if (m.outcome !== "aborted" && m.outcome !== "open") return null;
+export function OutcomeBadge({ message }: { message: Message }) {
+  if (message.outcome !== "aborted" && message.outcome !== "open") return null;
   return (
     <span
-      className={`${css.outcome} ${css[m.outcome]}`}
+      className={`${css.outcome} ${css[message.outcome]}`}
       title={
-        m.outcome === "aborted"
+        message.outcome === "aborted"
           ? "The transaction was aborted. read_committed consumers will skip this record."
           : "The transaction is still open."
       }
     >
-      {m.outcome}
+      {message.outcome}
     </span>
   );
 }
 
-function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: string; tombstone?: boolean }) {
-  if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null (tombstone)" : "null"}</span>;
-  if (p.size === 0 && p.text === undefined) return <span className={css.nothing}>empty</span>;
+function Line({ payload, q, tombstone = false }: { payload: Payload; q: string; tombstone?: boolean }) {
+  if (payload.null)
+    return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null (tombstone)" : "null"}</span>;
+  if (payload.size === 0 && payload.text === undefined) return <span className={css.nothing}>empty</span>;
   return (
-    <span className="mono" title={p.error ?? (p.schema && schemaName(p.schema))}>
-      {p.error && <span className={css.nothing}>not decoded</span>}
-      {p.error && " "}
-      <Highlighted text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />
+    <span className="mono" title={payload.error ?? (payload.schema && schemaName(payload.schema))}>
+      {payload.error && <span className={css.nothing}>not decoded</span>}
+      {payload.error && " "}
+      <Highlighted text={payload.hit ? `… ${payload.hit}` : oneLine(payload)} q={q} />
     </span>
   );
 }

@@ -27,7 +27,7 @@ interface Props {
 /** The Records tab of a topic: paged list, search or live tail. */
 export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const { id } = useCluster();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [generation, setGeneration] = useState(0); // incremented by Refresh
   const [copying, setCopying] = useState(false);
 
@@ -38,17 +38,26 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
 
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
-  const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
-  const close = () => ((history.state as { opened?: boolean } | null)?.opened ? history.back() : set({ message: null }, true));
+  const open = (m: Message) => setQuery({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
+  const close = () => {
+    const pushedByOpen = (history.state as { opened?: boolean } | null)?.opened;
+    if (pushedByOpen) history.back();
+    else setQuery({ message: null }, true);
+  };
 
   // The list starts again whenever its key changes. A produce request changes it too, except for a live tail, which receives the records.
   const [seen, setSeen] = useState({ written, turn: 0 });
   if (seen.written !== written) setSeen({ written, turn: seen.turn + 1 });
-  const key = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.turn]);
+  const listKey = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.turn]);
 
-  const exported = (format: "ndjson" | "csv", raw = false) =>
+  const exportUrl = (format: "ndjson" | "csv", raw = false) =>
     address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw }); // a limit of 0 exports all
-  const props = { topic, view, selected, onOpen: open, onClose: close };
+  const listProps = { topic, view, selected, onOpen: open, onClose: close };
+  const list = () => {
+    if (view.position === "live") return <LiveTail key={listKey} {...listProps} />;
+    if (view.q || view.filter) return <MessageScan key={listKey} {...listProps} />;
+    return <MessagePages key={listKey} {...listProps} onProduce={() => setQuery({ produce: "1" })} />;
+  };
 
   return (
     <div className="stack">
@@ -56,17 +65,17 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         view={view}
         topic={topic}
         partitions={partitions}
-        set={set}
+        set={setQuery}
         onRefresh={() => setGeneration(generation + 1)}
         more={
           <div className="stack tight">
-            <a className="btn small" href={exported("ndjson")} download>
+            <a className="btn small" href={exportUrl("ndjson")} download>
               Export NDJSON
             </a>
-            <a className="btn small" href={exported("csv")} download>
+            <a className="btn small" href={exportUrl("csv")} download>
               Export CSV
             </a>
-            <a className="btn small" href={exported("ndjson", true)} download title="NDJSON with the original bytes, without decoding">
+            <a className="btn small" href={exportUrl("ndjson", true)} download title="NDJSON with the original bytes, without decoding">
               Export raw bytes
             </a>
             <button type="button" className="btn small" onClick={() => setCopying(true)}>
@@ -76,13 +85,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         }
       />
       <div className={`${css.split} ${selected ? css.withPanel : ""}`}>
-        {view.position === "live" ? (
-          <LiveTail key={key} {...props} />
-        ) : view.q || view.filter ? (
-          <MessageScan key={key} {...props} />
-        ) : (
-          <MessagePages key={key} {...props} onProduce={() => set({ produce: "1" })} />
-        )}
+        {list()}
         {selected && (
           <MessagePanel
             key={selected}

@@ -23,48 +23,49 @@ interface Props {
 }
 
 /** Edits the key or value of a record as text or hex, and distinguishes null from empty. */
-export function PartField({ label, part: p, onChange, nullMeaning, hint, error, rows, first, source, onToggleSchema }: Props) {
-  const lines = rows !== undefined || Boolean(p.schema);
-  if (p.long) return <LargePart label={label} part={p} onChange={onChange} source={source} lines={lines} />;
+export function PartField({ label, part, onChange, nullMeaning, hint, error, rows, first, source, onToggleSchema }: Props) {
+  const lines = rows !== undefined || Boolean(part.schema);
+  if (part.long) return <LargePart label={label} part={part} onChange={onChange} source={source} lines={lines} />;
 
-  const other = toggleHex(p, lines);
-  const now = bytesOfPart(p);
-  const type = (text: string) => onChange({ ...p, text, kept: undefined, example: undefined });
+  const toggled = toggleHex(part, lines);
+  const data = bytesOfPart(part);
+  const edit = (text: string) => onChange({ ...part, text, kept: undefined, example: undefined });
 
-  const props = {
-    className: `input ${p.hex || lines ? "mono" : ""}`,
-    value: p.text,
+  const emptyMeaning = part.none ? `null: ${nullMeaning}` : "empty: 0 bytes";
+  const inputProps = {
+    className: `input ${part.hex || lines ? "mono" : ""}`,
+    value: part.text,
     spellCheck: false,
     autoComplete: "off",
-    placeholder: p.hex ? "00 ff …" : p.none ? `null: ${nullMeaning}` : "empty: 0 bytes",
+    placeholder: part.hex ? "00 ff …" : emptyMeaning,
     "data-first": first || undefined,
-    onChange: (e: { target: { value: string } }) => type(e.target.value),
+    onChange: (e: { target: { value: string } }) => edit(e.target.value),
   };
-  const input: ReactElement<object> = lines ? <textarea rows={rows ?? 3} {...props} /> : <input {...props} />;
+  const input: ReactElement<object> = lines ? <textarea rows={rows ?? 3} {...inputProps} /> : <input {...inputProps} />;
 
   const aside = (
     <span className={css.aside}>
-      {p.text === "" ? (
+      {part.text === "" ? (
         <select
           className="input small"
           aria-label={`Send an empty ${label.toLowerCase()} as`}
-          value={p.none ? "null" : "empty"}
-          onChange={(e) => onChange({ ...p, none: e.target.value === "null", kept: undefined })}
+          value={part.none ? "null" : "empty"}
+          onChange={(e) => onChange({ ...part, none: e.target.value === "null", kept: undefined })}
         >
           <option value="null">null ({nullMeaning})</option>
           <option value="empty">empty (0 bytes)</option>
         </select>
       ) : (
-        now && !p.schema && <span className="muted">{bytes(now.length)}</span>
+        data && !part.schema && <span className="muted">{bytes(data.length)}</span>
       )}
       <button
         type="button"
         className="btn small quiet"
-        aria-pressed={p.hex}
+        aria-pressed={part.hex}
         aria-label={`${label} as hex`}
-        title={p.hex && !other ? "This data cannot be shown as text" : undefined}
-        disabled={!other || Boolean(p.schema)}
-        onClick={() => other && onChange(other)}
+        title={part.hex && !toggled ? "This data cannot be shown as text" : undefined}
+        disabled={!toggled || Boolean(part.schema)}
+        onClick={() => toggled && onChange(toggled)}
       >
         hex
       </button>
@@ -72,7 +73,7 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
         <button
           type="button"
           className="btn small quiet"
-          aria-pressed={Boolean(p.schema)}
+          aria-pressed={Boolean(part.schema)}
           aria-label={`${label} with schema`}
           title="Serialize with a schema from the registry"
           onClick={onToggleSchema}
@@ -88,32 +89,21 @@ export function PartField({ label, part: p, onChange, nullMeaning, hint, error, 
       <Field
         label={label}
         aside={aside}
-        hint={p.hex ? "Hex, two digits per byte" : hint}
-        error={error ?? (now === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
+        hint={part.hex ? "Hex, two digits per byte" : hint}
+        error={error ?? (data === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
       >
         {input}
       </Field>
-      {p.schema && <SchemaPicker label={label} part={{ ...p, schema: p.schema }} onChange={onChange} />}
+      {part.schema && <SchemaPicker label={label} part={{ ...part, schema: part.schema }} onChange={onChange} />}
     </div>
   );
 }
 
 /** A part that is too large to edit inline and is sent unchanged. */
-function LargePart({
-  label,
-  part: p,
-  onChange,
-  source,
-  lines,
-}: {
-  label: string;
-  part: Part;
-  onChange: (part: Part) => void;
-  source?: string;
-  lines: boolean;
-}) {
+function LargePart({ label, part, onChange, source, lines }: Pick<Props, "label" | "part" | "onChange" | "source"> & { lines: boolean }) {
   const [problem, setProblem] = useState("");
-  const { size, binary } = p.long!;
+  const { size, binary } = part.long!;
+
   const edit = async () => {
     try {
       const response = await fetch(source!);
@@ -123,6 +113,7 @@ function LargePart({
       setProblem("Failed to load the full data.");
     }
   };
+
   return (
     <div className="stack tight" role="group" aria-label={label}>
       <strong>{label}</strong>

@@ -17,36 +17,36 @@ import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTrans
 import { Placement } from "./Placement.tsx";
 
 /** Shows the leader, replicas, ISR and offsets of each partition, with live updates. */
-export function PartitionsTab({ topic: t }: { topic: Topic }) {
+export function PartitionsTab({ topic }: { topic: Topic }) {
   const { denied } = useCluster();
   const [electing, setElecting] = useState(false);
-  const blockers = useBlockers(t.name);
+  const blockers = useBlockers(topic.name);
 
-  const notPreferred = t.partitionList.filter((p) => !p.preferred).length;
+  const notPreferred = topic.partitionList.filter((p) => !p.preferred).length;
   return (
     <div className="stack">
       <div className="row">
         <span className="muted">
           <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and <Term name="isr">ISR</Term>
-          {t.minIsr > 0 && <>; min.insync.replicas is {t.minIsr}</>}
+          {topic.minIsr > 0 && <>; min.insync.replicas is {topic.minIsr}</>}
         </span>
         <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
           Elect leaders…
         </button>
         {notPreferred > 0 && <Status level="info">{notPreferred} without their preferred leader</Status>}
       </div>
-      <BlockingTransactions topic={t.name} blockers={blockers} />
-      <Placement partitions={t.partitionList} />
+      <BlockingTransactions topic={topic.name} blockers={blockers} />
+      <Placement partitions={topic.partitionList} />
       <DataTable
         label="Partitions"
-        columns={columns(blockers, t.exact)}
-        total={t.partitionList.length}
-        row={(i) => t.partitionList[i]}
+        columns={columns(blockers, topic.exact)}
+        total={topic.partitionList.length}
+        row={(i) => topic.partitionList[i]}
         rowKey={(p) => String(p.partition)}
         minWidth={900}
       />
-      {t.tiered && <TopicStorage topic={t.name} />}
-      {electing && <Elect topic={t} onClose={() => setElecting(false)} />}
+      {topic.tiered && <TopicStorage topic={topic.name} />}
+      {electing && <Elect topic={topic} onClose={() => setElecting(false)} />}
     </div>
   );
 }
@@ -120,16 +120,16 @@ const columns = (blockers: ReadonlyMap<number, Blocker>, exact: boolean): Column
   { id: "in", title: "Records in", width: "80px", num: true, value: (p) => amount(p.in), cell: (p) => rate(p.in) },
 ];
 
-function stateOf(p: Partition, blocker?: Blocker): { level: Level; label: string; blockedBy?: string } {
-  if (p.leader < 0) return { level: "bad", label: "no leader" };
-  if (p.replicas.some((r) => r.adding || r.removing)) return { level: "info", label: "reassigning" };
+function stateOf(partition: Partition, blocker?: Blocker): { level: Level; label: string; blockedBy?: string } {
+  if (partition.leader < 0) return { level: "bad", label: "no leader" };
+  if (partition.replicas.some((r) => r.adding || r.removing)) return { level: "info", label: "reassigning" };
 
-  const out = p.replicas.filter((r) => !r.inSync).length;
-  if (out > 0) return { level: "warning", label: `${out} out of sync` };
+  const outOfSync = partition.replicas.filter((r) => !r.inSync).length;
+  if (outOfSync > 0) return { level: "warning", label: `${outOfSync} out of sync` };
   if (blocker && (blocker.at.hanging || blocker.at.groups.length > 0)) {
     return { level: "warning", label: "blocked", blockedBy: blocker.transaction.producerId };
   }
-  return p.staleSince === undefined ? { level: "good", label: "in sync" } : { level: "unknown", label: "unknown" };
+  return partition.staleSince === undefined ? { level: "good", label: "in sync" } : { level: "unknown", label: "unknown" };
 }
 
 function State({ partition, blocker }: { partition: Partition; blocker?: Blocker }) {
@@ -138,7 +138,7 @@ function State({ partition, blocker }: { partition: Partition; blocker?: Blocker
   return <Status level={level}>{blockedBy ? <Link href={to.transaction(id, blockedBy)}>{label}</Link> : label}</Status>;
 }
 
-function Elect({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
+function Elect({ topic, onClose }: { topic: Topic; onClose: () => void }) {
   const { id } = useCluster();
   const [unclean, setUnclean] = useState(false);
   return (
@@ -147,7 +147,7 @@ function Elect({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
       action="Elect"
       danger={unclean}
       onClose={onClose}
-      change={{ method: "POST", path: api(id, `/topics/${seg(t.name)}/elect-leaders`), body: { unclean } }}
+      change={{ method: "POST", path: api(id, `/topics/${seg(topic.name)}/elect-leaders`), body: { unclean } }}
     >
       <p>
         Leadership of each partition will move to its <Term name="preferredLeader">preferred leader</Term> if that replica is in sync.

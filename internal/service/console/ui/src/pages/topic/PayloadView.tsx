@@ -4,7 +4,7 @@ import { failure } from "../../api/client.ts";
 import type { Payload, RecordSchema } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { bytes } from "../../lib/format.ts";
-import { parseJson, prettyJson } from "../../lib/json.ts";
+import { type Json, parseJson, prettyJson } from "../../lib/json.ts";
 import { bytesOf, hexDump } from "../../lib/message.ts";
 import { CopyButton } from "../../parts/Command.tsx";
 import { JsonTree } from "../../parts/JsonTree.tsx";
@@ -24,22 +24,25 @@ interface Props {
 }
 
 /** Shows a key or a value in a selectable mode. Content is always rendered as text, never as markup. */
-export function PayloadView({ name, payload: p, download, onMore }: Props) {
-  const decoded = p.text !== undefined;
-  const textTruncated = decoded ? p.textTruncated : p.truncated;
-  const json = useMemo(() => (p.format === "json" && !textTruncated ? parseJson(p.text ?? p.data) : undefined), [p, textTruncated]);
+export function PayloadView({ name, payload, download, onMore }: Props) {
+  const decoded = payload.text !== undefined;
+  const textTruncated = decoded ? payload.textTruncated : payload.truncated;
+  const json = useMemo(
+    () => (payload.format === "json" && !textTruncated ? parseJson(payload.text ?? payload.data) : undefined),
+    [payload, textTruncated],
+  );
 
   const [selected, setSelected] = useState<Mode>();
   // The first mode is the default.
   const modes: Mode[] = [
     ...(json ? (["tree", "pretty"] as const) : []),
     ...(decoded ? (["decoded"] as const) : []),
-    ...(p.encoding === "text" ? (["raw"] as const) : []),
+    ...(payload.encoding === "text" ? (["raw"] as const) : []),
     "hex",
   ];
   const mode = selected && modes.includes(selected) ? selected : modes[0]!;
 
-  if (p.null)
+  if (payload.null)
     return (
       <section className="stack tight">
         <h3>{name}</h3>
@@ -48,12 +51,12 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
     );
 
   const showsBytes = mode === "hex" || mode === "raw";
-  const text = mode === "hex" ? hexDump(bytesOf(p)) : mode === "raw" ? p.data : mode === "decoded" ? p.text! : prettyJson(json!);
+  const text = textOf(payload, mode, json);
 
   /** Returns the complete data in the selected mode, downloading it if the payload is truncated. */
   const fullText = async () => {
-    let data = bytesOf(p);
-    if (p.truncated) {
+    let data = bytesOf(payload);
+    if (payload.truncated) {
       const response = await fetch(download, { credentials: "same-origin" });
       if (!response.ok) throw await failure(response);
       data = new Uint8Array(await response.arrayBuffer());
@@ -66,13 +69,19 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
       <div className="row">
         <h3>{name}</h3>
         <span className="muted">
-          {bytes(p.size)}
-          {decoded && p.deserializer && !p.schema && ` · ${deserializerLabels[p.deserializer]}`}
+          {bytes(payload.size)}
+          {decoded && payload.deserializer && !payload.schema && ` · ${deserializerLabels[payload.deserializer]}`}
         </span>
         <span className={css.views} role="group" aria-label={`${name} display mode`}>
-          {modes.map((f) => (
-            <button key={f} type="button" className="btn small quiet" aria-pressed={f === mode} onClick={() => setSelected(f)}>
-              {f}
+          {modes.map((option) => (
+            <button
+              key={option}
+              type="button"
+              className="btn small quiet"
+              aria-pressed={option === mode}
+              onClick={() => setSelected(option)}
+            >
+              {option}
             </button>
           ))}
         </span>
@@ -81,8 +90,8 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
           Download
         </a>
       </div>
-      {p.schema && (decoded || p.schema.subject) && <SchemaLine schema={p.schema} />}
-      {p.error && <Note level="warning">{p.error}</Note>}
+      {payload.schema && (decoded || payload.schema.subject) && <SchemaLine schema={payload.schema} />}
+      {payload.error && <Note level="warning">{payload.error}</Note>}
       {mode === "tree" ? (
         <JsonTree value={json!} />
       ) : (
@@ -90,9 +99,9 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
           {text}
         </pre>
       )}
-      {(showsBytes ? p.truncated : textTruncated) && (
+      {(showsBytes ? payload.truncated : textTruncated) && (
         <p className="muted">
-          Truncated. Full size: {bytes(p.size)}.{" "}
+          Truncated. Full size: {bytes(payload.size)}.{" "}
           {onMore && (
             <button type="button" className="btn small" onClick={onMore}>
               Show more
@@ -104,15 +113,22 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
   );
 }
 
+/** Returns the text of a payload in a mode that it supports. For the tree, that is the text to copy. */
+function textOf(payload: Payload, mode: Mode, json: Json | undefined): string {
+  if (mode === "hex") return hexDump(bytesOf(payload));
+  if (mode === "raw") return payload.data;
+  return mode === "decoded" ? payload.text! : prettyJson(json!);
+}
+
 /** Names the schema of a key or value, and links to it. */
-function SchemaLine({ schema: s }: { schema: RecordSchema }) {
+function SchemaLine({ schema }: { schema: RecordSchema }) {
   const { id } = useCluster();
   return (
     <p className={`muted ${css.schema}`}>
-      {s.type && `${typeLabels[s.type]} · `}
-      {s.subject ? <Link href={to.subject(id, s.subject, s.version)}>{schemaName(s)}</Link> : schemaName(s)}
-      {s.inHeader && " (in a header)"}
-      {s.message && ` · ${s.message}`}
+      {schema.type && `${typeLabels[schema.type]} · `}
+      {schema.subject ? <Link href={to.subject(id, schema.subject, schema.version)}>{schemaName(schema)}</Link> : schemaName(schema)}
+      {schema.inHeader && " (in a header)"}
+      {schema.message && ` · ${schema.message}`}
     </p>
   );
 }

@@ -49,11 +49,11 @@ export function Placement({ partitions }: { partitions: Partition[] }) {
       </div>
       <div className={css.legend} aria-hidden="true">
         {(Object.keys(kinds) as Kind[])
-          .filter((k) => used.has(k))
-          .map((k) => (
-            <span key={k}>
-              <i className={`${css.cell} ${css[k]}`}>{kinds[k][0]}</i>
-              {kinds[k][1]}
+          .filter((kind) => used.has(kind))
+          .map((kind) => (
+            <span key={kind}>
+              <i className={`${css.cell} ${css[kind]}`}>{kinds[kind][0]}</i>
+              {kinds[kind][1]}
             </span>
           ))}
         {partitions.length > maxPartitions && (

@@ -49,15 +49,6 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
 
-  const { text, hex } = draft.value;
-  const json = draft.value.schema
-    ? "JSON, which is validated and serialized with the schema"
-    : !hex && !draft.eachLine && /^\s*[[{]/.test(text)
-      ? parseJson(text)
-        ? "Valid JSON"
-        : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type"
-      : undefined;
-
   return (
     <ChangeDialog<Produced>
       title={template ? `Edit and send to ${topic}` : `Produce to ${topic}`}
@@ -91,7 +82,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             rows={8}
             first
             source={source("value")}
-            hint={valueMessage && !draft.value.schema ? `JSON, which is serialized as ${valueMessage} without a schema ID` : json}
+            hint={valueHint(draft, valueMessage)}
             error={fieldError(dryRun, "messages.0.value")}
             onToggleSchema={toggleSchema("value")}
           />
@@ -132,21 +123,33 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   );
 }
 
+/** Says how the value will be sent, if it is serialized or looks like JSON. */
+function valueHint({ value, eachLine }: Draft, valueMessage: string | undefined): string | undefined {
+  if (value.schema) return "JSON, which is validated and serialized with the schema";
+  if (valueMessage) return `JSON, which is serialized as ${valueMessage} without a schema ID`;
+  if (value.hex || eachLine || !/^\s*[[{]/.test(value.text)) return undefined;
+  return parseJson(value.text) ? "Valid JSON" : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type";
+}
+
 /** Selects the topic's subjects for the parts that the user has not filled in yet, unless they are Protobuf without a schema ID. */
-function withDefaultSchemas(d: Draft, v: TopicSubjects, named: boolean): Draft {
-  const choose = (p: Part, subject: string) =>
-    p.schema === undefined && p.text === "" && v.subjects.some((s) => s.name === subject && !s.problem) ? withSchema(p, subject) : p;
+function withDefaultSchemas(draft: Draft, subjects: TopicSubjects, hasProtobufType: boolean): Draft {
+  const choose = (part: Part, subject: string) => {
+    const untouched = part.schema === undefined && part.text === "";
+    const usable = subjects.subjects.some((s) => s.name === subject && !s.problem);
+    return untouched && usable ? withSchema(part, subject) : part;
+  };
+
   return {
-    ...d,
-    key: choose(d.key, v.keySubject),
-    value: named || v.valueNamed ? { ...d.value, schema: undefined } : choose(d.value, v.valueSubject),
+    ...draft,
+    key: choose(draft.key, subjects.keySubject),
+    value: hasProtobufType || subjects.valueNamed ? { ...draft.value, schema: undefined } : choose(draft.value, subjects.valueSubject),
   };
 }
 
 /** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */
-function toggled(p: Part, part: PayloadPart, subject: string, template?: Message): Part {
-  const original = template?.[part];
-  if (original?.editable) return partOf(p.schema ? { ...original, editable: undefined } : original, part === "value");
-  if (!p.schema) return withSchema(p, subject);
-  return { ...(part === "key" ? noPart : emptyPart), text: p.example ? "" : p.text, schema: null };
+function toggled(part: Part, name: PayloadPart, subject: string, template?: Message): Part {
+  const original = template?.[name];
+  if (original?.editable) return partOf(part.schema ? { ...original, editable: undefined } : original, name === "value");
+  if (!part.schema) return withSchema(part, subject);
+  return { ...(name === "key" ? noPart : emptyPart), text: part.example ? "" : part.text, schema: null };
 }

@@ -10,30 +10,30 @@ import { Term } from "../../parts/Term.tsx";
 const maxListed = 32;
 
 /** Shows the partitions and offsets of the records that were just produced. */
-export function ProduceResult({ topic, result: r, onClose }: { topic: string; result: Produced; onClose: () => void }) {
+export function ProduceResult({ topic, result, onClose }: { topic: string; result: Produced; onClose: () => void }) {
   const { id } = useCluster();
-  const at = (p: WrittenRange) => `${to.topic(id, topic)}?from=offset&partitions=${p.partition}&offset=${p.first}`;
+  const linkTo = (range: WrittenRange) => `${to.topic(id, topic)}?from=offset&partitions=${range.partition}&offset=${range.first}`;
   return (
-    <Note level={r.failed > 0 ? "warning" : "good"}>
+    <Note level={result.failed > 0 ? "warning" : "good"}>
       <div className="row">
         <span>
-          {plural(r.written, "record")} written to {plural(r.partitions.length, "partition")}
-          {r.failed > 0 && `, ${count(r.failed)} failed: ${r.problem ?? ""}`}:
+          {plural(result.written, "record")} written to {plural(result.partitions.length, "partition")}
+          {result.failed > 0 && `, ${count(result.failed)} failed: ${result.problem ?? ""}`}:
         </span>
         <button type="button" className="btn quiet small" aria-label="Dismiss produce result" onClick={onClose}>
           <Icon name="close" size={14} />
         </button>
       </div>
       <ul className="places" aria-label="Produced records by partition">
-        {r.partitions.slice(0, maxListed).map((p) => (
-          <li key={p.partition}>
-            <Link href={at(p)}>partition {p.partition}</Link>:{" "}
-            {p.first === p.last ? `offset ${count(p.first)}` : `offsets ${count(p.first)} to ${count(p.last)}`}
-            {p.count > 1 && <span className="muted"> ({count(p.count)})</span>}
+        {result.partitions.slice(0, maxListed).map((range) => (
+          <li key={range.partition}>
+            <Link href={linkTo(range)}>partition {range.partition}</Link>:{" "}
+            {range.first === range.last ? `offset ${count(range.first)}` : `offsets ${count(range.first)} to ${count(range.last)}`}
+            {range.count > 1 && <span className="muted"> ({count(range.count)})</span>}
           </li>
         ))}
       </ul>
-      {r.partitions.length > maxListed && <p className="muted">and {r.partitions.length - maxListed} more</p>}
+      {result.partitions.length > maxListed && <p className="muted">and {result.partitions.length - maxListed} more</p>}
       <span className="muted">
         Learn how the <Term name="key">key</Term> determines the <Term name="partition">partition</Term>.
       </span>

@@ -10,24 +10,21 @@ import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 
-/** Previews a redrive with a dry run, asks for confirmation and runs it. */
-export function RedriveDialog({
-  topic,
-  request,
-  onClose,
-  onDone,
-}: {
+interface Props {
   topic: string;
   request: Redrive;
   onClose: () => void;
   onDone?: () => void;
-}) {
+}
+
+/** Previews a redrive with a dry run, asks for confirmation and runs it. */
+export function RedriveDialog({ topic, request, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [again, setAgain] = useState(false);
   const [byKey, setByKey] = useState(false);
-  const [counted, setCounted] = useState<RedriveProgress>();
+  const [dryRunProgress, setDryRunProgress] = useState<RedriveProgress>();
   const [dryRun, setDryRun] = useState<RedriveEnd>();
-  const [before, setBefore] = useState(0);
+  const [alreadyRedriven, setAlreadyRedriven] = useState(0);
   const [progress, setProgress] = useState<RedriveProgress>();
   const [error, setError] = useState<ApiError>();
   const running = useRef<AbortController>(null);
@@ -41,12 +38,12 @@ export function RedriveDialog({
     setDryRun(undefined);
     setError(undefined);
     readNdjson<RedriveEvent>(address(path, { dryRun: true }), { ...request, again, byKey }, stop.signal, (e) => {
-      if (e.progress) setCounted(e.progress);
+      if (e.progress) setDryRunProgress(e.progress);
       if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
       if (e.end) {
         setDryRun(e.end);
         // Only a run that skips the records that were already redriven counts them. The count is kept, because the checkbox depends on it.
-        if (!again) setBefore(Number(e.end.before));
+        if (!again) setAlreadyRedriven(Number(e.end.before));
       }
     }).catch((e: unknown) => !stop.signal.aborted && setError(ApiError.of(e)));
     return () => stop.abort();
@@ -62,11 +59,9 @@ export function RedriveDialog({
         if (e.progress) setProgress(e.progress);
         if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
         if (e.end) {
-          toast(
-            e.end.warnings.length > 0 || e.end.failed !== "0" ? "warning" : "good",
-            [e.end.message, ...e.end.warnings].join(" "),
-            e.end.command,
-          );
+          const { message, warnings, failed, command } = e.end;
+          const level = warnings.length > 0 || failed !== "0" ? "warning" : "good";
+          toast(level, [message, ...warnings].join(" "), command);
           onClose();
         }
       });
@@ -87,7 +82,7 @@ export function RedriveDialog({
   return (
     <Dialog title="Redrive dead letters" onClose={close}>
       {!dryRun && !error && !progress && (
-        <p role="status">Scanning{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>
+        <p role="status">Scanning{dryRunProgress ? `: ${count(dryRunProgress.seen)} of ${count(dryRunProgress.total)}` : "…"}</p>
       )}
       {dryRun && !progress && (
         <>
@@ -105,10 +100,14 @@ export function RedriveDialog({
               {w}
             </Note>
           ))}
-          {before > 0 && <Note level="warning">{before === 1 ? "1 record was" : `${count(before)} records were`} already redriven.</Note>}
+          {alreadyRedriven > 0 && (
+            <Note level="warning">
+              {alreadyRedriven === 1 ? "1 record was" : `${count(alreadyRedriven)} records were`} already redriven.
+            </Note>
+          )}
         </>
       )}
-      {before > 0 && !progress && <Check label="Include records that were already redriven" checked={again} onChange={setAgain} />}
+      {alreadyRedriven > 0 && !progress && <Check label="Include records that were already redriven" checked={again} onChange={setAgain} />}
       {!progress && <Check label="Partition by key instead of using the original partition" checked={byKey} onChange={setByKey} />}
       {progress && (
         <>

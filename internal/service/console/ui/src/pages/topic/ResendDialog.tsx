@@ -6,10 +6,10 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 
 /** Produces a copy of a record to the same or another topic. */
-export function ResendDialog({ topic, message: m, onClose }: { topic: string; message: Message; onClose: () => void }) {
+export function ResendDialog({ topic, message, onClose }: { topic: string; message: Message; onClose: () => void }) {
   const { id } = useCluster();
   const [target, setTarget] = useState(topic);
-  const body: Resend = { messages: [{ partition: m.partition, offset: m.offset }], topic: target };
+  const body: Resend = { messages: [{ partition: message.partition, offset: message.offset }], topic: target };
   return (
     <ChangeDialog<Produced>
       title="Resend record"

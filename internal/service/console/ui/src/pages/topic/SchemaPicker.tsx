@@ -21,16 +21,16 @@ interface Props {
 export function SchemaPicker({ label, part, onChange }: Props) {
   const { id } = useCluster();
 
-  const s = part.schema;
-  const name = useDebounced(s.subject ?? "");
+  const schema = part.schema;
+  const name = useDebounced(schema.subject ?? "");
   const subject = useLoad(subjectPath(id, name), async (signal) => (name ? get<Subject>(subjectPath(id, name), {}, signal) : undefined));
   // The loaded subject lags behind the input, which is debounced.
-  const found = subject.data?.name === s.subject ? subject.data : undefined;
-  const version = useVersion(found?.name ?? "", s.version).data;
+  const found = subject.data?.name === schema.subject ? subject.data : undefined;
+  const version = useVersion(found?.name ?? "", schema.version).data;
 
   const path = version && `${subjectPath(id, version.subject)}/versions/${version.version}/example`;
-  const loaded = useLoad(JSON.stringify([path, s.message]), async (signal) =>
-    path ? get<SchemaExample>(path, { message: s.message }, signal) : undefined,
+  const loaded = useLoad(JSON.stringify([path, schema.message]), async (signal) =>
+    path ? get<SchemaExample>(path, { message: schema.message }, signal) : undefined,
   );
   const example = loaded.data && formatted(loaded.data.json);
 
@@ -43,28 +43,28 @@ export function SchemaPicker({ label, part, onChange }: Props) {
     if (example !== undefined) refreshExample();
   }, [example]);
 
-  const select = (schema: RecordSchema) => onChange({ ...part, kept: undefined, schema });
-  const problem = s.subject === name ? (subject.error ?? loaded.error)?.message : undefined;
+  const select = (next: RecordSchema) => onChange({ ...part, kept: undefined, schema: next });
+  const problem = schema.subject === name ? (subject.error ?? loaded.error)?.message : undefined;
 
   return (
     <div className={`stack tight ${css.box}`} role="group" aria-label={`${label} schema`}>
       <div className={css.controls}>
         <Field label="Subject">
           <SubjectInput
-            value={s.subject ?? ""}
-            placeholder={s.id || s.guid ? `Schema ${s.id ?? s.guid}` : undefined}
-            onChange={(subject) => select({ subject, inHeader: s.inHeader })}
+            value={schema.subject ?? ""}
+            placeholder={schema.id || schema.guid ? `Schema ${schema.id ?? schema.guid}` : undefined}
+            onChange={(subject) => select({ subject, inHeader: schema.inHeader })}
           />
         </Field>
         <Field label="Version">
           <select
             className="input"
-            value={s.version ?? ""}
-            onChange={(e) => select({ subject: s.subject, version: Number(e.target.value) || undefined, inHeader: s.inHeader })}
+            value={schema.version ?? ""}
+            onChange={(e) => select({ subject: schema.subject, version: Number(e.target.value) || undefined, inHeader: schema.inHeader })}
           >
             <option value="">Latest{found && ` (${found.latest})`}</option>
             {found?.history
-              .filter((v) => !v.deleted || v.version === s.version)
+              .filter((v) => !v.deleted || v.version === schema.version)
               .reverse()
               .map((v) => (
                 <option key={v.version}>{v.version}</option>
@@ -73,7 +73,11 @@ export function SchemaPicker({ label, part, onChange }: Props) {
         </Field>
         {version && version.messages.length > 1 && (
           <Field label="Message">
-            <select className="input" value={s.message ?? version.messages[0]} onChange={(e) => select({ ...s, message: e.target.value })}>
+            <select
+              className="input"
+              value={schema.message ?? version.messages[0]}
+              onChange={(e) => select({ ...schema, message: e.target.value })}
+            >
               {version.messages.map((m) => (
                 <option key={m}>{m}</option>
               ))}
@@ -82,8 +86,8 @@ export function SchemaPicker({ label, part, onChange }: Props) {
         )}
         <Check
           label="Schema ID in header"
-          checked={s.inHeader ?? false}
-          onChange={(inHeader) => select({ ...s, inHeader, ...(s.subject && { id: undefined, guid: undefined }) })}
+          checked={schema.inHeader ?? false}
+          onChange={(inHeader) => select({ ...schema, inHeader, ...(schema.subject && { id: undefined, guid: undefined }) })}
         />
         <button type="button" className="btn" disabled={example === undefined} onClick={insert}>
           Insert example

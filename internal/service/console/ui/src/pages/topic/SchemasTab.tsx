@@ -20,12 +20,12 @@ export default function SchemasTab({ topic }: { topic: string }) {
 
   return (
     <Show of={loaded}>
-      {(v) => {
-        if (!v.registry.configured) return <NoRegistry />;
+      {(topicSubjects) => {
+        if (!topicSubjects.registry.configured) return <NoRegistry />;
 
-        const names = { value: v.valueSubject, key: v.keySubject };
+        const names = { value: topicSubjects.valueSubject, key: topicSubjects.keySubject };
         const buttons = (["value", "key"] as const)
-          .filter((part) => !v.subjects.some((s) => s.name === names[part]))
+          .filter((part) => !topicSubjects.subjects.some((s) => s.name === names[part]))
           .map((part) => (
             <button key={part} type="button" className="btn small" {...disabledBy(restriction)} onClick={() => setRegistering(part)}>
               Register {part} schema…
@@ -34,19 +34,19 @@ export default function SchemasTab({ topic }: { topic: string }) {
 
         return (
           <>
-            <RegistryNotice registry={v.registry} />
-            {v.subjects.length === 0 ? (
+            <RegistryNotice registry={topicSubjects.registry} />
+            {topicSubjects.subjects.length === 0 ? (
               <Empty title="No subjects for this topic" guide="use/schema-registry">
                 <p>
-                  By default, serializers register the schemas of this topic under <code>{v.valueSubject}</code> and{" "}
-                  <code>{v.keySubject}</code>.
+                  By default, serializers register the schemas of this topic under <code>{topicSubjects.valueSubject}</code> and{" "}
+                  <code>{topicSubjects.keySubject}</code>.
                 </p>
                 <div className="row">{buttons}</div>
               </Empty>
             ) : (
               <>
                 {buttons.length > 0 && <div className="row">{buttons}</div>}
-                <SubjectTable subjects={v.subjects} />
+                <SubjectTable subjects={topicSubjects.subjects} />
               </>
             )}
             {registering && (

@@ -23,15 +23,15 @@ export function SearchBox({ q, filter, onSet }: Props) {
   const [verdict, setVerdict] = useState<FilterVerdict & { of: string }>();
   const id = useId();
 
-  const expression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
-  const meant = suggestFilter(text);
-  const known = verdict?.of === text ? verdict : undefined;
+  const isExpression = text !== "" && looksLikeFilter(text) && !(plain && text === q);
+  const suggestion = suggestFilter(text);
+  const currentVerdict = verdict?.of === text ? verdict : undefined;
 
   useEffect(() => setText(value), [value]); // the URL can also change by other means, such as a saved search
 
   // The server checks an expression while it is typed, and only a valid one starts a search.
   useEffect(() => {
-    if (!expression) return;
+    if (!isExpression) return;
     const stop = new AbortController();
     const timer = setTimeout(() => {
       post<FilterVerdict>("/filters/check", { filter: text }, {}, stop.signal).then(
@@ -43,16 +43,16 @@ export function SearchBox({ q, filter, onSet }: Props) {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [text, expression]);
+  }, [text, isExpression]);
 
-  const search = (asText = !expression) => {
+  const search = (asText = !isExpression) => {
     setPlain(asText);
     if (asText) onSet({ q: text || null, filter: null });
-    else if (known?.ok) onSet({ q: null, filter: text });
+    else if (currentVerdict?.ok) onSet({ q: null, filter: text });
   };
 
   const searchAfterPause = useEffectEvent(() => search());
-  const ready = text !== value && (!expression || known?.ok);
+  const ready = text !== value && (!isExpression || currentVerdict?.ok);
   useEffect(() => {
     if (!ready) return;
     const timer = setTimeout(() => searchAfterPause(), debounceMs);
@@ -74,29 +74,29 @@ export function SearchBox({ q, filter, onSet }: Props) {
         onKeyDown={(e) => e.key === "Enter" && search()}
       />
       <div id={id} className={text ? css.taken : "sr"}>
-        {text && !expression && <span className="muted">Case-insensitive search in key, value and headers</span>}
-        {meant && (
-          <button type="button" className="btn small" onClick={() => setText(meant)}>
-            Did you mean {meant}?
+        {text && !isExpression && <span className="muted">Case-insensitive search in key, value and headers</span>}
+        {suggestion && (
+          <button type="button" className="btn small" onClick={() => setText(suggestion)}>
+            Did you mean {suggestion}?
           </button>
         )}
-        {expression && known?.ok && (
+        {isExpression && currentVerdict?.ok && (
           <span className="muted">
-            Expression: <code>{known.meaning}</code>
+            Expression: <code>{currentVerdict.meaning}</code>
           </span>
         )}
-        {expression && known && !known.ok && (
+        {isExpression && currentVerdict && !currentVerdict.ok && (
           <Note level="bad">
-            {known.problem}{" "}
+            {currentVerdict.problem}{" "}
             <code>
-              {text.slice(0, known.position)}▸{text.slice(known.position)}
+              {text.slice(0, currentVerdict.position)}▸{text.slice(currentVerdict.position)}
             </code>{" "}
             <button type="button" className="btn small" onClick={() => search(true)}>
               Search as text
             </button>
           </Note>
         )}
-        {expression && <FilterHelp />}
+        {isExpression && <FilterHelp />}
       </div>
     </>
   );

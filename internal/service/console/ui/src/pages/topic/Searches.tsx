@@ -9,7 +9,7 @@ import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 
 /** The URL parameters that make up a saved search. All others are ignored. */
-const parts = [
+const savedParams = [
   "from",
   "offset",
   "time",
@@ -26,19 +26,19 @@ const parts = [
 ];
 
 /** Returns the parameters of query that a saved search stores. */
-const only = (query: URLSearchParams) =>
-  new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
+const savedPartOf = (query: URLSearchParams) =>
+  new URLSearchParams(savedParams.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
 
 /** Lists, applies and saves the searches of a topic, which are shared by all users. */
 export function Searches({ topic }: { topic: string }) {
   const { id, readOnly } = useCluster();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [saved, setSaved] = useState<SavedSearch[]>();
   const [name, setName] = useState("");
   const [error, setError] = useState<ApiError>();
 
   const path = api(id, `/topics/${seg(topic)}/searches`);
-  const now = only(query);
+  const currentSearch = savedPartOf(query);
 
   /** Makes a change, if there is one, and reloads the list. */
   const run = async (change?: () => Promise<unknown>) => {
@@ -53,13 +53,13 @@ export function Searches({ topic }: { topic: string }) {
 
   const save = (e: FormEvent) => {
     e.preventDefault();
-    void run(() => request<Done>("POST", path, {}, { name, query: now })).then(() => setName(""));
+    void run(() => request<Done>("POST", path, {}, { name, query: currentSearch })).then(() => setName(""));
   };
 
-  const apply = (s: SavedSearch) => {
-    const next = new URLSearchParams(s.query);
+  const apply = (search: SavedSearch) => {
+    const next = new URLSearchParams(search.query);
     // Parameters that the search lacks are removed, and so is the open record.
-    set(Object.fromEntries([...parts, "message"].map((part) => [part, part === "message" ? null : next.get(part)])));
+    setQuery(Object.fromEntries([...savedParams, "message"].map((param) => [param, param === "message" ? null : next.get(param)])));
   };
 
   return (
@@ -67,17 +67,22 @@ export function Searches({ topic }: { topic: string }) {
       <strong>Saved searches</strong>
       {saved?.length === 0 && <p className="muted">No saved searches. Saved searches are shared with other users.</p>}
       <ul className={css.saved}>
-        {saved?.map((s) => (
-          <li key={s.name}>
-            <button type="button" className="btn small quiet" aria-current={s.query === now || undefined} onClick={() => apply(s)}>
-              {s.name}
+        {saved?.map((search) => (
+          <li key={search.name}>
+            <button
+              type="button"
+              className="btn small quiet"
+              aria-current={search.query === currentSearch || undefined}
+              onClick={() => apply(search)}
+            >
+              {search.name}
             </button>
             <button
               type="button"
               className="btn small quiet"
-              aria-label={`Delete search ${s.name}`}
+              aria-label={`Delete search ${search.name}`}
               disabled={readOnly}
-              onClick={() => void run(() => request<Done>("DELETE", `${path}/${seg(s.name)}`))}
+              onClick={() => void run(() => request<Done>("DELETE", `${path}/${seg(search.name)}`))}
             >
               <Icon name="close" size={12} />
             </button>
@@ -93,11 +98,11 @@ export function Searches({ topic }: { topic: string }) {
           disabled={readOnly}
           onChange={(e) => setName(e.target.value)}
         />
-        <button type="submit" className="btn small" disabled={!name.trim() || now === "" || readOnly}>
+        <button type="submit" className="btn small" disabled={!name.trim() || currentSearch === "" || readOnly}>
           Save
         </button>
       </form>
-      {now === "" && <p className="muted">Enter a search to save it.</p>}
+      {currentSearch === "" && <p className="muted">Enter a search to save it.</p>}
       {error && (
         <Note level="bad">
           {error.message} {error.hint}

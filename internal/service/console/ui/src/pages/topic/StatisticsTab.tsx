@@ -25,7 +25,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const [newest, setNewest] = useState("");
   const job = useJob(id, topic);
-  const r = job?.result;
+  const result = job?.result;
 
   return (
     <div className="stack">
@@ -53,17 +53,22 @@ export default function StatisticsTab({ topic }: { topic: string }) {
             className="btn primary"
             onClick={() => void start(id, topic, { newest: newest || undefined, ...readDeserializers(id, topic) })}
           >
-            {r ? "Analyze again" : "Analyze"}
+            {result ? "Analyze again" : "Analyze"}
           </button>
         )}
         {job?.running && (
-          <progress className={css.progress} aria-label="Progress" max={Math.max(1, Number(r?.total ?? 1))} value={Number(r?.seen ?? 0)} />
+          <progress
+            className={css.progress}
+            aria-label="Progress"
+            max={Math.max(1, Number(result?.total ?? 1))}
+            value={Number(result?.seen ?? 0)}
+          />
         )}
-        {r && (
+        {result && (
           <span className="muted" role="status">
             {job?.running
-              ? `${count(r.seen)} of ${count(r.total)}`
-              : `${r.seen === r.total ? "" : "stopped after "}${plural(r.records, "record")} in ${duration(r.millis)}`}
+              ? `${count(result.seen)} of ${count(result.total)}`
+              : `${result.seen === result.total ? "" : "stopped after "}${plural(result.records, "record")} in ${duration(result.millis)}`}
           </span>
         )}
       </div>
@@ -72,9 +77,9 @@ export default function StatisticsTab({ topic }: { topic: string }) {
           {job.error.message} {job.error.hint}
         </Note>
       )}
-      {r?.warning && <Note level="warning">{r.warning}</Note>}
-      {r ? (
-        <Result topic={topic} result={r} />
+      {result?.warning && <Note level="warning">{result.warning}</Note>}
+      {result ? (
+        <Result topic={topic} result={result} />
       ) : (
         !job && (
           <Empty title="No statistics yet" guide="use/console">
@@ -86,62 +91,62 @@ export default function StatisticsTab({ topic }: { topic: string }) {
   );
 }
 
-function Result({ topic, result: r }: { topic: string; result: Statistics }) {
+function Result({ topic, result }: { topic: string; result: Statistics }) {
   const { id } = useCluster();
   const { zone } = useSettings();
 
-  const part = (n: string) => (r.records === "0" ? "" : ` (${percent(Number(n) / Number(r.records))})`);
-  const at = r.times.times;
-  const edge = Number(r.stepMs); // so that a single bucket is a peak, not a dot
-  const times = at.length > 0 ? [at[0]! - edge, ...at, at.at(-1)! + edge] : [];
-  const step = { 60_000: "minute", 3_600_000: "hour", 86_400_000: "day" }[Number(r.stepMs)] ?? duration(r.stepMs);
+  const share = (n: string) => (result.records === "0" ? "" : ` (${percent(Number(n) / Number(result.records))})`);
+  const buckets = result.times.times;
+  const edge = Number(result.stepMs); // so that a single bucket is a peak, not a dot
+  const times = buckets.length > 0 ? [buckets[0]! - edge, ...buckets, buckets.at(-1)! + edge] : [];
+  const step = { 60_000: "minute", 3_600_000: "hour", 86_400_000: "day" }[Number(result.stepMs)] ?? duration(result.stepMs);
 
   return (
     <>
       <Facts
         facts={[
-          ["Records", count(r.records)],
-          ["Null keys", `${count(r.nullKeys)}${part(r.nullKeys)}`],
-          ["Tombstones", `${count(r.tombstones)}${part(r.tombstones)}`],
-          ["Distinct keys", `${r.estimated ? "about " : ""}${count(r.distinct)}`],
-          ["Oldest", time(r.oldest, zone)],
-          ["Newest", time(r.newest, zone)],
+          ["Records", count(result.records)],
+          ["Null keys", `${count(result.nullKeys)}${share(result.nullKeys)}`],
+          ["Tombstones", `${count(result.tombstones)}${share(result.tombstones)}`],
+          ["Distinct keys", `${result.estimated ? "about " : ""}${count(result.distinct)}`],
+          ["Oldest", time(result.oldest, zone)],
+          ["Newest", time(result.newest, zone)],
         ]}
       />
       <Section title={`Records per ${step}`}>
         <TimeChart
           label={`Records per ${step}`}
           times={times}
-          series={[{ name: "Records", values: at.length > 0 ? [0, ...r.times.values, 0] : [] }]}
+          series={[{ name: "Records", values: buckets.length > 0 ? [0, ...result.times.values, 0] : [] }]}
           format={(v) => count(Math.round(v))}
         />
       </Section>
       <div className={css.columns}>
-        <Sizes title="Value size" sizes={r.values} />
-        <Sizes title="Key size" sizes={r.keys} />
-        {r.headers.count !== "0" && <Sizes title="Header size" sizes={r.headers} />}
+        <Sizes title="Value size" sizes={result.values} />
+        <Sizes title="Key size" sizes={result.keys} />
+        {result.headers.count !== "0" && <Sizes title="Header size" sizes={result.headers} />}
       </div>
       <div className={css.columns}>
         <Section title="Most frequent keys">
           <PlainTable
             label="Most frequent keys"
-            rows={r.topKeys}
+            rows={result.topKeys}
             columns={[
-              { title: "Key", value: (k) => oneLine(k.key) },
-              { title: "Records", num: true, value: (k) => amount(k.count) },
-              { title: "Share", num: true, value: (k) => amount(k.count) },
+              { title: "Key", value: (top) => oneLine(top.key) },
+              { title: "Records", num: true, value: (top) => amount(top.count) },
+              { title: "Share", num: true, value: (top) => amount(top.count) },
             ]}
           >
-            {(k, i) => (
+            {(top, i) => (
               <tr key={i}>
                 <td className="mono">
-                  <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.text ?? k.key.data)}`}>{oneLine(k.key)}</Link>
+                  <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(top.key.text ?? top.key.data)}`}>{oneLine(top.key)}</Link>
                 </td>
                 <td className="num">
-                  {k.over === "0" ? "" : "≤ "}
-                  {count(k.count)}
+                  {top.over === "0" ? "" : "≤ "}
+                  {count(top.count)}
                 </td>
-                <td className="num">{percent(Number(k.count) / Number(r.records))}</td>
+                <td className="num">{percent(Number(top.count) / Number(result.records))}</td>
               </tr>
             )}
           </PlainTable>
@@ -149,7 +154,7 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
         <Section title="Partitions">
           <PlainTable
             label="Records by partition"
-            rows={r.partitions}
+            rows={result.partitions}
             columns={[
               { title: "Partition", num: true, value: (p) => p.partition },
               { title: "Records", num: true, value: (p) => amount(p.records) },
@@ -161,7 +166,7 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
               <tr key={p.partition}>
                 <td className="num">{p.partition}</td>
                 <td className="num">{count(p.records)}</td>
-                <td className="num">{r.records === "0" ? "–" : percent(Number(p.records) / Number(r.records))}</td>
+                <td className="num">{result.records === "0" ? "–" : percent(Number(p.records) / Number(result.records))}</td>
                 <td className="num">{bytes(p.bytes)}</td>
               </tr>
             )}
@@ -174,9 +179,9 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
 
 const percent = (part: number) => `${part > 0 && part < 0.1 ? (part * 100).toFixed(1) : Math.round(part * 100)}%`;
 
-function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
-  const max = Math.max(...s.buckets.map((b) => Number(b.count)), 1);
-  if (s.count === "0")
+function Sizes({ title, sizes }: { title: string; sizes: SizeStatistics }) {
+  const max = Math.max(...sizes.buckets.map((bucket) => Number(bucket.count)), 1);
+  if (sizes.count === "0")
     return (
       <Section title={title}>
         <p className="muted">none</p>
@@ -188,17 +193,17 @@ function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
       title={title}
       aside={
         <span className="muted">
-          p50 ≤ {bytes(s.median)}, p99 ≤ {bytes(s.p99)}, max {bytes(s.max)}
+          p50 ≤ {bytes(sizes.median)}, p99 ≤ {bytes(sizes.p99)}, max {bytes(sizes.max)}
         </span>
       }
     >
       <dl className={css.bars}>
-        {s.buckets.map((b) => (
-          <div key={b.below} style={{ display: "contents" }}>
-            <dt>&lt; {bytes(b.below)}</dt>
+        {sizes.buckets.map((bucket) => (
+          <div key={bucket.below} style={{ display: "contents" }}>
+            <dt>&lt; {bytes(bucket.below)}</dt>
             <dd>
-              <span className={css.bar} style={{ width: `${(100 * Number(b.count)) / max}%` }} />
-              <span className="num">{count(b.count)}</span>
+              <span className={css.bar} style={{ width: `${(100 * Number(bucket.count)) / max}%` }} />
+              <span className="num">{count(bucket.count)}</span>
             </dd>
           </div>
         ))}

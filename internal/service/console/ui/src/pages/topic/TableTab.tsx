@@ -44,29 +44,29 @@ export default function TableTab({ topic }: { topic: string }) {
 
 const levels: Record<string, Level> = { current: "good", failing: "bad", blocked: "bad", stopped: "none" };
 
-function Details({ table: t }: { table: TopicTable }) {
-  const level = levels[t.state] ?? "info";
-  const status = t.behind && level !== "bad" ? <Status level="warning">behind</Status> : <Status level={level}>{t.state}</Status>;
-  if (t.location === "") return status;
+function Details({ table }: { table: TopicTable }) {
+  const level = levels[table.state] ?? "info";
+  const status = table.behind && level !== "bad" ? <Status level="warning">behind</Status> : <Status level={level}>{table.state}</Status>;
+  if (table.location === "") return status;
 
-  const columns = [...t.columns.filter((c) => !c.kafka), ...t.columns.filter((c) => c.kafka)];
+  const columns = [...table.columns.filter((c) => !c.kafka), ...table.columns.filter((c) => c.kafka)];
   return (
     <>
       <Section title="Iceberg table (preview)" aside={status}>
         <Facts
           facts={[
-            ["Rows", count(t.rows)],
-            ["Error rows", count(t.errorRows)],
-            ["Size", bytes(t.bytes)],
-            ["Last caught up", t.staleMs === null ? "unknown" : `${duration(t.staleMs)} ago`],
+            ["Rows", count(table.rows)],
+            ["Error rows", count(table.errorRows)],
+            ["Size", bytes(table.bytes)],
+            ["Last caught up", table.staleMs === null ? "unknown" : `${duration(table.staleMs)} ago`],
           ]}
         />
-        {t.lastError && <Note level="info">The last error row is from {t.lastError}</Note>}
+        {table.lastError && <Note level="info">The last error row is from {table.lastError}</Note>}
         <p className="muted wrap">
-          A query needs its own access to the files in <code>{t.location}</code>.
+          A query needs its own access to the files in <code>{table.location}</code>.
         </p>
       </Section>
-      {t.columns.length > 0 && (
+      {table.columns.length > 0 && (
         <Section title="Columns">
           <PlainTable
             label="Columns"
@@ -85,12 +85,12 @@ function Details({ table: t }: { table: TopicTable }) {
           </PlainTable>
         </Section>
       )}
-      {t.queries.map((query) => (
+      {table.queries.map((query) => (
         <Section key={query.engine} title={`Query with ${query.engine}`}>
           <CommandLine text={query.text} />
         </Section>
       ))}
-      {t.views.map((view) => (
+      {table.views.map((view) => (
         <Section key={view.engine} title={`Current state in ${view.engine}`}>
           <CommandLine text={view.text} />
         </Section>

@@ -12,7 +12,7 @@ import { Field } from "../../parts/Field.tsx";
 import { Menu } from "../../parts/Menu.tsx";
 import { NotFound, Page } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
-import { Note, Status } from "../../parts/Status.tsx";
+import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 import { HiddenSizes } from "../../shell/Health.tsx";
 import { AccessCheck } from "../access/AccessCheck.tsx";
@@ -37,15 +37,15 @@ type Open = "partitions" | "clone" | "purge" | "records" | "delete";
 /** The page of a topic, with its actions and tabs. */
 export default function TopicPage({ topic, tab }: { topic: string; tab: string }) {
   const { id, readOnly, schemaRegistry, denied } = useCluster();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [written, setWritten] = useState<Produced>();
   const [deletions, setDeletions] = useState(0); // the key of the tabs that list records, so that they reload
   const [hasDeadLetters, setHasDeadLetters] = useState(false);
 
   const live = useLive<Topic>({ kind: "topic", cluster: id, topic });
-  const t = live.data;
-  const address = (name: string) => to.topic(id, topic, name);
+  const details = live.data;
+  const tabUrl = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
 
   if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
@@ -55,11 +55,16 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
     <Page
       title={topic}
       crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>}
-      aside={t && <Summary topic={t} />}
+      aside={details && <Summary topic={details} />}
       actions={
         <>
           {!readOnly && denied("topic", "WRITE") && <span className="muted">{denied("topic", "WRITE")}</span>}
-          <button type="button" className="btn primary" {...disabledBy(denied("topic", "WRITE"))} onClick={() => set({ produce: "1" })}>
+          <button
+            type="button"
+            className="btn primary"
+            {...disabledBy(denied("topic", "WRITE"))}
+            onClick={() => setQuery({ produce: "1" })}
+          >
             Produce
           </button>
           <Menu
@@ -67,13 +72,13 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
             items={[
               { name: "Add partitions…", run: () => setOpen("partitions"), denied: denied("topic", "ALTER") },
               { name: "Clone…", run: () => setOpen("clone"), denied: denied("topic", "DESCRIBE_CONFIGS") },
-              { name: "Dead letters", run: () => navigate(address("dead-letters")) },
+              { name: "Dead letters", run: () => navigate(tabUrl("dead-letters")) },
               { name: "Delete records…", run: () => setOpen("records"), denied: denied("topic", "DELETE") },
               { name: "Purge…", run: () => setOpen("purge"), denied: denied("topic", "DELETE"), danger: true },
               {
                 name: "Delete topic…",
                 run: () => setOpen("delete"),
-                denied: denied("topic", "DELETE") ?? (t?.deletionDisabled ? "delete.topic.enable is false." : undefined),
+                denied: denied("topic", "DELETE") ?? (details?.deletionDisabled ? "delete.topic.enable is false." : undefined),
                 danger: true,
               },
             ]}
@@ -91,22 +96,22 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       <Tabs
         label="Topic tabs"
         tabs={[
-          { name: "Records", to: address("messages") },
-          ...(tab === "dead-letters" || hasDeadLetters ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
-          { name: "Data flow", to: address("flow") },
-          { name: "Partitions", to: address("partitions") },
-          { name: "Groups", to: address("groups") },
-          ...(schemaRegistry || tab === "schemas" ? [{ name: "Schemas", to: address("schemas") }] : []),
-          { name: "Table", to: address("table") },
-          { name: "Config", to: address("config") },
-          { name: "Access", to: address("access") },
-          { name: "Statistics", to: address("statistics") },
+          { name: "Records", to: tabUrl("messages") },
+          ...(tab === "dead-letters" || hasDeadLetters ? [{ name: "Dead letters", to: tabUrl("dead-letters") }] : []),
+          { name: "Data flow", to: tabUrl("flow") },
+          { name: "Partitions", to: tabUrl("partitions") },
+          { name: "Groups", to: tabUrl("groups") },
+          ...(schemaRegistry || tab === "schemas" ? [{ name: "Schemas", to: tabUrl("schemas") }] : []),
+          { name: "Table", to: tabUrl("table") },
+          { name: "Config", to: tabUrl("config") },
+          { name: "Access", to: tabUrl("access") },
+          { name: "Statistics", to: tabUrl("statistics") },
         ]}
       />
       {written && <ProduceResult topic={topic} result={written} onClose={() => setWritten(undefined)} />}
       {tab === "messages" && (
         <OnDeadLetter value={setHasDeadLetters}>
-          <MessagesTab key={deletions} topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />
+          <MessagesTab key={deletions} topic={topic} partitions={details?.partitions ?? 0} written={written} onWritten={setWritten} />
         </OnDeadLetter>
       )}
       {tab === "statistics" && (
@@ -129,55 +134,56 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           <TableTab topic={topic} />
         </Suspense>
       )}
-      {tab === "partitions" && t && <PartitionsTab topic={t} />}
+      {tab === "partitions" && details && <PartitionsTab topic={details} />}
       {tab === "groups" && <GroupsTab topic={topic} />}
       {tab === "config" && <ConfigTab topic={topic} />}
       {tab === "access" && <AccessCheck topic={topic} />}
       {tab === "flow" && <DataFlowTab topic={topic} />}
-      {tab === "producers" && <Redirect to={address("flow")} replace />}
+      {tab === "producers" && <Redirect to={tabUrl("flow")} replace />}
       {query.get("produce") && (
-        <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />
+        <ProduceDialog
+          topic={topic}
+          partitions={details?.partitions ?? 0}
+          onClose={() => setQuery({ produce: null })}
+          onDone={setWritten}
+        />
       )}
-      {open && t && <Dialogs open={open} topic={t} onClose={() => setOpen(undefined)} onDeleted={() => setDeletions(deletions + 1)} />}
+      {open && details && (
+        <Dialogs open={open} topic={details} onClose={() => setOpen(undefined)} onDeleted={() => setDeletions(deletions + 1)} />
+      )}
     </Page>
   );
 }
 
-function Summary({ topic: t }: { topic: Topic }) {
-  const records = t.records === "-1" ? "" : `${t.exact ? "" : "at most "}${plural(t.records, "record")} · `;
+function healthOf({ offline, underReplicated, staleSince }: Topic): { level: Level; label: string } {
+  if (offline > 0) return { level: "bad", label: `${offline} offline` };
+  if (underReplicated > 0) return { level: "warning", label: `${underReplicated} under-replicated` };
+  if (staleSince !== undefined) return { level: "unknown", label: "status unknown" };
+  return { level: "good", label: "in sync" };
+}
+
+function Summary({ topic }: { topic: Topic }) {
+  const health = healthOf(topic);
+  const records = topic.records === "-1" ? "" : `${topic.exact ? "" : "at most "}${plural(topic.records, "record")} · `;
   return (
     <span className="row muted">
-      {t.offline > 0 ? (
-        <Status level="bad" pill>
-          {t.offline} offline
-        </Status>
-      ) : t.underReplicated > 0 ? (
-        <Status level="warning" pill>
-          {t.underReplicated} under-replicated
-        </Status>
-      ) : t.staleSince !== undefined ? (
-        <Status level="unknown" pill>
-          status unknown
-        </Status>
-      ) : (
-        <Status level="good" pill>
-          in sync
-        </Status>
-      )}
-      {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} ·{" "}
-      <Sampled staleSince={t.staleSince}>{records}</Sampled>
-      {t.bytes !== "-1" && `${bytes(t.bytes)}${t.tiered ? " local, tiered" : ""} · `}
-      {t.cleanupPolicy && `${t.cleanupPolicy === "compact" ? "cleanup" : "retention"}: ${retention(t)} · `}
-      {rate(t.in, " records")}
+      <Status level={health.level} pill>
+        {health.label}
+      </Status>
+      {plural(topic.partitions, "partition")} × {plural(topic.replicationFactor, "replica")} ·{" "}
+      <Sampled staleSince={topic.staleSince}>{records}</Sampled>
+      {topic.bytes !== "-1" && `${bytes(topic.bytes)}${topic.tiered ? " local, tiered" : ""} · `}
+      {topic.cleanupPolicy && `${topic.cleanupPolicy === "compact" ? "cleanup" : "retention"}: ${retention(topic)} · `}
+      {rate(topic.in, " records")}
     </span>
   );
 }
 
-function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: Topic; onClose: () => void; onDeleted: () => void }) {
+function Dialogs({ open, topic, onClose, onDeleted }: { open: Open; topic: Topic; onClose: () => void; onDeleted: () => void }) {
   const { id } = useCluster();
   const [, navigate] = useLocation();
   const [value, setValue] = useState("");
-  const path = api(id, `/topics/${seg(t.name)}`);
+  const path = api(id, `/topics/${seg(topic.name)}`);
 
   switch (open) {
     case "partitions":
@@ -186,9 +192,11 @@ function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: To
           title="Add partitions"
           action="Add"
           onClose={onClose}
-          change={Number(value) > t.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined}
+          change={
+            Number(value) > topic.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined
+          }
         >
-          <Field label="New partition count" hint={`Currently ${count(t.partitions)}`}>
+          <Field label="New partition count" hint={`Currently ${count(topic.partitions)}`}>
             <input className="input" data-first inputMode="numeric" value={value} onChange={(e) => setValue(e.target.value)} />
           </Field>
           <Note level="warning">
@@ -200,7 +208,7 @@ function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: To
     case "clone":
       return (
         <ChangeDialog
-          title={`Clone ${t.name}`}
+          title={`Clone ${topic.name}`}
           action="Clone"
           onClose={onClose}
           onDone={() => setTimeout(() => navigate(to.topic(id, value)))}
@@ -215,14 +223,14 @@ function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: To
         </ChangeDialog>
       );
     case "records":
-      return <DeleteRecordsDialog topic={t} onClose={onClose} onDone={onDeleted} />;
+      return <DeleteRecordsDialog topic={topic} onClose={onClose} onDone={onDeleted} />;
     case "purge":
       return (
         <ChangeDialog
-          title={`Purge ${t.name}`}
+          title={`Purge ${topic.name}`}
           action="Purge"
           danger
-          confirm={t.name}
+          confirm={topic.name}
           onClose={onClose}
           change={{ method: "POST", path: `${path}/purge` }}
           onDone={onDeleted}
@@ -233,10 +241,10 @@ function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: To
     case "delete":
       return (
         <ChangeDialog
-          title={`Delete ${t.name}`}
+          title={`Delete ${topic.name}`}
           action="Delete"
           danger
-          confirm={t.name}
+          confirm={topic.name}
           onClose={onClose}
           change={{ method: "DELETE", path }}
           onDone={() => setTimeout(() => navigate(to.cluster(id, "topics")))}

@@ -38,8 +38,8 @@ export function readDeserializers(cluster: string, topic: string, query?: URLSea
   return { keyDeserializer: read("keyDeserializer"), valueDeserializer: read("valueDeserializer"), ...type };
 }
 
-export function storeDeserializers(cluster: string, topic: string, d: Deserializers): void {
-  const query = new URLSearchParams(Object.entries(d).filter(([, value]) => value));
+export function storeDeserializers(cluster: string, topic: string, deserializers: Deserializers): void {
+  const query = new URLSearchParams(Object.entries(deserializers).filter(([, value]) => value));
   try {
     localStorage.setItem(storageKey(cluster, topic), query.toString());
   } catch {

@@ -47,22 +47,24 @@ function parseInteger(text: string | null): string | undefined {
 export function parseTimestamp(text: string | null): string | undefined {
   const n = parseInteger(text);
   if (n === undefined || n.startsWith("-")) return undefined;
-  return n.length > 17 ? n.slice(0, -6) : n.length > 14 ? n.slice(0, -3) : n;
+  if (n.length > 17) return n.slice(0, -6); // nanoseconds
+  if (n.length > 14) return n.slice(0, -3); // microseconds
+  return n;
 }
 
 /** Converts a view to API parameters, for use as a query or a request body. */
-export function apiQuery(v: View) {
+export function apiQuery(view: View) {
   return {
-    position: v.position === "live" ? ("newest" as const) : v.position,
-    partitions: v.partitions,
-    offset: v.position === "offset" ? (v.offset ?? "0") : undefined,
-    timestamp: v.position === "time" ? (v.timestamp ?? "0") : undefined,
-    until: v.until,
-    q: v.q || undefined,
-    filter: v.filter || undefined,
-    isolation: v.isolation,
-    limit: v.limit,
-    fields: v.fields,
-    ...v.deserializers,
+    position: view.position === "live" ? ("newest" as const) : view.position,
+    partitions: view.partitions,
+    offset: view.position === "offset" ? (view.offset ?? "0") : undefined,
+    timestamp: view.position === "time" ? (view.timestamp ?? "0") : undefined,
+    until: view.until,
+    q: view.q || undefined,
+    filter: view.filter || undefined,
+    isolation: view.isolation,
+    limit: view.limit,
+    fields: view.fields,
+    ...view.deserializers,
   };
 }

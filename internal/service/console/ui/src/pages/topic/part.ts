@@ -28,60 +28,61 @@ export const emptyPart: Part = { ...noPart, none: false };
 export const maxTextBytes = 1 << 20;
 export const maxBinaryBytes = 1 << 16;
 
+const carriageReturn = 13;
+const lineFeed = 10;
+
 /** Converts bytes to a part: text if that is lossless, otherwise hex. */
 export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   const plain = asText(bytes, lines);
   if (plain !== undefined) return { text: plain, hex: false, none: false, kept: true };
 
   // Text can still be edited if all of its lines end with CRLF, because bytesOfPart restores the carriage returns.
-  const unix = lines
-    ? asText(
-        bytes.filter((b, i) => b !== 13 || bytes[i + 1] !== 10),
-        true,
-      )
-    : undefined;
-  if (unix !== undefined && unix.split("\n").length - 1 === bytes.filter((b, i) => b === 13 && bytes[i + 1] === 10).length) {
-    return { text: unix, hex: false, none: false, crlf: true, kept: true };
+  if (lines) {
+    const withoutCr = bytes.filter((b, i) => b !== carriageReturn || bytes[i + 1] !== lineFeed);
+    const text = asText(withoutCr, true);
+    const crlfCount = bytes.length - withoutCr.length;
+    if (text !== undefined && text.split("\n").length - 1 === crlfCount) return { text, hex: false, none: false, crlf: true, kept: true };
   }
 
   return { text: toHex(bytes), hex: true, none: false, kept: true };
 }
 
 /** Converts a record's payload to a part. */
-export function partOf(p: Payload, lines: boolean): Part {
-  if (p.null) return { ...noPart, kept: true };
+export function partOf(payload: Payload, lines: boolean): Part {
+  if (payload.null) return { ...noPart, kept: true };
 
-  if (p.schema && p.editable) {
-    const json = parseJson(p.editable);
-    const schema = p.schema.id || p.schema.guid ? p.schema : undefined; // otherwise the server applies the topic's named type
-    return { text: json ? prettyJson(json) : p.editable, hex: false, none: true, kept: true, schema };
+  if (payload.schema && payload.editable) {
+    const json = parseJson(payload.editable);
+    // Without a schema ID, the server applies the topic's named type.
+    const schema = payload.schema.id || payload.schema.guid ? payload.schema : undefined;
+    return { text: json ? prettyJson(json) : payload.editable, hex: false, none: true, kept: true, schema };
   }
 
-  const binary = p.encoding === "base64";
-  if (p.truncated || p.size > (binary ? maxBinaryBytes : maxTextBytes))
-    return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
-  return partOfBytes(bytesOf(p), lines);
+  const binary = payload.encoding === "base64";
+  if (payload.truncated || payload.size > (binary ? maxBinaryBytes : maxTextBytes))
+    return { text: "", hex: false, none: false, kept: true, long: { size: payload.size, binary } };
+  return partOfBytes(bytesOf(payload), lines);
 }
 
 /** Returns the bytes to produce, null for a null part, or undefined for invalid hex. */
-export function bytesOfPart(p: Part): Uint8Array | null | undefined {
-  if (p.text === "") return p.none ? null : new Uint8Array();
-  if (p.hex) return fromHex(p.text);
-  return new TextEncoder().encode(p.crlf ? p.text.replaceAll("\n", "\r\n") : p.text);
+export function bytesOfPart(part: Part): Uint8Array | null | undefined {
+  if (part.text === "") return part.none ? null : new Uint8Array();
+  if (part.hex) return fromHex(part.text);
+  return new TextEncoder().encode(part.crlf ? part.text.replaceAll("\n", "\r\n") : part.text);
 }
 
 /** Switches a part between text and hex. Returns undefined if the conversion would lose data. */
-export function toggleHex(p: Part, lines: boolean): Part | undefined {
-  const bytes = bytesOfPart(p);
-  if (!bytes) return bytes === null ? { ...p, hex: !p.hex } : undefined;
+export function toggleHex(part: Part, lines: boolean): Part | undefined {
+  const bytes = bytesOfPart(part);
+  if (!bytes) return bytes === null ? { ...part, hex: !part.hex } : undefined;
 
-  if (!p.hex) return { ...p, hex: true, crlf: undefined, text: toHex(bytes) };
+  if (!part.hex) return { ...part, hex: true, crlf: undefined, text: toHex(bytes) };
   const other = partOfBytes(bytes, lines);
-  return other.hex ? undefined : { ...other, kept: p.kept };
+  return other.hex ? undefined : { ...other, kept: part.kept };
 }
 
 /** Turns on serialization with a subject's latest version. An empty part gets an example. */
-export function withSchema(p: Part, subject: string): Part {
-  const text = p.hex ? "" : p.text;
+export function withSchema(part: Part, subject: string): Part {
+  const text = part.hex ? "" : part.text;
   return { text, hex: false, none: true, schema: { subject }, example: text === "" };
 }

@@ -59,38 +59,39 @@ export function saveDraft(topic: string, draft: Draft): Draft {
 }
 
 /** Converts a draft to records. Returns undefined if a part contains invalid hex or its schema is not selected yet. */
-export function messagesOf(d: Draft): NewMessage[] | undefined {
-  const parts = [d.key, d.value, ...d.headers.map((h) => h.value)];
-  if (parts.some((p) => bytesOfPart(p) === undefined)) return undefined;
-  if (parts.some((p) => p.schema && !(p.schema.subject || p.schema.id || p.schema.guid))) return undefined;
-  if (parts.some((p) => p.example && p.text === "")) return undefined; // it is still loading
+export function messagesOf(draft: Draft): NewMessage[] | undefined {
+  const parts = [draft.key, draft.value, ...draft.headers.map((h) => h.value)];
+  if (parts.some((part) => bytesOfPart(part) === undefined)) return undefined;
+  if (parts.some((part) => part.schema && !(part.schema.subject || part.schema.id || part.schema.guid))) return undefined;
+  if (parts.some((part) => part.example && part.text === "")) return undefined; // it is still loading
 
   // One encoding applies to the key, the value and the headers, so any edited hex makes all of them base64.
-  const plain = !parts.some((p) => p.hex && !p.kept);
-  const encode = (p: Part) => {
-    const bytes = bytesOfPart(p)!;
-    return bytes === null ? undefined : plain ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : toBase64(bytes);
+  const plain = !parts.some((part) => part.hex && !part.kept);
+  const encode = (part: Part) => {
+    const bytes = bytesOfPart(part)!;
+    if (bytes === null) return undefined;
+    return plain ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : toBase64(bytes);
   };
 
   // The server copies the unchanged parts from the original record, so they are not sent.
-  const keep = (["key", "value"] as const).filter((name) => d[name].kept);
+  const keep = (["key", "value"] as const).filter((name) => draft[name].kept);
   const header = (h: DraftHeader): NewHeader =>
     h.kept === undefined ? { name: h.name, value: encode(h.value) ?? null } : { name: "", value: null, keep: h.kept };
   const message: NewMessage = {
-    partition: d.partition === "" ? undefined : Number(d.partition),
+    partition: draft.partition === "" ? undefined : Number(draft.partition),
     encoding: plain ? undefined : "base64",
-    key: d.key.kept ? undefined : encode(d.key),
-    value: d.value.kept ? undefined : encode(d.value),
-    headers: d.headers.filter((h) => h.kept !== undefined || h.name !== "").map(header),
-    keySchema: d.key.schema ?? undefined,
-    valueSchema: d.value.schema ?? undefined,
-    from: d.from,
-    keep: d.from && keep,
+    key: draft.key.kept ? undefined : encode(draft.key),
+    value: draft.value.kept ? undefined : encode(draft.value),
+    headers: draft.headers.filter((h) => h.kept !== undefined || h.name !== "").map(header),
+    keySchema: draft.key.schema ?? undefined,
+    valueSchema: draft.value.schema ?? undefined,
+    from: draft.from,
+    keep: draft.from && keep,
   };
 
-  if (!d.eachLine || d.value.kept || d.value.hex) return [message];
-  return d.value.text
+  if (!draft.eachLine || draft.value.kept || draft.value.hex) return [message];
+  return draft.value.text
     .split("\n")
-    .filter((l) => l !== "")
-    .map((text) => ({ ...message, value: encode({ ...d.value, text, crlf: undefined }) }));
+    .filter((line) => line !== "")
+    .map((text) => ({ ...message, value: encode({ ...draft.value, text, crlf: undefined }) }));
 }

@@ -42,8 +42,8 @@ export async function start(cluster: string, topic: string, query: StatisticsQue
   const name = nameOf(cluster, topic);
   jobs.get(name)?.stop();
 
-  const control = new AbortController();
-  let job: Job = { running: true, at: Date.now(), stop: () => control.abort() };
+  const stop = new AbortController();
+  let job: Job = { running: true, at: Date.now(), stop: () => stop.abort() };
   const change = (patch: Partial<Job>) => {
     if (jobs.get(name) !== job) return; // superseded by a newer job
     job = { ...job, ...patch, at: Date.now() };
@@ -52,13 +52,13 @@ export async function start(cluster: string, topic: string, query: StatisticsQue
 
   set(name, job);
   try {
-    await readNdjson<StatisticsEvent>(address(api(cluster, `/topics/${seg(topic)}/statistics`)), query, control.signal, (e) => {
+    await readNdjson<StatisticsEvent>(address(api(cluster, `/topics/${seg(topic)}/statistics`)), query, stop.signal, (e) => {
       if (e.error) change({ error: new ApiError(e.error.code, e.error.message, e.error.hint) });
       const result = e.end ?? e.progress;
       if (result) change({ result });
     });
   } catch (e) {
-    if (!control.signal.aborted) change({ error: ApiError.of(e) });
+    if (!stop.signal.aborted) change({ error: ApiError.of(e) });
   }
   change({ running: false });
 }

@@ -34,13 +34,15 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
     else body.set = { [name]: parseAmount(value, unitOf(defaults?.configs, name)) };
   }
 
+  const confirmation = topics.length === 1 ? topics[0] : String(topics.length);
+
   return (
     <ChangeDialog<BulkResult>
       title={`${names[action]} ${plural(topics.length, "topic")}`}
       action={names[action].split(" ")[0]!}
       danger={action !== "config"}
       checkRisks={action === "config"}
-      confirm={action === "config" ? undefined : topics.length === 1 ? topics[0] : String(topics.length)}
+      confirm={action === "config" ? undefined : confirmation}
       onClose={onClose}
       change={action === "config" && !name ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
       onDone={(result) => {

@@ -29,14 +29,17 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [configs, setConfigs] = useState<[string, string][]>([]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
 
-  const problem = nameProblem(name);
-  const many = partitions && !(Number.isInteger(Number(partitions)) && Number(partitions) > 0) ? "Must be a positive integer." : undefined;
+  const nameError = nameProblem(name);
+  const isPositiveInteger = Number.isInteger(Number(partitions)) && Number(partitions) > 0;
+  const partitionsError = partitions && !isPositiveInteger ? "Must be a positive integer." : undefined;
+
+  const filledIn = configs.filter(([key, value]) => key && value);
   // -1 selects the broker's default.
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
-    configs: Object.fromEntries(configs.filter(([k, v]) => k && v).map(([k, v]) => [k, parseAmount(v, unitOf(defaults?.configs, k))])),
+    configs: Object.fromEntries(filledIn.map(([key, value]) => [key, parseAmount(value, unitOf(defaults?.configs, key))])),
   };
 
   return (
@@ -44,13 +47,13 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       title="Create topic"
       action="Create"
       onClose={onClose}
-      change={name && !problem && !many ? { method: "POST", path: api(id, "/topics"), body } : undefined}
+      change={name && !nameError && !partitionsError ? { method: "POST", path: api(id, "/topics"), body } : undefined}
       fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]}
       onDone={() => setTimeout(() => navigate(to.topic(id, name)))} // after onClose, which navigates too
     >
       {(dryRun) => (
         <>
-          <Field label="Name" error={problem ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
+          <Field label="Name" error={nameError ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
             <input
               className="input"
               data-first
@@ -63,7 +66,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           <div className="fields">
             <Field
               label="Partitions"
-              error={many ?? fieldError(dryRun, "partitions")}
+              error={partitionsError ?? fieldError(dryRun, "partitions")}
               hint={defaults ? `Default: ${defaults.partitions}. Can be increased later, but not decreased` : undefined}
             >
               <input

@@ -27,7 +27,7 @@ type Bulk = "delete" | "purge" | "config";
 export function TopicsPage() {
   const cluster = useCluster();
   const { showInternal } = useSettings();
-  const [query, set] = useQuery();
+  const [query, setQuery] = useQuery();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<Bulk>();
 
@@ -40,27 +40,39 @@ export function TopicsPage() {
   };
   const key = JSON.stringify([cluster.id, filter]);
 
-  const view = useWindow();
-  const live = useLive<Rows>({ kind: "topics", cluster: cluster.id, topics: { ...filter, offset: view.offset, limit: view.limit } });
-  const row = useWindowRows(key, view.offset, live.data?.topics);
+  const rowWindow = useWindow();
+  const live = useLive<Rows>({
+    kind: "topics",
+    cluster: cluster.id,
+    topics: { ...filter, offset: rowWindow.offset, limit: rowWindow.limit },
+  });
+  const row = useWindowRows(key, rowWindow.offset, live.data?.topics);
   // Each window is a new subscription, which has no data at first. The table must keep its height meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
 
+  const selectedNames = [...selected].sort();
+  const clearSelection = () => setSelected(new Set());
   const toggle = (name: string) => {
     const next = new Set(selected);
     if (!next.delete(name)) next.add(name);
     setSelected(next);
   };
 
+  const filtered = Boolean(filter.q || filter.health);
+  const noTopics = filtered ? (
+    "No matching topics. Clear the search to see all topics."
+  ) : (
+    <Empty title="No topics yet" guide="tutorials/first-steps">
+      A topic is a named log of records. Create one, or produce to a new topic if auto.create.topics.enable is true. Topics that you may not
+      describe are hidden.
+    </Empty>
+  );
+
   return (
     <Page
       title="Topics"
       aside={
-        live.data && (
-          <span className="muted">
-            {filter.q || filter.health ? `${count(total)} of ${count(live.data.total)}` : count(live.data.total)}
-          </span>
-        )
+        live.data && <span className="muted">{filtered ? `${count(total)} of ${count(live.data.total)}` : count(live.data.total)}</span>
       }
       actions={
         <>
@@ -71,16 +83,20 @@ export function TopicsPage() {
           >
             CSV
           </a>
-          <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => set({ create: "1" })}>
+          <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => setQuery({ create: "1" })}>
             Create topic
           </button>
         </>
       }
     >
       <div className="row">
-        <Search label="Search topics by name" value={filter.q} onChange={(q) => set({ q }, true)} />
+        <Search label="Search topics by name" value={filter.q} onChange={(q) => setQuery({ q }, true)} />
         <Check label="Internal topics" checked={showInternal} onChange={(on) => change({ showInternal: on })} />
-        <Check label="Unhealthy only" checked={filter.health === "problem"} onChange={(on) => set({ health: on ? "problem" : null })} />
+        <Check
+          label="Unhealthy only"
+          checked={filter.health === "problem"}
+          onChange={(on) => setQuery({ health: on ? "problem" : null })}
+        />
         {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected topics">
             <span>{plural(selected.size, "topic")} selected</span>
@@ -93,7 +109,7 @@ export function TopicsPage() {
             <button type="button" className="btn small danger" onClick={() => setBulk("delete")}>
               Delete
             </button>
-            <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>
+            <button type="button" className="btn small quiet" onClick={clearSelection}>
               Clear selection
             </button>
           </span>
@@ -110,38 +126,27 @@ export function TopicsPage() {
         total={total}
         row={row}
         rowKey={(t) => t.name}
-        onRange={view.onRange}
+        onRange={rowWindow.onRange}
         selected={(t) => selected.has(t.name)}
         sort={{ by: filter.sort, descending: filter.desc }}
         minWidth={980}
         phoneColumns={["select", "name", "lag"]}
-        onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
-        empty={
-          !live.data ? (
-            "Loading…"
-          ) : filter.q || filter.health ? (
-            "No matching topics. Clear the search to see all topics."
-          ) : (
-            <Empty title="No topics yet" guide="tutorials/first-steps">
-              A topic is a named log of records. Create one, or produce to a new topic if auto.create.topics.enable is true. Topics that you
-              may not describe are hidden.
-            </Empty>
-          )
-        }
+        onSort={(s) => setQuery({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
+        empty={live.data ? noTopics : "Loading…"}
       />
-      {query.get("create") && <CreateTopic onClose={() => set({ create: null })} />}
+      {query.get("create") && <CreateTopic onClose={() => setQuery({ create: null })} />}
       {bulk === "delete" && (
         <BulkDelete
           noun="topic"
-          names={[...selected].sort()}
-          change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: [...selected].sort() } }}
+          names={selectedNames}
+          change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: selectedNames } }}
           warning="These topics will be permanently deleted."
           onClose={() => setBulk(undefined)}
-          onDone={() => setSelected(new Set())}
+          onDone={clearSelection}
         />
       )}
       {bulk && bulk !== "delete" && (
-        <BulkDialog action={bulk} topics={[...selected].sort()} onClose={() => setBulk(undefined)} onDone={() => setSelected(new Set())} />
+        <BulkDialog action={bulk} topics={selectedNames} onClose={() => setBulk(undefined)} onDone={clearSelection} />
       )}
       <HiddenSizes />
     </Page>
@@ -155,36 +160,49 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       title: "",
       head: <span className="sr">Select</span>,
       width: "20px",
-      cell: (t) => <input type="checkbox" aria-label={`Select ${t.name}`} checked={selected.has(t.name)} onChange={() => toggle(t.name)} />,
+      cell: (topic) => (
+        <input type="checkbox" aria-label={`Select ${topic.name}`} checked={selected.has(topic.name)} onChange={() => toggle(topic.name)} />
+      ),
     },
     {
       id: "name",
       title: "Name",
       width: "minmax(140px, 3fr)",
       sortable: true,
-      cell: (t) => (
+      cell: (topic) => (
         <>
-          <Link href={to.topic(cluster, t.name)} title={t.name}>
-            <Name of={t.name} />
+          <Link href={to.topic(cluster, topic.name)} title={topic.name}>
+            <Name of={topic.name} />
           </Link>
-          {t.internal && <span className="muted"> internal</span>}
+          {topic.internal && <span className="muted"> internal</span>}
         </>
       ),
     },
-    { id: "health", title: "Health", width: "80px", sortable: true, cell: (t) => <Health topic={t} /> },
-    { id: "partitions", title: "Partitions", width: "80px", num: true, sortable: true, cell: (t) => count(t.partitions) },
-    { id: "replicationFactor", title: "Replicas", width: "56px", num: true, sortable: true, cell: (t) => count(t.replicationFactor) },
+    { id: "health", title: "Health", width: "80px", sortable: true, cell: (topic) => <Health topic={topic} /> },
+    { id: "partitions", title: "Partitions", width: "80px", num: true, sortable: true, cell: (topic) => count(topic.partitions) },
+    {
+      id: "replicationFactor",
+      title: "Replicas",
+      width: "56px",
+      num: true,
+      sortable: true,
+      cell: (topic) => count(topic.replicationFactor),
+    },
     {
       id: "records",
       title: "Records",
       width: "80px",
       num: true,
       sortable: true,
-      cell: (t) => (
+      cell: (topic) => (
         <span
-          title={t.exact ? "" : "Upper bound: end offsets minus start offsets, which includes compacted records and transaction markers"}
+          title={
+            topic.exact ? "" : "Upper bound: end offsets minus start offsets, which includes compacted records and transaction markers"
+          }
         >
-          <Sampled staleSince={t.staleSince}>{t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}</Sampled>
+          <Sampled staleSince={topic.staleSince}>
+            {topic.records === "-1" ? "–" : `${topic.exact ? "" : "≤ "}${count(topic.records)}`}
+          </Sampled>
         </span>
       ),
     },
@@ -194,7 +212,7 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       width: "76px",
       num: true,
       sortable: true,
-      cell: (t) => <Sampled staleSince={t.staleSince}>{bytes(t.bytes)}</Sampled>,
+      cell: (topic) => <Sampled staleSince={topic.staleSince}>{bytes(topic.bytes)}</Sampled>,
     },
     {
       id: "in",
@@ -202,24 +220,24 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       width: "76px",
       num: true,
       sortable: true,
-      cell: (t) => <span className={t.in > 0 ? undefined : "muted"}>{rate(t.in)}</span>,
+      cell: (topic) => <span className={topic.in > 0 ? undefined : "muted"}>{rate(topic.in)}</span>,
     },
     { id: "retention", title: "Retention", width: "92px", num: true, cell: retention },
-    { id: "groups", title: "Groups", width: "52px", num: true, sortable: true, cell: (t) => count(t.groups) },
+    { id: "groups", title: "Groups", width: "52px", num: true, sortable: true, cell: (topic) => count(topic.groups) },
     {
       id: "lag",
       title: "Lag",
       width: "76px",
       num: true,
       sortable: true,
-      cell: (t) => <Sampled staleSince={t.staleSince}>{t.lag === "-1" ? "–" : count(t.lag)}</Sampled>,
+      cell: (topic) => <Sampled staleSince={topic.staleSince}>{topic.lag === "-1" ? "–" : count(topic.lag)}</Sampled>,
     },
   ];
 }
 
-function Health({ topic: t }: { topic: TopicRow }) {
-  if (t.offline > 0) return <Status level="bad">{t.offline} offline</Status>;
-  if (t.underReplicated > 0) return <Status level="warning">{t.underReplicated} under-replicated</Status>;
-  if (t.staleSince !== undefined) return <Status level="unknown">unknown</Status>;
+function Health({ topic }: { topic: TopicRow }) {
+  if (topic.offline > 0) return <Status level="bad">{topic.offline} offline</Status>;
+  if (topic.underReplicated > 0) return <Status level="warning">{topic.underReplicated} under-replicated</Status>;
+  if (topic.staleSince !== undefined) return <Status level="unknown">unknown</Status>;
   return <Status level="good">in sync</Status>;
 }
