@@ -2,6 +2,7 @@ import { Link } from "wouter";
 import type { GroupRow } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
+import { amount } from "../../lib/order.ts";
 import { withGaps } from "../../lib/series.ts";
 import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
@@ -73,6 +74,7 @@ export function GroupState({ state, stale }: { state: string; stale: boolean }) 
   );
 }
 
+/** The server sorts the list of all groups, and the browser sorts the groups of a topic, so the columns support both. */
 function columns(cluster: string): Column<GroupRow>[] {
   return [
     {
@@ -80,6 +82,7 @@ function columns(cluster: string): Column<GroupRow>[] {
       title: "Group",
       width: "minmax(136px, 3fr)",
       sortable: true,
+      value: (g) => g.name,
       cell: (g) => (
         <Link href={to.group(cluster, g.name)} title={g.name}>
           <Name of={g.name} />
@@ -91,20 +94,45 @@ function columns(cluster: string): Column<GroupRow>[] {
       title: "State",
       width: "minmax(96px, 5fr)",
       sortable: true,
+      value: (g) => g.finding || g.state,
       cell: (g) => (g.finding ? <GroupFinding finding={g.finding} /> : <GroupState state={g.state} stale={g.staleSince !== undefined} />),
     },
-    { id: "type", title: "Type", width: "72px", sortable: true, cell: (g) => g.type || g.protocol || "–" },
-    { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => (g.members < 0 ? "–" : count(g.members)) },
-    { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
+    {
+      id: "type",
+      title: "Type",
+      width: "72px",
+      sortable: true,
+      value: (g) => g.type || g.protocol,
+      cell: (g) => g.type || g.protocol || "–",
+    },
+    {
+      id: "members",
+      title: "Members",
+      width: "64px",
+      num: true,
+      sortable: true,
+      value: (g) => amount(g.members),
+      cell: (g) => (g.members < 0 ? "–" : count(g.members)),
+    },
+    { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, value: (g) => g.topics, cell: (g) => count(g.topics) },
     {
       id: "lag",
       title: "Lag",
       width: "80px",
       num: true,
       sortable: true,
+      value: (g) => amount(g.lag),
       cell: (g) => <Sampled staleSince={g.staleSince}>{g.lag === "-1" ? "–" : count(g.lag)}</Sampled>,
     },
-    { id: "timeBehind", title: "Time lag", width: "88px", num: true, sortable: true, cell: (g) => duration(g.timeBehind) },
+    {
+      id: "timeBehind",
+      title: "Time lag",
+      width: "88px",
+      num: true,
+      sortable: true,
+      value: (g) => amount(g.timeBehind),
+      cell: (g) => duration(g.timeBehind),
+    },
     {
       id: "history",
       title: "Last hour",
