@@ -18,18 +18,22 @@ export function useQuery(): [URLSearchParams, (patch: Patch, replace?: boolean, 
         else query.delete(name);
       }
       const text = query.toString();
-      navigate(text ? `${path}?${text}` : path, { replace, state });
+      navigate(encodePercent(path) + (text ? `?${text}` : ""), { replace, state });
     },
     [search, path, navigate],
   );
   return [new URLSearchParams(search), set];
 }
 
-/** Decodes a path segment. The router has already decoded some escapes, so a bare percent sign can remain. */
-export function decodeSegment(segment: string): string {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return segment;
-  }
-}
+/**
+ * The router decodes the path with decodeURI, which leaves only the escapes of ; / ? : @ & = + $ , and #. Any other percent sign is a
+ * part of the name. A name that itself contains one of these escapes, such as a%2Fb, cannot be told from a/b.
+ */
+const reservedEscape = /%(?:2[346BCF]|3[ABDF]|40)/gi;
+const percentOrEscape = new RegExp(`${reservedEscape.source}|%`, "gi");
+
+/** Finishes the decoding of a segment of the router's path. */
+export const decodeSegment = (segment: string) => segment.replace(reservedEscape, decodeURIComponent);
+
+/** Escapes the percent signs that the router has decoded, so that its path can be navigated to. */
+export const encodePercent = (path: string) => path.replace(percentOrEscape, (found) => (found === "%" ? "%25" : found));

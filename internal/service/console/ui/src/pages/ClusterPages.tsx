@@ -41,7 +41,7 @@ export function ClusterPages() {
           <TopicsPage />
         </Route>
         <Route path="/clusters/:id/topics/:topic/:tab?">
-          {(p) => <TopicPage key={p.topic} topic={decodeURIComponent(p.topic)} tab={p.tab ?? "messages"} />}
+          {(p) => <TopicPage key={p.topic} topic={decodeSegment(p.topic)} tab={p.tab ?? "messages"} />}
         </Route>
         <Route path="/clusters/:id/data-flow">
           <DataFlowPage />
@@ -49,7 +49,7 @@ export function ClusterPages() {
         <Route path="/clusters/:id/groups">
           <GroupsPage />
         </Route>
-        <Route path="/clusters/:id/groups/:group">{(p) => <GroupPage key={p.group} group={decodeURIComponent(p.group)} />}</Route>
+        <Route path="/clusters/:id/groups/:group">{(p) => <GroupPage key={p.group} group={decodeSegment(p.group)} />}</Route>
         <Route path="/clusters/:id/schemas">
           <SchemasPage />
         </Route>
