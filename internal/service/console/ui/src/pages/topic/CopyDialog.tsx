@@ -19,7 +19,8 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
   const [addOriginHeaders, setAddOriginHeaders] = useState(true);
   const [progress, setProgress] = useState<CopyProgress>();
   const [error, setError] = useState<ApiError>();
-  const running = useRef<AbortController>(null); // set while a copy runs
+  const [busy, setBusy] = useState(false);
+  const stop = useRef<AbortController>(null);
 
   const position = view.position === "newest" || view.position === "live" ? "oldest" : view.position;
   // A limit of 0 copies all matches.
@@ -27,12 +28,15 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
 
   const run = async (e: FormEvent) => {
     e.preventDefault();
-    running.current = new AbortController();
+    if (busy) return;
+
+    stop.current = new AbortController();
+    setBusy(true);
     setError(undefined);
     setProgress(undefined);
 
     try {
-      await readNdjson<CopyEvent>(address(api(id, `/topics/${seg(topic)}/messages/copy`)), body, running.current.signal, (event) => {
+      await readNdjson<CopyEvent>(address(api(id, `/topics/${seg(topic)}/messages/copy`)), body, stop.current.signal, (event) => {
         if (event.progress) setProgress(event.progress);
         if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
         if (event.end) {
@@ -44,11 +48,11 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
     } catch (problem) {
       setError(ApiError.of(problem));
     }
-    running.current = null;
+    setBusy(false);
   };
 
   const close = () => {
-    running.current?.abort();
+    stop.current?.abort();
     onClose();
   };
 
@@ -74,9 +78,9 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
         )}
         <DialogButtons>
           <button type="button" className="btn" onClick={close}>
-            {running.current ? "Stop" : "Cancel"}
+            {busy ? "Stop" : "Cancel"}
           </button>
-          <button type="submit" className="btn primary" disabled={!to || running.current !== null}>
+          <button type="submit" className="btn primary" disabled={!to || busy}>
             Copy
           </button>
         </DialogButtons>
