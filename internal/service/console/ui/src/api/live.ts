@@ -247,5 +247,5 @@ export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined)
   return useSyncExternalStore(subscribeStore, () => views.get(subscriptionNames.get(key) ?? "")?.state ?? noState) as Live<T>;
 }
 
-/** The state of a view without a subscription. useSyncExternalStore needs the same object on each call. */
+/** The result of useLive while there is no view. useSyncExternalStore needs the same object on each call. */
 const noState: Live<unknown> = {};

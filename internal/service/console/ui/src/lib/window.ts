@@ -25,7 +25,7 @@ export function useWindow(): RowWindow {
 
 interface Cache<T> {
   key: string;
-  /** The response that was added last. */
+  /** The rows of the response that was added last. */
   received?: T[];
   rows: ReadonlyMap<number, T>;
 }

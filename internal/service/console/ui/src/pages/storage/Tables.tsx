@@ -61,8 +61,10 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
   );
 }
 
-/** Formats the offsets from start up to, but excluding, end. */
+/** Returns the sort value of a range of offsets. An empty range has none. */
 const rangeStart = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? undefined : BigInt(start));
+
+/** Formats the offsets from start up to, but excluding, end. */
 const range = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? "none" : `${count(start)} – ${count(BigInt(end) - 1n)}`);
 
 /** Lists where the records of each replica are stored. */

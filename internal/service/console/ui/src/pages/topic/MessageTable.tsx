@@ -149,7 +149,7 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
-  // An open record takes up part of the width.
+  // The panel of an open record takes up part of the width.
   return selected ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
 }
 
