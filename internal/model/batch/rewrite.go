@@ -89,7 +89,7 @@ func appendRebased(dst, record []byte, shift int64) (_, rest []byte) {
 }
 
 // Recompress returns the valid batch b, recompressed with codec, and updates its header. It does not buffer the decompressed records,
-// and fails with TooLarge as soon as the result exceeds maxBytes, unless that is 0.
+// and fails with TooLarge if the result exceeds maxBytes, unless that is 0. If b is compressed, it then stops early.
 func Recompress(header *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, error) {
 	out := sliceWriter{make([]byte, HeaderSize)}
 	fits := func() bool { return maxBytes == 0 || len(out.b) <= maxBytes }

@@ -38,7 +38,7 @@ func (w *Walker) OpenStored(h *Header, b []byte) error {
 }
 
 // FindRecord returns the offset and timestamp of the first record at or after offset from whose timestamp satisfies match. b is a stored
-// batch with the given header; see OpenStored. Not even one whole record is kept in memory.
+// batch with the given header; see OpenStored. A decompressed record that exceeds the window is streamed through it.
 //
 // If the records cannot be read, any of them may be the right one. They then count as one record with the first possible offset and the
 // batch's largest timestamp, so that a consumer reads some records that it did not ask for instead of missing any.

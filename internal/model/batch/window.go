@@ -40,7 +40,7 @@ func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
 	return w, nil
 }
 
-// close returns the window and its decompressor to their pools. A buffer that has grown for a large record is not kept.
+// close returns the window and its decompressor to their pools. A buffer that has grown beyond 1 MiB is not kept.
 func (w *window) close() {
 	closeDecompressor(w.decoder)
 	w.decoder = nil

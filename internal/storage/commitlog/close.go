@@ -6,9 +6,8 @@ import (
 	"math"
 )
 
-// Close closes the log; all later calls return ErrClosed. If clean is set, the log is synced first, so that the next
-// Open can find the log end without reading batches. The index files are also completed, because Kafka runs recovery on
-// a segment that lacks them.
+// Close closes the log; later reads and appends fail. If clean is set, the log is synced first, so that the next
+// Open needs no recovery. The index files are also completed, because Kafka runs recovery on a segment that lacks them.
 func (l *Log) Close(clean bool) error {
 	// Compaction and Prepend check Closed under layoutMu before they create or rename a file, so they cannot touch a directory
 	// whose name is reused after Close.

@@ -91,7 +91,7 @@ type Compaction struct {
 // Offsets never change.
 //
 // Only one compaction may run on a log at a time. Compact returns ErrSegmentsChanged, ErrKeyMapTooSmall, ErrCorrupt,
-// ErrStorage, ErrClosed or the error from Pace.
+// ErrNoSpaceToCompact, ErrStorage, ErrClosed, a batch.TooLarge error, or the error from Pace or AwaitPin.
 func (c *Compactor) Compact(l *Log, cleanable CleanableRange, nowMs int64) (Compaction, error) {
 	truncatedTo := l.truncatedTo.Load()
 	truncations := l.truncations.Load()

@@ -112,7 +112,7 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		if err := p.mapBatch(txns, header, raw); err != nil {
 			return err
 		}
-		// This is reached only if all keys of the batch fit, so a batch that filled the map counts as unmapped.
+		// This is reached only if all keys of the batch fit, so a batch that overflowed the map counts as unmapped.
 		p.lastMapped = header.LastOffset()
 		return nil
 	}

@@ -58,8 +58,8 @@ func (l *Log) confirmFile(seg *segment, entry *sealedSegment, r io.ReaderAt) err
 	return nil
 }
 
-// explainMissing handles the error of opening seg. If the file was deleted by someone else, it marks seg as damaged and returns
-// ErrCorrupt. Otherwise it returns err.
+// explainMissing handles the error of opening seg. With Env.VerifyFiles, if seg is sealed and someone else has deleted its file, it
+// marks seg as damaged and returns ErrCorrupt. Otherwise it returns err.
 func (l *Log) explainMissing(seg *segment, err error) error {
 	if !l.env.VerifyFiles || !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -19,7 +19,7 @@ type epochCache struct {
 	onDisk  bool // the checkpoint file exists
 	// unchecked is the offset below which the entries have not been compared with the batches. See checkEpochsLocked.
 	unchecked     int64
-	latestChecked bool // checkLatestEpochLocked has run
+	latestChecked bool // checkLatestEpochLocked has verified the newest epoch
 }
 
 // latest returns the newest epoch.

@@ -127,7 +127,7 @@ func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segmen
 			seg.txnSum.Store(Unknown) // rebuilt before its first use
 		}
 
-		// A flushed segment with live records must end where the next begins.
+		// A flushed segment with live records must end where the next begins, unless compaction explains the gap.
 		if last || list[i+1].base > l.flushedLocked() || list[i+1].base <= start {
 			continue
 		}

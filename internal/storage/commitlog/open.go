@@ -75,7 +75,8 @@ func (l *Log) Load() error {
 	return l.loadLocked()
 }
 
-// loadLocked loads the log unless it is loaded already. It returns an error instead if the log is closed or has failed.
+// loadLocked loads the log unless it is loaded already. A log that is closed or has failed is not loaded again, and the error says
+// why. A failed write leaves the log loaded, so writers use checkWritableLocked.
 func (l *Log) loadLocked() error {
 	if l.loaded.Load() {
 		return nil

@@ -58,7 +58,7 @@ func (ps *producers) encode() []byte {
 	return b
 }
 
-// decodeProducers decodes a snapshot file. It returns errBadSnapshot for any input that encode could not have produced.
+// decodeProducers decodes a snapshot file. It returns errBadSnapshot if the version, CRC or size is wrong, or an entry is invalid.
 func decodeProducers(b []byte, max int) (*producers, error) {
 	bigEndian := binary.BigEndian
 	if len(b) < snapshotHeaderSize || bigEndian.Uint16(b) != snapshotVersion {

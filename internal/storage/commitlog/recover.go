@@ -222,8 +222,8 @@ func (sc *recoveryScan) scanUntil(seg *segment, file io.ReaderAt, from, point in
 	return scanner.pos, nil
 }
 
-// looksCompacted reports whether seg has offset gaps, which only compaction creates. A compacted segment may also have a
-// gap at its end.
+// looksCompacted reports whether seg has offset gaps, as after compaction or a LossPlan. A compacted segment may also have a
+// gap at its end, which this does not detect.
 func looksCompacted(seg *segment, r io.ReaderAt) bool {
 	scanner := newHeaderScanner(r, 0, seg.size.Load())
 	defer scanner.free()

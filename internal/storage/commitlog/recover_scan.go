@@ -302,7 +302,8 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 	return l.dropSegmentsLocked(keep)
 }
 
-// keepDiscardedLocked saves the data that recovery is about to remove, unless it is only a torn write.
+// keepDiscardedLocked saves the data that recovery is about to remove. A salvage saves all of it. Other recoveries save it only with
+// Env.VerifyFiles, and only if it may hold committed records; see mayHoldCommitted.
 func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	if l.opts.salvage {
 		return l.keepSalvagedLocked(list, at, l.flushedLocked(), keptSuffix)

@@ -34,8 +34,8 @@ func (l *Log) EnforceRetention(nowMs, highWatermark int64) (result RetentionResu
 	return result, err
 }
 
-// prepareRetention loads the indexes of the segments that can be deleted, and syncs them. It does that before expire takes
-// layoutMu and mu, so that appends do not wait for it.
+// prepareRetention loads the indexes that retention.ms needs, and syncs the segments that can be deleted. It does that before expire
+// takes layoutMu and mu, so that appends do not wait for it.
 func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
 	if err := l.Load(); err != nil {
 		return err

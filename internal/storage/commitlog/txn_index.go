@@ -252,7 +252,8 @@ func (l *Log) replayBefore(snapshot, end int64, completed func(completedTxn)) (*
 	return state, nil
 }
 
-// writeTxnIndex replaces the transaction index of seg. The caller holds txnMu, or both layoutMu and mu.
+// writeTxnIndex replaces the transaction index of seg. The caller holds txnMu, or both layoutMu and mu, unless the log is
+// being loaded.
 func (l *Log) writeTxnIndex(seg *segment, entries []AbortedTxn) error {
 	b := encodeTxnIndex(entries)
 	seg.aborts.Store(nil)

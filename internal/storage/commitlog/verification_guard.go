@@ -54,8 +54,8 @@ func (l *Log) BeginVerification(leaderEpoch int32, header *batch.Header) (needed
 	return true, nil
 }
 
-// MarkVerified records that the coordinator has confirmed the transaction. It has no effect if a marker has arrived since
-// BeginVerification, or if the log was replaced.
+// MarkVerified records that the coordinator has confirmed the transaction. It has no effect if a marker has ended that
+// transaction since BeginVerification (see dropGuardLocked), or if the log was replaced.
 func (l *Log) MarkVerified(producerID int64, producerEpoch int16) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
