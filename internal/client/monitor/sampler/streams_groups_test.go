@@ -31,7 +31,7 @@ func TestStreamsMembersAreAssignedTheInputsOfActiveTasks(t *testing.T) {
 	var s Group
 	s.setStreams(d, &clusterinfo.Metadata{Topics: map[string]*clusterinfo.Topic{"narrow": {Partitions: make([]clusterinfo.Partition, 1)}}})
 	got := fmt.Sprint(s.Topology.Subtopologies[0].ID, s.Members[0].Assigned, s.Members[0].Streams.RestoreLag)
-	if want := "2[{keys 0} {narrow 0} {wide 0} {wide 1}] map[{10 1}:3]"; got != want {
+	if want := "2[keys-0 narrow-0 wide-0 wide-1] map[{10 1}:3]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 
