@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// At most maxLoggedErrors denials and other client errors are logged per request, and resource names are truncated to maxLoggedName
-// bytes.
+// At most maxLoggedErrors denials and other client errors are logged per request; Produce counts its denials separately, per run.
+// Resource names are truncated to maxLoggedName bytes.
 const (
 	maxLoggedErrors = 20
 	maxLoggedName   = 512

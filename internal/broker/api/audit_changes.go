@@ -151,7 +151,7 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 
 		writer := auditWriter{limit: documentLimit(outcome), accepted: outcome == logging.Succeeded}
 		if req.APIKey() == wire.APIKeyDeleteAcls && writer.accepted {
-			writer.limit = maxDeletedACLs
+			writer.limit = maxDeletedACLs // the result lists every ACL that the filter has matched
 		}
 
 		var fields []slog.Attr

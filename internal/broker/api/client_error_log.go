@@ -23,8 +23,8 @@ const (
 	maxUnlisted = 20
 )
 
-// clientErrorLog aggregates the client errors that this node has returned recently. Successful requests never touch it. When it is full,
-// it evicts from the owners with the most entries, so one client cannot displace the entries of others. The zero value is ready to use.
+// clientErrorLog aggregates the client errors that this node has returned recently. Each owner has a limit, and a full log evicts
+// from the owners with the most entries, so one client cannot crowd out the others. The zero value is ready to use.
 //
 // client_errors.go decides which errors are recorded, and failing_clients.go which of them make a failing client.
 type clientErrorLog struct {
@@ -135,7 +135,7 @@ func (e *clientError) owner() clientErrorOwner {
 }
 
 // makeRoom evicts an entry if another one for an owner would exceed a limit: one of its own if it is at its limit, and otherwise one of
-// the largest owner.
+// the owner that largestOwner chooses.
 func (l *clientErrorLog) makeRoom(owner clientErrorOwner) {
 	if l.byOwner == nil {
 		l.byOwner = map[clientErrorOwner][]*clientError{}

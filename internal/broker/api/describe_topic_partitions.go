@@ -64,7 +64,7 @@ func (p *topicPage) names(req *wire.DescribeTopicPartitionsRequest) []string {
 	return slices.Compact(names)
 }
 
-// add describes a topic and reports whether another one fits in the page.
+// add describes as much of a topic as fits in the page. If the page cannot hold all of it, add sets the next cursor and returns false.
 func (p *topicPage) add(name string) bool {
 	if p.remaining == 0 {
 		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name}

@@ -17,9 +17,9 @@ const (
 	maxForwardBackoff = 100 * time.Millisecond
 )
 
-// forwardRequest forwards the request to the active controller and relays its response unchanged (KIP-590). headerAt is
-// the start of the response header in out. While there is no active controller, the request waits for one, up to
-// request.timeout.ms.
+// forwardRequest forwards the request to the active controller and relays its response (KIP-590), in which only the throttle
+// time may change. headerAt is the start of the response header in out. While there is no active controller, the request waits for
+// one, up to request.timeout.ms.
 func (a *API) forwardRequest(row *served, c *Call, frame []byte, headerAt int, out *server.Response) error {
 	reply, err := a.sendEnvelope(c, frame)
 	switch {

@@ -7,8 +7,8 @@ import (
 )
 
 // loginFailures computes the delay of the response to a failed authentication. It starts at
-// connection.failed.authentication.delay.ms and doubles with each further failure from the same address. This slows
-// down password guessing without delaying valid clients. It is safe for concurrent use.
+// connection.failed.authentication.delay.ms and doubles with each further failure from the same address, up to maxFailureDelay.
+// This slows down password guessing without delaying valid clients. It is safe for concurrent use.
 type loginFailures struct {
 	mu   sync.Mutex
 	last map[netip.Prefix]failure

@@ -111,7 +111,8 @@ func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic,
 	return nil, wire.UnknownTopicOrPartition
 }
 
-// metadataBrokers lists the brokers that have an endpoint on the client's listener.
+// metadataBrokers lists the brokers that have an endpoint on the client's listener. Unless withFenced is set, it lists a fenced one
+// only if listsFenced says so.
 func (a *API) metadataBrokers(c *Call, withFenced bool) []wire.MetadataResponseBroker {
 	out := make([]wire.MetadataResponseBroker, 0, 4)
 	for b := range c.Image.Brokers() {

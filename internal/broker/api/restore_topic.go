@@ -31,7 +31,7 @@ func (a *API) backupTopics(c *Call, q adminapi.BackupQuery) (adminapi.BackupTopi
 	return result, err
 }
 
-// checkRestore requires the permissions that the caller would need to copy the topic as a client. It also fills in the default of q.As.
+// checkRestore requires READ on the topic in the backup, and CREATE on the new topic or the cluster. It also fills in the default of q.As.
 func (a *API) checkRestore(c *Call, q *adminapi.RestoreTopic) error {
 	denied := func(op auth.Operation, topic string) error {
 		return wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the %s permission on topic %s.", c.principal(), op, topic)

@@ -205,8 +205,8 @@ func (q *fetchQuota) throttle(wait time.Duration) {
 	stateOf(q.call.Conn).fetchThrottled = q.waited + wait
 }
 
-// end charges the rest of the encoded response. One without its records is free, or many waiting consumers could use up their quota with
-// requests alone.
+// end charges the rest of the encoded response. One whose records were withheld is free, or many waiting consumers could use up their
+// quota with requests alone.
 func (q *fetchQuota) end(out *server.Response) {
 	if !q.withheld {
 		q.limit.Record(out.Len() - q.charged)

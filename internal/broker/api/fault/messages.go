@@ -386,7 +386,7 @@ func (r *Rejection) offsetFetch(req *wire.OffsetFetchRequest, resp *wire.OffsetF
 	ofPartitions := r.Code == wire.UnstableOffsetCommit || r.Code == wire.UnknownTopicOrPartition || r.Code == wire.UnknownTopicId ||
 		r.Code == wire.TopicAuthorizationFailed
 
-		// Before version 8, a request has a single group, and its result is at the top level.
+	// Before version 8, a request has a single group, and its result is at the top level.
 	if r.Version < 8 && r.Fails(groupTarget(req.GroupId)) {
 		if !ofPartitions || len(req.Topics) == 0 {
 			resp.ErrorCode = r.Code

@@ -80,7 +80,7 @@ type subscription struct {
 	invalid    bool                      // a pattern cannot be compiled, so no client matches
 }
 
-// parseSubscription parses the configs of a subscription. An invalid interval is replaced by the default.
+// parseSubscription parses the configs of a subscription. An interval that is missing or cannot be parsed gets the default.
 func (m *Manager) parseSubscription(name string, configs map[string]string) *subscription {
 	sub := &subscription{
 		configs: configs, prefixes: config.SplitList(configs["metrics"]), intervalMs: defaultIntervalMs,
