@@ -23,6 +23,7 @@ func Run(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	err := o.run(env)
 	var u *joptsimple.UsageError
 	switch {
@@ -31,6 +32,7 @@ func Run(env *process.Env, args []string) int {
 	case errors.As(err, &u):
 		return o.parser.Stop(env, err)
 	}
+
 	env.Outln("Error while executing ACL command: " + err.Error())
 	env.Outln(java.ExceptionLine(err) + "\n")
 	return 1
@@ -41,11 +43,13 @@ func (o *aclOptions) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	t := &aclTool{aclOptions: o, env: env}
 	if err := t.open(props); err != nil {
 		return err
 	}
 	defer t.close()
+
 	switch {
 	case o.set.Has(o.add):
 		return t.addRules()
@@ -65,6 +69,7 @@ type aclTool struct {
 	replies *bufio.Scanner
 }
 
+// open connects to the brokers or, with --bootstrap-controller, to the active controller. If it fails, there is nothing to close.
 func (t *aclTool) open(props connection.Props) error {
 	if t.set.Has(t.bootstrap) {
 		address, err := t.set.Value(t.bootstrap)
@@ -73,6 +78,7 @@ func (t *aclTool) open(props connection.Props) error {
 		}
 		return err
 	}
+
 	address, err := t.set.Value(t.controller)
 	if err != nil {
 		return err
@@ -102,6 +108,7 @@ func (t *aclTool) addRules() error {
 	if pattern != kmsg.ACLResourcePatternTypeLiteral && pattern != kmsg.ACLResourcePatternTypePrefixed {
 		return joptsimple.Usage("A '--resource-pattern-type' value of '%s' is not valid when adding acls.", pattern)
 	}
+
 	rules, err := t.rules()
 	if err != nil {
 		return err
@@ -109,6 +116,7 @@ func (t *aclTool) addRules() error {
 	if slices.ContainsFunc(rules, func(r aclRules) bool { return len(r.entries) == 0 }) {
 		return joptsimple.Usage("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.")
 	}
+
 	for _, r := range rules {
 		if err := t.addTo(r); err != nil {
 			return err
@@ -117,11 +125,13 @@ func (t *aclTool) addRules() error {
 	return nil
 }
 
+// addTo creates those entries of a resource that do not exist yet, and prints a message for the others.
 func (t *aclTool) addTo(r aclRules) error {
 	there, err := t.describe(&r.aclPattern)
 	if err != nil {
 		return err
 	}
+
 	var missing []aclEntry
 	for _, e := range r.entries {
 		if slices.ContainsFunc(there, func(old aclRules) bool { return old.aclPattern == r.aclPattern && slices.Contains(old.entries, e) }) {
@@ -133,6 +143,7 @@ func (t *aclTool) addTo(r aclRules) error {
 	if len(missing) == 0 {
 		return nil
 	}
+
 	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(missing))
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, e := range missing {
@@ -144,6 +155,7 @@ func (t *aclTool) addTo(r aclRules) error {
 		c.PermissionType = e.permission
 		req.Creations = append(req.Creations, c)
 	}
+
 	resp, err := adminclient.Call[*kmsg.CreateACLsResponse](t.admin, "createAcls", req)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -161,6 +173,7 @@ func (t *aclTool) removeRules() error {
 	if err != nil {
 		return err
 	}
+
 	for _, r := range rules {
 		question := fmt.Sprintf("Are you sure you want to delete all ACLs for resource filter `%s`? (y/n)", r.aclPattern)
 		if len(r.entries) > 0 {
@@ -170,6 +183,7 @@ func (t *aclTool) removeRules() error {
 		if !t.confirmed(question) {
 			continue
 		}
+
 		if err := t.removeFrom(r); err != nil {
 			return err
 		}
@@ -189,6 +203,7 @@ func (t *aclTool) confirmed(question string) bool {
 	return t.replies.Scan() && strings.EqualFold(t.replies.Text(), "y")
 }
 
+// removeFrom deletes the given entries from the resources that match the pattern. Without entries, it deletes all their ACLs.
 func (t *aclTool) removeFrom(r aclRules) error {
 	req := kmsg.NewPtrDeleteACLsRequest()
 	filter := func() *kmsg.DeleteACLsRequestFilter {
@@ -206,8 +221,9 @@ func (t *aclTool) removeFrom(r aclRules) error {
 		f.PermissionType = e.permission
 	}
 	if len(r.entries) == 0 {
-		filter()
+		filter() // left unchanged, it matches any principal, host, operation and permission
 	}
+
 	resp, err := adminclient.Call[*kmsg.DeleteACLsResponse](t.admin, "deleteAcls", req)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -229,10 +245,12 @@ func (t *aclTool) listRules() error {
 	if err != nil {
 		return err
 	}
+
 	var all []aclRules
 	if len(patterns) == 0 {
 		all, err = t.describe(nil)
 	}
+	// The results of two patterns can overlap, so each resource is added only once.
 	for i := range patterns {
 		some, failed := t.describe(&patterns[i])
 		err = cmp.Or(err, failed)
@@ -245,6 +263,7 @@ func (t *aclTool) listRules() error {
 	if err != nil {
 		return err
 	}
+
 	if len(principals) == 0 {
 		t.print(all, "")
 		return nil
@@ -274,6 +293,7 @@ func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
 	if p != nil {
 		req.ResourceType, req.ResourceName, req.ResourcePatternType = p.kind, &p.name, p.pattern
 	}
+
 	resp, err := adminclient.Call[*kmsg.DescribeACLsResponse](t.admin, "describeAcls", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
@@ -281,6 +301,7 @@ func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	all := make([]aclRules, 0, len(resp.Resources))
 	for _, r := range resp.Resources {
 		rules := aclRules{aclPattern: aclPattern{r.ResourceType, r.ResourceName, r.ResourcePatternType}}
@@ -290,6 +311,7 @@ func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
 		slices.SortFunc(rules.entries, compareACLs)
 		all = append(all, rules)
 	}
+
 	slices.SortFunc(all, func(a, b aclRules) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), strings.Compare(a.name, b.name), cmp.Compare(a.pattern, b.pattern))
 	})

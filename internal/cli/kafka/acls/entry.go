@@ -48,6 +48,7 @@ func compareACLs(a, b aclEntry) int {
 		cmp.Compare(a.permission, b.permission))
 }
 
+// joinACLs formats entries as indented lines.
 func (t *aclTool) joinACLs(entries []aclEntry) string {
 	lines := make([]string, len(entries))
 	for i, e := range entries {
@@ -60,7 +61,7 @@ func (t *aclTool) joinACLs(entries []aclEntry) string {
 type aclOperation int8
 
 const (
-	aclAll aclOperation = 2 + iota
+	aclAll aclOperation = 2 + iota // 0 and 1 are the protocol's UNKNOWN and ANY
 	aclRead
 	aclWrite
 	aclCreate
@@ -100,6 +101,7 @@ func (o aclOperation) String() string {
 	if o < aclAll || int(o-aclAll) >= len(names) {
 		return "UNKNOWN"
 	}
+
 	var b strings.Builder
 	for i, r := range names[o-aclAll] {
 		if i > 0 && r >= 'A' && r <= 'Z' {

@@ -30,17 +30,21 @@ func newACLOptions() *aclOptions {
 	o := &aclOptions{parser: p}
 	const servers = "A list of host/port pairs to use for establishing the connection to the Kafka cluster. " +
 		"This list should be in the form host1:port1,host2:port2,... This config is required for acl management using admin client API."
+
 	o.bootstrap = p.Accepts("bootstrap-server", servers).WithRequired("server to connect to")
 	o.controller = p.Accepts("bootstrap-controller", servers).WithRequired("controller to connect to")
 	o.commandConfig = p.Accepts("command-config",
 		"A property file containing configs to be passed to Admin Client.").WithOptional("command-config")
+
 	o.add = p.Accepts("add", "Indicates you are trying to add ACLs.")
 	o.remove = p.Accepts("remove", "Indicates you are trying to remove ACLs.")
 	o.list = p.Accepts("list",
 		"List ACLs for the specified resource, use --topic <topic> or --group <group> or --cluster to specify a resource.")
 	o.force = p.Accepts("force", "Assume Yes to all queries and do not prompt.")
+
 	o.acceptResources(p)
 	o.acceptPrincipals(p)
+
 	o.operation = p.Accepts("operation", "Operation that is being allowed or denied. Valid operation names are: \n\t"+
 		strings.Join(aclOperationNames(), "\n\t")+"\n").WithRequired("").DefaultsTo("All")
 	o.producer = p.Accepts("producer",
@@ -102,6 +106,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, "This tool helps to manage acls on kafka."); err != nil {
 		return err
 	}
+
 	has := o.set.Has
 	switch {
 	case has(o.bootstrap) && has(o.controller):
@@ -111,6 +116,8 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	case joptsimple.CountGiven(o.set, o.add, o.remove, o.list) != 1:
 		return joptsimple.Usage("Command must include exactly one action: --list, --add, --remove. ")
 	}
+
+	// The first option of each row excludes the others.
 	for _, conflicting := range [][]*joptsimple.Option{
 		{o.list, o.producer, o.consumer, o.allowHost, o.allowed, o.denyHost, o.denied},
 		{o.producer, o.operation, o.denied, o.denyHost},
@@ -120,6 +127,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 			return err
 		}
 	}
+
 	switch {
 	case has(o.principal) && !has(o.list):
 		return joptsimple.Usage("The --principal option is only available if --list is set")
@@ -134,15 +142,17 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	return nil
 }
 
-// patterns returns the resource patterns that the options select.
+// patterns returns the resource patterns that the options select. If needed is true, selecting none is an error.
 func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	kind, err := o.pattern()
 	if err != nil {
 		return nil, err
 	}
+
 	var all []aclPattern
 	take := func(of kmsg.ACLResourceType, option *joptsimple.Option) {
 		for _, name := range o.set.All(option) {
+			// Kafka's tool trims the other names, but not transactional IDs.
 			if of != kmsg.ACLResourceTypeTransactionalId {
 				name = strings.TrimSpace(name)
 			}
@@ -151,6 +161,7 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 			}
 		}
 	}
+
 	take(kmsg.ACLResourceTypeTopic, o.topic)
 	if (kind == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster)) || o.set.Has(o.idempotent) {
 		all = append(all, clusterPattern)
@@ -159,6 +170,7 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	take(kmsg.ACLResourceTypeTransactionalId, o.transactionalID)
 	take(kmsg.ACLResourceTypeDelegationToken, o.token)
 	take(kmsg.ACLResourceTypeUser, o.user)
+
 	if len(all) == 0 && needed {
 		return nil, joptsimple.Usage("You must provide at least one resource: " +
 			"--topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>")
@@ -172,6 +184,7 @@ func (o *aclOptions) pattern() (kmsg.ACLResourcePatternType, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for _, p := range []kmsg.ACLResourcePatternType{
 		kmsg.ACLResourcePatternTypeAny, kmsg.ACLResourcePatternTypeMatch, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLResourcePatternTypePrefixed,
 	} {
@@ -234,13 +247,15 @@ func (o *aclOptions) entries(operations ...aclOperation) ([]aclEntry, error) {
 	return all, nil
 }
 
-// operations returns the values of --operation.
+// operations returns the distinct values of --operation, or ALL without it. An unknown name yields 0, which no resource type
+// supports.
 func (o *aclOptions) operations() []aclOperation {
 	var all []aclOperation
 	names := o.set.All(o.operation)
 	if len(names) == 0 {
 		names = []string{"All"}
 	}
+
 	for _, name := range names {
 		if op := aclOperationOf(strings.TrimSpace(name)); !slices.Contains(all, op) {
 			all = append(all, op)
@@ -256,6 +271,7 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []aclRules
 	for _, p := range patterns {
 		var operations []aclOperation
@@ -279,8 +295,9 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 		case p.kind == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
 			operations = []aclOperation{aclRead}
 		default:
-			continue
+			continue // neither role needs an ACL on this resource
 		}
+
 		entries, err := o.entries(operations...)
 		if err != nil {
 			return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// tool holds the state of one invocation of kafka-client-metrics.
 type tool struct {
 	*options
 	env   *process.Env
@@ -30,6 +31,7 @@ func Run(env *process.Env, args []string) int {
 	if err != nil {
 		return t.parser.Stop(env, err)
 	}
+
 	var props connection.Props
 	if err = t.check(); err == nil {
 		props, err = connection.LoadPropsOption(t.set, t.commandConfig)
@@ -37,6 +39,7 @@ func Run(env *process.Env, args []string) int {
 	if err != nil {
 		return t.parser.End(env, err)
 	}
+
 	if err := t.run(props); err != nil {
 		var e *java.Exception
 		if errors.As(err, &e) && strings.HasSuffix(e.Class, ".ExecutionException") {
@@ -58,18 +61,21 @@ func (t *tool) run(props connection.Props) error {
 	if err != nil {
 		return err
 	}
+
 	if t.admin, err = adminclient.New(t.env, props, servers); err != nil {
 		return err
 	}
 	defer t.admin.Close()
+
 	switch {
-	case t.set.Has(t.generateName):
+	case t.set.Has(t.generateName): // check has made sure that the action is --alter
 		return t.alterSubscription(randomName())
 	case t.set.Has(t.alter):
 		return t.alterSubscription(name)
 	case t.set.Has(t.delete):
 		return t.deleteSubscription(name)
 	}
+
 	names, err := t.subscriptions()
 	switch {
 	case err != nil:
@@ -102,6 +108,7 @@ func (t *tool) alterSubscription(name string) error {
 	values := map[string]string{}
 	for key, o := range map[string]*joptsimple.Option{"interval.ms": t.interval, "match": t.match, "metrics": t.metrics} {
 		if t.set.Has(o) {
+			// An option can be repeated, and each value is a list. They are merged into one list without empty items.
 			values[key] = strings.Join(strings.FieldsFunc(strings.Join(t.set.All(o), ","), func(r rune) bool { return r == ',' }), ",")
 		}
 	}
@@ -112,6 +119,7 @@ func (t *tool) alterSubscription(name string) error {
 	return nil
 }
 
+// deleteSubscription deletes a subscription by deleting each of its keys.
 func (t *tool) deleteSubscription(name string) error {
 	entries, err := t.configs(name)
 	if err != nil {
@@ -128,6 +136,7 @@ func (t *tool) deleteSubscription(name string) error {
 	return nil
 }
 
+// setConfigs sets the keys of a subscription. A key whose value is empty is deleted instead.
 func (t *tool) setConfigs(name string, values map[string]string) error {
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeClientMetrics, name

@@ -24,10 +24,12 @@ func newOptions() *options {
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The Kafka server to connect to.").WithRequired("server to connect to")
 	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").
 		WithRequired("command config property file")
+
 	o.alter = p.Accepts("alter", "Alter the configuration for the client metrics resource.")
 	o.delete = p.Accepts("delete", "Delete the configuration for the client metrics resource.")
 	o.describe = p.Accepts("describe", "List configurations for the client metrics resource.")
 	o.list = p.Accepts("list", "List the client metrics resources.")
+
 	o.name = p.Accepts("name", "Name of client metrics configuration resource.").WithRequired("name")
 	o.generateName = p.Accepts("generate-name", "Generate a UUID to use as the name.")
 	o.interval = p.Accepts("interval", "The metrics push interval in milliseconds.\nLeave empty to reset the interval.").
@@ -47,6 +49,7 @@ func (o *options) check() error {
 	if !o.set.Has(o.bootstrap) {
 		return java.IllegalArgument("--bootstrap-server must be specified.")
 	}
+
 	if err := cmp.Or(
 		joptsimple.RejectOptions(o.set, o.delete, o.generateName, o.interval, o.match, o.metrics),
 		joptsimple.RejectOptions(o.set, o.describe, o.generateName, o.interval, o.match, o.metrics),
@@ -54,12 +57,14 @@ func (o *options) check() error {
 	); err != nil {
 		return err
 	}
+
 	if o.set.Has(o.alter) && o.set.Has(o.name) == o.set.Has(o.generateName) {
 		return java.IllegalArgument("One of --name or --generate-name must be specified with --alter.")
 	}
 	if o.set.Has(o.delete) && !o.set.Has(o.name) {
 		return java.IllegalArgument("A client metrics resource name must be specified with --delete.")
 	}
+
 	interval, err := o.set.Value(o.interval)
 	if err != nil || interval == "" {
 		return err

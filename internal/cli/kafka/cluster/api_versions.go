@@ -19,9 +19,11 @@ func apiVersionsText(keys []kmsg.ApiVersionsResponseApiKey) string {
 	}
 	for api := range wire.APIs() {
 		if api.Listeners.Has(wire.BrokerListener) && !has[api.Key] {
+			// apiVersionText prints a negative version as UNSUPPORTED.
 			keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: api.Key, MinVersion: -1, MaxVersion: -1})
 		}
 	}
+
 	slices.SortFunc(keys, func(a, b kmsg.ApiVersionsResponseApiKey) int { return int(a.ApiKey) - int(b.ApiKey) })
 	lines := make([]string, len(keys))
 	for i, k := range keys {
@@ -30,20 +32,24 @@ func apiVersionsText(keys []kmsg.ApiVersionsResponseApiKey) string {
 	return "(\n" + strings.Join(lines, ",\n") + "\n)"
 }
 
+// apiVersionText formats a node's range of versions for one API, and the highest of them that brolga supports too.
 func apiVersionText(k kmsg.ApiVersionsResponseApiKey) string {
 	api, known := wire.LookupAPI(k.ApiKey)
 	name := api.Name
 	if !known {
 		name = "UNKNOWN"
 	}
+
 	text := fmt.Sprintf("%s(%d): ", name, k.ApiKey)
 	if k.MaxVersion < 0 {
 		return text + "UNSUPPORTED"
 	}
+
 	text += fmt.Sprint(k.MinVersion)
 	if k.MinVersion != k.MaxVersion {
 		text += fmt.Sprintf(" to %d", k.MaxVersion)
 	}
+
 	switch {
 	case !known:
 		return text

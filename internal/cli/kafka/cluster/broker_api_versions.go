@@ -23,6 +23,7 @@ func RunBrokerAPIVersions(env *process.Env, args []string) int {
 	commandConfig := p.Accepts("command-config",
 		"A property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
 	bootstrap := p.Accepts("bootstrap-server", "REQUIRED: The server to connect to.").WithRequired("server(s) to use for bootstrapping")
+
 	set, err := p.Read(env, args, "This tool helps to retrieve broker version information.")
 	if err == nil {
 		err = joptsimple.RequireOptions(set, bootstrap)
@@ -45,11 +46,13 @@ func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstr
 		return err
 	}
 	props["client.id"] = "admin-1"
+
 	c, err := connection.New(env, "LegacyAdminClient", props)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+
 	nodes, err := nodesFromMetadata(c, strings.Split(props["bootstrap.servers"], ","))
 	if err != nil {
 		return err
@@ -66,9 +69,11 @@ func nodesFromMetadata(c *connection.Client, seeds []string) ([]adminclient.Node
 	for i, seed := range c.SeedBrokers() {
 		resp, err := seed.Request(context.Background(), kmsg.NewPtrMetadataRequest())
 		if err != nil {
+			// Java's clients give the bootstrap servers the node IDs -1, -2 and so on.
 			tried = append(tried, fmt.Sprintf("%s (id: %d rack: null isFenced: false)", strings.TrimSpace(seeds[min(i, len(seeds)-1)]), -1-i))
 			continue
 		}
+
 		var nodes []adminclient.Node
 		for _, b := range clusterinfo.LiveBrokers(resp.(*kmsg.MetadataResponse)) {
 			nodes = append(nodes, adminclient.Node{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack})
@@ -76,6 +81,7 @@ func nodesFromMetadata(c *connection.Client, seeds []string) ([]adminclient.Node
 		adminclient.SortNodes(nodes)
 		return nodes, nil
 	}
+
 	return nil, &java.Exception{
 		Class: "java.lang.RuntimeException", Text: "Request METADATA failed on brokers [" + strings.Join(tried, ", ") + "]",
 	}
@@ -93,5 +99,6 @@ func printAPIVersions(env *process.Env, n adminclient.Node, node *kgo.Broker) {
 		env.Outln(n.String() + " -> ERROR: " + err.Error())
 		return
 	}
+
 	env.Outln(n.String() + " -> " + apiVersionsText(resp.(*kmsg.ApiVersionsResponse).ApiKeys))
 }

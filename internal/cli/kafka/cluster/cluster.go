@@ -20,6 +20,7 @@ func Run(env *process.Env, args []string) int {
 		p.Stop(env, err)
 		return 1
 	}
+
 	if err := p.run(env, given); err != nil {
 		return argparse.ArgsExitCode(env, err)
 	}
@@ -31,6 +32,7 @@ func (p *clusterArgs) run(env *process.Env, given *argparse.Result) error {
 	if err != nil {
 		return err
 	}
+
 	t := &clusterTool{env: env, args: p, given: given}
 	if given.Has(p.controller) {
 		t.quorum, err = adminclient.OpenControllers(env, props, given.Value(p.controller))
@@ -41,6 +43,7 @@ func (p *clusterArgs) run(env *process.Env, given *argparse.Result) error {
 		return err
 	}
 	defer t.Close()
+
 	switch given.Parser {
 	case p.clusterID:
 		return t.clusterID()
@@ -87,6 +90,7 @@ func (t *clusterTool) clusterID() error {
 	return nil
 }
 
+// unregister implements the subcommands unregister and unregister-controller. A cluster without the API is not an error.
 func (t *clusterTool) unregister() error {
 	a := t.brokers
 	if t.quorum != nil {
@@ -95,6 +99,7 @@ func (t *clusterTool) unregister() error {
 			return err
 		}
 	}
+
 	kind, send, option := "broker", unregisterBroker, t.args.id
 	if t.given.Parser == t.args.unregisterController {
 		kind, send, option = "controller", unregisterController, t.args.controllerID
@@ -103,6 +108,7 @@ func (t *clusterTool) unregister() error {
 	if err != nil {
 		return err
 	}
+
 	switch err := send(a, id); {
 	case err == nil:
 		t.env.Outf("%s %d is no longer registered.\n", capital(kind), id)
@@ -142,6 +148,7 @@ func (t *clusterTool) listEndpoints() error {
 	if fenced && t.quorum != nil {
 		return java.IllegalArgument("The option --include-fenced-brokers is only supported with --bootstrap-server option")
 	}
+
 	cluster, err := t.describe(adminclient.ClusterQuery{Fenced: fenced})
 	if adminclient.IsUnsupported(err) {
 		t.env.Outln(err.Error())
@@ -150,6 +157,7 @@ func (t *clusterTool) listEndpoints() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	host, rack := 0, 0
 	for _, n := range cluster.Nodes {
 		host = max(host, len(n.Host))
@@ -158,6 +166,7 @@ func (t *clusterTool) listEndpoints() error {
 		}
 	}
 	host, rack = cmp.Or(host, 100), cmp.Or(rack, 10)
+
 	row := func(id, hostname, port, rackname, state, kind string) {
 		t.env.Outf("%-10s %-*s %-10s %-*s ", id, host, hostname, port, rack, rackname)
 		if t.quorum == nil {
@@ -165,6 +174,7 @@ func (t *clusterTool) listEndpoints() error {
 		}
 		t.env.Outf("%-15s\n", kind)
 	}
+
 	row("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE")
 	for _, n := range cluster.Nodes {
 		state, kind := "unfenced", "broker"
@@ -179,11 +189,13 @@ func (t *clusterTool) listEndpoints() error {
 	return nil
 }
 
+// apiVersions prints the API versions of each broker or, with --bootstrap-controller, of each controller.
 func (t *clusterTool) apiVersions() error {
 	cluster, err := t.describe(adminclient.ClusterQuery{})
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	for _, n := range cluster.Nodes {
 		if t.quorum == nil {
 			// The client library learns the node's address from the Metadata response.
@@ -193,6 +205,7 @@ func (t *clusterTool) apiVersions() error {
 			printAPIVersions(t.env, n, t.brokers.Broker(int(n.ID)))
 			continue
 		}
+
 		a, err := t.quorum.Node(n.ID)
 		if err != nil {
 			return err

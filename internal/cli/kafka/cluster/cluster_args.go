@@ -35,16 +35,19 @@ func newClusterArgs() *clusterArgs {
 	p.controllerID = &argparse.Argument{
 		Names: p.id.Names, Required: true, JavaType: "Integer", Help: "The ID of the controller to unregister.",
 	}
+
 	p.clusterID = p.sub("cluster-id", "Get information about the ID of a cluster.")
 	p.unregister = p.sub("unregister", "Unregister a broker.", p.id)
 	p.unregisterController = p.sub("unregister-controller", "Unregister a controller.", p.controllerID)
 	p.listEndpoints = p.sub("list-endpoints", "List endpoints", p.fenced)
 	p.apiVersions = p.sub("api-versions", "Get information about the api versions of the brokers or controllers.")
+
 	p.Parser = &argparse.Parser{Prog: "kafka-cluster", About: "The Kafka cluster tool.", Subcommands: []*argparse.Parser{
 		p.clusterID, p.unregister, p.unregisterController, p.listEndpoints, p.apiVersions}}
 	return p
 }
 
+// sub returns a subcommand with the options for connecting, followed by its own.
 func (p *clusterArgs) sub(command, about string, own ...*argparse.Argument) *argparse.Parser {
 	return &argparse.Parser{
 		Prog: "kafka-cluster", Command: command, About: about, ShowDefault: true,
@@ -54,6 +57,7 @@ func (p *clusterArgs) sub(command, about string, own ...*argparse.Argument) *arg
 	}
 }
 
+// props loads the client properties from the file given with --command-config or the deprecated --config, if there is one.
 func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (connection.Props, error) {
 	path := given.Value(p.commandConfig)
 	if given.Has(p.config) {
@@ -63,6 +67,7 @@ func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (connectio
 		env.Outln("Option --config has been deprecated and will be removed in a future version. Use --command-config instead.")
 		path = given.Value(p.config)
 	}
+
 	if path == "" {
 		return connection.Props{}, nil
 	}

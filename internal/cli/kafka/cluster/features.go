@@ -30,6 +30,7 @@ func RunFeatures(env *process.Env, args []string) int {
 		env.Errf("Command line error: %s. Type --help for help.", usageErr.Text)
 		return 1
 	}
+
 	if err := (&featureTool{env: env, args: p, given: given}).run(); err != nil {
 		if errors.As(err, &usageErr) {
 			env.Errf("Command line error: %s. Type --help for help.", usageErr.Text)
@@ -55,6 +56,7 @@ func (t *featureTool) run() error {
 		return err
 	}
 	defer t.Close()
+
 	switch t.given.Parser {
 	case t.args.describe:
 		return t.describe()
@@ -70,6 +72,7 @@ func (t *featureTool) run() error {
 	return t.dependencies()
 }
 
+// last returns the final value of a repeated option, or "" if there is none.
 func last(values []string) string {
 	if len(values) == 0 {
 		return ""
@@ -77,7 +80,8 @@ func last(values []string) string {
 	return values[len(values)-1]
 }
 
-// open creates the client. A broker client connects on first use; a controller client connects immediately.
+// open creates the client, unless the subcommand needs no cluster. A broker client connects on first use; a controller client
+// connects immediately.
 func (t *featureTool) open() error {
 	props := connection.Props{}
 	if t.given.Has(t.args.config) {
@@ -86,6 +90,7 @@ func (t *featureTool) open() error {
 			return err
 		}
 	}
+
 	needsCluster := t.given.Parser != t.args.mapping && t.given.Parser != t.args.dependencies
 	switch {
 	case !t.given.Has(t.args.server) && !t.given.Has(t.args.controller):
@@ -99,6 +104,7 @@ func (t *featureTool) open() error {
 		t.admin, err = adminclient.New(t.env, props, t.given.Value(t.args.server))
 		return err
 	}
+
 	var err error
 	if t.quorum, err = adminclient.OpenControllers(t.env, props, t.given.Value(t.args.controller)); err != nil {
 		return err
@@ -128,10 +134,12 @@ func (t *featureTool) describe() error {
 			return err
 		}
 	}
+
 	resp, err := apiVersions(a)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	final := map[string]int16{}
 	for _, f := range resp.FinalizedFeatures {
 		final[f.Name] = f.MaxVersionLevel
@@ -140,6 +148,7 @@ func (t *featureTool) describe() error {
 	if resp.FinalizedFeaturesEpoch >= 0 {
 		epoch = fmt.Sprint(resp.FinalizedFeaturesEpoch)
 	}
+
 	slices.SortFunc(resp.SupportedFeatures, func(a, b kmsg.ApiVersionsResponseSupportedFeature) int { return cmp.Compare(a.Name, b.Name) })
 	for _, f := range resp.SupportedFeatures {
 		t.env.Outf("Feature: %-40s  SupportedMinVersion: %-15s  SupportedMaxVersion: %-15s  FinalizedVersionLevel: %-15s  Epoch: %s\n",
@@ -148,6 +157,7 @@ func (t *featureTool) describe() error {
 	return nil
 }
 
+// node returns a client for the broker or, with --bootstrap-controller, the controller with the given ID.
 func (t *featureTool) node(id int32) (*adminclient.Client, error) {
 	if t.quorum != nil {
 		return t.quorum.Node(id)
@@ -177,6 +187,7 @@ func apiVersions(a *adminclient.Client) (*kmsg.ApiVersionsResponse, error) {
 	return resp, java.BrokerError(resp.ErrorCode, nil)
 }
 
+// levelText formats the level of a feature. That of metadata.version is shown as a release, such as 4.0-IV3.
 func levelText(name string, level int16) string {
 	if name != "metadata.version" {
 		return fmt.Sprint(level)

@@ -35,6 +35,7 @@ func newFeatureArgs() *featureArgs {
 		dryRun:   &argparse.Argument{Names: []string{"--dry-run"}, Flag: true},
 		required: &argparse.Argument{Names: []string{"--feature"}, Required: true},
 	}
+
 	p.describe = p.sub("describe", "Describes the current active feature flags.", p.nodeID)
 	p.upgrade = p.sub("upgrade", "Upgrade one or more feature flags.",
 		p.metadata.With("DEPRECATED -- The level to which we should upgrade the metadata. For example, 3.3-IV3."),
@@ -58,6 +59,7 @@ func newFeatureArgs() *featureArgs {
 	p.dependencies = p.sub("feature-dependencies", "Look up dependencies for a given feature version. "+
 		"If the feature is not known or the version not yet defined, an error is thrown. Multiple features can be specified.",
 		p.required.With("The feature and version to look up dependencies for, in feature=version format. For example: `metadata.version=5`."))
+
 	p.Parser = &argparse.Parser{Prog: "kafka-features", About: "This tool manages feature flags in Kafka.", ShowDefault: true,
 		Args: []*argparse.Argument{p.config}, Exclusive: []*argparse.Argument{p.server, p.controller},
 		Ordered:     []*argparse.Argument{p.server, p.controller, p.config},

@@ -34,6 +34,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 	metadata, release := last(t.given.Given(t.args.metadata)), last(t.given.Given(t.args.release))
 	wanted := t.given.Given(t.args.feature)
 	levels := map[string]int16{}
+
 	if release != "" {
 		if metadata != "" || len(wanted) > 0 {
 			return process.Terse("Can not specify `release-version` with other feature flags.")
@@ -44,11 +45,13 @@ func (t *featureTool) change(verb string, kind int8) error {
 		}
 		levels["metadata.version"] = level
 		for _, f := range features() {
+			// A feature that is disabled in this release is left out of an upgrade, as in Kafka's tool.
 			if at := f.DefaultLevel(level); kind != upgradeFeature || at > 0 {
 				levels[f.Name] = at
 			}
 		}
 	}
+
 	if metadata != "" {
 		t.env.Outln(" `metadata` flag is deprecated and may be removed in a future release.")
 		level, err := parseRelease(metadata, true)
@@ -57,6 +60,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 		}
 		levels["metadata.version"] = level
 	}
+
 	for _, text := range wanted {
 		name, level, err := featureLevel(text)
 		if err != nil {
@@ -67,6 +71,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 		}
 		levels[name] = level
 	}
+
 	return t.update(verb, kind, levels)
 }
 
@@ -87,6 +92,7 @@ func featureLevel(text string) (string, int16, error) {
 	if !ok {
 		return "", 0, fmt.Errorf("Can't parse feature=level string %s: equals sign not found.", text)
 	}
+
 	name, number = strings.TrimSpace(name), strings.TrimSpace(number)
 	level, err := strconv.ParseInt(number, 10, 16)
 	if err != nil {
@@ -95,15 +101,18 @@ func featureLevel(text string) (string, int16, error) {
 	return name, int16(level), nil
 }
 
+// update sets the levels of features and prints the result for each. verb is "upgrade", "downgrade" or "disable".
 func (t *featureTool) update(verb string, kind int8, levels map[string]int16) error {
 	if len(levels) == 0 {
 		return process.Terse("You must specify at least one feature to " + verb)
 	}
+
 	dryRun := len(t.given.Given(t.args.dryRun)) > 0
 	errs, err := updateFeatures(t.admin, kind, levels, dryRun)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	failed := 0
 	for _, name := range slices.Sorted(maps.Keys(levels)) {
 		could, done := "Could not ", " was "
@@ -114,6 +123,7 @@ func (t *featureTool) update(verb string, kind int8, levels map[string]int16) er
 		if verb == "disable" {
 			what, past = "disable "+name, "disabled."
 		}
+
 		if err := errs[name]; err != nil {
 			t.env.Outln(could + what + ". " + err.Error())
 			failed++
@@ -121,14 +131,15 @@ func (t *featureTool) update(verb string, kind int8, levels map[string]int16) er
 			t.env.Outln(name + done + past)
 		}
 	}
+
 	if failed > 0 {
 		return process.Terse(fmt.Sprintf("%d out of %d operation(s) failed.", failed, len(levels)))
 	}
 	return nil
 }
 
-// updateFeatures returns an error for each feature. Since KIP-1022 a broker updates all
-// features or none, and returns a single error for all of them.
+// updateFeatures returns the errors by feature. Since KIP-1022 a broker updates all features or none, and returns a single error for
+// all of them.
 func updateFeatures(a *adminclient.Client, kind int8, levels map[string]int16, dryRun bool) (map[string]error, error) {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.TimeoutMillis, req.ValidateOnly = int32(a.Timeout.Milliseconds()), dryRun
@@ -138,10 +149,12 @@ func updateFeatures(a *adminclient.Client, kind int8, levels map[string]int16, d
 		u.AllowDowngrade = kind != upgradeFeature
 		req.FeatureUpdates = append(req.FeatureUpdates, u)
 	}
+
 	resp, err := adminclient.Call[*kmsg.UpdateFeaturesResponse](a, "updateFeatures", req)
 	if err != nil {
 		return nil, err
 	}
+
 	errs := map[string]error{}
 	if err := java.BrokerError(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		for name := range levels {
@@ -161,6 +174,7 @@ func (t *featureTool) dependencies() error {
 		if err != nil {
 			return err
 		}
+		// printDependencies checks the range too, but with the message of kafka-storage.
 		if f, known := findFeature(name); known && (level < 0 || level > f.Max) {
 			return errors.New("No feature:" + name + " with feature level " + strconv.Itoa(int(level)))
 		}

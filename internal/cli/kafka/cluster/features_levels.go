@@ -43,6 +43,7 @@ func parseRelease(text string, unstable bool) (int16, error) {
 		// 3.9.1-IV0 is in release 3.9.
 		short = parts[0] + "." + parts[1]
 	}
+
 	found := int16(0)
 	var names []string
 	for level := metadata.MinMetadataVersion; level <= unstableMetadataLevel; level++ {
@@ -50,6 +51,7 @@ func parseRelease(text string, unstable bool) (int16, error) {
 		if !stable && !unstable {
 			continue
 		}
+
 		name := releaseOf(level)
 		names = append(names, name)
 		release, _, _ := strings.Cut(name, "-")
@@ -57,12 +59,14 @@ func parseRelease(text string, unstable bool) (int16, error) {
 			found = level
 		}
 	}
+
 	if found == 0 {
 		return 0, formatError("Unknown metadata.version '" + text + "'. Supported metadata.version are: " + strings.Join(names, ", "))
 	}
 	return found, nil
 }
 
+// formatError returns the exception with which Kafka's storage formatter rejects its input.
 func formatError(text string) error {
 	return &java.Exception{Class: "org.apache.kafka.metadata.storage.FormatterException", Text: text}
 }

@@ -58,6 +58,7 @@ func (o *logDirsOptions) run(env *process.Env) error {
 		return err
 	}
 	props.OrDefault("client.id", "log-dirs-tool")
+
 	servers, err := o.set.Value(o.bootstrap)
 	if err != nil {
 		return err
@@ -67,6 +68,7 @@ func (o *logDirsOptions) run(env *process.Env) error {
 		return err
 	}
 	defer a.Close()
+
 	topics, err := o.set.List(o.topics)
 	if err != nil {
 		return err
@@ -75,6 +77,7 @@ func (o *logDirsOptions) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	env.Outln("Querying brokers for log directories information")
 	dirs, err := a.DescribeLogDirs(brokers)
 	if err != nil {
@@ -92,10 +95,12 @@ func (o *logDirsOptions) existingBrokers(a *adminclient.Client) ([]int32, error)
 		return nil, java.ExecutionFailed(err)
 	}
 	known := cluster.IDs()
+
 	requested, err := o.set.List(o.brokers)
 	if err != nil || len(requested) == 0 {
 		return known, err
 	}
+
 	var existing, missing []int32
 	for _, word := range requested {
 		id, err := strconv.ParseInt(word, 10, 32)
@@ -108,6 +113,7 @@ func (o *logDirsOptions) existingBrokers(a *adminclient.Client) ([]int32, error)
 			missing = append(missing, int32(id))
 		}
 	}
+
 	existing, missing = adminclient.SortedIDs(existing), adminclient.SortedIDs(missing)
 	if len(missing) > 0 {
 		return nil, process.Terse("ERROR: The given brokers do not exist from --broker-list: " + adminclient.JoinIDs(missing, ",") +

@@ -31,6 +31,7 @@ func logDirsJSON(brokers []int32, dirs map[int32][]kmsg.DescribeLogDirsResponseD
 	return b.String()
 }
 
+// writeLogDir writes a directory with its replicas of the given topics, or of all topics if the list is empty.
 func writeLogDir(b *strings.Builder, dir kmsg.DescribeLogDirsResponseDir, topics []string) {
 	type entry struct {
 		tp clusterinfo.TopicPartition
@@ -46,6 +47,7 @@ func writeLogDir(b *strings.Builder, dir kmsg.DescribeLogDirsResponseDir, topics
 		}
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return clusterinfo.ComparePartitions(a.tp, b.tp) })
+
 	b.WriteString(`{"partitions":[`)
 	for i, e := range entries {
 		comma(b, i)
@@ -63,6 +65,7 @@ func errorClassJSON(code int16) string {
 	return adminclient.JSON(java.ErrorsPackage + java.ExceptionOfCode(wire.ErrorCode(code)))
 }
 
+// comma writes the separator before the element at index i of a list.
 func comma(b *strings.Builder, i int) {
 	if i > 0 {
 		b.WriteByte(',')

@@ -24,6 +24,7 @@ func RunMetadataQuorum(env *process.Env, args []string) int {
 	if err != nil {
 		return p.Stop(env, err)
 	}
+
 	t := &quorumTool{env: env, args: p, given: given}
 	if err := t.run(); err != nil {
 		return argparse.ArgsExitCode(env, err)
@@ -49,16 +50,19 @@ func (t *quorumTool) run() error {
 	if err := t.check(); err != nil {
 		return err
 	}
+
 	switch t.given.Parser {
 	case t.args.add:
 		return t.addController()
 	case t.args.remove:
 		return t.removeController()
 	}
+
 	if err := t.open(); err != nil {
 		return err
 	}
 	defer t.Close()
+
 	if t.given.Has(t.args.replication) {
 		return t.describeReplication()
 	}
@@ -82,7 +86,7 @@ func (t *quorumTool) check() error {
 	switch {
 	case t.given.Parser == t.args.add && !t.given.Has(t.args.config):
 		return process.Terse("You must supply the configuration file of the controller you are adding when using add-controller.")
-	case t.given.Parser != t.args.describe:
+	case t.given.Parser != t.args.describe: // the remaining cases are about describe
 	case status && replication:
 		return process.Terse("Only one of --status or --replication should be specified with describe sub-command")
 	case status && t.given.Has(t.args.human):
@@ -93,12 +97,14 @@ func (t *quorumTool) check() error {
 	return nil
 }
 
+// open connects to the brokers or, with --bootstrap-controller, to the active controller. If it fails, there is nothing to close.
 func (t *quorumTool) open() error {
 	var err error
 	if t.given.Has(t.args.server) {
 		t.admin, err = adminclient.New(t.env, t.props, t.given.Value(t.args.server))
 		return err
 	}
+
 	if t.quorum, err = adminclient.OpenControllers(t.env, t.props, t.given.Value(t.args.controller)); err != nil {
 		return err
 	}
@@ -137,6 +143,7 @@ func (t *quorumTool) removeController() error {
 	if err != nil {
 		return process.Terse("Failed to parse --controller-directory-id: " + err.Error())
 	}
+
 	unregister := t.given.Has(t.args.unregister)
 	if t.given.Has(t.args.dryRun) {
 		t.env.Outf("DRY RUN of removing KRaft controller %d with directory id %s\n", id, directory)
@@ -145,10 +152,12 @@ func (t *quorumTool) removeController() error {
 		}
 		return nil
 	}
+
 	if err := t.open(); err != nil {
 		return err
 	}
 	defer t.Close()
+
 	if err := t.removeVoter(id, directory); err != nil {
 		if unregister && (adminclient.IsUnsupported(err) || java.HasCode(err, wire.VoterNotFound)) {
 			return process.Terse(fmt.Sprintf("Failed to remove KRaft voter %d: %s. %s", id, err, howToUnregister(id)))
@@ -156,6 +165,7 @@ func (t *quorumTool) removeController() error {
 		return java.ExecutionFailed(err)
 	}
 	t.env.Outf("Removed KRaft controller %d with directory id %s\n", id, directory)
+
 	if !unregister {
 		return nil
 	}
@@ -172,13 +182,13 @@ func howToUnregister(id int32) string {
 
 // parseDirectoryID parses a directory ID. Its errors have the text of Java's Uuid class.
 func parseDirectoryID(text string) (wire.UUID, error) {
-	if len(text) > 24 {
+	if len(text) > 24 { // the length of 16 bytes in padded base64
 		return wire.UUID{}, fmt.Errorf("Input string with prefix `%s` is too long to be decoded as a base64 UUID", text[:24])
 	}
 	id, err := wire.ParseUUID(text)
 	if err != nil {
 		return id, fmt.Errorf("Input string `%s` decoded as %d bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID",
-			text, len(text)*6/8)
+			text, len(text)*6/8) // a base64 character holds six bits
 	}
 	return id, nil
 }
@@ -189,6 +199,7 @@ func (t *quorumTool) addController() error {
 	if err != nil {
 		return err
 	}
+
 	done := "Added"
 	if t.given.Has(t.args.dryRun) {
 		done = "DRY RUN of adding"
@@ -201,6 +212,7 @@ func (t *quorumTool) addController() error {
 			return java.ExecutionFailed(err)
 		}
 	}
+
 	endpoints := make([]string, len(c.listeners))
 	for i, l := range c.listeners {
 		endpoints[i] = endpointText(l.Name, l.Host, l.Port)
@@ -230,6 +242,7 @@ func readControllerConfig(props connection.Props) (*controllerConfig, error) {
 	if !set {
 		return nil, process.Terse("node.id not found in configuration file." + validConfigHint)
 	}
+
 	id, err := java.ParseInt32(text)
 	switch {
 	case err != nil:
@@ -239,6 +252,7 @@ func readControllerConfig(props connection.Props) (*controllerConfig, error) {
 	case !strings.Contains(props["process.roles"], "controller"):
 		return nil, process.Terse("process.roles did not contain 'controller' in configuration file." + validConfigHint)
 	}
+
 	c := &controllerConfig{id: id}
 	if c.directory, err = metadataDirectoryID(props); err != nil {
 		return nil, err
@@ -247,6 +261,7 @@ func readControllerConfig(props connection.Props) (*controllerConfig, error) {
 	return c, err
 }
 
+// metadataDirectoryID reads the ID of the metadata directory, which is metadata.log.dir or else the first of log.dirs.
 func metadataDirectoryID(props connection.Props) (wire.UUID, error) {
 	dir, set := props["metadata.log.dir"]
 	if !set {
@@ -256,6 +271,7 @@ func metadataDirectoryID(props connection.Props) (wire.UUID, error) {
 		}
 		dir, _, _ = strings.Cut(strings.TrimSpace(dirs), ",")
 	}
+
 	meta, err := readMeta(dir)
 	if _, missing := err.(*fs.PathError); missing {
 		return wire.UUID{}, process.Terse("Unable to read meta.properties from " + dir)
@@ -263,6 +279,7 @@ func metadataDirectoryID(props connection.Props) (wire.UUID, error) {
 	if err != nil {
 		return wire.UUID{}, err
 	}
+
 	text, set := meta["directory.id"]
 	if !set {
 		return wire.UUID{}, process.Terse("No directory id found in " + dir)
@@ -277,12 +294,15 @@ func controllerListeners(props connection.Props) ([]kmsg.AddRaftVoterRequestList
 	if !set {
 		return nil, process.Terse("controller.listener.names was not found." + validConfigHint)
 	}
+
+	// The advertised listeners come last, so that they replace the bind addresses.
 	known := map[string]kmsg.AddRaftVoterRequestListener{}
 	for _, entry := range strings.Split(props["listeners"]+","+props["advertised.listeners"], ",") {
 		if l, ok := parseEndpoint(strings.TrimSpace(entry)); ok {
 			known[strings.ToUpper(l.Name)] = l
 		}
 	}
+
 	var listeners []kmsg.AddRaftVoterRequestListener
 	for _, name := range strings.Split(names, ",") {
 		name = strings.ToUpper(strings.TrimSpace(name))
@@ -307,6 +327,7 @@ func parseEndpoint(entry string) (kmsg.AddRaftVoterRequestListener, bool) {
 	if err != nil {
 		return l, false
 	}
+
 	l.Name, l.Host, l.Port = strings.ToUpper(name), strings.Trim(address[:at], "[]"), uint16(port)
 	if l.Host == "" {
 		l.Host = "localhost"

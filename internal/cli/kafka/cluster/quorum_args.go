@@ -39,9 +39,11 @@ func newQuorumArgs() *quorumArgs {
 		unregister: &argparse.Argument{Names: []string{"--unregister"}, Flag: true,
 			Help: "If set, also unregister the controller after successfully removing it from the voter set."},
 	}
+
 	p.Parser = &argparse.Parser{Prog: "kafka-metadata-quorum", About: "This tool describes kraft metadata quorum status.",
 		Args: []*argparse.Argument{p.config}, Exclusive: []*argparse.Argument{p.server, p.controller}, NeedsOne: true,
 		Ordered: []*argparse.Argument{p.server, p.controller, p.config}}
+
 	p.describe = p.sub("describe", "Describe the metadata quorum info")
 	p.describe.Groups = []*argparse.Group{
 		{Title: "Status", Args: []*argparse.Argument{p.status}}, {Title: "Replication", Args: []*argparse.Argument{p.replication, p.human}},

@@ -50,12 +50,15 @@ func (t *quorumTool) removeVoter(id int32, directory wire.UUID) error {
 
 // changeVoter sends a request that adds or removes a voter. As in Kafka, a change that was unnecessary from the start is an error.
 func (t *quorumTool) changeVoter(id int32, directory wire.UUID, add bool, send func(*adminclient.Client) error) error {
+	// observed reports whether the quorum shows the node as a voter or, for false, as no voter. A failed query confirms neither.
 	observed := func(voter bool) bool {
 		q, err := t.admin.WithTimeout(probeTimeout).DescribeQuorum()
 		return err == nil && voter == slices.ContainsFunc(q.CurrentVoters, func(v adminclient.QuorumReplica) bool {
 			return v.ReplicaID == id && v.ReplicaDirectoryID == directory
 		})
 	}
+
+	// Once the old state has been seen, the new one proves that the change was made, even if the request has failed.
 	var necessary bool
 	return t.repeat(func(a *adminclient.Client) error {
 		necessary = necessary || observed(!add)
@@ -79,16 +82,19 @@ func (t *quorumTool) unregister(id int32) error {
 	})
 }
 
-// repeat calls try until it succeeds, the active controller rejects it, or the client's timeout expires.
+// repeat calls try until it succeeds, fails with an error that is not inconclusive, or the client's timeout expires.
 func (t *quorumTool) repeat(try func(*adminclient.Client) error) error {
 	deadline := time.Now().Add(t.admin.Timeout)
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
+
 	for {
 		err := try(t.admin.WithTimeout(time.Until(deadline)))
 		if !unanswered(err) || sched.Sleep(ctx, repeatPause) != nil {
 			return err
 		}
+
+		// The active controller may have changed in the meantime.
 		if t.quorum != nil {
 			if t.admin, err = t.quorum.FindActive(probeTimeout); err != nil {
 				return err

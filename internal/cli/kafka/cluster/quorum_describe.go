@@ -19,20 +19,23 @@ func (t *quorumTool) describeStatus() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	slowest := q.Leader
 	for i := range q.CurrentVoters {
 		if v := &q.CurrentVoters[i]; v.LogEndOffset < slowest.LogEndOffset {
 			slowest = v
 		}
 	}
+
 	lagMs := int64(0)
 	switch {
-	case slowest == q.Leader:
+	case slowest == q.Leader: // no voter is behind the leader
 	case q.Leader.LastCaughtUpTimestamp < 0 || slowest.LastCaughtUpTimestamp < 0:
-		lagMs = -1
+		lagMs = -1 // unknown
 	default:
 		lagMs = q.Leader.LastCaughtUpTimestamp - slowest.LastCaughtUpTimestamp
 	}
+
 	for _, line := range []struct {
 		name  string
 		value any
@@ -80,6 +83,7 @@ func (t *quorumTool) describeReplication() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	rows := [][]string{{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}}
 	add := func(r adminclient.QuorumReplica, status string) error {
 		fetched, err := t.timestamp(r.LastFetchTimestamp, "last fetch")
@@ -91,6 +95,7 @@ func (t *quorumTool) describeReplication() error {
 			fmt.Sprint(q.Leader.LogEndOffset - r.LogEndOffset), fetched, caughtUp, status})
 		return err
 	}
+
 	if err := add(*q.Leader, "Leader"); err != nil {
 		return err
 	}
@@ -106,6 +111,7 @@ func (t *quorumTool) describeReplication() error {
 			return err
 		}
 	}
+
 	adminclient.PrintTabbed(t.env, rows)
 	return nil
 }

@@ -21,17 +21,21 @@ func newStorageArgs() *storageArgs {
 	s.config = &argparse.Argument{Names: []string{"--config", "-c"}, Required: true, Help: "The Kafka configuration file to use."}
 	s.info = s.sub("info", "Get information about the Kafka log directories on this node.", s.config)
 	s.format = s.formatArgs()
+
 	s.mappingRelease = &argparse.Argument{
 		Names: []string{"--release-version", "-r"},
 		Help: "The release version to use for the corresponding feature mapping. The minimum is 3.3-IV3; the default is " +
 			releaseOf(metadata.LastMetadataVersion),
 	}
+
 	s.mapping = s.sub("version-mapping", "Look up the corresponding features for a given metadata version. "+
 		"Using the command with no --release-version  argument will return the mapping for the latest stable metadata version", s.mappingRelease)
+
 	s.dependency = &argparse.Argument{Names: []string{"--feature", "-f"}, Required: true,
 		Help: "The features and their versions to look up dependencies for, in feature=version format. For example: `metadata.version=5`."}
 	s.dependencies = s.sub("feature-dependencies", "Look up dependencies for a given feature version. "+
 		"If the feature is not known or the version not yet defined, an error is thrown. Multiple features can be specified.", s.dependency)
+
 	s.randomUUID = s.sub("random-uuid", "Print a random UUID.")
 	s.Parser = &argparse.Parser{Prog: "kafka-storage", About: "The Kafka storage tool.",
 		Subcommands: []*argparse.Parser{s.info, s.format, s.mapping, s.dependencies, s.randomUUID}}
@@ -76,6 +80,7 @@ func (s *storageArgs) formatArgs() *argparse.Parser {
 			"For example:\n" +
 			"0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@example.com:8083:MvDxzVmcRsaTz33bUuRU6A,2@example.com:8084:07R5amHmR32VDA6jHkGbTA\n" +
 			". When setting this flag, the controller.quorum.voters config must not be set, and controller.quorum.bootstrap.servers is set instead."}
+
 	p := s.sub("format", "Format the Kafka log directories on this node.", s.config, s.clusterID, s.scram,
 		s.ignoreFormatted, s.release, s.feature)
 	p.Exclusive = []*argparse.Argument{s.standalone, s.noControllers, s.controllers}
@@ -88,11 +93,13 @@ func RunStorage(env *process.Env, args []string) int {
 		env.Outln(process.Version)
 		return 0
 	}
+
 	s := newStorageArgs()
 	r, err := s.Parse(args)
 	if err != nil {
 		return s.Stop(env, err)
 	}
+
 	code := 0
 	switch r.Parser {
 	case s.info:

@@ -30,6 +30,7 @@ func (p *formatPlan) writeBootstrap(dir string) error {
 	for _, credential := range p.scram {
 		records = append(records, credential)
 	}
+
 	b := batch.NewBuilder(batch.NoProducer())
 	for _, r := range records {
 		b.Append(0, nil, wire.AppendMetadataRecord(nil, r, 0))
@@ -57,9 +58,11 @@ func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 		}
 		voters = []wire.VotersRecordVoter{initialVoter(p.static.NodeID(), id, wire.VotersRecordEndpoint{Host: host, Port: uint16(listener.Port)})}
 	}
+
 	for i := range voters {
 		voters[i].Endpoints[0].Name = p.static.ControllerListenerNames()[0]
 	}
+
 	path := filepath.Join(dir, votersName)
 	if err := vfs.OS.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
@@ -72,13 +75,16 @@ func votersSnapshot(voters []wire.VotersRecordVoter) []byte {
 	o := batch.NoProducer()
 	o.Control = true
 	b := batch.NewBuilder(o)
+
 	control := func(t batch.ControlType, r wire.Message) {
 		b.Append(0, batch.AppendControlKey(nil, t), r.Append(nil, 0))
 	}
+
 	control(batch.ControlSnapshotHeader, &wire.SnapshotHeaderRecord{})
 	control(batch.ControlKRaftVersion, &wire.KRaftVersionRecord{KRaftVersion: 1})
 	control(batch.ControlKRaftVoters, &wire.VotersRecord{Voters: voters})
 	data := b.Build(nil)
+
 	const before = 3 // number of records in the first batch
 	o.BaseOffset = before
 	b.Reset(o)

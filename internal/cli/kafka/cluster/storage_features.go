@@ -15,6 +15,7 @@ func newUUID() wire.UUID {
 	for {
 		var id wire.UUID
 		rand.Read(id[:]) // crypto/rand.Read never returns an error
+		// These bits mark a random UUID (version 4, RFC 4122). The reserved IDs do not have them.
 		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
 		if id.String()[0] != '-' {
 			return id
@@ -31,6 +32,7 @@ func printVersionMapping(env *process.Env, release string) error {
 	if err != nil {
 		return err
 	}
+
 	env.Outf("metadata.version=%d (%s)\n", level, release)
 	for _, f := range features() {
 		env.Outf("%s=%d\n", f.Name, f.DefaultLevel(level))
@@ -45,6 +47,7 @@ func printDependencies(env *process.Env, wanted []string) error {
 		if err != nil {
 			return err
 		}
+
 		if name == "metadata.version" {
 			release := releaseOf(level)
 			if release == "" {
@@ -53,6 +56,7 @@ func printDependencies(env *process.Env, wanted []string) error {
 			env.Outf("%s=%d (%s) has no dependencies.\n", name, level, release)
 			continue
 		}
+
 		f, known := findFeature(name)
 		switch {
 		case !known:
@@ -68,6 +72,7 @@ func printDependencies(env *process.Env, wanted []string) error {
 	return nil
 }
 
+// findFeature looks up one of the features other than metadata.version.
 func findFeature(name string) (metadata.FeatureSpec, bool) {
 	for _, f := range features() {
 		if f.Name == name {

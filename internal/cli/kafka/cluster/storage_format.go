@@ -25,8 +25,8 @@ type formatPlan struct {
 	levels          map[string]int16 // levels of the other features
 	levelGiven      bool             // a level was given on the command line
 	scram           []*wire.UserScramCredentialRecord
-	metadataDirKind string // description of the metadata directory in the output
-	dirID           wire.UUID
+	metadataDirKind string    // description of the metadata directory in the output
+	dirID           wire.UUID // ID of the metadata directory from --initial-controllers; if zero, a random one is used
 	// voters are the initial controllers of a dynamic quorum. alone means that this node is the
 	// only one.
 	voters map[int32]wire.VotersRecordVoter
@@ -39,6 +39,7 @@ func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 	if err != nil {
 		return err
 	}
+
 	todo, err := p.unformatted(r.Has(s.ignoreFormatted))
 	if err != nil {
 		return err
@@ -47,10 +48,12 @@ func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 		env.Outln("All of the log directories are already formatted.")
 		return nil
 	}
+
 	// Write the metadata directory last, because a node is considered formatted once that directory is.
 	slices.SortStableFunc(todo, func(a, b string) int {
 		return btoi(a == p.static.MetadataLogDir()) - btoi(b == p.static.MetadataLogDir())
 	})
+
 	for _, dir := range todo {
 		kind, id := "data directory", newUUID()
 		if dir == p.static.MetadataLogDir() {
@@ -59,6 +62,7 @@ func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 				id = p.dirID
 			}
 		}
+
 		env.Outf("Formatting %s %s with metadata.version %s.\n", kind, dir, releaseOf(p.metadata))
 		if err := p.write(dir, id); err != nil {
 			return err
@@ -74,11 +78,13 @@ func btoi(b bool) int {
 	return 0
 }
 
+// formatPlan validates the command line and the configuration file, and returns what is to be written.
 func (s *storageArgs) formatPlan(r *argparse.Result) (*formatPlan, error) {
 	static, err := loadServerConfig(r.Value(s.config))
 	if err != nil {
 		return nil, err
 	}
+
 	p := &formatPlan{static: static, clusterID: r.Value(s.clusterID), levels: map[string]int16{}, metadataDirKind: "metadata directory"}
 	if err := s.readQuorum(r, p); err != nil {
 		return nil, err
@@ -86,6 +92,7 @@ func (s *storageArgs) formatPlan(r *argparse.Result) (*formatPlan, error) {
 	if err := s.readLevels(r, p); err != nil {
 		return nil, err
 	}
+
 	for _, text := range r.Values[s.scram] {
 		credential, err := parseScram(text)
 		if err != nil {
@@ -96,7 +103,7 @@ func (s *storageArgs) formatPlan(r *argparse.Result) (*formatPlan, error) {
 	return p, nil
 }
 
-// readQuorum validates the options for the initial controllers.
+// readQuorum validates the options for the initial controllers and records them in the plan.
 func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
 	isController := p.static.HasRole(config.RoleController)
 	static := len(p.static.Voters()) > 0
@@ -135,6 +142,7 @@ func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
 		p.metadata = level
 		p.levelGiven = true
 	}
+
 	given := map[string]int16{}
 	for _, text := range r.Values[s.feature] {
 		name, number, ok := strings.Cut(text, "=")
@@ -148,6 +156,7 @@ func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
 		given[strings.TrimSpace(name)] = int16(level)
 		p.levelGiven = true
 	}
+
 	if level, ok := given["metadata.version"]; ok {
 		if r.Has(s.release) {
 			return formatError("Use --release-version instead of --feature metadata.version=X to avoid ambiguity.")
@@ -161,10 +170,12 @@ func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
 	return p.setLevels(given)
 }
 
+// setLevels sets each feature to its given level, or else to its default for the plan's metadata.version.
 func (p *formatPlan) setLevels(given map[string]int16) error {
 	for _, f := range features() {
 		p.levels[f.Name] = f.DefaultLevel(p.metadata)
 	}
+
 	for name, level := range given {
 		f, known := findFeature(name)
 		switch {
@@ -191,6 +202,7 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 	if err := logdir.CheckNotZooKeeper(vfs.OS, storageDirs(p.static)); err != nil {
 		return nil, err
 	}
+
 	var todo []string
 	for _, dir := range storageDirs(p.static) {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)
@@ -208,22 +220,26 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 				" is already formatted. Use --ignore-formatted to ignore this directory and format the others.")
 		}
 	}
+
 	if len(todo) > 0 { // nothing is added to Kafka's directories before the server has imported them
 		return todo, logdir.CheckNotKafka(vfs.OS, storageDirs(p.static))
 	}
 	return nil, nil
 }
 
+// write formats one directory. meta.properties is written last, because it marks the directory as formatted.
 func (p *formatPlan) write(dir string, id wire.UUID) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("Unable to create storage directory %s: %w", dir, err)
 	}
+
 	switch _, err := logdir.ReadMetaProperties(vfs.OS, dir); {
 	case err == nil:
 		return formatError("Log directory " + dir + " was formatted by another process in the meantime.")
 	case !errors.Is(err, logdir.ErrNotFormatted):
 		return err
 	}
+
 	if dir == p.static.MetadataLogDir() && (p.levelGiven || len(p.scram) > 0) {
 		if err := p.writeBootstrap(dir); err != nil {
 			return err
@@ -234,6 +250,7 @@ func (p *formatPlan) write(dir string, id wire.UUID) error {
 			return err
 		}
 	}
+
 	return logdir.WriteMetaProperties(vfs.OS, dir, logdir.MetaProperties{
 		Version: 1, NodeID: p.static.NodeID(), ClusterID: p.clusterID, DirectoryID: logdir.UUID(id)})
 }

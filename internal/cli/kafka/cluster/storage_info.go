@@ -39,14 +39,15 @@ func storageDirs(static *config.Static) []string {
 	return slices.Compact(dirs)
 }
 
-// storageInfo prints the directories and their problems.
+// storageInfo prints the directories and their problems. It returns the exit code, which is 1 if there are any.
 func storageInfo(env *process.Env, path string) (int, error) {
 	static, err := loadServerConfig(path)
 	if err != nil {
 		return 1, err
 	}
+
 	var found, problems []string
-	var meta map[string]string
+	var meta map[string]string // of the first formatted directory, with which the others must agree
 	for _, dir := range storageDirs(static) {
 		info, err := os.Stat(dir)
 		switch {
@@ -60,6 +61,7 @@ func storageInfo(env *process.Env, path string) (int, error) {
 			problems = append(problems, dir+" is not a directory")
 			continue
 		}
+
 		found = append(found, dir)
 		props, err := readMeta(dir)
 		switch {
@@ -73,10 +75,12 @@ func storageInfo(env *process.Env, path string) (int, error) {
 			problems = append(problems, fmt.Sprintf("Metadata for %s was %s, but other directories featured %s", dir, mapText(props), mapText(meta)))
 		}
 	}
+
 	if meta != nil && meta["version"] != "1" {
 		problems = append(problems,
 			"The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
 	}
+
 	printInfo(env, found, meta, problems)
 	return min(len(problems), 1), nil
 }
@@ -92,6 +96,7 @@ func printInfo(env *process.Env, found []string, meta map[string]string, problem
 		}
 		env.Outf("%s:\n  %s\n\n", title, strings.Join(lines, "\n  "))
 	}
+
 	section("Found log directory", "Found log directories", found)
 	if meta != nil {
 		env.Outf("Found metadata: %s\n\n", mapText(meta))

@@ -39,6 +39,7 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	if !ok {
 		return nil, formatError("Failed to find equals sign in SCRAM argument '" + text + "'")
 	}
+
 	var m scramMechanism
 	switch name {
 	case "SCRAM-SHA-256":
@@ -48,6 +49,7 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	default:
 		return nil, formatError("The add-scram mechanism " + name + " is not supported.")
 	}
+
 	inner, ok := strings.CutPrefix(value, "[")
 	if !ok {
 		return nil, formatError("Expected configuration string to start with [")
@@ -55,6 +57,7 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	if inner, ok = strings.CutSuffix(inner, "]"); !ok {
 		return nil, formatError("Expected configuration string to end with ]")
 	}
+
 	parts, err := scramParts(inner)
 	if err != nil {
 		return nil, err
@@ -62,6 +65,7 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	return m.credential(parts)
 }
 
+// scramParts parses a list of key=value pairs, whose values may be in double quotes.
 func scramParts(text string) (map[string]string, error) {
 	parts := map[string]string{}
 	for _, component := range strings.Split(text, ",") {
@@ -69,6 +73,7 @@ func scramParts(text string) (map[string]string, error) {
 		if !ok {
 			return nil, formatError("No equals sign found in SCRAM component: " + component)
 		}
+
 		value = strings.TrimSpace(value)
 		if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
 			value = value[1 : len(value)-1]
@@ -78,11 +83,13 @@ func scramParts(text string) (map[string]string, error) {
 	return parts, nil
 }
 
+// credential validates the parts of an --add-scram argument and derives the credential. It deletes the known keys from parts.
 func (m scramMechanism) credential(parts map[string]string) (*wire.UserScramCredentialRecord, error) {
 	user, hasName := parts["name"]
 	if !hasName {
 		return nil, formatError("You must supply 'name' to add-scram")
 	}
+
 	salt, err := scramBytes(parts, "salt")
 	if err != nil {
 		return nil, err
@@ -95,6 +102,7 @@ func (m scramMechanism) credential(parts map[string]string) (*wire.UserScramCred
 	if err != nil {
 		return nil, err
 	}
+
 	password, hasPassword := parts["password"]
 	if !hasPassword && salted == nil {
 		return nil, formatError("You must supply one of 'password' or 'saltedpassword' to add-scram")
@@ -102,12 +110,14 @@ func (m scramMechanism) credential(parts map[string]string) (*wire.UserScramCred
 	if salted != nil && salt == nil {
 		return nil, formatError("You must supply 'salt' with 'saltedpassword' to add-scram")
 	}
+
 	for _, known := range []string{"name", "salt", "iterations", "saltedpassword", "password"} {
 		delete(parts, known)
 	}
 	if len(parts) > 0 {
 		return nil, formatError("Unknown SCRAM configurations: " + strings.Join(slices.Sorted(maps.Keys(parts)), ", "))
 	}
+
 	if salt == nil {
 		salt = make([]byte, 16)
 		rand.Read(salt) // crypto/rand.Read never returns an error
@@ -127,6 +137,7 @@ func (m scramMechanism) saltedPassword(password string, salt []byte, iterations 
 	return pbkdf2.Key(m.hash, password, salt, iterations, m.hash().Size())
 }
 
+// scramBytes decodes a base64 value. It returns nil if the key is absent.
 func scramBytes(parts map[string]string, key string) ([]byte, error) {
 	text, ok := parts[key]
 	if !ok {
@@ -144,6 +155,7 @@ func (m scramMechanism) iterations(parts map[string]string) (int, error) {
 	if !ok {
 		return minScramIterations, nil
 	}
+
 	n, err := strconv.Atoi(text)
 	switch {
 	case err != nil:
@@ -156,6 +168,7 @@ func (m scramMechanism) iterations(parts map[string]string) (int, error) {
 	return n, nil
 }
 
+// record derives the stored key and the server key from a salted password (RFC 5802, section 3).
 func (m scramMechanism) record(user string, salt, salted []byte, iterations int) *wire.UserScramCredentialRecord {
 	clientKey := m.mac(salted, "Client Key")
 	stored := m.hash()

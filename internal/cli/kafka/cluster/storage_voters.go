@@ -18,6 +18,7 @@ func parseInitialControllers(text string) (map[int32]wire.VotersRecordVoter, err
 		if entry == "" {
 			continue
 		}
+
 		voter, err := parseInitialController(entry)
 		if err != nil {
 			return nil, err
@@ -27,6 +28,7 @@ func parseInitialControllers(text string) (map[int32]wire.VotersRecordVoter, err
 		}
 		voters[voter.VoterId] = voter
 	}
+
 	if len(voters) == 0 {
 		return nil, java.IllegalArgument("No voters given.")
 	}
@@ -45,10 +47,12 @@ func parseInitialController(entry string) (voter wire.VotersRecordVoter, err err
 	if id < 0 {
 		return voter, java.IllegalArgument("Invalid negative node id " + number + " in dynamic voter string.")
 	}
+
 	host, rest, ok := cutHost(rest)
 	if !ok || host == "" {
 		return voter, java.IllegalArgument("No colon following hostname could be found.")
 	}
+
 	portText, dirText, ok := strings.Cut(rest, ":")
 	if !ok {
 		return voter, java.IllegalArgument("No colon following port could be found.")
@@ -57,10 +61,12 @@ func parseInitialController(entry string) (voter wire.VotersRecordVoter, err err
 	if err != nil || port < 0 || port > 65535 {
 		return voter, java.IllegalArgument("Failed to parse port in dynamic voter string.")
 	}
+
 	raw, err := base64.RawURLEncoding.DecodeString(dirText)
 	if err != nil || len(raw) != 16 {
 		return voter, java.IllegalArgument("Failed to parse directory ID in dynamic voter string.")
 	}
+
 	return initialVoter(int32(id), wire.UUID(raw), wire.VotersRecordEndpoint{Host: host, Port: uint16(port)}), nil
 }
 

@@ -16,6 +16,7 @@ func (t *configsTool) alterEntity() error {
 	if err != nil {
 		return err
 	}
+
 	switch t.types[0] {
 	case entityUsers, entityClients:
 		err = t.alterUsersOrClients(changes)
@@ -29,6 +30,7 @@ func (t *configsTool) alterEntity() error {
 	if err != nil {
 		return err
 	}
+
 	if name := t.names[0]; name != "" {
 		t.env.Outln("Completed updating config for " + singular(t.types[0]) + " " + name + ".")
 	} else {
@@ -53,8 +55,7 @@ func resourceType(entityType string) kmsg.ConfigResourceType {
 	}
 }
 
-// alterResource changes the configs of one resource: it deletes keys first, then sets the new
-// ones.
+// alterResource changes the configs of one resource with a single request, which lists the deletions first.
 func (t *configsTool) alterResource(changes *configChanges) error {
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = resourceType(t.types[0]), t.names[0]
@@ -68,6 +69,7 @@ func (t *configsTool) alterResource(changes *configChanges) error {
 		c.Name, c.Op, c.Value = key, kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr(changes.set[key])
 		resource.Configs = append(resource.Configs, c)
 	}
+
 	a := t.admin
 	if t.quorum != nil {
 		var err error
@@ -84,6 +86,7 @@ func (t *configsTool) alterLoggers(changes *configChanges) error {
 	if err != nil {
 		return err
 	}
+
 	var unknown []string
 	for _, name := range slices.Concat(changes.remove, changes.keys()) {
 		if !slices.ContainsFunc(entries, func(e kmsg.DescribeConfigsResponseResourceConfig) bool { return e.Name == name }) {
@@ -93,6 +96,7 @@ func (t *configsTool) alterLoggers(changes *configChanges) error {
 	if len(unknown) > 0 {
 		return invalidConfiguration("Invalid broker logger(s): " + strings.Join(unknown, ","))
 	}
+
 	return t.alterResource(changes)
 }
 
@@ -108,6 +112,8 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 	scramRemove := keep(changes.remove, isSCRAM)
 	invalidSet := keep(changes.keys(), func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
 	invalidRemove := keep(changes.remove, func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
+
+	// checkTypes allows two types only if they are users and clients.
 	if t.types[0] == entityClients || len(t.types) == 2 {
 		switch {
 		case len(invalidSet)+len(scramSet) > 0:
@@ -119,6 +125,7 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 		}
 		return t.alterQuotas(changes)
 	}
+
 	switch {
 	case len(invalidSet) > 0:
 		return java.IllegalArgument(
@@ -152,6 +159,7 @@ func isClientQuota(key string) bool { return slices.Contains(clientQuotas(), key
 
 func isSCRAM(key string) bool { return slices.Contains(scramNames(), key) }
 
+// keep returns a new list of the keys that are wanted.
 func keep(keys []string, wanted func(string) bool) []string {
 	return slices.DeleteFunc(slices.Clone(keys), func(k string) bool { return !wanted(k) })
 }

@@ -14,6 +14,7 @@ import (
 
 // configsRequest is a validated command line of kafka-configs.
 type configsRequest struct {
+	// The names are in the order of their types. An empty name means the default entity. There may be fewer names than types.
 	types, names []string
 }
 
@@ -23,6 +24,7 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 		"This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip, client-metrics or group"); err != nil {
 		return nil, err
 	}
+
 	if joptsimple.CountGiven(o.set, o.alter, o.describe) != 1 {
 		return nil, joptsimple.Usage("Command must include exactly one action: --describe, --alter")
 	}
@@ -33,6 +35,7 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 	if err != nil {
 		return nil, err
 	}
+
 	names, err := o.givenNames()
 	if err != nil {
 		return nil, err
@@ -41,6 +44,7 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 	if o.set.Has(o.bootstrap) && o.set.Has(o.controller) {
 		return nil, java.IllegalArgument("Only one of --bootstrap-server or --bootstrap-controller can be specified")
 	}
+
 	if err := o.checkNames(r); err != nil {
 		return nil, err
 	}
@@ -58,18 +62,21 @@ func (o *configsOptions) checkTypes() error {
 			duplicates = append(duplicates, t)
 		}
 	}
+
 	switch {
 	case len(duplicates) > 0:
 		return java.IllegalArgument("Duplicate entity type(s) specified: " + strings.Join(duplicates, ","))
 	case !o.set.Has(o.bootstrap) && !o.set.Has(o.controller):
 		return java.IllegalArgument("Either --bootstrap-server or --bootstrap-controller must be specified.")
 	}
+
 	for _, t := range types {
 		if !slices.Contains(entityTypes(), t) {
 			return java.IllegalArgument("Invalid entity type " + t + ", the entity type must be one of " + strings.Join(entityTypes(), ", ") +
 				" with a --bootstrap-server or --bootstrap-controller argument")
 		}
 	}
+
 	usersAndClients := len(types) == 2 && slices.Contains(types, entityUsers) && slices.Contains(types, entityClients)
 	switch {
 	case len(types) == 0:
@@ -90,7 +97,7 @@ func (o *configsOptions) hasShortcut() bool {
 func (o *configsOptions) checkNames(r *configsRequest) error {
 	for _, name := range r.names {
 		switch t := r.types[0]; {
-		case name == "":
+		case name == "": // the default entity
 		case t == entityBrokers || t == entityLoggers:
 			if _, err := strconv.ParseInt(name, 10, 32); err != nil {
 				return java.IllegalArgument("The entity name for " + t + " must be a valid integer broker id, but it is: " + name)
@@ -104,7 +111,7 @@ func (o *configsOptions) checkNames(r *configsRequest) error {
 	return nil
 }
 
-// hasDefault reports whether an entity type has a default entity.
+// hasDefault reports whether one of the entity types has a default entity.
 func hasDefault(types []string) bool {
 	return slices.ContainsFunc(types, func(t string) bool {
 		return t == entityUsers || t == entityClients || t == entityBrokers || t == entityIPs
@@ -122,6 +129,7 @@ func (o *configsOptions) checkDescribe(r *configsRequest) error {
 	return nil
 }
 
+// hasName reports whether an entity other than the default one is named.
 func (r *configsRequest) hasName() bool {
 	return slices.ContainsFunc(r.names, func(name string) bool { return name != "" })
 }

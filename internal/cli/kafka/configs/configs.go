@@ -21,6 +21,7 @@ func Run(env *process.Env, args []string) int {
 		env.Errln(err.Error())
 		return 1
 	}
+
 	request, err := o.check(env, args)
 	if err == nil {
 		err = o.run(env, request)
@@ -28,6 +29,7 @@ func Run(env *process.Env, args []string) int {
 	if err == nil {
 		return 0
 	}
+
 	var exit *process.ExitError
 	var u *joptsimple.UsageError
 	if errors.As(err, &exit) || errors.As(err, &u) {
@@ -73,11 +75,13 @@ func (o *configsOptions) run(env *process.Env, request *configsRequest) error {
 	if err != nil {
 		return err
 	}
+
 	t := &configsTool{configsOptions: o, configsRequest: request, env: env}
 	if err := t.open(props); err != nil {
 		return err
 	}
 	defer t.Close()
+
 	if o.set.Has(o.describe) {
 		return t.describeEntities()
 	}
@@ -99,6 +103,7 @@ func (t *configsTool) open(props connection.Props) error {
 		t.admin = t.quorum.First
 		return nil
 	}
+
 	address, err := t.set.Value(t.bootstrap)
 	if err != nil {
 		return err

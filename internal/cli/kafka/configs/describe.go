@@ -19,6 +19,7 @@ func (t *configsTool) describeEntities() error {
 	case entityIPs:
 		return t.describeQuotas()
 	}
+
 	entityType := t.types[0]
 	entities := t.names
 	if len(entities) > 0 {
@@ -32,6 +33,7 @@ func (t *configsTool) describeEntities() error {
 			return java.ExecutionFailed(err)
 		}
 	}
+
 	for _, entity := range entities {
 		if err := t.describeEntity(entityType, entity); err != nil {
 			return err
@@ -45,14 +47,16 @@ func (t *configsTool) exists(entityType, name string) (bool, error) {
 	if t.set.Has(t.all) {
 		return true, nil
 	}
+
 	if entityType == entityTopics {
 		if err := validateTopicName(name); err != nil {
 			return false, err
 		}
 	}
 	if (entityType == entityBrokers || entityType == entityLoggers) && name == "" {
-		return true, nil
+		return true, nil // the default entity
 	}
+
 	names, err := t.allEntities(entityType)
 	if err != nil {
 		return false, java.ExecutionFailed(err)
@@ -64,8 +68,7 @@ func (t *configsTool) exists(entityType, name string) (bool, error) {
 	return false, nil
 }
 
-// allEntities returns the names of all entities of a type. For brokers, the default entity
-// comes last.
+// allEntities returns the names of all entities of a type. For brokers and their loggers, the default entity comes last.
 func (t *configsTool) allEntities(entityType string) ([]string, error) {
 	switch entityType {
 	case entityTopics:
@@ -86,10 +89,13 @@ func (t *configsTool) allEntities(entityType string) ([]string, error) {
 	case entityClientMetrics:
 		return t.configResources(kmsg.ConfigResourceTypeClientMetrics)
 	}
+
+	// A group can have a config without existing, and the other way round, so both lists are merged.
 	names, err := t.configResources(kmsg.ConfigResourceTypeGroupConfig)
 	if err != nil && !adminclient.IsUnsupported(err) {
 		return nil, err
 	}
+
 	groups, err := t.admin.ListGroups()
 	for _, g := range groups {
 		names = append(names, g.ID)
@@ -105,6 +111,7 @@ func (t *configsTool) nodes() (*adminclient.Cluster, error) {
 	return t.admin.DescribeCluster(adminclient.ClusterQuery{})
 }
 
+// configResources returns the sorted names of the config resources of one type.
 func (t *configsTool) configResources(kind kmsg.ConfigResourceType) ([]string, error) {
 	if err := t.forBrokersOnly(); err != nil {
 		return nil, err
@@ -135,10 +142,12 @@ func (t *configsTool) describeEntity(entityType, entity string) error {
 	default:
 		t.env.Outln("Dynamic configs for " + singular(entityType) + " " + t.env.Cell(entity) + " are:")
 	}
+
 	entries, err := t.resourceConfig(entityType, entity, true)
 	if err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		synonyms := make([]string, len(e.ConfigSynonyms))
 		for i, s := range e.ConfigSynonyms {
@@ -157,6 +166,7 @@ func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) (
 	if err != nil {
 		return nil, err
 	}
+
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms = synonyms
 	resource := kmsg.NewDescribeConfigsRequestResource()
@@ -166,6 +176,7 @@ func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) (
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	own, isOwn := ownSource(entityType, entity)
 	var entries []kmsg.DescribeConfigsResponseResourceConfig
 	for _, r := range resp.Resources {
@@ -191,6 +202,7 @@ func (t *configsTool) nodeOf(entityType, entity string) (*adminclient.Client, er
 	if entityType != entityBrokers && entityType != entityLoggers {
 		return nil, java.ExecutionFailed(t.forBrokersOnly())
 	}
+
 	if entity == "" {
 		return t.quorum.Active()
 	}
@@ -201,7 +213,7 @@ func (t *configsTool) nodeOf(entityType, entity string) (*adminclient.Client, er
 	return t.quorum.Node(id)
 }
 
-// ownSource returns the config source of values that are set on the resource itself.
+// ownSource returns the config source of values that are set on the resource itself. It returns false for loggers, which have none.
 func ownSource(entityType, entity string) (kmsg.ConfigSource, bool) {
 	switch entityType {
 	case entityTopics:

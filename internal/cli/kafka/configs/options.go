@@ -52,19 +52,23 @@ func newConfigsOptions() *configsOptions {
 	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client. "+
 		"This is used only with --bootstrap-server option for describing and altering broker configs.").
 		WithRequired("command config property file")
+
 	o.alter = p.Accepts("alter", "Alter the configuration for the entity.")
 	o.describe = p.Accepts("describe", "List configs for the given entity.")
 	o.all = p.Accepts("all", "List all configs for the given entity, including static configs if available.")
+
 	o.entityType = p.Accepts("entity-type",
 		"Type of entity (topics/clients/users/brokers/broker-loggers/ips/client-metrics/groups)").WithRequired("")
 	o.entityName = p.Accepts("entity-name",
 		"Name of entity (topic name/client id/user principal name/broker id/ip/client metrics/group id)").WithRequired("")
 	o.entityDefault = p.Accepts("entity-default", "Default entity name for clients/users/brokers/ips (applies to corresponding entity type)")
+
 	o.add = p.Accepts("add-config", "Key Value pairs of configs to add. Square brackets can be used to group values which contain commas: "+
 		"'k1=v1,k2=[v1,v2,v2],k3=v3'. The following is a list of valid configurations: "+knownConfigs()).WithRequired("")
 	o.addFile = p.Accepts("add-config-file",
 		"Path to a properties file with configs to add. See add-config for a list of valid configurations.").WithRequired("")
 	o.remove = p.Accepts("delete-config", "config keys to remove 'k1,k2'").WithRequired("")
+
 	p.AcceptsOld("force")
 	o.acceptShortcuts(p)
 	return o
@@ -77,6 +81,7 @@ func (o *configsOptions) acceptShortcuts(p *joptsimple.Parser) {
 	byDefault := func(name, desc, entityType string) {
 		o.defaults = append(o.defaults, entityFlag{p.Accepts(name, desc), entityType})
 	}
+
 	named("topic", "The topic's name.", entityTopics)
 	named("client", "The client's ID.", entityClients)
 	named("user", "The user's principal name.", entityUsers)
@@ -85,6 +90,7 @@ func (o *configsOptions) acceptShortcuts(p *joptsimple.Parser) {
 	named("ip", "The IP address.", entityIPs)
 	named("client-metrics", "The client metrics config resource name.", entityClientMetrics)
 	named("group", "The group's ID.", entityGroups)
+
 	byDefault("client-defaults", "The config defaults for all clients.", entityClients)
 	byDefault("user-defaults", "The config defaults for all users.", entityUsers)
 	byDefault("broker-defaults", "The config defaults for all brokers.", entityBrokers)
@@ -106,6 +112,7 @@ func (o *configsOptions) givenTypes() []string {
 // default entity.
 func (o *configsOptions) givenNames() ([]string, error) {
 	var names []string
+	// --entity-name and --entity-default are matched with the types by position, so their order on the command line counts.
 	given := o.set.All(o.entityName)
 	for _, occurrence := range o.set.Order {
 		switch occurrence {
@@ -116,6 +123,7 @@ func (o *configsOptions) givenNames() ([]string, error) {
 			names = append(names, "")
 		}
 	}
+
 	for _, f := range o.shortcuts {
 		if o.set.Has(f.option) {
 			name, err := o.set.Value(f.option)
@@ -149,6 +157,7 @@ func knownConfigs() string {
 	for _, d := range config.ClientMetricsDefs() {
 		metrics = append(metrics, d.Name)
 	}
+
 	section := func(entityType string, names []string) string {
 		slices.Sort(names)
 		text := "For entity-type '" + entityType + "': \n"

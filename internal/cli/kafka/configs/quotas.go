@@ -21,11 +21,12 @@ func quotaEntity(entityType string) string {
 	return "ip"
 }
 
-// quotas returns the quotas of exactly the given entities.
+// quotas returns the quotas of the entities that have exactly the given types. A type without a name matches any name.
 func (t *configsTool) quotas() ([]kmsg.DescribeClientQuotasResponseEntry, error) {
 	if err := t.forBrokersOnly(); err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	req := kmsg.NewPtrDescribeClientQuotasRequest()
 	req.Strict = true
 	for i, entityType := range t.types {
@@ -39,6 +40,7 @@ func (t *configsTool) quotas() ([]kmsg.DescribeClientQuotasResponseEntry, error)
 		}
 		req.Components = append(req.Components, c)
 	}
+
 	resp, err := adminclient.Call[*kmsg.DescribeClientQuotasResponse](t.admin, "describeClientQuotas", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
@@ -54,6 +56,7 @@ func (t *configsTool) describeQuotas() error {
 	if err != nil {
 		return err
 	}
+
 	var lines []string
 	for _, e := range entries {
 		names := map[string]string{}
@@ -66,6 +69,7 @@ func (t *configsTool) describeQuotas() error {
 				subject = append(subject, name)
 			}
 		}
+
 		slices.SortFunc(e.Values, func(a, b kmsg.DescribeClientQuotasResponseEntryValue) int {
 			return quotaRank(a.Key, len(e.Values)) - quotaRank(b.Key, len(e.Values))
 		})
@@ -73,8 +77,10 @@ func (t *configsTool) describeQuotas() error {
 		for i, v := range e.Values {
 			values[i] = v.Key + "=" + java.Double(v.Value, 64)
 		}
+
 		lines = append(lines, "Quota configs for "+strings.Join(subject, ", ")+" are "+strings.Join(values, ", "))
 	}
+
 	slices.Sort(lines)
 	for _, line := range lines {
 		t.env.Outln(t.env.Cell(line))
@@ -82,6 +88,7 @@ func (t *configsTool) describeQuotas() error {
 	return nil
 }
 
+// quotaName describes one part of a quota's entity. A nil name means the default.
 func quotaName(kind string, name *string) string {
 	if kind == "user" {
 		kind = "user-principal"
@@ -105,11 +112,13 @@ func quotaRank(key string, count int) int {
 	return len(order)
 }
 
+// alterQuotas sets and deletes quotas of one entity. Deleting a quota that is not set is an error.
 func (t *configsTool) alterQuotas(changes *configChanges) error {
 	old, err := t.quotas()
 	if err != nil {
 		return err
 	}
+
 	var missing []string
 	for _, key := range changes.remove {
 		isKey := func(v kmsg.DescribeClientQuotasResponseEntryValue) bool { return v.Key == key }
@@ -120,6 +129,7 @@ func (t *configsTool) alterQuotas(changes *configChanges) error {
 	if len(missing) > 0 {
 		return invalidConfiguration("Invalid config(s): " + strings.Join(missing, ","))
 	}
+
 	req, err := t.quotaRequest(changes)
 	if err != nil {
 		return err
@@ -146,6 +156,7 @@ func (t *configsTool) quotaRequest(changes *configChanges) (*kmsg.AlterClientQuo
 		}
 		entry.Entity = append(entry.Entity, part)
 	}
+
 	for _, key := range changes.keys() {
 		op := kmsg.NewAlterClientQuotasRequestEntryOp()
 		op.Key = key
@@ -160,6 +171,7 @@ func (t *configsTool) quotaRequest(changes *configChanges) (*kmsg.AlterClientQuo
 		op.Key, op.Remove = key, true
 		entry.Ops = append(entry.Ops, op)
 	}
+
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	req.Entries = append(req.Entries, entry)
 	return req, nil

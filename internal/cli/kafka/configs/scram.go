@@ -24,6 +24,8 @@ const scramSaltBytes = 24
 
 var scramValue = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:iterations=(-?[0-9]*),)?password=(.*)$`) })
 
+// alterSCRAM sets and deletes a user's credentials. set and remove name mechanisms, and values has the option's text for each in
+// set.
 func (t *configsTool) alterSCRAM(user string, set, remove []string, values map[string]string) error {
 	req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 	for _, mechanism := range remove {
@@ -38,6 +40,7 @@ func (t *configsTool) alterSCRAM(user string, set, remove []string, values map[s
 		}
 		req.Upsertions = append(req.Upsertions, u)
 	}
+
 	resp, err := adminclient.Call[*kmsg.AlterUserSCRAMCredentialsResponse](t.admin, "alterUserScramCredentials", req)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -50,6 +53,7 @@ func (t *configsTool) alterSCRAM(user string, set, remove []string, values map[s
 	return nil
 }
 
+// scramNumber returns the protocol's number for a mechanism: 1 for SCRAM-SHA-256 and 2 for SCRAM-SHA-512.
 func scramNumber(name string) int8 { return int8(1 + slices.Index(scramNames(), name)) }
 
 // minScramIterations is the lowest iteration count that Kafka accepts, and the default.
@@ -61,6 +65,7 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 	if m == nil {
 		return u, java.IllegalArgument("Invalid credential property " + strings.ReplaceAll(mechanism, "-", "_") + "=" + value)
 	}
+
 	iterations := minScramIterations
 	if m[1] != "" && m[1] != "-1" {
 		if iterations, err = strconv.Atoi(m[1]); err != nil {
@@ -71,11 +76,13 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
 			iterations, minScramIterations, mechanism))
 	}
+
 	if m[2] == "" { // an empty password would let anyone authenticate
 		return u, java.ExecutionFailed(&java.Exception{
 			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
 		})
 	}
+
 	u = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 	u.Name, u.Mechanism, u.Iterations = user, scramNumber(mechanism), int32(iterations)
 	u.Salt = make([]byte, scramSaltBytes)
@@ -88,19 +95,23 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 	return u, err
 }
 
+// describeUsersOrClients prints quotas, followed by SCRAM credentials unless clients or the default user are selected.
 func (t *configsTool) describeUsersOrClients() error {
 	if err := t.describeQuotas(); err != nil {
 		return err
 	}
+
 	if slices.Contains(t.types, entityClients) || slices.Contains(t.names, "") {
 		return nil
 	}
+
 	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
 	for _, name := range t.names {
 		u := kmsg.NewDescribeUserSCRAMCredentialsRequestUser()
 		u.Name = name
 		req.Users = append(req.Users, u)
 	}
+
 	resp, err := adminclient.Call[*kmsg.DescribeUserSCRAMCredentialsResponse](t.admin, "describeUserScramCredentials", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
@@ -120,12 +131,14 @@ func (t *configsTool) printSCRAM(r kmsg.DescribeUserSCRAMCredentialsResponseResu
 	if r.ErrorCode == resourceNotFound {
 		return
 	}
+
 	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 		class := java.ExceptionClass(err)
 		t.env.Outln("Error retrieving SCRAM credential configs for user-principal '" + r.User + "': " +
 			class[strings.LastIndexByte(class, '.')+1:] + ": " + err.Error())
 		return
 	}
+
 	slices.SortFunc(r.CredentialInfos, func(a, b kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo) int {
 		return int(b.Mechanism) - int(a.Mechanism) // the order in Kafka's recorded output
 	})

@@ -22,6 +22,7 @@ func (c *configChanges) keys() []string { return slices.Sorted(maps.Keys(c.set))
 
 var configKey = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[$a-zA-Z0-9._-]*$`) })
 
+// changes parses --add-config-file, --add-config and --delete-config.
 func (o *configsOptions) changes() (*configChanges, error) {
 	c := &configChanges{set: map[string]string{}}
 	if o.set.Has(o.addFile) {
@@ -40,11 +41,13 @@ func (o *configsOptions) changes() (*configChanges, error) {
 			return nil, err
 		}
 	}
+
 	for _, key := range c.keys() {
 		if !configKey().MatchString(key) {
 			return nil, java.IllegalArgument("Invalid character found for config key: " + key)
 		}
 	}
+
 	for _, keys := range o.set.All(o.remove) {
 		for key := range strings.SplitSeq(keys, ",") {
 			c.remove = append(c.remove, strings.TrimSpace(key))
@@ -85,6 +88,7 @@ func splitOutsideBrackets(text string, separator byte) []string {
 		start = i + 1
 	}
 	pieces = append(pieces, text[start:])
+
 	for separator == ',' && len(pieces) > 1 && pieces[len(pieces)-1] == "" {
 		pieces = pieces[:len(pieces)-1]
 	}

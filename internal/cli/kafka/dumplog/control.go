@@ -21,8 +21,10 @@ func controlText(r *batch.Record) (string, error) {
 	if err != nil {
 		return "", &java.Exception{Class: java.ErrorsPackage + "InvalidRecordException", Text: err.Error(), Cause: err}
 	}
+
 	switch kind {
 	case batch.ControlAbort, batch.ControlCommit:
+		// The value is a version of two bytes and a coordinator epoch of four.
 		if len(r.Value) < 6 {
 			return "", &java.Exception{Class: java.ErrorsPackage + "InvalidRecordException",
 				Text: fmt.Sprintf("Invalid value size found for end transaction marker. Must have at least 6 bytes, but found only %d", len(r.Value))}
@@ -40,16 +42,18 @@ func controlText(r *batch.Record) (string, error) {
 	case batch.ControlKRaftVoters:
 		return controlJSON(" KRaftVoters ", r, &wire.VotersRecord{}, 0), nil
 	}
-	id := int16(binary.BigEndian.Uint16(r.Key[2:]))
+
+	id := int16(binary.BigEndian.Uint16(r.Key[2:])) // the type follows the key's version
 	return fmt.Sprintf(" controlType: UNKNOWN(%d)", id), nil
 }
 
-// controlJSON formats a control record as JSON. The record's value starts with its own version number.
+// controlJSON formats a control record as JSON. The record's value starts with its own version number, which is limited to highest.
 func controlJSON(title string, r *batch.Record, m jsonMessage, highest int16) string {
 	version := int16(0)
 	if len(r.Value) >= 2 {
 		version = max(0, min(int16(binary.BigEndian.Uint16(r.Value)), highest))
 	}
+
 	in := wire.NewReader(r.Value)
 	m.Decode(in, version)
 	if err := in.Err(); err != nil {

@@ -27,12 +27,15 @@ func shareLog(r *batch.Record) (recordText, error) {
 	return coordinatorRecord(r, wire.DecodeShareRecordKey, wire.DecodeShareRecordValue)
 }
 
+// coordinatorRecord formats a record of a coordinator's log. A key or value that cannot be decoded is described in place of the key,
+// so that the dump continues. A missing key is an error.
 func coordinatorRecord(r *batch.Record, decodeKey func([]byte) (wire.Record, error),
 	decodeValue func(int16, []byte) (wire.Record, int16, error)) (recordText, error) {
 	if r.Key == nil {
 		return recordText{}, &java.Exception{Class: "java.lang.RuntimeException",
 			Text: fmt.Sprintf("Failed to decode message at offset %d using the specified decoder (message had a missing key)", r.Offset)}
 	}
+
 	key, err := decodeKey(r.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return keyText(fmt.Sprintf("Unknown record type %d at offset %d, skipping.", int16(binary.BigEndian.Uint16(r.Key)), r.Offset)), nil
@@ -40,6 +43,7 @@ func coordinatorRecord(r *batch.Record, decodeKey func([]byte) (wire.Record, err
 	if err != nil {
 		return keyText(fmt.Sprintf("Error at offset %d, skipping. %v", r.Offset, err)), nil
 	}
+
 	text := keyText(fmt.Sprintf(`{"type":"%d","data":%s}`, key.RecordType(), key.AppendJSON(nil, 0)))
 	value := "<DELETE>"
 	if r.Value != nil {
@@ -55,15 +59,17 @@ func coordinatorRecord(r *batch.Record, decodeKey func([]byte) (wire.Record, err
 
 func keyText(s string) recordText { return recordText{key: &s} }
 
-// valueJSON formats a record's value as JSON. For a consumer group, it also decodes the subscriptions and assignments,
-// which are opaque bytes to the coordinator.
+// valueJSON formats a record's value as JSON. It prints the status of a transaction by name. For a consumer group, it also decodes
+// the subscriptions and assignments, which are opaque bytes to the coordinator.
 func valueJSON(value wire.Record, version int16) string {
 	text := string(value.AppendJSON(nil, version))
+
 	if txn, ok := value.(*wire.TransactionLogValue); ok {
 		const field = `"transactionStatus":`
 		return strings.Replace(text, field+strconv.Itoa(int(txn.TransactionStatus)),
 			field+strconv.Quote(java.TransactionStatus(txn.TransactionStatus)), 1)
 	}
+
 	group, ok := value.(*wire.GroupMetadataValue)
 	if !ok || group.ProtocolType != "consumer" {
 		return text
@@ -86,7 +92,9 @@ func replaceBytes(b *strings.Builder, text, field string, content []byte, m json
 	if at < 0 || len(content) < 2 {
 		return text
 	}
-	end := at + len(marker) + base64.StdEncoding.EncodedLen(len(content)) + 1
+	end := at + len(marker) + base64.StdEncoding.EncodedLen(len(content)) + 1 // after the closing quote
+
+	// The content starts with its version. If it cannot be decoded, the base64 text stays.
 	version := int16(binary.BigEndian.Uint16(content))
 	in := wire.NewReader(content[2:])
 	if version >= 0 {
@@ -96,7 +104,8 @@ func replaceBytes(b *strings.Builder, text, field string, content []byte, m json
 		b.WriteString(text[:end])
 		return text[end:]
 	}
-	b.WriteString(text[:at+len(marker)-1])
+
+	b.WriteString(text[:at+len(marker)-1]) // without the opening quote
 	b.Write(m.AppendJSON(nil, version))
 	return text[end:]
 }

@@ -22,6 +22,7 @@ func decoderOf(class string) (textDecoder, error) {
 	default:
 		name = ""
 	}
+
 	switch name {
 	case "StringDecoder":
 		return func(b []byte) (string, error) { return java.Text(b), nil }, nil
@@ -36,6 +37,7 @@ func decoderOf(class string) (textDecoder, error) {
 	return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "Failed to load decoder class"}
 }
 
+// numberDecoder returns a decoder that reads a number from the first size bytes.
 func numberDecoder(size int, number func([]byte) int64) textDecoder {
 	return func(b []byte) (string, error) {
 		if len(b) < size {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// offsetPairs collects pairs of offsets by file, in the order in which they were found.
+// offsetPairs collects pairs of offsets or timestamps by file, in the order in which they were found.
 type offsetPairs struct {
 	files []string
 	pairs map[string][]offsetPair
@@ -23,6 +23,7 @@ func (p *offsetPairs) add(file string, a, b int64) {
 	p.pairs[file] = append(p.pairs[file], offsetPair{a, b})
 }
 
+// pairOrder is the order in which the pairs of a file are printed: as they were found, or sorted by their first number.
 type pairOrder int
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
-const offsetEntrySize = 8
+const offsetEntrySize = 8 // an offset relative to the base offset and a position, of four bytes each
 
 // offsetIndex is an .index file, which maps the last offsets of some batches to their
 // positions.
@@ -77,9 +77,11 @@ func corruptIndex(format string, args ...any) error {
 
 // dumpIndex prints an offset index and compares it with its segment.
 func (d *dump) dumpIndex(file string) error {
+	// The name is checked first, so that its error takes precedence over a missing segment.
 	if _, err := baseOffset(file); err != nil {
 		return err
 	}
+
 	segment, err := openSegment(sibling(file, ".log"))
 	if err != nil {
 		return err
@@ -89,6 +91,7 @@ func (d *dump) dumpIndex(file string) error {
 	if err != nil {
 		return err
 	}
+
 	if index.entries() == 0 {
 		d.env.Outln(file + " is empty.")
 		return nil
@@ -96,6 +99,7 @@ func (d *dump) dumpIndex(file string) error {
 	if d.sanity {
 		return d.reportSanity(file, index.sanityCheck())
 	}
+
 	length, err := d.options.set.Number(d.options.maxMessageSize)
 	if err != nil {
 		return err
@@ -106,6 +110,7 @@ func (d *dump) dumpIndex(file string) error {
 		if offset == index.base && i > 0 {
 			return nil
 		}
+
 		last, err := firstLastOffset(segment, position, length)
 		if err != nil {
 			return err
@@ -113,6 +118,7 @@ func (d *dump) dumpIndex(file string) error {
 		if last != offset {
 			d.indexMismatches.add(java.AbsolutePath(file), offset, last)
 		}
+
 		if !d.verifyOnly {
 			d.env.Outf("offset: %d position: %d\n", offset, position)
 		}
@@ -120,6 +126,7 @@ func (d *dump) dumpIndex(file string) error {
 	return nil
 }
 
+// reportSanity prints that an index has passed its check if err is nil. It returns err.
 func (d *dump) reportSanity(file string, err error) error {
 	if err == nil {
 		d.env.Outln(file + " passed sanity check.")
@@ -133,6 +140,7 @@ func firstLastOffset(segment *segmentFile, position, length int64) (int64, error
 		return 0, java.IllegalArgument("Slice from position " + strconv.FormatInt(position, 10) + " exceeds end position of " +
 			segment.file.Name())
 	}
+
 	b, err := segment.scan(position, length).next()
 	if errors.Is(err, io.EOF) {
 		return 0, java.BareException("java.util.NoSuchElementException",
@@ -145,6 +153,7 @@ func firstLastOffset(segment *segmentFile, position, length int64) (int64, error
 }
 
 func (b *storedBatch) lastOffset() (int64, error) {
+	// In the old formats, the offset field of a compressed message already has that of the last inner message.
 	if b.magic() < batch.Magic {
 		return int64(binary.BigEndian.Uint64(b.raw)), nil
 	}

@@ -30,6 +30,7 @@ func legacyHeaderSize(magic int8) int {
 	return 26
 }
 
+// parseLegacy parses a message, including its offset and size fields. A wrong checksum is not an error, but clears valid.
 func parseLegacy(raw []byte) (*legacyMessage, error) {
 	m := &legacyMessage{
 		offset:     int64(binary.BigEndian.Uint64(raw)),
@@ -39,6 +40,7 @@ func parseLegacy(raw []byte) (*legacyMessage, error) {
 		timestamp:  legacyTimestamp(raw),
 		valid:      crc32.ChecksumIEEE(raw[batchMagicAt:]) == binary.BigEndian.Uint32(raw[batchLogOverhead:]),
 	}
+
 	rest := raw[min(len(raw), legacyHeaderSize(m.magic)):]
 	var ok bool
 	if m.key, rest, ok = cutLegacyBytes(rest); ok {
@@ -50,6 +52,7 @@ func parseLegacy(raw []byte) (*legacyMessage, error) {
 	return m, nil
 }
 
+// legacyTimestamp returns the timestamp of a message, which follows the attributes. Format 0 has none.
 func legacyTimestamp(raw []byte) int64 {
 	if raw[batchMagicAt] == 0 || len(raw) < 26 {
 		return batch.NoTimestamp
@@ -90,11 +93,13 @@ func (p *recordPrinter) legacyBatch(b *storedBatch) error {
 	if err != nil {
 		return corruptRecord(b, err)
 	}
+
 	p.env.Outf("offset: %d position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n", m.offset, b.position,
 		m.timestampType(), m.timestamp, len(b.raw), m.magic, m.codec(), m.crc, m.valid)
 	if !p.records {
 		return nil
 	}
+
 	inner, err := m.messages()
 	if err != nil {
 		return corruptRecord(b, err)
@@ -113,6 +118,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 	if m.codec() == batch.None {
 		return []*legacyMessage{m}, nil
 	}
+
 	compressed := m.value
 	if m.magic == 0 && m.codec() == batch.LZ4 {
 		compressed = fixLZ4Header(compressed)
@@ -121,6 +127,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var inner []*legacyMessage
 	for len(raw) >= batchPrefixSize {
 		size := int64(int32(binary.BigEndian.Uint32(raw[8:])))
@@ -134,6 +141,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 		inner = append(inner, message)
 		raw = raw[batchLogOverhead+size:]
 	}
+
 	for i, message := range inner {
 		if m.magic > 0 {
 			message.offset = m.offset - int64(len(inner)-1-i)
@@ -147,6 +155,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 
 func (p *recordPrinter) legacyRecord(m *legacyMessage) error {
 	p.follow(m.offset)
+
 	prefix := " "
 	if p.skipMetadata {
 		prefix = "| "
@@ -154,6 +163,7 @@ func (p *recordPrinter) legacyRecord(m *legacyMessage) error {
 		p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d isValid: %t crc: %d", m.offset, m.timestampType(), m.timestamp,
 			sizeOrMinusOne(m.key), sizeOrMinusOne(m.value), m.valid, m.crc)
 	}
+
 	if p.contents {
 		if err := p.recordContents(&batch.Record{Offset: m.offset, Timestamp: m.timestamp, Key: m.key, Value: m.value}, prefix); err != nil {
 			return err

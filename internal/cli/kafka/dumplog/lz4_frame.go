@@ -9,6 +9,8 @@ func fixLZ4Header(frame []byte) []byte {
 	if len(frame) < magicSize+3 {
 		return frame
 	}
+
+	// The descriptor follows the magic number. It has two bytes of flags and an optional content size, and then comes its checksum.
 	size := 2
 	if frame[magicSize]&hasContentSize != 0 {
 		size += 8
@@ -16,6 +18,7 @@ func fixLZ4Header(frame []byte) []byte {
 	if len(frame) <= magicSize+size {
 		return frame
 	}
+
 	fixed := append([]byte(nil), frame...)
 	fixed[magicSize+size] = byte(xxh32(frame[magicSize:magicSize+size]) >> 8)
 	return fixed
@@ -24,6 +27,7 @@ func fixLZ4Header(frame []byte) []byte {
 // xxh32 computes xxHash32 with seed 0, for inputs shorter than 16 bytes.
 func xxh32(b []byte) uint32 {
 	const prime1, prime2, prime3, prime4, prime5 = 2654435761, 2246822519, 3266489917, 668265263, 374761393
+
 	h := uint32(prime5) + uint32(len(b))
 	for ; len(b) >= 4; b = b[4:] {
 		h += binary.LittleEndian.Uint32(b) * prime3
@@ -33,6 +37,7 @@ func xxh32(b []byte) uint32 {
 		h += uint32(c) * prime5
 		h = (h<<11 | h>>21) * prime1
 	}
+
 	h ^= h >> 15
 	h *= prime2
 	h ^= h >> 13

@@ -62,7 +62,7 @@ func (o *dumpOptions) acceptDecoders(p *joptsimple.Parser) {
 // dumpRequest is a parsed command line of kafka-dump-log.
 type dumpRequest struct {
 	files              []string
-	records, contents  bool // print a line per record, including its key and value
+	records, contents  bool // print a line per record; include its key and value
 	skipMetadata       bool
 	verifyOnly, sanity bool
 }
@@ -77,10 +77,12 @@ func (o *dumpOptions) parse(env *process.Env, args []string) (*dumpRequest, erro
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := o.set.Value(o.files)
 	if err != nil {
 		return nil, err
 	}
+
 	r := &dumpRequest{
 		files:        strings.Split(strings.TrimRight(files, ","), ","),
 		skipMetadata: o.set.Has(o.skipMetadata),
@@ -119,6 +121,7 @@ func (o *dumpOptions) recordParser() (recordParser, error) {
 	case o.set.Has(o.shareState):
 		return shareLog, nil
 	}
+
 	valueClass, err := o.set.Value(o.valueDecoder)
 	if err != nil {
 		return nil, err

@@ -12,10 +12,12 @@ type recordText struct{ key, value *string }
 // recordParser converts the key and value of a record to text.
 type recordParser func(r *batch.Record) (recordText, error)
 
+// batchRecords prints a line for each record of a batch.
 func (p *recordPrinter) batchRecords(h *batch.Header, b *storedBatch) error {
 	if err := p.reader.Reset(b.raw, batch.OutputCap(len(b.raw))); err != nil {
 		return corruptRecord(b, err)
 	}
+
 	for p.reader.Next() {
 		r := p.reader.Record()
 		if h.LogAppendTime() {
@@ -25,6 +27,7 @@ func (p *recordPrinter) batchRecords(h *batch.Header, b *storedBatch) error {
 			return err
 		}
 	}
+
 	if err := p.reader.Err(); err != nil {
 		return corruptRecord(b, err)
 	}
@@ -39,14 +42,17 @@ func (p *recordPrinter) follow(offset int64) {
 	p.last = offset
 }
 
+// record prints the line for one record.
 func (p *recordPrinter) record(h *batch.Header, r *batch.Record) error {
 	p.follow(r.Offset)
+
 	prefix := " "
 	if p.skipMetadata {
 		prefix = "| "
 	} else if err := p.recordMetadata(h, r); err != nil {
 		return err
 	}
+
 	if p.contents && !h.IsControl() {
 		if err := p.recordContents(r, prefix); err != nil {
 			return err
@@ -57,16 +63,18 @@ func (p *recordPrinter) record(h *batch.Header, r *batch.Record) error {
 }
 
 func (p *recordPrinter) recordMetadata(h *batch.Header, r *batch.Record) error {
-	sequence := int32(-1)
+	sequence := int32(-1) // for a batch without sequence numbers
 	if h.BaseSequence >= 0 {
 		sequence = batch.IncrementSequence(h.BaseSequence, int32(r.Offset-h.BaseOffset))
 	}
+
 	keys := make([]string, len(r.Headers))
 	for i, header := range r.Headers {
 		keys[i] = string(header.Key)
 	}
 	p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d sequence: %d headerKeys: [%s]", r.Offset, timestampType(h), r.Timestamp,
 		sizeOrMinusOne(r.Key), sizeOrMinusOne(r.Value), sequence, strings.Join(keys, ","))
+
 	if !h.IsControl() {
 		return nil
 	}
@@ -75,6 +83,7 @@ func (p *recordPrinter) recordMetadata(h *batch.Header, r *batch.Record) error {
 	return err
 }
 
+// sizeOrMinusOne returns the size of a key or value, or -1 if it is null.
 func sizeOrMinusOne(b []byte) int {
 	if b == nil {
 		return -1
@@ -82,11 +91,13 @@ func sizeOrMinusOne(b []byte) int {
 	return len(b)
 }
 
+// recordContents prints the decoded key and value. prefix goes before the first of them that is printed.
 func (p *recordPrinter) recordContents(r *batch.Record, prefix string) error {
 	text, err := p.parser(r)
 	if err != nil {
 		return err
 	}
+
 	if text.key != nil {
 		p.env.Outf("%skey: %s", prefix, *text.key)
 		prefix = " "

@@ -65,6 +65,7 @@ func remoteSegmentState(state int8) string {
 	return enumName(state, "COPY_SEGMENT_STARTED", "COPY_SEGMENT_FINISHED", "DELETE_SEGMENT_STARTED", "DELETE_SEGMENT_FINISHED")
 }
 
+// enumName returns the name of a Java enum constant by its ID, or "null" if the ID is unknown.
 func enumName(id int8, names ...string) string {
 	if id < 0 || int(id) >= len(names) {
 		return "null"
@@ -81,6 +82,7 @@ func leaderEpochs[E wire.RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry |
 		epochs[i] = epoch(e)
 	}
 	slices.SortFunc(epochs, func(a, b epoch) int { return cmp.Compare(a.LeaderEpoch, b.LeaderEpoch) })
+
 	words := make([]string, len(epochs))
 	for i, e := range epochs {
 		words[i] = fmt.Sprintf("%d=%d", e.LeaderEpoch, e.Offset)

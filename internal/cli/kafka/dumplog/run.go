@@ -21,6 +21,7 @@ func Run(env *process.Env, args []string) int {
 	if err == nil {
 		return 0
 	}
+
 	var exit *process.ExitError
 	var u *joptsimple.UsageError
 	if errors.As(err, &exit) || errors.As(err, &u) {

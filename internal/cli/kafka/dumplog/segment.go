@@ -21,11 +21,13 @@ func (d *dump) dumpSegment(file string) error {
 	if err != nil {
 		return err
 	}
+
 	segment, err := openSegment(file)
 	if err != nil {
 		return err
 	}
 	defer segment.Close()
+
 	scan := segment.scan(0, d.maxBytes)
 	printer := &recordPrinter{dump: d, file: java.AbsolutePath(file), last: -1}
 	for {
@@ -40,12 +42,15 @@ func (d *dump) dumpSegment(file string) error {
 			return err
 		}
 	}
+
+	// With --max-bytes, the remaining bytes may simply not have been read.
 	if left := segment.size - scan.at; left > 0 && !d.limited() {
 		d.env.Outf("Found %d invalid bytes at the end of %s\n", left, filepath.Base(file))
 	}
 	return nil
 }
 
+// printSegmentTitle prints what the name of a file says: the base offset of a segment, or the end offset and epoch of a snapshot.
 func (d *dump) printSegmentTitle(file string) error {
 	name := filepath.Base(file)
 	if strings.HasSuffix(name, ".log") {
@@ -55,10 +60,13 @@ func (d *dump) printSegmentTitle(file string) error {
 		}
 		return err
 	}
+
 	if name == "bootstrap.checkpoint" {
 		d.env.Outln("KRaft bootstrap snapshot")
 		return nil
 	}
+
+	// A snapshot is named OFFSET-EPOCH.checkpoint. The padding makes a name that is too short fail to parse, instead of causing a panic.
 	const offsetDigits, epochDigits = 20, 10
 	padded := name + strings.Repeat(" ", offsetDigits+1+epochDigits)
 	offsetText, epochText := padded[:offsetDigits], padded[offsetDigits+1:offsetDigits+1+epochDigits]
@@ -85,16 +93,19 @@ func (p *recordPrinter) batch(b *storedBatch) error {
 	if b.magic() < batch.Magic {
 		return p.legacyBatch(b)
 	}
+
 	h, err := batch.ParseHeader(b.raw)
 	if err != nil {
 		return corruptRecord(b, err)
 	}
+
 	p.env.Outf("baseOffset: %d lastOffset: %d count: %d baseSequence: %d lastSequence: %d producerId: %d producerEpoch: %d"+
 		" partitionLeaderEpoch: %d isTransactional: %t isControl: %t deleteHorizonMs: %s",
 		h.BaseOffset, h.LastOffset(), h.Count, h.BaseSequence, h.LastSequence(), h.ProducerID, h.ProducerEpoch,
 		h.PartitionLeaderEpoch, h.IsTransactional(), h.IsControl(), optionalLong(h.BaseTimestamp, h.HasDeleteHorizon()))
 	p.env.Outf(" position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n",
 		b.position, timestampType(&h), h.MaxTimestamp, len(b.raw), h.Magic, h.Codec(), h.CRC, batch.CheckCRC(b.raw))
+
 	if !p.records {
 		return nil
 	}

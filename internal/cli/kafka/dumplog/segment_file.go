@@ -64,8 +64,8 @@ type batchScan struct {
 	buf     []byte
 }
 
-// scan reads batches from a position on, and stops before one that does not fit in the given
-// length.
+// scan reads batches from a position on, and stops before one that does not fit in the given length. A length of math.MaxInt32 or
+// more means no limit.
 func (s *segmentFile) scan(from, length int64) *batchScan {
 	end := s.size
 	if length < math.MaxInt32 && from+length < end {
@@ -79,10 +79,12 @@ func (c *batchScan) next() (*storedBatch, error) {
 	if c.at >= c.end-batchPrefixSize {
 		return nil, io.EOF
 	}
+
 	var prefix [batchPrefixSize]byte
 	if _, err := c.segment.file.ReadAt(prefix[:], c.at); err != nil {
 		return nil, err
 	}
+
 	size := int64(int32(binary.BigEndian.Uint32(prefix[8:])))
 	if size < smallestRecordSize {
 		return nil, &java.Exception{Class: java.ErrorsPackage + "CorruptRecordException",
@@ -90,8 +92,9 @@ func (c *batchScan) next() (*storedBatch, error) {
 				size, smallestRecordSize, c.segment.file.Name())}
 	}
 	if c.at > c.end-batchLogOverhead-size {
-		return nil, io.EOF
+		return nil, io.EOF // the batch is incomplete, or ends beyond the limit
 	}
+
 	total := int(batchLogOverhead + size)
 	if cap(c.buf) < total {
 		c.buf = make([]byte, total)
@@ -100,6 +103,7 @@ func (c *batchScan) next() (*storedBatch, error) {
 	if _, err := c.segment.file.ReadAt(b.raw, c.at); err != nil {
 		return nil, err
 	}
+
 	c.at += int64(total)
 	return b, nil
 }

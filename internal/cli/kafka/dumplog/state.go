@@ -23,11 +23,13 @@ func (d *dump) dumpProducerSnapshot(file string) error {
 	if err != nil {
 		return fileException(file, err)
 	}
+
 	snapshot, problem := decodeProducerSnapshot(raw)
 	if problem != "" {
 		d.env.Errln(problem)
-		return nil
+		return nil // the remaining files are still dumped
 	}
+
 	for _, p := range snapshot.ProducerEntries {
 		d.env.Outf("producerId: %d producerEpoch: %d coordinatorEpoch: %d currentTxnFirstOffset: %s lastTimestamp: %d",
 			p.ProducerId, p.Epoch, p.CoordinatorEpoch, optionalLong(p.CurrentTxnFirstOffset, p.CurrentTxnFirstOffset >= 0), p.Timestamp)
@@ -56,11 +58,13 @@ func decodeProducerSnapshot(raw []byte) (*wire.ProducerSnapshot, string) {
 	if r.Err() == nil && version != producerSnapshotVersion {
 		return nil, fmt.Sprintf("Snapshot failed schema validation: Snapshot contained an unknown file version %d", version)
 	}
+
 	var s wire.ProducerSnapshot
 	s.Decode(r, version)
 	if err := r.Err(); err != nil {
 		return nil, "Snapshot failed schema validation: " + err.Error()
 	}
+
 	if crc := crc32.Checksum(raw[producerEntriesAt:], crc32.MakeTable(crc32.Castagnoli)); crc != s.Crc {
 		return nil, fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", s.Crc, crc)
 	}
@@ -76,6 +80,7 @@ func (d *dump) dumpTxnIndex(file string) error {
 	if err != nil {
 		return fileException(file, err)
 	}
+
 	for ; len(raw) >= txnEntrySize; raw = raw[txnEntrySize:] {
 		version := int16(binary.BigEndian.Uint16(raw))
 		if version > txnEntryVersion {
@@ -83,6 +88,7 @@ func (d *dump) dumpTxnIndex(file string) error {
 				Text: fmt.Sprintf("Unexpected aborted transaction version %d in transaction index %s, supported version range is 0 to %d",
 					version, java.AbsolutePath(file), txnEntryVersion)}
 		}
+
 		var t wire.AbortedTxn
 		t.Decode(wire.NewReader(raw[2:txnEntrySize]), txnEntryVersion)
 		d.env.Outf("version: %d producerId: %d firstOffset: %d lastOffset: %d lastStableOffset: %d\n",

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
-const timeEntrySize = 12
+const timeEntrySize = 12 // a timestamp of eight bytes, and an offset relative to the base offset of four
 
 // timeIndex is a .timeindex file. Each entry has a timestamp that no record up to its offset
 // exceeds.
@@ -58,6 +58,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 	if err != nil {
 		return err
 	}
+
 	segment, err := openSegment(sibling(file, ".log"))
 	if err != nil {
 		return err
@@ -67,6 +68,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 	if err != nil {
 		return err
 	}
+
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return fileException(file, err)
@@ -75,6 +77,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 	if d.sanity {
 		return d.reportSanity(file, index.sanityCheck())
 	}
+
 	before := int64(-1)
 	for i := range index.entries() {
 		timestamp, offset := index.entry(i)
@@ -82,9 +85,11 @@ func (d *dump) dumpTimeIndex(file string) error {
 		if offset == base && i > 0 {
 			return nil
 		}
+
 		if err := d.checkTimeEntry(file, segment, offsets.lookup(offset), timestamp, offset, before); err != nil {
 			return err
 		}
+
 		if !d.verifyOnly {
 			d.env.Outf("timestamp: %d offset: %d\n", timestamp, offset)
 		}
@@ -93,18 +98,21 @@ func (d *dump) dumpTimeIndex(file string) error {
 	return nil
 }
 
+// checkTimeEntry searches the segment for the batch that ends at an entry's offset, starting at the position from, and collects the
+// inconsistencies. previous is the timestamp of the preceding entry.
 func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp, offset, before int64) error {
 	path := java.AbsolutePath(file)
 	scan := segment.scan(from, math.MaxInt32)
 	for {
 		b, err := scan.next()
 		if errors.Is(err, io.EOF) {
-			d.missingOffsets.add(path, offset, -1)
+			d.missingOffsets.add(path, offset, -1) // no batch reaches the offset
 			return nil
 		}
 		if err != nil {
 			return err
 		}
+
 		last, err := b.lastOffset()
 		if err != nil {
 			return err
@@ -116,6 +124,7 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 			d.missingOffsets.add(path, offset, last)
 			return nil
 		}
+
 		largest, err := b.largestTimestamp()
 		if err != nil {
 			return err
@@ -130,16 +139,18 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 	}
 }
 
-// largestTimestamp returns the largest record timestamp in the batch. It reads every record instead of trusting the
-// batch header, because the index is checked against the actual timestamps.
+// largestTimestamp returns the largest record timestamp in the batch. It reads every record instead of trusting the batch header,
+// because the index is checked against the actual timestamps. For the old formats, it returns that of the outer message.
 func (b *storedBatch) largestTimestamp() (int64, error) {
 	if b.magic() < batch.Magic {
 		return legacyTimestamp(b.raw), nil
 	}
+
 	reader, err := batch.NewReader(b.raw, batch.OutputCap(len(b.raw)))
 	if err != nil {
 		return 0, corruptRecord(b, err)
 	}
+
 	h := reader.Header()
 	largest := int64(batch.NoTimestamp)
 	for reader.Next() {

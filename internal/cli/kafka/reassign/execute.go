@@ -29,6 +29,7 @@ func (t *reassignTool) runExecute() error {
 	if err != nil {
 		return err
 	}
+
 	current, err := reassignments(t.admin, nil)
 	if err != nil {
 		return err
@@ -36,6 +37,7 @@ func (t *reassignTool) runExecute() error {
 	if len(current) > 0 && !t.set.Has(t.additional) {
 		return process.Terse(existingReassignment)
 	}
+
 	replicas, err := t.currentReplicas(m)
 	if err != nil {
 		return err
@@ -44,9 +46,12 @@ func (t *reassignTool) runExecute() error {
 		"Save this to use as the --reassignment-json-file option during rollback\n", replicas); err != nil {
 		return err
 	}
+
+	// The throttles are set first, so that they apply from the start of the copying.
 	if err := t.setThrottles(m, current, replicas); err != nil {
 		return err
 	}
+
 	errs, err := alterReassignments(t.admin, m.replicas, !t.set.Has(t.sameReplicaQty))
 	if err != nil {
 		return err
@@ -56,6 +61,7 @@ func (t *reassignTool) runExecute() error {
 	}
 	t.env.Outf("Successfully started partition reassignment%s for %s\n",
 		plural(len(m.partitions)), joinPartitions(slices.Clone(m.partitions), ","))
+
 	return t.startDirMoves(m.dirs)
 }
 
@@ -73,6 +79,7 @@ func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition
 			}
 		}
 	}
+
 	all, err := replicasOf(t.admin, m.topics())
 	if err == nil {
 		err = mustHaveTopics(m.topics(), all)
@@ -80,6 +87,7 @@ func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition
 	if err != nil {
 		return nil, err
 	}
+
 	found := map[clusterinfo.TopicPartition][]int32{}
 	var missing []clusterinfo.TopicPartition
 	for _, tp := range m.partitions {
@@ -96,8 +104,7 @@ func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition
 	return found, nil
 }
 
-// printCurrent prints the current assignment, including log directories, so that it can be
-// restored.
+// printCurrent prints the current assignment, including log directories, so that it can be restored. format has one %s for the JSON.
 func (t *reassignTool) printCurrent(format string, replicas map[clusterinfo.TopicPartition][]int32) error {
 	var all []partitionReplica
 	for tp, ids := range replicas {
@@ -109,12 +116,14 @@ func (t *reassignTool) printCurrent(format string, replicas map[clusterinfo.Topi
 	if err != nil {
 		return err
 	}
+
 	names := map[partitionReplica]string{}
 	for r, at := range dirs {
 		if at.current != "" {
 			names[r] = at.current
 		}
 	}
+
 	t.env.Outf(format, assignmentJSON(replicas, names))
 	return nil
 }
@@ -127,6 +136,7 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 	if err != nil {
 		return err
 	}
+
 	pending := maps.Clone(dirs)
 	giveUp := t.env.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for len(pending) > 0 {
@@ -139,12 +149,13 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 				r.Partition, r.broker)
 			delete(pending, r)
 		}
+
 		if len(pending) > 0 && !t.env.Now().Before(giveUp) {
 			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s",
 				plural(len(pending)), joinReplicas(pending)))
 		}
 		if len(pending) > 0 {
-			_ = sched.Sleep(context.Background(), retryDirMove)
+			_ = sched.Sleep(context.Background(), retryDirMove) // it cannot be canceled
 		}
 	}
 	return nil
@@ -172,6 +183,7 @@ func (t *reassignTool) runCancel() error {
 	if err != nil {
 		return err
 	}
+
 	current, err := reassignments(t.admin, slices.Clone(m.partitions))
 	if err != nil {
 		return err
@@ -179,9 +191,10 @@ func (t *reassignTool) runCancel() error {
 	stop := map[clusterinfo.TopicPartition][]int32{}
 	for tp, r := range current {
 		if len(r.adding) > 0 || len(r.removing) > 0 {
-			stop[tp] = nil
+			stop[tp] = nil // nil replicas cancel the reassignment
 		}
 	}
+
 	if len(stop) == 0 {
 		t.env.Outln("None of the specified partition reassignments are active.")
 	} else {
@@ -195,6 +208,7 @@ func (t *reassignTool) runCancel() error {
 		t.env.Outf("Successfully cancelled partition reassignment%s for: %s\n", plural(len(stop)),
 			joinPartitions(clusterinfo.SortedPartitions(stop), ","))
 	}
+
 	if err := t.cancelDirMoves(m); err != nil {
 		return err
 	}
@@ -210,12 +224,14 @@ func (t *reassignTool) cancelDirMoves(m *moves) error {
 	if err != nil {
 		return err
 	}
+
 	back := map[partitionReplica]string{}
 	for _, r := range m.dirReplicas() {
 		if at := dirs[r]; at.current != "" && at.future != "" {
 			back[r] = at.current
 		}
 	}
+
 	if len(back) == 0 {
 		// Kafka's tool does not print a newline here.
 		t.env.Outf("None of the specified partition moves are active.")

@@ -25,9 +25,10 @@ type moves struct {
 	partitions []clusterinfo.TopicPartition
 	replicas   map[clusterinfo.TopicPartition][]int32
 	dirs       map[partitionReplica]string
-	duplicates []string
+	duplicates []string // partitions that the file lists more than once
 }
 
+// anyLogDir is the entry of log_dirs that leaves the choice of the directory to the broker.
 const anyLogDir = "any"
 
 func readText(path string) (string, error) {
@@ -48,6 +49,7 @@ func versionedJSON(text string) (java.JSONFields, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if raw, set := fields["version"]; set {
 		version, err := java.JSONValue{Raw: raw}.Int32()
 		if err != nil {
@@ -65,11 +67,13 @@ func parseMoves(text string) (*moves, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := &moves{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
 	list, set := fields["partitions"]
 	if !set {
 		return m, nil
 	}
+
 	items, err := java.JSONValue{Raw: list}.Array()
 	if err != nil {
 		return nil, err
@@ -82,11 +86,13 @@ func parseMoves(text string) (*moves, error) {
 	return m, nil
 }
 
+// add adds an element of the file's list of partitions. If a partition is repeated, its last list of replicas counts.
 func (m *moves) add(item java.JSONValue) error {
 	tp, err := readTopicPartition(item)
 	if err != nil {
 		return err
 	}
+
 	fields, err := item.Object()
 	if err != nil {
 		return err
@@ -99,6 +105,7 @@ func (m *moves) add(item java.JSONValue) error {
 	if err != nil {
 		return err
 	}
+
 	if raw, set := fields["log_dirs"]; set {
 		dirs, err := java.JSONValue{Raw: raw}.Texts()
 		if err != nil {
@@ -114,6 +121,7 @@ func (m *moves) add(item java.JSONValue) error {
 			}
 		}
 	}
+
 	if _, duplicates := m.replicas[tp]; duplicates {
 		m.duplicates = append(m.duplicates, tp.String())
 	} else {
@@ -128,6 +136,7 @@ func (m *moves) checkExecutable() error {
 	if len(m.partitions) == 0 {
 		return adminCommandFailed("Partition reassignment list cannot be empty")
 	}
+
 	var duplicates []string
 	for _, tp := range m.partitions {
 		if len(m.replicas[tp]) == 0 {
@@ -137,6 +146,7 @@ func (m *moves) checkExecutable() error {
 			duplicates = append(duplicates, fmt.Sprintf("%s contains multiple entries for %s", tp, adminclient.JoinIDs(ids, ",")))
 		}
 	}
+
 	if len(m.duplicates) > 0 {
 		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " +
 			strings.Join(slices.Compact(m.duplicates), ","))
@@ -170,6 +180,7 @@ func assignmentJSON(replicas map[clusterinfo.TopicPartition][]int32, dirs map[pa
 		Version    int     `json:"version"`
 		Partitions []entry `json:"partitions"`
 	}{1, []entry{}}
+
 	for _, tp := range clusterinfo.SortedPartitions(replicas) {
 		e := entry{tp.Topic, tp.Partition, replicas[tp], []string{}}
 		for _, id := range replicas[tp] {

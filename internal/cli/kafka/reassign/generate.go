@@ -25,6 +25,7 @@ func (t *reassignTool) runGenerate() error {
 	if err != nil {
 		return err
 	}
+
 	current := map[clusterinfo.TopicPartition][]int32{}
 	if len(topics) > 0 {
 		if current, err = replicasOf(t.admin, topics); err != nil {
@@ -34,6 +35,7 @@ func (t *reassignTool) runGenerate() error {
 			return err
 		}
 	}
+
 	racks, err := t.brokerRacks(brokers)
 	if err != nil {
 		return err
@@ -42,6 +44,7 @@ func (t *reassignTool) runGenerate() error {
 	if err != nil {
 		return err
 	}
+
 	if err := t.printCurrent("Current partition replica assignment\n%s\n\n", current); err != nil {
 		return err
 	}
@@ -54,6 +57,7 @@ func (t *reassignTool) brokerList() ([]int32, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ids []int32
 	for _, word := range strings.Split(text, ",") {
 		id, err := strconv.ParseInt(word, 10, 32)
@@ -62,6 +66,7 @@ func (t *reassignTool) brokerList() ([]int32, error) {
 		}
 		ids = append(ids, int32(id))
 	}
+
 	if duplicates := repeated(ids); len(duplicates) > 0 {
 		return nil, adminCommandFailed("Broker list contains duplicate entries: [" + adminclient.JoinIDs(duplicates, ", ") + "]")
 	}
@@ -77,6 +82,7 @@ func (t *reassignTool) topicsToMove() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	raw, set := fields["topics"]
 	if !set {
 		return nil, nil
@@ -85,6 +91,7 @@ func (t *reassignTool) topicsToMove() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var topics []string
 	for _, item := range items {
 		fields, err := item.Object()
@@ -101,18 +108,21 @@ func (t *reassignTool) topicsToMove() ([]string, error) {
 		}
 		topics = append(topics, topic)
 	}
+
 	if duplicates := repeated(topics); len(duplicates) > 0 {
 		return nil, adminCommandFailed("List of topics to reassign contains duplicate entries: [" + strings.Join(duplicates, ", ") + "]")
 	}
 	return topics, nil
 }
 
-// brokerRacks returns the given brokers with their racks, omitting brokers that do not exist.
+// brokerRacks returns the given brokers with their racks, omitting brokers that do not exist. It fails if only some have a rack.
+// With --disable-rack-aware, none has one.
 func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	var racks []placement.Broker
 	without := 0
 	for _, n := range cluster.Nodes {
@@ -127,6 +137,7 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 		}
 		racks = append(racks, b)
 	}
+
 	if without != 0 && without != len(racks) {
 		return nil, adminOperationFailed("Not all brokers have rack information. " +
 			"Add --disable-rack-aware in command line to make replica assignment without rack information.")
@@ -134,22 +145,25 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 	return racks, nil
 }
 
-// propose assigns replicas from scratch. Each topic keeps its number of partitions and
-// replicas.
+// propose assigns replicas from scratch. Each topic keeps its number of partitions, and the replication factor of its first
+// partition.
 func propose(
 	current map[clusterinfo.TopicPartition][]int32, racks []placement.Broker, random func(int,
 	) int) (map[clusterinfo.TopicPartition][]int32, error) {
 	proposed := map[clusterinfo.TopicPartition][]int32{}
 	partitions := clusterinfo.SortedPartitions(current)
 	for len(partitions) > 0 {
+		// The partitions are sorted, so each round takes those of one topic.
 		topic, factor := partitions[0].Topic, len(current[partitions[0]])
 		n := slices.IndexFunc(partitions, func(tp clusterinfo.TopicPartition) bool { return tp.Topic != topic })
 		if n < 0 {
 			n = len(partitions)
 		}
+
 		if err := checkFactor(factor, len(racks)); err != nil {
 			return nil, err
 		}
+
 		p := placement.New(racks, rand.New(rand.NewPCG(uint64(random(math.MaxInt32)), 0)))
 		for _, tp := range partitions[:n] {
 			proposed[tp] = p.Place(factor)
@@ -159,6 +173,7 @@ func propose(
 	return proposed, nil
 }
 
+// checkFactor returns an error if there are too few brokers for a replication factor.
 func checkFactor(factor, brokers int) error {
 	text := ""
 	switch {

@@ -29,6 +29,7 @@ func RunLeaderElection(env *process.Env, args []string) int {
 	default:
 		return env.Fail(err)
 	}
+
 	err = o.check()
 	var wrong *joptsimple.UsageError
 	if errors.As(err, &wrong) {
@@ -40,6 +41,7 @@ func RunLeaderElection(env *process.Env, args []string) int {
 	if err == nil {
 		return 0
 	}
+
 	code := env.FailCaused(err)
 	var partial *electionError
 	if errors.As(err, &partial) {
@@ -59,6 +61,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	if o.set.Has(o.adminConfig) {
 		env.Outln("Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.")
 		o.commandConfig = o.adminConfig
@@ -68,6 +71,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 		return err
 	}
 	props.OrDefault("default.api.timeout.ms", fmt.Sprint(electionTimeout.Milliseconds()))
+
 	servers, err := o.set.Value(o.bootstrap)
 	if err != nil {
 		return err
@@ -77,6 +81,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 		return err
 	}
 	defer a.Close()
+
 	results, err := electLeaders(a, kind, partitions)
 	if err != nil {
 		return electionFailed(env, err)
@@ -84,7 +89,7 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 	return printElection(env, kind, results)
 }
 
-// electLeaders returns the result for each partition. nil means all partitions.
+// electLeaders returns the result for each partition. A nil list selects all partitions, and an empty one selects none.
 func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]error, error) {
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.ElectionType, req.TimeoutMillis = kind, int32(a.Timeout.Milliseconds())
@@ -101,6 +106,7 @@ func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.Top
 		}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, tp.Partition)
 	}
+
 	resp, err := adminclient.Call[*kmsg.ElectLeadersResponse](a, "electLeaders", req)
 	if err != nil {
 		return nil, err
@@ -108,6 +114,7 @@ func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.Top
 	if err := java.BrokerError(resp.ErrorCode, nil); err != nil {
 		return nil, err
 	}
+
 	results := map[clusterinfo.TopicPartition]error{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -117,7 +124,8 @@ func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.Top
 	return results, nil
 }
 
-// electionFailed returns Kafka's message for a request that failed as a whole.
+// electionFailed returns Kafka's error for a request that failed as a whole. For a timeout or a lack of authorization, it also
+// prints the message.
 func electionFailed(env *process.Env, err error) error {
 	text := ""
 	switch {
@@ -133,11 +141,13 @@ func electionFailed(env *process.Env, err error) error {
 	return &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException", Text: text, Cause: err}
 }
 
+// printElection prints the results, and returns an electionError if an election failed. One that was not needed is no failure.
 func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPartition]error) error {
 	name := "PREFERRED"
 	if kind == electUnclean {
 		name = "UNCLEAN"
 	}
+
 	var succeeded, noop, failed []clusterinfo.TopicPartition
 	for tp, err := range results {
 		switch {
@@ -149,6 +159,7 @@ func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPar
 			failed = append(failed, tp)
 		}
 	}
+
 	if len(succeeded) > 0 {
 		env.Outf("Successfully completed leader election (%s) for partitions %s\n", name, joinPartitions(succeeded, ", "))
 	}
@@ -158,6 +169,7 @@ func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPar
 	if len(failed) == 0 {
 		return nil
 	}
+
 	slices.SortFunc(failed, clusterinfo.ComparePartitions)
 	for _, tp := range failed {
 		env.Outf("Error completing leader election (%s) for partition: %s: %s\n", name, tp, java.ExceptionLine(results[tp]))
@@ -174,7 +186,7 @@ type electionError struct {
 
 func (e *electionError) Unwrap() error { return e.error }
 
-// joinPartitions returns the sorted partitions as a list.
+// joinPartitions sorts partitions in place and formats them as a list.
 func joinPartitions(partitions []clusterinfo.TopicPartition, separator string) string {
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	names := make([]string, len(partitions))

@@ -65,6 +65,7 @@ func (o *leaderElectionOptions) check() error {
 			missing = append(missing, opt.Name)
 		}
 	}
+
 	switch {
 	case len(missing) > 0:
 		return adminCommandFailed("Missing required option(s): " + strings.Join(missing, ", "))
@@ -108,9 +109,11 @@ func (o *leaderElectionOptions) partitions() ([]clusterinfo.TopicPartition, erro
 		}
 		return readElectionFile(path)
 	}
+
 	if !o.set.Has(o.topic) {
 		return nil, nil
 	}
+
 	topic, err := o.set.Value(o.topic)
 	if err != nil {
 		return nil, err
@@ -127,6 +130,7 @@ func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 		missing := &java.Exception{Class: "java.io.IOException", Text: "Unable to read file " + path, Cause: err}
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(missing), Cause: missing}
 	}
+
 	js, ok := java.ParseJSON(string(raw))
 	if !ok {
 		return nil, adminOperationFailed("Replica election data is empty")
@@ -135,6 +139,7 @@ func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list, ok := fields["partitions"]
 	if !ok {
 		return nil, adminOperationFailed("Replica election data is missing \"partitions\" field")
@@ -143,7 +148,8 @@ func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 	if err != nil {
 		return nil, err
 	}
-	partitions := []clusterinfo.TopicPartition{}
+
+	partitions := []clusterinfo.TopicPartition{} // not nil, which would select all partitions
 	var duplicates []string
 	for _, item := range items {
 		tp, err := readTopicPartition(item)
@@ -156,6 +162,7 @@ func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 		}
 		partitions = append(partitions, tp)
 	}
+
 	if len(duplicates) > 0 {
 		slices.Sort(duplicates)
 		return nil, adminOperationFailed("Replica election data contains duplicate partitions: [" +
@@ -170,6 +177,7 @@ func readTopicPartition(v java.JSONValue) (clusterinfo.TopicPartition, error) {
 	if err != nil {
 		return clusterinfo.TopicPartition{}, err
 	}
+
 	topic, err := fields.Field("topic")
 	if err != nil {
 		return clusterinfo.TopicPartition{}, err
@@ -178,6 +186,7 @@ func readTopicPartition(v java.JSONValue) (clusterinfo.TopicPartition, error) {
 	if err != nil {
 		return clusterinfo.TopicPartition{}, err
 	}
+
 	name, err := topic.Text()
 	if err != nil {
 		return clusterinfo.TopicPartition{}, err

@@ -33,14 +33,17 @@ func newReassignOptions() *reassignOptions {
 	o.execute = p.Accepts("execute", "Kick off the reassignment as specified by the --reassignment-json-file option.")
 	o.cancel = p.Accepts("cancel", "Cancel an active reassignment.")
 	o.list = p.Accepts("list", "List all active partition reassignments.")
+
 	o.bootstrap = p.Accepts("bootstrap-server", "the server(s) to use for bootstrapping.").WithOptional("Server(s) to use for bootstrapping")
 	o.controller = p.Accepts("bootstrap-controller",
 		"The controller to use for reassignment. By default, the tool will get the quorum controller. "+
 			"This option supports the actions --cancel and --list.").WithOptional("bootstrap controller to connect to")
 	o.commandConfig = p.Accepts("command-config",
 		"Property file containing configs to be passed to Admin Client.").WithRequired("Admin client property file")
+
 	o.addFiles(p)
 	o.noRacks = p.Accepts("disable-rack-aware", "Disable rack aware replica assignment")
+
 	const limit = "will be throttled to this value (bytes/sec). This option can be included with --execute when a reassignment is started, " +
 		"and it can be altered by resubmitting the current reassignment along with the --additional flag. " +
 		"The throttle rate should be at least 1 KB/s."
@@ -51,6 +54,7 @@ func newReassignOptions() *reassignOptions {
 		WithRequired("replicaAlterLogDirsThrottle").OfType("Long").DefaultsTo("-1")
 	o.timeout = p.Accepts("timeout", "The maximum time in ms to wait for log directory replica assignment to begin.").
 		WithRequired("timeout").OfType("Long").DefaultsTo("10000")
+
 	o.additional = p.Accepts("additional", "Execute this reassignment in addition to any other ongoing ones. "+
 		"This option can also be used to change the throttle of an ongoing reassignment.")
 	o.preserveThrottles = p.Accepts("preserve-throttles", "Do not modify broker or topic throttles.")
@@ -75,28 +79,32 @@ func (o *reassignOptions) addFiles(p *joptsimple.Parser) {
 		"This is required if --topics-to-move-json-file is used to generate reassignment configuration").WithRequired("brokerlist")
 }
 
-// check returns an error unless there is exactly one action with valid options.
+// check returns an error unless there is exactly one action with valid options. It sets o.action.
 func (o *reassignOptions) check(env *process.Env, args []string) error {
 	if err := o.parser.HelpOrVersion(env, args, o.set, reassignAbout); err != nil {
 		return err
 	}
+
 	actions := []*joptsimple.Option{o.generate, o.execute, o.verify, o.cancel, o.list}
 	if joptsimple.CountGiven(o.set, actions...) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --generate, --execute, --verify, --cancel, --list")
 	}
 	o.action = actions[slices.IndexFunc(actions, o.set.Has)]
+
 	switch servers, controllers := o.set.Has(o.bootstrap), o.set.Has(o.controller); {
 	case servers && controllers:
 		return joptsimple.Usage("Please don't specify both --bootstrap-server and --bootstrap-controller")
 	case !servers && !controllers:
 		return joptsimple.Usage("Please specify either --bootstrap-server or --bootstrap-controller")
 	}
+
 	required := map[*joptsimple.Option][]*joptsimple.Option{
 		o.verify: {o.file}, o.generate: {o.topicsFile, o.brokers}, o.execute: {o.file}, o.cancel: {o.file},
 	}[o.action]
 	if err := joptsimple.RequireOptions(o.set, required...); err != nil {
 		return err
 	}
+
 	permitted := map[*joptsimple.Option][]*joptsimple.Option{
 		o.verify:   {o.preserveThrottles},
 		o.generate: {o.noRacks},

@@ -24,6 +24,7 @@ func Run(env *process.Env, args []string) int {
 	if err := o.check(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	err = (&reassignTool{reassignOptions: o, env: env}).run()
 	var short *process.TerseError
 	switch {
@@ -52,6 +53,7 @@ func (t *reassignTool) run() error {
 		return err
 	}
 	props.OrDefault("client.id", "reassign-partitions-tool")
+
 	if t.set.Has(t.controller) {
 		servers, err := t.set.Value(t.controller)
 		if err != nil {
@@ -75,6 +77,7 @@ func (t *reassignTool) run() error {
 		}
 		defer t.admin.Close()
 	}
+
 	switch t.action {
 	case t.verify:
 		return t.runVerify()
@@ -97,6 +100,7 @@ func (t *reassignTool) runList() error {
 		t.env.Outln("No partition reassignments found.")
 		return nil
 	}
+
 	t.env.Outln("Current partition reassignments:")
 	for _, tp := range clusterinfo.SortedPartitions(current) {
 		r := current[tp]
@@ -121,6 +125,7 @@ func (t *reassignTool) readMoves() (*moves, error) {
 	return parseMoves(text)
 }
 
+// topics returns the sorted names of the file's topics.
 func (m *moves) topics() []string {
 	var topics []string
 	for _, tp := range m.partitions {
@@ -129,6 +134,7 @@ func (m *moves) topics() []string {
 	return sortedCompact(topics)
 }
 
+// dirReplicas returns the sorted replicas for which the file specifies a log directory.
 func (m *moves) dirReplicas() []partitionReplica {
 	var list []partitionReplica
 	for r := range m.dirs {
@@ -138,13 +144,14 @@ func (m *moves) dirReplicas() []partitionReplica {
 	return list
 }
 
-// runVerify prints the progress of each partition and replica. When all are done, it removes
-// the throttles.
+// runVerify prints the progress of each partition and replica. When all are done, it removes the throttles, unless
+// --preserve-throttles is given.
 func (t *reassignTool) runVerify() error {
 	m, err := t.readMoves()
 	if err != nil {
 		return err
 	}
+
 	current, err := reassignments(t.admin, nil)
 	if err != nil {
 		return err
@@ -154,18 +161,22 @@ func (t *reassignTool) runVerify() error {
 		return err
 	}
 	t.env.Outln(partitionStates(m, current, replicas))
+
 	dirs, err := replicaDirs(t.admin, m.dirReplicas())
 	if err != nil {
 		return err
 	}
 	text, moving := dirStates(m, dirs)
 	t.env.Outln(text)
+
+	// current also has the reassignments that are not in the file, which share the brokers' throttles.
 	if len(current) > 0 || moving || t.set.Has(t.preserveThrottles) {
 		return nil
 	}
 	return t.clearThrottles(m)
 }
 
+// partitionStates returns the progress of each partition in the file. current holds the reassignments in progress.
 func partitionStates(
 	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) string {

@@ -59,6 +59,7 @@ func RunReplicaVerification(env *process.Env, args []string) int {
 	if err == nil {
 		err = o.verify(env)
 	}
+
 	var wrong *joptsimple.UsageError
 	var exit *process.ExitError
 	switch {
@@ -78,6 +79,7 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	v := &replicaVerifier{env: env, offsets: map[clusterinfo.TopicPartition]int64{}, replicas: map[int32][]clusterinfo.TopicPartition{},
 		ids: map[string][16]byte{}, lastReport: env.Now()}
 	for opt, n := range map[*joptsimple.Option]*int64{o.fetchSize: &v.fetchBytes, o.maxWait: &v.maxWaitMs, o.interval: &v.intervalMs} {
@@ -85,13 +87,16 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 			return err
 		}
 	}
+
 	if v.admin, err = adminclient.New(env, connection.Props{}, servers); err != nil {
 		return err
 	}
 	defer v.admin.Close()
+
 	if err := o.choose(v); err != nil {
 		return err
 	}
+
 	env.Outf("%s: verification process is started\n", v.clock(env.Now()))
 	_ = env.Flush()
 	return v.run()
@@ -107,10 +112,12 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 	if err != nil {
 		return err
 	}
+
 	resp, err := v.admin.Metadata("listTopics", nil)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, t := range resp.Topics {
 		if t.Topic == nil || !filter.Matches(*t.Topic) {
@@ -130,6 +137,7 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 			replicaVerificationLogger)
 		return &process.ExitError{Code: 1}
 	}
+
 	timestamp, err := o.set.Number(o.time)
 	if err != nil {
 		return err
@@ -138,6 +146,7 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 	if err != nil {
 		return err
 	}
+
 	for _, tp := range partitions {
 		if err := listed[tp].Err; err != nil {
 			return err
@@ -153,14 +162,16 @@ type replicaVerifier struct {
 	env                               *process.Env
 	admin                             *adminclient.Client
 	fetchBytes, maxWaitMs, intervalMs int64
-	ids                               map[string][16]byte
+	ids                               map[string][16]byte                    // topic IDs by name
 	replicas                          map[int32][]clusterinfo.TopicPartition // by broker
 	offsets                           map[clusterinfo.TopicPartition]int64   // offset up to which the replicas are identical
 	lastReport                        time.Time
 }
 
+// clock formats the time with which a line of the output begins.
 func (v *replicaVerifier) clock(at time.Time) string { return at.Format("2006-01-02 15:04:05,000") }
 
+// run fetches and compares until an error or a signal ends the tool.
 func (v *replicaVerifier) run() error {
 	for {
 		fetched, err := v.fetchAll(v.env.UntilStopped())
@@ -179,6 +190,7 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 	fetched := map[clusterinfo.TopicPartition][]fetchedReplica{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
+
 	for id, partitions := range v.replicas {
 		all.Go(func() {
 			resp, err := v.admin.Broker(int(id)).RetriableRequest(ctx, v.request(partitions))
@@ -191,6 +203,8 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 			}
 		})
 	}
+
+	// The requests are canceled and awaited before returning, so that no goroutine outlives the call.
 	done := make(chan struct{})
 	go func() { all.Wait(); close(done) }()
 	defer func() { cancel(); <-done }()
@@ -202,12 +216,14 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 	}
 }
 
+// request returns a fetch request for the partitions, which it sorts in place.
 func (v *replicaVerifier) request(partitions []clusterinfo.TopicPartition) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis = int32(v.maxWaitMs)
 	req.MinBytes = 1
 	req.MaxBytes = 0x7fffffff
-	req.SessionEpoch = -1
+	req.SessionEpoch = -1 // no fetch session
+
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	for _, tp := range partitions {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
@@ -223,8 +239,10 @@ func (v *replicaVerifier) request(partitions []clusterinfo.TopicPartition) kmsg.
 	return req
 }
 
+// collect adds a broker's response to fetched.
 func (v *replicaVerifier) collect(fetched map[clusterinfo.TopicPartition][]fetchedReplica, broker int32, resp *kmsg.FetchResponse) {
 	for _, t := range resp.Topics {
+		// Newer versions of the response identify a topic by its ID instead of its name.
 		topic := t.Topic
 		for name, id := range v.ids {
 			if topic == "" && id == t.TopicID {
@@ -238,6 +256,7 @@ func (v *replicaVerifier) collect(fetched map[clusterinfo.TopicPartition][]fetch
 	}
 }
 
+// collectNone records the error of a failed request for each of its partitions.
 func (v *replicaVerifier) collectNone(
 	fetched map[clusterinfo.TopicPartition][]fetchedReplica, broker int32, partitions []clusterinfo.TopicPartition, err error,
 ) {
@@ -246,7 +265,8 @@ func (v *replicaVerifier) collectNone(
 	}
 }
 
-// compare advances each partition's offset as far as its replicas are identical.
+// compare advances each partition's offset past the batches that all its replicas have. Once the reporting interval has passed, it
+// prints the largest lag.
 func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetchedReplica) error {
 	worst, worstLag := clusterinfo.TopicPartition{}, int64(-1)
 	for _, tp := range clusterinfo.SortedPartitions(fetched) {
@@ -257,6 +277,7 @@ func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetch
 			return err
 		}
 		v.offsets[tp] = next
+
 		highest := int64(-1)
 		for _, r := range replicas {
 			highest = max(highest, r.highWatermark)
@@ -265,6 +286,7 @@ func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetch
 			worst, worstLag = tp, lag
 		}
 	}
+
 	now := v.env.Now()
 	if now.Sub(v.lastReport).Milliseconds() > v.intervalMs {
 		v.env.Outf("%s: max lag is %d for partition %s at offset %d among %d partitions\n",

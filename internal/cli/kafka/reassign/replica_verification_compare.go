@@ -39,7 +39,9 @@ func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetche
 			return from, failed
 		}
 	}
+
 	for {
+		// Each round takes the next batch of every replica, and compares it with that of the first replica that has one.
 		var first *batch.Header
 		firstBroker := int32(-1)
 		inAll := true
@@ -54,6 +56,7 @@ func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetche
 				first, firstBroker = &h, r.broker
 				continue
 			}
+
 			if first.LastOffset() != h.LastOffset() {
 				v.env.Outf("%s: partition %s: replica %d's offset %d doesn't match replica %d's offset %d\n",
 					v.clock(v.env.Now()), tp, firstBroker, first.LastOffset(), r.broker, h.LastOffset())
@@ -64,6 +67,7 @@ func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetche
 					v.clock(v.env.Now()), tp, h.LastOffset(), firstBroker, first.CRC, r.broker, h.CRC)
 			}
 		}
+
 		if !inAll || first == nil {
 			return from, nil
 		}

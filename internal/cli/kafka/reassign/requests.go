@@ -30,6 +30,7 @@ func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartitio
 		t.Topic, t.Partitions = tp.Topic, []int32{tp.Partition}
 		req.Topics = append(req.Topics, t)
 	}
+
 	resp, err := adminclient.Call[*kmsg.ListPartitionReassignmentsResponse](a, "listPartitionReassignments", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
@@ -37,6 +38,7 @@ func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartitio
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	found := map[clusterinfo.TopicPartition]reassignment{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -47,8 +49,8 @@ func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartitio
 	return found, nil
 }
 
-// alterReassignments starts reassignments. nil replicas cancel the reassignment of a
-// partition.
+// alterReassignments starts reassignments, and returns the errors of the partitions that were rejected. nil replicas cancel the
+// reassignment of a partition.
 func alterReassignments(
 	a *adminclient.Client, replicas map[clusterinfo.TopicPartition][]int32, otherFactor bool,
 ) (map[clusterinfo.TopicPartition]error, error) {
@@ -65,10 +67,12 @@ func alterReassignments(
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions, p)
 	}
+
 	resp, err := adminclient.Call[*kmsg.AlterPartitionAssignmentsResponse](a, "alterPartitionReassignments", req)
 	if err != nil {
 		return nil, err
 	}
+
 	errs := map[clusterinfo.TopicPartition]error{}
 	if err := java.BrokerError(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		for tp := range replicas {
@@ -92,6 +96,7 @@ func replicasOf(a *adminclient.Client, topics []string) (map[clusterinfo.TopicPa
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	found := map[clusterinfo.TopicPartition][]int32{}
 	for _, t := range resp.Topics {
 		if t.Topic == nil || wire.ErrorCode(t.ErrorCode) == wire.UnknownTopicOrPartition {
@@ -107,6 +112,7 @@ func replicasOf(a *adminclient.Client, topics []string) (map[clusterinfo.TopicPa
 	return found, nil
 }
 
+// sortedCompact returns a sorted copy without duplicates. It is never nil, which would select all topics in a Metadata request.
 func sortedCompact(texts []string) []string {
 	texts = slices.Clone(texts)
 	slices.Sort(texts)
@@ -130,7 +136,7 @@ func mustHaveTopics(topics []string, replicas map[clusterinfo.TopicPartition][]i
 // replicaDir is the log directory of a replica, and the one it is being moved to.
 type replicaDir struct{ current, future string }
 
-// replicaDirs returns the log directory of each replica.
+// replicaDirs returns the log directory of each replica. The result also has the other replicas on the same brokers.
 func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partitionReplica]replicaDir, error) {
 	var brokers []int32
 	for _, r := range replicas {
@@ -140,10 +146,12 @@ func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partit
 	if len(replicas) == 0 {
 		return found, nil
 	}
+
 	described, err := a.DescribeLogDirs(adminclient.SortedIDs(brokers))
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	for broker, dirs := range described {
 		for _, dir := range dirs {
 			for _, t := range dir.Topics {
@@ -174,10 +182,13 @@ func alterReplicaDirs(a *adminclient.Client, dirs map[partitionReplica]string) (
 		d := kmsg.NewAlterReplicaLogDirsRequestDir()
 		d.Dir, d.Topics = dir, append(d.Topics, t)
 		req.Dirs = append(req.Dirs, d)
+
 		resp, err := a.Broker(int(r.broker)).RetriableRequest(context.Background(), req)
 		if err != nil {
 			return nil, adminCommandFailed("Failed to alter dir for " + r.String())
 		}
+
+		// The request has one partition, so the response has at most one code.
 		code := wire.None
 		for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
 			for _, p := range t.Partitions {
@@ -187,13 +198,14 @@ func alterReplicaDirs(a *adminclient.Client, dirs map[partitionReplica]string) (
 		switch code {
 		case wire.None:
 			begun = append(begun, r)
-		case wire.ReplicaNotAvailable:
+		case wire.ReplicaNotAvailable: // the caller retries
 		default:
 			failed := adminCommandFailed("Failed to alter dir for " + r.String()).(*java.Exception)
 			failed.Cause = java.BrokerError(int16(code), nil)
 			return nil, failed
 		}
 	}
+
 	slices.SortFunc(begun, compareReplicas)
 	return begun, nil
 }

@@ -44,6 +44,7 @@ func changeConfigs(a *adminclient.Client, kind kmsg.ConfigResourceType, names []
 		}
 		req.Resources = append(req.Resources, resource)
 	}
+
 	resp, err := adminclient.Call[*kmsg.IncrementalAlterConfigsResponse](a, "incrementalAlterConfigs", req)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -76,6 +77,7 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 		brokers = append(brokers, replicas...)
 	}
 	brokers = adminclient.SortedIDs(brokers)
+
 	t.env.Outf("Clearing broker-level throttles on broker%s %s\n", plural(len(brokers)), adminclient.JoinIDs(brokers, ","))
 	err = changeConfigs(t.admin, kmsg.ConfigResourceTypeBroker, idNames(brokers), func(string) []configChange {
 		return []configChange{{key: leaderThrottle}, {key: followerThrottle}, {key: dirsThrottle}}
@@ -83,6 +85,7 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 	if err != nil {
 		return err
 	}
+
 	topics := m.topics()
 	t.env.Outf("Clearing topic-level throttles on topic%s %s\n", plural(len(topics)), strings.Join(topics, ","))
 	return changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, topics, func(string) []configChange {
@@ -103,18 +106,22 @@ func (t *reassignTool) setThrottles(
 	if err != nil {
 		return err
 	}
+
 	if between < 0 && within < 0 {
-		return nil
+		return nil // the default of -1 means no throttle
 	}
+
 	t.env.Outln("Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.")
 	if between >= 0 {
 		if err := t.throttleBetween(proposedRoutes(m, current, replicas), between); err != nil {
 			return err
 		}
 	}
+
 	if within < 0 {
 		return nil
 	}
+
 	var brokers []int32
 	for r := range m.dirs {
 		brokers = append(brokers, r.broker)
@@ -155,6 +162,8 @@ func without(ids, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(others, id) })
 }
 
+// throttleBetween throttles the traffic between brokers. Each topic gets lists of its throttled replicas, as partition:broker, and
+// each broker on a route gets the rate.
 func (t *reassignTool) throttleBetween(routes map[clusterinfo.TopicPartition]route, bytesPerSecond int64) error {
 	leaders, followers := map[string][]string{}, map[string][]string{}
 	var topics []string
@@ -169,6 +178,7 @@ func (t *reassignTool) throttleBetween(routes map[clusterinfo.TopicPartition]rou
 			followers[tp.Topic] = append(followers[tp.Topic], fmt.Sprintf("%d:%d", tp.Partition, id))
 		}
 	}
+
 	err := changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, sortedCompact(topics), func(topic string) []configChange {
 		from, to := strings.Join(sortedCompact(leaders[topic]), ","), strings.Join(sortedCompact(followers[topic]), ",")
 		return []configChange{{leaderThrottledReplicas, &from}, {followerThrottledReplicas, &to}}
@@ -176,6 +186,7 @@ func (t *reassignTool) throttleBetween(routes map[clusterinfo.TopicPartition]rou
 	if err != nil {
 		return err
 	}
+
 	limit := strconv.FormatInt(bytesPerSecond, 10)
 	err = changeConfigs(t.admin, kmsg.ConfigResourceTypeBroker, idNames(adminclient.SortedIDs(brokers)), func(string) []configChange {
 		return []configChange{{leaderThrottle, &limit}, {followerThrottle, &limit}}

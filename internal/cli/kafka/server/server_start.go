@@ -22,10 +22,11 @@ func RunStart(env *process.Env, args []string) int {
 		env.Errln(serverStartUsage)
 		return 1
 	}
+
 	// Ignore options that Java's script passes to the JVM.
 	for len(args) > 1 && (args[0] == "-name" || args[0] == "-loggc") {
 		if args[0] == "-name" {
-			args = args[1:]
+			args = args[1:] // it has a value
 		}
 		args = args[1:]
 	}
@@ -33,9 +34,11 @@ func RunStart(env *process.Env, args []string) int {
 		env.Errln(serverStartUsage)
 		return 1
 	}
+
 	if daemon {
 		return startDaemon(env, args)
 	}
+
 	if env.Server == nil {
 		env.Errln("This binary does not include the server.")
 		return 1
@@ -55,12 +58,14 @@ func startDaemon(env *process.Env, args []string) int {
 		env.Errln("Failed to create the log directory: " + err.Error())
 		return 1
 	}
+
 	out, err := os.OpenFile(filepath.Join(logDir, "kafkaServer.out"), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o644)
 	if err != nil {
 		env.Errln("Failed to open the log file: " + err.Error())
 		return 1
 	}
 	defer out.Close()
+
 	self, err := os.Executable()
 	if err != nil {
 		env.Errln("Failed to locate the brolga executable: " + err.Error())

@@ -22,11 +22,13 @@ func RunStop(env *process.Env, args []string) int {
 		env.Errln(err)
 		return 1
 	}
+
 	self, linkErr := os.Readlink("/proc/self/exe")
 	if linkErr != nil {
 		env.Errln("Failed to locate the brolga executable: " + linkErr.Error())
 		return 1
 	}
+
 	stopped := 0
 	for _, p := range serverProcesses("/proc", self, os.Getpid()) {
 		if !want.matches(p) {
@@ -36,6 +38,7 @@ func RunStop(env *process.Env, args []string) int {
 			stopped++
 		}
 	}
+
 	if stopped == 0 {
 		env.Outln("No kafka server to stop")
 		return 1
@@ -46,7 +49,7 @@ func RunStop(env *process.Env, args []string) int {
 // stopArgs selects servers and the signal to send.
 type stopArgs struct {
 	signal     syscall.Signal
-	role, node string
+	role, node string // empty if any will do
 }
 
 // parseStopArgs parses the arguments of kafka-server-stop. The second result is an error message, or "".
@@ -61,6 +64,7 @@ func parseStopArgs(args []string) (stopArgs, string) {
 	default:
 		return want, "Unknown signal " + name
 	}
+
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		switch name {
@@ -89,24 +93,27 @@ func serverProcesses(proc, executable string, own int) []serverProcess {
 	if err != nil {
 		return nil
 	}
+
 	var found []serverProcess
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
 		if err != nil || pid == own {
 			continue
 		}
+
 		exe, err := os.Readlink(filepath.Join(proc, e.Name(), "exe"))
 		// Linux appends this suffix if the binary was replaced after the process started.
 		if err != nil || strings.TrimSuffix(exe, " (deleted)") != executable {
 			continue
 		}
+
 		raw, err := os.ReadFile(filepath.Join(proc, e.Name(), "cmdline"))
 		if err != nil {
 			continue
 		}
 		words := strings.Split(string(bytes.TrimRight(raw, "\x00")), "\x00")
 		if args, ok := serverArgs(words); ok {
-			dir, _ := os.Readlink(filepath.Join(proc, e.Name(), "cwd"))
+			dir, _ := os.Readlink(filepath.Join(proc, e.Name(), "cwd")) // if it is unreadable, relative paths are resolved against our own directory
 			found = append(found, serverProcess{pid, args, dir})
 		}
 	}
@@ -122,6 +129,7 @@ func serverArgs(words []string) ([]string, bool) {
 	if name == "kafka-server-start" {
 		return words[1:], true
 	}
+
 	if strings.HasPrefix(name, "kafka-") || len(words) < 2 {
 		return nil, false
 	}
@@ -132,10 +140,13 @@ func serverArgs(words []string) ([]string, bool) {
 	return nil, false
 }
 
+// matches reports whether a server has the wanted role and node ID. It reads them from the properties files and the overrides on the
+// server's command line. The role is compared with the whole value of process.roles.
 func (w stopArgs) matches(p serverProcess) bool {
 	if w.role == "" && w.node == "" {
 		return true
 	}
+
 	props := connection.Props{}
 	for i, arg := range p.args {
 		switch {
@@ -146,10 +157,11 @@ func (w stopArgs) matches(p serverProcess) bool {
 				arg = filepath.Join(p.dir, arg)
 			}
 			if file, err := connection.ReadProps(arg); err == nil {
-				props = file.Merge(props)
+				props = file.Merge(props) // the overrides so far take precedence over the file
 			}
 		}
 	}
+
 	node := props["node.id"]
 	if node == "" {
 		node = props["broker.id"]

@@ -24,15 +24,18 @@ func newOptions() *options {
 	o.commandConfig = p.Accepts("command-config", "REQUIRED: A property file containing configs to be passed to Admin Client. "+
 		"Token management operations are allowed in secure mode only. This config file is used to pass security related configs.").
 		WithRequired("")
+
 	o.create = p.Accepts("create", "Create a new delegation token. Use --renewer-principal option to pass renewer principals.")
 	o.renew = p.Accepts("renew", "Renew delegation token. Use --renew-time-period option to set renew time period.")
 	o.expire = p.Accepts("expire", "Expire delegation token. Use --expiry-time-period option to expire the token.")
 	o.describe = p.Accepts("describe", "Describe delegation tokens for the given principals. Use --owner-principal to pass "+
 		"owner/renewer principals. If --owner-principal option is not supplied, all the user-owned tokens and tokens where the user "+
 		"has Describe permissions will be returned.")
+
 	const principal = " is a Kafka principal. They should be in principalType:name format."
 	o.owner = p.Accepts("owner-principal", "owner"+principal).WithOptional("")
 	o.renewer = p.Accepts("renewer-principal", "renewer"+principal).WithOptional("")
+
 	o.maxLifetime = p.Accepts("max-life-time-period", "Max life period for the token in milliseconds. If the value is -1, then token "+
 		"max life time will default to the server side config value of (delegation.token.max.lifetime.ms).").WithOptional("").OfType("Long")
 	o.renewPeriod = p.Accepts("renew-time-period", "Renew time period in milliseconds. If the value is -1, then the renew time period "+
@@ -48,6 +51,7 @@ func (o *options) check() error {
 	if joptsimple.CountGiven(o.set, o.create, o.renew, o.expire, o.describe) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --create, --renew, --expire or --describe")
 	}
+
 	required := []*joptsimple.Option{o.bootstrap, o.commandConfig}
 	switch {
 	case o.set.Has(o.create):
@@ -57,6 +61,7 @@ func (o *options) check() error {
 	case o.set.Has(o.expire):
 		required = append(required, o.hmac, o.expiryPeriod)
 	}
+
 	return cmp.Or(
 		joptsimple.RequireOptions(o.set, required...),
 		joptsimple.RejectOptions(o.set, o.create, o.hmac, o.renewPeriod, o.expiryPeriod),

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
+// tool holds the state of one invocation of kafka-delegation-tokens.
 type tool struct {
 	*options
 	env   *process.Env
@@ -43,6 +44,7 @@ func (t *tool) run() error {
 	if err != nil {
 		return err
 	}
+
 	servers, err := t.set.Value(t.bootstrap)
 	if err != nil {
 		return err
@@ -51,6 +53,7 @@ func (t *tool) run() error {
 		return err
 	}
 	defer t.admin.Close()
+
 	switch {
 	case t.set.Has(t.create):
 		return t.createToken()
@@ -94,9 +97,11 @@ func (t *tool) createToken() error {
 		return err
 	}
 	t.env.Outf("Calling create token operation with renewers :%s , max-life-time-period :%d\n", listText(renewers), req.MaxLifetimeMillis)
+
 	for _, p := range renewers {
 		req.Renewers = append(req.Renewers, kmsg.CreateDelegationTokenRequestRenewer{PrincipalType: p.Type, PrincipalName: p.Name})
 	}
+
 	owners, err := t.principals(t.owner)
 	if err != nil {
 		return err
@@ -104,6 +109,7 @@ func (t *tool) createToken() error {
 	if len(owners) > 0 {
 		req.OwnerPrincipalType, req.OwnerPrincipalName = &owners[0].Type, &owners[0].Name
 	}
+
 	resp, err := adminclient.Call[*kmsg.CreateDelegationTokenResponse](t.admin, "createDelegationToken", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, nil)
@@ -111,6 +117,7 @@ func (t *tool) createToken() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	t.env.Outln("Created delegation token with tokenId : " + resp.TokenID)
 	t.printTokens([]token{{
 		id: resp.TokenID, hmac: resp.HMAC, renewers: renewers, owner: auth.Principal{Type: resp.PrincipalType, Name: resp.PrincipalName},
@@ -131,10 +138,12 @@ func (t *tool) changeExpiry(verb string, period *joptsimple.Option, send func(hm
 		return err
 	}
 	t.env.Outf("Calling %[1]s token operation with hmac :%[2]s , %[1]s-time-period :%[3]d\n", verb, text, periodMs)
+
 	hmac, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "=")) // Java does not require padding
 	if err != nil {
 		return java.IllegalArgument("Invalid value for --hmac: " + err.Error())
 	}
+
 	expiryMs, err := send(hmac, periodMs)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -168,17 +177,20 @@ func (t *tool) describeTokens() error {
 	if err != nil {
 		return err
 	}
+
 	if len(owners) == 0 {
 		t.env.Outln("Calling describe token operation for current user.")
 	} else {
 		t.env.Outln("Calling describe token operation for owners: " + listText(owners))
 	}
+
 	req := kmsg.NewPtrDescribeDelegationTokenRequest()
 	// Like Kafka's tool, send an empty list if there are no owners, although that selects no tokens.
 	req.Owners = []kmsg.DescribeDelegationTokenRequestOwner{}
 	for _, p := range owners {
 		req.Owners = append(req.Owners, kmsg.DescribeDelegationTokenRequestOwner{PrincipalType: p.Type, PrincipalName: p.Name})
 	}
+
 	resp, err := adminclient.Call[*kmsg.DescribeDelegationTokenResponse](t.admin, "describeDelegationToken", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, nil)
@@ -186,6 +198,7 @@ func (t *tool) describeTokens() error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	tokens := make([]token, len(resp.TokenDetails))
 	for i, d := range resp.TokenDetails {
 		tokens[i] = token{
@@ -197,6 +210,7 @@ func (t *tool) describeTokens() error {
 			tokens[i].renewers = append(tokens[i].renewers, auth.Principal{Type: r.PrincipalType, Name: r.PrincipalName})
 		}
 	}
+
 	t.env.Outf("Total number of tokens : %d", len(tokens))
 	t.printTokens(tokens)
 	return nil

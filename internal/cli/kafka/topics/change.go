@@ -18,6 +18,7 @@ func (t *topicsTool) alterTopics() error {
 	if err != nil {
 		return err
 	}
+
 	names, err := t.matchingTopics()
 	if err != nil {
 		return err
@@ -28,11 +29,13 @@ func (t *topicsTool) alterTopics() error {
 	return t.createPartitions(names, partitions, assignment)
 }
 
+// createPartitions increases the number of partitions of each topic to count. It returns the first error.
 func (t *topicsTool) createPartitions(names []string, count int32, assignment [][]int32) error {
 	current, err := t.Metadata("describeTopics", names)
 	if err != nil {
 		return err
 	}
+
 	req := kmsg.NewPtrCreatePartitionsRequest()
 	req.TimeoutMillis = int32(t.Timeout.Milliseconds())
 	for _, topic := range current.Topics {
@@ -46,10 +49,12 @@ func (t *topicsTool) createPartitions(names []string, count int32, assignment []
 		}
 		req.Topics = append(req.Topics, rt)
 	}
+
 	resp, err := adminclient.Call[*kmsg.CreatePartitionsResponse](t.Client, "createPartitions", req)
 	if err != nil {
 		return err
 	}
+
 	var failed []error
 	for _, r := range resp.Topics {
 		failed = append(failed, java.BrokerError(r.ErrorCode, r.ErrorMessage))

@@ -17,6 +17,7 @@ func (t *topicsTool) createTopic() error {
 	if err != nil {
 		return err
 	}
+
 	err = t.Client.CreateTopic(topic)
 	if java.HasCode(err, wire.TopicAlreadyExists) && t.set.Has(t.ifNotExists) {
 		return nil
@@ -24,10 +25,12 @@ func (t *topicsTool) createTopic() error {
 	if err != nil {
 		return err
 	}
+
 	t.Env.Outln("Created topic " + topic.Topic + ".")
 	return nil
 }
 
+// newTopic validates the options of --create and returns the topic for the request. It may print a warning about the name.
 func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	name, err := t.set.Value(t.topic)
@@ -35,7 +38,8 @@ func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 		return topic, err
 	}
 	topic.Topic = name
-	topic.NumPartitions, topic.ReplicationFactor = -1, -1
+	topic.NumPartitions, topic.ReplicationFactor = -1, -1 // left to the cluster's defaults or the assignment
+
 	partitions, replication, err := t.sizes()
 	if err != nil {
 		return topic, err
@@ -47,10 +51,12 @@ func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 	if topic.Configs, err = t.configs(); err != nil {
 		return topic, err
 	}
+
 	if strings.ContainsAny(name, "._") {
 		t.Env.Outln("WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could " +
 			"collide. To avoid issues it is best to use either, but not both.")
 	}
+
 	if t.set.Has(t.replicationFactor) {
 		if replication < 1 || replication > math.MaxInt16 {
 			return topic, java.IllegalArgument("The replication factor must be between 1 and 32767 inclusive")
@@ -63,11 +69,13 @@ func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 		}
 		topic.NumPartitions = partitions
 	}
+
 	if name == "" {
 		return topic, &java.Exception{
 			Class: java.ErrorsPackage + "InvalidTopicException", Text: "The given topic name '' cannot be represented in a request.",
 		}
 	}
+
 	for i, replicas := range assignment {
 		ra := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 		ra.Partition, ra.Replicas = int32(i), replicas
@@ -76,6 +84,7 @@ func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 	return topic, nil
 }
 
+// sizes returns the values of --partitions and --replication-factor. An absent one is 0.
 func (t *topicsTool) sizes() (partitions, replication int32, err error) {
 	if t.set.Has(t.partitions) {
 		n, err := t.set.Number(t.partitions)
@@ -112,11 +121,13 @@ func (t *topicsTool) configs() ([]kmsg.CreateTopicsRequestTopicConfig, error) {
 		if !ok || value == "" || strings.Contains(value, "=") {
 			return nil, java.IllegalArgument("requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".")
 		}
+
 		if def, known := config.Topic(key); known {
 			if _, err := def.Parse(value); err != nil {
 				return nil, connection.ConfigError(err.Error())
 			}
 		}
+
 		c := kmsg.NewCreateTopicsRequestTopicConfig()
 		c.Name, c.Value = key, kmsg.StringPtr(value)
 		configs = append(configs, c)

@@ -60,6 +60,7 @@ func (o *deleteRecordsOptions) run(env *process.Env) error {
 		return err
 	}
 	defer a.Close()
+
 	path, err := o.set.Value(o.file)
 	if err != nil {
 		return err
@@ -68,6 +69,7 @@ func (o *deleteRecordsOptions) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
+
 	env.Outln("Executing records delete operation")
 	results := deleteRecords(a, file)
 	env.Outln("Records delete operation completed:")
@@ -99,6 +101,8 @@ func deleteRecords(a *adminclient.Client, file *recordsFile) map[clusterinfo.Top
 		}
 		return nil
 	})
+
+	// The shards are those of the last attempt. Each one that failed gets the error with which Retry gave up.
 	results := map[clusterinfo.TopicPartition]deletedRecords{}
 	for _, shard := range shards {
 		if shard.Err != nil {
@@ -109,6 +113,7 @@ func deleteRecords(a *adminclient.Client, file *recordsFile) map[clusterinfo.Top
 			}
 			continue
 		}
+
 		for _, rt := range shard.Resp.(*kmsg.DeleteRecordsResponse).Topics {
 			for _, rp := range rt.Partitions {
 				tp := clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}

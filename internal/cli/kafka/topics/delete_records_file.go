@@ -26,6 +26,7 @@ func readRecordsFile(path string) (*recordsFile, error) {
 		}
 		return nil, err
 	}
+
 	root, ok := java.ParseJSON(string(raw))
 	if !ok {
 		return nil, adminOperation("The input string is not a valid JSON")
@@ -34,6 +35,7 @@ func readRecordsFile(path string) (*recordsFile, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if raw, given := top["version"]; given {
 		version, err := java.JSONValue{Raw: raw}.Int32()
 		if err != nil {
@@ -43,6 +45,7 @@ func readRecordsFile(path string) (*recordsFile, error) {
 			return nil, adminOperation("Not supported version field value " + strconv.Itoa(int(version)))
 		}
 	}
+
 	partitions, given := top["partitions"]
 	if !given {
 		return nil, adminOperation("Missing partitions field")
@@ -55,6 +58,7 @@ func parseRecords(list java.JSONValue) (*recordsFile, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	file := &recordsFile{before: map[clusterinfo.TopicPartition]int64{}}
 	var twice []string
 	for _, item := range items {
@@ -69,6 +73,7 @@ func parseRecords(list java.JSONValue) (*recordsFile, error) {
 		file.partitions = append(file.partitions, tp)
 		file.before[tp] = offset
 	}
+
 	if len(twice) > 0 {
 		return nil, &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException",
 			Text: "Offset json file contains duplicate topic partitions: " + strings.Join(twice, ",")}
@@ -81,6 +86,7 @@ func parseRecordsEntry(item java.JSONValue) (tp clusterinfo.TopicPartition, offs
 	if err != nil {
 		return tp, 0, err
 	}
+
 	v, err := entry.Field("topic")
 	if err == nil {
 		tp.Topic, err = v.Text()

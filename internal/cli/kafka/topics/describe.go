@@ -38,6 +38,7 @@ func (t *topicsTool) describeTopics() error {
 	if err != nil {
 		return err
 	}
+
 	if err := t.addConfigs(topics); err != nil {
 		return err
 	}
@@ -48,6 +49,7 @@ func (t *topicsTool) describeTopics() error {
 	if err := t.addReassignments(topics); err != nil {
 		return err
 	}
+
 	report := describeReport{t.topicsOptions, live}
 	for _, topic := range topics {
 		fmt.Fprint(t.Env.Stdout, report.text(topic))
@@ -64,6 +66,7 @@ func (t *topicsTool) describedTopics() ([]*describedTopic, error) {
 	if id != (wire.UUID{}) {
 		return t.topicByID(id)
 	}
+
 	names, err := t.matchingTopics()
 	if err != nil {
 		return nil, err
@@ -71,6 +74,7 @@ func (t *topicsTool) describedTopics() ([]*describedTopic, error) {
 	if err := t.mustExist(len(names)); err != nil || len(names) == 0 {
 		return nil, err
 	}
+
 	perPage := int64(2000)
 	if t.set.Has(t.perPage) {
 		if perPage, err = t.set.Number(t.perPage); err != nil {
@@ -80,11 +84,13 @@ func (t *topicsTool) describedTopics() ([]*describedTopic, error) {
 	return describeNames(t.Client, names, int32(perPage))
 }
 
+// wantedID returns the value of --topic-id, or zero if it is absent.
 func (t *topicsTool) wantedID() (wire.UUID, error) {
 	text, err := t.set.Value(t.topicID)
 	if err != nil || text == "" {
 		return wire.UUID{}, err
 	}
+
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return wire.UUID{}, java.IllegalArgument("Input string `" + text + "` is not a base64-encoded UUID")
@@ -96,6 +102,7 @@ func (t *topicsTool) wantedID() (wire.UUID, error) {
 	return wire.UUID(raw), nil
 }
 
+// topicByID returns a list with the topic that has the ID. If there is none, the list is empty with --if-exists.
 func (t *topicsTool) topicByID(id wire.UUID) ([]*describedTopic, error) {
 	resp, err := t.Metadata("listTopics", nil)
 	if err != nil {
@@ -106,6 +113,7 @@ func (t *topicsTool) topicByID(id wire.UUID) ([]*describedTopic, error) {
 			return describeNames(t.Client, []string{*topic.Topic}, 2000)
 		}
 	}
+
 	if t.set.Has(t.ifExists) {
 		return nil, nil
 	}
@@ -123,6 +131,7 @@ func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*des
 		rt.Topic = name
 		req.Topics = append(req.Topics, rt)
 	}
+
 	for {
 		resp, err := adminclient.Call[*kmsg.DescribeTopicPartitionsResponse](a, "describeTopicPartitions", req)
 		if err != nil {
@@ -131,6 +140,7 @@ func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*des
 			}
 			return nil, err
 		}
+
 		for _, topic := range resp.Topics {
 			if err := addPage(byName, topic); err != nil {
 				return nil, err
@@ -139,6 +149,8 @@ func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*des
 		if resp.NextCursor == nil {
 			return inNameOrder(byName), nil
 		}
+
+		// The next page starts at the cursor, so the topics before it are complete.
 		req.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: resp.NextCursor.Topic, Partition: resp.NextCursor.Partition}
 		req.Topics = slices.DeleteFunc(req.Topics, func(rt kmsg.DescribeTopicPartitionsRequestTopic) bool {
 			return rt.Topic < resp.NextCursor.Topic
@@ -146,16 +158,19 @@ func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*des
 	}
 }
 
+// addPage adds one page of a topic's partitions to byName.
 func addPage(byName map[string]*describedTopic, topic kmsg.DescribeTopicPartitionsResponseTopic) error {
 	if err := java.BrokerError(topic.ErrorCode, nil); err != nil {
 		return err
 	}
+
 	name := *topic.Topic
 	d := byName[name]
 	if d == nil {
 		d = &describedTopic{name: name, id: wire.UUID(topic.TopicID)}
 		byName[name] = d
 	}
+
 	for _, p := range topic.Partitions {
 		d.partitions = append(d.partitions, describedPartition{
 			partition: p.Partition, leader: p.LeaderID, replicas: p.Replicas, isr: p.ISR,
@@ -170,6 +185,7 @@ func describeByMetadata(a *adminclient.Client, names []string) ([]*describedTopi
 	if err != nil {
 		return nil, err
 	}
+
 	byName := map[string]*describedTopic{}
 	for _, topic := range resp.Topics {
 		if err := java.BrokerError(topic.ErrorCode, nil); err != nil {
@@ -185,6 +201,7 @@ func describeByMetadata(a *adminclient.Client, names []string) ([]*describedTopi
 	return inNameOrder(byName), nil
 }
 
+// inNameOrder returns the topics sorted by name, and sorts the partitions of each.
 func inNameOrder(byName map[string]*describedTopic) []*describedTopic {
 	topics := make([]*describedTopic, 0, len(byName))
 	for _, d := range byName {
@@ -216,14 +233,17 @@ func (t *topicsTool) addSomeConfigs(topics []*describedTopic) error {
 		req.Resources = append(req.Resources, r)
 		byName[topic.name] = topic
 	}
+
 	resp, err := adminclient.Call[*kmsg.DescribeConfigsResponse](t.Client, "describeConfigs", req)
 	if err != nil {
 		return err
 	}
+
 	for _, r := range resp.Resources {
 		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 			return err
 		}
+
 		topic := byName[r.ResourceName]
 		if topic == nil {
 			continue
@@ -240,7 +260,7 @@ func (t *topicsTool) addSomeConfigs(topics []*describedTopic) error {
 }
 
 func (t *topicsTool) liveBrokers() ([]int32, error) {
-	resp, err := t.Metadata("describeCluster", []string{})
+	resp, err := t.Metadata("describeCluster", []string{}) // an empty list requests no topics
 	if err != nil {
 		return nil, err
 	}
@@ -268,6 +288,7 @@ func (t *topicsTool) addReassignments(topics []*describedTopic) error {
 	if len(req.Topics) == 0 {
 		return nil
 	}
+
 	resp, err := adminclient.Call[*kmsg.ListPartitionReassignmentsResponse](t.Client, "listPartitionReassignments", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
@@ -278,6 +299,7 @@ func (t *topicsTool) addReassignments(topics []*describedTopic) error {
 	if err != nil {
 		return err
 	}
+
 	for _, rt := range resp.Topics {
 		i := slices.IndexFunc(topics, func(d *describedTopic) bool { return d.name == rt.Topic })
 		for _, rp := range rt.Partitions {

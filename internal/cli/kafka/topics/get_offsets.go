@@ -62,6 +62,7 @@ func RunGetOffsets(env *process.Env, args []string) int {
 	if len(args) == 0 {
 		return o.parser.Stop(env, joptsimple.Usage(getOffsetsAbout))
 	}
+
 	bootstrap, err := o.parse(env, args)
 	if _, wrong := err.(*joptsimple.OptionError); wrong {
 		env.Errln("Error occurred: " + err.Error())
@@ -70,6 +71,7 @@ func RunGetOffsets(env *process.Env, args []string) int {
 	if err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	if err := o.print(env, bootstrap); err != nil {
 		env.Errln("Error occurred: " + err.Error())
 		var thrown *java.Exception
@@ -81,10 +83,12 @@ func RunGetOffsets(env *process.Env, args []string) int {
 	return 0
 }
 
+// parse parses a command line and returns the value of --bootstrap-server, or else that of the older --broker-list.
 func (o *getOffsetsOptions) parse(env *process.Env, args []string) (bootstrap string, err error) {
 	if o.set, err = o.parser.Read(env, args, getOffsetsAbout); err != nil {
 		return "", err
 	}
+
 	server := o.bootstrap
 	if !o.set.Has(server) && o.set.Has(o.brokerList) {
 		server = o.brokerList
@@ -103,6 +107,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 	if err != nil {
 		return err
 	}
+
 	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return err
@@ -113,6 +118,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 		return err
 	}
 	defer a.Close()
+
 	partitions, err := matchingPartitions(a, filter, o.set.Has(o.noInternal))
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -120,10 +126,13 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 	if len(partitions) == 0 {
 		return fmt.Errorf("Could not match any topic-partitions with the specified filters")
 	}
+
 	offsets, err := a.ListOffsets(partitions, timestamp)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
+	// Kafka's tool sorts by the text, so partition 10 comes before partition 2.
 	slices.SortFunc(partitions, func(a, b clusterinfo.TopicPartition) int { return strings.Compare(a.String(), b.String()) })
 	for _, tp := range partitions {
 		listed := offsets[tp]
@@ -141,6 +150,7 @@ func (o *getOffsetsOptions) query() (partitionFilter, int64, error) {
 	if o.set.Has(o.topicPartitions) && (o.set.Has(o.topic) || o.set.Has(o.partitions)) {
 		return nil, 0, fmt.Errorf("--topic-partitions cannot be used with --topic or --partitions")
 	}
+
 	when, err := o.set.Value(o.time)
 	if err != nil {
 		return nil, 0, err
@@ -149,6 +159,7 @@ func (o *getOffsetsOptions) query() (partitionFilter, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
+
 	if o.set.Has(o.topicPartitions) {
 		rules, err := o.set.Value(o.topicPartitions)
 		if err != nil {
@@ -157,6 +168,7 @@ func (o *getOffsetsOptions) query() (partitionFilter, int64, error) {
 		filter, err := parsePartitionRules(rules)
 		return filter, timestamp, err
 	}
+
 	topic, err := o.set.Value(o.topic)
 	if err != nil {
 		return nil, 0, err
@@ -184,6 +196,7 @@ func parseOffsetTime(text string) (int64, error) {
 	case "earliest-pending-upload":
 		return adminclient.EarliestPendingUploadOffset, nil
 	}
+
 	timestamp, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("Malformed time argument %s. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / "+
@@ -197,6 +210,7 @@ func matchingPartitions(a *adminclient.Client, filter partitionFilter, noInterna
 	if err != nil {
 		return nil, err
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, topic := range resp.Topics {
 		if topic.Topic == nil || (noInternal && topic.IsInternal) {

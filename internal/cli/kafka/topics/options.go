@@ -35,11 +35,13 @@ func newTopicsOptions() *topicsOptions {
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The Kafka server to connect to.").WithRequired("server to connect to")
 	o.commandConfig = p.Accepts("command-config",
 		"Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
+
 	o.list = p.Accepts("list", "List all available topics.")
 	o.create = p.Accepts("create", "Create a new topic.")
 	o.delete = p.Accepts("delete", "Delete a topic.")
 	o.alter = p.Accepts("alter", "Alter the number of partitions and replica assignment."+configsToolHint)
 	o.describe = p.Accepts("describe", "List details for the given topics.")
+
 	o.topic = p.Accepts("topic", "The topic to create, alter, describe or delete. "+
 		"It also accepts a regular expression, except for --create option.").WithRequired("topic")
 	o.topicID = p.Accepts("topic-id", "The topic-id to describe.").WithRequired("topic-id")
@@ -48,6 +50,7 @@ func newTopicsOptions() *topicsOptions {
 			adminclient.TopicConfigNames()+"\nSee the Kafka documentation for full details on the topic configs."+
 			" It is supported only in combination with --create."+configsToolHint).WithRequired("name=value")
 	o.deleteConfig = p.Accepts("delete-config", "This option is no longer supported and has been deprecated since 4.0").WithRequired("name")
+
 	o.acceptSizes(p)
 	o.acceptReports(p)
 	p.AcceptsOld("disable-rack-aware")
@@ -95,6 +98,7 @@ func (o *topicsOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, "This tool helps to create, delete, describe, or change a topic."); err != nil {
 		return err
 	}
+
 	if joptsimple.CountGiven(o.set, o.create, o.list, o.alter, o.describe, o.delete) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --create, --alter or --delete")
 	}
@@ -102,6 +106,7 @@ func (o *topicsOptions) parse(env *process.Env, args []string) (err error) {
 		env.Errln("delete-config option is no longer supported and deprecated since version 4.0. " +
 			"The config will be fully removed in future releases.")
 	}
+
 	if err := o.checkRequired(env); err != nil {
 		return err
 	}
@@ -113,6 +118,7 @@ func (o *topicsOptions) checkRequired(env *process.Env) error {
 	if !s.Has(o.bootstrap) {
 		return joptsimple.Usage("--bootstrap-server must be specified")
 	}
+
 	if s.Has(o.describe) && s.Has(o.ifExists) {
 		if !s.Has(o.topic) && !s.Has(o.topicID) {
 			return joptsimple.Usage("--topic or --topic-id is required to describe a topic")
@@ -121,11 +127,13 @@ func (o *topicsOptions) checkRequired(env *process.Env) error {
 			env.Outln("Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID")
 		}
 	}
+
 	if !s.Has(o.list) && !s.Has(o.describe) {
 		if err := joptsimple.RequireOptions(s, o.topic); err != nil {
 			return err
 		}
 	}
+
 	if !s.Has(o.alter) {
 		return nil
 	}
@@ -138,10 +146,12 @@ func (o *topicsOptions) checkRequired(env *process.Env) error {
 
 func (o *topicsOptions) checkCombinations() error {
 	actions := []*joptsimple.Option{o.alter, o.create, o.describe, o.list, o.delete}
+	// only rejects an option unless the action is one of those allowed.
 	only := func(used *joptsimple.Option, allowed ...*joptsimple.Option) error {
 		others := slices.DeleteFunc(slices.Clone(actions), func(a *joptsimple.Option) bool { return slices.Contains(allowed, a) })
 		return joptsimple.RejectOptions(o.set, used, others...)
 	}
+
 	err := cmp.Or(
 		only(o.config, o.alter, o.create),
 		only(o.partitions, o.alter, o.create),
@@ -153,11 +163,13 @@ func (o *topicsOptions) checkCombinations() error {
 	if err != nil {
 		return err
 	}
+
 	for _, report := range o.reports() {
 		if err := cmp.Or(only(report, o.describe), joptsimple.RejectOptions(o.set, report, o.overrides)); err != nil {
 			return err
 		}
 	}
+
 	return cmp.Or(
 		only(o.overrides, o.describe),
 		joptsimple.RejectOptions(o.set, o.overrides, o.reports()...),
@@ -166,6 +178,7 @@ func (o *topicsOptions) checkCombinations() error {
 		only(o.excludeInternal, o.list, o.describe))
 }
 
+// reports returns the options that limit --describe to the partitions in a certain state.
 func (o *topicsOptions) reports() []*joptsimple.Option {
 	return []*joptsimple.Option{o.underReplicated, o.underMinISR, o.atMinISR, o.unavailable}
 }
@@ -187,6 +200,7 @@ func parseAssignment(text string) ([][]int32, error) {
 			}
 			replicas = append(replicas, int32(id))
 		}
+
 		if len(duplicates) > 0 {
 			return nil, &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException",
 				Text: "Partition replica lists may not contain duplicate entries: " + strings.Join(slices.Compact(duplicates), ",")}
@@ -195,6 +209,7 @@ func parseAssignment(text string) ([][]int32, error) {
 			return nil, &java.Exception{Class: "org.apache.kafka.tools.AdminOperationException",
 				Text: fmt.Sprintf("Partition %d has different replication factor: [%s]", i, adminclient.JoinIDs(replicas, ", "))}
 		}
+
 		assignment = append(assignment, replicas)
 	}
 	return assignment, nil

@@ -33,6 +33,7 @@ func newPartitionFilter(topic, ids string) (partitionFilter, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var wanted []int32
 	if ids != "" {
 		for _, word := range strings.Split(ids, ",") {
@@ -43,6 +44,7 @@ func newPartitionFilter(topic, ids string) (partitionFilter, error) {
 			wanted = append(wanted, int32(id))
 		}
 	}
+
 	return func(topic string, partition int32) bool {
 		return names.Matches(topic) && (len(wanted) == 0 || slices.Contains(wanted, partition))
 	}, nil
@@ -63,12 +65,14 @@ func parsePartitionRules(text string) (partitionFilter, error) {
 	}, nil
 }
 
+// parsePartitionRule parses one item of --topic-partitions. A range includes its start and excludes its end.
 func parsePartitionRule(rule string) (partitionFilter, error) {
 	m := partitionRulePattern().FindStringSubmatch(rule)
 	if m == nil {
 		// Java wraps this exception in another one, so its class name is part of the message.
 		return nil, fmt.Errorf("org.apache.kafka.tools.TerseException: Invalid rule specification: %s", rule)
 	}
+
 	topic := m[1]
 	if topic == "" {
 		topic = ".*"
@@ -77,15 +81,18 @@ func parsePartitionRule(rule string) (partitionFilter, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if m[2] != "" {
 		only, err := ruleNumber(m[2], 0)
 		return func(topic string, p int32) bool { return names.Matches(topic) && p == only }, err
 	}
+
 	from, err1 := ruleNumber(m[3], 0)
 	until, err2 := ruleNumber(m[4], math.MaxInt32)
 	return func(topic string, p int32) bool { return names.Matches(topic) && p >= from && p < until }, cmp.Or(err1, err2)
 }
 
+// ruleNumber parses a partition number of a rule. It returns empty if the number is omitted.
 func ruleNumber(text string, empty int32) (int32, error) {
 	if text == "" {
 		return empty, nil

@@ -14,18 +14,21 @@ import (
 // describeReport prints the topics and partitions that the report options select.
 type describeReport struct {
 	*topicsOptions
-	live []int32
+	live []int32 // IDs of the live brokers
 }
 
+// text returns the lines for a topic. A report on partitions omits the header, and --topics-with-overrides omits the partitions.
 func (r describeReport) text(topic *describedTopic) string {
 	var b strings.Builder
 	reportsPartitions := r.set.HasAny(r.reports())
 	if !reportsPartitions && (!r.set.Has(r.overrides) || topic.hasOverrides()) {
 		b.WriteString(topic.header())
 	}
+
 	if r.set.Has(r.overrides) {
 		return b.String()
 	}
+
 	for _, p := range topic.partitions {
 		if !reportsPartitions || r.wanted(topic, p) {
 			b.WriteString(p.line(topic.name))
@@ -34,6 +37,7 @@ func (r describeReport) text(topic *describedTopic) string {
 	return b.String()
 }
 
+// wanted reports whether one of the given report options selects the partition.
 func (r describeReport) wanted(topic *describedTopic, p describedPartition) bool {
 	minISR := topic.minISR()
 	return (r.set.Has(r.underReplicated) && p.replicationFactor() > len(p.isr)) ||
@@ -57,6 +61,7 @@ func (d *describedTopic) minISR() int {
 }
 
 func (d *describedTopic) header() string {
+	// The defaults are sorted too, although they are not printed, because a HashMap's order depends on its size.
 	names, texts := []string{}, map[string]string{}
 	for _, c := range d.configs {
 		names = append(names, c.name)
@@ -65,12 +70,14 @@ func (d *describedTopic) header() string {
 		}
 	}
 	java.InHashOrder(names)
+
 	var overrides []string
 	for _, name := range names {
 		if text, ok := texts[name]; ok {
 			overrides = append(overrides, text)
 		}
 	}
+
 	id := ""
 	if d.id != (wire.UUID{}) {
 		id = "\tTopicId: " + d.id.String()
@@ -79,12 +86,13 @@ func (d *describedTopic) header() string {
 	if len(d.partitions) > 0 {
 		factor = d.partitions[0].replicationFactor()
 	}
+
 	return fmt.Sprintf("Topic: %s%s\tPartitionCount: %d\tReplicationFactor: %d\tConfigs: %s\n",
 		d.name, id, len(d.partitions), factor, strings.Join(overrides, ","))
 }
 
-// replicationFactor returns the number of replicas after the reassignment. It ignores a
-// reassignment that finished between the two requests.
+// replicationFactor returns the number of replicas, without those that a reassignment is adding. It ignores the reassignment if none
+// of the replicas that it adds or removes is in the list, as when it has finished between the two requests.
 func (p describedPartition) replicationFactor() int {
 	changing := append(slices.Clone(p.adding), p.removing...)
 	if slices.ContainsFunc(p.replicas, func(id int32) bool { return slices.Contains(changing, id) }) {
@@ -100,6 +108,7 @@ func (p describedPartition) line(topic string) string {
 	if p.leader >= 0 {
 		leader = strconv.Itoa(int(p.leader))
 	}
+
 	s := fmt.Sprintf("\tTopic: %s\tPartition: %d\tLeader: %s\tReplicas: %s\tIsr: %s",
 		topic, p.partition, leader, adminclient.JoinIDs(p.replicas, ","), adminclient.JoinIDs(p.isr, ","))
 	if p.all != nil {

@@ -17,11 +17,13 @@ func Run(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	t, err := openTopics(env, o)
 	if err != nil {
 		return o.parser.Stop(env, err)
 	}
 	defer t.Close()
+
 	if err := t.run(); err != nil {
 		env.Outln("Error while executing topic command : " + err.Error())
 		env.Log("ERROR", java.ExceptionLine(err)+"\n", "org.apache.kafka.tools.TopicCommand")
@@ -83,6 +85,7 @@ func (t *topicsTool) matchingTopics() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	keep := func(string) bool { return true }
 	if t.set.Has(t.topic) {
 		pattern, err := t.set.Value(t.topic)
@@ -95,13 +98,14 @@ func (t *topicsTool) matchingTopics() ([]string, error) {
 		}
 		keep = filter.Matches
 	}
+
 	noInternal := t.set.Has(t.excludeInternal)
 	return slices.DeleteFunc(all, func(name string) bool {
 		return !keep(name) || (noInternal && isInternalTopic(name))
 	}), nil
 }
 
-// mustExist returns an error if no topic matches --topic.
+// mustExist returns an error if no topic matches --topic, unless --if-exists is given. found is the number of matches.
 func (t *topicsTool) mustExist(found int) error {
 	name, err := t.set.Value(t.topic)
 	if err != nil || found > 0 || name == "" || t.set.Has(t.ifExists) {

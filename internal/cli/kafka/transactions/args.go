@@ -45,10 +45,12 @@ func newTransactionArgs() *transactionArgs {
 			Help: "maximum transaction timeout in minutes to limit the scope of the search (15 minutes by default)"},
 	}
 	p.searchedPartition = &argparse.Argument{Names: p.partition.Names, JavaType: "Integer", Help: p.partition.Help}
+
 	p.Parser = &argparse.Parser{Prog: "kafka-transactions.sh", CommandsTitle: "commands", CommandsMeta: "COMMAND",
 		About: "This tool is used to analyze the transactional state of producers in the cluster. " +
 			"It can be used to detect and recover from hanging transactions.",
 		Args: []*argparse.Argument{p.version, p.config, p.server}}
+
 	p.list = p.sub("list", "list transactions", p.duration, p.pattern)
 	p.describe = p.sub("describe", "describe the state of an active transactional-id", p.id)
 	p.describe.Intro = "Describe the state of an active transactional-id."

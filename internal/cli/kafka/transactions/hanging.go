@@ -33,6 +33,7 @@ func describeProducers(
 			if err != nil {
 				return err
 			}
+
 			byLeader := map[int32][]clusterinfo.TopicPartition{}
 			for _, tp := range some {
 				leader, exists := leaders[tp]
@@ -46,6 +47,7 @@ func describeProducers(
 				}
 				byLeader[leader] = append(byLeader[leader], tp)
 			}
+
 			for node, of := range byLeader {
 				if err := producersOn(ctx, a, node, of, found, broker != nil); err != nil {
 					return err
@@ -72,10 +74,12 @@ func producersOn(
 		topic.Topic, topic.Partitions = name, ids
 		req.Topics = append(req.Topics, topic)
 	}
+
 	resp, err := a.Broker(int(node)).RetriableRequest(ctx, req)
 	if err != nil {
 		return err
 	}
+
 	for _, topic := range resp.(*kmsg.DescribeProducersResponse).Topics {
 		for _, p := range topic.Partitions {
 			tp := clusterinfo.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
@@ -111,10 +115,12 @@ func (t *transactionTool) describeProducers() error {
 	if broker != nil {
 		on = fmt.Sprintf("broker %d", *broker)
 	}
+
 	found, err := describeProducers(t.admin, []clusterinfo.TopicPartition{tp}, broker)
 	if err != nil {
 		return failedTo("describe producers for partition "+tp.String()+" on "+on, err)
 	}
+
 	rows := [][]string{
 		{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence", "LastTimestamp", "CurrentTransactionStartOffset"},
 	}
@@ -130,6 +136,7 @@ func (t *transactionTool) describeProducers() error {
 	return nil
 }
 
+// checkSearch validates the options of find-hanging.
 func (t *transactionTool) checkSearch() error {
 	topic := t.given.Has(t.args.searchedTopic)
 	switch {
@@ -154,12 +161,15 @@ func (t *transactionTool) findHanging() error {
 	if err != nil {
 		return err
 	}
+
 	now := t.env.Now()
 	oldest := now.Add(-time.Duration(t.given.Number(t.args.maxTimeoutMinute)) * time.Minute).UnixMilli()
 	producers, err := describeProducers(t.admin, partitions, t.brokerID())
 	if err != nil {
 		return failedTo(fmt.Sprintf("describe producers for %d partitions", len(partitions)), err)
 	}
+
+	// A transaction is suspect only if its producer's last timestamp in the partition is older than --max-transaction-timeout.
 	var open []openTransaction
 	for _, tp := range partitions {
 		for _, p := range producers[tp] {
@@ -168,9 +178,11 @@ func (t *transactionTool) findHanging() error {
 			}
 		}
 	}
+
 	if open, err = t.unknownToCoordinators(open); err != nil {
 		return err
 	}
+
 	rows := [][]string{
 		{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset", "LastTimestamp", "Duration(min)"},
 	}
@@ -189,6 +201,7 @@ func (t *transactionTool) searched() ([]clusterinfo.TopicPartition, error) {
 	if t.given.Has(t.args.searchedPartition) {
 		return []clusterinfo.TopicPartition{{Topic: topic, Partition: int32(t.given.Number(t.args.searchedPartition))}}, nil
 	}
+
 	var topics []string // nil means all topics
 	if topic != "" {
 		topics = []string{topic}
@@ -197,6 +210,7 @@ func (t *transactionTool) searched() ([]clusterinfo.TopicPartition, error) {
 	if err != nil {
 		return nil, failedTo("describe topics", err)
 	}
+
 	broker := t.brokerID()
 	var all []clusterinfo.TopicPartition
 	for _, found := range resp.Topics {
@@ -218,6 +232,7 @@ func (t *transactionTool) unknownToCoordinators(open []openTransaction) ([]openT
 	if len(open) == 0 {
 		return nil, nil
 	}
+
 	req := kmsg.NewPtrListTransactionsRequest()
 	for _, o := range open {
 		req.ProducerIDFilters = append(req.ProducerIDFilters, o.ProducerID)
@@ -228,6 +243,7 @@ func (t *transactionTool) unknownToCoordinators(open []openTransaction) ([]openT
 	if err != nil {
 		return nil, failedTo(fmt.Sprintf("list transactions for %d producers", len(req.ProducerIDFilters)), err)
 	}
+
 	ids, ofProducer := []string{}, map[int64]string{}
 	for _, l := range listed {
 		ids, ofProducer[l.ProducerID] = append(ids, l.TransactionalID), l.TransactionalID
@@ -238,6 +254,7 @@ func (t *transactionTool) unknownToCoordinators(open []openTransaction) ([]openT
 			return nil, failedTo(fmt.Sprintf("describe %d transactions", len(ids)), err)
 		}
 	}
+
 	return slices.DeleteFunc(open, func(o openTransaction) bool {
 		d, exists := known[ofProducer[o.ProducerID]]
 		return exists && slices.Contains(d.partitions(), o.TopicPartition)

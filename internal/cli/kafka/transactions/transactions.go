@@ -32,10 +32,12 @@ func Run(env *process.Env, args []string) int {
 		}
 		return 1 // as in Kafka, even --help makes this tool exit with 1
 	}
+
 	if given.Has(p.version) {
 		env.Outln(process.Version)
 		return 0
 	}
+
 	t := &transactionTool{env: env, args: p, given: given}
 	if err := t.run(); err != nil {
 		env.Errln(err.Error())
@@ -68,14 +70,17 @@ func (t *transactionTool) run() error {
 			return failedTo("load admin client properties", err)
 		}
 	}
+
 	if err := t.check(); err != nil {
 		return err
 	}
+
 	var err error
 	if t.admin, err = adminclient.New(t.env, props, t.given.Value(t.args.server)); err != nil {
 		return err
 	}
 	defer t.admin.Close()
+
 	switch t.given.Parser {
 	case t.args.list:
 		return t.list()
@@ -102,6 +107,7 @@ func (t *transactionTool) check() error {
 		return errors.New("The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) " +
 			"or with --producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)")
 	}
+
 	for _, needed := range []*argparse.Argument{t.args.producerEpoch, t.args.coordinator} {
 		if !t.given.Has(needed) {
 			return errors.New("Missing required argument " + needed.String())
@@ -122,6 +128,7 @@ func listTransactions(a *adminclient.Client, req *kmsg.ListTransactionsRequest) 
 	if err != nil {
 		return nil, err
 	}
+
 	var all []transactionListing
 	for _, node := range cluster.Nodes {
 		nodeReq := *req
@@ -139,6 +146,7 @@ func listTransactions(a *adminclient.Client, req *kmsg.ListTransactionsRequest) 
 				Text:  "ListTransactions " + request + "with an unexpected exception", Code: code,
 			}
 		}
+
 		for _, s := range resp.TransactionStates {
 			all = append(all, transactionListing{s, node.ID})
 		}
@@ -152,10 +160,12 @@ func (t *transactionTool) list() error {
 	if t.given.Has(t.args.pattern) {
 		req.TransactionalIDPattern = kmsg.StringPtr(t.given.Value(t.args.pattern))
 	}
+
 	found, err := listTransactions(t.admin, req)
 	if err != nil {
 		return failedTo("list transactions", err)
 	}
+
 	rows := [][]string{{"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}}
 	for _, l := range found {
 		rows = append(rows, []string{l.TransactionalID, fmt.Sprint(l.coordinator), fmt.Sprint(l.ProducerID), l.TransactionState})
@@ -203,6 +213,7 @@ func (t *transactionTool) describe() error {
 	if err != nil {
 		return failedTo(what, err)
 	}
+
 	d := found[id]
 	switch err := java.BrokerError(d.ErrorCode, nil); {
 	case wire.ErrorCode(d.ErrorCode) == wire.TransactionalIdNotFound:
@@ -210,6 +221,7 @@ func (t *transactionTool) describe() error {
 	case err != nil:
 		return failedTo(what, err)
 	}
+
 	start, duration := "None", "None"
 	if d.StartTimestamp >= 0 {
 		start, duration = fmt.Sprint(d.StartTimestamp), fmt.Sprint(t.env.Now().UnixMilli()-d.StartTimestamp)
@@ -218,6 +230,7 @@ func (t *transactionTool) describe() error {
 	for _, tp := range d.partitions() {
 		partitions = append(partitions, tp.String())
 	}
+
 	adminclient.PrintTabbed(t.env, [][]string{
 		{"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState", "TransactionTimeoutMs",
 			"CurrentTransactionStartTimeMs", "TransactionDurationMs", "TopicPartitions"},
@@ -232,6 +245,7 @@ func (t *transactionTool) forceTerminate() error {
 	id := t.given.Value(t.args.terminatedID)
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = kmsg.StringPtr(id), int32(t.admin.Timeout.Milliseconds())
+
 	err := t.admin.Retry("fenceProducer", func(ctx context.Context) error {
 		resp, err := t.admin.Send(ctx, req)
 		if err == nil {
@@ -251,9 +265,10 @@ func (t *transactionTool) abort() error {
 	marker := kmsg.NewWriteTxnMarkersRequestMarker()
 	marker.ProducerID = t.given.Number(t.args.producer)
 	marker.ProducerEpoch = int16(t.given.Number(t.args.producerEpoch))
-	// If the producer's first transaction hangs, there is no coordinator epoch yet. 0 is lower
-	// than any real one.
+	// If the producer's first transaction hangs, there is no coordinator epoch yet, and describe-producers shows -1. No real epoch is
+	// lower than 0.
 	marker.CoordinatorEpoch = max(0, int32(t.given.Number(t.args.coordinator)))
+
 	if t.given.Has(t.args.startOffset) {
 		open, err := t.openAt(tp, t.given.Number(t.args.startOffset))
 		if err != nil {
@@ -262,6 +277,7 @@ func (t *transactionTool) abort() error {
 		marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch),
 			max(0, open.CoordinatorEpoch)
 	}
+
 	spec := fmt.Sprintf("AbortTransactionSpec(topicPartition=%s, producerId=%d, producerEpoch=%d, coordinatorEpoch=%d)",
 		tp, marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch)
 	if err := writeAbort(t.admin, tp, marker, spec); err != nil {
@@ -276,6 +292,7 @@ func (t *transactionTool) openAt(tp clusterinfo.TopicPartition, offset int64) (a
 	if err != nil {
 		return activeProducer{}, failedTo("validate producer state for partition "+tp.String(), err)
 	}
+
 	for _, p := range found[tp] {
 		if p.CurrentTxnStartOffset == offset {
 			return p, nil
@@ -285,12 +302,14 @@ func (t *transactionTool) openAt(tp clusterinfo.TopicPartition, offset int64) (a
 		strconv.FormatInt(offset, 10) + " on partition " + tp.String())
 }
 
+// writeAbort sends an abort marker to the leader of a partition. spec describes the marker in error messages.
 func writeAbort(a *adminclient.Client, tp clusterinfo.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
 	topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
 	topic.Topic, topic.Partitions = tp.Topic, []int32{tp.Partition}
 	marker.Topics = append(marker.Topics, topic)
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	req.Markers = append(req.Markers, marker)
+
 	return a.Retry("abortTransaction", func(ctx context.Context) error {
 		resp, err := a.Request(ctx, req)
 		if err != nil {
@@ -307,6 +326,8 @@ func writeAbort(a *adminclient.Client, tp clusterinfo.TopicPartition, marker kms
 	})
 }
 
+// markerError converts the error code for a marker. A retriable code becomes the client library's error, so that Retry repeats the
+// request.
 func markerError(code wire.ErrorCode, coordinatorEpoch int32, spec string) error {
 	reason := "due to unexpected error " + code.Name()
 	switch code {
@@ -319,6 +340,7 @@ func markerError(code wire.ErrorCode, coordinatorEpoch int32, spec string) error
 	case wire.TransactionCoordinatorFenced:
 		reason = fmt.Sprintf("since the provided coordinator epoch %d has been fenced by the active coordinator", coordinatorEpoch)
 	}
+
 	if code.Retriable() {
 		return kerr.ErrorForCode(int16(code))
 	}
