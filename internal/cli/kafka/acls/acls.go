@@ -19,18 +19,18 @@ import (
 
 // Run runs kafka-acls, which adds, lists and removes access control entries.
 func Run(env *process.Env, args []string) int {
-	o := newACLOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newACLOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	err := o.run(env)
-	var u *joptsimple.UsageError
+	err := opts.run(env)
+	var usageErr *joptsimple.UsageError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &u):
-		return o.parser.Stop(env, err)
+	case errors.As(err, &usageErr):
+		return opts.parser.Stop(env, err)
 	}
 
 	env.Outln("Error while executing ACL command: " + err.Error())
@@ -44,19 +44,19 @@ func (o *aclOptions) run(env *process.Env) error {
 		return err
 	}
 
-	t := &aclTool{aclOptions: o, env: env}
-	if err := t.open(props); err != nil {
+	tool := &aclTool{aclOptions: o, env: env}
+	if err := tool.open(props); err != nil {
 		return err
 	}
-	defer t.close()
+	defer tool.close()
 
 	switch {
 	case o.set.Has(o.add):
-		return t.addRules()
+		return tool.addRules()
 	case o.set.Has(o.remove):
-		return t.removeRules()
+		return tool.removeRules()
 	}
-	return t.listRules()
+	return tool.listRules()
 }
 
 // aclTool holds the state of one invocation of kafka-acls.
@@ -126,16 +126,18 @@ func (t *aclTool) addRules() error {
 }
 
 // addTo creates those entries of a resource that do not exist yet, and prints a message for the others.
-func (t *aclTool) addTo(r aclRules) error {
-	there, err := t.describe(&r.aclPattern)
+func (t *aclTool) addTo(rules aclRules) error {
+	existing, err := t.describe(&rules.aclPattern)
 	if err != nil {
 		return err
 	}
 
 	var missing []aclEntry
-	for _, e := range r.entries {
-		if slices.ContainsFunc(there, func(old aclRules) bool { return old.aclPattern == r.aclPattern && slices.Contains(old.entries, e) }) {
-			t.env.Outf("Acl (pattern=%s, entry=%s) already exists.\n", r.aclPattern, e)
+	for _, e := range rules.entries {
+		if slices.ContainsFunc(existing, func(old aclRules) bool {
+			return old.aclPattern == rules.aclPattern && slices.Contains(old.entries, e)
+		}) {
+			t.env.Outf("Acl (pattern=%s, entry=%s) already exists.\n", rules.aclPattern, e)
 			continue
 		}
 		missing = append(missing, e)
@@ -144,16 +146,16 @@ func (t *aclTool) addTo(r aclRules) error {
 		return nil
 	}
 
-	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(missing))
+	t.env.Outf("Adding ACLs for resource `%s`: \n %s\n\n", t.env.Cell(rules.aclPattern.String()), t.joinACLs(missing))
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, e := range missing {
-		c := kmsg.NewCreateACLsRequestCreation()
-		c.ResourceType, c.ResourceName, c.ResourcePatternType = r.kind, r.name, r.pattern
-		c.Principal = e.principal
-		c.Host = e.host
-		c.Operation = kmsg.ACLOperation(e.operation)
-		c.PermissionType = e.permission
-		req.Creations = append(req.Creations, c)
+		creation := kmsg.NewCreateACLsRequestCreation()
+		creation.ResourceType, creation.ResourceName, creation.ResourcePatternType = rules.kind, rules.name, rules.pattern
+		creation.Principal = e.principal
+		creation.Host = e.host
+		creation.Operation = kmsg.ACLOperation(e.operation)
+		creation.PermissionType = e.permission
+		req.Creations = append(req.Creations, creation)
 	}
 
 	resp, err := adminclient.Call[*kmsg.CreateACLsResponse](t.admin, "createAcls", req)
@@ -204,24 +206,24 @@ func (t *aclTool) confirmed(question string) bool {
 }
 
 // removeFrom deletes the given entries from the resources that match the pattern. Without entries, it deletes all their ACLs.
-func (t *aclTool) removeFrom(r aclRules) error {
+func (t *aclTool) removeFrom(rules aclRules) error {
 	req := kmsg.NewPtrDeleteACLsRequest()
-	filter := func() *kmsg.DeleteACLsRequestFilter {
+	addFilter := func() *kmsg.DeleteACLsRequestFilter {
 		f := kmsg.NewDeleteACLsRequestFilter()
-		f.ResourceType, f.ResourceName, f.ResourcePatternType = r.kind, &r.name, r.pattern
+		f.ResourceType, f.ResourceName, f.ResourcePatternType = rules.kind, &rules.name, rules.pattern
 		f.Operation, f.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 		req.Filters = append(req.Filters, f)
 		return &req.Filters[len(req.Filters)-1]
 	}
-	for _, e := range r.entries {
-		f := filter()
+	for _, e := range rules.entries {
+		f := addFilter()
 		f.Principal = &e.principal
 		f.Host = &e.host
 		f.Operation = kmsg.ACLOperation(e.operation)
 		f.PermissionType = e.permission
 	}
-	if len(r.entries) == 0 {
-		filter() // left unchanged, it matches any principal, host, operation and permission
+	if len(rules.entries) == 0 {
+		addFilter() // left unchanged, it matches any principal, host, operation and permission
 	}
 
 	resp, err := adminclient.Call[*kmsg.DeleteACLsResponse](t.admin, "deleteAcls", req)
@@ -252,9 +254,9 @@ func (t *aclTool) listRules() error {
 	}
 	// The results of two patterns can overlap, so each resource is added only once.
 	for i := range patterns {
-		some, failed := t.describe(&patterns[i])
-		err = cmp.Or(err, failed)
-		for _, r := range some {
+		matching, describeErr := t.describe(&patterns[i])
+		err = cmp.Or(err, describeErr)
+		for _, r := range matching {
 			if !slices.ContainsFunc(all, func(old aclRules) bool { return old.aclPattern == r.aclPattern }) {
 				all = append(all, r)
 			}
@@ -285,13 +287,13 @@ func (t *aclTool) print(all []aclRules, principal string) {
 	}
 }
 
-// describe returns the ACLs that match a pattern, or all ACLs if p is nil.
-func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
+// describe returns the ACLs that match a pattern, or all ACLs if pattern is nil.
+func (t *aclTool) describe(pattern *aclPattern) ([]aclRules, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	if p != nil {
-		req.ResourceType, req.ResourceName, req.ResourcePatternType = p.kind, &p.name, p.pattern
+	if pattern != nil {
+		req.ResourceType, req.ResourceName, req.ResourcePatternType = pattern.kind, &pattern.name, pattern.pattern
 	}
 
 	resp, err := adminclient.Call[*kmsg.DescribeACLsResponse](t.admin, "describeAcls", req)

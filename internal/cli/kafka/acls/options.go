@@ -142,28 +142,28 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	return nil
 }
 
-// patterns returns the resource patterns that the options select. If needed is true, selecting none is an error.
-func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
-	kind, err := o.pattern()
+// patterns returns the resource patterns that the options select. If required is true, selecting none is an error.
+func (o *aclOptions) patterns(required bool) ([]aclPattern, error) {
+	patternType, err := o.pattern()
 	if err != nil {
 		return nil, err
 	}
 
 	var all []aclPattern
-	take := func(of kmsg.ACLResourceType, option *joptsimple.Option) {
+	take := func(resourceType kmsg.ACLResourceType, option *joptsimple.Option) {
 		for _, name := range o.set.All(option) {
 			// Kafka's tool trims the other names, but not transactional IDs.
-			if of != kmsg.ACLResourceTypeTransactionalId {
+			if resourceType != kmsg.ACLResourceTypeTransactionalId {
 				name = strings.TrimSpace(name)
 			}
-			if p := (aclPattern{of, name, kind}); !slices.Contains(all, p) {
+			if p := (aclPattern{resourceType, name, patternType}); !slices.Contains(all, p) {
 				all = append(all, p)
 			}
 		}
 	}
 
 	take(kmsg.ACLResourceTypeTopic, o.topic)
-	if (kind == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster)) || o.set.Has(o.idempotent) {
+	if (patternType == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster)) || o.set.Has(o.idempotent) {
 		all = append(all, clusterPattern)
 	}
 	take(kmsg.ACLResourceTypeGroup, o.group)
@@ -171,7 +171,7 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	take(kmsg.ACLResourceTypeDelegationToken, o.token)
 	take(kmsg.ACLResourceTypeUser, o.user)
 
-	if len(all) == 0 && needed {
+	if len(all) == 0 && required {
 		return nil, joptsimple.Usage("You must provide at least one resource: " +
 			"--topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>")
 	}
@@ -273,12 +273,12 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 	}
 
 	var all []aclRules
-	for _, p := range patterns {
+	for _, pattern := range patterns {
 		var operations []aclOperation
 		switch {
 		case !o.set.Has(o.producer) && !o.set.Has(o.consumer):
 			operations = o.operations()
-		case p.kind == kmsg.ACLResourceTypeTopic:
+		case pattern.kind == kmsg.ACLResourceTypeTopic:
 			if o.set.Has(o.producer) {
 				operations = append(operations, aclWrite, aclDescribe, aclCreate)
 			}
@@ -288,11 +288,11 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 					operations = append(operations, aclDescribe)
 				}
 			}
-		case p.kind == kmsg.ACLResourceTypeTransactionalId && o.set.Has(o.producer):
+		case pattern.kind == kmsg.ACLResourceTypeTransactionalId && o.set.Has(o.producer):
 			operations = []aclOperation{aclWrite, aclDescribe}
-		case p == clusterPattern && o.set.Has(o.idempotent):
+		case pattern == clusterPattern && o.set.Has(o.idempotent):
 			operations = []aclOperation{aclIdempotentWrite}
-		case p.kind == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
+		case pattern.kind == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
 			operations = []aclOperation{aclRead}
 		default:
 			continue // neither role needs an ACL on this resource
@@ -303,11 +303,11 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 			return nil, err
 		}
 		for _, e := range entries {
-			if valid := aclOperationsOf(p.kind); !slices.Contains(valid, e.operation) {
-				return nil, joptsimple.Usage("ResourceType %s only supports operations %s", p.kind, joinACLOperations(valid))
+			if valid := aclOperationsOf(pattern.kind); !slices.Contains(valid, e.operation) {
+				return nil, joptsimple.Usage("ResourceType %s only supports operations %s", pattern.kind, joinACLOperations(valid))
 			}
 		}
-		all = append(all, aclRules{p, entries})
+		all = append(all, aclRules{pattern, entries})
 	}
 	return all, nil
 }

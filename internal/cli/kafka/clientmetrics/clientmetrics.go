@@ -41,9 +41,9 @@ func Run(env *process.Env, args []string) int {
 	}
 
 	if err := t.run(props); err != nil {
-		var e *java.Exception
-		if errors.As(err, &e) && strings.HasSuffix(e.Class, ".ExecutionException") {
-			err = e.Cause
+		var exception *java.Exception
+		if errors.As(err, &exception) && strings.HasSuffix(exception.Class, ".ExecutionException") {
+			err = exception.Cause
 		}
 		env.Outln("Error while executing client metrics command : " + err.Error())
 		env.Log("ERROR", java.ExceptionLine(err)+"\n", "org.apache.kafka.tools.ClientMetricsCommand")

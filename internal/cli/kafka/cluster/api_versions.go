@@ -33,30 +33,30 @@ func apiVersionsText(keys []kmsg.ApiVersionsResponseApiKey) string {
 }
 
 // apiVersionText formats a node's range of versions for one API, and the highest of them that brolga supports too.
-func apiVersionText(k kmsg.ApiVersionsResponseApiKey) string {
-	api, known := wire.LookupAPI(k.ApiKey)
+func apiVersionText(versions kmsg.ApiVersionsResponseApiKey) string {
+	api, known := wire.LookupAPI(versions.ApiKey)
 	name := api.Name
 	if !known {
 		name = "UNKNOWN"
 	}
 
-	text := fmt.Sprintf("%s(%d): ", name, k.ApiKey)
-	if k.MaxVersion < 0 {
+	text := fmt.Sprintf("%s(%d): ", name, versions.ApiKey)
+	if versions.MaxVersion < 0 {
 		return text + "UNSUPPORTED"
 	}
 
-	text += fmt.Sprint(k.MinVersion)
-	if k.MinVersion != k.MaxVersion {
-		text += fmt.Sprintf(" to %d", k.MaxVersion)
+	text += fmt.Sprint(versions.MinVersion)
+	if versions.MinVersion != versions.MaxVersion {
+		text += fmt.Sprintf(" to %d", versions.MaxVersion)
 	}
 
 	switch {
 	case !known:
 		return text
-	case api.MaxVersion < k.MinVersion:
+	case api.MaxVersion < versions.MinVersion:
 		return text + " [unusable: node too new]"
-	case api.MinVersion > k.MaxVersion:
+	case api.MinVersion > versions.MaxVersion:
 		return text + " [unusable: node too old]"
 	}
-	return text + fmt.Sprintf(" [usable: %d]", min(api.MaxVersion, k.MaxVersion))
+	return text + fmt.Sprintf(" [usable: %d]", min(api.MaxVersion, versions.MaxVersion))
 }

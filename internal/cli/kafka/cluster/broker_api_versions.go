@@ -19,12 +19,12 @@ import (
 // RunBrokerAPIVersions runs kafka-broker-api-versions, which lists the APIs that each broker
 // supports. In Kafka 4.4, kafka-cluster api-versions does the same (KIP-1220).
 func RunBrokerAPIVersions(env *process.Env, args []string) int {
-	p := joptsimple.NewParser()
-	commandConfig := p.Accepts("command-config",
+	parser := joptsimple.NewParser()
+	commandConfig := parser.Accepts("command-config",
 		"A property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
-	bootstrap := p.Accepts("bootstrap-server", "REQUIRED: The server to connect to.").WithRequired("server(s) to use for bootstrapping")
+	bootstrap := parser.Accepts("bootstrap-server", "REQUIRED: The server to connect to.").WithRequired("server(s) to use for bootstrapping")
 
-	set, err := p.Read(env, args, "This tool helps to retrieve broker version information.")
+	set, err := parser.Read(env, args, "This tool helps to retrieve broker version information.")
 	if err == nil {
 		err = joptsimple.RequireOptions(set, bootstrap)
 	}
@@ -32,7 +32,7 @@ func RunBrokerAPIVersions(env *process.Env, args []string) int {
 		err = printBrokerAPIVersions(env, set, bootstrap, commandConfig)
 	}
 	if err != nil {
-		return p.End(env, err)
+		return parser.End(env, err)
 	}
 	return 0
 }
@@ -47,18 +47,18 @@ func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstr
 	}
 	props["client.id"] = "admin-1"
 
-	c, err := connection.New(env, "LegacyAdminClient", props)
+	client, err := connection.New(env, "LegacyAdminClient", props)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer client.Close()
 
-	nodes, err := nodesFromMetadata(c, strings.Split(props["bootstrap.servers"], ","))
+	nodes, err := nodesFromMetadata(client, strings.Split(props["bootstrap.servers"], ","))
 	if err != nil {
 		return err
 	}
 	for _, n := range nodes {
-		printAPIVersions(env, n, c.Broker(int(n.ID)))
+		printAPIVersions(env, n, client.Broker(int(n.ID)))
 	}
 	return nil
 }

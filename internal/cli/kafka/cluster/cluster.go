@@ -14,14 +14,14 @@ import (
 
 // Run runs kafka-cluster.
 func Run(env *process.Env, args []string) int {
-	p := newClusterArgs()
-	given, err := p.Parse(args)
+	parser := newClusterArgs()
+	given, err := parser.Parse(args)
 	if err != nil {
-		p.Stop(env, err)
+		parser.Stop(env, err)
 		return 1
 	}
 
-	if err := p.run(env, given); err != nil {
+	if err := parser.run(env, given); err != nil {
 		return argparse.ArgsExitCode(env, err)
 	}
 	return 0
@@ -33,26 +33,26 @@ func (p *clusterArgs) run(env *process.Env, given *argparse.Result) error {
 		return err
 	}
 
-	t := &clusterTool{env: env, args: p, given: given}
+	tool := &clusterTool{env: env, args: p, given: given}
 	if given.Has(p.controller) {
-		t.quorum, err = adminclient.OpenControllers(env, props, given.Value(p.controller))
+		tool.quorum, err = adminclient.OpenControllers(env, props, given.Value(p.controller))
 	} else {
-		t.brokers, err = adminclient.New(env, props, given.Value(p.server))
+		tool.brokers, err = adminclient.New(env, props, given.Value(p.server))
 	}
 	if err != nil {
 		return err
 	}
-	defer t.Close()
+	defer tool.Close()
 
 	switch given.Parser {
 	case p.clusterID:
-		return t.clusterID()
+		return tool.clusterID()
 	case p.unregister, p.unregisterController:
-		return t.unregister()
+		return tool.unregister()
 	case p.listEndpoints:
-		return t.listEndpoints()
+		return tool.listEndpoints()
 	default:
-		return t.apiVersions()
+		return tool.apiVersions()
 	}
 }
 
@@ -92,10 +92,10 @@ func (t *clusterTool) clusterID() error {
 
 // unregister implements the subcommands unregister and unregister-controller. A cluster without the API is not an error.
 func (t *clusterTool) unregister() error {
-	a := t.brokers
+	admin := t.brokers
 	if t.quorum != nil {
 		var err error
-		if a, err = t.quorum.Active(); err != nil {
+		if admin, err = t.quorum.Active(); err != nil {
 			return err
 		}
 	}
@@ -109,7 +109,7 @@ func (t *clusterTool) unregister() error {
 		return err
 	}
 
-	switch err := send(a, id); {
+	switch err := send(admin, id); {
 	case err == nil:
 		t.env.Outf("%s %d is no longer registered.\n", capital(kind), id)
 		return nil
@@ -117,7 +117,7 @@ func (t *clusterTool) unregister() error {
 		t.env.Outln("The target cluster does not support the " + kind + " unregistration API.")
 		return nil
 	default:
-		t.env.Log("ERROR", fmt.Sprintf("%s Unregister %s request for %s ID %d failed: %s", a.Name, kind, kind, id, err),
+		t.env.Log("ERROR", fmt.Sprintf("%s Unregister %s request for %s ID %d failed: %s", admin.Name, kind, kind, id, err),
 			"org.apache.kafka.clients.admin.KafkaAdminClient")
 		return java.ExecutionFailed(err)
 	}
@@ -158,17 +158,17 @@ func (t *clusterTool) listEndpoints() error {
 		return java.ExecutionFailed(err)
 	}
 
-	host, rack := 0, 0
+	hostWidth, rackWidth := 0, 0
 	for _, n := range cluster.Nodes {
-		host = max(host, len(n.Host))
+		hostWidth = max(hostWidth, len(n.Host))
 		if n.Rack != nil {
-			rack = max(rack, len(*n.Rack))
+			rackWidth = max(rackWidth, len(*n.Rack))
 		}
 	}
-	host, rack = cmp.Or(host, 100), cmp.Or(rack, 10)
+	hostWidth, rackWidth = cmp.Or(hostWidth, 100), cmp.Or(rackWidth, 10)
 
 	row := func(id, hostname, port, rackname, state, kind string) {
-		t.env.Outf("%-10s %-*s %-10s %-*s ", id, host, hostname, port, rack, rackname)
+		t.env.Outf("%-10s %-*s %-10s %-*s ", id, hostWidth, hostname, port, rackWidth, rackname)
 		if t.quorum == nil {
 			t.env.Outf("%-10s ", state)
 		}
@@ -206,11 +206,11 @@ func (t *clusterTool) apiVersions() error {
 			continue
 		}
 
-		a, err := t.quorum.Node(n.ID)
+		controller, err := t.quorum.Node(n.ID)
 		if err != nil {
 			return err
 		}
-		printAPIVersions(t.env, n, a.Only)
+		printAPIVersions(t.env, n, controller.Only)
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ import (
 
 // RunFeatures runs kafka-features.
 func RunFeatures(env *process.Env, args []string) int {
-	p := newFeatureArgs()
-	given, err := p.Parse(args)
+	parser := newFeatureArgs()
+	given, err := parser.Parse(args)
 	var help *argparse.HelpRequested
 	var usageErr *argparse.Error
 	switch {
@@ -31,7 +31,7 @@ func RunFeatures(env *process.Env, args []string) int {
 		return 1
 	}
 
-	if err := (&featureTool{env: env, args: p, given: given}).run(); err != nil {
+	if err := (&featureTool{env: env, args: parser, given: given}).run(); err != nil {
 		if errors.As(err, &usageErr) {
 			env.Errf("Command line error: %s. Type --help for help.", usageErr.Text)
 			return 1
@@ -140,9 +140,9 @@ func (t *featureTool) describe() error {
 		return java.ExecutionFailed(err)
 	}
 
-	final := map[string]int16{}
+	finalized := map[string]int16{}
 	for _, f := range resp.FinalizedFeatures {
-		final[f.Name] = f.MaxVersionLevel
+		finalized[f.Name] = f.MaxVersionLevel
 	}
 	epoch := "-"
 	if resp.FinalizedFeaturesEpoch >= 0 {
@@ -152,7 +152,7 @@ func (t *featureTool) describe() error {
 	slices.SortFunc(resp.SupportedFeatures, func(a, b kmsg.ApiVersionsResponseSupportedFeature) int { return cmp.Compare(a.Name, b.Name) })
 	for _, f := range resp.SupportedFeatures {
 		t.env.Outf("Feature: %-40s  SupportedMinVersion: %-15s  SupportedMaxVersion: %-15s  FinalizedVersionLevel: %-15s  Epoch: %s\n",
-			f.Name, levelText(f.Name, f.MinVersion), levelText(f.Name, f.MaxVersion), levelText(f.Name, final[f.Name]), epoch)
+			f.Name, levelText(f.Name, f.MinVersion), levelText(f.Name, f.MaxVersion), levelText(f.Name, finalized[f.Name]), epoch)
 	}
 	return nil
 }
@@ -170,12 +170,12 @@ func (t *featureTool) node(id int32) (*adminclient.Client, error) {
 }
 
 // apiVersions sends an ApiVersions request to the node, bypassing the library's cached response.
-func apiVersions(a *adminclient.Client) (*kmsg.ApiVersionsResponse, error) {
+func apiVersions(admin *adminclient.Client) (*kmsg.ApiVersionsResponse, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "brolga", process.Version
 	var resp *kmsg.ApiVersionsResponse
-	err := a.Retry("describeFeatures", func(ctx context.Context) error {
-		r, err := a.Send(ctx, req)
+	err := admin.Retry("describeFeatures", func(ctx context.Context) error {
+		r, err := admin.Send(ctx, req)
 		if err == nil {
 			resp = r.(*kmsg.ApiVersionsResponse)
 		}

@@ -30,13 +30,13 @@ func (t *featureTool) downgradeType() int8 {
 }
 
 // change implements the upgrade and downgrade subcommands.
-func (t *featureTool) change(verb string, kind int8) error {
-	metadata, release := last(t.given.Given(t.args.metadata)), last(t.given.Given(t.args.release))
+func (t *featureTool) change(verb string, upgradeType int8) error {
+	metadataVersion, release := last(t.given.Given(t.args.metadata)), last(t.given.Given(t.args.release))
 	wanted := t.given.Given(t.args.feature)
 	levels := map[string]int16{}
 
 	if release != "" {
-		if metadata != "" || len(wanted) > 0 {
+		if metadataVersion != "" || len(wanted) > 0 {
 			return process.Terse("Can not specify `release-version` with other feature flags.")
 		}
 		level, err := parseRelease(release, true)
@@ -46,15 +46,15 @@ func (t *featureTool) change(verb string, kind int8) error {
 		levels["metadata.version"] = level
 		for _, f := range features() {
 			// A feature that is disabled in this release is left out of an upgrade, as in Kafka's tool.
-			if at := f.DefaultLevel(level); kind != upgradeFeature || at > 0 {
-				levels[f.Name] = at
+			if featureDefault := f.DefaultLevel(level); upgradeType != upgradeFeature || featureDefault > 0 {
+				levels[f.Name] = featureDefault
 			}
 		}
 	}
 
-	if metadata != "" {
+	if metadataVersion != "" {
 		t.env.Outln(" `metadata` flag is deprecated and may be removed in a future release.")
-		level, err := parseRelease(metadata, true)
+		level, err := parseRelease(metadataVersion, true)
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (t *featureTool) change(verb string, kind int8) error {
 		levels[name] = level
 	}
 
-	return t.update(verb, kind, levels)
+	return t.update(verb, upgradeType, levels)
 }
 
 func (t *featureTool) disable() error {
@@ -102,13 +102,13 @@ func featureLevel(text string) (string, int16, error) {
 }
 
 // update sets the levels of features and prints the result for each. verb is "upgrade", "downgrade" or "disable".
-func (t *featureTool) update(verb string, kind int8, levels map[string]int16) error {
+func (t *featureTool) update(verb string, upgradeType int8, levels map[string]int16) error {
 	if len(levels) == 0 {
 		return process.Terse("You must specify at least one feature to " + verb)
 	}
 
 	dryRun := len(t.given.Given(t.args.dryRun)) > 0
-	errs, err := updateFeatures(t.admin, kind, levels, dryRun)
+	errs, err := updateFeatures(t.admin, upgradeType, levels, dryRun)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
@@ -140,17 +140,17 @@ func (t *featureTool) update(verb string, kind int8, levels map[string]int16) er
 
 // updateFeatures returns the errors by feature. Since KIP-1022 a broker updates all features or none, and returns a single error for
 // all of them.
-func updateFeatures(a *adminclient.Client, kind int8, levels map[string]int16, dryRun bool) (map[string]error, error) {
+func updateFeatures(admin *adminclient.Client, upgradeType int8, levels map[string]int16, dryRun bool) (map[string]error, error) {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
-	req.TimeoutMillis, req.ValidateOnly = int32(a.Timeout.Milliseconds()), dryRun
+	req.TimeoutMillis, req.ValidateOnly = int32(admin.Timeout.Milliseconds()), dryRun
 	for _, name := range slices.Sorted(maps.Keys(levels)) {
-		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-		u.Feature, u.MaxVersionLevel, u.UpgradeType = name, levels[name], kind
-		u.AllowDowngrade = kind != upgradeFeature
-		req.FeatureUpdates = append(req.FeatureUpdates, u)
+		update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
+		update.Feature, update.MaxVersionLevel, update.UpgradeType = name, levels[name], upgradeType
+		update.AllowDowngrade = upgradeType != upgradeFeature
+		req.FeatureUpdates = append(req.FeatureUpdates, update)
 	}
 
-	resp, err := adminclient.Call[*kmsg.UpdateFeaturesResponse](a, "updateFeatures", req)
+	resp, err := adminclient.Call[*kmsg.UpdateFeaturesResponse](admin, "updateFeatures", req)
 	if err != nil {
 		return nil, err
 	}

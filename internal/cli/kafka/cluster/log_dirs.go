@@ -37,17 +37,17 @@ func newLogDirsOptions() *logDirsOptions {
 
 // RunLogDirs runs kafka-log-dirs, which lists the replicas in the log directories of brokers.
 func RunLogDirs(env *process.Env, args []string) int {
-	o := newLogDirsOptions()
+	opts := newLogDirsOptions()
 	var err error
-	o.set, err = o.parser.Read(env, args, "This tool helps to query log directory usage on the specified brokers.")
+	opts.set, err = opts.parser.Read(env, args, "This tool helps to query log directory usage on the specified brokers.")
 	if err == nil {
-		err = joptsimple.RequireOptions(o.set, o.bootstrap, o.describe)
+		err = joptsimple.RequireOptions(opts.set, opts.bootstrap, opts.describe)
 	}
 	if err == nil {
-		err = o.run(env)
+		err = opts.run(env)
 	}
 	if err != nil {
-		return o.parser.End(env, err)
+		return opts.parser.End(env, err)
 	}
 	return 0
 }
@@ -63,23 +63,23 @@ func (o *logDirsOptions) run(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	a, err := adminclient.New(env, props, servers)
+	admin, err := adminclient.New(env, props, servers)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
 	topics, err := o.set.List(o.topics)
 	if err != nil {
 		return err
 	}
-	brokers, err := o.existingBrokers(a)
+	brokers, err := o.existingBrokers(admin)
 	if err != nil {
 		return err
 	}
 
 	env.Outln("Querying brokers for log directories information")
-	dirs, err := a.DescribeLogDirs(brokers)
+	dirs, err := admin.DescribeLogDirs(brokers)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}

@@ -19,13 +19,13 @@ import (
 
 // RunMetadataQuorum runs kafka-metadata-quorum.
 func RunMetadataQuorum(env *process.Env, args []string) int {
-	p := newQuorumArgs()
-	given, err := p.Parse(args)
+	parser := newQuorumArgs()
+	given, err := parser.Parse(args)
 	if err != nil {
-		return p.Stop(env, err)
+		return parser.Stop(env, err)
 	}
 
-	t := &quorumTool{env: env, args: p, given: given}
+	t := &quorumTool{env: env, args: parser, given: given}
 	if err := t.run(); err != nil {
 		return argparse.ArgsExitCode(env, err)
 	}
@@ -195,7 +195,7 @@ func parseDirectoryID(text string) (wire.UUID, error) {
 
 // addController adds the controller described by a configuration file to the quorum.
 func (t *quorumTool) addController() error {
-	c, err := readControllerConfig(t.props)
+	controller, err := readControllerConfig(t.props)
 	if err != nil {
 		return err
 	}
@@ -208,16 +208,17 @@ func (t *quorumTool) addController() error {
 			return err
 		}
 		defer t.Close()
-		if err := t.addVoter(c); err != nil {
+		if err := t.addVoter(controller); err != nil {
 			return java.ExecutionFailed(err)
 		}
 	}
 
-	endpoints := make([]string, len(c.listeners))
-	for i, l := range c.listeners {
+	endpoints := make([]string, len(controller.listeners))
+	for i, l := range controller.listeners {
 		endpoints[i] = endpointText(l.Name, l.Host, l.Port)
 	}
-	t.env.Outf("%s controller %d with directory id %s and endpoints: %s\n", done, c.id, c.directory, strings.Join(endpoints, ", "))
+	t.env.Outf("%s controller %d with directory id %s and endpoints: %s\n",
+		done, controller.id, controller.directory, strings.Join(endpoints, ", "))
 	return nil
 }
 
@@ -317,20 +318,20 @@ func controllerListeners(props connection.Props) ([]kmsg.AddRaftVoterRequestList
 
 // parseEndpoint parses NAME://host:port. An empty host means localhost.
 func parseEndpoint(entry string) (kmsg.AddRaftVoterRequestListener, bool) {
-	l := kmsg.NewAddRaftVoterRequestListener()
+	listener := kmsg.NewAddRaftVoterRequestListener()
 	name, address, ok := strings.Cut(entry, "://")
-	at := strings.LastIndexByte(address, ':')
-	if !ok || at < 0 {
-		return l, false
+	colon := strings.LastIndexByte(address, ':')
+	if !ok || colon < 0 {
+		return listener, false
 	}
-	port, err := strconv.ParseUint(address[at+1:], 10, 16)
+	port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 	if err != nil {
-		return l, false
+		return listener, false
 	}
 
-	l.Name, l.Host, l.Port = strings.ToUpper(name), strings.Trim(address[:at], "[]"), uint16(port)
-	if l.Host == "" {
-		l.Host = "localhost"
+	listener.Name, listener.Host, listener.Port = strings.ToUpper(name), strings.Trim(address[:colon], "[]"), uint16(port)
+	if listener.Host == "" {
+		listener.Host = "localhost"
 	}
-	return l, true
+	return listener, true
 }

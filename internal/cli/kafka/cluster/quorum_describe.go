@@ -11,38 +11,38 @@ import (
 )
 
 func (t *quorumTool) describeStatus() error {
-	id, err := t.clusterID()
+	clusterID, err := t.clusterID()
 	if err != nil {
 		return err
 	}
-	q, err := t.admin.DescribeQuorum()
+	quorum, err := t.admin.DescribeQuorum()
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
 
-	slowest := q.Leader
-	for i := range q.CurrentVoters {
-		if v := &q.CurrentVoters[i]; v.LogEndOffset < slowest.LogEndOffset {
+	slowest := quorum.Leader
+	for i := range quorum.CurrentVoters {
+		if v := &quorum.CurrentVoters[i]; v.LogEndOffset < slowest.LogEndOffset {
 			slowest = v
 		}
 	}
 
 	lagMs := int64(0)
 	switch {
-	case slowest == q.Leader: // no voter is behind the leader
-	case q.Leader.LastCaughtUpTimestamp < 0 || slowest.LastCaughtUpTimestamp < 0:
+	case slowest == quorum.Leader: // no voter is behind the leader
+	case quorum.Leader.LastCaughtUpTimestamp < 0 || slowest.LastCaughtUpTimestamp < 0:
 		lagMs = -1 // unknown
 	default:
-		lagMs = q.Leader.LastCaughtUpTimestamp - slowest.LastCaughtUpTimestamp
+		lagMs = quorum.Leader.LastCaughtUpTimestamp - slowest.LastCaughtUpTimestamp
 	}
 
 	for _, line := range []struct {
 		name  string
 		value any
 	}{
-		{"ClusterId:", id}, {"LeaderId:", q.LeaderID}, {"LeaderEpoch:", q.LeaderEpoch}, {"HighWatermark:", q.HighWatermark},
-		{"MaxFollowerLag:", q.Leader.LogEndOffset - slowest.LogEndOffset}, {"MaxFollowerLagTimeMs:", lagMs},
-		{"CurrentVoters:", replicasText(q, q.CurrentVoters)}, {"CurrentObservers:", replicasText(q, q.Observers)},
+		{"ClusterId:", clusterID}, {"LeaderId:", quorum.LeaderID}, {"LeaderEpoch:", quorum.LeaderEpoch}, {"HighWatermark:", quorum.HighWatermark},
+		{"MaxFollowerLag:", quorum.Leader.LogEndOffset - slowest.LogEndOffset}, {"MaxFollowerLagTimeMs:", lagMs},
+		{"CurrentVoters:", replicasText(quorum, quorum.CurrentVoters)}, {"CurrentObservers:", replicasText(quorum, quorum.Observers)},
 	} {
 		t.env.Outf("%-24s%v\n", line.name, line.value)
 	}
@@ -79,35 +79,35 @@ func endpoints(q *adminclient.QuorumState, id int32) []string {
 }
 
 func (t *quorumTool) describeReplication() error {
-	q, err := t.admin.DescribeQuorum()
+	quorum, err := t.admin.DescribeQuorum()
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
 
 	rows := [][]string{{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"}}
-	add := func(r adminclient.QuorumReplica, status string) error {
+	addRow := func(r adminclient.QuorumReplica, status string) error {
 		fetched, err := t.timestamp(r.LastFetchTimestamp, "last fetch")
 		if err != nil {
 			return err
 		}
 		caughtUp, err := t.timestamp(r.LastCaughtUpTimestamp, "last caught up")
 		rows = append(rows, []string{fmt.Sprint(r.ReplicaID), wire.UUID(r.ReplicaDirectoryID).String(), fmt.Sprint(r.LogEndOffset),
-			fmt.Sprint(q.Leader.LogEndOffset - r.LogEndOffset), fetched, caughtUp, status})
+			fmt.Sprint(quorum.Leader.LogEndOffset - r.LogEndOffset), fetched, caughtUp, status})
 		return err
 	}
 
-	if err := add(*q.Leader, "Leader"); err != nil {
+	if err := addRow(*quorum.Leader, "Leader"); err != nil {
 		return err
 	}
-	for _, v := range q.CurrentVoters {
-		if v.ReplicaID != q.LeaderID {
-			if err := add(v, "Follower"); err != nil {
+	for _, v := range quorum.CurrentVoters {
+		if v.ReplicaID != quorum.LeaderID {
+			if err := addRow(v, "Follower"); err != nil {
 				return err
 			}
 		}
 	}
-	for _, o := range q.Observers {
-		if err := add(o, "Observer"); err != nil {
+	for _, o := range quorum.Observers {
+		if err := addRow(o, "Observer"); err != nil {
 			return err
 		}
 	}

@@ -94,23 +94,23 @@ func RunStorage(env *process.Env, args []string) int {
 		return 0
 	}
 
-	s := newStorageArgs()
-	r, err := s.Parse(args)
+	parser := newStorageArgs()
+	given, err := parser.Parse(args)
 	if err != nil {
-		return s.Stop(env, err)
+		return parser.Stop(env, err)
 	}
 
 	code := 0
-	switch r.Parser {
-	case s.info:
-		code, err = storageInfo(env, r.Value(s.config))
-	case s.format:
-		err = s.runFormat(env, r)
-	case s.mapping:
-		err = printVersionMapping(env, r.Value(s.mappingRelease))
-	case s.dependencies:
-		err = printDependencies(env, r.Values[s.dependency])
-	case s.randomUUID:
+	switch given.Parser {
+	case parser.info:
+		code, err = storageInfo(env, given.Value(parser.config))
+	case parser.format:
+		err = parser.runFormat(env, given)
+	case parser.mapping:
+		err = printVersionMapping(env, given.Value(parser.mappingRelease))
+	case parser.dependencies:
+		err = printDependencies(env, given.Values[parser.dependency])
+	case parser.randomUUID:
 		env.Outln(newUUID().String())
 	}
 	if err != nil {

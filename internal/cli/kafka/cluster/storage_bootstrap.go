@@ -31,11 +31,11 @@ func (p *formatPlan) writeBootstrap(dir string) error {
 		records = append(records, credential)
 	}
 
-	b := batch.NewBuilder(batch.NoProducer())
+	builder := batch.NewBuilder(batch.NoProducer())
 	for _, r := range records {
-		b.Append(0, nil, wire.AppendMetadataRecord(nil, r, 0))
+		builder.Append(0, nil, wire.AppendMetadataRecord(nil, r, 0))
 	}
-	return vfs.WriteFileAtomic(vfs.OS, filepath.Join(dir, bootstrapName), b.Build(nil))
+	return vfs.WriteFileAtomic(vfs.OS, filepath.Join(dir, bootstrapName), builder.Build(nil))
 }
 
 // votersName is the snapshot at offset 0. Like Kafka's tool, we store the initial controllers
@@ -72,22 +72,22 @@ func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 
 // votersSnapshot returns a snapshot that only contains the voters.
 func votersSnapshot(voters []wire.VotersRecordVoter) []byte {
-	o := batch.NoProducer()
-	o.Control = true
-	b := batch.NewBuilder(o)
+	opts := batch.NoProducer()
+	opts.Control = true
+	builder := batch.NewBuilder(opts)
 
 	control := func(t batch.ControlType, r wire.Message) {
-		b.Append(0, batch.AppendControlKey(nil, t), r.Append(nil, 0))
+		builder.Append(0, batch.AppendControlKey(nil, t), r.Append(nil, 0))
 	}
 
 	control(batch.ControlSnapshotHeader, &wire.SnapshotHeaderRecord{})
 	control(batch.ControlKRaftVersion, &wire.KRaftVersionRecord{KRaftVersion: 1})
 	control(batch.ControlKRaftVoters, &wire.VotersRecord{Voters: voters})
-	data := b.Build(nil)
+	data := builder.Build(nil)
 
 	const before = 3 // number of records in the first batch
-	o.BaseOffset = before
-	b.Reset(o)
+	opts.BaseOffset = before
+	builder.Reset(opts)
 	control(batch.ControlSnapshotFooter, &wire.SnapshotFooterRecord{})
-	return append(data, b.Build(nil)...)
+	return append(data, builder.Build(nil)...)
 }

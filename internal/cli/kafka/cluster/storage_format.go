@@ -34,13 +34,13 @@ type formatPlan struct {
 }
 
 // runFormat runs the subcommand "format".
-func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
-	p, err := s.formatPlan(r)
+func (s *storageArgs) runFormat(env *process.Env, given *argparse.Result) error {
+	plan, err := s.formatPlan(given)
 	if err != nil {
 		return err
 	}
 
-	todo, err := p.unformatted(r.Has(s.ignoreFormatted))
+	todo, err := plan.unformatted(given.Has(s.ignoreFormatted))
 	if err != nil {
 		return err
 	}
@@ -51,20 +51,20 @@ func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 
 	// Write the metadata directory last, because a node is considered formatted once that directory is.
 	slices.SortStableFunc(todo, func(a, b string) int {
-		return btoi(a == p.static.MetadataLogDir()) - btoi(b == p.static.MetadataLogDir())
+		return btoi(a == plan.static.MetadataLogDir()) - btoi(b == plan.static.MetadataLogDir())
 	})
 
 	for _, dir := range todo {
 		kind, id := "data directory", newUUID()
-		if dir == p.static.MetadataLogDir() {
-			kind = p.metadataDirKind
-			if p.dirID != (wire.UUID{}) {
-				id = p.dirID
+		if dir == plan.static.MetadataLogDir() {
+			kind = plan.metadataDirKind
+			if plan.dirID != (wire.UUID{}) {
+				id = plan.dirID
 			}
 		}
 
-		env.Outf("Formatting %s %s with metadata.version %s.\n", kind, dir, releaseOf(p.metadata))
-		if err := p.write(dir, id); err != nil {
+		env.Outf("Formatting %s %s with metadata.version %s.\n", kind, dir, releaseOf(plan.metadata))
+		if err := plan.write(dir, id); err != nil {
 			return err
 		}
 	}
@@ -79,72 +79,73 @@ func btoi(b bool) int {
 }
 
 // formatPlan validates the command line and the configuration file, and returns what is to be written.
-func (s *storageArgs) formatPlan(r *argparse.Result) (*formatPlan, error) {
-	static, err := loadServerConfig(r.Value(s.config))
+func (s *storageArgs) formatPlan(given *argparse.Result) (*formatPlan, error) {
+	static, err := loadServerConfig(given.Value(s.config))
 	if err != nil {
 		return nil, err
 	}
 
-	p := &formatPlan{static: static, clusterID: r.Value(s.clusterID), levels: map[string]int16{}, metadataDirKind: "metadata directory"}
-	if err := s.readQuorum(r, p); err != nil {
+	plan := &formatPlan{static: static, clusterID: given.Value(s.clusterID), levels: map[string]int16{}, metadataDirKind: "metadata directory"}
+	if err := s.readQuorum(given, plan); err != nil {
 		return nil, err
 	}
-	if err := s.readLevels(r, p); err != nil {
+	if err := s.readLevels(given, plan); err != nil {
 		return nil, err
 	}
 
-	for _, text := range r.Values[s.scram] {
+	for _, text := range given.Values[s.scram] {
 		credential, err := parseScram(text)
 		if err != nil {
 			return nil, err
 		}
-		p.scram = append(p.scram, credential)
+		plan.scram = append(plan.scram, credential)
 	}
-	return p, nil
+	return plan, nil
 }
 
 // readQuorum validates the options for the initial controllers and records them in the plan.
-func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
-	isController := p.static.HasRole(config.RoleController)
-	static := len(p.static.Voters()) > 0
+func (s *storageArgs) readQuorum(given *argparse.Result, plan *formatPlan) error {
+	isController := plan.static.HasRole(config.RoleController)
+	hasStaticVoters := len(plan.static.Voters()) > 0
 	switch {
-	case r.Has(s.standalone) && !isController:
+	case given.Has(s.standalone) && !isController:
 		return formatError("You can only use --standalone on a controller.")
-	case static && (r.Has(s.standalone) || r.Has(s.controllers)):
+	case hasStaticVoters && (given.Has(s.standalone) || given.Has(s.controllers)):
 		return formatError("You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. " +
 			"If you want to use dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.")
-	case !static && !p.static.IsStandalone() && isController && !r.Has(s.standalone) && !r.Has(s.controllers) && !r.Has(s.noControllers):
+	case !hasStaticVoters && !plan.static.IsStandalone() && isController &&
+		!given.Has(s.standalone) && !given.Has(s.controllers) && !given.Has(s.noControllers):
 		return formatError("Because controller.quorum.voters is not set on this controller, you must specify one of the following: " +
 			"--standalone, --initial-controllers, or --no-initial-controllers.")
-	case r.Has(s.standalone):
-		p.metadataDirKind, p.alone = "dynamic metadata voter directory", true
-	case r.Has(s.controllers):
-		voters, err := parseInitialControllers(r.Value(s.controllers))
+	case given.Has(s.standalone):
+		plan.metadataDirKind, plan.alone = "dynamic metadata voter directory", true
+	case given.Has(s.controllers):
+		voters, err := parseInitialControllers(given.Value(s.controllers))
 		if err != nil {
 			return err
 		}
-		p.metadataDirKind, p.voters = "dynamic metadata directory", voters
-		if me, isVoter := voters[p.static.NodeID()]; isVoter {
-			p.metadataDirKind, p.dirID = "dynamic metadata voter directory", me.VoterDirectoryId
+		plan.metadataDirKind, plan.voters = "dynamic metadata directory", voters
+		if me, isVoter := voters[plan.static.NodeID()]; isVoter {
+			plan.metadataDirKind, plan.dirID = "dynamic metadata voter directory", me.VoterDirectoryId
 		}
 	}
 	return nil
 }
 
 // readLevels parses --release-version and --feature.
-func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
-	p.metadata = metadata.LastMetadataVersion
-	if r.Has(s.release) {
-		level, err := parseRelease(r.Value(s.release), false)
+func (s *storageArgs) readLevels(given *argparse.Result, plan *formatPlan) error {
+	plan.metadata = metadata.LastMetadataVersion
+	if given.Has(s.release) {
+		level, err := parseRelease(given.Value(s.release), false)
 		if err != nil {
 			return err
 		}
-		p.metadata = level
-		p.levelGiven = true
+		plan.metadata = level
+		plan.levelGiven = true
 	}
 
-	given := map[string]int16{}
-	for _, text := range r.Values[s.feature] {
+	levels := map[string]int16{}
+	for _, text := range given.Values[s.feature] {
 		name, number, ok := strings.Cut(text, "=")
 		if !ok {
 			return formatError("Can't parse feature=level string " + text + ": equals sign not found.")
@@ -153,21 +154,21 @@ func (s *storageArgs) readLevels(r *argparse.Result, p *formatPlan) error {
 		if err != nil {
 			return formatError("Can't parse feature=level string " + text + ": unable to parse " + number + " as a short.")
 		}
-		given[strings.TrimSpace(name)] = int16(level)
-		p.levelGiven = true
+		levels[strings.TrimSpace(name)] = int16(level)
+		plan.levelGiven = true
 	}
 
-	if level, ok := given["metadata.version"]; ok {
-		if r.Has(s.release) {
+	if level, ok := levels["metadata.version"]; ok {
+		if given.Has(s.release) {
 			return formatError("Use --release-version instead of --feature metadata.version=X to avoid ambiguity.")
 		}
 		if releaseOf(level) == "" {
 			return formatError(fmt.Sprintf("Unknown metadata.version %d", level))
 		}
-		p.metadata = level
-		delete(given, "metadata.version")
+		plan.metadata = level
+		delete(levels, "metadata.version")
 	}
-	return p.setLevels(given)
+	return plan.setLevels(levels)
 }
 
 // setLevels sets each feature to its given level, or else to its default for the plan's metadata.version.
@@ -198,7 +199,7 @@ func (p *formatPlan) setLevels(given map[string]int16) error {
 
 // unformatted returns the directories to format. A formatted directory is an error, unless
 // --ignore-formatted is given and it belongs to the same cluster.
-func (p *formatPlan) unformatted(skip bool) ([]string, error) {
+func (p *formatPlan) unformatted(ignoreFormatted bool) ([]string, error) {
 	if err := logdir.CheckNotZooKeeper(vfs.OS, storageDirs(p.static)); err != nil {
 		return nil, err
 	}
@@ -215,7 +216,7 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 			return nil, fmt.Errorf("Invalid cluster.id in: %s/meta.properties. Expected %s, but read %s", dir, p.clusterID, meta.ClusterID)
 		case meta.NodeID != p.static.NodeID():
 			return nil, fmt.Errorf("Invalid node.id in: %s/meta.properties. Expected %d, but read %d", dir, p.static.NodeID(), meta.NodeID)
-		case !skip:
+		case !ignoreFormatted:
 			return nil, formatError("Log directory " + dir +
 				" is already formatted. Use --ignore-formatted to ignore this directory and format the others.")
 		}

@@ -40,12 +40,12 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 		return nil, formatError("Failed to find equals sign in SCRAM argument '" + text + "'")
 	}
 
-	var m scramMechanism
+	var mechanism scramMechanism
 	switch name {
 	case "SCRAM-SHA-256":
-		m = scramMechanism{1, "SCRAM_SHA_256", sha256.New}
+		mechanism = scramMechanism{1, "SCRAM_SHA_256", sha256.New}
 	case "SCRAM-SHA-512":
-		m = scramMechanism{2, "SCRAM_SHA_512", sha512.New}
+		mechanism = scramMechanism{2, "SCRAM_SHA_512", sha512.New}
 	default:
 		return nil, formatError("The add-scram mechanism " + name + " is not supported.")
 	}
@@ -62,7 +62,7 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.credential(parts)
+	return mechanism.credential(parts)
 }
 
 // scramParts parses a list of key=value pairs, whose values may be in double quotes.

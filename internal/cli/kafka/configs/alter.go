@@ -70,14 +70,14 @@ func (t *configsTool) alterResource(changes *configChanges) error {
 		resource.Configs = append(resource.Configs, c)
 	}
 
-	a := t.admin
+	admin := t.admin
 	if t.quorum != nil {
 		var err error
-		if a, err = t.quorum.Active(); err != nil {
+		if admin, err = t.quorum.Active(); err != nil {
 			return err
 		}
 	}
-	return a.AlterConfigs(resource)
+	return admin.AlterConfigs(resource)
 }
 
 // alterLoggers changes broker log levels. It rejects names that are not loggers of the broker.
@@ -107,7 +107,7 @@ func invalidConfiguration(text string) error {
 // alterUsersOrClients changes the quotas of users, clients or both, or the SCRAM credentials
 // of a user.
 func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
-	quotas := slices.ContainsFunc(slices.Concat(changes.remove, changes.keys()), isClientQuota)
+	changesQuotas := slices.ContainsFunc(slices.Concat(changes.remove, changes.keys()), isClientQuota)
 	scramSet := keep(changes.keys(), isSCRAM)
 	scramRemove := keep(changes.remove, isSCRAM)
 	invalidSet := keep(changes.keys(), func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
@@ -140,7 +140,7 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 	case slices.Contains(t.names, ""):
 		return java.IllegalArgument("The use of --entity-default or --user-defaults is not allowed with User SCRAM " +
 			"Credentials using --bootstrap-server.")
-	case quotas:
+	case changesQuotas:
 		return java.IllegalArgument("Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.")
 	}
 	return t.alterSCRAM(t.names[0], scramSet, scramRemove, changes.set)

@@ -40,18 +40,18 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 	if err != nil {
 		return nil, err
 	}
-	r := &configsRequest{o.givenTypes(), names}
+	req := &configsRequest{o.givenTypes(), names}
 	if o.set.Has(o.bootstrap) && o.set.Has(o.controller) {
 		return nil, java.IllegalArgument("Only one of --bootstrap-server or --bootstrap-controller can be specified")
 	}
 
-	if err := o.checkNames(r); err != nil {
+	if err := o.checkNames(req); err != nil {
 		return nil, err
 	}
 	if o.set.Has(o.describe) {
-		return r, o.checkDescribe(r)
+		return req, o.checkDescribe(req)
 	}
-	return r, o.checkAlter(r)
+	return req, o.checkAlter(req)
 }
 
 func (o *configsOptions) checkTypes() error {
@@ -94,17 +94,17 @@ func (o *configsOptions) hasShortcut() bool {
 }
 
 // checkNames validates entity names that must have a certain format.
-func (o *configsOptions) checkNames(r *configsRequest) error {
-	for _, name := range r.names {
-		switch t := r.types[0]; {
+func (o *configsOptions) checkNames(req *configsRequest) error {
+	for _, name := range req.names {
+		switch entityType := req.types[0]; {
 		case name == "": // the default entity
-		case t == entityBrokers || t == entityLoggers:
+		case entityType == entityBrokers || entityType == entityLoggers:
 			if _, err := strconv.ParseInt(name, 10, 32); err != nil {
-				return java.IllegalArgument("The entity name for " + t + " must be a valid integer broker id, but it is: " + name)
+				return java.IllegalArgument("The entity name for " + entityType + " must be a valid integer broker id, but it is: " + name)
 			}
-		case t == entityIPs:
+		case entityType == entityIPs:
 			if _, err := net.LookupHost(name); err != nil {
-				return java.IllegalArgument("The entity name for " + t + " must be a valid IP or resolvable host, but it is: " + name)
+				return java.IllegalArgument("The entity name for " + entityType + " must be a valid IP or resolvable host, but it is: " + name)
 			}
 		}
 	}
@@ -118,12 +118,12 @@ func hasDefault(types []string) bool {
 	})
 }
 
-func (o *configsOptions) checkDescribe(r *configsRequest) error {
-	types := strings.Join(r.types, ",")
-	if o.set.Has(o.entityDefault) && !hasDefault(r.types) {
+func (o *configsOptions) checkDescribe(req *configsRequest) error {
+	types := strings.Join(req.types, ",")
+	if o.set.Has(o.entityDefault) && !hasDefault(req.types) {
 		return java.IllegalArgument("--entity-default must not be specified with --describe of " + types)
 	}
-	if slices.Contains(r.types, entityLoggers) && !r.hasName() {
+	if slices.Contains(req.types, entityLoggers) && !req.hasName() {
 		return java.IllegalArgument("An entity name must be specified with --describe of " + types)
 	}
 	return nil
@@ -134,12 +134,12 @@ func (r *configsRequest) hasName() bool {
 	return slices.ContainsFunc(r.names, func(name string) bool { return name != "" })
 }
 
-func (o *configsOptions) checkAlter(r *configsRequest) error {
+func (o *configsOptions) checkAlter(req *configsRequest) error {
 	switch {
-	case hasDefault(r.types) && len(r.names) == 0:
+	case hasDefault(req.types) && len(req.names) == 0:
 		return java.IllegalArgument("An entity-name or default entity must be specified with --alter of users, clients, brokers or ips")
-	case !hasDefault(r.types) && !r.hasName():
-		return java.IllegalArgument("An entity name must be specified with --alter of " + strings.Join(r.types, ","))
+	case !hasDefault(req.types) && !req.hasName():
+		return java.IllegalArgument("An entity name must be specified with --alter of " + strings.Join(req.types, ","))
 	case o.set.Has(o.add) && o.set.Has(o.addFile):
 		return java.IllegalArgument("Only one of --add-config or --add-config-file must be specified")
 	case joptsimple.CountGiven(o.set, o.add, o.addFile, o.remove) == 0:

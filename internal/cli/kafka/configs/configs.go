@@ -15,25 +15,25 @@ import (
 // Run runs kafka-configs, which shows and changes quotas, SCRAM credentials and the
 // dynamic configuration of topics, brokers, groups and so on.
 func Run(env *process.Env, args []string) int {
-	o := newConfigsOptions()
+	opts := newConfigsOptions()
 	var err error
-	if o.set, err = o.parser.Parse(args); err != nil {
+	if opts.set, err = opts.parser.Parse(args); err != nil {
 		env.Errln(err.Error())
 		return 1
 	}
 
-	request, err := o.check(env, args)
+	request, err := opts.check(env, args)
 	if err == nil {
-		err = o.run(env, request)
+		err = opts.run(env, request)
 	}
 	if err == nil {
 		return 0
 	}
 
 	var exit *process.ExitError
-	var u *joptsimple.UsageError
-	if errors.As(err, &exit) || errors.As(err, &u) {
-		return o.parser.Stop(env, err)
+	var usageErr *joptsimple.UsageError
+	if errors.As(err, &exit) || errors.As(err, &usageErr) {
+		return opts.parser.Stop(env, err)
 	}
 	if !plainMessage(err) {
 		env.Errln("Error while executing config command with args '" + strings.Join(args, " ") + "'")
@@ -76,19 +76,19 @@ func (o *configsOptions) run(env *process.Env, request *configsRequest) error {
 		return err
 	}
 
-	t := &configsTool{configsOptions: o, configsRequest: request, env: env}
-	if err := t.open(props); err != nil {
+	tool := &configsTool{configsOptions: o, configsRequest: request, env: env}
+	if err := tool.open(props); err != nil {
 		return err
 	}
-	defer t.Close()
+	defer tool.Close()
 
 	if o.set.Has(o.describe) {
-		return t.describeEntities()
+		return tool.describeEntities()
 	}
-	if len(t.types) != len(t.names) {
+	if len(tool.types) != len(tool.names) {
 		return java.IllegalArgument("An entity name must be specified for every entity type")
 	}
-	return t.alterEntity()
+	return tool.alterEntity()
 }
 
 func (t *configsTool) open(props connection.Props) error {

@@ -162,7 +162,7 @@ func (t *configsTool) describeEntity(entityType, entity string) error {
 // resourceConfig returns the configs of a resource, sorted by name. It returns only those set on the resource itself
 // or, with --all, all effective configs. Logger levels are always returned.
 func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	a, err := t.nodeOf(entityType, entity)
+	admin, err := t.nodeOf(entityType, entity)
 	if err != nil {
 		return nil, err
 	}
@@ -172,19 +172,19 @@ func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) (
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = resourceType(entityType), entity
 	req.Resources = append(req.Resources, resource)
-	resp, err := adminclient.Call[*kmsg.DescribeConfigsResponse](a, "describeConfigs", req)
+	resp, err := adminclient.Call[*kmsg.DescribeConfigsResponse](admin, "describeConfigs", req)
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
 
-	own, isOwn := ownSource(entityType, entity)
+	own, hasOwn := ownSource(entityType, entity)
 	var entries []kmsg.DescribeConfigsResponseResourceConfig
 	for _, r := range resp.Resources {
 		if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
 			return nil, java.ExecutionFailed(err)
 		}
 		for _, e := range r.Configs {
-			if t.set.Has(t.all) || !isOwn || e.Source == own {
+			if t.set.Has(t.all) || !hasOwn || e.Source == own {
 				entries = append(entries, e)
 			}
 		}

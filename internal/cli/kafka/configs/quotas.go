@@ -30,15 +30,15 @@ func (t *configsTool) quotas() ([]kmsg.DescribeClientQuotasResponseEntry, error)
 	req := kmsg.NewPtrDescribeClientQuotasRequest()
 	req.Strict = true
 	for i, entityType := range t.types {
-		c := kmsg.NewDescribeClientQuotasRequestComponent()
-		c.EntityType, c.MatchType = quotaEntity(entityType), kmsg.QuotasMatchTypeAny
+		component := kmsg.NewDescribeClientQuotasRequestComponent()
+		component.EntityType, component.MatchType = quotaEntity(entityType), kmsg.QuotasMatchTypeAny
 		if i < len(t.names) {
-			c.MatchType = kmsg.QuotasMatchTypeDefault
+			component.MatchType = kmsg.QuotasMatchTypeDefault
 			if t.names[i] != "" {
-				c.MatchType, c.Match = kmsg.QuotasMatchTypeExact, &t.names[i]
+				component.MatchType, component.Match = kmsg.QuotasMatchTypeExact, &t.names[i]
 			}
 		}
-		req.Components = append(req.Components, c)
+		req.Components = append(req.Components, component)
 	}
 
 	resp, err := adminclient.Call[*kmsg.DescribeClientQuotasResponse](t.admin, "describeClientQuotas", req)
@@ -58,9 +58,9 @@ func (t *configsTool) describeQuotas() error {
 	}
 
 	var lines []string
-	for _, e := range entries {
+	for _, entry := range entries {
 		names := map[string]string{}
-		for _, part := range e.Entity {
+		for _, part := range entry.Entity {
 			names[part.Type] = quotaName(part.Type, part.Name)
 		}
 		var subject []string
@@ -70,11 +70,11 @@ func (t *configsTool) describeQuotas() error {
 			}
 		}
 
-		slices.SortFunc(e.Values, func(a, b kmsg.DescribeClientQuotasResponseEntryValue) int {
-			return quotaRank(a.Key, len(e.Values)) - quotaRank(b.Key, len(e.Values))
+		slices.SortFunc(entry.Values, func(a, b kmsg.DescribeClientQuotasResponseEntryValue) int {
+			return quotaRank(a.Key, len(entry.Values)) - quotaRank(b.Key, len(entry.Values))
 		})
-		values := make([]string, len(e.Values))
-		for i, v := range e.Values {
+		values := make([]string, len(entry.Values))
+		for i, v := range entry.Values {
 			values[i] = v.Key + "=" + java.Double(v.Value, 64)
 		}
 

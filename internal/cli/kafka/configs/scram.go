@@ -60,39 +60,39 @@ func scramNumber(name string) int8 { return int8(1 + slices.Index(scramNames(), 
 const minScramIterations = 4096
 
 // scramUpsertion parses "iterations=8192,password=secret" and salts the password.
-func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredentialsRequestUpsertion, err error) {
-	m := scramValue().FindStringSubmatch(value)
-	if m == nil {
-		return u, java.IllegalArgument("Invalid credential property " + strings.ReplaceAll(mechanism, "-", "_") + "=" + value)
+func scramUpsertion(user, mechanism, value string) (upsertion kmsg.AlterUserSCRAMCredentialsRequestUpsertion, err error) {
+	match := scramValue().FindStringSubmatch(value)
+	if match == nil {
+		return upsertion, java.IllegalArgument("Invalid credential property " + strings.ReplaceAll(mechanism, "-", "_") + "=" + value)
 	}
 
 	iterations := minScramIterations
-	if m[1] != "" && m[1] != "-1" {
-		if iterations, err = strconv.Atoi(m[1]); err != nil {
-			return u, java.NumberFormat(m[1])
+	if match[1] != "" && match[1] != "-1" {
+		if iterations, err = strconv.Atoi(match[1]); err != nil {
+			return upsertion, java.NumberFormat(match[1])
 		}
 	}
 	if iterations < minScramIterations {
-		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
+		return upsertion, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
 			iterations, minScramIterations, mechanism))
 	}
 
-	if m[2] == "" { // an empty password would let anyone authenticate
-		return u, java.ExecutionFailed(&java.Exception{
+	if match[2] == "" { // an empty password would let anyone authenticate
+		return upsertion, java.ExecutionFailed(&java.Exception{
 			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
 		})
 	}
 
-	u = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
-	u.Name, u.Mechanism, u.Iterations = user, scramNumber(mechanism), int32(iterations)
-	u.Salt = make([]byte, scramSaltBytes)
-	_, _ = rand.Read(u.Salt) // crypto/rand.Read never returns an error
+	upsertion = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
+	upsertion.Name, upsertion.Mechanism, upsertion.Iterations = user, scramNumber(mechanism), int32(iterations)
+	upsertion.Salt = make([]byte, scramSaltBytes)
+	_, _ = rand.Read(upsertion.Salt) // crypto/rand.Read never returns an error
 	if mechanism == "SCRAM-SHA-256" {
-		u.SaltedPassword, err = pbkdf2.Key(sha256.New, m[2], u.Salt, iterations, sha256.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha256.New, match[2], upsertion.Salt, iterations, sha256.Size)
 	} else {
-		u.SaltedPassword, err = pbkdf2.Key(sha512.New, m[2], u.Salt, iterations, sha512.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha512.New, match[2], upsertion.Salt, iterations, sha512.Size)
 	}
-	return u, err
+	return upsertion, err
 }
 
 // describeUsersOrClients prints quotas, followed by SCRAM credentials unless clients or the default user are selected.
@@ -126,29 +126,29 @@ func (t *configsTool) describeUsersOrClients() error {
 }
 
 // printSCRAM prints a user's SCRAM credentials. Like Kafka's tool, it skips users that have none.
-func (t *configsTool) printSCRAM(r kmsg.DescribeUserSCRAMCredentialsResponseResult) {
+func (t *configsTool) printSCRAM(result kmsg.DescribeUserSCRAMCredentialsResponseResult) {
 	const resourceNotFound = 91
-	if r.ErrorCode == resourceNotFound {
+	if result.ErrorCode == resourceNotFound {
 		return
 	}
 
-	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+	if err := java.BrokerError(result.ErrorCode, result.ErrorMessage); err != nil {
 		class := java.ExceptionClass(err)
-		t.env.Outln("Error retrieving SCRAM credential configs for user-principal '" + r.User + "': " +
+		t.env.Outln("Error retrieving SCRAM credential configs for user-principal '" + result.User + "': " +
 			class[strings.LastIndexByte(class, '.')+1:] + ": " + err.Error())
 		return
 	}
 
-	slices.SortFunc(r.CredentialInfos, func(a, b kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo) int {
+	slices.SortFunc(result.CredentialInfos, func(a, b kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo) int {
 		return int(b.Mechanism) - int(a.Mechanism) // the order in Kafka's recorded output
 	})
-	infos := make([]string, len(r.CredentialInfos))
-	for i, c := range r.CredentialInfos {
+	infos := make([]string, len(result.CredentialInfos))
+	for i, c := range result.CredentialInfos {
 		name := "UNKNOWN"
 		if n := int(c.Mechanism) - 1; n >= 0 && n < len(scramNames()) {
 			name = scramNames()[n]
 		}
 		infos[i] = fmt.Sprintf("%s=iterations=%d", name, c.Iterations)
 	}
-	t.env.Outln("SCRAM credential configs for user-principal '" + r.User + "' are " + strings.Join(infos, ", "))
+	t.env.Outln("SCRAM credential configs for user-principal '" + result.User + "' are " + strings.Join(infos, ", "))
 }

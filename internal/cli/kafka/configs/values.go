@@ -24,25 +24,25 @@ var configKey = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile
 
 // changes parses --add-config-file, --add-config and --delete-config.
 func (o *configsOptions) changes() (*configChanges, error) {
-	c := &configChanges{set: map[string]string{}}
+	changes := &configChanges{set: map[string]string{}}
 	if o.set.Has(o.addFile) {
 		props, err := connection.ReadPropsOption(o.set, o.addFile)
 		if err != nil {
 			return nil, err
 		}
-		c.set = props
+		changes.set = props
 	}
 	if o.set.Has(o.add) {
 		text, err := o.set.Value(o.add)
 		if err != nil {
 			return nil, err
 		}
-		if c.set, err = parseAddConfig(text); err != nil {
+		if changes.set, err = parseAddConfig(text); err != nil {
 			return nil, err
 		}
 	}
 
-	for _, key := range c.keys() {
+	for _, key := range changes.keys() {
 		if !configKey().MatchString(key) {
 			return nil, java.IllegalArgument("Invalid character found for config key: " + key)
 		}
@@ -50,10 +50,10 @@ func (o *configsOptions) changes() (*configChanges, error) {
 
 	for _, keys := range o.set.All(o.remove) {
 		for key := range strings.SplitSeq(keys, ",") {
-			c.remove = append(c.remove, strings.TrimSpace(key))
+			changes.remove = append(changes.remove, strings.TrimSpace(key))
 		}
 	}
-	return c, nil
+	return changes, nil
 }
 
 // parseAddConfig parses "k1=v1,k2=[v1,v2]". Commas and equal signs in brackets belong to the

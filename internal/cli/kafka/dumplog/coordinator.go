@@ -29,29 +29,30 @@ func shareLog(r *batch.Record) (recordText, error) {
 
 // coordinatorRecord formats a record of a coordinator's log. A key or value that cannot be decoded is described in place of the key,
 // so that the dump continues. A missing key is an error.
-func coordinatorRecord(r *batch.Record, decodeKey func([]byte) (wire.Record, error),
+func coordinatorRecord(record *batch.Record, decodeKey func([]byte) (wire.Record, error),
 	decodeValue func(int16, []byte) (wire.Record, int16, error)) (recordText, error) {
-	if r.Key == nil {
+	if record.Key == nil {
 		return recordText{}, &java.Exception{Class: "java.lang.RuntimeException",
-			Text: fmt.Sprintf("Failed to decode message at offset %d using the specified decoder (message had a missing key)", r.Offset)}
+			Text: fmt.Sprintf("Failed to decode message at offset %d using the specified decoder (message had a missing key)", record.Offset)}
 	}
 
-	key, err := decodeKey(r.Key)
+	key, err := decodeKey(record.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
-		return keyText(fmt.Sprintf("Unknown record type %d at offset %d, skipping.", int16(binary.BigEndian.Uint16(r.Key)), r.Offset)), nil
+		return keyText(fmt.Sprintf("Unknown record type %d at offset %d, skipping.",
+			int16(binary.BigEndian.Uint16(record.Key)), record.Offset)), nil
 	}
 	if err != nil {
-		return keyText(fmt.Sprintf("Error at offset %d, skipping. %v", r.Offset, err)), nil
+		return keyText(fmt.Sprintf("Error at offset %d, skipping. %v", record.Offset, err)), nil
 	}
 
 	text := keyText(fmt.Sprintf(`{"type":"%d","data":%s}`, key.RecordType(), key.AppendJSON(nil, 0)))
 	value := "<DELETE>"
-	if r.Value != nil {
-		v, version, err := decodeValue(key.RecordType(), r.Value)
+	if record.Value != nil {
+		decoded, version, err := decodeValue(key.RecordType(), record.Value)
 		if err != nil {
-			return keyText(fmt.Sprintf("Error at offset %d, skipping. %v", r.Offset, err)), nil
+			return keyText(fmt.Sprintf("Error at offset %d, skipping. %v", record.Offset, err)), nil
 		}
-		value = fmt.Sprintf(`{"version":"%d","data":%s}`, version, valueJSON(v, version))
+		value = fmt.Sprintf(`{"version":"%d","data":%s}`, version, valueJSON(decoded, version))
 	}
 	text.value = &value
 	return text, nil
@@ -86,7 +87,7 @@ func valueJSON(value wire.Record, version int16) string {
 // replaceBytes replaces the bytes of the next field with the given name by the decoded message. It writes everything up
 // to that point to b and returns the rest of text. A textual search for the field is safe, because quotes inside a JSON
 // string are escaped.
-func replaceBytes(b *strings.Builder, text, field string, content []byte, m jsonMessage) string {
+func replaceBytes(b *strings.Builder, text, field string, content []byte, message jsonMessage) string {
 	marker := `,"` + field + `":"`
 	at := strings.Index(text, marker)
 	if at < 0 || len(content) < 2 {
@@ -98,7 +99,7 @@ func replaceBytes(b *strings.Builder, text, field string, content []byte, m json
 	version := int16(binary.BigEndian.Uint16(content))
 	in := wire.NewReader(content[2:])
 	if version >= 0 {
-		m.Decode(in, version)
+		message.Decode(in, version)
 	}
 	if version < 0 || in.Err() != nil {
 		b.WriteString(text[:end])
@@ -106,6 +107,6 @@ func replaceBytes(b *strings.Builder, text, field string, content []byte, m json
 	}
 
 	b.WriteString(text[:at+len(marker)-1]) // without the opening quote
-	b.Write(m.AppendJSON(nil, version))
+	b.Write(message.AppendJSON(nil, version))
 	return text[end:]
 }

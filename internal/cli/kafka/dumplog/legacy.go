@@ -32,7 +32,7 @@ func legacyHeaderSize(magic int8) int {
 
 // parseLegacy parses a message, including its offset and size fields. A wrong checksum is not an error, but clears valid.
 func parseLegacy(raw []byte) (*legacyMessage, error) {
-	m := &legacyMessage{
+	message := &legacyMessage{
 		offset:     int64(binary.BigEndian.Uint64(raw)),
 		crc:        binary.BigEndian.Uint32(raw[batchLogOverhead:]),
 		magic:      int8(raw[batchMagicAt]),
@@ -41,15 +41,15 @@ func parseLegacy(raw []byte) (*legacyMessage, error) {
 		valid:      crc32.ChecksumIEEE(raw[batchMagicAt:]) == binary.BigEndian.Uint32(raw[batchLogOverhead:]),
 	}
 
-	rest := raw[min(len(raw), legacyHeaderSize(m.magic)):]
+	rest := raw[min(len(raw), legacyHeaderSize(message.magic)):]
 	var ok bool
-	if m.key, rest, ok = cutLegacyBytes(rest); ok {
-		m.value, _, ok = cutLegacyBytes(rest)
+	if message.key, rest, ok = cutLegacyBytes(rest); ok {
+		message.value, _, ok = cutLegacyBytes(rest)
 	}
 	if !ok {
-		return nil, fmt.Errorf("truncated message of format %d", m.magic)
+		return nil, fmt.Errorf("truncated message of format %d", message.magic)
 	}
-	return m, nil
+	return message, nil
 }
 
 // legacyTimestamp returns the timestamp of a message, which follows the attributes. Format 0 has none.
@@ -88,21 +88,21 @@ func (m *legacyMessage) timestampType() string {
 	return "CreateTime"
 }
 
-func (p *recordPrinter) legacyBatch(b *storedBatch) error {
-	m, err := parseLegacy(b.raw)
+func (p *recordPrinter) legacyBatch(stored *storedBatch) error {
+	outer, err := parseLegacy(stored.raw)
 	if err != nil {
-		return corruptRecord(b, err)
+		return corruptRecord(stored, err)
 	}
 
-	p.env.Outf("offset: %d position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n", m.offset, b.position,
-		m.timestampType(), m.timestamp, len(b.raw), m.magic, m.codec(), m.crc, m.valid)
+	p.env.Outf("offset: %d position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n", outer.offset, stored.position,
+		outer.timestampType(), outer.timestamp, len(stored.raw), outer.magic, outer.codec(), outer.crc, outer.valid)
 	if !p.records {
 		return nil
 	}
 
-	inner, err := m.messages()
+	inner, err := outer.messages()
 	if err != nil {
-		return corruptRecord(b, err)
+		return corruptRecord(stored, err)
 	}
 	for _, message := range inner {
 		if err := p.legacyRecord(message); err != nil {
@@ -153,19 +153,22 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 	return inner, nil
 }
 
-func (p *recordPrinter) legacyRecord(m *legacyMessage) error {
-	p.follow(m.offset)
+func (p *recordPrinter) legacyRecord(message *legacyMessage) error {
+	p.follow(message.offset)
 
 	prefix := " "
 	if p.skipMetadata {
 		prefix = "| "
 	} else {
-		p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d isValid: %t crc: %d", m.offset, m.timestampType(), m.timestamp,
-			sizeOrMinusOne(m.key), sizeOrMinusOne(m.value), m.valid, m.crc)
+		p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d isValid: %t crc: %d",
+			message.offset, message.timestampType(), message.timestamp,
+			sizeOrMinusOne(message.key), sizeOrMinusOne(message.value), message.valid, message.crc)
 	}
 
 	if p.contents {
-		if err := p.recordContents(&batch.Record{Offset: m.offset, Timestamp: m.timestamp, Key: m.key, Value: m.value}, prefix); err != nil {
+		if err := p.recordContents(&batch.Record{
+			Offset: message.offset, Timestamp: message.timestamp, Key: message.key, Value: message.value,
+		}, prefix); err != nil {
 			return err
 		}
 	}

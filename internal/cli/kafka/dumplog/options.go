@@ -83,16 +83,16 @@ func (o *dumpOptions) parse(env *process.Env, args []string) (*dumpRequest, erro
 		return nil, err
 	}
 
-	r := &dumpRequest{
+	req := &dumpRequest{
 		files:        strings.Split(strings.TrimRight(files, ","), ","),
 		skipMetadata: o.set.Has(o.skipMetadata),
 		verifyOnly:   o.set.Has(o.verifyOnly),
 		sanity:       o.set.Has(o.sanityCheck),
 	}
-	r.contents = joptsimple.CountGiven(o.set, o.printData, o.offsets, o.transactions, o.metadata, o.remoteLog,
+	req.contents = joptsimple.CountGiven(o.set, o.printData, o.offsets, o.transactions, o.metadata, o.remoteLog,
 		o.shareState, o.valueDecoder, o.keyDecoder) > 0
-	r.records = r.contents || o.set.Has(o.deep)
-	return r, nil
+	req.records = req.contents || o.set.Has(o.deep)
+	return req, nil
 }
 
 // forSegments parses the options that apply only to segments. As in Kafka's tool, they are parsed when the first

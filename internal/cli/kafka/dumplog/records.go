@@ -13,23 +13,23 @@ type recordText struct{ key, value *string }
 type recordParser func(r *batch.Record) (recordText, error)
 
 // batchRecords prints a line for each record of a batch.
-func (p *recordPrinter) batchRecords(h *batch.Header, b *storedBatch) error {
-	if err := p.reader.Reset(b.raw, batch.OutputCap(len(b.raw))); err != nil {
-		return corruptRecord(b, err)
+func (p *recordPrinter) batchRecords(header *batch.Header, stored *storedBatch) error {
+	if err := p.reader.Reset(stored.raw, batch.OutputCap(len(stored.raw))); err != nil {
+		return corruptRecord(stored, err)
 	}
 
 	for p.reader.Next() {
 		r := p.reader.Record()
-		if h.LogAppendTime() {
-			r.Timestamp = h.MaxTimestamp
+		if header.LogAppendTime() {
+			r.Timestamp = header.MaxTimestamp
 		}
-		if err := p.record(h, &r); err != nil {
+		if err := p.record(header, &r); err != nil {
 			return err
 		}
 	}
 
 	if err := p.reader.Err(); err != nil {
-		return corruptRecord(b, err)
+		return corruptRecord(stored, err)
 	}
 	return nil
 }
@@ -43,18 +43,18 @@ func (p *recordPrinter) follow(offset int64) {
 }
 
 // record prints the line for one record.
-func (p *recordPrinter) record(h *batch.Header, r *batch.Record) error {
-	p.follow(r.Offset)
+func (p *recordPrinter) record(header *batch.Header, record *batch.Record) error {
+	p.follow(record.Offset)
 
 	prefix := " "
 	if p.skipMetadata {
 		prefix = "| "
-	} else if err := p.recordMetadata(h, r); err != nil {
+	} else if err := p.recordMetadata(header, record); err != nil {
 		return err
 	}
 
-	if p.contents && !h.IsControl() {
-		if err := p.recordContents(r, prefix); err != nil {
+	if p.contents && !header.IsControl() {
+		if err := p.recordContents(record, prefix); err != nil {
 			return err
 		}
 	}
@@ -62,23 +62,24 @@ func (p *recordPrinter) record(h *batch.Header, r *batch.Record) error {
 	return nil
 }
 
-func (p *recordPrinter) recordMetadata(h *batch.Header, r *batch.Record) error {
+func (p *recordPrinter) recordMetadata(header *batch.Header, record *batch.Record) error {
 	sequence := int32(-1) // for a batch without sequence numbers
-	if h.BaseSequence >= 0 {
-		sequence = batch.IncrementSequence(h.BaseSequence, int32(r.Offset-h.BaseOffset))
+	if header.BaseSequence >= 0 {
+		sequence = batch.IncrementSequence(header.BaseSequence, int32(record.Offset-header.BaseOffset))
 	}
 
-	keys := make([]string, len(r.Headers))
-	for i, header := range r.Headers {
-		keys[i] = string(header.Key)
+	keys := make([]string, len(record.Headers))
+	for i, recordHeader := range record.Headers {
+		keys[i] = string(recordHeader.Key)
 	}
-	p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d sequence: %d headerKeys: [%s]", r.Offset, timestampType(h), r.Timestamp,
-		sizeOrMinusOne(r.Key), sizeOrMinusOne(r.Value), sequence, strings.Join(keys, ","))
+	p.env.Outf("| offset: %d %s: %d keySize: %d valueSize: %d sequence: %d headerKeys: [%s]",
+		record.Offset, timestampType(header), record.Timestamp,
+		sizeOrMinusOne(record.Key), sizeOrMinusOne(record.Value), sequence, strings.Join(keys, ","))
 
-	if !h.IsControl() {
+	if !header.IsControl() {
 		return nil
 	}
-	text, err := controlText(r)
+	text, err := controlText(record)
 	p.env.Outf("%s", text)
 	return err
 }

@@ -13,19 +13,19 @@ import (
 
 // Run runs kafka-dump-log, which prints the files of a partition's directory.
 func Run(env *process.Env, args []string) int {
-	o := newDumpOptions()
-	request, err := o.parse(env, args)
+	opts := newDumpOptions()
+	request, err := opts.parse(env, args)
 	if err == nil {
-		err = (&dump{dumpRequest: request, options: o, env: env}).run()
+		err = (&dump{dumpRequest: request, options: opts, env: env}).run()
 	}
 	if err == nil {
 		return 0
 	}
 
 	var exit *process.ExitError
-	var u *joptsimple.UsageError
-	if errors.As(err, &exit) || errors.As(err, &u) {
-		return o.parser.Stop(env, err)
+	var usageErr *joptsimple.UsageError
+	if errors.As(err, &exit) || errors.As(err, &usageErr) {
+		return opts.parser.Stop(env, err)
 	}
 	env.Errln(err.Error())
 	return 1

@@ -89,27 +89,28 @@ type recordPrinter struct {
 	reader batch.Reader
 }
 
-func (p *recordPrinter) batch(b *storedBatch) error {
-	if b.magic() < batch.Magic {
-		return p.legacyBatch(b)
+func (p *recordPrinter) batch(stored *storedBatch) error {
+	if stored.magic() < batch.Magic {
+		return p.legacyBatch(stored)
 	}
 
-	h, err := batch.ParseHeader(b.raw)
+	header, err := batch.ParseHeader(stored.raw)
 	if err != nil {
-		return corruptRecord(b, err)
+		return corruptRecord(stored, err)
 	}
 
 	p.env.Outf("baseOffset: %d lastOffset: %d count: %d baseSequence: %d lastSequence: %d producerId: %d producerEpoch: %d"+
 		" partitionLeaderEpoch: %d isTransactional: %t isControl: %t deleteHorizonMs: %s",
-		h.BaseOffset, h.LastOffset(), h.Count, h.BaseSequence, h.LastSequence(), h.ProducerID, h.ProducerEpoch,
-		h.PartitionLeaderEpoch, h.IsTransactional(), h.IsControl(), optionalLong(h.BaseTimestamp, h.HasDeleteHorizon()))
+		header.BaseOffset, header.LastOffset(), header.Count, header.BaseSequence, header.LastSequence(), header.ProducerID, header.ProducerEpoch,
+		header.PartitionLeaderEpoch, header.IsTransactional(), header.IsControl(), optionalLong(header.BaseTimestamp, header.HasDeleteHorizon()))
 	p.env.Outf(" position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n",
-		b.position, timestampType(&h), h.MaxTimestamp, len(b.raw), h.Magic, h.Codec(), h.CRC, batch.CheckCRC(b.raw))
+		stored.position, timestampType(&header), header.MaxTimestamp, len(stored.raw), header.Magic,
+		header.Codec(), header.CRC, batch.CheckCRC(stored.raw))
 
 	if !p.records {
 		return nil
 	}
-	return p.batchRecords(&h, b)
+	return p.batchRecords(&header, stored)
 }
 
 func corruptRecord(b *storedBatch, err error) error {

@@ -59,16 +59,16 @@ func decodeProducerSnapshot(raw []byte) (*wire.ProducerSnapshot, string) {
 		return nil, fmt.Sprintf("Snapshot failed schema validation: Snapshot contained an unknown file version %d", version)
 	}
 
-	var s wire.ProducerSnapshot
-	s.Decode(r, version)
+	var snapshot wire.ProducerSnapshot
+	snapshot.Decode(r, version)
 	if err := r.Err(); err != nil {
 		return nil, "Snapshot failed schema validation: " + err.Error()
 	}
 
-	if crc := crc32.Checksum(raw[producerEntriesAt:], crc32.MakeTable(crc32.Castagnoli)); crc != s.Crc {
-		return nil, fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", s.Crc, crc)
+	if crc := crc32.Checksum(raw[producerEntriesAt:], crc32.MakeTable(crc32.Castagnoli)); crc != snapshot.Crc {
+		return nil, fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", snapshot.Crc, crc)
 	}
-	return &s, ""
+	return &snapshot, ""
 }
 
 // dumpTxnIndex prints the aborted transactions of a segment.

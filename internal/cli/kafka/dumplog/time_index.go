@@ -78,7 +78,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 		return d.reportSanity(file, index.sanityCheck())
 	}
 
-	before := int64(-1)
+	previous := int64(-1)
 	for i := range index.entries() {
 		timestamp, offset := index.entry(i)
 		// If the file was not trimmed at shutdown, the remaining entries are zero.
@@ -86,25 +86,25 @@ func (d *dump) dumpTimeIndex(file string) error {
 			return nil
 		}
 
-		if err := d.checkTimeEntry(file, segment, offsets.lookup(offset), timestamp, offset, before); err != nil {
+		if err := d.checkTimeEntry(file, segment, offsets.lookup(offset), timestamp, offset, previous); err != nil {
 			return err
 		}
 
 		if !d.verifyOnly {
 			d.env.Outf("timestamp: %d offset: %d\n", timestamp, offset)
 		}
-		before = timestamp
+		previous = timestamp
 	}
 	return nil
 }
 
 // checkTimeEntry searches the segment for the batch that ends at an entry's offset, starting at the position from, and collects the
 // inconsistencies. previous is the timestamp of the preceding entry.
-func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp, offset, before int64) error {
+func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp, offset, previous int64) error {
 	path := java.AbsolutePath(file)
 	scan := segment.scan(from, math.MaxInt32)
 	for {
-		b, err := scan.next()
+		stored, err := scan.next()
 		if errors.Is(err, io.EOF) {
 			d.missingOffsets.add(path, offset, -1) // no batch reaches the offset
 			return nil
@@ -113,7 +113,7 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 			return err
 		}
 
-		last, err := b.lastOffset()
+		last, err := stored.lastOffset()
 		if err != nil {
 			return err
 		}
@@ -125,15 +125,15 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 			return nil
 		}
 
-		largest, err := b.largestTimestamp()
+		largest, err := stored.largestTimestamp()
 		if err != nil {
 			return err
 		}
 		if largest != timestamp {
 			d.mismatchedTimes.add(path, timestamp, largest)
 		}
-		if before >= timestamp {
-			d.unorderedTimes.add(path, timestamp, before)
+		if previous >= timestamp {
+			d.unorderedTimes.add(path, timestamp, previous)
 		}
 		return nil
 	}

@@ -22,23 +22,23 @@ const existingReassignment = "Cannot execute because there is an existing partit
 
 // runExecute starts the reassignments in a file.
 func (t *reassignTool) runExecute() error {
-	m, err := t.readMoves()
+	plan, err := t.readMoves()
 	if err == nil {
-		err = m.checkExecutable()
+		err = plan.checkExecutable()
 	}
 	if err != nil {
 		return err
 	}
 
-	current, err := reassignments(t.admin, nil)
+	inProgress, err := reassignments(t.admin, nil)
 	if err != nil {
 		return err
 	}
-	if len(current) > 0 && !t.set.Has(t.additional) {
+	if len(inProgress) > 0 && !t.set.Has(t.additional) {
 		return process.Terse(existingReassignment)
 	}
 
-	replicas, err := t.currentReplicas(m)
+	replicas, err := t.currentReplicas(plan)
 	if err != nil {
 		return err
 	}
@@ -48,11 +48,11 @@ func (t *reassignTool) runExecute() error {
 	}
 
 	// The throttles are set first, so that they apply from the start of the copying.
-	if err := t.setThrottles(m, current, replicas); err != nil {
+	if err := t.setThrottles(plan, inProgress, replicas); err != nil {
 		return err
 	}
 
-	errs, err := alterReassignments(t.admin, m.replicas, !t.set.Has(t.sameReplicaQty))
+	errs, err := alterReassignments(t.admin, plan.replicas, !t.set.Has(t.sameReplicaQty))
 	if err != nil {
 		return err
 	}
@@ -60,29 +60,29 @@ func (t *reassignTool) runExecute() error {
 		return process.Terse("Error reassigning partition(s):\n" + partitionErrors(errs))
 	}
 	t.env.Outf("Successfully started partition reassignment%s for %s\n",
-		plural(len(m.partitions)), joinPartitions(slices.Clone(m.partitions), ","))
+		plural(len(plan.partitions)), joinPartitions(slices.Clone(plan.partitions), ","))
 
-	return t.startDirMoves(m.dirs)
+	return t.startDirMoves(plan.dirs)
 }
 
 // currentReplicas returns the current replicas after checking that the brokers and partitions
 // in the file exist.
-func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition][]int32, error) {
+func (t *reassignTool) currentReplicas(plan *moves) (map[clusterinfo.TopicPartition][]int32, error) {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
-	for _, tp := range m.partitions {
-		for _, id := range m.replicas[tp] {
+	for _, tp := range plan.partitions {
+		for _, id := range plan.replicas[tp] {
 			if !slices.Contains(cluster.IDs(), id) {
 				return nil, adminCommandFailed(fmt.Sprintf("Unknown broker id %d", id))
 			}
 		}
 	}
 
-	all, err := replicasOf(t.admin, m.topics())
+	all, err := replicasOf(t.admin, plan.topics())
 	if err == nil {
-		err = mustHaveTopics(m.topics(), all)
+		err = mustHaveTopics(plan.topics(), all)
 	}
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (t *reassignTool) currentReplicas(m *moves) (map[clusterinfo.TopicPartition
 
 	found := map[clusterinfo.TopicPartition][]int32{}
 	var missing []clusterinfo.TopicPartition
-	for _, tp := range m.partitions {
+	for _, tp := range plan.partitions {
 		if replicas, known := all[tp]; known {
 			found[tp] = replicas
 		} else {
@@ -138,19 +138,19 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 	}
 
 	pending := maps.Clone(dirs)
-	giveUp := t.env.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
+	deadline := t.env.Now().Add(time.Duration(timeoutMs) * time.Millisecond)
 	for len(pending) > 0 {
-		begun, err := alterReplicaDirs(t.admin, pending)
+		started, err := alterReplicaDirs(t.admin, pending)
 		if err != nil {
 			return err
 		}
-		for _, r := range begun {
+		for _, r := range started {
 			t.env.Outf("Successfully started moving log directory to %s for replica %s-%d with broker %d \n", pending[r], r.Topic,
 				r.Partition, r.broker)
 			delete(pending, r)
 		}
 
-		if len(pending) > 0 && !t.env.Now().Before(giveUp) {
+		if len(pending) > 0 && !t.env.Now().Before(deadline) {
 			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s",
 				plural(len(pending)), joinReplicas(pending)))
 		}
@@ -179,54 +179,54 @@ func joinReplicas(dirs map[partitionReplica]string) string {
 
 // runCancel cancels the in-progress reassignments that are listed in a file.
 func (t *reassignTool) runCancel() error {
-	m, err := t.readMoves()
+	plan, err := t.readMoves()
 	if err != nil {
 		return err
 	}
 
-	current, err := reassignments(t.admin, slices.Clone(m.partitions))
+	inProgress, err := reassignments(t.admin, slices.Clone(plan.partitions))
 	if err != nil {
 		return err
 	}
-	stop := map[clusterinfo.TopicPartition][]int32{}
-	for tp, r := range current {
+	toCancel := map[clusterinfo.TopicPartition][]int32{}
+	for tp, r := range inProgress {
 		if len(r.adding) > 0 || len(r.removing) > 0 {
-			stop[tp] = nil // nil replicas cancel the reassignment
+			toCancel[tp] = nil // nil replicas cancel the reassignment
 		}
 	}
 
-	if len(stop) == 0 {
+	if len(toCancel) == 0 {
 		t.env.Outln("None of the specified partition reassignments are active.")
 	} else {
-		errs, err := alterReassignments(t.admin, stop, true)
+		errs, err := alterReassignments(t.admin, toCancel, true)
 		if err != nil {
 			return err
 		}
 		if len(errs) > 0 {
 			return process.Terse(fmt.Sprintf("Error cancelling partition reassignment%s for:\n%s", plural(len(errs)), partitionErrors(errs)))
 		}
-		t.env.Outf("Successfully cancelled partition reassignment%s for: %s\n", plural(len(stop)),
-			joinPartitions(clusterinfo.SortedPartitions(stop), ","))
+		t.env.Outf("Successfully cancelled partition reassignment%s for: %s\n", plural(len(toCancel)),
+			joinPartitions(clusterinfo.SortedPartitions(toCancel), ","))
 	}
 
-	if err := t.cancelDirMoves(m); err != nil {
+	if err := t.cancelDirMoves(plan); err != nil {
 		return err
 	}
 	if t.set.Has(t.preserveThrottles) {
 		return nil
 	}
-	return t.clearThrottles(m)
+	return t.clearThrottles(plan)
 }
 
 // cancelDirMoves cancels moves between log directories by moving each replica to its current directory.
-func (t *reassignTool) cancelDirMoves(m *moves) error {
-	dirs, err := replicaDirs(t.admin, m.dirReplicas())
+func (t *reassignTool) cancelDirMoves(plan *moves) error {
+	dirs, err := replicaDirs(t.admin, plan.dirReplicas())
 	if err != nil {
 		return err
 	}
 
 	back := map[partitionReplica]string{}
-	for _, r := range m.dirReplicas() {
+	for _, r := range plan.dirReplicas() {
 		if at := dirs[r]; at.current != "" && at.future != "" {
 			back[r] = at.current
 		}

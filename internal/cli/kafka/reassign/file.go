@@ -41,11 +41,11 @@ func readText(path string) (string, error) {
 
 // versionedJSON parses an object whose version, if present, must be 1.
 func versionedJSON(text string) (java.JSONFields, error) {
-	js, ok := java.ParseJSON(text)
+	root, ok := java.ParseJSON(text)
 	if !ok {
 		return nil, adminOperationFailed("The input string is not a valid JSON")
 	}
-	fields, err := js.Object()
+	fields, err := root.Object()
 	if err != nil {
 		return nil, err
 	}
@@ -68,10 +68,10 @@ func parseMoves(text string) (*moves, error) {
 		return nil, err
 	}
 
-	m := &moves{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
+	plan := &moves{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
 	list, set := fields["partitions"]
 	if !set {
-		return m, nil
+		return plan, nil
 	}
 
 	items, err := java.JSONValue{Raw: list}.Array()
@@ -79,11 +79,11 @@ func parseMoves(text string) (*moves, error) {
 		return nil, err
 	}
 	for _, item := range items {
-		if err := m.add(item); err != nil {
+		if err := plan.add(item); err != nil {
 			return nil, err
 		}
 	}
-	return m, nil
+	return plan, nil
 }
 
 // add adds an element of the file's list of partitions. If a partition is repeated, its last list of replicas counts.

@@ -124,7 +124,7 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 	}
 
 	var racks []placement.Broker
-	without := 0
+	withoutRack := 0
 	for _, n := range cluster.Nodes {
 		if !slices.Contains(brokers, n.ID) {
 			continue
@@ -133,12 +133,12 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 		if n.Rack != nil && !t.set.Has(t.noRacks) {
 			b.Rack = n.Rack
 		} else {
-			without++
+			withoutRack++
 		}
 		racks = append(racks, b)
 	}
 
-	if without != 0 && without != len(racks) {
+	if withoutRack != 0 && withoutRack != len(racks) {
 		return nil, adminOperationFailed("Not all brokers have rack information. " +
 			"Add --disable-rack-aware in command line to make replica assignment without rack information.")
 	}
@@ -148,8 +148,8 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 // propose assigns replicas from scratch. Each topic keeps its number of partitions, and the replication factor of its first
 // partition.
 func propose(
-	current map[clusterinfo.TopicPartition][]int32, racks []placement.Broker, random func(int,
-	) int) (map[clusterinfo.TopicPartition][]int32, error) {
+	current map[clusterinfo.TopicPartition][]int32, racks []placement.Broker, random func(int) int,
+) (map[clusterinfo.TopicPartition][]int32, error) {
 	proposed := map[clusterinfo.TopicPartition][]int32{}
 	partitions := clusterinfo.SortedPartitions(current)
 	for len(partitions) > 0 {
@@ -164,9 +164,9 @@ func propose(
 			return nil, err
 		}
 
-		p := placement.New(racks, rand.New(rand.NewPCG(uint64(random(math.MaxInt32)), 0)))
+		placer := placement.New(racks, rand.New(rand.NewPCG(uint64(random(math.MaxInt32)), 0)))
 		for _, tp := range partitions[:n] {
-			proposed[tp] = p.Place(factor)
+			proposed[tp] = placer.Place(factor)
 		}
 		partitions = partitions[n:]
 	}

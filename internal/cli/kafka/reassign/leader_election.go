@@ -19,24 +19,24 @@ import (
 
 // RunLeaderElection runs kafka-leader-election.
 func RunLeaderElection(env *process.Env, args []string) int {
-	o := newLeaderElectionOptions()
+	opts := newLeaderElectionOptions()
 	var err error
-	o.set, err = o.parser.Read(env, args, leaderElectionAbout)
+	opts.set, err = opts.parser.Read(env, args, leaderElectionAbout)
 	switch err.(type) {
 	case nil:
 	case *joptsimple.UsageError, *process.ExitError:
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	default:
 		return env.Fail(err)
 	}
 
-	err = o.check()
-	var wrong *joptsimple.UsageError
-	if errors.As(err, &wrong) {
-		return o.parser.Stop(env, err)
+	err = opts.check()
+	var usageErr *joptsimple.UsageError
+	if errors.As(err, &usageErr) {
+		return opts.parser.Stop(env, err)
 	}
 	if err == nil {
-		err = o.elect(env)
+		err = opts.elect(env)
 	}
 	if err == nil {
 		return 0
@@ -76,13 +76,13 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	a, err := adminclient.New(env, props, servers)
+	admin, err := adminclient.New(env, props, servers)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	results, err := electLeaders(a, kind, partitions)
+	results, err := electLeaders(admin, kind, partitions)
 	if err != nil {
 		return electionFailed(env, err)
 	}
@@ -90,9 +90,11 @@ func (o *leaderElectionOptions) elect(env *process.Env) error {
 }
 
 // electLeaders returns the result for each partition. A nil list selects all partitions, and an empty one selects none.
-func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]error, error) {
+func electLeaders(
+	admin *adminclient.Client, kind int8, partitions []clusterinfo.TopicPartition,
+) (map[clusterinfo.TopicPartition]error, error) {
 	req := kmsg.NewPtrElectLeadersRequest()
-	req.ElectionType, req.TimeoutMillis = kind, int32(a.Timeout.Milliseconds())
+	req.ElectionType, req.TimeoutMillis = kind, int32(admin.Timeout.Milliseconds())
 	if partitions != nil {
 		req.Topics = []kmsg.ElectLeadersRequestTopic{}
 	}
@@ -107,7 +109,7 @@ func electLeaders(a *adminclient.Client, kind int8, partitions []clusterinfo.Top
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, tp.Partition)
 	}
 
-	resp, err := adminclient.Call[*kmsg.ElectLeadersResponse](a, "electLeaders", req)
+	resp, err := adminclient.Call[*kmsg.ElectLeadersResponse](admin, "electLeaders", req)
 	if err != nil {
 		return nil, err
 	}
@@ -148,13 +150,13 @@ func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPar
 		name = "UNCLEAN"
 	}
 
-	var succeeded, noop, failed []clusterinfo.TopicPartition
+	var succeeded, notNeeded, failed []clusterinfo.TopicPartition
 	for tp, err := range results {
 		switch {
 		case err == nil:
 			succeeded = append(succeeded, tp)
 		case java.HasCode(err, wire.ElectionNotNeeded):
-			noop = append(noop, tp)
+			notNeeded = append(notNeeded, tp)
 		default:
 			failed = append(failed, tp)
 		}
@@ -163,8 +165,8 @@ func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPar
 	if len(succeeded) > 0 {
 		env.Outf("Successfully completed leader election (%s) for partitions %s\n", name, joinPartitions(succeeded, ", "))
 	}
-	if len(noop) > 0 {
-		env.Outf("Valid replica already elected for partitions %s\n", joinPartitions(noop, ", "))
+	if len(notNeeded) > 0 {
+		env.Outf("Valid replica already elected for partitions %s\n", joinPartitions(notNeeded, ", "))
 	}
 	if len(failed) == 0 {
 		return nil

@@ -131,11 +131,11 @@ func readElectionFile(path string) ([]clusterinfo.TopicPartition, error) {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(missing), Cause: missing}
 	}
 
-	js, ok := java.ParseJSON(string(raw))
+	root, ok := java.ParseJSON(string(raw))
 	if !ok {
 		return nil, adminOperationFailed("Replica election data is empty")
 	}
-	fields, err := js.Object()
+	fields, err := root.Object()
 	if err != nil {
 		return nil, err
 	}

@@ -15,22 +15,22 @@ import (
 
 // Run runs kafka-reassign-partitions.
 func Run(env *process.Env, args []string) int {
-	o := newReassignOptions()
+	opts := newReassignOptions()
 	var err error
-	if o.set, err = o.parser.Parse(args); err != nil {
+	if opts.set, err = opts.parser.Parse(args); err != nil {
 		env.Errln(err.Error()) // like Kafka's tool, without the table of options
 		return 1
 	}
-	if err := o.check(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	if err := opts.check(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	err = (&reassignTool{reassignOptions: o, env: env}).run()
-	var short *process.TerseError
+	err = (&reassignTool{reassignOptions: opts, env: env}).run()
+	var terse *process.TerseError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &short):
+	case errors.As(err, &terse):
 		env.Outln(err.Error())
 	default:
 		env.Outln("Error: " + err.Error())
@@ -147,43 +147,43 @@ func (m *moves) dirReplicas() []partitionReplica {
 // runVerify prints the progress of each partition and replica. When all are done, it removes the throttles, unless
 // --preserve-throttles is given.
 func (t *reassignTool) runVerify() error {
-	m, err := t.readMoves()
+	plan, err := t.readMoves()
 	if err != nil {
 		return err
 	}
 
-	current, err := reassignments(t.admin, nil)
+	inProgress, err := reassignments(t.admin, nil)
 	if err != nil {
 		return err
 	}
-	replicas, err := replicasOf(t.admin, m.topics())
+	replicas, err := replicasOf(t.admin, plan.topics())
 	if err != nil {
 		return err
 	}
-	t.env.Outln(partitionStates(m, current, replicas))
+	t.env.Outln(partitionStates(plan, inProgress, replicas))
 
-	dirs, err := replicaDirs(t.admin, m.dirReplicas())
+	dirs, err := replicaDirs(t.admin, plan.dirReplicas())
 	if err != nil {
 		return err
 	}
-	text, moving := dirStates(m, dirs)
+	text, moving := dirStates(plan, dirs)
 	t.env.Outln(text)
 
-	// current also has the reassignments that are not in the file, which share the brokers' throttles.
-	if len(current) > 0 || moving || t.set.Has(t.preserveThrottles) {
+	// inProgress also has the reassignments that are not in the file, which share the brokers' throttles.
+	if len(inProgress) > 0 || moving || t.set.Has(t.preserveThrottles) {
 		return nil
 	}
-	return t.clearThrottles(m)
+	return t.clearThrottles(plan)
 }
 
-// partitionStates returns the progress of each partition in the file. current holds the reassignments in progress.
+// partitionStates returns the progress of each partition in the file.
 func partitionStates(
-	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) string {
 	lines := []string{"Status of partition reassignment:"}
-	for _, tp := range clusterinfo.SortedPartitions(m.replicas) {
-		target := m.replicas[tp]
-		_, active := current[tp]
+	for _, tp := range clusterinfo.SortedPartitions(plan.replicas) {
+		target := plan.replicas[tp]
+		_, active := inProgress[tp]
 		switch {
 		case active:
 			lines = append(lines, fmt.Sprintf("Reassignment of partition %s is still in progress.", tp))
@@ -199,28 +199,28 @@ func partitionStates(
 
 // dirStates returns the progress of the moves between log directories, and whether any is not
 // finished.
-func dirStates(m *moves, dirs map[partitionReplica]replicaDir) (text string, moving bool) {
+func dirStates(plan *moves, dirs map[partitionReplica]replicaDir) (text string, moving bool) {
 	var lines []string
-	for _, r := range m.dirReplicas() {
-		target := m.dirs[r]
-		at, known := dirs[r]
+	for _, replica := range plan.dirReplicas() {
+		target := plan.dirs[replica]
+		dir, known := dirs[replica]
 		switch {
-		case !known || at.current == "":
+		case !known || dir.current == "":
 			lines = append(lines,
 				fmt.Sprintf("Partition %s is not found in any live log dir on broker %d. There is likely an offline log directory on the broker.",
-					r.TopicPartition, r.broker))
-		case at.future == target:
+					replica.TopicPartition, replica.broker))
+		case dir.future == target:
 			moving = true
-			lines = append(lines, fmt.Sprintf("Reassignment of replica %s is still in progress.", r))
-		case at.future != "":
+			lines = append(lines, fmt.Sprintf("Reassignment of replica %s is still in progress.", replica))
+		case dir.future != "":
 			moving = true
-			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is being moved to log dir %s instead of %s.", r.TopicPartition,
-				r.broker, at.future, target))
-		case at.current == target:
-			lines = append(lines, fmt.Sprintf("Reassignment of replica %s completed successfully.", r))
+			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is being moved to log dir %s instead of %s.", replica.TopicPartition,
+				replica.broker, dir.future, target))
+		case dir.current == target:
+			lines = append(lines, fmt.Sprintf("Reassignment of replica %s completed successfully.", replica))
 		default:
-			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is not being moved from log dir %s to %s.", r.TopicPartition,
-				r.broker, at.current, target))
+			lines = append(lines, fmt.Sprintf("Partition %s on broker %d is not being moved from log dir %s to %s.", replica.TopicPartition,
+				replica.broker, dir.current, target))
 		}
 	}
 	return strings.Join(lines, "\n"), moving

@@ -50,23 +50,23 @@ func newReplicaVerificationOptions() *replicaVerificationOptions {
 // RunReplicaVerification runs kafka-replica-verification.
 func RunReplicaVerification(env *process.Env, args []string) int {
 	env.Log("WARN", "This tool is deprecated and may be removed in a future major release.", replicaVerificationLogger)
-	o := newReplicaVerificationOptions()
+	opts := newReplicaVerificationOptions()
 	var err error
-	o.set, err = o.parser.Read(env, args, replicaVerificationAbout)
+	opts.set, err = opts.parser.Read(env, args, replicaVerificationAbout)
 	if err == nil {
-		err = joptsimple.RequireOptions(o.set, o.brokers)
+		err = joptsimple.RequireOptions(opts.set, opts.brokers)
 	}
 	if err == nil {
-		err = o.verify(env)
+		err = opts.verify(env)
 	}
 
-	var wrong *joptsimple.UsageError
+	var usageErr *joptsimple.UsageError
 	var exit *process.ExitError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &wrong), errors.As(err, &exit):
-		return o.parser.Stop(env, err)
+	case errors.As(err, &usageErr), errors.As(err, &exit):
+		return opts.parser.Stop(env, err)
 	}
 	return env.FailCaused(err)
 }
@@ -80,30 +80,32 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 		return err
 	}
 
-	v := &replicaVerifier{env: env, offsets: map[clusterinfo.TopicPartition]int64{}, replicas: map[int32][]clusterinfo.TopicPartition{},
+	verifier := &replicaVerifier{env: env, offsets: map[clusterinfo.TopicPartition]int64{}, replicas: map[int32][]clusterinfo.TopicPartition{},
 		ids: map[string][16]byte{}, lastReport: env.Now()}
-	for opt, n := range map[*joptsimple.Option]*int64{o.fetchSize: &v.fetchBytes, o.maxWait: &v.maxWaitMs, o.interval: &v.intervalMs} {
+	for opt, n := range map[*joptsimple.Option]*int64{
+		o.fetchSize: &verifier.fetchBytes, o.maxWait: &verifier.maxWaitMs, o.interval: &verifier.intervalMs,
+	} {
 		if *n, err = o.set.Number(opt); err != nil {
 			return err
 		}
 	}
 
-	if v.admin, err = adminclient.New(env, connection.Props{}, servers); err != nil {
+	if verifier.admin, err = adminclient.New(env, connection.Props{}, servers); err != nil {
 		return err
 	}
-	defer v.admin.Close()
+	defer verifier.admin.Close()
 
-	if err := o.choose(v); err != nil {
+	if err := o.choose(verifier); err != nil {
 		return err
 	}
 
-	env.Outf("%s: verification process is started\n", v.clock(env.Now()))
+	env.Outf("%s: verification process is started\n", verifier.clock(env.Now()))
 	_ = env.Flush()
-	return v.run()
+	return verifier.run()
 }
 
 // choose determines which replicas to compare and the offsets to start from.
-func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
+func (o *replicaVerificationOptions) choose(verifier *replicaVerifier) error {
 	pattern, err := o.set.Value(o.topics)
 	if err != nil {
 		return err
@@ -113,7 +115,7 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 		return err
 	}
 
-	resp, err := v.admin.Metadata("listTopics", nil)
+	resp, err := verifier.admin.Metadata("listTopics", nil)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
@@ -123,17 +125,17 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 		if t.Topic == nil || !filter.Matches(*t.Topic) {
 			continue
 		}
-		v.ids[*t.Topic] = t.TopicID
+		verifier.ids[*t.Topic] = t.TopicID
 		for _, p := range t.Partitions {
 			tp := clusterinfo.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
 			partitions = append(partitions, tp)
 			for _, id := range p.Replicas {
-				v.replicas[id] = append(v.replicas[id], tp)
+				verifier.replicas[id] = append(verifier.replicas[id], tp)
 			}
 		}
 	}
 	if len(partitions) == 0 {
-		v.env.Log("ERROR", "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.",
+		verifier.env.Log("ERROR", "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.",
 			replicaVerificationLogger)
 		return &process.ExitError{Code: 1}
 	}
@@ -142,7 +144,7 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 	if err != nil {
 		return err
 	}
-	listed, err := v.admin.ListOffsets(partitions, timestamp)
+	listed, err := verifier.admin.ListOffsets(partitions, timestamp)
 	if err != nil {
 		return err
 	}
@@ -151,7 +153,7 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 		if err := listed[tp].Err; err != nil {
 			return err
 		}
-		v.offsets[tp] = listed[tp].Offset
+		verifier.offsets[tp] = listed[tp].Offset
 	}
 	return nil
 }
@@ -189,10 +191,10 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 	ctx, cancel := context.WithCancel(ctx)
 	fetched := map[clusterinfo.TopicPartition][]fetchedReplica{}
 	var mu sync.Mutex
-	var all sync.WaitGroup
+	var requests sync.WaitGroup
 
 	for id, partitions := range v.replicas {
-		all.Go(func() {
+		requests.Go(func() {
 			resp, err := v.admin.Broker(int(id)).RetriableRequest(ctx, v.request(partitions))
 			mu.Lock()
 			defer mu.Unlock()
@@ -206,7 +208,7 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 
 	// The requests are canceled and awaited before returning, so that no goroutine outlives the call.
 	done := make(chan struct{})
-	go func() { all.Wait(); close(done) }()
+	go func() { requests.Wait(); close(done) }()
 	defer func() { cancel(); <-done }()
 	select {
 	case <-ctx.Done():

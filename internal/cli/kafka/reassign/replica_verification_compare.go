@@ -47,24 +47,24 @@ func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetche
 		inAll := true
 		for i := range replicas {
 			r := &replicas[i]
-			h, ok := r.next()
-			if !ok || h.LastOffset() >= r.highWatermark {
+			header, ok := r.next()
+			if !ok || header.LastOffset() >= r.highWatermark {
 				inAll = false
 				continue
 			}
 			if first == nil {
-				first, firstBroker = &h, r.broker
+				first, firstBroker = &header, r.broker
 				continue
 			}
 
-			if first.LastOffset() != h.LastOffset() {
+			if first.LastOffset() != header.LastOffset() {
 				v.env.Outf("%s: partition %s: replica %d's offset %d doesn't match replica %d's offset %d\n",
-					v.clock(v.env.Now()), tp, firstBroker, first.LastOffset(), r.broker, h.LastOffset())
+					v.clock(v.env.Now()), tp, firstBroker, first.LastOffset(), r.broker, header.LastOffset())
 				return from, &process.ExitError{Code: 1}
 			}
-			if first.CRC != h.CRC {
+			if first.CRC != header.CRC {
 				v.env.Outf("%s: partition %s has unmatched checksum at offset %d; replica %d's checksum %d; replica %d's checksum %d\n",
-					v.clock(v.env.Now()), tp, h.LastOffset(), firstBroker, first.CRC, r.broker, h.CRC)
+					v.clock(v.env.Now()), tp, header.LastOffset(), firstBroker, first.CRC, r.broker, header.CRC)
 			}
 		}
 

@@ -19,9 +19,11 @@ type reassignment struct{ replicas, adding, removing []int32 }
 
 // reassignments returns the reassignments in progress for the given partitions. nil means all
 // partitions.
-func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]reassignment, error) {
+func reassignments(
+	admin *adminclient.Client, partitions []clusterinfo.TopicPartition,
+) (map[clusterinfo.TopicPartition]reassignment, error) {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
-	req.TimeoutMillis = int32(a.Timeout.Milliseconds())
+	req.TimeoutMillis = int32(admin.Timeout.Milliseconds())
 	if partitions != nil {
 		req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{}
 	}
@@ -31,7 +33,7 @@ func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartitio
 		req.Topics = append(req.Topics, t)
 	}
 
-	resp, err := adminclient.Call[*kmsg.ListPartitionReassignmentsResponse](a, "listPartitionReassignments", req)
+	resp, err := adminclient.Call[*kmsg.ListPartitionReassignmentsResponse](admin, "listPartitionReassignments", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 	}
@@ -52,10 +54,10 @@ func reassignments(a *adminclient.Client, partitions []clusterinfo.TopicPartitio
 // alterReassignments starts reassignments, and returns the errors of the partitions that were rejected. nil replicas cancel the
 // reassignment of a partition.
 func alterReassignments(
-	a *adminclient.Client, replicas map[clusterinfo.TopicPartition][]int32, otherFactor bool,
+	admin *adminclient.Client, replicas map[clusterinfo.TopicPartition][]int32, allowFactorChange bool,
 ) (map[clusterinfo.TopicPartition]error, error) {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	req.TimeoutMillis, req.AllowReplicationFactorChange = int32(a.Timeout.Milliseconds()), otherFactor
+	req.TimeoutMillis, req.AllowReplicationFactorChange = int32(admin.Timeout.Milliseconds()), allowFactorChange
 	for _, tp := range clusterinfo.SortedPartitions(replicas) {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
 			t := kmsg.NewAlterPartitionAssignmentsRequestTopic()
@@ -68,7 +70,7 @@ func alterReassignments(
 		t.Partitions = append(t.Partitions, p)
 	}
 
-	resp, err := adminclient.Call[*kmsg.AlterPartitionAssignmentsResponse](a, "alterPartitionReassignments", req)
+	resp, err := adminclient.Call[*kmsg.AlterPartitionAssignmentsResponse](admin, "alterPartitionReassignments", req)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +139,7 @@ func mustHaveTopics(topics []string, replicas map[clusterinfo.TopicPartition][]i
 type replicaDir struct{ current, future string }
 
 // replicaDirs returns the log directory of each replica. The result also has the other replicas on the same brokers.
-func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partitionReplica]replicaDir, error) {
+func replicaDirs(admin *adminclient.Client, replicas []partitionReplica) (map[partitionReplica]replicaDir, error) {
 	var brokers []int32
 	for _, r := range replicas {
 		brokers = append(brokers, r.broker)
@@ -147,7 +149,7 @@ func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partit
 		return found, nil
 	}
 
-	described, err := a.DescribeLogDirs(adminclient.SortedIDs(brokers))
+	described, err := admin.DescribeLogDirs(adminclient.SortedIDs(brokers))
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
@@ -173,19 +175,19 @@ func replicaDirs(a *adminclient.Client, replicas []partitionReplica) (map[partit
 
 // alterReplicaDirs starts log directory moves and returns the replicas whose move has started. Replicas that their
 // broker does not host yet are omitted.
-func alterReplicaDirs(a *adminclient.Client, dirs map[partitionReplica]string) ([]partitionReplica, error) {
-	var begun []partitionReplica
-	for r, dir := range dirs {
+func alterReplicaDirs(admin *adminclient.Client, dirs map[partitionReplica]string) ([]partitionReplica, error) {
+	var started []partitionReplica
+	for replica, dir := range dirs {
 		req := kmsg.NewPtrAlterReplicaLogDirsRequest()
 		t := kmsg.NewAlterReplicaLogDirsRequestDirTopic()
-		t.Topic, t.Partitions = r.Topic, []int32{r.Partition}
+		t.Topic, t.Partitions = replica.Topic, []int32{replica.Partition}
 		d := kmsg.NewAlterReplicaLogDirsRequestDir()
 		d.Dir, d.Topics = dir, append(d.Topics, t)
 		req.Dirs = append(req.Dirs, d)
 
-		resp, err := a.Broker(int(r.broker)).RetriableRequest(context.Background(), req)
+		resp, err := admin.Broker(int(replica.broker)).RetriableRequest(context.Background(), req)
 		if err != nil {
-			return nil, adminCommandFailed("Failed to alter dir for " + r.String())
+			return nil, adminCommandFailed("Failed to alter dir for " + replica.String())
 		}
 
 		// The request has one partition, so the response has at most one code.
@@ -197,17 +199,17 @@ func alterReplicaDirs(a *adminclient.Client, dirs map[partitionReplica]string) (
 		}
 		switch code {
 		case wire.None:
-			begun = append(begun, r)
+			started = append(started, replica)
 		case wire.ReplicaNotAvailable: // the caller retries
 		default:
-			failed := adminCommandFailed("Failed to alter dir for " + r.String()).(*java.Exception)
+			failed := adminCommandFailed("Failed to alter dir for " + replica.String()).(*java.Exception)
 			failed.Cause = java.BrokerError(int16(code), nil)
 			return nil, failed
 		}
 	}
 
-	slices.SortFunc(begun, compareReplicas)
-	return begun, nil
+	slices.SortFunc(started, compareReplicas)
+	return started, nil
 }
 
 func compareReplicas(a, b partitionReplica) int {

@@ -29,7 +29,9 @@ type configChange struct {
 }
 
 // changeConfigs changes configs of resources of one type.
-func changeConfigs(a *adminclient.Client, kind kmsg.ConfigResourceType, names []string, changes func(name string) []configChange) error {
+func changeConfigs(
+	admin *adminclient.Client, kind kmsg.ConfigResourceType, names []string, changes func(name string) []configChange,
+) error {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	for _, name := range names {
 		resource := kmsg.NewIncrementalAlterConfigsRequestResource()
@@ -45,7 +47,7 @@ func changeConfigs(a *adminclient.Client, kind kmsg.ConfigResourceType, names []
 		req.Resources = append(req.Resources, resource)
 	}
 
-	resp, err := adminclient.Call[*kmsg.IncrementalAlterConfigsResponse](a, "incrementalAlterConfigs", req)
+	resp, err := adminclient.Call[*kmsg.IncrementalAlterConfigsResponse](admin, "incrementalAlterConfigs", req)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
@@ -67,13 +69,13 @@ func idNames(ids []int32) []string {
 
 // clearThrottles removes all replication throttles from the cluster's brokers and from the topics in a file, because
 // there is no record of which ones the reassignment set.
-func (t *reassignTool) clearThrottles(m *moves) error {
+func (t *reassignTool) clearThrottles(plan *moves) error {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
 	brokers := cluster.IDs()
-	for _, replicas := range m.replicas {
+	for _, replicas := range plan.replicas {
 		brokers = append(brokers, replicas...)
 	}
 	brokers = adminclient.SortedIDs(brokers)
@@ -86,7 +88,7 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 		return err
 	}
 
-	topics := m.topics()
+	topics := plan.topics()
 	t.env.Outf("Clearing topic-level throttles on topic%s %s\n", plural(len(topics)), strings.Join(topics, ","))
 	return changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, topics, func(string) []configChange {
 		return []configChange{{key: leaderThrottledReplicas}, {key: followerThrottledReplicas}}
@@ -96,42 +98,42 @@ func (t *reassignTool) clearThrottles(m *moves) error {
 // setThrottles limits the replication traffic of the reassignments in a file and of those in
 // progress, as specified by the options.
 func (t *reassignTool) setThrottles(
-	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) error {
-	between, err := t.set.Number(t.throttle)
+	brokerRate, err := t.set.Number(t.throttle)
 	if err != nil {
 		return err
 	}
-	within, err := t.set.Number(t.dirsThrottle)
+	dirRate, err := t.set.Number(t.dirsThrottle)
 	if err != nil {
 		return err
 	}
 
-	if between < 0 && within < 0 {
+	if brokerRate < 0 && dirRate < 0 {
 		return nil // the default of -1 means no throttle
 	}
 
 	t.env.Outln("Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.")
-	if between >= 0 {
-		if err := t.throttleBetween(proposedRoutes(m, current, replicas), between); err != nil {
+	if brokerRate >= 0 {
+		if err := t.throttleBetween(proposedRoutes(plan, inProgress, replicas), brokerRate); err != nil {
 			return err
 		}
 	}
 
-	if within < 0 {
+	if dirRate < 0 {
 		return nil
 	}
 
 	var brokers []int32
-	for r := range m.dirs {
+	for r := range plan.dirs {
 		brokers = append(brokers, r.broker)
 	}
-	limit := strconv.FormatInt(within, 10)
+	limit := strconv.FormatInt(dirRate, 10)
 	err = changeConfigs(t.admin, kmsg.ConfigResourceTypeBroker, idNames(adminclient.SortedIDs(brokers)), func(string) []configChange {
 		return []configChange{{dirsThrottle, &limit}}
 	})
 	if err == nil {
-		t.env.Outf("The replica-alter-dir throttle limit was set to %d B/s\n", within)
+		t.env.Outf("The replica-alter-dir throttle limit was set to %d B/s\n", dirRate)
 	}
 	return err
 }
@@ -142,18 +144,18 @@ type route struct{ sources, destinations []int32 }
 // proposedRoutes returns the routes of the reassignments in progress and in a file. If a
 // partition is already being reassigned, its sources stay the same.
 func proposedRoutes(
-	m *moves, current map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) map[clusterinfo.TopicPartition]route {
 	routes := map[clusterinfo.TopicPartition]route{}
-	for tp, r := range current {
+	for tp, r := range inProgress {
 		routes[tp] = route{sources: without(r.replicas, r.adding), destinations: r.adding}
 	}
-	for _, tp := range m.partitions {
+	for _, tp := range plan.partitions {
 		sources := replicas[tp]
 		if moving, ok := routes[tp]; ok {
 			sources = moving.sources
 		}
-		routes[tp] = route{sources, without(m.replicas[tp], sources)}
+		routes[tp] = route{sources, without(plan.replicas[tp], sources)}
 	}
 	return routes
 }

@@ -88,32 +88,33 @@ type serverProcess struct {
 
 // serverProcesses scans a /proc directory for server processes of the executable. The tools share that executable, so
 // servers are identified by their arguments.
-func serverProcesses(proc, executable string, own int) []serverProcess {
+func serverProcesses(proc, executable string, ownPID int) []serverProcess {
 	entries, err := os.ReadDir(proc)
 	if err != nil {
 		return nil
 	}
 
 	var found []serverProcess
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil || pid == own {
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil || pid == ownPID {
 			continue
 		}
 
-		exe, err := os.Readlink(filepath.Join(proc, e.Name(), "exe"))
+		exe, err := os.Readlink(filepath.Join(proc, entry.Name(), "exe"))
 		// Linux appends this suffix if the binary was replaced after the process started.
 		if err != nil || strings.TrimSuffix(exe, " (deleted)") != executable {
 			continue
 		}
 
-		raw, err := os.ReadFile(filepath.Join(proc, e.Name(), "cmdline"))
+		raw, err := os.ReadFile(filepath.Join(proc, entry.Name(), "cmdline"))
 		if err != nil {
 			continue
 		}
 		words := strings.Split(string(bytes.TrimRight(raw, "\x00")), "\x00")
 		if args, ok := serverArgs(words); ok {
-			dir, _ := os.Readlink(filepath.Join(proc, e.Name(), "cwd")) // if it is unreadable, relative paths are resolved against our own directory
+			// If the link is unreadable, dir is empty, and relative paths are resolved against our own directory.
+			dir, _ := os.Readlink(filepath.Join(proc, entry.Name(), "cwd"))
 			found = append(found, serverProcess{pid, args, dir})
 		}
 	}
@@ -142,19 +143,19 @@ func serverArgs(words []string) ([]string, bool) {
 
 // matches reports whether a server has the wanted role and node ID. It reads them from the properties files and the overrides on the
 // server's command line. The role is compared with the whole value of process.roles.
-func (w stopArgs) matches(p serverProcess) bool {
+func (w stopArgs) matches(server serverProcess) bool {
 	if w.role == "" && w.node == "" {
 		return true
 	}
 
 	props := connection.Props{}
-	for i, arg := range p.args {
+	for i, arg := range server.args {
 		switch {
-		case arg == "--override" && i+1 < len(p.args):
-			props.Merge(joptsimple.ParseKeyValues(p.args[i+1 : i+2]))
+		case arg == "--override" && i+1 < len(server.args):
+			props.Merge(joptsimple.ParseKeyValues(server.args[i+1 : i+2]))
 		case strings.HasSuffix(arg, ".properties"):
 			if !filepath.IsAbs(arg) {
-				arg = filepath.Join(p.dir, arg)
+				arg = filepath.Join(server.dir, arg)
 			}
 			if file, err := connection.ReadProps(arg); err == nil {
 				props = file.Merge(props) // the overrides so far take precedence over the file

@@ -228,9 +228,9 @@ type token struct {
 func (t *tool) printTokens(tokens []token) {
 	const row = "\n%-15s %-30s %-15s %-15s %-25s %-15s %-15s %-15s\n"
 	t.env.Outf(row, "TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE")
-	for _, k := range tokens {
-		t.env.Outf(row, k.id, base64.StdEncoding.EncodeToString(k.hmac), t.env.Cell(k.owner.String()), t.env.Cell(k.requester.String()),
-			t.env.Cell(listText(k.renewers)), dateText(k.issueMs), dateText(k.expiryMs), dateText(k.maxMs))
+	for _, tok := range tokens {
+		t.env.Outf(row, tok.id, base64.StdEncoding.EncodeToString(tok.hmac), t.env.Cell(tok.owner.String()), t.env.Cell(tok.requester.String()),
+			t.env.Cell(listText(tok.renewers)), dateText(tok.issueMs), dateText(tok.expiryMs), dateText(tok.maxMs))
 	}
 }
 

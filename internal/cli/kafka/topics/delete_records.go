@@ -39,27 +39,27 @@ func newDeleteRecordsOptions() *deleteRecordsOptions {
 // RunDeleteRecords runs kafka-delete-records, which deletes the records before the given
 // offsets.
 func RunDeleteRecords(env *process.Env, args []string) int {
-	o := newDeleteRecordsOptions()
+	opts := newDeleteRecordsOptions()
 	var err error
-	o.set, err = o.parser.Read(env, args, "This tool helps to delete records of the given partitions down to the specified offset.")
+	opts.set, err = opts.parser.Read(env, args, "This tool helps to delete records of the given partitions down to the specified offset.")
 	if err == nil {
-		err = joptsimple.RequireOptions(o.set, o.bootstrap, o.file)
+		err = joptsimple.RequireOptions(opts.set, opts.bootstrap, opts.file)
 	}
 	if err == nil {
-		err = o.run(env)
+		err = opts.run(env)
 	}
 	if err != nil {
-		return o.parser.End(env, err)
+		return opts.parser.End(env, err)
 	}
 	return 0
 }
 
 func (o *deleteRecordsOptions) run(env *process.Env) error {
-	a, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig)
+	admin, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
 	path, err := o.set.Value(o.file)
 	if err != nil {
@@ -71,7 +71,7 @@ func (o *deleteRecordsOptions) run(env *process.Env) error {
 	}
 
 	env.Outln("Executing records delete operation")
-	results := deleteRecords(a, file)
+	results := deleteRecords(admin, file)
 	env.Outln("Records delete operation completed:")
 	for _, tp := range file.partitions {
 		if result := results[tp]; result.err != nil {
@@ -90,10 +90,10 @@ type deletedRecords struct {
 }
 
 // deleteRecords sends a request to the leader of each partition. Retries are harmless.
-func deleteRecords(a *adminclient.Client, file *recordsFile) map[clusterinfo.TopicPartition]deletedRecords {
+func deleteRecords(admin *adminclient.Client, file *recordsFile) map[clusterinfo.TopicPartition]deletedRecords {
 	var shards []kgo.ResponseShard
-	err := a.Retry("deleteRecords(api=METADATA)", func(ctx context.Context) error {
-		shards = a.RequestSharded(ctx, file.request(a.Timeout))
+	err := admin.Retry("deleteRecords(api=METADATA)", func(ctx context.Context) error {
+		shards = admin.RequestSharded(ctx, file.request(admin.Timeout))
 		for _, shard := range shards {
 			if shard.Err != nil {
 				return shard.Err
@@ -118,7 +118,7 @@ func deleteRecords(a *adminclient.Client, file *recordsFile) map[clusterinfo.Top
 			for _, rp := range rt.Partitions {
 				tp := clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}
 				results[tp] = deletedRecords{rp.LowWatermark, java.BrokerError(rp.ErrorCode, nil)}
-				logDeleteError(a, tp, wire.ErrorCode(rp.ErrorCode))
+				logDeleteError(admin, tp, wire.ErrorCode(rp.ErrorCode))
 			}
 		}
 	}

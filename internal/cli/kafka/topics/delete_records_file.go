@@ -60,23 +60,23 @@ func parseRecords(list java.JSONValue) (*recordsFile, error) {
 	}
 
 	file := &recordsFile{before: map[clusterinfo.TopicPartition]int64{}}
-	var twice []string
+	var duplicates []string
 	for _, item := range items {
 		tp, offset, err := parseRecordsEntry(item)
 		if err != nil {
 			return nil, err
 		}
 		if _, seen := file.before[tp]; seen {
-			twice = append(twice, tp.String())
+			duplicates = append(duplicates, tp.String())
 			continue
 		}
 		file.partitions = append(file.partitions, tp)
 		file.before[tp] = offset
 	}
 
-	if len(twice) > 0 {
+	if len(duplicates) > 0 {
 		return nil, &java.Exception{Class: "org.apache.kafka.tools.AdminCommandFailedException",
-			Text: "Offset json file contains duplicate topic partitions: " + strings.Join(twice, ",")}
+			Text: "Offset json file contains duplicate topic partitions: " + strings.Join(duplicates, ",")}
 	}
 	return file, nil
 }
@@ -87,21 +87,21 @@ func parseRecordsEntry(item java.JSONValue) (tp clusterinfo.TopicPartition, offs
 		return tp, 0, err
 	}
 
-	v, err := entry.Field("topic")
+	field, err := entry.Field("topic")
 	if err == nil {
-		tp.Topic, err = v.Text()
+		tp.Topic, err = field.Text()
 	}
 	if err == nil {
-		v, err = entry.Field("partition")
+		field, err = entry.Field("partition")
 	}
 	if err == nil {
-		tp.Partition, err = v.Int32()
+		tp.Partition, err = field.Int32()
 	}
 	if err == nil {
-		v, err = entry.Field("offset")
+		field, err = entry.Field("offset")
 	}
 	if err == nil {
-		offset, err = v.Int64()
+		offset, err = field.Int64()
 	}
 	return tp, offset, err
 }

@@ -122,7 +122,7 @@ func (t *topicsTool) topicByID(id wire.UUID) ([]*describedTopic, error) {
 
 // describeNames uses DescribeTopicPartitions, page by page. If the cluster does not support
 // it, it falls back to Metadata.
-func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*describedTopic, error) {
+func describeNames(admin *adminclient.Client, names []string, perPage int32) ([]*describedTopic, error) {
 	byName := map[string]*describedTopic{}
 	req := kmsg.NewPtrDescribeTopicPartitionsRequest()
 	req.ResponsePartitionLimit = perPage
@@ -133,10 +133,10 @@ func describeNames(a *adminclient.Client, names []string, perPage int32) ([]*des
 	}
 
 	for {
-		resp, err := adminclient.Call[*kmsg.DescribeTopicPartitionsResponse](a, "describeTopicPartitions", req)
+		resp, err := adminclient.Call[*kmsg.DescribeTopicPartitionsResponse](admin, "describeTopicPartitions", req)
 		if err != nil {
 			if adminclient.IsUnsupported(err) {
-				return describeByMetadata(a, names)
+				return describeByMetadata(admin, names)
 			}
 			return nil, err
 		}
@@ -216,8 +216,8 @@ func inNameOrder(byName map[string]*describedTopic) []*describedTopic {
 // per topic.
 func (t *topicsTool) addConfigs(topics []*describedTopic) error {
 	const atOnce = 1000
-	for some := range slices.Chunk(topics, atOnce) {
-		if err := t.addSomeConfigs(some); err != nil {
+	for chunk := range slices.Chunk(topics, atOnce) {
+		if err := t.addSomeConfigs(chunk); err != nil {
 			return err
 		}
 	}

@@ -58,21 +58,21 @@ func newGetOffsetsOptions() *getOffsetsOptions {
 
 // RunGetOffsets runs kafka-get-offsets, formerly kafka.tools.GetOffsetShell.
 func RunGetOffsets(env *process.Env, args []string) int {
-	o := newGetOffsetsOptions()
+	opts := newGetOffsetsOptions()
 	if len(args) == 0 {
-		return o.parser.Stop(env, joptsimple.Usage(getOffsetsAbout))
+		return opts.parser.Stop(env, joptsimple.Usage(getOffsetsAbout))
 	}
 
-	bootstrap, err := o.parse(env, args)
-	if _, wrong := err.(*joptsimple.OptionError); wrong {
+	bootstrap, err := opts.parse(env, args)
+	if _, isOptionErr := err.(*joptsimple.OptionError); isOptionErr {
 		env.Errln("Error occurred: " + err.Error())
 		return 1
 	}
 	if err != nil {
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	}
 
-	if err := o.print(env, bootstrap); err != nil {
+	if err := opts.print(env, bootstrap); err != nil {
 		env.Errln("Error occurred: " + err.Error())
 		var thrown *java.Exception
 		if errors.As(err, &thrown) {
@@ -113,13 +113,13 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 		return err
 	}
 	props["client.id"] = "GetOffsetShell"
-	a, err := adminclient.New(env, props, bootstrap)
+	admin, err := adminclient.New(env, props, bootstrap)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	partitions, err := matchingPartitions(a, filter, o.set.Has(o.noInternal))
+	partitions, err := matchingPartitions(admin, filter, o.set.Has(o.noInternal))
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
@@ -127,7 +127,7 @@ func (o *getOffsetsOptions) print(env *process.Env, bootstrap string) error {
 		return fmt.Errorf("Could not match any topic-partitions with the specified filters")
 	}
 
-	offsets, err := a.ListOffsets(partitions, timestamp)
+	offsets, err := admin.ListOffsets(partitions, timestamp)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}

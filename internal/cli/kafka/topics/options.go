@@ -114,34 +114,34 @@ func (o *topicsOptions) parse(env *process.Env, args []string) (err error) {
 }
 
 func (o *topicsOptions) checkRequired(env *process.Env) error {
-	s := o.set
-	if !s.Has(o.bootstrap) {
+	set := o.set
+	if !set.Has(o.bootstrap) {
 		return joptsimple.Usage("--bootstrap-server must be specified")
 	}
 
-	if s.Has(o.describe) && s.Has(o.ifExists) {
-		if !s.Has(o.topic) && !s.Has(o.topicID) {
+	if set.Has(o.describe) && set.Has(o.ifExists) {
+		if !set.Has(o.topic) && !set.Has(o.topicID) {
 			return joptsimple.Usage("--topic or --topic-id is required to describe a topic")
 		}
-		if s.Has(o.topic) && s.Has(o.topicID) {
+		if set.Has(o.topic) && set.Has(o.topicID) {
 			env.Outln("Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID")
 		}
 	}
 
-	if !s.Has(o.list) && !s.Has(o.describe) {
-		if err := joptsimple.RequireOptions(s, o.topic); err != nil {
+	if !set.Has(o.list) && !set.Has(o.describe) {
+		if err := joptsimple.RequireOptions(set, o.topic); err != nil {
 			return err
 		}
 	}
 
-	if !s.Has(o.alter) {
+	if !set.Has(o.alter) {
 		return nil
 	}
-	if s.Has(o.config) {
+	if set.Has(o.config) {
 		return joptsimple.Usage("Option combination \"[%s, %s]\" can't be used with option \"%s\"%s",
 			o.bootstrap, o.config, o.alter, configsToolHint)
 	}
-	return joptsimple.RequireOptions(s, o.partitions)
+	return joptsimple.RequireOptions(set, o.partitions)
 }
 
 func (o *topicsOptions) checkCombinations() error {

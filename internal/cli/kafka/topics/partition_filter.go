@@ -67,13 +67,13 @@ func parsePartitionRules(text string) (partitionFilter, error) {
 
 // parsePartitionRule parses one item of --topic-partitions. A range includes its start and excludes its end.
 func parsePartitionRule(rule string) (partitionFilter, error) {
-	m := partitionRulePattern().FindStringSubmatch(rule)
-	if m == nil {
+	match := partitionRulePattern().FindStringSubmatch(rule)
+	if match == nil {
 		// Java wraps this exception in another one, so its class name is part of the message.
 		return nil, fmt.Errorf("org.apache.kafka.tools.TerseException: Invalid rule specification: %s", rule)
 	}
 
-	topic := m[1]
+	topic := match[1]
 	if topic == "" {
 		topic = ".*"
 	}
@@ -82,13 +82,13 @@ func parsePartitionRule(rule string) (partitionFilter, error) {
 		return nil, err
 	}
 
-	if m[2] != "" {
-		only, err := ruleNumber(m[2], 0)
+	if match[2] != "" {
+		only, err := ruleNumber(match[2], 0)
 		return func(topic string, p int32) bool { return names.Matches(topic) && p == only }, err
 	}
 
-	from, err1 := ruleNumber(m[3], 0)
-	until, err2 := ruleNumber(m[4], math.MaxInt32)
+	from, err1 := ruleNumber(match[3], 0)
+	until, err2 := ruleNumber(match[4], math.MaxInt32)
 	return func(topic string, p int32) bool { return names.Matches(topic) && p >= from && p < until }, cmp.Or(err1, err2)
 }
 

@@ -13,18 +13,18 @@ import (
 
 // Run runs kafka-topics, which creates, lists, describes, alters and deletes topics.
 func Run(env *process.Env, args []string) int {
-	o := newTopicsOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newTopicsOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	t, err := openTopics(env, o)
+	tool, err := openTopics(env, opts)
 	if err != nil {
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	}
-	defer t.Close()
+	defer tool.Close()
 
-	if err := t.run(); err != nil {
+	if err := tool.run(); err != nil {
 		env.Outln("Error while executing topic command : " + err.Error())
 		env.Log("ERROR", java.ExceptionLine(err)+"\n", "org.apache.kafka.tools.TopicCommand")
 		return 1

@@ -24,18 +24,18 @@ const maxPartitionsPerRequest = 500
 // describeProducers returns the active producers of partitions, as reported by their leaders or by the specified
 // broker.
 func describeProducers(
-	a *adminclient.Client, partitions []clusterinfo.TopicPartition, broker *int32,
+	admin *adminclient.Client, partitions []clusterinfo.TopicPartition, broker *int32,
 ) (map[clusterinfo.TopicPartition][]activeProducer, error) {
 	found := map[clusterinfo.TopicPartition][]activeProducer{}
-	for some := range slices.Chunk(partitions, maxPartitionsPerRequest) {
-		err := a.Retry("describeProducers", func(ctx context.Context) error {
-			leaders, err := a.Leaders(some)
+	for chunk := range slices.Chunk(partitions, maxPartitionsPerRequest) {
+		err := admin.Retry("describeProducers", func(ctx context.Context) error {
+			leaders, err := admin.Leaders(chunk)
 			if err != nil {
 				return err
 			}
 
 			byLeader := map[int32][]clusterinfo.TopicPartition{}
-			for _, tp := range some {
+			for _, tp := range chunk {
 				leader, exists := leaders[tp]
 				switch {
 				case !exists:
@@ -48,8 +48,8 @@ func describeProducers(
 				byLeader[leader] = append(byLeader[leader], tp)
 			}
 
-			for node, of := range byLeader {
-				if err := producersOn(ctx, a, node, of, found, broker != nil); err != nil {
+			for node, hosted := range byLeader {
+				if err := producersOn(ctx, admin, node, hosted, found, broker != nil); err != nil {
 					return err
 				}
 			}
@@ -65,8 +65,8 @@ func describeProducers(
 // producersOn sends DescribeProducers to one broker. If the broker is no longer the leader, the caller can retry. If
 // the user chose the broker, NOT_LEADER_OR_FOLLOWER means that it hosts no replica, which is an error.
 func producersOn(
-	ctx context.Context, a *adminclient.Client, node int32, partitions []clusterinfo.TopicPartition,
-	found map[clusterinfo.TopicPartition][]activeProducer, named bool,
+	ctx context.Context, admin *adminclient.Client, node int32, partitions []clusterinfo.TopicPartition,
+	found map[clusterinfo.TopicPartition][]activeProducer, chosenByUser bool,
 ) error {
 	req := kmsg.NewPtrDescribeProducersRequest()
 	for name, ids := range adminclient.ByTopic(partitions) {
@@ -75,7 +75,7 @@ func producersOn(
 		req.Topics = append(req.Topics, topic)
 	}
 
-	resp, err := a.Broker(int(node)).RetriableRequest(ctx, req)
+	resp, err := admin.Broker(int(node)).RetriableRequest(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func producersOn(
 			switch code := wire.ErrorCode(p.ErrorCode); {
 			case code == wire.None:
 				found[tp] = p.ActiveProducers
-			case named && code == wire.NotLeaderOrFollower:
+			case chosenByUser && code == wire.NotLeaderOrFollower:
 				return &java.Exception{Class: java.ErrorsPackage + java.ExceptionOfCode(code), Code: code,
 					Text: fmt.Sprintf("Failed to describe active producers for partition %s on brokerId %d", tp, node)}
 			case code.Retriable():

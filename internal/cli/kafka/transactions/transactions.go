@@ -24,21 +24,21 @@ import (
 
 // Run runs kafka-transactions (KIP-664, KIP-994, KIP-1152).
 func Run(env *process.Env, args []string) int {
-	p := newTransactionArgs()
-	given, err := p.Parse(args)
+	parser := newTransactionArgs()
+	given, err := parser.Parse(args)
 	if err != nil {
-		if code := p.Stop(env, err); code != 0 {
+		if code := parser.Stop(env, err); code != 0 {
 			return code
 		}
 		return 1 // as in Kafka, even --help makes this tool exit with 1
 	}
 
-	if given.Has(p.version) {
+	if given.Has(parser.version) {
 		env.Outln(process.Version)
 		return 0
 	}
 
-	t := &transactionTool{env: env, args: p, given: given}
+	t := &transactionTool{env: env, args: parser, given: given}
 	if err := t.run(); err != nil {
 		env.Errln(err.Error())
 		return 1
@@ -123,8 +123,8 @@ type transactionListing struct {
 }
 
 // listTransactions lists the transactional IDs of all coordinators.
-func listTransactions(a *adminclient.Client, req *kmsg.ListTransactionsRequest) ([]transactionListing, error) {
-	cluster, err := a.DescribeCluster(adminclient.ClusterQuery{})
+func listTransactions(admin *adminclient.Client, req *kmsg.ListTransactionsRequest) ([]transactionListing, error) {
+	cluster, err := admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return nil, err
 	}
@@ -132,13 +132,13 @@ func listTransactions(a *adminclient.Client, req *kmsg.ListTransactionsRequest) 
 	var all []transactionListing
 	for _, node := range cluster.Nodes {
 		nodeReq := *req
-		resp, err := adminclient.Call[*kmsg.ListTransactionsResponse](a.ForNode(a.Broker(int(node.ID))), "listTransactions", &nodeReq)
+		resp, err := adminclient.Call[*kmsg.ListTransactionsResponse](admin.ForNode(admin.Broker(int(node.ID))), "listTransactions", &nodeReq)
 		if err != nil {
 			return nil, err
 		}
 		if code := wire.ErrorCode(resp.ErrorCode); code != wire.None {
 			request := fmt.Sprintf("request sent to broker %d failed ", node.ID)
-			a.Env.Log("ERROR", fmt.Sprintf("[AdminClient clientId=adminclient-1] The `ListTransactions` %sbecause of an unexpected error %s",
+			admin.Env.Log("ERROR", fmt.Sprintf("[AdminClient clientId=adminclient-1] The `ListTransactions` %sbecause of an unexpected error %s",
 				request, code.Name()),
 				"org.apache.kafka.clients.admin.internals.ListTransactionsHandler")
 			return nil, &java.Exception{
@@ -214,27 +214,27 @@ func (t *transactionTool) describe() error {
 		return failedTo(what, err)
 	}
 
-	d := found[id]
-	switch err := java.BrokerError(d.ErrorCode, nil); {
-	case wire.ErrorCode(d.ErrorCode) == wire.TransactionalIdNotFound:
+	txn := found[id]
+	switch err := java.BrokerError(txn.ErrorCode, nil); {
+	case wire.ErrorCode(txn.ErrorCode) == wire.TransactionalIdNotFound:
 		return failedTo(what, errors.New("DescribeTransactions request for transactionalId `"+id+"` failed because the ID could not be found"))
 	case err != nil:
 		return failedTo(what, err)
 	}
 
 	start, duration := "None", "None"
-	if d.StartTimestamp >= 0 {
-		start, duration = fmt.Sprint(d.StartTimestamp), fmt.Sprint(t.env.Now().UnixMilli()-d.StartTimestamp)
+	if txn.StartTimestamp >= 0 {
+		start, duration = fmt.Sprint(txn.StartTimestamp), fmt.Sprint(t.env.Now().UnixMilli()-txn.StartTimestamp)
 	}
 	var partitions []string
-	for _, tp := range d.partitions() {
+	for _, tp := range txn.partitions() {
 		partitions = append(partitions, tp.String())
 	}
 
 	adminclient.PrintTabbed(t.env, [][]string{
 		{"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState", "TransactionTimeoutMs",
 			"CurrentTransactionStartTimeMs", "TransactionDurationMs", "TopicPartitions"},
-		{fmt.Sprint(d.coordinator), id, fmt.Sprint(d.ProducerID), fmt.Sprint(d.ProducerEpoch), d.State, fmt.Sprint(d.TimeoutMillis),
+		{fmt.Sprint(txn.coordinator), id, fmt.Sprint(txn.ProducerID), fmt.Sprint(txn.ProducerEpoch), txn.State, fmt.Sprint(txn.TimeoutMillis),
 			start, duration, strings.Join(partitions, ",")}})
 	return nil
 }
@@ -303,15 +303,15 @@ func (t *transactionTool) openAt(tp clusterinfo.TopicPartition, offset int64) (a
 }
 
 // writeAbort sends an abort marker to the leader of a partition. spec describes the marker in error messages.
-func writeAbort(a *adminclient.Client, tp clusterinfo.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
+func writeAbort(admin *adminclient.Client, tp clusterinfo.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
 	topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
 	topic.Topic, topic.Partitions = tp.Topic, []int32{tp.Partition}
 	marker.Topics = append(marker.Topics, topic)
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	req.Markers = append(req.Markers, marker)
 
-	return a.Retry("abortTransaction", func(ctx context.Context) error {
-		resp, err := a.Request(ctx, req)
+	return admin.Retry("abortTransaction", func(ctx context.Context) error {
+		resp, err := admin.Request(ctx, req)
 		if err != nil {
 			return err
 		}
