@@ -101,7 +101,7 @@ func (t *aclTool) close() {
 }
 
 func (t *aclTool) addRules() error {
-	pattern, err := t.pattern()
+	pattern, err := t.givenPatternType()
 	if err != nil {
 		return err
 	}
@@ -134,9 +134,8 @@ func (t *aclTool) addTo(rules aclRules) error {
 
 	var missing []aclEntry
 	for _, e := range rules.entries {
-		if slices.ContainsFunc(existing, func(old aclRules) bool {
-			return old.aclPattern == rules.aclPattern && slices.Contains(old.entries, e)
-		}) {
+		hasEntry := func(old aclRules) bool { return old.aclPattern == rules.aclPattern && slices.Contains(old.entries, e) }
+		if slices.ContainsFunc(existing, hasEntry) {
 			t.env.Outf("Acl (pattern=%s, entry=%s) already exists.\n", rules.aclPattern, e)
 			continue
 		}
@@ -150,7 +149,7 @@ func (t *aclTool) addTo(rules aclRules) error {
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, e := range missing {
 		creation := kmsg.NewCreateACLsRequestCreation()
-		creation.ResourceType, creation.ResourceName, creation.ResourcePatternType = rules.kind, rules.name, rules.pattern
+		creation.ResourceType, creation.ResourceName, creation.ResourcePatternType = rules.resourceType, rules.name, rules.patternType
 		creation.Principal = e.principal
 		creation.Host = e.host
 		creation.Operation = kmsg.ACLOperation(e.operation)
@@ -210,7 +209,7 @@ func (t *aclTool) removeFrom(rules aclRules) error {
 	req := kmsg.NewPtrDeleteACLsRequest()
 	addFilter := func() *kmsg.DeleteACLsRequestFilter {
 		f := kmsg.NewDeleteACLsRequestFilter()
-		f.ResourceType, f.ResourceName, f.ResourcePatternType = rules.kind, &rules.name, rules.pattern
+		f.ResourceType, f.ResourceName, f.ResourcePatternType = rules.resourceType, &rules.name, rules.patternType
 		f.Operation, f.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 		req.Filters = append(req.Filters, f)
 		return &req.Filters[len(req.Filters)-1]
@@ -267,22 +266,30 @@ func (t *aclTool) listRules() error {
 	}
 
 	if len(principals) == 0 {
-		t.print(all, "")
+		t.print(all)
 		return nil
 	}
 	for _, p := range principals {
 		t.env.Outln("ACLs for principal `" + p + "`")
-		t.print(all, p)
+		t.print(ofPrincipal(all, p))
 	}
 	return nil
 }
 
-// print lists the entries of one principal, or of all principals if principal is empty.
-func (t *aclTool) print(all []aclRules, principal string) {
+// ofPrincipal returns a copy of the rules without the entries of other principals.
+func ofPrincipal(all []aclRules, principal string) []aclRules {
+	own := slices.Clone(all)
+	for i, r := range all {
+		own[i].entries = slices.DeleteFunc(slices.Clone(r.entries), func(e aclEntry) bool { return e.principal != principal })
+	}
+	return own
+}
+
+// print lists the entries of each resource that has any.
+func (t *aclTool) print(all []aclRules) {
 	for _, r := range all {
-		entries := slices.DeleteFunc(slices.Clone(r.entries), func(e aclEntry) bool { return principal != "" && e.principal != principal })
-		if len(entries) > 0 {
-			t.env.Outf("Current ACLs for resource `%s`:\n%s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(entries))
+		if len(r.entries) > 0 {
+			t.env.Outf("Current ACLs for resource `%s`:\n%s\n\n", t.env.Cell(r.aclPattern.String()), t.joinACLs(r.entries))
 		}
 	}
 }
@@ -293,7 +300,7 @@ func (t *aclTool) describe(pattern *aclPattern) ([]aclRules, error) {
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 	if pattern != nil {
-		req.ResourceType, req.ResourceName, req.ResourcePatternType = pattern.kind, &pattern.name, pattern.pattern
+		req.ResourceType, req.ResourceName, req.ResourcePatternType = pattern.resourceType, &pattern.name, pattern.patternType
 	}
 
 	resp, err := adminclient.Call[*kmsg.DescribeACLsResponse](t.admin, "describeAcls", req)
@@ -308,14 +315,16 @@ func (t *aclTool) describe(pattern *aclPattern) ([]aclRules, error) {
 	for _, r := range resp.Resources {
 		rules := aclRules{aclPattern: aclPattern{r.ResourceType, r.ResourceName, r.ResourcePatternType}}
 		for _, a := range r.ACLs {
-			rules.entries = append(rules.entries, aclEntry{a.Principal, a.Host, aclOperation(a.Operation), a.PermissionType})
+			rules.entries = append(rules.entries, aclEntry{
+				principal: a.Principal, host: a.Host, operation: aclOperation(a.Operation), permission: a.PermissionType,
+			})
 		}
 		slices.SortFunc(rules.entries, compareACLs)
 		all = append(all, rules)
 	}
 
 	slices.SortFunc(all, func(a, b aclRules) int {
-		return cmp.Or(cmp.Compare(a.kind, b.kind), strings.Compare(a.name, b.name), cmp.Compare(a.pattern, b.pattern))
+		return cmp.Or(cmp.Compare(a.resourceType, b.resourceType), strings.Compare(a.name, b.name), cmp.Compare(a.patternType, b.patternType))
 	})
 	return all, nil
 }

@@ -13,16 +13,16 @@ import (
 
 // aclPattern is a resource pattern, which selects the resources that ACLs apply to.
 type aclPattern struct {
-	kind    kmsg.ACLResourceType
-	name    string
-	pattern kmsg.ACLResourcePatternType
+	resourceType kmsg.ACLResourceType
+	name         string
+	patternType  kmsg.ACLResourcePatternType
 }
 
 var clusterPattern = aclPattern{kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral}
 
 // String formats the pattern like Java's ResourcePattern.toString.
 func (p aclPattern) String() string {
-	return fmt.Sprintf("ResourcePattern(resourceType=%s, name=%s, patternType=%s)", p.kind, p.name, p.pattern)
+	return fmt.Sprintf("ResourcePattern(resourceType=%s, name=%s, patternType=%s)", p.resourceType, p.name, p.patternType)
 }
 
 // aclEntry allows or denies an operation for a principal and host.

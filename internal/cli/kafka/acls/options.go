@@ -128,6 +128,8 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 		}
 	}
 
+	hasConsumerResources := has(o.topic) && has(o.group)
+	hasProducerResources := has(o.cluster) || has(o.transactionalID)
 	switch {
 	case has(o.principal) && !has(o.list):
 		return joptsimple.Usage("The --principal option is only available if --list is set")
@@ -135,7 +137,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 		return joptsimple.Usage("With --producer you must specify a --topic")
 	case has(o.idempotent) && !has(o.producer):
 		return joptsimple.Usage("The --idempotent option is only available if --producer is set")
-	case has(o.consumer) && (!has(o.topic) || !has(o.group) || (!has(o.producer) && (has(o.cluster) || has(o.transactionalID)))):
+	case has(o.consumer) && (!hasConsumerResources || (hasProducerResources && !has(o.producer))):
 		return joptsimple.Usage("With --consumer you must specify a --topic and a --group and no --cluster or " +
 			"--transactional-id option should be specified.")
 	}
@@ -144,7 +146,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 
 // patterns returns the resource patterns that the options select. If required is true, selecting none is an error.
 func (o *aclOptions) patterns(required bool) ([]aclPattern, error) {
-	patternType, err := o.pattern()
+	patternType, err := o.givenPatternType()
 	if err != nil {
 		return nil, err
 	}
@@ -178,8 +180,8 @@ func (o *aclOptions) patterns(required bool) ([]aclPattern, error) {
 	return all, nil
 }
 
-// pattern returns the value of --resource-pattern-type.
-func (o *aclOptions) pattern() (kmsg.ACLResourcePatternType, error) {
+// givenPatternType returns the value of --resource-pattern-type.
+func (o *aclOptions) givenPatternType() (kmsg.ACLResourcePatternType, error) {
 	text, err := o.set.Value(o.patternType)
 	if err != nil {
 		return 0, err
@@ -231,7 +233,10 @@ func (o *aclOptions) entries(operations ...aclOperation) ([]aclEntry, error) {
 	for _, side := range []struct {
 		principals, hosts *joptsimple.Option
 		permission        kmsg.ACLPermissionType
-	}{{o.allowed, o.allowHost, kmsg.ACLPermissionTypeAllow}, {o.denied, o.denyHost, kmsg.ACLPermissionTypeDeny}} {
+	}{
+		{o.allowed, o.allowHost, kmsg.ACLPermissionTypeAllow},
+		{o.denied, o.denyHost, kmsg.ACLPermissionTypeDeny},
+	} {
 		principals, err := o.principals(side.principals)
 		if err != nil {
 			return nil, err
@@ -278,7 +283,7 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 		switch {
 		case !o.set.Has(o.producer) && !o.set.Has(o.consumer):
 			operations = o.operations()
-		case pattern.kind == kmsg.ACLResourceTypeTopic:
+		case pattern.resourceType == kmsg.ACLResourceTypeTopic:
 			if o.set.Has(o.producer) {
 				operations = append(operations, aclWrite, aclDescribe, aclCreate)
 			}
@@ -288,11 +293,11 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 					operations = append(operations, aclDescribe)
 				}
 			}
-		case pattern.kind == kmsg.ACLResourceTypeTransactionalId && o.set.Has(o.producer):
+		case pattern.resourceType == kmsg.ACLResourceTypeTransactionalId && o.set.Has(o.producer):
 			operations = []aclOperation{aclWrite, aclDescribe}
 		case pattern == clusterPattern && o.set.Has(o.idempotent):
 			operations = []aclOperation{aclIdempotentWrite}
-		case pattern.kind == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
+		case pattern.resourceType == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
 			operations = []aclOperation{aclRead}
 		default:
 			continue // neither role needs an ACL on this resource
@@ -303,8 +308,8 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 			return nil, err
 		}
 		for _, e := range entries {
-			if valid := aclOperationsOf(pattern.kind); !slices.Contains(valid, e.operation) {
-				return nil, joptsimple.Usage("ResourceType %s only supports operations %s", pattern.kind, joinACLOperations(valid))
+			if valid := aclOperationsOf(pattern.resourceType); !slices.Contains(valid, e.operation) {
+				return nil, joptsimple.Usage("ResourceType %s only supports operations %s", pattern.resourceType, joinACLOperations(valid))
 			}
 		}
 		all = append(all, aclRules{pattern, entries})

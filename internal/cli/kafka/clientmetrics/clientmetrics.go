@@ -109,7 +109,8 @@ func (t *tool) alterSubscription(name string) error {
 	for key, o := range map[string]*joptsimple.Option{"interval.ms": t.interval, "match": t.match, "metrics": t.metrics} {
 		if t.set.Has(o) {
 			// An option can be repeated, and each value is a list. They are merged into one list without empty items.
-			values[key] = strings.Join(strings.FieldsFunc(strings.Join(t.set.All(o), ","), func(r rune) bool { return r == ',' }), ",")
+			items := strings.FieldsFunc(strings.Join(t.set.All(o), ","), func(r rune) bool { return r == ',' })
+			values[key] = strings.Join(items, ",")
 		}
 	}
 	if err := t.setConfigs(name, values); err != nil {
@@ -160,7 +161,8 @@ func (t *tool) describeSubscriptions(names ...string) error {
 		values := map[string]*string{}
 		var keys []string
 		for _, e := range entries {
-			keys, values[e.Name] = append(keys, e.Name), e.Value
+			keys = append(keys, e.Name)
+			values[e.Name] = e.Value
 		}
 		java.InHashOrder(keys)
 		for _, key := range keys {

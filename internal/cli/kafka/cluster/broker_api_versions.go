@@ -69,8 +69,9 @@ func nodesFromMetadata(c *connection.Client, seeds []string) ([]adminclient.Node
 	for i, seed := range c.SeedBrokers() {
 		resp, err := seed.Request(context.Background(), kmsg.NewPtrMetadataRequest())
 		if err != nil {
+			address := strings.TrimSpace(seeds[min(i, len(seeds)-1)])
 			// Java's clients give the bootstrap servers the node IDs -1, -2 and so on.
-			tried = append(tried, fmt.Sprintf("%s (id: %d rack: null isFenced: false)", strings.TrimSpace(seeds[min(i, len(seeds)-1)]), -1-i))
+			tried = append(tried, fmt.Sprintf("%s (id: %d rack: null isFenced: false)", address, -1-i))
 			continue
 		}
 

@@ -111,7 +111,7 @@ func (t *clusterTool) unregister() error {
 
 	switch err := send(admin, id); {
 	case err == nil:
-		t.env.Outf("%s %d is no longer registered.\n", capital(kind), id)
+		t.env.Outf("%s %d is no longer registered.\n", capitalize(kind), id)
 		return nil
 	case adminclient.IsUnsupported(err):
 		t.env.Outln("The target cluster does not support the " + kind + " unregistration API.")

@@ -74,7 +74,7 @@ func (p *clusterArgs) props(env *process.Env, given *argparse.Result) (connectio
 	return connection.LoadProps(path)
 }
 
-func capital(word string) string { return strings.ToUpper(word[:1]) + word[1:] }
+func capitalize(word string) string { return strings.ToUpper(word[:1]) + word[1:] }
 
 // Subcommands returns the subcommands of kafka-cluster.
 func Subcommands() []*argparse.Parser { return newClusterArgs().Subcommands }

@@ -67,13 +67,13 @@ func (t *featureTool) run() error {
 	case t.args.disable:
 		return t.disable()
 	case t.args.mapping:
-		return printVersionMapping(t.env, last(t.given.Given(t.args.release)))
+		return printVersionMapping(t.env, lastValue(t.given.Given(t.args.release)))
 	}
 	return t.dependencies()
 }
 
-// last returns the final value of a repeated option, or "" if there is none.
-func last(values []string) string {
+// lastValue returns the final value of a repeated option, or "" if there is none.
+func lastValue(values []string) string {
 	if len(values) == 0 {
 		return ""
 	}

@@ -31,7 +31,8 @@ func (t *featureTool) downgradeType() int8 {
 
 // change implements the upgrade and downgrade subcommands.
 func (t *featureTool) change(verb string, upgradeType int8) error {
-	metadataVersion, release := last(t.given.Given(t.args.metadata)), last(t.given.Given(t.args.release))
+	metadataVersion := lastValue(t.given.Given(t.args.metadata))
+	release := lastValue(t.given.Given(t.args.release))
 	wanted := t.given.Given(t.args.feature)
 	levels := map[string]int16{}
 
@@ -119,7 +120,8 @@ func (t *featureTool) update(verb string, upgradeType int8, levels map[string]in
 		if dryRun {
 			could, done = "Can not ", " can be "
 		}
-		what, past := fmt.Sprintf("%s %s to %d", verb, name, levels[name]), fmt.Sprintf("%sd to %d.", verb, levels[name])
+		what := fmt.Sprintf("%s %s to %d", verb, name, levels[name])
+		past := fmt.Sprintf("%sd to %d.", verb, levels[name])
 		if verb == "disable" {
 			what, past = "disable "+name, "disabled."
 		}

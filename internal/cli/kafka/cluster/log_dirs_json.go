@@ -19,10 +19,10 @@ func logDirsJSON(brokers []int32, dirs map[int32][]kmsg.DescribeLogDirsResponseD
 	var b strings.Builder
 	b.WriteString(`{"brokers":[`)
 	for i, id := range brokers {
-		comma(&b, i)
+		writeComma(&b, i)
 		fmt.Fprintf(&b, `{"broker":%d,"logDirs":[`, id)
 		for j, dir := range dirs[id] {
-			comma(&b, j)
+			writeComma(&b, j)
 			writeLogDir(&b, dir, topics)
 		}
 		b.WriteString("]}")
@@ -50,7 +50,7 @@ func writeLogDir(b *strings.Builder, dir kmsg.DescribeLogDirsResponseDir, topics
 
 	b.WriteString(`{"partitions":[`)
 	for i, e := range entries {
-		comma(b, i)
+		writeComma(b, i)
 		fmt.Fprintf(b, `{"partition":%s,"size":%d,"offsetLag":%d,"isFuture":%t}`, adminclient.JSON(e.tp.String()), e.p.Size, e.p.OffsetLag,
 			e.p.IsFuture)
 	}
@@ -65,8 +65,8 @@ func errorClassJSON(code int16) string {
 	return adminclient.JSON(java.ErrorsPackage + java.ExceptionOfCode(wire.ErrorCode(code)))
 }
 
-// comma writes the separator before the element at index i of a list.
-func comma(b *strings.Builder, i int) {
+// writeComma writes the separator before the element at index i of a list.
+func writeComma(b *strings.Builder, i int) {
 	if i > 0 {
 		b.WriteByte(',')
 	}

@@ -53,9 +53,13 @@ func (t *quorumTool) changeVoter(id int32, directory wire.UUID, add bool, send f
 	// observed reports whether the quorum shows the node as a voter or, for false, as no voter. A failed query confirms neither.
 	observed := func(voter bool) bool {
 		q, err := t.admin.WithTimeout(probeTimeout).DescribeQuorum()
-		return err == nil && voter == slices.ContainsFunc(q.CurrentVoters, func(v adminclient.QuorumReplica) bool {
+		if err != nil {
+			return false
+		}
+		isVoter := slices.ContainsFunc(q.CurrentVoters, func(v adminclient.QuorumReplica) bool {
 			return v.ReplicaID == id && v.ReplicaDirectoryID == directory
 		})
+		return isVoter == voter
 	}
 
 	// Once the old state has been seen, the new one proves that the change was made, even if the request has failed.
@@ -82,7 +86,7 @@ func (t *quorumTool) unregister(id int32) error {
 	})
 }
 
-// repeat calls try until it succeeds, fails with an error that is not inconclusive, or the client's timeout expires.
+// repeat calls try until it succeeds, fails with a conclusive error, or the client's timeout expires.
 func (t *quorumTool) repeat(try func(*adminclient.Client) error) error {
 	deadline := time.Now().Add(t.admin.Timeout)
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
@@ -90,7 +94,7 @@ func (t *quorumTool) repeat(try func(*adminclient.Client) error) error {
 
 	for {
 		err := try(t.admin.WithTimeout(time.Until(deadline)))
-		if !unanswered(err) || sched.Sleep(ctx, repeatPause) != nil {
+		if !inconclusive(err) || sched.Sleep(ctx, repeatPause) != nil {
 			return err
 		}
 
@@ -103,9 +107,14 @@ func (t *quorumTool) repeat(try func(*adminclient.Client) error) error {
 	}
 }
 
-// unanswered reports whether err leaves open what the active controller has decided.
-func unanswered(err error) bool {
+// inconclusive reports whether err leaves open what the active controller has decided.
+func inconclusive(err error) bool {
 	var e *java.Exception
-	return errors.As(err, &e) && (e.Class == java.ErrorsPackage+"DisconnectException" ||
-		e.Code == wire.NotLeaderOrFollower || e.Code == wire.NotController || e.Code == wire.RequestTimedOut)
+	if !errors.As(err, &e) {
+		return false
+	}
+
+	disconnected := e.Class == java.ErrorsPackage+"DisconnectException"
+	notActive := e.Code == wire.NotLeaderOrFollower || e.Code == wire.NotController
+	return disconnected || notActive || e.Code == wire.RequestTimedOut
 }

@@ -40,9 +40,14 @@ func (t *quorumTool) describeStatus() error {
 		name  string
 		value any
 	}{
-		{"ClusterId:", clusterID}, {"LeaderId:", quorum.LeaderID}, {"LeaderEpoch:", quorum.LeaderEpoch}, {"HighWatermark:", quorum.HighWatermark},
-		{"MaxFollowerLag:", quorum.Leader.LogEndOffset - slowest.LogEndOffset}, {"MaxFollowerLagTimeMs:", lagMs},
-		{"CurrentVoters:", replicasText(quorum, quorum.CurrentVoters)}, {"CurrentObservers:", replicasText(quorum, quorum.Observers)},
+		{"ClusterId:", clusterID},
+		{"LeaderId:", quorum.LeaderID},
+		{"LeaderEpoch:", quorum.LeaderEpoch},
+		{"HighWatermark:", quorum.HighWatermark},
+		{"MaxFollowerLag:", quorum.Leader.LogEndOffset - slowest.LogEndOffset},
+		{"MaxFollowerLagTimeMs:", lagMs},
+		{"CurrentVoters:", replicasText(quorum, quorum.CurrentVoters)},
+		{"CurrentObservers:", replicasText(quorum, quorum.Observers)},
 	} {
 		t.env.Outf("%-24s%v\n", line.name, line.value)
 	}
@@ -91,9 +96,13 @@ func (t *quorumTool) describeReplication() error {
 			return err
 		}
 		caughtUp, err := t.timestamp(r.LastCaughtUpTimestamp, "last caught up")
+		if err != nil {
+			return err
+		}
+
 		rows = append(rows, []string{fmt.Sprint(r.ReplicaID), wire.UUID(r.ReplicaDirectoryID).String(), fmt.Sprint(r.LogEndOffset),
 			fmt.Sprint(quorum.Leader.LogEndOffset - r.LogEndOffset), fetched, caughtUp, status})
-		return err
+		return nil
 	}
 
 	if err := addRow(*quorum.Leader, "Leader"); err != nil {

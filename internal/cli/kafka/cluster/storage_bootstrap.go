@@ -20,7 +20,7 @@ const bootstrapName = "bootstrap.checkpoint"
 // writeBootstrap writes the requested feature levels and SCRAM credentials as a batch of
 // metadata records.
 func (p *formatPlan) writeBootstrap(dir string) error {
-	records := []wire.Record{&wire.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: p.metadata}}
+	records := []wire.Record{&wire.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: p.metadataVersion}}
 	for _, f := range features() {
 		// kraft.version is stored with the quorum's voters, not in the metadata.
 		if level := p.levels[f.Name]; level > 0 && f.Name != "kraft.version" {
@@ -48,7 +48,7 @@ func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 	voters := slices.SortedFunc(maps.Values(p.voters), func(a, b wire.VotersRecordVoter) int {
 		return cmp.Compare(a.VoterId, b.VoterId)
 	})
-	if p.alone {
+	if p.standalone {
 		host := listener.Host
 		if host == "" {
 			var err error
@@ -56,7 +56,8 @@ func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 				return fmt.Errorf("the listener %s needs a host name to advertise: %w", listener.Name, err)
 			}
 		}
-		voters = []wire.VotersRecordVoter{initialVoter(p.static.NodeID(), id, wire.VotersRecordEndpoint{Host: host, Port: uint16(listener.Port)})}
+		endpoint := wire.VotersRecordEndpoint{Host: host, Port: uint16(listener.Port)}
+		voters = []wire.VotersRecordVoter{initialVoter(p.static.NodeID(), id, endpoint)}
 	}
 
 	for i := range voters {

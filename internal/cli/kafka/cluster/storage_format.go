@@ -21,16 +21,16 @@ import (
 type formatPlan struct {
 	static          *config.Static
 	clusterID       string
-	metadata        int16            // level of metadata.version
+	metadataVersion int16            // level of metadata.version
 	levels          map[string]int16 // levels of the other features
 	levelGiven      bool             // a level was given on the command line
 	scram           []*wire.UserScramCredentialRecord
 	metadataDirKind string    // description of the metadata directory in the output
 	dirID           wire.UUID // ID of the metadata directory from --initial-controllers; if zero, a random one is used
-	// voters are the initial controllers of a dynamic quorum. alone means that this node is the
+	// voters are the initial controllers of a dynamic quorum. standalone means that this node is the
 	// only one.
-	voters map[int32]wire.VotersRecordVoter
-	alone  bool
+	voters     map[int32]wire.VotersRecordVoter
+	standalone bool
 }
 
 // runFormat runs the subcommand "format".
@@ -63,7 +63,7 @@ func (s *storageArgs) runFormat(env *process.Env, given *argparse.Result) error 
 			}
 		}
 
-		env.Outf("Formatting %s %s with metadata.version %s.\n", kind, dir, releaseOf(plan.metadata))
+		env.Outf("Formatting %s %s with metadata.version %s.\n", kind, dir, releaseOf(plan.metadataVersion))
 		if err := plan.write(dir, id); err != nil {
 			return err
 		}
@@ -107,26 +107,31 @@ func (s *storageArgs) formatPlan(given *argparse.Result) (*formatPlan, error) {
 func (s *storageArgs) readQuorum(given *argparse.Result, plan *formatPlan) error {
 	isController := plan.static.HasRole(config.RoleController)
 	hasStaticVoters := len(plan.static.Voters()) > 0
+	needsQuorumOption := isController && !hasStaticVoters && !plan.static.IsStandalone()
+	hasQuorumOption := given.Has(s.standalone) || given.Has(s.controllers) || given.Has(s.noControllers)
+
 	switch {
 	case given.Has(s.standalone) && !isController:
 		return formatError("You can only use --standalone on a controller.")
 	case hasStaticVoters && (given.Has(s.standalone) || given.Has(s.controllers)):
 		return formatError("You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. " +
 			"If you want to use dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.")
-	case !hasStaticVoters && !plan.static.IsStandalone() && isController &&
-		!given.Has(s.standalone) && !given.Has(s.controllers) && !given.Has(s.noControllers):
+	case needsQuorumOption && !hasQuorumOption:
 		return formatError("Because controller.quorum.voters is not set on this controller, you must specify one of the following: " +
 			"--standalone, --initial-controllers, or --no-initial-controllers.")
 	case given.Has(s.standalone):
-		plan.metadataDirKind, plan.alone = "dynamic metadata voter directory", true
+		plan.metadataDirKind = "dynamic metadata voter directory"
+		plan.standalone = true
 	case given.Has(s.controllers):
 		voters, err := parseInitialControllers(given.Value(s.controllers))
 		if err != nil {
 			return err
 		}
-		plan.metadataDirKind, plan.voters = "dynamic metadata directory", voters
+		plan.metadataDirKind = "dynamic metadata directory"
+		plan.voters = voters
 		if me, isVoter := voters[plan.static.NodeID()]; isVoter {
-			plan.metadataDirKind, plan.dirID = "dynamic metadata voter directory", me.VoterDirectoryId
+			plan.metadataDirKind = "dynamic metadata voter directory"
+			plan.dirID = me.VoterDirectoryId
 		}
 	}
 	return nil
@@ -134,13 +139,13 @@ func (s *storageArgs) readQuorum(given *argparse.Result, plan *formatPlan) error
 
 // readLevels parses --release-version and --feature.
 func (s *storageArgs) readLevels(given *argparse.Result, plan *formatPlan) error {
-	plan.metadata = metadata.LastMetadataVersion
+	plan.metadataVersion = metadata.LastMetadataVersion
 	if given.Has(s.release) {
 		level, err := parseRelease(given.Value(s.release), false)
 		if err != nil {
 			return err
 		}
-		plan.metadata = level
+		plan.metadataVersion = level
 		plan.levelGiven = true
 	}
 
@@ -165,7 +170,7 @@ func (s *storageArgs) readLevels(given *argparse.Result, plan *formatPlan) error
 		if releaseOf(level) == "" {
 			return formatError(fmt.Sprintf("Unknown metadata.version %d", level))
 		}
-		plan.metadata = level
+		plan.metadataVersion = level
 		delete(levels, "metadata.version")
 	}
 	return plan.setLevels(levels)
@@ -174,7 +179,7 @@ func (s *storageArgs) readLevels(given *argparse.Result, plan *formatPlan) error
 // setLevels sets each feature to its given level, or else to its default for the plan's metadata.version.
 func (p *formatPlan) setLevels(given map[string]int16) error {
 	for _, f := range features() {
-		p.levels[f.Name] = f.DefaultLevel(p.metadata)
+		p.levels[f.Name] = f.DefaultLevel(p.metadataVersion)
 	}
 
 	for name, level := range given {
@@ -189,7 +194,7 @@ func (p *formatPlan) setLevels(given map[string]int16) error {
 			return formatError("Unsupported feature: " + name + ". Supported features are: " + strings.Join(names, ", "))
 		case level < 0 || level > f.Max:
 			return formatError(fmt.Sprintf("No feature:%s with feature level %d", name, level))
-		case level > 0 && f.Needs > p.metadata:
+		case level > 0 && f.Needs > p.metadataVersion:
 			return formatError(fmt.Sprintf("%s could not be set to %d because it depends on metadata.version level %d", name, level, f.Needs))
 		}
 		p.levels[name] = level
@@ -246,7 +251,7 @@ func (p *formatPlan) write(dir string, id wire.UUID) error {
 			return err
 		}
 	}
-	if dir == p.static.MetadataLogDir() && (p.alone || len(p.voters) > 0) {
+	if dir == p.static.MetadataLogDir() && (p.standalone || len(p.voters) > 0) {
 		if err := p.writeVoters(dir, id); err != nil {
 			return err
 		}

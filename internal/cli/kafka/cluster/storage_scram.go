@@ -43,9 +43,9 @@ func parseScram(text string) (*wire.UserScramCredentialRecord, error) {
 	var mechanism scramMechanism
 	switch name {
 	case "SCRAM-SHA-256":
-		mechanism = scramMechanism{1, "SCRAM_SHA_256", sha256.New}
+		mechanism = scramMechanism{number: 1, name: "SCRAM_SHA_256", hash: sha256.New}
 	case "SCRAM-SHA-512":
-		mechanism = scramMechanism{2, "SCRAM_SHA_512", sha512.New}
+		mechanism = scramMechanism{number: 2, name: "SCRAM_SHA_512", hash: sha512.New}
 	default:
 		return nil, formatError("The add-scram mechanism " + name + " is not supported.")
 	}

@@ -40,7 +40,7 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 	if err != nil {
 		return nil, err
 	}
-	req := &configsRequest{o.givenTypes(), names}
+	req := &configsRequest{types: o.givenTypes(), names: names}
 	if o.set.Has(o.bootstrap) && o.set.Has(o.controller) {
 		return nil, java.IllegalArgument("Only one of --bootstrap-server or --bootstrap-controller can be specified")
 	}

@@ -120,9 +120,9 @@ func (t *configsTool) Close() {
 	}
 }
 
-// forBrokersOnly returns an error if the tool is connected to controllers, which do not
+// requireBrokers returns an error if the tool is connected to controllers, which do not
 // support the call.
-func (t *configsTool) forBrokersOnly() error {
+func (t *configsTool) requireBrokers() error {
 	if t.quorum == nil {
 		return nil
 	}

@@ -72,7 +72,7 @@ func (t *configsTool) exists(entityType, name string) (bool, error) {
 func (t *configsTool) allEntities(entityType string) ([]string, error) {
 	switch entityType {
 	case entityTopics:
-		if err := t.forBrokersOnly(); err != nil {
+		if err := t.requireBrokers(); err != nil {
 			return nil, err
 		}
 		return t.admin.TopicNames()
@@ -97,11 +97,15 @@ func (t *configsTool) allEntities(entityType string) ([]string, error) {
 	}
 
 	groups, err := t.admin.ListGroups()
+	if err != nil {
+		return nil, err
+	}
+
 	for _, g := range groups {
 		names = append(names, g.ID)
 	}
 	slices.Sort(names)
-	return slices.Compact(names), err
+	return slices.Compact(names), nil
 }
 
 func (t *configsTool) nodes() (*adminclient.Cluster, error) {
@@ -113,7 +117,7 @@ func (t *configsTool) nodes() (*adminclient.Cluster, error) {
 
 // configResources returns the sorted names of the config resources of one type.
 func (t *configsTool) configResources(kind kmsg.ConfigResourceType) ([]string, error) {
-	if err := t.forBrokersOnly(); err != nil {
+	if err := t.requireBrokers(); err != nil {
 		return nil, err
 	}
 	req := kmsg.NewPtrListConfigResourcesRequest()
@@ -200,7 +204,7 @@ func (t *configsTool) nodeOf(entityType, entity string) (*adminclient.Client, er
 		return t.admin, nil
 	}
 	if entityType != entityBrokers && entityType != entityLoggers {
-		return nil, java.ExecutionFailed(t.forBrokersOnly())
+		return nil, java.ExecutionFailed(t.requireBrokers())
 	}
 
 	if entity == "" {

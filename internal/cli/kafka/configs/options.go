@@ -166,9 +166,13 @@ func knownConfigs() string {
 		}
 		return text
 	}
-	return "For entity-type 'topics': \n" + adminclient.TopicConfigNames() + "\n" + section(entityBrokers, broker) +
-		section(entityUsers, append(scramNames(), clientQuotas()...)) + section(entityClients, clientQuotas()) +
-		section(entityIPs, ipQuotas()) + section(entityClientMetrics, metrics) + section(entityGroups, group) +
+	return "For entity-type 'topics': \n" + adminclient.TopicConfigNames() + "\n" +
+		section(entityBrokers, broker) +
+		section(entityUsers, append(scramNames(), clientQuotas()...)) +
+		section(entityClients, clientQuotas()) +
+		section(entityIPs, ipQuotas()) +
+		section(entityClientMetrics, metrics) +
+		section(entityGroups, group) +
 		"Entity types 'users' and 'clients' may be specified together to update config for clients of a specific user."
 }
 

@@ -23,7 +23,7 @@ func quotaEntity(entityType string) string {
 
 // quotas returns the quotas of the entities that have exactly the given types. A type without a name matches any name.
 func (t *configsTool) quotas() ([]kmsg.DescribeClientQuotasResponseEntry, error) {
-	if err := t.forBrokersOnly(); err != nil {
+	if err := t.requireBrokers(); err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
 

@@ -65,11 +65,12 @@ func scramUpsertion(user, mechanism, value string) (upsertion kmsg.AlterUserSCRA
 	if match == nil {
 		return upsertion, java.IllegalArgument("Invalid credential property " + strings.ReplaceAll(mechanism, "-", "_") + "=" + value)
 	}
+	iterationsText, password := match[1], match[2]
 
 	iterations := minScramIterations
-	if match[1] != "" && match[1] != "-1" {
-		if iterations, err = strconv.Atoi(match[1]); err != nil {
-			return upsertion, java.NumberFormat(match[1])
+	if iterationsText != "" && iterationsText != "-1" {
+		if iterations, err = strconv.Atoi(iterationsText); err != nil {
+			return upsertion, java.NumberFormat(iterationsText)
 		}
 	}
 	if iterations < minScramIterations {
@@ -77,7 +78,7 @@ func scramUpsertion(user, mechanism, value string) (upsertion kmsg.AlterUserSCRA
 			iterations, minScramIterations, mechanism))
 	}
 
-	if match[2] == "" { // an empty password would let anyone authenticate
+	if password == "" { // an empty password would let anyone authenticate
 		return upsertion, java.ExecutionFailed(&java.Exception{
 			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
 		})
@@ -88,9 +89,9 @@ func scramUpsertion(user, mechanism, value string) (upsertion kmsg.AlterUserSCRA
 	upsertion.Salt = make([]byte, scramSaltBytes)
 	_, _ = rand.Read(upsertion.Salt) // crypto/rand.Read never returns an error
 	if mechanism == "SCRAM-SHA-256" {
-		upsertion.SaltedPassword, err = pbkdf2.Key(sha256.New, match[2], upsertion.Salt, iterations, sha256.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha256.New, password, upsertion.Salt, iterations, sha256.Size)
 	} else {
-		upsertion.SaltedPassword, err = pbkdf2.Key(sha512.New, match[2], upsertion.Salt, iterations, sha512.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha512.New, password, upsertion.Salt, iterations, sha512.Size)
 	}
 	return upsertion, err
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// groupLog decodes a record of the group coordinator's log. The logs of the three coordinators differ only in their
+// parseGroupRecord decodes a record of the group coordinator's log. The logs of the three coordinators differ only in their
 // record types.
-func groupLog(r *batch.Record) (recordText, error) {
+func parseGroupRecord(r *batch.Record) (recordText, error) {
 	return coordinatorRecord(r, wire.DecodeGroupRecordKey, wire.DecodeGroupRecordValue)
 }
 
-func transactionLog(r *batch.Record) (recordText, error) {
+func parseTransactionRecord(r *batch.Record) (recordText, error) {
 	return coordinatorRecord(r, wire.DecodeTransactionRecordKey, wire.DecodeTransactionRecordValue)
 }
 
-func shareLog(r *batch.Record) (recordText, error) {
+func parseShareRecord(r *batch.Record) (recordText, error) {
 	return coordinatorRecord(r, wire.DecodeShareRecordKey, wire.DecodeShareRecordValue)
 }
 

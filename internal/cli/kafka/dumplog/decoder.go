@@ -17,10 +17,8 @@ type textDecoder func([]byte) (string, error)
 // accepted.
 func decoderOf(class string) (textDecoder, error) {
 	name := class[strings.LastIndexByte(class, '.')+1:]
-	switch strings.TrimSuffix(class, name) {
-	case "org.apache.kafka.tools.api.", "kafka.serializer.":
-	default:
-		name = ""
+	if pkg := strings.TrimSuffix(class, name); pkg != "org.apache.kafka.tools.api." && pkg != "kafka.serializer." {
+		name = "" // not a built-in class
 	}
 
 	switch name {
@@ -41,8 +39,8 @@ func decoderOf(class string) (textDecoder, error) {
 func numberDecoder(size int, number func([]byte) int64) textDecoder {
 	return func(b []byte) (string, error) {
 		if len(b) < size {
-			return "", java.BareException("java.nio.BufferUnderflowException", fmt.Sprintf("Cannot decode a value of %d bytes as a %d-byte "+
-				"number", len(b), size))
+			return "", java.BareException("java.nio.BufferUnderflowException",
+				fmt.Sprintf("Cannot decode a value of %d bytes as a %d-byte number", len(b), size))
 		}
 		return strconv.FormatInt(number(b), 10), nil
 	}

@@ -111,7 +111,7 @@ func (d *dump) dumpIndex(file string) error {
 			return nil
 		}
 
-		last, err := firstLastOffset(segment, position, length)
+		last, err := lastOffsetAt(segment, position, length)
 		if err != nil {
 			return err
 		}
@@ -134,8 +134,8 @@ func (d *dump) reportSanity(file string, err error) error {
 	return err
 }
 
-// firstLastOffset returns the last offset of the batch at a position.
-func firstLastOffset(segment *segmentFile, position, length int64) (int64, error) {
+// lastOffsetAt returns the last offset of the batch at a position.
+func lastOffsetAt(segment *segmentFile, position, length int64) (int64, error) {
 	if position < 0 || position > segment.size {
 		return 0, java.IllegalArgument("Slice from position " + strconv.FormatInt(position, 10) + " exceeds end position of " +
 			segment.file.Name())

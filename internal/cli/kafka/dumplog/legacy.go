@@ -11,6 +11,12 @@ import (
 // Message formats 0 and 1 were used before Kafka 0.11, and old segments may still contain them. In these formats, a
 // "batch" is a single message whose value, if compressed, contains further messages.
 
+// The bits of a message's attributes.
+const (
+	legacyCodecMask     = 7
+	legacyLogAppendTime = 8
+)
+
 // legacyMessage is a message of format 0 or 1.
 type legacyMessage struct {
 	offset     int64
@@ -54,10 +60,10 @@ func parseLegacy(raw []byte) (*legacyMessage, error) {
 
 // legacyTimestamp returns the timestamp of a message, which follows the attributes. Format 0 has none.
 func legacyTimestamp(raw []byte) int64 {
-	if raw[batchMagicAt] == 0 || len(raw) < 26 {
+	if raw[batchMagicAt] == 0 || len(raw) < legacyHeaderSize(1) {
 		return batch.NoTimestamp
 	}
-	return int64(binary.BigEndian.Uint64(raw[18:]))
+	return int64(binary.BigEndian.Uint64(raw[legacyHeaderSize(0):]))
 }
 
 // cutLegacyBytes reads a length-prefixed byte field. A length of -1 means null.
@@ -76,13 +82,13 @@ func cutLegacyBytes(b []byte) (field, rest []byte, ok bool) {
 	return b[:n:n], b[n:], true
 }
 
-func (m *legacyMessage) codec() batch.Codec { return batch.Codec(m.attributes & 7) }
+func (m *legacyMessage) codec() batch.Codec { return batch.Codec(m.attributes & legacyCodecMask) }
 
 func (m *legacyMessage) timestampType() string {
 	switch {
 	case m.magic == 0:
 		return "NoTimestampType"
-	case m.attributes&8 != 0:
+	case m.attributes&legacyLogAppendTime != 0:
 		return "LogAppendTime"
 	}
 	return "CreateTime"
@@ -146,7 +152,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 		if m.magic > 0 {
 			message.offset = m.offset - int64(len(inner)-1-i)
 		}
-		if m.attributes&8 != 0 {
+		if m.attributes&legacyLogAppendTime != 0 {
 			message.timestamp = m.timestamp
 		}
 	}
@@ -154,7 +160,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 }
 
 func (p *recordPrinter) legacyRecord(message *legacyMessage) error {
-	p.follow(message.offset)
+	p.trackOffset(message.offset)
 
 	prefix := " "
 	if p.skipMetadata {
@@ -166,9 +172,8 @@ func (p *recordPrinter) legacyRecord(message *legacyMessage) error {
 	}
 
 	if p.contents {
-		if err := p.recordContents(&batch.Record{
-			Offset: message.offset, Timestamp: message.timestamp, Key: message.key, Value: message.value,
-		}, prefix); err != nil {
+		record := &batch.Record{Offset: message.offset, Timestamp: message.timestamp, Key: message.key, Value: message.value}
+		if err := p.recordContents(record, prefix); err != nil {
 			return err
 		}
 	}

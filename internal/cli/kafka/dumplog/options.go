@@ -95,9 +95,9 @@ func (o *dumpOptions) parse(env *process.Env, args []string) (*dumpRequest, erro
 	return req, nil
 }
 
-// forSegments parses the options that apply only to segments. As in Kafka's tool, they are parsed when the first
+// parseSegmentOptions parses the options that apply only to segments. As in Kafka's tool, they are parsed when the first
 // segment is reached.
-func (d *dump) forSegments() (err error) {
+func (d *dump) parseSegmentOptions() (err error) {
 	if d.parser, err = d.options.recordParser(); err != nil {
 		return err
 	}
@@ -111,15 +111,15 @@ func (d *dump) limited() bool { return d.maxBytes != math.MaxInt32 }
 func (o *dumpOptions) recordParser() (recordParser, error) {
 	switch {
 	case o.set.Has(o.offsets):
-		return groupLog, nil
+		return parseGroupRecord, nil
 	case o.set.Has(o.transactions):
-		return transactionLog, nil
+		return parseTransactionRecord, nil
 	case o.set.Has(o.metadata):
 		return parseMetadataRecord, nil
 	case o.set.Has(o.remoteLog):
 		return parseRemoteLogRecord, nil
 	case o.set.Has(o.shareState):
-		return shareLog, nil
+		return parseShareRecord, nil
 	}
 
 	valueClass, err := o.set.Value(o.valueDecoder)

@@ -34,8 +34,8 @@ func (p *recordPrinter) batchRecords(header *batch.Header, stored *storedBatch) 
 	return nil
 }
 
-// follow records a gap if offset is not consecutive with the previous offset.
-func (p *recordPrinter) follow(offset int64) {
+// trackOffset records a gap if offset is not consecutive with the previous offset.
+func (p *recordPrinter) trackOffset(offset int64) {
 	if offset != p.last+1 {
 		p.gaps.add(p.file, p.last, offset)
 	}
@@ -44,7 +44,7 @@ func (p *recordPrinter) follow(offset int64) {
 
 // record prints the line for one record.
 func (p *recordPrinter) record(header *batch.Header, record *batch.Record) error {
-	p.follow(record.Offset)
+	p.trackOffset(record.Offset)
 
 	prefix := " "
 	if p.skipMetadata {

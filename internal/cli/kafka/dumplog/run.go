@@ -76,14 +76,18 @@ func (d *dump) dumpFile(file string) error {
 func (d *dump) printFindings() {
 	d.indexMismatches.each(descending, func(file string) { d.env.Errln("Mismatches in :" + file) },
 		func(index, log int64) { d.env.Errf("  Index offset: %d, log offset: %d\n", index, log) })
+
 	d.mismatchedTimes.each(fileOrder, func(file string) { d.env.Errln("Found timestamp mismatch in :" + file) },
 		func(index, log int64) { d.env.Errf("  Index timestamp: %d, log timestamp: %d\n", index, log) })
+
 	d.unorderedTimes.each(fileOrder, func(file string) { d.env.Errln("Found out of order timestamp in :" + file) },
 		func(index, before int64) {
 			d.env.Errf("  Index timestamp: %d, Previously indexed timestamp: %d\n", index, before)
 		})
+
 	d.missingOffsets.each(fileOrder, func(file string) { d.env.Errln("The following indexed offsets are not found in :" + file) },
 		func(index, found int64) { d.env.Errf("Indexed offset: %d, found log offset: %d\n", index, found) })
+
 	d.gaps.each(ascending, func(file string) { d.env.Errln("Non-consecutive offsets in " + file) },
 		func(offset, next int64) { d.env.Errf("  %d is followed by %d\n", offset, next) })
 }

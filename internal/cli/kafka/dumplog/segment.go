@@ -14,7 +14,7 @@ import (
 
 // dumpSegment prints the batches of a segment or of a metadata snapshot.
 func (d *dump) dumpSegment(file string) error {
-	err := d.forSegments()
+	err := d.parseSegmentOptions()
 	if err == nil {
 		err = d.printSegmentTitle(file)
 	}
@@ -44,7 +44,7 @@ func (d *dump) dumpSegment(file string) error {
 	}
 
 	// With --max-bytes, the remaining bytes may simply not have been read.
-	if left := segment.size - scan.at; left > 0 && !d.limited() {
+	if left := segment.size - scan.position; left > 0 && !d.limited() {
 		d.env.Outf("Found %d invalid bytes at the end of %s\n", left, filepath.Base(file))
 	}
 	return nil

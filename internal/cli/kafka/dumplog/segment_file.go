@@ -59,9 +59,9 @@ func (b *storedBatch) magic() int8 { return int8(b.raw[batchMagicAt]) }
 
 // batchScan reads the batches in part of a segment.
 type batchScan struct {
-	segment *segmentFile
-	at, end int64
-	buf     []byte
+	segment       *segmentFile
+	position, end int64
+	buf           []byte
 }
 
 // scan reads batches from a position on, and stops before one that does not fit in the given length. A length of math.MaxInt32 or
@@ -71,17 +71,17 @@ func (s *segmentFile) scan(from, length int64) *batchScan {
 	if length < math.MaxInt32 && from+length < end {
 		end = from + length
 	}
-	return &batchScan{segment: s, at: from, end: end}
+	return &batchScan{segment: s, position: from, end: end}
 }
 
 // next returns the next batch or io.EOF. The batch is valid until the next call.
 func (c *batchScan) next() (*storedBatch, error) {
-	if c.at >= c.end-batchPrefixSize {
+	if c.position >= c.end-batchPrefixSize {
 		return nil, io.EOF
 	}
 
 	var prefix [batchPrefixSize]byte
-	if _, err := c.segment.file.ReadAt(prefix[:], c.at); err != nil {
+	if _, err := c.segment.file.ReadAt(prefix[:], c.position); err != nil {
 		return nil, err
 	}
 
@@ -91,7 +91,7 @@ func (c *batchScan) next() (*storedBatch, error) {
 			Text: fmt.Sprintf("Found record size %d smaller than minimum record overhead (%d) in file %s.",
 				size, smallestRecordSize, c.segment.file.Name())}
 	}
-	if c.at > c.end-batchLogOverhead-size {
+	if c.position > c.end-batchLogOverhead-size {
 		return nil, io.EOF // the batch is incomplete, or ends beyond the limit
 	}
 
@@ -99,11 +99,11 @@ func (c *batchScan) next() (*storedBatch, error) {
 	if cap(c.buf) < total {
 		c.buf = make([]byte, total)
 	}
-	b := &storedBatch{c.at, c.buf[:total]}
-	if _, err := c.segment.file.ReadAt(b.raw, c.at); err != nil {
+	b := &storedBatch{c.position, c.buf[:total]}
+	if _, err := c.segment.file.ReadAt(b.raw, c.position); err != nil {
 		return nil, err
 	}
 
-	c.at += int64(total)
+	c.position += int64(total)
 	return b, nil
 }

@@ -86,7 +86,8 @@ func (d *dump) dumpTimeIndex(file string) error {
 			return nil
 		}
 
-		if err := d.checkTimeEntry(file, segment, offsets.lookup(offset), timestamp, offset, previous); err != nil {
+		from := offsets.lookup(offset)
+		if err := d.checkTimeEntry(file, segment, from, timestamp, offset, previous); err != nil {
 			return err
 		}
 

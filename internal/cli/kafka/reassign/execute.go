@@ -16,13 +16,13 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-const existingReassignment = "Cannot execute because there is an existing partition assignment.  Use --additional to override this and " +
-	"create a new partition assignment in addition to the existing one. The --additional flag can also be used to change the throttle by " +
-	"resubmitting the current reassignment."
+const existingReassignmentMessage = "Cannot execute because there is an existing partition assignment.  " +
+	"Use --additional to override this and create a new partition assignment in addition to the existing one. " +
+	"The --additional flag can also be used to change the throttle by resubmitting the current reassignment."
 
 // runExecute starts the reassignments in a file.
 func (t *reassignTool) runExecute() error {
-	plan, err := t.readMoves()
+	plan, err := t.readPlan()
 	if err == nil {
 		err = plan.checkExecutable()
 	}
@@ -35,7 +35,7 @@ func (t *reassignTool) runExecute() error {
 		return err
 	}
 	if len(inProgress) > 0 && !t.set.Has(t.additional) {
-		return process.Terse(existingReassignment)
+		return process.Terse(existingReassignmentMessage)
 	}
 
 	replicas, err := t.currentReplicas(plan)
@@ -52,7 +52,8 @@ func (t *reassignTool) runExecute() error {
 		return err
 	}
 
-	errs, err := alterReassignments(t.admin, plan.replicas, !t.set.Has(t.sameReplicaQty))
+	allowFactorChange := !t.set.Has(t.disallowFactorChange)
+	errs, err := alterReassignments(t.admin, plan.replicas, allowFactorChange)
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (t *reassignTool) runExecute() error {
 
 // currentReplicas returns the current replicas after checking that the brokers and partitions
 // in the file exist.
-func (t *reassignTool) currentReplicas(plan *moves) (map[clusterinfo.TopicPartition][]int32, error) {
+func (t *reassignTool) currentReplicas(plan *reassignmentPlan) (map[clusterinfo.TopicPartition][]int32, error) {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
@@ -128,7 +129,7 @@ func (t *reassignTool) printCurrent(format string, replicas map[clusterinfo.Topi
 	return nil
 }
 
-const retryDirMove = 100 * time.Millisecond
+const dirMoveRetryDelay = 100 * time.Millisecond
 
 // startDirMoves starts the moves between log directories. It retries on brokers that do not host the replica yet.
 func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
@@ -150,13 +151,14 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 			delete(pending, r)
 		}
 
-		if len(pending) > 0 && !t.env.Now().Before(deadline) {
+		if len(pending) == 0 {
+			break
+		}
+		if !t.env.Now().Before(deadline) {
 			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s",
 				plural(len(pending)), joinReplicas(pending)))
 		}
-		if len(pending) > 0 {
-			_ = sched.Sleep(context.Background(), retryDirMove) // it cannot be canceled
-		}
+		_ = sched.Sleep(context.Background(), dirMoveRetryDelay) // it cannot be canceled
 	}
 	return nil
 }
@@ -179,7 +181,7 @@ func joinReplicas(dirs map[partitionReplica]string) string {
 
 // runCancel cancels the in-progress reassignments that are listed in a file.
 func (t *reassignTool) runCancel() error {
-	plan, err := t.readMoves()
+	plan, err := t.readPlan()
 	if err != nil {
 		return err
 	}
@@ -219,7 +221,7 @@ func (t *reassignTool) runCancel() error {
 }
 
 // cancelDirMoves cancels moves between log directories by moving each replica to its current directory.
-func (t *reassignTool) cancelDirMoves(plan *moves) error {
+func (t *reassignTool) cancelDirMoves(plan *reassignmentPlan) error {
 	dirs, err := replicaDirs(t.admin, plan.dirReplicas())
 	if err != nil {
 		return err

@@ -19,9 +19,9 @@ type partitionReplica struct {
 
 func (r partitionReplica) String() string { return fmt.Sprintf("%s-%d", r.TopicPartition, r.broker) }
 
-// moves is the content of a reassignment file: the replicas of each partition, in the order of
+// reassignmentPlan is the content of a reassignment file: the replicas of each partition, in the order of
 // the file, and the log directories that it specifies.
-type moves struct {
+type reassignmentPlan struct {
 	partitions []clusterinfo.TopicPartition
 	replicas   map[clusterinfo.TopicPartition][]int32
 	dirs       map[partitionReplica]string
@@ -62,13 +62,13 @@ func versionedJSON(text string) (java.JSONFields, error) {
 	return fields, nil
 }
 
-func parseMoves(text string) (*moves, error) {
+func parsePlan(text string) (*reassignmentPlan, error) {
 	fields, err := versionedJSON(text)
 	if err != nil {
 		return nil, err
 	}
 
-	plan := &moves{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
+	plan := &reassignmentPlan{replicas: map[clusterinfo.TopicPartition][]int32{}, dirs: map[partitionReplica]string{}}
 	list, set := fields["partitions"]
 	if !set {
 		return plan, nil
@@ -87,7 +87,7 @@ func parseMoves(text string) (*moves, error) {
 }
 
 // add adds an element of the file's list of partitions. If a partition is repeated, its last list of replicas counts.
-func (m *moves) add(item java.JSONValue) error {
+func (p *reassignmentPlan) add(item java.JSONValue) error {
 	tp, err := readTopicPartition(item)
 	if err != nil {
 		return err
@@ -117,39 +117,39 @@ func (m *moves) add(item java.JSONValue) error {
 		}
 		for i, dir := range dirs {
 			if dir != anyLogDir {
-				m.dirs[partitionReplica{tp, replicas[i]}] = dir
+				p.dirs[partitionReplica{tp, replicas[i]}] = dir
 			}
 		}
 	}
 
-	if _, duplicates := m.replicas[tp]; duplicates {
-		m.duplicates = append(m.duplicates, tp.String())
+	if _, seen := p.replicas[tp]; seen {
+		p.duplicates = append(p.duplicates, tp.String())
 	} else {
-		m.partitions = append(m.partitions, tp)
+		p.partitions = append(p.partitions, tp)
 	}
-	m.replicas[tp] = replicas
+	p.replicas[tp] = replicas
 	return nil
 }
 
 // checkExecutable performs the additional validation for --execute.
-func (m *moves) checkExecutable() error {
-	if len(m.partitions) == 0 {
+func (p *reassignmentPlan) checkExecutable() error {
+	if len(p.partitions) == 0 {
 		return adminCommandFailed("Partition reassignment list cannot be empty")
 	}
 
 	var duplicates []string
-	for _, tp := range m.partitions {
-		if len(m.replicas[tp]) == 0 {
+	for _, tp := range p.partitions {
+		if len(p.replicas[tp]) == 0 {
 			return adminCommandFailed("Partition replica list cannot be empty")
 		}
-		if ids := repeated(m.replicas[tp]); len(ids) > 0 {
+		if ids := repeated(p.replicas[tp]); len(ids) > 0 {
 			duplicates = append(duplicates, fmt.Sprintf("%s contains multiple entries for %s", tp, adminclient.JoinIDs(ids, ",")))
 		}
 	}
 
-	if len(m.duplicates) > 0 {
+	if len(p.duplicates) > 0 {
 		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " +
-			strings.Join(slices.Compact(m.duplicates), ","))
+			strings.Join(slices.Compact(p.duplicates), ","))
 	}
 	if len(duplicates) > 0 {
 		return adminCommandFailed("Partition replica lists may not contain duplicate entries: " + strings.Join(duplicates, ". "))
@@ -179,10 +179,10 @@ func assignmentJSON(replicas map[clusterinfo.TopicPartition][]int32, dirs map[pa
 	all := struct {
 		Version    int     `json:"version"`
 		Partitions []entry `json:"partitions"`
-	}{1, []entry{}}
+	}{Version: 1, Partitions: []entry{}}
 
 	for _, tp := range clusterinfo.SortedPartitions(replicas) {
-		e := entry{tp.Topic, tp.Partition, replicas[tp], []string{}}
+		e := entry{Topic: tp.Topic, Partition: tp.Partition, Replicas: replicas[tp], LogDirs: []string{}}
 		for _, id := range replicas[tp] {
 			dir, known := dirs[partitionReplica{tp, id}]
 			if !known {

@@ -164,7 +164,8 @@ func propose(
 			return nil, err
 		}
 
-		placer := placement.New(racks, rand.New(rand.NewPCG(uint64(random(math.MaxInt32)), 0)))
+		seed := uint64(random(math.MaxInt32))
+		placer := placement.New(racks, rand.New(rand.NewPCG(seed, 0)))
 		for _, tp := range partitions[:n] {
 			proposed[tp] = placer.Place(factor)
 		}

@@ -53,7 +53,7 @@ func RunLeaderElection(env *process.Env, args []string) int {
 }
 
 func (o *leaderElectionOptions) elect(env *process.Env) error {
-	kind, err := o.kind()
+	kind, err := o.givenElectionType()
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,11 @@ func printElection(env *process.Env, kind int8, results map[clusterinfo.TopicPar
 	for _, tp := range failed {
 		env.Outf("Error completing leader election (%s) for partition: %s: %s\n", name, tp, java.ExceptionLine(results[tp]))
 	}
-	return &electionError{adminCommandFailed(fmt.Sprintf("%d replica(s) could not be elected", len(failed))), failed, results}
+	return &electionError{
+		error:   adminCommandFailed(fmt.Sprintf("%d replica(s) could not be elected", len(failed))),
+		failed:  failed,
+		reasons: results,
+	}
 }
 
 // electionError reports how many partitions did not get a leader, with the reason for each.

@@ -85,7 +85,7 @@ const (
 	electUnclean   int8 = 1
 )
 
-func (o *leaderElectionOptions) kind() (int8, error) {
+func (o *leaderElectionOptions) givenElectionType() (int8, error) {
 	text, err := o.set.Value(o.electionType)
 	switch {
 	case err != nil:

@@ -16,11 +16,11 @@ type reassignOptions struct {
 	set    *joptsimple.OptionSet
 	action *joptsimple.Option
 
-	generate, execute, verify, cancel, list       *joptsimple.Option
-	bootstrap, controller, commandConfig          *joptsimple.Option
-	file, topicsFile, brokers, noRacks            *joptsimple.Option
-	throttle, dirsThrottle, timeout               *joptsimple.Option
-	additional, preserveThrottles, sameReplicaQty *joptsimple.Option
+	generate, execute, verify, cancel, list             *joptsimple.Option
+	bootstrap, controller, commandConfig                *joptsimple.Option
+	file, topicsFile, brokers, noRacks                  *joptsimple.Option
+	throttle, dirsThrottle, timeout                     *joptsimple.Option
+	additional, preserveThrottles, disallowFactorChange *joptsimple.Option
 }
 
 func newReassignOptions() *reassignOptions {
@@ -58,7 +58,7 @@ func newReassignOptions() *reassignOptions {
 	o.additional = p.Accepts("additional", "Execute this reassignment in addition to any other ongoing ones. "+
 		"This option can also be used to change the throttle of an ongoing reassignment.")
 	o.preserveThrottles = p.Accepts("preserve-throttles", "Do not modify broker or topic throttles.")
-	o.sameReplicaQty = p.Accepts("disallow-replication-factor-change", "Denies the ability to change a partition's replication factor "+
+	o.disallowFactorChange = p.Accepts("disallow-replication-factor-change", "Denies the ability to change a partition's replication factor "+
 		"as part of this reassignment through adding validation against it.")
 	return o
 }
@@ -108,7 +108,7 @@ func (o *reassignOptions) check(env *process.Env, args []string) error {
 	permitted := map[*joptsimple.Option][]*joptsimple.Option{
 		o.verify:   {o.preserveThrottles},
 		o.generate: {o.noRacks},
-		o.execute:  {o.additional, o.throttle, o.dirsThrottle, o.timeout, o.sameReplicaQty},
+		o.execute:  {o.additional, o.throttle, o.dirsThrottle, o.timeout, o.disallowFactorChange},
 		o.cancel:   {o.controller, o.preserveThrottles, o.timeout},
 		o.list:     {o.controller},
 	}[o.action]

@@ -116,28 +116,28 @@ func (t *reassignTool) runList() error {
 	return nil
 }
 
-// readMoves reads the file given with --reassignment-json-file.
-func (t *reassignTool) readMoves() (*moves, error) {
+// readPlan reads the file given with --reassignment-json-file.
+func (t *reassignTool) readPlan() (*reassignmentPlan, error) {
 	text, err := t.readFile(t.file)
 	if err != nil {
 		return nil, err
 	}
-	return parseMoves(text)
+	return parsePlan(text)
 }
 
 // topics returns the sorted names of the file's topics.
-func (m *moves) topics() []string {
+func (p *reassignmentPlan) topics() []string {
 	var topics []string
-	for _, tp := range m.partitions {
+	for _, tp := range p.partitions {
 		topics = append(topics, tp.Topic)
 	}
 	return sortedCompact(topics)
 }
 
 // dirReplicas returns the sorted replicas for which the file specifies a log directory.
-func (m *moves) dirReplicas() []partitionReplica {
+func (p *reassignmentPlan) dirReplicas() []partitionReplica {
 	var list []partitionReplica
-	for r := range m.dirs {
+	for r := range p.dirs {
 		list = append(list, r)
 	}
 	slices.SortFunc(list, compareReplicas)
@@ -147,7 +147,7 @@ func (m *moves) dirReplicas() []partitionReplica {
 // runVerify prints the progress of each partition and replica. When all are done, it removes the throttles, unless
 // --preserve-throttles is given.
 func (t *reassignTool) runVerify() error {
-	plan, err := t.readMoves()
+	plan, err := t.readPlan()
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (t *reassignTool) runVerify() error {
 
 // partitionStates returns the progress of each partition in the file.
 func partitionStates(
-	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *reassignmentPlan, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) string {
 	lines := []string{"Status of partition reassignment:"}
 	for _, tp := range clusterinfo.SortedPartitions(plan.replicas) {
@@ -199,7 +199,7 @@ func partitionStates(
 
 // dirStates returns the progress of the moves between log directories, and whether any is not
 // finished.
-func dirStates(plan *moves, dirs map[partitionReplica]replicaDir) (text string, moving bool) {
+func dirStates(plan *reassignmentPlan, dirs map[partitionReplica]replicaDir) (text string, moving bool) {
 	var lines []string
 	for _, replica := range plan.dirReplicas() {
 		target := plan.dirs[replica]

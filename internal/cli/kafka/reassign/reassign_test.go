@@ -35,7 +35,7 @@ func TestParseMoves(t *testing.T) {
 		`{"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]}`: "Partition reassignment " +
 			"contains duplicate topic partitions: t-0",
 	} {
-		m, err := parseMoves(text)
+		m, err := parsePlan(text)
 		if err == nil {
 			err = m.checkExecutable()
 		}
@@ -57,7 +57,7 @@ func TestAssignmentJSON(t *testing.T) {
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	m, err := parseMoves(got)
+	m, err := parsePlan(got)
 	if err != nil {
 		t.Fatalf("decoding the encoded value: %v", err)
 	}
@@ -70,7 +70,7 @@ func TestAssignmentJSON(t *testing.T) {
 }
 
 func TestPartitionStates(t *testing.T) {
-	m, err := parseMoves(`{"partitions":[{"topic":"t","partition":10,"replicas":[1,2]},{"topic":"t","partition":2,` +
+	m, err := parsePlan(`{"partitions":[{"topic":"t","partition":10,"replicas":[1,2]},{"topic":"t","partition":2,` +
 		`"replicas":[3]},{"topic":"t","partition":1,"replicas":[3]},{"topic":"gone","partition":0,"replicas":[1]}]}`)
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ Reassignment of partition t-10 is completed.`
 }
 
 func TestDirStates(t *testing.T) {
-	m := &moves{dirs: map[partitionReplica]string{}}
+	m := &reassignmentPlan{dirs: map[partitionReplica]string{}}
 	dirs := map[partitionReplica]replicaDir{}
 	for i, at := range []replicaDir{{}, {current: "/a"}, {current: "/to"}, {current: "/a", future: "/to"}, {current: "/a", future: "/b"}} {
 		r := partitionReplica{clusterinfo.TopicPartition{Topic: "t", Partition: int32(i)}, 1}
@@ -111,7 +111,7 @@ Partition t-4 on broker 1 is being moved to log dir /b instead of /to.`
 }
 
 func TestProposedRoutes(t *testing.T) {
-	m, err := parseMoves(`{"partitions":[{"topic":"t","partition":0,"replicas":[2,3]},{"topic":"t","partition":1,"replicas":[1,4]}]}`)
+	m, err := parsePlan(`{"partitions":[{"topic":"t","partition":0,"replicas":[2,3]},{"topic":"t","partition":1,"replicas":[1,4]}]}`)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -80,8 +81,13 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 		return err
 	}
 
-	verifier := &replicaVerifier{env: env, offsets: map[clusterinfo.TopicPartition]int64{}, replicas: map[int32][]clusterinfo.TopicPartition{},
-		ids: map[string][16]byte{}, lastReport: env.Now()}
+	verifier := &replicaVerifier{
+		env:        env,
+		topicIDs:   map[string][16]byte{},
+		replicas:   map[int32][]clusterinfo.TopicPartition{},
+		offsets:    map[clusterinfo.TopicPartition]int64{},
+		lastReport: env.Now(),
+	}
 	for opt, n := range map[*joptsimple.Option]*int64{
 		o.fetchSize: &verifier.fetchBytes, o.maxWait: &verifier.maxWaitMs, o.interval: &verifier.intervalMs,
 	} {
@@ -95,17 +101,17 @@ func (o *replicaVerificationOptions) verify(env *process.Env) error {
 	}
 	defer verifier.admin.Close()
 
-	if err := o.choose(verifier); err != nil {
+	if err := o.selectReplicas(verifier); err != nil {
 		return err
 	}
 
-	env.Outf("%s: verification process is started\n", verifier.clock(env.Now()))
+	env.Outf("%s: verification process is started\n", verifier.formatTime(env.Now()))
 	_ = env.Flush()
 	return verifier.run()
 }
 
-// choose determines which replicas to compare and the offsets to start from.
-func (o *replicaVerificationOptions) choose(verifier *replicaVerifier) error {
+// selectReplicas determines which replicas to compare and the offsets to start from.
+func (o *replicaVerificationOptions) selectReplicas(verifier *replicaVerifier) error {
 	pattern, err := o.set.Value(o.topics)
 	if err != nil {
 		return err
@@ -125,7 +131,7 @@ func (o *replicaVerificationOptions) choose(verifier *replicaVerifier) error {
 		if t.Topic == nil || !filter.Matches(*t.Topic) {
 			continue
 		}
-		verifier.ids[*t.Topic] = t.TopicID
+		verifier.topicIDs[*t.Topic] = t.TopicID
 		for _, p := range t.Partitions {
 			tp := clusterinfo.TopicPartition{Topic: *t.Topic, Partition: p.Partition}
 			partitions = append(partitions, tp)
@@ -164,14 +170,16 @@ type replicaVerifier struct {
 	env                               *process.Env
 	admin                             *adminclient.Client
 	fetchBytes, maxWaitMs, intervalMs int64
-	ids                               map[string][16]byte                    // topic IDs by name
+	topicIDs                          map[string][16]byte                    // topic IDs by name
 	replicas                          map[int32][]clusterinfo.TopicPartition // by broker
-	offsets                           map[clusterinfo.TopicPartition]int64   // offset up to which the replicas are identical
+	offsets                           map[clusterinfo.TopicPartition]int64   // offset up to which the replicas have been compared
 	lastReport                        time.Time
 }
 
-// clock formats the time with which a line of the output begins.
-func (v *replicaVerifier) clock(at time.Time) string { return at.Format("2006-01-02 15:04:05,000") }
+// formatTime formats the time with which a line of the output begins.
+func (v *replicaVerifier) formatTime(at time.Time) string {
+	return at.Format("2006-01-02 15:04:05,000")
+}
 
 // run fetches and compares until an error or a signal ends the tool.
 func (v *replicaVerifier) run() error {
@@ -199,7 +207,7 @@ func (v *replicaVerifier) fetchAll(ctx context.Context) (map[clusterinfo.TopicPa
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				v.collectNone(fetched, id, partitions, err)
+				v.collectError(fetched, id, partitions, err)
 			} else {
 				v.collect(fetched, id, resp.(*kmsg.FetchResponse))
 			}
@@ -223,14 +231,14 @@ func (v *replicaVerifier) request(partitions []clusterinfo.TopicPartition) kmsg.
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis = int32(v.maxWaitMs)
 	req.MinBytes = 1
-	req.MaxBytes = 0x7fffffff
+	req.MaxBytes = math.MaxInt32
 	req.SessionEpoch = -1 // no fetch session
 
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	for _, tp := range partitions {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != tp.Topic {
 			t := kmsg.NewFetchRequestTopic()
-			t.Topic, t.TopicID = tp.Topic, v.ids[tp.Topic]
+			t.Topic, t.TopicID = tp.Topic, v.topicIDs[tp.Topic]
 			req.Topics = append(req.Topics, t)
 		}
 		p := kmsg.NewFetchRequestTopicPartition()
@@ -246,20 +254,22 @@ func (v *replicaVerifier) collect(fetched map[clusterinfo.TopicPartition][]fetch
 	for _, t := range resp.Topics {
 		// Newer versions of the response identify a topic by its ID instead of its name.
 		topic := t.Topic
-		for name, id := range v.ids {
+		for name, id := range v.topicIDs {
 			if topic == "" && id == t.TopicID {
 				topic = name
 			}
 		}
 		for _, p := range t.Partitions {
 			tp := clusterinfo.TopicPartition{Topic: topic, Partition: p.Partition}
-			fetched[tp] = append(fetched[tp], fetchedReplica{broker, p.HighWatermark, java.BrokerError(p.ErrorCode, nil), p.RecordBatches})
+			fetched[tp] = append(fetched[tp], fetchedReplica{
+				broker: broker, highWatermark: p.HighWatermark, err: java.BrokerError(p.ErrorCode, nil), records: p.RecordBatches,
+			})
 		}
 	}
 }
 
-// collectNone records the error of a failed request for each of its partitions.
-func (v *replicaVerifier) collectNone(
+// collectError records the error of a failed request for each of its partitions.
+func (v *replicaVerifier) collectError(
 	fetched map[clusterinfo.TopicPartition][]fetchedReplica, broker int32, partitions []clusterinfo.TopicPartition, err error,
 ) {
 	for _, tp := range partitions {
@@ -274,7 +284,7 @@ func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetch
 	for _, tp := range clusterinfo.SortedPartitions(fetched) {
 		replicas := fetched[tp]
 		slices.SortFunc(replicas, func(a, b fetchedReplica) int { return cmp.Compare(a.broker, b.broker) })
-		next, err := v.agree(tp, replicas, v.offsets[tp])
+		next, err := v.compareBatches(tp, replicas, v.offsets[tp])
 		if err != nil {
 			return err
 		}
@@ -292,7 +302,7 @@ func (v *replicaVerifier) compare(fetched map[clusterinfo.TopicPartition][]fetch
 	now := v.env.Now()
 	if now.Sub(v.lastReport).Milliseconds() > v.intervalMs {
 		v.env.Outf("%s: max lag is %d for partition %s at offset %d among %d partitions\n",
-			v.clock(now), worstLag, worst, v.offsets[worst], len(v.offsets))
+			v.formatTime(now), worstLag, worst, v.offsets[worst], len(v.offsets))
 		_ = v.env.Flush()
 		v.lastReport = now
 	}

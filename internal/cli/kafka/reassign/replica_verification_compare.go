@@ -28,13 +28,13 @@ func (r *fetchedReplica) next() (batch.Header, bool) {
 	return h, true
 }
 
-// agree compares the batches of all replicas and returns the offset after the last batch that they all have. Differing
+// compareBatches compares the batches of all replicas and returns the offset after the last batch that they all have. Differing
 // batch offsets stop the tool; differing checksums are only reported.
-func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetchedReplica, from int64) (int64, error) {
+func (v *replicaVerifier) compareBatches(tp clusterinfo.TopicPartition, replicas []fetchedReplica, from int64) (int64, error) {
 	for _, r := range replicas {
 		if r.err != nil {
-			failed := java.RuntimeException(fmt.Sprintf("Error in processing replica %d in partition %s at offset %d", r.broker, tp,
-				from)).(*java.Exception)
+			text := fmt.Sprintf("Error in processing replica %d in partition %s at offset %d", r.broker, tp, from)
+			failed := java.RuntimeException(text).(*java.Exception)
 			failed.Cause = r.err
 			return from, failed
 		}
@@ -59,12 +59,12 @@ func (v *replicaVerifier) agree(tp clusterinfo.TopicPartition, replicas []fetche
 
 			if first.LastOffset() != header.LastOffset() {
 				v.env.Outf("%s: partition %s: replica %d's offset %d doesn't match replica %d's offset %d\n",
-					v.clock(v.env.Now()), tp, firstBroker, first.LastOffset(), r.broker, header.LastOffset())
+					v.formatTime(v.env.Now()), tp, firstBroker, first.LastOffset(), r.broker, header.LastOffset())
 				return from, &process.ExitError{Code: 1}
 			}
 			if first.CRC != header.CRC {
 				v.env.Outf("%s: partition %s has unmatched checksum at offset %d; replica %d's checksum %d; replica %d's checksum %d\n",
-					v.clock(v.env.Now()), tp, header.LastOffset(), firstBroker, first.CRC, r.broker, header.CRC)
+					v.formatTime(v.env.Now()), tp, header.LastOffset(), firstBroker, first.CRC, r.broker, header.CRC)
 			}
 		}
 

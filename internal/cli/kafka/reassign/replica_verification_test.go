@@ -40,12 +40,12 @@ func written(t *testing.T, values ...string) []byte {
 	}
 	defer a.Close()
 	v := &replicaVerifier{env: env, admin: a, fetchBytes: 1 << 20, maxWaitMs: 1, offsets: map[clusterinfo.TopicPartition]int64{},
-		replicas: map[int32][]clusterinfo.TopicPartition{1: {{Topic: "t", Partition: 0}}}, ids: map[string][16]byte{}}
+		replicas: map[int32][]clusterinfo.TopicPartition{1: {{Topic: "t", Partition: 0}}}, topicIDs: map[string][16]byte{}}
 	resp, err := a.Metadata("listTopics", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.ids["t"] = resp.Topics[0].TopicID
+	v.topicIDs["t"] = resp.Topics[0].TopicID
 	fetched, err := v.fetchAll(t.Context())
 	if err != nil || len(fetched[clusterinfo.TopicPartition{Topic: "t", Partition: 0}]) != 1 {
 		t.Fatal(fetched, err)
@@ -73,7 +73,7 @@ func TestReplicaComparison(t *testing.T) {
 			"t-0: replica 1's offset 0 doesn't match replica 2's offset 1", true},
 	} {
 		env, stdout, _ := clitest.Env("")
-		next, err := (&replicaVerifier{env: env}).agree(clusterinfo.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
+		next, err := (&replicaVerifier{env: env}).compareBatches(clusterinfo.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
 		var exit *process.ExitError
 		if next != c.next {
 			t.Errorf("%s: the next offset is %d, want %d", c.name, next, c.next)
@@ -86,7 +86,7 @@ func TestReplicaComparison(t *testing.T) {
 		}
 	}
 	env, _, _ := clitest.Env("")
-	_, err := (&replicaVerifier{env: env}).agree(clusterinfo.TopicPartition{Topic: "t", Partition: 0},
+	_, err := (&replicaVerifier{env: env}).compareBatches(clusterinfo.TopicPartition{Topic: "t", Partition: 0},
 		[]fetchedReplica{{broker: 2, err: java.BrokerError(int16(wire.KafkaStorageError), nil)}}, 7)
 	if err == nil || err.Error() != "Error in processing replica 2 in partition t-0 at offset 7" {
 		t.Errorf("a replica that failed: %v", err)

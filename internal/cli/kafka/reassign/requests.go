@@ -44,8 +44,8 @@ func reassignments(
 	found := map[clusterinfo.TopicPartition]reassignment{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			found[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = reassignment{p.Replicas, p.AddingReplicas,
-				p.RemovingReplicas}
+			tp := clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+			found[tp] = reassignment{replicas: p.Replicas, adding: p.AddingReplicas, removing: p.RemovingReplicas}
 		}
 	}
 	return found, nil

@@ -69,7 +69,7 @@ func idNames(ids []int32) []string {
 
 // clearThrottles removes all replication throttles from the cluster's brokers and from the topics in a file, because
 // there is no record of which ones the reassignment set.
-func (t *reassignTool) clearThrottles(plan *moves) error {
+func (t *reassignTool) clearThrottles(plan *reassignmentPlan) error {
 	cluster, err := t.admin.DescribeCluster(adminclient.ClusterQuery{})
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -98,7 +98,7 @@ func (t *reassignTool) clearThrottles(plan *moves) error {
 // setThrottles limits the replication traffic of the reassignments in a file and of those in
 // progress, as specified by the options.
 func (t *reassignTool) setThrottles(
-	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *reassignmentPlan, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) error {
 	brokerRate, err := t.set.Number(t.throttle)
 	if err != nil {
@@ -144,7 +144,7 @@ type route struct{ sources, destinations []int32 }
 // proposedRoutes returns the routes of the reassignments in progress and in a file. If a
 // partition is already being reassigned, its sources stay the same.
 func proposedRoutes(
-	plan *moves, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
+	plan *reassignmentPlan, inProgress map[clusterinfo.TopicPartition]reassignment, replicas map[clusterinfo.TopicPartition][]int32,
 ) map[clusterinfo.TopicPartition]route {
 	routes := map[clusterinfo.TopicPartition]route{}
 	for tp, r := range inProgress {
@@ -155,7 +155,7 @@ func proposedRoutes(
 		if moving, ok := routes[tp]; ok {
 			sources = moving.sources
 		}
-		routes[tp] = route{sources, without(plan.replicas[tp], sources)}
+		routes[tp] = route{sources: sources, destinations: without(plan.replicas[tp], sources)}
 	}
 	return routes
 }
@@ -182,7 +182,8 @@ func (t *reassignTool) throttleBetween(routes map[clusterinfo.TopicPartition]rou
 	}
 
 	err := changeConfigs(t.admin, kmsg.ConfigResourceTypeTopic, sortedCompact(topics), func(topic string) []configChange {
-		from, to := strings.Join(sortedCompact(leaders[topic]), ","), strings.Join(sortedCompact(followers[topic]), ",")
+		from := strings.Join(sortedCompact(leaders[topic]), ",")
+		to := strings.Join(sortedCompact(followers[topic]), ",")
 		return []configChange{{leaderThrottledReplicas, &from}, {followerThrottledReplicas, &to}}
 	})
 	if err != nil {

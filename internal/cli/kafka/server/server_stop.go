@@ -17,15 +17,15 @@ import (
 // processes of this executable that the user may signal. --process-role and --node-id select servers by their
 // configuration.
 func RunStop(env *process.Env, args []string) int {
-	want, err := parseStopArgs(args)
-	if err != "" {
-		env.Errln(err)
+	want, problem := parseStopArgs(args)
+	if problem != "" {
+		env.Errln(problem)
 		return 1
 	}
 
-	self, linkErr := os.Readlink("/proc/self/exe")
-	if linkErr != nil {
-		env.Errln("Failed to locate the brolga executable: " + linkErr.Error())
+	self, err := os.Readlink("/proc/self/exe")
+	if err != nil {
+		env.Errln("Failed to locate the brolga executable: " + err.Error())
 		return 1
 	}
 
@@ -167,5 +167,7 @@ func (w stopArgs) matches(server serverProcess) bool {
 	if node == "" {
 		node = props["broker.id"]
 	}
-	return (w.role == "" || strings.ReplaceAll(props["process.roles"], " ", "") == w.role) && (w.node == "" || node == w.node)
+	roleMatches := w.role == "" || strings.ReplaceAll(props["process.roles"], " ", "") == w.role
+	nodeMatches := w.node == "" || node == w.node
+	return roleMatches && nodeMatches
 }

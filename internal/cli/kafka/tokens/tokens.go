@@ -120,7 +120,8 @@ func (t *tool) createToken() error {
 
 	t.env.Outln("Created delegation token with tokenId : " + resp.TokenID)
 	t.printTokens([]token{{
-		id: resp.TokenID, hmac: resp.HMAC, renewers: renewers, owner: auth.Principal{Type: resp.PrincipalType, Name: resp.PrincipalName},
+		id: resp.TokenID, hmac: resp.HMAC, renewers: renewers,
+		owner:     auth.Principal{Type: resp.PrincipalType, Name: resp.PrincipalName},
 		requester: auth.Principal{Type: resp.TokenRequesterPrincipalType, Name: resp.TokenRequesterPrincipalName},
 		issueMs:   resp.IssueTimestamp, expiryMs: resp.ExpiryTimestamp, maxMs: resp.MaxTimestamp,
 	}})
@@ -202,7 +203,8 @@ func (t *tool) describeTokens() error {
 	tokens := make([]token, len(resp.TokenDetails))
 	for i, d := range resp.TokenDetails {
 		tokens[i] = token{
-			id: d.TokenID, hmac: d.HMAC, owner: auth.Principal{Type: d.PrincipalType, Name: d.PrincipalName},
+			id: d.TokenID, hmac: d.HMAC,
+			owner:     auth.Principal{Type: d.PrincipalType, Name: d.PrincipalName},
 			requester: auth.Principal{Type: d.TokenRequesterPrincipalType, Name: d.TokenRequesterPrincipalName},
 			issueMs:   d.IssueTimestamp, expiryMs: d.ExpiryTimestamp, maxMs: d.MaxTimestamp,
 		}

@@ -29,7 +29,7 @@ func readRecordsFile(path string) (*recordsFile, error) {
 
 	root, ok := java.ParseJSON(string(raw))
 	if !ok {
-		return nil, adminOperation("The input string is not a valid JSON")
+		return nil, adminOperationFailed("The input string is not a valid JSON")
 	}
 	top, err := root.Object()
 	if err != nil {
@@ -42,13 +42,13 @@ func readRecordsFile(path string) (*recordsFile, error) {
 			return nil, err
 		}
 		if version != 1 {
-			return nil, adminOperation("Not supported version field value " + strconv.Itoa(int(version)))
+			return nil, adminOperationFailed("Not supported version field value " + strconv.Itoa(int(version)))
 		}
 	}
 
 	partitions, given := top["partitions"]
 	if !given {
-		return nil, adminOperation("Missing partitions field")
+		return nil, adminOperationFailed("Missing partitions field")
 	}
 	return parseRecords(java.JSONValue{Raw: partitions})
 }
@@ -106,6 +106,6 @@ func parseRecordsEntry(item java.JSONValue) (tp clusterinfo.TopicPartition, offs
 	return tp, offset, err
 }
 
-func adminOperation(text string) error {
+func adminOperationFailed(text string) error {
 	return &java.Exception{Class: "org.apache.kafka.tools.AdminOperationException", Text: text}
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// defaultPartitionsPerPage is the default of --partition-size-limit-per-response, as in Kafka's tool.
+const defaultPartitionsPerPage = 2000
+
 // describedTopic holds the details that kafka-topics --describe prints for a topic.
 type describedTopic struct {
 	name       string
@@ -50,7 +53,7 @@ func (t *topicsTool) describeTopics() error {
 		return err
 	}
 
-	report := describeReport{t.topicsOptions, live}
+	report := describeReport{topicsOptions: t.topicsOptions, live: live}
 	for _, topic := range topics {
 		fmt.Fprint(t.Env.Stdout, report.text(topic))
 	}
@@ -75,7 +78,7 @@ func (t *topicsTool) describedTopics() ([]*describedTopic, error) {
 		return nil, err
 	}
 
-	perPage := int64(2000)
+	perPage := int64(defaultPartitionsPerPage)
 	if t.set.Has(t.perPage) {
 		if perPage, err = t.set.Number(t.perPage); err != nil {
 			return nil, err
@@ -110,7 +113,7 @@ func (t *topicsTool) topicByID(id wire.UUID) ([]*describedTopic, error) {
 	}
 	for _, topic := range resp.Topics {
 		if wire.UUID(topic.TopicID) == id && !(t.set.Has(t.excludeInternal) && topic.IsInternal) {
-			return describeNames(t.Client, []string{*topic.Topic}, 2000)
+			return describeNames(t.Client, []string{*topic.Topic}, defaultPartitionsPerPage)
 		}
 	}
 
@@ -134,10 +137,10 @@ func describeNames(admin *adminclient.Client, names []string, perPage int32) ([]
 
 	for {
 		resp, err := adminclient.Call[*kmsg.DescribeTopicPartitionsResponse](admin, "describeTopicPartitions", req)
+		if adminclient.IsUnsupported(err) {
+			return describeByMetadata(admin, names)
+		}
 		if err != nil {
-			if adminclient.IsUnsupported(err) {
-				return describeByMetadata(admin, names)
-			}
 			return nil, err
 		}
 
@@ -217,14 +220,14 @@ func inNameOrder(byName map[string]*describedTopic) []*describedTopic {
 func (t *topicsTool) addConfigs(topics []*describedTopic) error {
 	const atOnce = 1000
 	for chunk := range slices.Chunk(topics, atOnce) {
-		if err := t.addSomeConfigs(chunk); err != nil {
+		if err := t.addConfigsChunk(chunk); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *topicsTool) addSomeConfigs(topics []*describedTopic) error {
+func (t *topicsTool) addConfigsChunk(topics []*describedTopic) error {
 	byName := map[string]*describedTopic{}
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	for _, topic := range topics {
@@ -302,9 +305,12 @@ func (t *topicsTool) addReassignments(topics []*describedTopic) error {
 
 	for _, rt := range resp.Topics {
 		i := slices.IndexFunc(topics, func(d *describedTopic) bool { return d.name == rt.Topic })
+		if i < 0 {
+			continue
+		}
 		for _, rp := range rt.Partitions {
-			for j := range topics[max(i, 0)].partitions {
-				if p := &topics[max(i, 0)].partitions[j]; i >= 0 && p.partition == rp.Partition {
+			for j := range topics[i].partitions {
+				if p := &topics[i].partitions[j]; p.partition == rp.Partition {
 					p.adding, p.removing, p.all = rp.AddingReplicas, rp.RemovingReplicas, rp.Replicas
 				}
 			}

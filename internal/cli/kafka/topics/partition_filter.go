@@ -74,6 +74,7 @@ func parsePartitionRule(rule string) (partitionFilter, error) {
 	}
 
 	topic := match[1]
+	single, start, end := match[2], match[3], match[4]
 	if topic == "" {
 		topic = ".*"
 	}
@@ -82,13 +83,13 @@ func parsePartitionRule(rule string) (partitionFilter, error) {
 		return nil, err
 	}
 
-	if match[2] != "" {
-		only, err := ruleNumber(match[2], 0)
+	if single != "" {
+		only, err := ruleNumber(single, 0)
 		return func(topic string, p int32) bool { return names.Matches(topic) && p == only }, err
 	}
 
-	from, err1 := ruleNumber(match[3], 0)
-	until, err2 := ruleNumber(match[4], math.MaxInt32)
+	from, err1 := ruleNumber(start, 0)
+	until, err2 := ruleNumber(end, math.MaxInt32)
 	return func(topic string, p int32) bool { return names.Matches(topic) && p >= from && p < until }, cmp.Or(err1, err2)
 }
 

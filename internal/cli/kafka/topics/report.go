@@ -40,10 +40,13 @@ func (r describeReport) text(topic *describedTopic) string {
 // wanted reports whether one of the given report options selects the partition.
 func (r describeReport) wanted(topic *describedTopic, p describedPartition) bool {
 	minISR := topic.minISR()
-	return (r.set.Has(r.underReplicated) && p.replicationFactor() > len(p.isr)) ||
-		(r.set.Has(r.unavailable) && (p.leader < 0 || !slices.Contains(r.live, p.leader))) ||
-		(r.set.Has(r.underMinISR) && (p.leader < 0 || len(p.isr) < minISR)) ||
-		(r.set.Has(r.atMinISR) && len(p.isr) == minISR)
+	leaderless := p.leader < 0
+
+	underReplicated := r.set.Has(r.underReplicated) && p.replicationFactor() > len(p.isr)
+	unavailable := r.set.Has(r.unavailable) && (leaderless || !slices.Contains(r.live, p.leader))
+	underMinISR := r.set.Has(r.underMinISR) && (leaderless || len(p.isr) < minISR)
+	atMinISR := r.set.Has(r.atMinISR) && len(p.isr) == minISR
+	return underReplicated || unavailable || underMinISR || atMinISR
 }
 
 func (d *describedTopic) hasOverrides() bool {

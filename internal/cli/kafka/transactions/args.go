@@ -7,11 +7,11 @@ type transactionArgs struct {
 	*argparse.Parser
 	list, describe, producers, abort, hanging, terminate *argparse.Parser
 
-	version, config, server                            *argparse.Argument
-	duration, pattern, id, terminatedID                *argparse.Argument
-	topic, partition, broker                           *argparse.Argument
-	startOffset, producer, producerEpoch, coordinator  *argparse.Argument
-	searchedTopic, searchedPartition, maxTimeoutMinute *argparse.Argument
+	version, config, server                             *argparse.Argument
+	duration, pattern, id, terminatedID                 *argparse.Argument
+	topic, partition, broker                            *argparse.Argument
+	startOffset, producer, producerEpoch, coordinator   *argparse.Argument
+	searchedTopic, searchedPartition, maxTimeoutMinutes *argparse.Argument
 }
 
 func newTransactionArgs() *transactionArgs {
@@ -41,7 +41,7 @@ func newTransactionArgs() *transactionArgs {
 		searchedTopic: &argparse.Argument{
 			Names: []string{"--topic"}, Help: "topic name to limit search to (required if --partition is specified)",
 		},
-		maxTimeoutMinute: &argparse.Argument{Names: []string{"--max-transaction-timeout"}, JavaType: "Integer", Def: "15",
+		maxTimeoutMinutes: &argparse.Argument{Names: []string{"--max-transaction-timeout"}, JavaType: "Integer", Def: "15",
 			Help: "maximum transaction timeout in minutes to limit the scope of the search (15 minutes by default)"},
 	}
 	p.searchedPartition = &argparse.Argument{Names: p.partition.Names, JavaType: "Integer", Help: p.partition.Help}
@@ -63,7 +63,7 @@ func newTransactionArgs() *transactionArgs {
 			About: "For older brokers, you must provide all of these arguments"},
 	}
 	p.hanging = p.sub("find-hanging", "find hanging transactions",
-		p.broker.With("broker id to search for hanging transactions"), p.maxTimeoutMinute, p.searchedTopic, p.searchedPartition)
+		p.broker.With("broker id to search for hanging transactions"), p.maxTimeoutMinutes, p.searchedTopic, p.searchedPartition)
 	p.terminate = p.sub("forceTerminateTransaction",
 		"Force abort an ongoing transaction on transactionalId (requires administrative privileges)", p.terminatedID)
 	p.terminate.Intro = "Force abort an ongoing transaction on transactionalId"

@@ -157,13 +157,13 @@ type openTransaction struct {
 // findHanging prints the transactions that no coordinator will ever complete: either no transactional ID has the
 // producer ID, or its transaction does not include the partition.
 func (t *transactionTool) findHanging() error {
-	partitions, err := t.searched()
+	partitions, err := t.partitionsToSearch()
 	if err != nil {
 		return err
 	}
 
 	now := t.env.Now()
-	oldest := now.Add(-time.Duration(t.given.Number(t.args.maxTimeoutMinute)) * time.Minute).UnixMilli()
+	oldest := now.Add(-time.Duration(t.given.Number(t.args.maxTimeoutMinutes)) * time.Minute).UnixMilli()
 	producers, err := describeProducers(t.admin, partitions, t.brokerID())
 	if err != nil {
 		return failedTo(fmt.Sprintf("describe producers for %d partitions", len(partitions)), err)
@@ -187,16 +187,18 @@ func (t *transactionTool) findHanging() error {
 		{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset", "LastTimestamp", "Duration(min)"},
 	}
 	for _, o := range open {
-		rows = append(rows, []string{o.Topic, fmt.Sprint(o.Partition), fmt.Sprint(o.ProducerID), fmt.Sprint(o.ProducerEpoch),
-			fmt.Sprint(o.CoordinatorEpoch),
-			fmt.Sprint(o.CurrentTxnStartOffset), fmt.Sprint(o.LastTimestamp), fmt.Sprint(int(now.Sub(time.UnixMilli(o.LastTimestamp)).Minutes()))})
+		minutes := int(now.Sub(time.UnixMilli(o.LastTimestamp)).Minutes())
+		rows = append(rows, []string{
+			o.Topic, fmt.Sprint(o.Partition), fmt.Sprint(o.ProducerID), fmt.Sprint(o.ProducerEpoch),
+			fmt.Sprint(o.CoordinatorEpoch), fmt.Sprint(o.CurrentTxnStartOffset), fmt.Sprint(o.LastTimestamp), fmt.Sprint(minutes),
+		})
 	}
 	adminclient.PrintTabbed(t.env, rows)
 	return nil
 }
 
-// searched returns the sorted partitions to search.
-func (t *transactionTool) searched() ([]clusterinfo.TopicPartition, error) {
+// partitionsToSearch returns the sorted partitions to search.
+func (t *transactionTool) partitionsToSearch() ([]clusterinfo.TopicPartition, error) {
 	topic := t.given.Value(t.args.searchedTopic)
 	if t.given.Has(t.args.searchedPartition) {
 		return []clusterinfo.TopicPartition{{Topic: topic, Partition: int32(t.given.Number(t.args.searchedPartition))}}, nil
@@ -246,7 +248,8 @@ func (t *transactionTool) unknownToCoordinators(open []openTransaction) ([]openT
 
 	ids, ofProducer := []string{}, map[int64]string{}
 	for _, l := range listed {
-		ids, ofProducer[l.ProducerID] = append(ids, l.TransactionalID), l.TransactionalID
+		ids = append(ids, l.TransactionalID)
+		ofProducer[l.ProducerID] = l.TransactionalID
 	}
 	known := map[string]transactionDescription{}
 	if len(ids) > 0 {

@@ -274,8 +274,9 @@ func (t *transactionTool) abort() error {
 		if err != nil {
 			return err
 		}
-		marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch),
-			max(0, open.CoordinatorEpoch)
+		marker.ProducerID = open.ProducerID
+		marker.ProducerEpoch = int16(open.ProducerEpoch)
+		marker.CoordinatorEpoch = max(0, open.CoordinatorEpoch)
 	}
 
 	spec := fmt.Sprintf("AbortTransactionSpec(topicPartition=%s, producerId=%d, producerEpoch=%d, coordinatorEpoch=%d)",
