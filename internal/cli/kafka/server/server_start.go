@@ -30,7 +30,7 @@ func RunStart(env *process.Env, args []string) int {
 		}
 		args = args[1:]
 	}
-	if strings.HasPrefix(args[0], "-") && args[0] != "--version" && args[0] != "--help" {
+	if len(args) == 0 || (strings.HasPrefix(args[0], "-") && args[0] != "--version" && args[0] != "--help") {
 		env.Errln(serverStartUsage)
 		return 1
 	}

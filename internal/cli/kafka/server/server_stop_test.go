@@ -97,7 +97,7 @@ func TestServerProcesses(t *testing.T) {
 }
 
 func TestServerStartUsage(t *testing.T) {
-	for _, args := range [][]string{nil, {"-daemon"}, {"--nope"}} {
+	for _, args := range [][]string{nil, {"-daemon"}, {"--nope"}, {"-name", "kafka"}} {
 		env, _, stderr := clitest.Env("")
 		if code := RunStart(env, args); code != 1 || stderr.String() != serverStartUsage+"\n" {
 			t.Errorf("%v: exit %d, %q", args, code, stderr)
