@@ -48,6 +48,7 @@ func RunGroups(env *process.Env, args []string) int {
 	if o.set, err = o.parser.Parse(args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	filter, err := o.check(env, args)
 	if err != nil {
 		return o.parser.End(env, err)
@@ -56,6 +57,7 @@ func RunGroups(env *process.Env, args []string) int {
 	if err != nil {
 		return o.parser.End(env, err)
 	}
+
 	if err := o.run(env, props, filter); err != nil {
 		message, _, _ := strings.Cut(err.Error(), "\n")
 		env.Outln("Error while executing groups command : " + message)
@@ -75,6 +77,7 @@ func (o *groupListingOptions) run(env *process.Env, props connection.Props, filt
 		return err
 	}
 	defer a.Close()
+
 	groups, err := a.ListGroups()
 	if err != nil {
 		return err
@@ -83,6 +86,7 @@ func (o *groupListingOptions) run(env *process.Env, props connection.Props, filt
 	return nil
 }
 
+// check validates the parsed options and returns the filter that they select.
 func (o *groupListingOptions) check(env *process.Env, args []string) (*groupFilter, error) {
 	if err := o.parser.HelpOrVersion(env, args, o.set, groupListingAbout); err != nil {
 		return nil, err
@@ -90,6 +94,7 @@ func (o *groupListingOptions) check(env *process.Env, args []string) (*groupFilt
 	if !o.set.Has(o.list) {
 		return nil, joptsimple.Usage("Command must include exactly one action: --list.")
 	}
+
 	f := &groupFilter{consumer: o.set.Has(o.consumer), share: o.set.Has(o.share), streams: o.set.Has(o.streams)}
 	var err error
 	if f.groupType, err = o.set.Value(o.groupType); err != nil {
@@ -98,20 +103,22 @@ func (o *groupListingOptions) check(env *process.Env, args []string) (*groupFilt
 	if o.set.Has(o.groupType) && adminclient.GroupTypeName(f.groupType) == "" {
 		return nil, java.IllegalArgument("--group-type must be a valid group type.")
 	}
+
 	f.groupType, f.hasProtocol = adminclient.GroupTypeName(f.groupType), o.set.Has(o.protocol)
 	if f.protocol, err = o.set.Value(o.protocol); err != nil {
 		return nil, err
 	}
+
 	return f, cmp.Or(
 		joptsimple.RejectOptions(o.set, o.consumer, o.groupType, o.protocol, o.share, o.streams),
 		joptsimple.RejectOptions(o.set, o.share, o.consumer, o.groupType, o.protocol, o.streams),
 		joptsimple.RejectOptions(o.set, o.streams, o.consumer, o.groupType, o.protocol, o.share))
 }
 
-// groupFilter selects the groups to list.
+// groupFilter selects the groups to list. The zero value selects all.
 type groupFilter struct {
 	groupType, protocol      string
-	hasProtocol              bool
+	hasProtocol              bool // an empty protocol is a valid filter
 	consumer, share, streams bool
 }
 
@@ -136,6 +143,7 @@ func printGroupListing(env *process.Env, groups []adminclient.ListedGroup) {
 	for _, g := range groups {
 		width = max(width, len(g.ID), len(g.Type), len(g.Protocol))
 	}
+
 	env.Outf("%-*s %-*s %-*s\n", width, "GROUP", width, "TYPE", width, "PROTOCOL")
 	for _, g := range groups {
 		env.Outf("%-*s %-*s %-*s \n", width, env.Cell(g.ID), width, g.Type, width, env.Cell(g.Protocol))

@@ -24,6 +24,7 @@ func RunApplicationReset(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	t := &applicationReset{applicationResetOptions: o}
 	if err := t.run(env); err != nil {
 		line, _, _ := strings.Cut(java.ExceptionLine(err), "\n")
@@ -45,13 +46,14 @@ type applicationReset struct {
 	group         string           // the application ID
 	props         connection.Props // also configure the consumer that Kafka's tool uses
 	existing      []string         // all topics of the cluster
-	skippedTopics bool
+	skippedTopics bool             // a given topic does not exist, so the exit code is 1
 }
 
 func (t *applicationReset) run(env *process.Env) (err error) {
 	if t.group, err = t.set.Value(t.application); err != nil {
 		return err
 	}
+
 	config := t.commandConfig
 	if t.set.Has(t.configFile) {
 		env.Outln("Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.")
@@ -60,6 +62,7 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 	if t.props, err = connection.LoadPropsOption(t.set, config); err != nil {
 		return err
 	}
+
 	servers := "localhost:9092"
 	if t.set.Has(t.bootstrap) {
 		if servers, err = t.set.Value(t.bootstrap); err != nil {
@@ -70,12 +73,14 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 		return err
 	}
 	defer t.Close()
+
 	if err := t.requireNoMembers(); err != nil {
 		return err
 	}
 	if t.existing, err = t.TopicNames(); err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	if t.set.Has(t.dryRun) {
 		env.Outln("----Dry run displays the actions which will be performed when running Streams Reset Tool----")
 	}
@@ -102,6 +107,7 @@ func (t *applicationReset) requireNoMembers() error {
 				". Make sure to stop all running application instances before running the reset tool. " +
 				"You can use option '--force' to remove active members from the group.")
 		}
+
 		t.Env.Outln("Force deleting all active members in the group: " + t.group)
 		if err = t.removeMembers(d.members); err == nil {
 			return nil
@@ -125,10 +131,11 @@ func membersText(members []describedMember) string {
 		}
 		return "(topicPartitions=" + strings.Join(names, ",") + ")"
 	}
+
 	texts := make([]string, len(members))
 	for i, m := range members {
 		target, epoch := "Optional.empty", "null"
-		if m.epoch >= 0 {
+		if m.epoch >= 0 { // a member of a classic group has no target and no epoch
 			target, epoch = "Optional["+assignment(m.target)+"]", fmt.Sprint(m.epoch)
 		}
 		texts[i] = fmt.Sprintf("(memberId=%s, groupInstanceId=%s, rackId=%s, clientId=%s, host=%s, assignment=%s, targetAssignment=%s, "+
@@ -138,6 +145,7 @@ func membersText(members []describedMember) string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
+// removeMembers removes members from the group. A static member is identified by its instance ID alone.
 func (t *applicationReset) removeMembers(members []describedMember) error {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Group = t.group
@@ -148,6 +156,7 @@ func (t *applicationReset) removeMembers(members []describedMember) error {
 		}
 		req.Members = append(req.Members, leaving)
 	}
+
 	resp, err := adminclient.Call[*kmsg.LeaveGroupResponse](t.Client, "leaveGroup", req)
 	if err != nil {
 		return err
@@ -175,11 +184,14 @@ func (t *applicationReset) requireNoStreamsMembers() error {
 	return nil
 }
 
+// deleteInternalTopics deletes the topics that are named like the application's internal topics, except those given as input or
+// intermediate topics. --internal-topics selects a subset of them.
 func (t *applicationReset) deleteInternalTopics() error {
 	own := slices.Concat(t.topics(t.input), t.topics(t.intermediate))
 	all := slices.Clone(t.existing)
-	java.InHashOrder(all)
+	java.InHashOrder(all) // the order in which Kafka's tool prints them
 	topics := slices.DeleteFunc(all, func(topic string) bool { return slices.Contains(own, topic) || !isInternalTopicName(topic, t.group) })
+
 	kind := "inferred"
 	if specified := t.topics(t.internal); len(specified) > 0 {
 		if slices.ContainsFunc(specified, func(topic string) bool { return !slices.Contains(topics, topic) }) {
@@ -188,11 +200,15 @@ func (t *applicationReset) deleteInternalTopics() error {
 		}
 		kind, topics = "specified", specified
 	}
+
 	t.Env.Outf("Deleting %s internal topics [%s]\n", kind, strings.Join(topics, ", "))
+
 	if !t.set.Has(t.dryRun) && len(topics) > 0 {
 		if err := t.requireNoStreamsMembers(); err != nil {
 			return err
 		}
+
+		// err is the first of the errors in failed, which are all printed before it is handled.
 		failed, err := t.DeleteTopics(topics)
 		for _, topic := range slices.Sorted(maps.Keys(failed)) {
 			t.Env.Errln("ERROR: deleting topic " + topic)
@@ -202,6 +218,7 @@ func (t *applicationReset) deleteInternalTopics() error {
 			return java.RuntimeException("Encountered an error deleting one or more topics")
 		}
 	}
+
 	t.Env.Outln("Done.")
 	return nil
 }

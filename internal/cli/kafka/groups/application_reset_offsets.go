@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// positions maps partitions to offsets.
+// partitionOffsets maps partitions to offsets.
 type positions = map[clusterinfo.TopicPartition]int64
 
 // resetOffsets moves the input topics to the requested position and the intermediate topics to their end.
@@ -24,6 +24,7 @@ func (t *applicationReset) resetOffsets() error {
 	if t.set.Has(t.intermediate) {
 		t.Env.Outln("WARN: `--intermediate-topics` is deprecated and will be removed in a future release")
 	}
+
 	if len(input)+len(intermediate) == 0 {
 		t.Env.Outln("No input or intermediate topics specified. Skipping seek.")
 		return nil
@@ -34,10 +35,13 @@ func (t *applicationReset) resetOffsets() error {
 	if len(intermediate) > 0 {
 		t.Env.Outln("Seek-to-end for intermediate topics [" + strings.Join(intermediate, ", ") + "]")
 	}
+
+	// The second label lacks the space in Kafka's tool too.
 	input, intermediate = t.skipMissing(input, "input", "Topic: "), t.skipMissing(intermediate, "intermediate", "Topic:")
 	if len(input)+len(intermediate) == 0 {
 		return nil
 	}
+
 	offsets, err := t.inputOffsets(input)
 	if class := java.ExceptionClass(err); class == parseException || class == ioException {
 		t.Env.Errln("ERROR: Resetting offsets failed.")
@@ -45,11 +49,14 @@ func (t *applicationReset) resetOffsets() error {
 	if err != nil {
 		return err
 	}
+
+	// A topic that is given as both input and intermediate topic is treated as an input topic.
 	ends, err := t.intermediateOffsets(slices.DeleteFunc(intermediate, func(topic string) bool { return slices.Contains(input, topic) }))
 	if err != nil {
 		return err
 	}
 	maps.Copy(offsets, ends)
+
 	if !t.set.Has(t.dryRun) {
 		if err := t.commit(offsets); err != nil {
 			return err
@@ -65,6 +72,7 @@ func (t *applicationReset) commit(offsets positions) error {
 	if !java.HasCode(err, wire.UnknownMemberId) {
 		return err
 	}
+
 	first := clusterinfo.SortedPartitions(offsets)[0]
 	t.Env.Log("ERROR", fmt.Sprintf("[Consumer clientId=consumer-%s-1, groupId=%[1]s] Offset commit failed on partition %s at offset %d: %v",
 		t.group, first, offsets[first], err), "org.apache.kafka.clients.consumer.internals.ConsumerCoordinator")
@@ -82,7 +90,7 @@ const (
 		"max.poll.interval.ms or by reducing the maximum size of batches returned in poll() with max.poll.records."
 )
 
-// skipMissing reports the topics that do not exist and returns the others.
+// skipMissing reports the topics that do not exist, each with label before its name, and returns the others.
 func (t *applicationReset) skipMissing(topics []string, kind, label string) []string {
 	var found, missing []string
 	for _, topic := range topics {
@@ -103,11 +111,13 @@ func (t *applicationReset) partitionsOf(topics []string) ([]clusterinfo.TopicPar
 	return (&offsetResetter{Client: t.Client}).partitionsOfTopics(topics)
 }
 
+// intermediateOffsets prints a line for each partition of the topics and returns their end offsets.
 func (t *applicationReset) intermediateOffsets(topics []string) (positions, error) {
 	partitions, err := t.partitionsOf(topics)
 	if err != nil || len(partitions) == 0 {
 		return nil, err
 	}
+
 	t.Env.Outln("Following intermediate topics offsets will be reset to end (for consumer group " + t.group + ")")
 	for _, tp := range partitions {
 		t.Env.Outln("Topic: " + tp.Topic)
@@ -115,22 +125,26 @@ func (t *applicationReset) intermediateOffsets(topics []string) (positions, erro
 	return t.offsetsAt(partitions, adminclient.LatestOffset)
 }
 
+// inputOffsets prints and returns the new offsets of the input topics. Without an error, the map is not nil.
 func (t *applicationReset) inputOffsets(topics []string) (positions, error) {
 	partitions, err := t.partitionsOf(topics)
 	if err != nil || len(partitions) == 0 {
 		return positions{}, err
 	}
+
 	t.Env.Outln("Following input topics offsets will be reset to (for consumer group " + t.group + ")")
 	offsets, err := t.newOffsets(partitions)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, tp := range partitions {
 		t.Env.Outf("Topic: %s Partition: %d Offset: %d\n", tp.Topic, tp.Partition, offsets[tp])
 	}
 	return offsets, nil
 }
 
+// newOffsets computes the offsets that the options select. The default is --to-earliest.
 func (t *applicationReset) newOffsets(partitions []clusterinfo.TopicPartition) (positions, error) {
 	switch {
 	case t.set.Has(t.toOffset):
@@ -161,10 +175,12 @@ func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, ti
 	if strings.EqualFold(t.props["isolation.level"], "read_committed") {
 		isolation = 1
 	}
+
 	listed, err := t.ListOffsetsAt(partitions, timestamp, isolation)
 	if err != nil {
 		return nil, err
 	}
+
 	offsets := positions{}
 	for _, tp := range partitions {
 		if err := listed[tp].Err; err != nil {
@@ -186,6 +202,7 @@ func (t *applicationReset) clamp(partitions []clusterinfo.TopicPartition, want f
 	if err != nil {
 		return nil, err
 	}
+
 	for _, tp := range partitions {
 		switch offset := want(tp); {
 		case offset >= offsets[tp]:
@@ -210,6 +227,7 @@ func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (pos
 	if err != nil {
 		return nil, err
 	}
+
 	uncommitted := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool { _, ok := commits[tp]; return ok })
 	fallback := int64(adminclient.LatestOffset)
 	switch policy := t.props["auto.offset.reset"]; {
@@ -219,6 +237,7 @@ func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (pos
 		return nil, &java.Exception{Class: "org.apache.kafka.clients.consumer.NoOffsetForPartitionException",
 			Text: "Partition " + uncommitted[0].String() + " has no committed offset to shift. Set auto.offset.reset to earliest or latest."}
 	}
+
 	current, err := t.offsetsAt(uncommitted, fallback)
 	if err != nil {
 		return nil, err
@@ -226,9 +245,11 @@ func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (pos
 	for tp, c := range commits {
 		current[tp] = c.offset
 	}
+
 	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return current[tp] + by })
 }
 
+// targetTime returns the time that --to-datetime or --by-duration selects.
 func (t *applicationReset) targetTime() (time.Time, error) {
 	if t.set.Has(t.toDatetime) {
 		text, err := t.set.Value(t.toDatetime)
@@ -237,6 +258,7 @@ func (t *applicationReset) targetTime() (time.Time, error) {
 		}
 		return java.ParseDatetime(text)
 	}
+
 	text, err := t.set.Value(t.byDuration)
 	if err != nil {
 		return time.Time{}, err
@@ -247,15 +269,17 @@ func (t *applicationReset) targetTime() (time.Time, error) {
 
 // atTimestamp returns the first offset with this or a later timestamp, or the end of the log if there is none.
 func (t *applicationReset) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (positions, error) {
-	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0))
+	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0)) // negative timestamps have special meanings in ListOffsets
 	if err != nil {
 		return nil, err
 	}
+
 	beyond := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool { return offsets[tp] >= 0 })
 	for _, tp := range beyond {
 		t.Env.Outf("Partition %d from topic %s is empty, without a committed record. Falling back to latest known offset.\n",
 			tp.Partition, tp.Topic)
 	}
+
 	ends, err := t.offsetsAt(beyond, adminclient.LatestOffset)
 	maps.Copy(offsets, ends)
 	return offsets, err
@@ -267,6 +291,7 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (pos
 	if err != nil {
 		return nil, err
 	}
+
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		return nil, &java.Exception{Class: ioException, Text: "Unable to read file " + path, Cause: err}
@@ -275,6 +300,7 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (pos
 	if err != nil {
 		return nil, err
 	}
+
 	for _, tp := range partitions {
 		if _, ok := plan[tp]; !ok {
 			return nil, java.IllegalArgument("The reset plan has no offset for partition " + tp.String() + ".")
@@ -285,6 +311,7 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (pos
 			return nil, java.IllegalArgument("The reset plan includes " + tp.String() + ", which is not a partition of the input topics.")
 		}
 	}
+
 	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return plan[tp] })
 }
 
@@ -293,12 +320,14 @@ func parseApplicationPlan(text string) (positions, error) {
 	if text == "" {
 		return nil, &java.Exception{Class: parseException, Text: "Error parsing reset plan CSV file. It is empty,"}
 	}
+
 	plan := positions{}
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
 		fields := strings.Split(line, ",")
 		if len(fields) != 3 {
 			return nil, &java.Exception{Class: parseException, Text: "Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`."}
 		}
+
 		partition, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil {
 			return nil, java.NumberFormat(fields[1])

@@ -21,6 +21,7 @@ func (t *groupsTool) deleteGroupOffsets() error {
 	if err != nil {
 		return err
 	}
+
 	partitions, outcome, err := offsetsToDelete(t.Client, t.set.All(t.topic))
 	if err != nil {
 		return err
@@ -46,11 +47,12 @@ func deleteAndReport(
 	default:
 		printGroupsError(a.Env, "Encountered some unknown error: "+java.ExceptionLine(top))
 	}
+
 	printDeleted(a.Env, outcome)
 }
 
-// offsetsToDelete parses the values of --topic. A topic that does not exist is reported as an error of
-// partition -1.
+// offsetsToDelete parses the values of --topic, and returns the sorted partitions and the errors so far. A topic that is given
+// without partitions and cannot be described is reported as an error of partition -1.
 func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicPartition, map[clusterinfo.TopicPartition]error, error) {
 	outcome := map[clusterinfo.TopicPartition]error{}
 	var partitions []clusterinfo.TopicPartition
@@ -66,6 +68,7 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicP
 		}
 		partitions = append(partitions, listed...)
 	}
+
 	if len(whole) > 0 {
 		resp, err := a.Metadata("describeTopics", whole)
 		if err != nil {
@@ -80,12 +83,13 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicP
 			}
 		}
 	}
+
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions), outcome, nil
 }
 
-// deleteCommits deletes committed offsets. It returns the request-level error or, if there is none, the first partition
-// error.
+// deleteCommits deletes committed offsets and adds each partition's result to outcome. It returns the request-level error or, if
+// there is none, the first partition error.
 func deleteCommits(
 	a *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
 ) error {
@@ -101,6 +105,7 @@ func deleteCommits(
 		}
 		req.Topics = append(req.Topics, rt)
 	}
+
 	resp, err := adminclient.Call[*kmsg.OffsetDeleteResponse](a, a.CoordinatorCall("deleteConsumerGroupOffsets"), req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, nil)
@@ -111,6 +116,7 @@ func deleteCommits(
 		}
 		return err
 	}
+
 	var first error
 	for _, rt := range resp.Topics {
 		for _, rp := range rt.Partitions {
@@ -138,6 +144,7 @@ func printDeleted(env *process.Env, outcome map[clusterinfo.TopicPartition]error
 		tab.add(tp.Topic, partition, status)
 	}
 	tab.fit(0)
+
 	env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
 		env.Outf("\n%s", env.Cell(tab.format(row)))

@@ -30,9 +30,10 @@ type describedGroup struct {
 type describedMember struct {
 	id, instanceID, host, clientID string
 	rack                           string
-	assigned, target               []clusterinfo.TopicPartition
-	epoch                          int32
-	upgraded                       string // "true" or "false", or "" if unknown
+	assigned, target               []clusterinfo.TopicPartition // target is empty in a classic group
+	epoch                          int32                        // -1 in a classic group
+	// upgraded is "true" if the member uses the consumer protocol, "false" if it uses the classic one, and "" if that is unknown.
+	upgraded string
 }
 
 // describeGroup describes a single group.
@@ -63,6 +64,7 @@ func (d *descriptions) add(g *describedGroup, err error) {
 // DescribeGroups for the rest.
 func describeConsumerGroups(a *adminclient.Client, groups []string) ([]*describedGroup, error) {
 	results := descriptions{map[string]*describedGroup{}, map[string]error{}}
+	// ConsumerGroupDescribe reports a classic group as not found. If the brokers lack that API, all groups remain.
 	classic := groups
 	switch err := describeNewGroups(a, groups, &results); {
 	case err == nil:
@@ -70,6 +72,7 @@ func describeConsumerGroups(a *adminclient.Client, groups []string) ([]*describe
 	case !adminclient.IsUnsupported(err):
 		return nil, err
 	}
+
 	if len(classic) > 0 {
 		others := descriptions{map[string]*describedGroup{}, map[string]error{}}
 		if err := describeClassicGroups(a, classic, &others); err != nil {
@@ -85,6 +88,7 @@ func describeConsumerGroups(a *adminclient.Client, groups []string) ([]*describe
 			} // otherwise keep the first error, as Kafka does: "not a consumer group" rather than "not a classic group"
 		}
 	}
+
 	described := make([]*describedGroup, len(groups))
 	for i, g := range groups {
 		if err := results.failed[g]; err != nil {
@@ -102,6 +106,7 @@ func missingFromResponse(group string) error {
 		"group " + group}
 }
 
+// describeWithConsumerProtocol adds the results of ConsumerGroupDescribe (KIP-848) to results.
 func describeNewGroups(a *adminclient.Client, groups []string, results *descriptions) error {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = groups
@@ -126,12 +131,15 @@ func newMember(m kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember 
 	if m.RackID != nil {
 		d.rack = *m.RackID
 	}
+
+	// The type is -1 if it is unknown.
 	switch m.MemberType {
 	case 0:
 		d.upgraded = "false"
 	case 1:
 		d.upgraded = "true"
 	}
+
 	for _, t := range m.Assignment.TopicPartitions {
 		d.assigned = appendPartitions(d.assigned, t.Topic, t.Partitions)
 	}
@@ -148,6 +156,8 @@ func appendPartitions(to []clusterinfo.TopicPartition, topic string, ids []int32
 	return to
 }
 
+// describeClassicGroups adds the results of DescribeGroups to results. A group of another protocol type, such as connect, is an
+// error.
 func describeClassicGroups(a *adminclient.Client, groups []string, results *descriptions) error {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = groups
@@ -158,6 +168,7 @@ func describeClassicGroups(a *adminclient.Client, groups []string, results *desc
 				if failed == nil && g.ProtocolType != "" && g.ProtocolType != "consumer" {
 					failed = java.IllegalArgument("GroupId " + g.Group + " is not a consumer group (" + g.ProtocolType + ").")
 				}
+
 				d := &describedGroup{id: g.Group, state: g.State, assignor: g.Protocol, coordinator: meta, epoch: -1, assignmentEpoch: -1}
 				for _, m := range g.Members {
 					d.members = append(d.members, classicMember(m))
@@ -172,6 +183,8 @@ func classicMember(m kmsg.DescribeGroupsResponseGroupMember) describedMember {
 	if m.InstanceID != nil {
 		d.instanceID = *m.InstanceID
 	}
+
+	// A member whose assignment is empty or malformed is shown without partitions.
 	var assignment kmsg.ConsumerMemberAssignment
 	if assignment.ReadFrom(m.MemberAssignment) == nil {
 		for _, t := range assignment.Topics {
@@ -181,7 +194,7 @@ func classicMember(m kmsg.DescribeGroupsResponseGroupMember) describedMember {
 	return d
 }
 
-// committed is the offset that a group has committed for a partition.
+// committedOffset is the offset that a group has committed for a partition.
 type committed struct {
 	offset int64
 	epoch  int32 // -1 if the commit had no leader epoch
@@ -207,12 +220,13 @@ func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[
 	if err != nil {
 		return nil, java.ExecutionFailed(err)
 	}
+
 	offsets := make(map[string]map[clusterinfo.TopicPartition]committed, len(groups))
 	for _, g := range groups {
 		of := map[clusterinfo.TopicPartition]committed{}
 		for topic, partitions := range responses[g].Fetched {
 			for id, r := range partitions {
-				if r.At >= 0 {
+				if r.At >= 0 { // -1 means that there is no committed offset
 					of[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
 				}
 			}
@@ -222,6 +236,7 @@ func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[
 	return offsets, nil
 }
 
+// describeGroups implements --describe.
 func (t *groupsTool) describeGroups() error {
 	groups, err := t.chosenGroups()
 	if err != nil {
@@ -230,13 +245,16 @@ func (t *groupsTool) describeGroups() error {
 	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) == 0 {
 		return nil
 	}
+
 	described, err := describeConsumerGroups(t.Client, groups)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	if !t.set.Has(t.members) && !t.set.Has(t.state) {
 		return t.describeOffsets(groups, described)
 	}
+
 	for _, d := range described {
 		if t.set.Has(t.members) {
 			t.printMembers(d)
@@ -252,6 +270,7 @@ func (t *groupsTool) describeOffsets(groups []string, described []*describedGrou
 	if err != nil {
 		return err
 	}
+
 	rows := make([][]offsetRow, len(described))
 	for i, d := range described {
 		rows[i] = offsetRows(d, commits[d.id])
@@ -259,6 +278,7 @@ func (t *groupsTool) describeOffsets(groups []string, described []*describedGrou
 	if err := t.fillEnds(rows); err != nil {
 		return err
 	}
+
 	for i, d := range described {
 		t.printOffsets(d, rows[i])
 	}
@@ -269,7 +289,7 @@ func (t *groupsTool) describeOffsets(groups []string, described []*describedGrou
 type offsetRow struct {
 	clusterinfo.TopicPartition
 	offset, end   *int64
-	epoch         int32
+	epoch         int32 // leader epoch of the committed offset, or -1
 	member        describedMember
 	hasNoConsumer bool
 }
@@ -279,6 +299,7 @@ type offsetRow struct {
 func offsetRows(d *describedGroup, commits map[clusterinfo.TopicPartition]committed) []offsetRow {
 	members := slices.Clone(d.members)
 	slices.SortStableFunc(members, func(a, b describedMember) int { return len(b.assigned) - len(a.assigned) })
+
 	assigned := map[clusterinfo.TopicPartition]bool{}
 	var rows []offsetRow
 	for _, m := range members {
@@ -289,11 +310,13 @@ func offsetRows(d *describedGroup, commits map[clusterinfo.TopicPartition]commit
 			rows = append(rows, offsetRow{TopicPartition: tp, member: m})
 		}
 	}
+
 	for _, tp := range clusterinfo.SortedPartitions(commits) {
 		if !assigned[tp] {
 			rows = append(rows, offsetRow{TopicPartition: tp, hasNoConsumer: true})
 		}
 	}
+
 	for i := range rows {
 		rows[i].epoch = -1
 		if c, ok := commits[rows[i].TopicPartition]; ok {
@@ -303,7 +326,7 @@ func offsetRows(d *describedGroup, commits map[clusterinfo.TopicPartition]commit
 	return rows
 }
 
-// fillEnds adds the log end offsets to the rows.
+// fillEnds adds the log end offsets to the rows. It leaves out partitions that do not exist, have no leader or return an error.
 func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 	wanted := map[clusterinfo.TopicPartition]bool{}
 	for _, rows := range groups {
@@ -311,10 +334,12 @@ func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 			wanted[rows[i].TopicPartition] = true
 		}
 	}
+
 	known, err := t.Leaders(slices.Collect(maps.Keys(wanted)))
 	if err != nil {
 		return err
 	}
+
 	var led []clusterinfo.TopicPartition
 	for tp, leader := range known {
 		if leader >= 0 {
@@ -325,6 +350,7 @@ func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	for _, rows := range groups {
 		for i := range rows {
 			if end, ok := ends[rows[i].TopicPartition]; ok && end.Err == nil && end.Offset >= 0 {
@@ -340,6 +366,7 @@ func assignmentText(partitions []clusterinfo.TopicPartition) string {
 	if len(partitions) == 0 {
 		return "-"
 	}
+
 	var topics []string
 	for topic, ids := range adminclient.ByTopic(partitions) {
 		slices.Sort(ids)

@@ -29,6 +29,7 @@ func RunConsumerGroups(env *process.Env, args []string) int {
 	if o.set.Has(o.validateRegex) {
 		return validateRegex(env, o)
 	}
+
 	err := runGroups(env, o)
 	var wrong *joptsimple.UsageError
 	var exit *process.ExitError
@@ -40,6 +41,7 @@ func RunConsumerGroups(env *process.Env, args []string) int {
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
 		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
+
 	printGroupsError(env, "Executing consumer group command failed due to "+err.Error())
 	env.Errln(java.ExceptionLine(err))
 	return 0
@@ -47,11 +49,13 @@ func RunConsumerGroups(env *process.Env, args []string) int {
 
 func printGroupsError(env *process.Env, text string) { env.Outf("\nError: %s\n", env.Cell(text)) }
 
+// validateRegex implements --validate-regex. It exits with 0 for an invalid expression too.
 func validateRegex(env *process.Env, o *groupsOptions) int {
 	pattern, err := o.set.Value(o.validateRegex)
 	if err != nil {
 		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
+
 	_, err = syntax.Parse(pattern, syntax.Perl)
 	var wrong *syntax.Error
 	if errors.As(err, &wrong) {
@@ -74,6 +78,7 @@ func runGroups(env *process.Env, o *groupsOptions) error {
 		return err
 	}
 	defer t.Close()
+
 	switch {
 	case o.set.Has(o.list):
 		return t.listGroups()
@@ -93,6 +98,7 @@ func openGroups(env *process.Env, o *groupsOptions) (*groupsTool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	bootstrap, err := o.set.Value(o.bootstrap)
 	if err != nil {
 		return nil, err
@@ -101,6 +107,7 @@ func openGroups(env *process.Env, o *groupsOptions) (*groupsTool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ms, err := o.set.Number(o.timeoutMs)
 	if err != nil {
 		a.Close()
@@ -118,11 +125,13 @@ func (t *groupsTool) chosenGroups() ([]string, error) {
 	return t.set.All(t.group), nil
 }
 
+// deleteGroups implements --delete. A group that cannot be deleted is reported in the output, not as an error.
 func (t *groupsTool) deleteGroups() error {
 	groups, err := t.chosenGroups()
 	if err != nil {
 		return err
 	}
+
 	var deleted, failed []string
 	for i, g := range groups {
 		if slices.Contains(groups[:i], g) {
@@ -134,10 +143,12 @@ func (t *groupsTool) deleteGroups() error {
 			deleted = append(deleted, "'"+g+"'")
 		}
 	}
+
 	if len(failed) == 0 {
 		t.Env.Outln("Deletion of requested consumer groups (" + strings.Join(deleted, ", ") + ") was successful.")
 		return nil
 	}
+
 	printGroupsError(t.Env, "Deletion of some consumer groups failed:")
 	for _, line := range failed {
 		t.Env.Outln(line)
@@ -153,6 +164,7 @@ func (t *groupsTool) deleteGroups() error {
 func deleteGroup(a *adminclient.Client, group string) error {
 	req := kmsg.NewPtrDeleteGroupsRequest()
 	req.Groups = []string{group}
+
 	var rejected error
 	call := a.CoordinatorCall("deleteConsumerGroups")
 	err := adminclient.CallEach(a, call, req, func(_ kgo.BrokerMetadata, resp *kmsg.DeleteGroupsResponse) {

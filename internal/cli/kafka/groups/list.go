@@ -21,6 +21,7 @@ var groupStates = []string{"CompletingRebalance", "PreparingRebalance", "Dead", 
 // groupListing is a group in the cluster's list of groups.
 type groupListing struct{ id, state, kind string }
 
+// listGroups implements --list.
 func (t *groupsTool) listGroups() error {
 	if !t.set.Has(t.state) && !t.set.Has(t.typeOpt) {
 		ids, err := t.groupIDs()
@@ -29,6 +30,7 @@ func (t *groupsTool) listGroups() error {
 		}
 		return err
 	}
+
 	states, err := t.wantedStates()
 	if err != nil {
 		return err
@@ -37,6 +39,7 @@ func (t *groupsTool) listGroups() error {
 	if err != nil {
 		return err
 	}
+
 	listings, err := consumerGroups(t.Client, states, kinds)
 	if err != nil {
 		return java.ExecutionFailed(err)
@@ -63,31 +66,36 @@ func consumerGroups(a *adminclient.Client, states, kinds []string) ([]groupListi
 	if len(kinds) == 0 {
 		kinds = groupTypes
 	}
+
 	req := kmsg.NewPtrListGroupsRequest()
 	req.StatesFilter = states
 	for _, kind := range kinds {
 		req.TypesFilter = append(req.TypesFilter, strings.ToLower(kind))
 	}
+
 	var listings []groupListing
 	var failed error
 	err := adminclient.CallEach(a, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
-			if g.ProtocolType == "" || g.ProtocolType == "consumer" {
+			if g.ProtocolType == "" || g.ProtocolType == "consumer" { // other classic groups, such as those of Connect, are not listed
 				listings = append(listings, groupListing{g.Group, g.GroupState, g.GroupType})
 			}
 		}
 	})
+
 	if err != nil && !a.Connected.Load() {
 		err = &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to find brokers to send ListGroups", Cause: err}
 	}
 	if err := cmp.Or(err, failed); err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(listings, func(x, y groupListing) int { return strings.Compare(x.id, y.id) })
 	return listings, nil
 }
 
+// wantedStates returns the states given with --state, or nil if the option has no value.
 func (t *groupsTool) wantedStates() ([]string, error) {
 	text, err := t.set.Value(t.state)
 	if err != nil || text == "" {
@@ -100,6 +108,7 @@ func (t *groupsTool) wantedStates() ([]string, error) {
 	return names, nil
 }
 
+// wantedTypes returns the types given with --type, or nil if the option has no value.
 func (t *groupsTool) wantedTypes() ([]string, error) {
 	text, err := t.set.Value(t.typeOpt)
 	if err != nil || text == "" {
@@ -112,7 +121,8 @@ func (t *groupsTool) wantedTypes() ([]string, error) {
 	return names, nil
 }
 
-// matchNames parses a comma-separated list of names and ignores their case.
+// matchNames parses a comma-separated list of names, ignoring their case, and returns them as they are spelled in known. It
+// returns false if one is not known.
 func matchNames(text string, known []string) ([]string, bool) {
 	var names []string
 	for _, word := range strings.Split(text, ",") {
@@ -130,6 +140,7 @@ func (t *groupsTool) printListings(listings []groupListing) {
 	for _, l := range listings {
 		width = max(width, len(l.id))
 	}
+
 	row := func(id, kind, state string) {
 		t.Env.Outf("%-*s", width+10, t.Env.Cell(id))
 		if t.set.Has(t.typeOpt) {
@@ -140,6 +151,7 @@ func (t *groupsTool) printListings(listings []groupListing) {
 		}
 		t.Env.Outln("")
 	}
+
 	row("GROUP", "TYPE", "STATE")
 	for _, l := range listings {
 		row(l.id, orUnknown(titleCase(l.kind)), orUnknown(l.state))

@@ -90,11 +90,13 @@ func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, groupsAbout); err != nil {
 		return err
 	}
+
 	if !o.set.Has(o.validateRegex) {
 		if err := joptsimple.RequireOptions(o.set, o.bootstrap); err != nil {
 			return err
 		}
 	}
+
 	err = cmp.Or(o.checkDescribe(), o.checkDelete(), o.checkReset(env),
 		joptsimple.RejectOptions(o.set, o.group, o.allGroups),
 		joptsimple.RejectOptions(o.set, o.group, o.list),
@@ -102,6 +104,7 @@ func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if joptsimple.CountGiven(o.set, o.list, o.describe, o.delete, o.reset, o.deleteOffsets, o.validateRegex) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: " +
 			"--list, --describe, --delete, --reset-offsets, --delete-offsets, --validate-regex")
@@ -151,12 +154,14 @@ func (o *groupsOptions) checkReset(env *process.Env) error {
 	if s.Has(o.dryRun) && s.Has(o.execute) {
 		return joptsimple.Usage("Option %s only accepts one of %s and %s", o.reset, o.execute, o.dryRun)
 	}
+
 	if !s.Has(o.dryRun) && !s.Has(o.execute) {
 		env.Errln("WARN: No action will be performed as the --execute option is missing. " +
 			"In version 5.0, this command will require either --dry-run or --execute to be specified. " +
 			"You should add the --dry-run option explicitly if you are scripting this command and want to " +
 			"keep the current default behavior without prompting.")
 	}
+
 	if !s.Has(o.group) && !s.Has(o.allGroups) {
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.reset, o.group, o.allGroups)
 	}

@@ -24,8 +24,7 @@ func (t *groupsTool) warnAboutState(d *describedGroup, rows int) bool {
 	return rows > 0
 }
 
-// table prints left-aligned columns of at least a minimum width. The last column is not
-// padded.
+// table prints left-aligned columns of at least a minimum width. Columns are identified by their index.
 type table struct {
 	columns []tableColumn
 	rows    [][]string
@@ -79,6 +78,7 @@ func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
 	if !t.warnAboutState(d, len(rows)) {
 		return
 	}
+
 	verbose := t.set.Has(t.verbose)
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 15},
 		{"CURRENT-OFFSET", 15}, {"LOG-END-OFFSET", 15}, {"LAG", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 0}}}
@@ -90,10 +90,12 @@ func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
 		tab.add(d.id, r.Topic, strconv.Itoa(int(r.Partition)), epochText(r.epoch), numberText(r.offset), numberText(r.end), r.lag(),
 			consumer, host, client)
 	}
-	tab.fit(0, 1, 7, 8)
+
+	tab.fit(0, 1, 7, 8) // GROUP, TOPIC, CONSUMER-ID, HOST
 	if !verbose {
-		tab.drop(3)
+		tab.drop(3) // LEADER-EPOCH
 	}
+
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
 		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
@@ -101,7 +103,7 @@ func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
 	t.Env.Outln("")
 }
 
-// drop removes a column.
+// drop removes a column. The indexes of the later ones shift, so drop several columns from right to left.
 func (t *table) drop(c int) {
 	t.columns = append(t.columns[:c:c], t.columns[c+1:]...)
 	for i, row := range t.rows {
@@ -131,7 +133,8 @@ func epochText(epoch int32) string {
 }
 
 func (t *groupsTool) printMembers(d *describedGroup) {
-	t.warnAboutState(d, len(d.members))
+	t.warnAboutState(d, len(d.members)) // the header is printed even without members
+
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"CONSUMER-ID", 15}, {"GROUP-INSTANCE-ID", 17}, {"HOST", 15}, {"CLIENT-ID", 15},
 		{"#PARTITIONS", 15}, {"CURRENT-EPOCH", 15}, {"CURRENT-ASSIGNMENT", 20}, {"TARGET-EPOCH", 15}, {"TARGET-ASSIGNMENT", 20}, {"UPGRADED", 0}}}
 	static, classic, upgraded := false, false, false
@@ -142,20 +145,23 @@ func (t *groupsTool) printMembers(d *describedGroup) {
 		classic = classic || m.upgraded == "false"
 		upgraded = upgraded || m.upgraded == "true"
 	}
-	tab.fit(0, 1, 2, 3, 4, 7, 9)
+
+	tab.fit(0, 1, 2, 3, 4, 7, 9) // GROUP to CLIENT-ID, and both assignments
+	// UPGRADED is shown only while the group has members of both protocols.
 	if !classic || !upgraded {
 		tab.drop(10)
 	}
 	last := len(tab.columns)
 	if !t.set.Has(t.verbose) {
-		last = 6
+		last = 6 // up to #PARTITIONS
 	}
 	for c := len(tab.columns) - 1; c >= last; c-- {
 		tab.drop(c)
 	}
 	if !static {
-		tab.drop(2)
+		tab.drop(2) // GROUP-INSTANCE-ID
 	}
+
 	// If no further columns follow, Kafka's tool ends the row with the separator.
 	end := "\n"
 	if !t.set.Has(t.verbose) {
@@ -182,10 +188,10 @@ func (t *groupsTool) printState(d *describedGroup) {
 		{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}, {"#MEMBERS", 0}}}
 	coordinator := fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID)
 	tab.add(d.id, coordinator, orDash(d.assignor), d.state, epochText(d.epoch), epochText(d.assignmentEpoch), strconv.Itoa(len(d.members)))
-	tab.fit(0, 1)
+	tab.fit(0, 1) // GROUP, COORDINATOR (ID)
 	if !t.set.Has(t.verbose) {
-		tab.drop(5)
-		tab.drop(4)
+		tab.drop(5) // TARGET-ASSIGNMENT-EPOCH
+		tab.drop(4) // GROUP-EPOCH
 	}
 	t.Env.Outf("\n%s\n%s\n", tab.header(), t.Env.Cell(tab.format(tab.rows[0])))
 }

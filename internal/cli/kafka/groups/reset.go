@@ -24,11 +24,13 @@ type resetResult struct {
 	offsets map[clusterinfo.TopicPartition]int64
 }
 
+// resetOffsets implements --reset-offsets.
 func (t *groupsTool) resetOffsets() error {
 	groups, err := t.chosenGroups()
 	if err != nil {
 		return err
 	}
+
 	var results []resetResult
 	for _, group := range groups {
 		offsets, err := t.resetGroup(group)
@@ -37,6 +39,7 @@ func (t *groupsTool) resetOffsets() error {
 		}
 		results = append(results, resetResult{group, offsets})
 	}
+
 	t.resetter().report(results)
 	return nil
 }
@@ -55,18 +58,19 @@ func (t *offsetResetter) report(results []resetResult) {
 	}
 }
 
-// resetGroup computes a group's new offsets. It rejects a group with active members, whose next commit would undo the
-// reset.
+// resetGroup computes a group's new offsets and, with --execute, commits them. For a group with active members, whose next commit
+// would undo the reset, it prints an error and returns no offsets.
 func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	d, err := describeGroup(t.Client, group)
 	switch {
-	case java.HasCode(err, wire.GroupIdNotFound):
+	case java.HasCode(err, wire.GroupIdNotFound): // a commit creates the group
 	case err != nil:
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(java.ExecutionFailed(err)), Cause: err}
 	case d.state != "Empty" && d.state != "Dead":
 		printGroupsError(t.Env, "Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+d.state+".")
 		return nil, nil
 	}
+
 	partitions, err := t.partitionsToReset(group)
 	if err != nil {
 		return nil, err
@@ -74,6 +78,7 @@ func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]in
 	if err := t.resetter().checkPartitions(partitions); err != nil {
 		return nil, err
 	}
+
 	offsets, err := t.resetter().newOffsets(group, partitions)
 	if errors.Is(err, errNoScenario) {
 		return nil, t.scenarioRequired(t.reset)
@@ -81,6 +86,7 @@ func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]in
 	if err != nil || !t.set.Has(t.execute) {
 		return offsets, err
 	}
+
 	return offsets, commitOffsets(t.Client, group, offsets)
 }
 
@@ -88,11 +94,12 @@ func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]in
 func commitOffsets(a *adminclient.Client, group string, offsets map[clusterinfo.TopicPartition]int64) error {
 	var commits kadm.Offsets
 	for tp, offset := range offsets {
-		commits.AddOffset(tp.Topic, tp.Partition, offset, -1)
+		commits.AddOffset(tp.Topic, tp.Partition, offset, -1) // no leader epoch
 	}
 	if len(commits) == 0 {
 		return nil
 	}
+
 	return a.Retry(a.CoordinatorCall("commitOffsets"), func(ctx context.Context) error {
 		responses, err := kadm.NewClient(a.Client.Client).CommitOffsets(ctx, group, commits)
 		return cmp.Or(err, responses.Error())
@@ -107,7 +114,7 @@ func (t *groupsTool) partitionsToReset(group string) ([]clusterinfo.TopicPartiti
 	case t.set.Has(t.topic):
 		return t.resetter().partitionsOfTopics(t.set.All(t.topic))
 	case t.set.Has(t.fromFile):
-		return nil, nil
+		return nil, nil // the file names the partitions; see planned
 	}
 	return nil, joptsimple.Usage("One of the reset scopes should be defined: --all-topics, --topic.")
 }
@@ -130,6 +137,7 @@ func (t *offsetResetter) partitionsOfTopics(args []string) ([]clusterinfo.TopicP
 	if len(whole) == 0 {
 		return partitions, nil
 	}
+
 	resp, err := t.Metadata("describeTopics", whole)
 	if err != nil {
 		return nil, err
@@ -142,19 +150,23 @@ func (t *offsetResetter) partitionsOfTopics(args []string) ([]clusterinfo.TopicP
 			partitions = append(partitions, clusterinfo.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
 		}
 	}
+
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions), nil
 }
 
+// parseTopicPartitions parses "topic:0,1".
 func parseTopicPartitions(arg string) ([]clusterinfo.TopicPartition, error) {
-	parts := strings.Split(strings.TrimRight(arg, ":"), ":")
+	parts := strings.Split(strings.TrimRight(arg, ":"), ":") // Java's split drops trailing empty parts
 	if len(parts) != 2 {
 		return nil, java.IllegalArgument("Invalid topic arg '" + arg + "', expected topic name and partitions")
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, word := range strings.Split(parts[1], ",") {
 		id, err := strconv.ParseInt(word, 10, 32)
 		if err != nil {
+			// Kafka's message also ends with two quotes.
 			return nil, java.IllegalArgument("Invalid partition '" + word + "' specified in topic arg '" + arg + "''")
 		}
 		partitions = append(partitions, clusterinfo.TopicPartition{Topic: parts[0], Partition: int32(id)})
@@ -168,6 +180,7 @@ func (t *offsetResetter) checkPartitions(partitions []clusterinfo.TopicPartition
 	if err != nil {
 		return err
 	}
+
 	var missing, leaderless []string
 	for _, tp := range partitions {
 		leader, exists := leaders[tp]
@@ -178,6 +191,7 @@ func (t *offsetResetter) checkPartitions(partitions []clusterinfo.TopicPartition
 			leaderless = append(leaderless, tp.String())
 		}
 	}
+
 	if len(missing) > 0 {
 		return &java.Exception{
 			Class: java.ErrorsPackage + "UnknownTopicOrPartitionException",
@@ -199,9 +213,10 @@ func (t *offsetResetter) printReset(results []resetResult) {
 		for _, tp := range clusterinfo.SortedPartitions(r.offsets) {
 			tab.add(r.group, tp.Topic, strconv.Itoa(int(tp.Partition)), strconv.FormatInt(r.offsets[tp], 10))
 		}
-		tab.columns[0].width = max(tab.columns[0].width, len(r.group))
+		tab.columns[0].width = max(tab.columns[0].width, len(r.group)) // a group without offsets counts too
 	}
-	tab.fit(1)
+	tab.fit(1) // TOPIC
+
 	if len(results) > 0 {
 		t.Env.Outf("\n%s", tab.header())
 	}
@@ -211,8 +226,7 @@ func (t *offsetResetter) printReset(results []resetResult) {
 	t.Env.Outln("")
 }
 
-// exportReset prints the new offsets in the format that --from-file reads. The group is only
-// included if several were requested.
+// exportReset prints the new offsets in the format that --from-file reads. The group is omitted if --group was given exactly once.
 func (t *offsetResetter) exportReset(results []resetResult) {
 	single := len(t.set.All(t.group)) == 1
 	for _, r := range results {

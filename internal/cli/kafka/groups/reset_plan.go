@@ -21,8 +21,9 @@ func readResetPlan(path string, groups []string) (map[string]map[clusterinfo.Top
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "java.io.IOException: Unable to read file " + path, Cause: err}
 	}
 	defer f.Close()
+
 	in := csv.NewReader(f)
-	in.FieldsPerRecord = -1
+	in.FieldsPerRecord = -1 // the number of fields is checked below
 	plan := map[string]map[clusterinfo.TopicPartition]int64{}
 	for {
 		fields, err := in.Read()
@@ -32,6 +33,7 @@ func readResetPlan(path string, groups []string) (map[string]map[clusterinfo.Top
 		if err != nil { // a syntax error includes its line number
 			return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s, %v", path, err), Cause: err}
 		}
+
 		if len(fields) == 3 && len(groups) == 1 {
 			fields = append([]string{groups[0]}, fields...)
 		}
@@ -46,6 +48,7 @@ func addToPlan(plan map[string]map[clusterinfo.TopicPartition]int64, fields []st
 	if len(fields) != 4 {
 		return fmt.Errorf("expected group,topic,partition,offset but found %d fields", len(fields))
 	}
+
 	partition, err := strconv.ParseInt(fields[2], 10, 32)
 	if err != nil {
 		return fmt.Errorf("invalid partition %q", fields[2])
@@ -54,6 +57,7 @@ func addToPlan(plan map[string]map[clusterinfo.TopicPartition]int64, fields []st
 	if err != nil {
 		return fmt.Errorf("invalid offset %q", fields[3])
 	}
+
 	if plan[fields[0]] == nil {
 		plan[fields[0]] = map[clusterinfo.TopicPartition]int64{}
 	}
@@ -64,7 +68,7 @@ func addToPlan(plan map[string]map[clusterinfo.TopicPartition]int64, fields []st
 func csvLine(fields []string) string {
 	var b strings.Builder
 	w := csv.NewWriter(&b)
-	_ = w.Write(fields)
+	_ = w.Write(fields) // writing to a strings.Builder cannot fail
 	w.Flush()
 	return strings.TrimSuffix(b.String(), "\n")
 }

@@ -78,6 +78,7 @@ func rejectCombinations(s *joptsimple.OptionSet, options ...*joptsimple.Option) 
 type offsetResetter struct {
 	*adminclient.Client
 	*resetOptions
+	// current returns the offsets that --shift-by and --to-current start from.
 	current func(group string) (map[clusterinfo.TopicPartition]committed, error)
 }
 
@@ -113,12 +114,14 @@ func (t *offsetResetter) newOffsets(group string, partitions []clusterinfo.Topic
 	return nil, errNoScenario
 }
 
-// offsetsAt returns the offsets for a timestamp, or an error if any partition has none.
+// offsetsAt returns the offsets for a timestamp, or an error if the lookup fails for any partition. The offset is negative if no
+// record has this or a later timestamp.
 func (t *offsetResetter) offsetsAt(partitions []clusterinfo.TopicPartition, timestamp int64) (map[clusterinfo.TopicPartition]int64, error) {
 	listed, err := t.ListOffsets(partitions, timestamp)
 	if err != nil {
 		return nil, runtimeFailed(err)
 	}
+
 	offsets := map[clusterinfo.TopicPartition]int64{}
 	for _, tp := range partitions {
 		if err := listed[tp].Err; err != nil {
@@ -147,6 +150,7 @@ func (t *offsetResetter) clamp(
 	if err != nil {
 		return nil, err
 	}
+
 	offsets := map[clusterinfo.TopicPartition]int64{}
 	for _, tp := range partitions {
 		offset := want(tp)
@@ -165,6 +169,7 @@ func (t *offsetResetter) clamp(
 	return offsets, nil
 }
 
+// shifted implements --shift-by. Every partition must have a committed offset.
 func (t *offsetResetter) shifted(group string, partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	by, err := t.set.Number(t.shiftBy)
 	if err != nil {
@@ -174,11 +179,13 @@ func (t *offsetResetter) shifted(group string, partitions []clusterinfo.TopicPar
 	if err != nil {
 		return nil, err
 	}
+
 	for _, tp := range partitions {
 		if _, ok := commits[tp]; !ok {
 			return nil, java.IllegalArgument("Cannot shift offset for partition " + tp.String() + " since there is no current committed offset")
 		}
 	}
+
 	return t.clamp(partitions, func(tp clusterinfo.TopicPartition) int64 { return commits[tp].offset + by })
 }
 
@@ -194,6 +201,7 @@ func (t *offsetResetter) atDatetime(partitions []clusterinfo.TopicPartition) (ma
 	return t.atTimestamp(partitions, at)
 }
 
+// beforeNow implements --by-duration.
 func (t *offsetResetter) beforeNow(partitions []clusterinfo.TopicPartition) (map[clusterinfo.TopicPartition]int64, error) {
 	text, err := t.set.Value(t.byDuration)
 	if err != nil {
@@ -209,10 +217,11 @@ func (t *offsetResetter) beforeNow(partitions []clusterinfo.TopicPartition) (map
 // atTimestamp returns the first offset with this or a later timestamp, or the end of the log
 // if there is none.
 func (t *offsetResetter) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (map[clusterinfo.TopicPartition]int64, error) {
-	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0))
+	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0)) // negative timestamps have special meanings in ListOffsets
 	if err != nil {
 		return nil, err
 	}
+
 	var beyond []clusterinfo.TopicPartition
 	for _, tp := range partitions {
 		if offsets[tp] < 0 {
@@ -220,6 +229,7 @@ func (t *offsetResetter) atTimestamp(partitions []clusterinfo.TopicPartition, at
 			beyond = append(beyond, tp)
 		}
 	}
+
 	ends, err := t.offsetsAt(beyond, adminclient.LatestOffset)
 	maps.Copy(offsets, ends)
 	return offsets, err
@@ -231,6 +241,7 @@ func (t *offsetResetter) currentOffsets(group string, partitions []clusterinfo.T
 	if err != nil {
 		return nil, err
 	}
+
 	offsets := map[clusterinfo.TopicPartition]int64{}
 	var uncommitted []clusterinfo.TopicPartition
 	for _, tp := range partitions {
@@ -240,11 +251,14 @@ func (t *offsetResetter) currentOffsets(group string, partitions []clusterinfo.T
 			uncommitted = append(uncommitted, tp)
 		}
 	}
+
 	ends, err := t.offsetsAt(uncommitted, adminclient.LatestOffset)
 	maps.Copy(offsets, ends)
 	return offsets, err
 }
 
+// planned returns the group's offsets from --from-file, limited to the range of the log. If the file lacks the group, it prints an
+// error and returns none.
 func (t *offsetResetter) planned(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	path, err := t.set.Value(t.fromFile)
 	if err != nil {
@@ -254,6 +268,7 @@ func (t *offsetResetter) planned(group string) (map[clusterinfo.TopicPartition]i
 	if err != nil {
 		return nil, err
 	}
+
 	wanted, ok := plan[group]
 	if !ok {
 		printGroupsError(t.Env, "No reset plan for group "+group+" found.")

@@ -23,6 +23,7 @@ func RunShareGroups(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	err := o.run(env)
 	var wrong *joptsimple.UsageError
 	var exit *process.ExitError
@@ -35,6 +36,7 @@ func RunShareGroups(env *process.Env, args []string) int {
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
 		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
+
 	message, _, _ := strings.Cut(err.Error(), "\n")
 	printGroupsError(env, "Executing share group command failed due to "+message)
 	env.Errln(java.ExceptionLine(err))
@@ -53,6 +55,7 @@ func (o *shareGroupsOptions) run(env *process.Env) error {
 		return err
 	}
 	defer a.Close()
+
 	t := &shareGroupsTool{a, o}
 	switch {
 	case o.set.Has(o.list):
@@ -83,6 +86,7 @@ func (t *shareGroupsTool) deleteGroups() error {
 	if err != nil {
 		return runtimeFailed(err)
 	}
+
 	groups := t.set.All(t.group)
 	if t.set.Has(t.allGroups) {
 		for _, l := range listings {
@@ -91,6 +95,7 @@ func (t *shareGroupsTool) deleteGroups() error {
 	}
 	slices.Sort(groups)
 	groups = slices.Compact(groups)
+
 	var deleted, failed []string
 	for _, g := range groups {
 		err := deletable(g, listings)
@@ -103,10 +108,12 @@ func (t *shareGroupsTool) deleteGroups() error {
 			deleted = append(deleted, "'"+g+"'")
 		}
 	}
+
 	if len(failed) == 0 {
 		t.Env.Outln("Deletion of requested share groups (" + strings.Join(deleted, ", ") + ") was successful.")
 		return nil
 	}
+
 	printGroupsError(t.Env, "Deletion of some share groups failed:")
 	for _, line := range failed {
 		t.Env.Outln(line)
@@ -117,6 +124,7 @@ func (t *shareGroupsTool) deleteGroups() error {
 	return nil
 }
 
+// checkShareDeletable returns the error that prevents the deletion of a group, if any.
 func deletable(group string, listings []groupListing) error {
 	i := slices.IndexFunc(listings, func(l groupListing) bool { return l.id == group })
 	if i < 0 {
@@ -131,18 +139,22 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	if err != nil {
 		return err
 	}
+
 	topics := slices.Clone(t.set.All(t.topic))
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
+
 	outcome, top := t.deleteTopics(group, topics)
 	switch {
 	case top == nil, java.HasCode(top, wire.TopicAuthorizationFailed), java.HasCode(top, wire.UnknownTopicOrPartition):
+		// The table shows the results.
 	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
 		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
 		printGroupsError(t.Env, top.Error())
 	default:
 		printGroupsError(t.Env, "Encounter some unknown error: "+java.ExceptionLine(top))
 	}
+
 	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"STATUS", 0}}}
 	for _, topic := range topics {
 		status := "Successful"
@@ -152,6 +164,7 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 		tab.add(topic, status)
 	}
 	tab.fit(0)
+
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
 		t.Env.Outf("\n%s", t.Env.Cell(tab.format(row)))
@@ -160,8 +173,8 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	return nil
 }
 
-// deleteTopics deletes a group's offsets for the given topics. It returns the per-topic errors, and the request-level
-// error or else the first topic error.
+// deleteTopicOffsets deletes a group's offsets for the given topics. It returns the per-topic errors, and the request-level error
+// or else the first topic error.
 func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[string]error, error) {
 	req := kmsg.NewPtrDeleteShareGroupOffsetsRequest()
 	req.GroupID = group
@@ -170,6 +183,7 @@ func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[strin
 		rt.Topic = topic
 		req.Topics = append(req.Topics, rt)
 	}
+
 	outcome := map[string]error{}
 	resp, err := adminclient.Call[*kmsg.DeleteShareGroupOffsetsResponse](t.Client, t.CoordinatorCall("deleteShareGroupOffsets"), req)
 	if err == nil {
@@ -181,6 +195,7 @@ func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[strin
 		}
 		return outcome, err
 	}
+
 	var first error
 	for _, rt := range resp.Topics {
 		outcome[rt.Topic] = java.BrokerError(rt.ErrorCode, rt.ErrorMessage)

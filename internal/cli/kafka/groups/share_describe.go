@@ -43,6 +43,7 @@ func (t *shareGroupsTool) describeShareGroups(groups []string) ([]*shareGroup, e
 	if err != nil {
 		return nil, err
 	}
+
 	described := make([]*shareGroup, len(groups))
 	for i, id := range groups {
 		g := results[id]
@@ -76,6 +77,7 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 		rg.GroupID = group
 		req.Groups = append(req.Groups, rg)
 	}
+
 	offsets := map[string]map[clusterinfo.TopicPartition]sharePartition{}
 	var failed error
 	err := adminclient.CallEach(t.Client, t.CoordinatorCall("listShareGroupOffsets"), req,
@@ -87,7 +89,7 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 					for _, p := range rt.Partitions {
 						if p.ErrorCode == 0 {
 							lag := p.Lag
-							if resp.Version < 1 {
+							if resp.Version < 1 { // version 0 has no lag
 								lag = -1
 							}
 							of[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
@@ -101,6 +103,7 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 	return offsets, cmp.Or(err, failed)
 }
 
+// describeGroups implements --describe.
 func (t *shareGroupsTool) describeGroups() error {
 	groups, err := t.chosenGroups()
 	if err != nil {
@@ -109,16 +112,19 @@ func (t *shareGroupsTool) describeGroups() error {
 	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) == 0 {
 		return nil
 	}
+
 	described, err := t.describeShareGroups(groups)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
+
 	var offsets map[string]map[clusterinfo.TopicPartition]sharePartition
 	if !t.set.Has(t.members) && !t.set.Has(t.state) {
 		if offsets, err = t.startOffsetsOf(groups); err != nil {
 			return err
 		}
 	}
+
 	for _, d := range described {
 		switch {
 		case t.set.Has(t.members):
@@ -149,6 +155,7 @@ func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[clusterinfo.To
 		t.Env.Outln("\nShare group '" + d.GroupID + "' has no offset information.")
 		return
 	}
+
 	tab := &table{
 		columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 13}, {"START-OFFSET", 13}, {"LAG", 0}},
 	}
@@ -156,13 +163,15 @@ func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[clusterinfo.To
 		o := offsets[tp]
 		tab.add(d.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
 	}
-	tab.fit(0, 1)
+
+	tab.fit(0, 1) // GROUP, TOPIC
 	if !t.set.Has(t.verbose) {
-		tab.drop(3)
+		tab.drop(3) // LEADER-EPOCH
 	}
 	t.print(tab)
 }
 
+// knownText formats a number, or returns "-" if it is negative.
 func knownText(n int64) string {
 	if n < 0 {
 		return "-"
@@ -170,6 +179,7 @@ func knownText(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
+// print prints a table after an empty line.
 func (t *shareGroupsTool) print(tab *table) {
 	t.Env.Outf("\n%s", tab.header())
 	for _, row := range tab.rows {
@@ -182,11 +192,13 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 	if !t.warnAboutState(d) || len(d.Members) == 0 {
 		return
 	}
+
 	tab := &table{
 		columns: []tableColumn{
 			{"GROUP", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 15}, {"#PARTITIONS", 12}, {"MEMBER-EPOCH", 13}, {"ASSIGNMENT", 0},
 		},
 	}
+
 	members := slices.Clone(d.Members)
 	slices.SortFunc(members, func(a, b kmsg.ShareGroupDescribeResponseGroupMember) int {
 		return strings.Compare(a.MemberID, b.MemberID)
@@ -199,15 +211,16 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 		tab.add(d.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)),
 			assignmentText(assigned))
 	}
-	tab.fit(0, 1, 2, 3)
+
+	tab.fit(0, 1, 2, 3) // GROUP to CLIENT-ID
 	if !t.set.Has(t.verbose) {
-		tab.drop(5)
+		tab.drop(5) // MEMBER-EPOCH
 	}
 	t.print(tab)
 }
 
 func (t *shareGroupsTool) printState(d *shareGroup) {
-	t.warnAboutState(d)
+	t.warnAboutState(d) // the state is printed even if it is Dead
 	tab := &table{
 		columns: []tableColumn{
 			{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0},
@@ -215,10 +228,10 @@ func (t *shareGroupsTool) printState(d *shareGroup) {
 	}
 	tab.add(d.GroupID, fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID), d.GroupState,
 		strconv.Itoa(int(d.GroupEpoch)), strconv.Itoa(int(d.AssignmentEpoch)), strconv.Itoa(len(d.Members)))
-	tab.fit(0, 1)
+	tab.fit(0, 1) // GROUP, COORDINATOR (ID)
 	if !t.set.Has(t.verbose) {
-		tab.drop(4)
-		tab.drop(3)
+		tab.drop(4) // ASSIGNMENT-EPOCH
+		tab.drop(3) // GROUP-EPOCH
 	}
 	t.print(tab)
 }

@@ -68,6 +68,7 @@ func (o *shareGroupsOptions) parse(env *process.Env, args []string) (err error) 
 	if o.set, err = o.parser.Read(env, args, shareGroupsAbout); err != nil {
 		return err
 	}
+
 	err = cmp.Or(joptsimple.RequireOptions(o.set, o.bootstrap), o.checkDescribe(), o.checkDelete(), o.checkReset(),
 		joptsimple.RejectOptions(o.set, o.group, o.allGroups),
 		joptsimple.RejectOptions(o.set, o.group, o.list),
@@ -75,6 +76,7 @@ func (o *shareGroupsOptions) parse(env *process.Env, args []string) (err error) 
 	if err != nil {
 		return err
 	}
+
 	if joptsimple.CountGiven(o.set, o.list, o.describe, o.delete, o.reset, o.deleteOffsets) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets.")
 	}
@@ -108,6 +110,7 @@ func (o *shareGroupsOptions) checkDelete() error {
 			return joptsimple.Usage("Option %s does not take the options %s or %s.", o.delete, o.topic, o.allTopics)
 		}
 	}
+
 	if s.Has(o.deleteOffsets) && (!s.Has(o.group) || !s.Has(o.topic)) {
 		return joptsimple.Usage("Option %s takes the following options: %s, %s", o.deleteOffsets, o.group, o.topic)
 	}
@@ -133,6 +136,7 @@ func (o *shareGroupsOptions) checkReset() error {
 		joptsimple.RejectOptions(s, o.allTopics, o.fromFile)); err != nil {
 		return err
 	}
+
 	if !s.HasAny(scenarios) {
 		return joptsimple.Usage("Option %s takes one of these options: %s", o.reset, joptsimple.JoinOptions(scenarios))
 	}

@@ -12,12 +12,14 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// resetter returns a resetter for which the group's start offsets take the place of committed offsets.
 func (t *shareGroupsTool) resetter() *offsetResetter {
 	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
 		starts, err := t.startOffsets(group)
 		if err != nil {
 			return nil, err
 		}
+
 		offsets := map[clusterinfo.TopicPartition]committed{}
 		for tp, p := range starts {
 			if p.start >= 0 {
@@ -34,14 +36,16 @@ func (t *shareGroupsTool) resetOffsets() error {
 	if err != nil {
 		return err
 	}
+
 	d, err := t.describeGroup(group)
 	switch {
-	case java.HasCode(err, wire.GroupIdNotFound):
+	case java.HasCode(err, wire.GroupIdNotFound): // offsets can be set before the group exists
 	case err != nil:
 		return process.Terse(err.Error())
 	case d.GroupState != "Empty" && d.GroupState != "Dead":
 		return process.Terse("Share group '" + group + "' is not empty.")
 	}
+
 	r := t.resetter()
 	partitions, err := t.partitionsToReset(r, group)
 	if err != nil {
@@ -50,6 +54,7 @@ func (t *shareGroupsTool) resetOffsets() error {
 	if err := r.checkPartitions(partitions); err != nil {
 		return err
 	}
+
 	offsets, err := r.newOffsets(group, partitions)
 	if err != nil {
 		return err
@@ -59,6 +64,7 @@ func (t *shareGroupsTool) resetOffsets() error {
 			return err
 		}
 	}
+
 	var results []resetResult
 	if len(offsets) > 0 {
 		results = append(results, resetResult{group, offsets})
@@ -67,6 +73,7 @@ func (t *shareGroupsTool) resetOffsets() error {
 	return nil
 }
 
+// partitionsToReset returns the partitions given with --topic, or else those that the group has offsets for.
 func (t *shareGroupsTool) partitionsToReset(r *offsetResetter, group string) ([]clusterinfo.TopicPartition, error) {
 	if t.set.Has(t.topic) {
 		return r.partitionsOfTopics(t.set.All(t.topic))
@@ -88,6 +95,7 @@ func (t *shareGroupsTool) alterOffsets(group string, offsets map[clusterinfo.Top
 		}
 		req.Topics = append(req.Topics, rt)
 	}
+
 	resp, err := adminclient.Call[*kmsg.AlterShareGroupOffsetsResponse](t.Client, t.CoordinatorCall("alterShareGroupOffsets"), req)
 	if err != nil {
 		return err

@@ -23,9 +23,11 @@ func RunStreamsGroups(env *process.Env, args []string) int {
 		env.Errln(err.Error())
 		return 1
 	}
+
 	if err = o.check(env, args); err == nil {
 		err = o.run(env)
 	}
+
 	var usage *joptsimple.UsageError
 	var option *joptsimple.OptionError
 	var exit *process.ExitError
@@ -37,6 +39,7 @@ func RunStreamsGroups(env *process.Env, args []string) int {
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
 		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
+
 	message, _, _ := strings.Cut(err.Error(), "\n")
 	printGroupsError(env, "Executing streams group command failed due to "+message)
 	env.Errln(java.ExceptionLine(err))
@@ -57,6 +60,7 @@ func (o *streamsGroupsOptions) run(env *process.Env) error {
 		return err
 	}
 	defer a.Close()
+
 	t := &streamsGroupsTool{a, o}
 	switch {
 	case o.set.Has(o.list):
@@ -91,6 +95,7 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	if err != nil {
 		return runtimeFailed(err)
 	}
+
 	var deleted, failed []string
 	internal, deletedInternal := 0, map[string][]string{}
 	for _, g := range slices.Compact(slices.Sorted(slices.Values(groups))) {
@@ -107,12 +112,14 @@ func (t *streamsGroupsTool) deleteGroups() error {
 			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
 			continue
 		}
+
 		deleted = append(deleted, g)
 		if len(topics) > 0 {
 			deletedInternal[g] = topics
 		}
 	}
 	topicFailures := t.deleteInternalTopics(deletedInternal)
+
 	if len(failed) == 0 {
 		t.Env.Outln("Deletion of requested streams groups (" + quoteGroups(deleted) + ") was successful.")
 	} else {
@@ -122,8 +129,9 @@ func (t *streamsGroupsTool) deleteGroups() error {
 			t.Env.Outln("\nThese streams groups were deleted successfully: " + quoteGroups(deleted) + ".")
 		}
 	}
+
 	switch {
-	case internal == 0 || len(deleted) == 0:
+	case internal == 0 || len(deleted) == 0: // there were no topics to delete
 	case len(topicFailures) > 0:
 		t.Env.Outln("Deletion of some associated internal topics failed:\n" + strings.Join(topicFailures, "\n"))
 	default:
@@ -168,12 +176,13 @@ func (t *streamsGroupsTool) internalTopics(group string) []string {
 		t.Env.Errln(java.ExceptionLine(err))
 		return nil
 	}
+
 	inputs := d.inputTopics()
 	var topics []string
 	for _, s := range d.Topology.Subtopologies {
 		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
 			switch {
-			case inputs[info.Topic] || slices.Contains(topics, info.Topic):
+			case inputs[info.Topic] || slices.Contains(topics, info.Topic): // an input topic or a duplicate
 			case isInternalTopicName(info.Topic, group):
 				topics = append(topics, info.Topic)
 			default:

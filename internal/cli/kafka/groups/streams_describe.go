@@ -34,6 +34,7 @@ func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bo
 		if c.Err != nil {
 			return c.Err
 		}
+
 		req := kmsg.NewPtrStreamsGroupDescribeRequest()
 		req.Groups, req.IncludeTopologyDescription = []string{group}, withProcessors
 		resp, err := req.RequestWith(ctx, a.Broker(int(c.NodeID)))
@@ -43,7 +44,9 @@ func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bo
 		if len(resp.Groups) != 1 {
 			return missingFromResponse(group)
 		}
+
 		d = &streamsGroup{resp.Groups[0], fmt.Sprintf("%s:%d (%d)", c.Host, c.Port, c.NodeID)}
+		// Retry repeats the request after a retriable error. Other errors are converted below, with the broker's message.
 		if err := kerr.ErrorForCode(d.ErrorCode); kerr.IsRetriable(err) {
 			return err
 		}
@@ -80,6 +83,7 @@ func (d *streamsGroup) activePartitions() []clusterinfo.TopicPartition {
 			sources[s.SubtopologyID] = append(sources[s.SubtopologyID], info.Topic)
 		}
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, m := range d.Members {
 		for _, tasks := range m.Assignment.ActiveTasks {
@@ -88,21 +92,25 @@ func (d *streamsGroup) activePartitions() []clusterinfo.TopicPartition {
 			}
 		}
 	}
+
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
 	return slices.Compact(partitions)
 }
 
+// describeGroups implements --describe. A missing topology description sets the exit code, but does not skip the other groups.
 func (t *streamsGroupsTool) describeGroups() error {
 	groups, err := t.chosenGroups()
 	if err != nil {
 		return err
 	}
+
 	var result error
 	for _, group := range groups {
 		d, err := describeStreamsGroup(t.Client, group, t.set.Has(t.topology))
 		if err != nil {
 			return java.ExecutionFailed(err)
 		}
+
 		switch {
 		case t.set.Has(t.topology):
 			if !t.printTopology(d) {
@@ -129,6 +137,7 @@ func (t *streamsGroupsTool) printState(d *streamsGroup) {
 	case "Empty":
 		printGroupsError(t.Env, "Streams group '"+d.Group+"' has no active members.")
 	}
+
 	assignor := ""
 	if d.AssignorName != nil {
 		assignor = *d.AssignorName
@@ -136,16 +145,18 @@ func (t *streamsGroupsTool) printState(d *streamsGroup) {
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNOR", 15}, {"STATE", 25},
 		{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}, {"#MEMBERS", 0}}}
 	tab.add(d.Group, d.coordinator, assignor, d.State, fmt.Sprint(d.Epoch), fmt.Sprint(d.AssignmentEpoch), strconv.Itoa(len(d.Members)))
-	tab.fit(0, 1, 2)
+
+	tab.fit(0, 1, 2) // GROUP, COORDINATOR (ID), ASSIGNOR
 	if !t.set.Has(t.verbose) {
-		tab.drop(5)
-		tab.drop(4)
+		tab.drop(5) // TARGET-ASSIGNMENT-EPOCH
+		tab.drop(4) // GROUP-EPOCH
 	}
 	tab.print(t.Env)
 }
 
 func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
 	verbose := t.set.Has(t.verbose)
+
 	// Kafka's tool has no separator between these two columns.
 	epochAndMember := func(epoch, member string) string {
 		if !verbose {
@@ -153,6 +164,7 @@ func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
 		}
 		return joptsimple.Pad(epoch, 15) + member
 	}
+
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25},
 		{epochAndMember("TOPOLOGY-EPOCH", "MEMBER"), len(epochAndMember("", "")) + 15},
 		{"MEMBER-PROTOCOL", 15}, {"MEMBER-EPOCH", 15}, {"PROCESS", 15}, {"CLIENT-ID", 15}, {"ASSIGNMENTS", 0}}}
@@ -167,11 +179,12 @@ func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
 		tab.add(d.Group, fmt.Sprint(d.AssignmentEpoch), epochAndMember(fmt.Sprint(d.Topology.Epoch), m.MemberID), protocol,
 			fmt.Sprint(m.MemberEpoch), m.ProcessID, m.ClientID, tasks)
 	}
-	tab.fit(0, 2, 5, 6)
+
+	tab.fit(0, 2, 5, 6) // GROUP, MEMBER, PROCESS, CLIENT-ID
 	if !verbose {
-		tab.drop(4)
-		tab.drop(3)
-		tab.drop(1)
+		tab.drop(4) // MEMBER-EPOCH
+		tab.drop(3) // MEMBER-PROTOCOL
+		tab.drop(1) // TARGET-ASSIGNMENT-EPOCH
 	}
 	tab.print(t.Env)
 }
@@ -196,12 +209,14 @@ func tasksText(prefix string, a kmsg.StreamsAssignment) string {
 // printOffsets prints the lag of the active tasks' partitions. Without a committed offset, all records count as lag.
 func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 	partitions := d.activePartitions()
+
 	// A task number may exceed the partition count of one of its subtopology's topics, if these are not copartitioned.
 	existing, err := t.Leaders(partitions)
 	if err != nil {
 		return err
 	}
 	partitions = slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := existing[tp]; return !ok })
+
 	r := t.resetter()
 	starts, err := r.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
@@ -215,6 +230,7 @@ func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 	if err != nil {
 		return err
 	}
+
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"CURRENT-OFFSET", 15}, {"LEADER-EPOCH", 15},
 		{"LOG-END-OFFSET", 15}, {"OFFSET-LAG", 15}}}
 	for _, tp := range partitions {
@@ -224,12 +240,13 @@ func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 		}
 		tab.add(d.Group, tp.Topic, fmt.Sprint(tp.Partition), offset, epoch, fmt.Sprint(ends[tp]), fmt.Sprint(ends[tp]-position))
 	}
-	tab.fit(0, 1)
+
+	tab.fit(0, 1) // GROUP, TOPIC
 	if !t.set.Has(t.verbose) {
-		tab.columns[6].width = 0
-		tab.drop(5)
-		tab.drop(4)
-		tab.drop(3)
+		tab.columns[6].width = 0 // OFFSET-LAG is padded only with --verbose
+		tab.drop(5)              // LOG-END-OFFSET
+		tab.drop(4)              // LEADER-EPOCH
+		tab.drop(3)              // CURRENT-OFFSET
 	}
 	tab.print(t.Env)
 	return nil
@@ -279,6 +296,8 @@ const (
 	sinkNode   = 3
 )
 
+// writeSubtopology prints the nodes with their edges. The response has only the successors, from which it derives the
+// predecessors.
 func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDescriptionNode) {
 	predecessors := map[string]map[string]bool{}
 	for _, n := range nodes {
@@ -289,6 +308,7 @@ func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDes
 			predecessors[next][n.Name] = true
 		}
 	}
+
 	list := func(names []string) string {
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
 	}
@@ -298,6 +318,7 @@ func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDes
 		}
 		fmt.Fprintf(b, "      %s %s\n", arrow, list(names))
 	}
+
 	fmt.Fprintf(b, "   Sub-topology: %s\n", title)
 	for _, n := range nodes {
 		switch n.NodeType {
@@ -308,6 +329,7 @@ func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDes
 		default:
 			fmt.Fprintf(b, "    Processor: %s (stores: [%s])\n", n.Name, list(n.Stores))
 		}
+
 		if n.NodeType != sinkNode {
 			edge("-->", n.Successors)
 		}

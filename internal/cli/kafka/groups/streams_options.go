@@ -84,6 +84,7 @@ func (o *streamsGroupsOptions) check(env *process.Env, args []string) error {
 	if err := o.parser.HelpOrVersion(env, args, o.set, streamsGroupsAbout); err != nil {
 		return err
 	}
+
 	s := o.set
 	err := cmp.Or(joptsimple.RequireOptions(s, o.bootstrap), o.checkDescribe(), o.checkDelete(), o.checkReset(), o.checkInternalTopics())
 	if err != nil {
@@ -92,12 +93,14 @@ func (o *streamsGroupsOptions) check(env *process.Env, args []string) error {
 	if (s.Has(o.dryRun) || s.Has(o.execute)) && !s.Has(o.reset) {
 		return joptsimple.Usage("Only Option %s accepts %s or %s", o.reset, o.execute, o.dryRun)
 	}
+
 	err = cmp.Or(joptsimple.RejectOptions(s, o.list, o.members, o.offsets, o.topology),
 		joptsimple.RejectOptions(s, o.group, o.allGroups, o.list),
 		joptsimple.RejectOptions(s, o.topic, o.list, o.describe, o.delete))
 	if err != nil {
 		return err
 	}
+
 	if joptsimple.CountGiven(s, o.list, o.describe, o.delete, o.reset, o.deleteOffsets) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.")
 	}
@@ -120,6 +123,7 @@ func (o *streamsGroupsOptions) checkDescribe() error {
 	if err := o.requireGroups(o.describe); err != nil {
 		return err
 	}
+
 	switch views := []*joptsimple.Option{o.members, o.offsets, o.state, o.topology}; {
 	case joptsimple.CountGiven(s, views...) > 1:
 		return joptsimple.Usage("Option %s takes at most one of these options: %s", o.describe, joptsimple.JoinOptions(views))
@@ -140,6 +144,7 @@ func (o *streamsGroupsOptions) checkDelete() error {
 			return joptsimple.Usage("Kafka Streams does not support topic-specific offset deletion from a streams group.")
 		}
 	}
+
 	switch groups := s.All(o.group); {
 	case !s.Has(o.deleteOffsets):
 	case !hasTopics || len(groups) == 0:

@@ -23,6 +23,7 @@ func (t *streamsGroupsTool) resetOffsets() error {
 	if err != nil {
 		return err
 	}
+
 	var results []resetResult
 	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 		offsets, err := t.resetGroup(group)
@@ -31,10 +32,12 @@ func (t *streamsGroupsTool) resetOffsets() error {
 		}
 		results = append(results, resetResult{group, offsets})
 	}
+
 	if t.set.Has(t.export) {
 		t.resetter().exportReset(results)
 		return nil
 	}
+
 	const format = "\n%-30s %-30s %-10v %-15v"
 	if len(results) > 0 {
 		t.Env.Outf(format, "GROUP", "TOPIC", "PARTITION", "NEW-OFFSET")
@@ -54,13 +57,14 @@ func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicParti
 	d, err := describeStreamsGroup(t.Client, group, false)
 	exists := err == nil
 	switch {
-	case java.HasCode(err, wire.GroupIdNotFound):
+	case java.HasCode(err, wire.GroupIdNotFound): // a commit creates the group
 	case err != nil:
 		return nil, runtimeFailed(err)
 	case d.State != "Empty" && d.State != "Dead":
 		printGroupsError(t.Env, "Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+d.State+".")
 		return nil, nil
 	}
+
 	partitions, err := t.partitionsToReset(group)
 	if err != nil {
 		return nil, err
@@ -72,6 +76,7 @@ func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicParti
 	if err != nil || !t.set.Has(t.execute) {
 		return offsets, err
 	}
+
 	if err := commitOffsets(t.Client, group, offsets); err != nil {
 		return nil, err
 	}
@@ -81,11 +86,14 @@ func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicParti
 	return offsets, nil
 }
 
+// deleteTopicsAfterReset deletes the topics that --delete-all-internal-topics or --delete-internal-topic selects, and prints any
+// error.
 func (t *streamsGroupsTool) deleteTopicsAfterReset(group string) {
 	topics := t.set.All(t.deleteInternal)
 	if t.set.Has(t.deleteAllInternal) {
 		topics = t.internalTopics(group)
 	}
+
 	switch _, err := t.DeleteTopics(topics); {
 	case java.HasCode(err, wire.UnknownTopicOrPartition):
 		printGroupsError(t.Env, "Deleting internal topics for group '"+group+"' failed because the topics do not exist.")
@@ -102,7 +110,7 @@ func (t *streamsGroupsTool) partitionsToReset(group string) ([]clusterinfo.Topic
 	case t.set.Has(t.topic):
 		return t.selectedPartitions(group)
 	case t.set.Has(t.fromFile):
-		return nil, nil
+		return nil, nil // the file names the partitions; see offsetResetter.planned
 	}
 	return nil, joptsimple.Usage("One of the reset scopes should be defined: --all-input-topics, --input-topic.")
 }
@@ -118,6 +126,7 @@ func (t *streamsGroupsTool) selectedPartitions(group string) ([]clusterinfo.Topi
 	if err := r.checkPartitions(partitions); err != nil {
 		return nil, err
 	}
+
 	commits, err := committedOffsets(t.Client, group)
 	if err != nil {
 		return nil, err
@@ -135,6 +144,7 @@ func (t *streamsGroupsTool) committedInputs(group string) ([]clusterinfo.TopicPa
 	if err != nil {
 		return nil, runtimeFailed(err)
 	}
+
 	commits, err := committedOffsets(t.Client, group)
 	inputs := d.inputTopics()
 	return slices.DeleteFunc(clusterinfo.SortedPartitions(commits), func(tp clusterinfo.TopicPartition) bool { return !inputs[tp.Topic] }), err
@@ -142,7 +152,7 @@ func (t *streamsGroupsTool) committedInputs(group string) ([]clusterinfo.TopicPa
 
 // deleteGroupOffsets implements --delete-offsets.
 func (t *streamsGroupsTool) deleteGroupOffsets() error {
-	group := t.set.All(t.group)[0]
+	group := t.set.All(t.group)[0] // checkDelete has verified that there is exactly one
 	var partitions []clusterinfo.TopicPartition
 	var err error
 	outcome := map[clusterinfo.TopicPartition]error{}

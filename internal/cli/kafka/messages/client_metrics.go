@@ -52,6 +52,7 @@ func (m *clientMetrics) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) {
 func (m *clientMetrics) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, e2e kgo.BrokerE2E) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	m.requests++
 	m.bytesOut += int64(e2e.BytesWritten)
 	m.bytesIn += int64(e2e.BytesRead)
@@ -90,22 +91,26 @@ func (m *clientMetrics) print(env *process.Env) {
 		width = max(width, len(full))
 	}
 	slices.Sort(names)
+
 	env.Outf("\n%-*s   %s\n", width, "Metric Name", "Value")
 	for _, name := range names {
 		env.Outf("%-*s : %.3f\n", width, fmt.Sprintf("%s:{client-id=%s}", name, m.clientID), values[name])
 	}
 }
 
+// values returns the metrics by "group:name". Rates are averages since the start.
 func (m *clientMetrics) values() map[string]float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	seconds := max(time.Since(m.start).Seconds(), 1e-3)
+
+	seconds := max(time.Since(m.start).Seconds(), 1e-3) // the divisor of the rates must not be zero
 	ratio := func(a, b int64) float64 {
 		if b == 0 {
 			return 0
 		}
 		return float64(a) / float64(b)
 	}
+
 	group := m.kind + "-metrics:"
 	values := map[string]float64{
 		group + "connection-count":          float64(m.connections - m.closed),
@@ -122,6 +127,7 @@ func (m *clientMetrics) values() map[string]float64 {
 		group + "incoming-byte-total":       float64(m.bytesIn),
 		group + "incoming-byte-rate":        float64(m.bytesIn) / seconds,
 	}
+
 	if m.kind == "producer" {
 		values[group+"record-send-total"] = float64(m.records)
 		values[group+"record-send-rate"] = float64(m.records) / seconds
@@ -130,6 +136,7 @@ func (m *clientMetrics) values() map[string]float64 {
 		values[group+"compression-rate-avg"] = ratio(m.bytes, m.unpacked)
 		return values
 	}
+
 	fetch := "consumer-fetch-manager-metrics:"
 	values[fetch+"records-consumed-total"] = float64(m.records)
 	values[fetch+"records-consumed-rate"] = float64(m.records) / seconds

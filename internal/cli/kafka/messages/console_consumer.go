@@ -23,6 +23,7 @@ func runConsoleConsumer(env *process.Env, o *consumerOptions, args []string) int
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	plan, err := newConsumerPlan(env, o)
 	var wrong *joptsimple.OptionError
 	switch {
@@ -31,11 +32,13 @@ func runConsoleConsumer(env *process.Env, o *consumerOptions, args []string) int
 	case err != nil:
 		return o.parser.Stop(env, err)
 	}
+
 	c, err := openConsoleConsumer(env, plan)
 	if err != nil {
 		env.LogException("ERROR", "Unknown error when running consumer: ", consoleConsumerLogger, err)
 		return 1
 	}
+
 	return c.run(o)
 }
 
@@ -45,8 +48,8 @@ type consumerPlan struct {
 	formatter   recordFormatter
 	topic       string // either topic or include is set
 	include     string
-	partition   *int32
-	startOffset int64
+	partition   *int32        // nil means consuming in a group
+	startOffset int64         // applies to partition; may be adminclient.EarliestOffset or LatestOffset
 	timeout     time.Duration // 0 means no timeout
 	skipOnError bool
 	systest     bool
@@ -58,27 +61,32 @@ func newConsumerPlan(env *process.Env, o *consumerOptions) (*consumerPlan, error
 	if p.props, err = o.props(env); err != nil {
 		return nil, err
 	}
+
 	if p.startOffset, err = o.startOffset(); err != nil {
 		return nil, err
 	}
+
 	if o.set.Has(o.timeoutMs) {
 		ms, err := o.set.Number(o.timeoutMs)
 		if err != nil {
 			return nil, err
 		}
 		if ms >= 0 {
-			p.timeout = max(time.Duration(ms), 1) * time.Millisecond
+			p.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
 		}
 	}
+
 	if p.formatter, err = o.read(env); err != nil {
 		return nil, err
 	}
+
 	if p.topic, err = o.set.Value(o.topic); err != nil {
 		return nil, err
 	}
 	if p.include, err = o.set.Value(o.include); err != nil {
 		return nil, err
 	}
+
 	if o.set.Has(o.partition) {
 		id, err := o.set.Number(o.partition)
 		if err != nil {
@@ -87,6 +95,7 @@ func newConsumerPlan(env *process.Env, o *consumerOptions) (*consumerPlan, error
 		partition := int32(id)
 		p.partition = &partition
 	}
+
 	return p, nil
 }
 
@@ -96,6 +105,7 @@ func (c *consoleConsumer) run(o *consumerOptions) int {
 	_ = c.env.Flush()
 	c.close()
 	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))
+
 	code := 0
 	var stopped *process.SignalError
 	switch {
@@ -105,6 +115,7 @@ func (c *consoleConsumer) run(o *consumerOptions) int {
 		c.env.LogException("ERROR", "Unknown error when running consumer: ", consoleConsumerLogger, err)
 		return 1
 	}
+
 	if c.plan.systest {
 		c.env.Outln("shutdown_complete")
 	}

@@ -16,6 +16,7 @@ import (
 // coordinatorFormatter prints records of the internal topics as JSON. Like Kafka's formatters, it writes no newlines
 // and skips records that have no key or an unrelated or unknown type.
 type coordinatorFormatter struct {
+	// toJSON returns nil for a record that is to be skipped.
 	toJSON func(key, value []byte) (jsonObject, error)
 }
 
@@ -23,14 +24,16 @@ func (f coordinatorFormatter) write(w io.Writer, r *kgo.Record) error {
 	if r.Key == nil {
 		return nil
 	}
+
 	object, err := f.toJSON(r.Key, r.Value)
 	if err != nil {
 		return &java.Exception{
 			Class: "java.lang.RuntimeException", Text: fmt.Sprintf("Could not read record at offset %d due to: %v", r.Offset, err), Cause: err,
 		}
 	}
+
 	if object != nil {
-		_, _ = w.Write(object.bytes())
+		_, _ = w.Write(object.bytes()) // a write error surfaces when the output is flushed
 	}
 	return nil
 }
@@ -76,25 +79,29 @@ func recordJSON(recordType int16, key jsonObject, value jsonObject, version int1
 	return jsonObject{{"key", jsonObject{{"type", recordType}, {"data", key}}}, {"value", valueJSON}}
 }
 
-// groupRecord parses a record of __consumer_offsets. It returns a nil key without an error for
-// a record type that this release does not know.
+// decodeGroupRecord parses a record of __consumer_offsets into its key, its value and the value's version. The value is nil for a
+// tombstone. It returns a nil key without an error for a record type that this release does not know.
 func groupRecord(key, value []byte) (wire.Record, wire.Record, int16, error) {
 	k, err := wire.DecodeGroupRecordKey(key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil, nil, 0, nil
 	}
+
 	if err != nil || value == nil {
 		return k, nil, 0, err
 	}
+
 	v, version, err := wire.DecodeGroupRecordValue(k.RecordType(), value)
 	return k, v, version, err
 }
 
+// offsetRecordJSON converts an offset commit. It returns nil for other records.
 func offsetRecordJSON(key, value []byte) (jsonObject, error) {
 	k, v, version, err := groupRecord(key, value)
 	if err != nil || k == nil {
 		return nil, err
 	}
+
 	var keyJSON jsonObject
 	switch k := k.(type) {
 	case *wire.OffsetCommitKey:
@@ -104,6 +111,7 @@ func offsetRecordJSON(key, value []byte) (jsonObject, error) {
 	default:
 		return nil, nil
 	}
+
 	var valueJSON jsonObject
 	switch v := v.(type) {
 	case *wire.OffsetCommitValue:
@@ -111,6 +119,7 @@ func offsetRecordJSON(key, value []byte) (jsonObject, error) {
 	case *wire.LegacyOffsetCommitValue:
 		valueJSON = jsonObject{{"offset", v.Offset}, {"metadata", v.Metadata}, {"commitTimestamp", v.CommitTimestamp}}
 	}
+
 	return recordJSON(k.RecordType(), keyJSON, valueJSON, version), nil
 }
 
@@ -130,19 +139,23 @@ func offsetValueJSON(v *wire.OffsetCommitValue, version int16) jsonObject {
 	return o
 }
 
+// groupRecordJSON converts the metadata of a classic group. It returns nil for other records.
 func groupRecordJSON(key, value []byte) (jsonObject, error) {
 	k, v, version, err := groupRecord(key, value)
 	group, isGroup := k.(*wire.GroupMetadataKey)
 	if err != nil || !isGroup {
 		return nil, err
 	}
+
 	var valueJSON jsonObject
 	if v, ok := v.(*wire.GroupMetadataValue); ok {
 		valueJSON = groupValueJSON(v, version)
 	}
+
 	return recordJSON(k.RecordType(), jsonObject{{"group", group.Group}}, valueJSON, version), nil
 }
 
+// groupValueJSON includes only the fields of the record's version.
 func groupValueJSON(v *wire.GroupMetadataValue, version int16) jsonObject {
 	members := make([]jsonObject, len(v.Members))
 	for i, m := range v.Members {
@@ -157,6 +170,7 @@ func groupValueJSON(v *wire.GroupMetadataValue, version int16) jsonObject {
 		members[i] = append(o, jsonField{"sessionTimeout", m.SessionTimeout},
 			jsonField{"subscription", m.Subscription}, jsonField{"assignment", m.Assignment})
 	}
+
 	o := jsonObject{{"protocolType", v.ProtocolType}, {"generation", v.Generation}, {"protocol", v.Protocol}, {"leader", v.Leader}}
 	if version >= 2 {
 		o = append(o, jsonField{"currentStateTimestamp", v.CurrentStateTimestamp})
@@ -164,6 +178,7 @@ func groupValueJSON(v *wire.GroupMetadataValue, version int16) jsonObject {
 	return append(o, jsonField{"members", members})
 }
 
+// transactionRecordJSON converts a record of __transaction_state. It returns nil if the key is not that of a transaction.
 func transactionRecordJSON(key, value []byte) (jsonObject, error) {
 	k, err := wire.DecodeTransactionRecordKey(key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
@@ -172,14 +187,17 @@ func transactionRecordJSON(key, value []byte) (jsonObject, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	id, isTransaction := k.(*wire.TransactionLogKey)
 	if !isTransaction {
 		return nil, nil
 	}
+
 	keyJSON := jsonObject{{"transactionalId", id.TransactionalId}}
 	if value == nil {
 		return recordJSON(k.RecordType(), keyJSON, nil, 0), nil
 	}
+
 	v, version, err := wire.DecodeTransactionRecordValue(k.RecordType(), value)
 	if err != nil {
 		return nil, err
@@ -202,17 +220,21 @@ func transactionValueJSON(v *wire.TransactionLogValue) jsonObject {
 	}
 	o = append(o, jsonField{"transactionTimeoutMs", v.TransactionTimeoutMs},
 		jsonField{"transactionStatus", java.TransactionStatus(v.TransactionStatus)})
+
 	var partitions []jsonObject
 	for _, p := range v.TransactionPartitions {
 		partitions = append(partitions, jsonObject{{"topic", p.Topic}, {"partitionIds", p.PartitionIds}})
 	}
+	// A null array is printed as null, and an empty one as [].
 	var partitionsJSON any
 	if v.TransactionPartitions != nil {
 		partitionsJSON = append([]jsonObject{}, partitions...)
 	}
+
 	o = append(o, jsonField{"transactionPartitions", partitionsJSON},
 		jsonField{"transactionLastUpdateTimestampMs", v.TransactionLastUpdateTimestampMs},
 		jsonField{"transactionStartTimestampMs", v.TransactionStartTimestampMs})
+
 	if v.ClientTransactionVersion != 0 {
 		o = append(o, jsonField{"clientTransactionVersion", v.ClientTransactionVersion})
 	}

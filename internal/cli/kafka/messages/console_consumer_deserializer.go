@@ -22,10 +22,12 @@ func findDeserializer(env *process.Env, class string) deserializer {
 	if class == "" {
 		return nil
 	}
+
 	name, builtIn := strings.CutPrefix(class, "org.apache.kafka.common.serialization.")
 	if d, ok := deserializers()[name]; ok && builtIn {
 		return d
 	}
+
 	env.LogException("ERROR", "Unable to instantiate a deserializer from "+class, "org.apache.kafka.tools.consumer.DefaultMessageFormatter",
 		&java.Exception{Class: "java.lang.ClassNotFoundException", Text: class})
 	return nil
@@ -48,6 +50,7 @@ func deserializers() map[string]deserializer {
 		"LongDeserializer": sized("LongDeserializer", 8, func(b []byte) string {
 			return strconv.FormatInt(int64(binary.BigEndian.Uint64(b)), 10)
 		}),
+		// The messages of Kafka's FloatDeserializer and DoubleDeserializer do not name the class either.
 		"FloatDeserializer": sized("Deserializer", 4, func(b []byte) string {
 			return java.Double(float64(math.Float32frombits(binary.BigEndian.Uint32(b))), 32)
 		}),
@@ -66,6 +69,7 @@ func serializationError(text string) error {
 	return &java.Exception{Class: java.ErrorsPackage + "SerializationException", Text: text}
 }
 
+// fixedSize returns a deserializer for values of exactly size bytes. name is the class that its error message names.
 func sized(name string, size int, text func([]byte) string) deserializer {
 	return func(b []byte) (string, error) {
 		if len(b) != size {
@@ -96,6 +100,7 @@ func uuidText(b []byte) (string, error) {
 	if !uuidPattern().Match(b) {
 		return "", serializationError("Error parsing data into UUID")
 	}
+
 	groups := strings.Split(strings.ToLower(string(b)), "-")
 	for i, width := range []int{8, 4, 4, 4, 12} {
 		groups[i] = strings.Repeat("0", width-len(groups[i])) + groups[i]

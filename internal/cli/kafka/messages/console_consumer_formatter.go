@@ -23,6 +23,7 @@ func newFormatter(env *process.Env, class string, props connection.Props) (recor
 	if _, ok := schemaTypeOf(class, formatterSuffix); ok {
 		return newSchemaFormatter(env, props)
 	}
+
 	name := class[strings.LastIndexAny(class, ".$")+1:]
 	switch name {
 	case "DefaultMessageFormatter":
@@ -54,7 +55,7 @@ type defaultFormatter struct {
 	keyDeserializer, valueDeserializer, headersDeserializer    deserializer
 
 	// withSchema, if set, converts values, and keys that have no deserializer.
-	withSchema func(r *kgo.Record, key bool) (string, error)
+	withSchema func(r *kgo.Record, key bool) (string, error) // key is false for the value
 }
 
 func newDefaultFormatter(env *process.Env, props connection.Props) *defaultFormatter {
@@ -64,6 +65,7 @@ func newDefaultFormatter(env *process.Env, props connection.Props) *defaultForma
 		}
 		return def
 	}
+
 	return &defaultFormatter{
 		timestamp: isTrue(props["print.timestamp"]), partition: isTrue(props["print.partition"]),
 		offset: isTrue(props["print.offset"]), delivery: isTrue(props["print.delivery"]), epoch: isTrue(props["print.epoch"]),
@@ -93,20 +95,24 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 		{f.key, func() (string, error) { return f.keyText(r) }},
 		{f.value, func() (string, error) { return f.valueText(r) }},
 	}
+
 	last := -1
 	for i, p := range parts {
 		if p.wanted {
 			last = i
 		}
 	}
+
 	for i, p := range parts {
 		if !p.wanted {
 			continue
 		}
+
 		text, err := p.text()
 		if err != nil {
 			return err
 		}
+
 		end := f.keySeparator
 		if i == last {
 			end = f.lineSeparator
@@ -158,6 +164,7 @@ func (f *defaultFormatter) headersText(r *kgo.Record) (string, error) {
 	if len(r.Headers) == 0 {
 		return "NO_HEADERS", nil
 	}
+
 	texts := make([]string, len(r.Headers))
 	for i, h := range r.Headers {
 		value, err := f.deserialize(f.headersDeserializer, h.Value)
@@ -169,7 +176,8 @@ func (f *defaultFormatter) headersText(r *kgo.Record) (string, error) {
 	return strings.Join(texts, f.headersSeparator), nil
 }
 
-// deserialize converts b to text, using the null literal if b is nil.
+// deserialize converts b to text. As in Kafka's formatter, the null literal replaces a nil b before deserialization, so a
+// deserializer may reject it.
 func (f *defaultFormatter) deserialize(d deserializer, b []byte) (string, error) {
 	if b == nil {
 		b = []byte(f.nullLiteral)

@@ -33,6 +33,7 @@ type consoleConsumer struct {
 	background sync.WaitGroup
 }
 
+// openConsoleConsumer creates the client, which starts to consume at once. The caller must call close.
 func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer, error) {
 	stopped := env.UntilStopped()
 	c := &consoleConsumer{env: env, plan: plan, opened: make(chan struct{}), positions: newPositions()}
@@ -40,9 +41,10 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
 		return nil, err
 	}
-	if n := len(plan.topic); n > math.MaxInt16 {
+	if n := len(plan.topic); n > math.MaxInt16 { // the limit of a string in Kafka's protocol
 		return nil, connection.FieldTooLong("The topic name", n)
 	}
+
 	opts, err := c.subscription()
 	if err != nil {
 		return nil, err
@@ -54,6 +56,7 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 		}
 	}
 	close(c.opened)
+
 	var ctx context.Context
 	ctx, c.stop = context.WithCancel(stopped)
 	if plan.topic != "" && plan.partition == nil {
@@ -68,7 +71,7 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 func (c *consoleConsumer) runTopicWatch(ctx context.Context) {
 	defer c.background.Done()
 	w := &topicWaiter{Client: c.client, create: c.conf.autoCreate}
-	_ = w.wait(ctx, c.plan.topic)
+	_ = w.wait(ctx, c.plan.topic) // only its warnings are needed
 }
 
 // subscription returns the options for consuming either a single partition without a group, or topics in a group.
@@ -83,6 +86,7 @@ func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 		}
 		return []kgo.Opt{kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.plan.topic: {*c.plan.partition: at}})}, nil
 	}
+
 	opts, err := groupOptions(c.plan.props)
 	if err != nil {
 		return nil, err
@@ -91,12 +95,15 @@ func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 		opts = append(opts, kgo.AdjustFetchOffsetsFn(c.startPositions),
 			kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
 	}
+
 	if c.plan.topic != "" {
 		return append(opts, kgo.ConsumeTopics(c.plan.topic)), nil
 	}
+
 	if _, err := regexp.Compile(c.plan.include); err != nil {
 		return nil, &java.Exception{Class: "java.util.regex.PatternSyntaxException", Text: err.Error()}
 	}
+	// Like a Java pattern subscription, the expression must match the whole name, and internal topics are left out.
 	return append(opts, kgo.ConsumeRegex(), kgo.ConsumeTopics("^(?:"+c.plan.include+")$"),
 		kgo.ConsumeExcludeTopics("^__consumer_offsets$", "^__transaction_state$", "^__share_group_state$")), nil
 }
@@ -107,6 +114,7 @@ func (c *consoleConsumer) startPositions(
 	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {
 	<-c.opened
+
 	var unknown []clusterinfo.TopicPartition
 	for topic, partitions := range offsets {
 		for id, at := range partitions {
@@ -117,16 +125,20 @@ func (c *consoleConsumer) startPositions(
 			}
 		}
 	}
+
+	// Only the policies earliest and latest are looked up here. Their offsets in the library equal the timestamps of ListOffsets.
 	timestamp := c.conf.reset.EpochOffset().Offset
 	if len(unknown) == 0 || (timestamp != adminclient.LatestOffset && timestamp != adminclient.EarliestOffset) {
 		return offsets, nil
 	}
+
 	a := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}
 	listed, err := a.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
 	if err != nil {
 		// Leave the lookup to the client library, which performs it later.
 		return offsets, nil
 	}
+
 	for _, tp := range unknown {
 		if o := listed[tp]; o.Err == nil && o.Offset >= 0 {
 			offsets[tp.Topic][tp.Partition] = kgo.NewOffset().At(o.Offset)
@@ -136,18 +148,21 @@ func (c *consoleConsumer) startPositions(
 	return offsets, nil
 }
 
+// onRevoked commits the positions before the partitions move to another member.
 func (c *consoleConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	<-c.opened
 	c.positions.commit(ctx, cl, c.env, c.client.Name)
 	c.positions.forget(partitions)
 }
 
+// onLost drops the partitions without committing, because they may already belong to another member.
 func (c *consoleConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	<-c.opened
 	c.positions.forget(partitions)
 }
 
-// consume returns the number of records printed and the error that ended the loop, if any.
+// consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
+// and an error that affects the exit code.
 func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 	limit := int64(-1)
 	if o.set.Has(o.maxMessages) {
@@ -157,12 +172,14 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 		}
 		limit = n
 	}
+
 	committed := c.env.Now()
 	idleSince := committed
 	for count := 0; ; {
 		if limit != -1 && int64(count) >= limit {
 			return count, nil
 		}
+
 		records, err := c.poll(committed.Add(c.conf.interval), idleSince.Add(c.plan.timeout))
 		if err != nil {
 			return count, c.loopError(err)
@@ -170,6 +187,7 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 		if len(records) > 0 {
 			idleSince = c.env.Now()
 		}
+
 		for _, r := range records {
 			count++
 			c.positions.advance(r)
@@ -180,22 +198,27 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 				break
 			}
 		}
+
 		if c.outputClosed() {
 			return count, nil
 		}
+
 		if now := c.env.Now(); c.commits() && now.Sub(committed) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
 		}
+		// A poll blocks rebalances (see groupOptions), so that the positions include its records before partitions are revoked.
 		if c.plan.partition == nil {
 			c.client.AllowRebalance()
 		}
 	}
 }
 
+// autoCommits reports whether offsets are committed, which requires a group.
 func (c *consoleConsumer) commits() bool { return c.conf.autoCommit && c.plan.partition == nil }
 
-// loopError logs an error that ends the loop but does not make the tool fail.
+// reportPollError logs an error that ends the loop and returns nil, because it does not make the tool fail. A signal is returned
+// instead.
 func (c *consoleConsumer) loopError(err error) error {
 	var stopped *process.SignalError
 	if errors.As(err, &stopped) {
@@ -210,6 +233,7 @@ var errPollPause = errors.New("time to commit")
 
 // poll returns when records arrive, a signal is received, the timeout expires or the next commit is due.
 func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, error) {
+
 	ctx, cancel := context.WithCancelCause(c.env.UntilStopped())
 	defer cancel(nil)
 	watched := make(chan struct{})
@@ -217,10 +241,12 @@ func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, e
 		defer close(watched)
 		c.runPollWatch(ctx, cancel, nextCommit, deadline)
 	}()
+
 	fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
-	cause := context.Cause(ctx)
+	cause := context.Cause(ctx) // read before cancel sets a cause
 	cancel(nil)
 	<-watched
+
 	if records := fetches.Records(); len(records) > 0 {
 		return records, nil
 	}
@@ -230,7 +256,7 @@ func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, e
 	return nil, cause
 }
 
-// pollError returns the first non-retriable error.
+// pollError returns the first error of a poll that should end a tool, converted to a Java exception, or nil if there is none.
 func pollError(fetches kgo.Fetches) error {
 	for _, e := range fetches.Errors() {
 		var k *kerr.Error
@@ -238,14 +264,17 @@ func pollError(fetches kgo.Fetches) error {
 		var lost *kgo.ErrDataLoss
 		var rejected *java.Exception
 		switch {
+
 		case errors.As(e.Err, &rejected):
 			return rejected
 		case errors.Is(e.Err, context.Canceled), errors.Is(e.Err, context.DeadlineExceeded), errors.As(e.Err, &lost):
+		// The poll was interrupted, or the library has already moved past the lost records.
 		case errors.As(e.Err, &k):
 			if !k.Retriable && (!errors.As(e.Err, &session) || endsMembership(k)) {
 				return java.BrokerError(k.Code, nil)
 			}
 		case errors.As(e.Err, &session):
+		// The library rejoins the group.
 		default:
 			return &java.Exception{
 				Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf("%s-%d: %v", e.Topic, e.Partition, e.Err), Cause: e.Err,
@@ -263,6 +292,7 @@ func endsMembership(k *kerr.Error) bool {
 		kerr.InvalidSessionTimeout, kerr.UnsupportedAssignor, kerr.SaslAuthenticationFailed}, k)
 }
 
+// runPollWatch cancels a poll when the next commit is due or, with --timeout-ms, at the deadline.
 func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.CancelCauseFunc, nextCommit, deadline time.Time) {
 	var idle, commit <-chan time.Time
 	if c.plan.timeout > 0 {
@@ -270,11 +300,13 @@ func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.Cance
 		defer timer.Stop()
 		idle = timer.C
 	}
+
 	if c.commits() {
 		timer := time.NewTimer(max(nextCommit.Sub(c.env.Now()), 0))
 		defer timer.Stop()
 		commit = timer.C
 	}
+
 	select {
 	case <-ctx.Done():
 	case <-idle:
@@ -292,6 +324,7 @@ func (c *consoleConsumer) close() {
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 		cancel()
 	}
+
 	c.client.Close()
 	c.background.Wait()
 }

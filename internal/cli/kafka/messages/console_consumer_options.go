@@ -73,6 +73,7 @@ func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, consumerAbout); err != nil {
 		return err
 	}
+
 	s := o.set
 	if !s.Has(o.include) && s.Has(o.whitelist) {
 		o.include = o.whitelist
@@ -80,6 +81,7 @@ func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 	if err := joptsimple.RequireOneOf(s, o.topic, o.include); err != nil {
 		return err
 	}
+
 	switch {
 	case s.Has(o.partition) && !s.Has(o.topic):
 		return joptsimple.Usage("The topic is required when partition is specified.")
@@ -88,19 +90,23 @@ func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 	case !s.Has(o.partition) && s.Has(o.offset):
 		return joptsimple.Usage("The partition is required when offset is specified.")
 	}
+
 	if err := joptsimple.RequireOptions(s, o.bootstrap); err != nil {
 		return err
 	}
+
 	switch {
 	case s.Has(o.consumerProperty) && s.Has(o.commandProperty):
 		return joptsimple.Usage("Options --consumer-property and --command-property cannot be specified together.")
 	case s.Has(o.oldConfig) && s.Has(o.conf):
 		return joptsimple.Usage("Options --consumer.config and --command-config cannot be specified together.")
 	}
+
 	o.replaceOld(env)
 	return nil
 }
 
+// replaceOld warns about deprecated options, and makes the fields of their replacements refer to them.
 func (o *consumerOptions) replaceOld(env *process.Env) {
 	if o.set.Has(o.consumerProperty) {
 		env.Outln("Option --consumer-property is deprecated and will be removed in a future version. Use --command-property instead.")
@@ -118,15 +124,19 @@ func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The group IDs are compared before Merge overwrites the one from the file.
 	extra := joptsimple.ParseKeyValues(o.set.All(o.commandProperty))
 	group, err := o.group(props, extra)
 	if err != nil {
 		return nil, err
 	}
 	props.Merge(extra)
+
 	if err := o.resetPolicy(env, props); err != nil {
 		return nil, err
 	}
+
 	if props["bootstrap.servers"], err = o.set.Value(o.bootstrap); err != nil {
 		return nil, err
 	}
@@ -134,6 +144,7 @@ func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
 	if err := props.MergeOption("isolation.level", o.set, o.isolation); err != nil {
 		return nil, err
 	}
+
 	if group == "" {
 		// Do not leave committed offsets behind for a generated group that will never be used again.
 		group = fmt.Sprintf("console-consumer-%d", env.Random(100000))
@@ -143,7 +154,7 @@ func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
 	return props, nil
 }
 
-// group returns the group ID. If it is given more than once, all values must be the same.
+// group returns the group ID, or "" if none is given. If it is given more than once, all values must be the same.
 func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 	var ids []string
 	if o.set.Has(o.groupOpt) {
@@ -153,11 +164,13 @@ func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 		}
 		ids = append(ids, id)
 	}
+
 	for _, props := range []connection.Props{file, extra} {
 		if id, ok := props["group.id"]; ok && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
+
 	if len(ids) > 1 {
 		return "", joptsimple.Usage("The group ids provided in different places (directly using '--group', "+
 			"via '--consumer-property', or via '--consumer.config') do not match. Detected group ids: '%s'", strings.Join(ids, "', '"))
@@ -165,9 +178,11 @@ func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 	if len(ids) == 1 && o.set.Has(o.partition) {
 		return "", joptsimple.Usage("Options group and partition cannot be specified together.")
 	}
-	return strings.Join(ids, ""), nil
+
+	return strings.Join(ids, ""), nil // ids has at most one element
 }
 
+// applyResetPolicy sets auto.offset.reset according to --from-beginning, unless the properties already have a value.
 func (o *consumerOptions) resetPolicy(env *process.Env, props connection.Props) error {
 	policy, set := props["auto.offset.reset"]
 	switch {
@@ -183,8 +198,7 @@ func (o *consumerOptions) resetPolicy(env *process.Env, props connection.Props) 
 	return nil
 }
 
-// startOffset returns the offset at which --partition starts: a number, latestOffset or
-// earliestOffset.
+// startOffset returns the offset at which --partition starts: a number, adminclient.LatestOffset or adminclient.EarliestOffset.
 func (o *consumerOptions) startOffset() (int64, error) {
 	if !o.set.Has(o.offset) {
 		if o.set.Has(o.fromBeginning) {
@@ -192,6 +206,7 @@ func (o *consumerOptions) startOffset() (int64, error) {
 		}
 		return adminclient.LatestOffset, nil
 	}
+
 	text, err := o.set.Value(o.offset)
 	if err != nil {
 		return 0, err
@@ -202,6 +217,7 @@ func (o *consumerOptions) startOffset() (int64, error) {
 	case "latest":
 		return adminclient.LatestOffset, nil
 	}
+
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 {
 		return 0, joptsimple.Usage("The provided offset value '%s' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.",

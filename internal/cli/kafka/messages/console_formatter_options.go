@@ -46,15 +46,18 @@ func (o *formatterOptions) acceptFormatter(p *joptsimple.Parser, class, properti
 		"The name of the class to use for deserializing values.").WithRequired("deserializer for values")
 }
 
-// read creates the formatter. Any error in its options prints the usage.
+// buildFormatter creates the formatter. An unknown class and unreadable properties are usage errors.
 func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
 	class, err := o.set.Value(o.formatter)
 	if err != nil {
 		return nil, err
 	}
+
+	// This formatter is discarded. As in Kafka's tool, an unknown class is reported before the properties are read.
 	if _, err := newFormatter(env, class, connection.Props{}); err != nil {
 		return nil, joptsimple.Usage("%s", err.Error())
 	}
+
 	props, err := o.formatterProps(env)
 	if err != nil {
 		return nil, joptsimple.Usage("%s", err.Error())
@@ -74,6 +77,7 @@ func (o *formatterOptions) formatterProps(env *process.Env) (connection.Props, e
 		}
 		o.formatterProperty = o.property
 	}
+
 	props, err := connection.ReadPropsOption(o.set, o.formatterConfig)
 	if err != nil {
 		return nil, err
@@ -87,5 +91,6 @@ func (o *formatterOptions) formatterProps(env *process.Env) (connection.Props, e
 			props[key] = class
 		}
 	}
+
 	return props.Merge(joptsimple.ParseKeyValues(o.set.All(o.formatterProperty))), nil
 }

@@ -24,6 +24,7 @@ func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	p, err := openConsoleProducer(env, o)
 	var wrong *joptsimple.OptionError
 	if errors.As(err, &wrong) {
@@ -34,6 +35,7 @@ func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int
 		env.Errln(java.ExceptionLine(err))
 		return 1
 	}
+
 	return p.run()
 }
 
@@ -59,6 +61,7 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 	if err != nil {
 		return nil, err
 	}
+
 	props, err := o.props()
 	if err != nil {
 		return nil, err
@@ -73,6 +76,7 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka producer\n" + err.Error(), Cause: err,
 		}
 	}
+
 	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: o.set.Has(o.sync),
 		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil
 }
@@ -82,6 +86,7 @@ type recordReader interface {
 	record(line string) (*kgo.Record, error)
 }
 
+// openLineReader creates the reader that --line-reader selects: Kafka's, under either of its class names, or one of Confluent's.
 func openLineReader(env *process.Env, o *producerOptions, topic string) (recordReader, error) {
 	class, err := o.set.Value(o.lineReader)
 	if err != nil {
@@ -91,6 +96,7 @@ func openLineReader(env *process.Env, o *producerOptions, topic string) (recordR
 	if !withSchema && class != "org.apache.kafka.tools.LineMessageReader" && class != "kafka.tools.ConsoleProducer$LineMessageReader" {
 		return nil, &java.Exception{Class: "java.lang.ClassNotFoundException", Text: class}
 	}
+
 	props, err := o.readerProps()
 	if err != nil {
 		return nil, err
@@ -105,12 +111,14 @@ func openLineReader(env *process.Env, o *producerOptions, topic string) (recordR
 func (p *consoleProducer) run() int {
 	stopped := p.env.UntilStopped()
 	defer p.client.Close()
-	defer func() { _ = p.client.Flush(p.env.UntilGraceExpires()) }()
+	defer func() { _ = p.client.Flush(p.env.UntilGraceExpires()) }() // runs before Close
+
 	lines := make(chan inputLine)
 	quit := make(chan struct{})
 	defer close(quit)
 	// Do not wait for this goroutine: reading from a terminal cannot be interrupted.
 	go p.runInput(lines, quit)
+
 	for {
 		select {
 		case <-stopped.Done():
@@ -119,10 +127,12 @@ func (p *consoleProducer) run() int {
 			if line.err == io.EOF {
 				return 0
 			}
+
 			err := line.err
 			if err == nil {
 				err = p.send(line.text)
 			}
+			// A signal takes precedence over the error, which it may have caused.
 			if stopped.Err() != nil {
 				return process.ExitCode(p.env.Stopped())
 			}
@@ -165,21 +175,24 @@ func (p *consoleProducer) send(line string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := p.awaitTopic(); err != nil {
 		return p.failed(record, err)
 	}
 	if err := checkRecordSize(record, p.maxRequest); err != nil {
 		return p.failed(record, err)
 	}
+
 	if p.sync {
 		if err := p.client.ProduceSync(p.env.UntilGraceExpires(), record).FirstErr(); err != nil {
 			return p.failed(record, err)
 		}
 		return nil
 	}
+
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		if err != nil {
-			_ = p.failed(r, err)
+			_ = p.failed(r, err) // the tool continues, and run notices a signal by itself
 		}
 	})
 	return nil
@@ -190,6 +203,7 @@ func (p *consoleProducer) awaitTopic() error {
 	if p.known {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(p.env.UntilStopped(), p.maxBlock)
 	defer cancel()
 	err := p.waiter.wait(ctx, p.topic)
@@ -206,6 +220,7 @@ func (p *consoleProducer) failed(r *kgo.Record, err error) error {
 	if stopped := p.env.Stopped(); stopped != nil {
 		return stopped
 	}
+
 	err = p.client.ProduceError(r, err)
 	if p.sync {
 		return java.ExecutionFailed(err)

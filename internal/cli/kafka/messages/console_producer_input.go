@@ -26,6 +26,7 @@ func (l *lineInput) next() (string, error) {
 		c, err := l.in.ReadByte()
 		afterCR := l.afterCR
 		l.afterCR = err == nil && c == '\r'
+
 		switch {
 		case err == io.EOF && len(line) > 0:
 			return string(line), nil

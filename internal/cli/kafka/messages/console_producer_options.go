@@ -128,12 +128,13 @@ func (o *producerOptions) acceptConfig(p *joptsimple.Parser) {
 		"Producer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 }
 
-// parse parses a command line, reporting the same errors as Kafka's tool. Values given under an option's new name are
-// stored under its old name.
+// parse parses a command line, reporting the same errors as Kafka's tool. If an option is given under its old name, the field of
+// its replacement refers to it afterwards.
 func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, producerAbout); err != nil {
 		return err
 	}
+
 	s := o.set
 	if err := joptsimple.RequireOptions(s, o.topic); err != nil {
 		return err
@@ -146,10 +147,12 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 	case s.Has(o.readerProperty) && s.Has(o.property):
 		return joptsimple.Usage("Options --reader-property and --property cannot be specified together.")
 	}
+
 	o.replaceOld(env)
 	if !s.Has(o.bootstrap) && s.Has(o.brokerList) {
 		o.bootstrap = o.brokerList
 	}
+
 	bootstrap, err := s.Value(o.bootstrap)
 	if err != nil {
 		return err
@@ -157,6 +160,8 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 	return connection.ValidateBootstrap(bootstrap)
 }
 
+// replaceOld warns about deprecated options, and makes the fields of their replacements refer to them. The exception is
+// --max-partition-memory-bytes, which props handles.
 func (o *producerOptions) replaceOld(env *process.Env) {
 	s := o.set
 	if s.Has(o.producerProperty) {
@@ -186,11 +191,14 @@ func (o *producerOptions) props() (connection.Props, error) {
 		return nil, err
 	}
 	props.Merge(joptsimple.ParseKeyValues(o.set.All(o.commandProperty)))
+
 	if props["bootstrap.servers"], err = o.set.Value(o.bootstrap); err != nil {
 		return nil, err
 	}
 	props["compression.type"] = o.codec()
 	props.OrDefault("client.id", "console-producer")
+
+	// batch.size appears twice, so that an explicit --max-partition-memory-bytes overrides --batch-size.
 	for _, merge := range []struct {
 		key    string
 		option *joptsimple.Option

@@ -20,8 +20,8 @@ type lineReader struct {
 	keySeparator, headersDelimiter  string
 	headersSeparator                *regexp.Regexp
 	headerKeySeparator              string
-	nullMarker                      *string
-	line                            int
+	nullMarker                      *string // nil if null.marker is not set
+	line                            int     // number of the last line read
 }
 
 func newLineReader(topic string, props connection.Props) (*lineReader, error) {
@@ -31,6 +31,7 @@ func newLineReader(topic string, props connection.Props) (*lineReader, error) {
 		}
 		return def
 	}
+
 	r := &lineReader{
 		topic:              topic,
 		parseKey:           isTrue(props["parse.key"]),
@@ -40,6 +41,7 @@ func newLineReader(topic string, props connection.Props) (*lineReader, error) {
 		headersDelimiter:   text("headers.delimiter", "\t"),
 		headerKeySeparator: text("headers.key.separator", ":"),
 	}
+
 	separator := text("headers.separator", ",")
 	var err error
 	if r.headersSeparator, err = regexp.Compile(separator); err != nil {
@@ -53,6 +55,7 @@ func newLineReader(topic string, props connection.Props) (*lineReader, error) {
 
 func isTrue(s string) bool { return strings.EqualFold(strings.TrimSpace(s), "true") }
 
+// checkSeparators rejects settings that would make a line ambiguous. headers is the text of headers.separator.
 func (r *lineReader) checkSeparators(headers string) error {
 	equal := func(a, b string, x, y string) error {
 		if x == y {
@@ -83,6 +86,7 @@ func (r *lineReader) record(line string) (*kgo.Record, error) {
 	r.line++
 	rest := line
 	record := &kgo.Record{Topic: r.topic}
+
 	if r.parseHeaders {
 		headers, after, err := r.cut(line, rest, r.headersDelimiter, "headers delimiter")
 		if err != nil {
@@ -95,6 +99,7 @@ func (r *lineReader) record(line string) (*kgo.Record, error) {
 			}
 		}
 	}
+
 	if r.parseKey {
 		key, after, err := r.cut(line, rest, r.keySeparator, "key separator")
 		if err != nil {
@@ -105,14 +110,15 @@ func (r *lineReader) record(line string) (*kgo.Record, error) {
 			record.Key = []byte(*key)
 		}
 	}
+
 	if !r.isNull(rest) {
 		record.Value = []byte(rest)
 	}
 	return record, nil
 }
 
-// cut returns the text before the separator. If there is no separator and errors are ignored,
-// it returns nil.
+// cut splits rest, the unparsed part of line, at the separator. If there is no separator and errors are ignored, it returns nil
+// and all of rest. line and name are for the error message.
 func (r *lineReader) cut(line, rest, separator, name string) (*string, string, error) {
 	before, after, found := strings.Cut(rest, separator)
 	switch {
@@ -139,6 +145,7 @@ func (r *lineReader) headers(text string) ([]kgo.RecordHeader, error) {
 		case r.isNull(key):
 			return nil, readerError("Header keys should not be equal to the null marker '" + key + "' as they can't be null")
 		}
+
 		h := kgo.RecordHeader{Key: key}
 		if !r.isNull(value) {
 			h.Value = []byte(value)

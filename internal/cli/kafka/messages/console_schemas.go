@@ -72,10 +72,13 @@ func newSchemaFormatter(env *process.Env, props connection.Props) (recordFormatt
 	if err != nil {
 		return nil, err
 	}
+
+	// Without a deserializer of its own, a key is decoded with its schema, which is what Confluent's deserializers do.
 	if strings.HasPrefix(props["key.deserializer"], "io.confluent.kafka.serializers.") {
 		delete(props, "key.deserializer")
 	}
 	f := newDefaultFormatter(env, props)
+
 	printIDs, idSeparator := isTrue(props["print.schema.ids"]), cmp.Or(props["schema.id.separator"], "\t")
 	f.withSchema = func(r *kgo.Record, key bool) (string, error) {
 		text, id := f.nullLiteral, f.nullLiteral
@@ -90,6 +93,7 @@ func newSchemaFormatter(env *process.Env, props connection.Props) (recordFormatt
 			}
 			text, id = string(decoded), framed.ID.String()
 		}
+
 		if printIDs {
 			text += idSeparator + id
 		}
@@ -133,15 +137,18 @@ func newSchemaReader(env *process.Env, t schema.Type, topic string, props connec
 	if err != nil {
 		return nil, err
 	}
+
 	r := &schemaReader{lines: lines}
 	settings := serializerSettings{ctx: env.UntilGraceExpires(), registry: registry, props: props, t: t, topic: topic}
 	if r.value, err = settings.serializer(); err != nil || !lines.parseKey {
 		return r, err
 	}
+
 	if class := props["key.serializer"]; class != "" && !strings.HasPrefix(class, "io.confluent.kafka.serializers.") {
 		r.key, err = plainSerializer(class)
 		return r, err
 	}
+
 	settings.key = true
 	r.key, err = settings.serializer()
 	return r, err
@@ -152,10 +159,12 @@ func (s *schemaReader) record(line string) (*kgo.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	failed := func(key bool, err error) error {
 		return serializationError(fmt.Sprintf("Failed to serialize the %s on line number %d: %v",
 			partName(key), s.lines.line, connection.ExplainRegistryError(err)))
 	}
+
 	if r.Key != nil {
 		if r.Key, err = s.key(r, r.Key); err != nil {
 			return nil, failed(true, err)
@@ -175,6 +184,7 @@ func plainSerializer(class string) (serializer, error) {
 	if name == "StringSerializer" {
 		return func(_ *kgo.Record, text []byte) ([]byte, error) { return text, nil }, nil
 	}
+
 	size := map[string]int{"ShortSerializer": 2, "IntegerSerializer": 4, "LongSerializer": 8}[name]
 	if size == 0 {
 		return nil, connection.ConfigError("Invalid value " + class + " for configuration key.serializer: " +
@@ -182,7 +192,7 @@ func plainSerializer(class string) (serializer, error) {
 	}
 	return func(_ *kgo.Record, text []byte) ([]byte, error) {
 		n, err := strconv.ParseInt(string(text), 10, 8*size)
-		return binary.BigEndian.AppendUint64(nil, uint64(n))[8-size:], err
+		return binary.BigEndian.AppendUint64(nil, uint64(n))[8-size:], err // the low size bytes
 	}, nil
 }
 
@@ -207,6 +217,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 	if err != nil {
 		return nil, connection.ConfigError(err.Error())
 	}
+
 	d, parsed, err := s.definition()
 	if err != nil {
 		return nil, err
@@ -215,10 +226,13 @@ func (s serializerSettings) serializer() (serializer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	subject := strategy.Subject(s.topic, s.key, parsed, message)
 	if subject == "" {
 		return nil, connection.ConfigError(s.name("subject.name.strategy") + " requires a schema that has a record name")
 	}
+
+	// The subject may depend on the schema's record name, so its latest version can be fetched only now.
 	if s.useLatest() {
 		if d, parsed, err = s.latest(subject); err != nil {
 			return nil, err
@@ -227,13 +241,15 @@ func (s serializerSettings) serializer() (serializer, error) {
 			return nil, err
 		}
 	}
+
 	inHeader := strings.HasSuffix(s.get("schema.id.serializer"), "HeaderSchemaIdSerializer")
-	var id []byte
+	var id []byte // the encoded schema ID; nil until the first valid record
 	return func(r *kgo.Record, text []byte) ([]byte, error) {
 		payload, err := parsed.Encode(text, message)
 		if err != nil {
 			return nil, err
 		}
+
 		if id == nil {
 			registered, err := s.register(subject, d, parsed, inHeader)
 			if err != nil {
@@ -241,6 +257,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 			}
 			id = s.t.AppendID(nil, registered, message)
 		}
+
 		if inHeader {
 			r.Headers = append(r.Headers, kgo.RecordHeader{Key: schema.Header(s.key), Value: id})
 			return append([]byte{}, payload...), nil // an empty payload is not null
@@ -260,7 +277,8 @@ func (s serializerSettings) useLatest() bool {
 	return isTrue(s.props["use.latest.version"]) && (!s.autoRegister() || !given)
 }
 
-// definition returns the schema that the properties specify.
+// definition returns the schema that the properties specify: by ID, as text, in a file or as the latest version, in this order of
+// precedence.
 func (s serializerSettings) definition() (d schemaclient.Definition, parsed *schema.Schema, err error) {
 	d = schemaclient.Definition{Type: s.t, Schema: s.get("schema")}
 	switch {
@@ -287,6 +305,8 @@ func (s serializerSettings) definition() (d schemaclient.Definition, parsed *sch
 		return d, nil, connection.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
 			partName(s.key), s.name("schema"), s.name("schema.id"), s.name("schema.file")))
 	}
+
+	// A schema that is given as text or in a file takes its other parts from the properties.
 	for suffix, into := range map[string]any{"refs": &d.References, "metadata": &d.Metadata, "rule.set": &d.RuleSet} {
 		if text := s.get(suffix); text != "" {
 			if err := json.Unmarshal([]byte(text), into); err != nil {
@@ -294,6 +314,7 @@ func (s serializerSettings) definition() (d schemaclient.Definition, parsed *sch
 			}
 		}
 	}
+
 	parsed, err = s.parse(d)
 	return d, parsed, err
 }
@@ -308,6 +329,7 @@ func (s serializerSettings) latest(subject string) (schemaclient.Definition, *sc
 	return d, parsed, err
 }
 
+// parse parses a schema, and rejects one that this tool cannot write.
 func (s serializerSettings) parse(d schemaclient.Definition) (*schema.Schema, error) {
 	parsed, err := s.registry.Parse(s.ctx, d)
 	switch {
@@ -347,7 +369,7 @@ func (s serializerSettings) message(parsed *schema.Schema) ([]int, error) {
 	return nil, connection.ConfigError("Invalid value " + name + " for configuration " + s.name("schema.full.name") + ": no such message")
 }
 
-// register returns the ID or GUID of d under the subject, registering it if that is enabled.
+// register returns the ID of def under the subject, or its GUID if wantGUID is set. It registers the schema if that is enabled.
 func (s serializerSettings) register(subject string, d schemaclient.Definition, parsed *schema.Schema, guid bool,
 ) (id schema.ID, err error) {
 	ctx := s.ctx
@@ -355,14 +377,16 @@ func (s serializerSettings) register(subject string, d schemaclient.Definition, 
 	if isTrue(s.props["normalize.schemas"]) && !parsed.CountsMapEntries() {
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
+
 	request := schemaclient.Definition{Type: d.Type, Schema: d.Schema, References: d.References, Metadata: d.Metadata, RuleSet: d.RuleSet}
 	switch {
-	case s.useLatest():
+	case s.useLatest(): // def came from the registry and has its ID
 	case s.autoRegister():
 		d, err = s.registry.Register(ctx, subject, request)
 	default:
 		d, err = s.registry.Lookup(ctx, subject, request)
 	}
+
 	switch {
 	case err != nil:
 		return id, fmt.Errorf("subject %s: %w", subject, err)
@@ -371,6 +395,7 @@ func (s serializerSettings) register(subject string, d schemaclient.Definition, 
 	case !guid:
 		return schema.ID{Number: d.ID}, nil
 	}
+
 	b, err := hex.DecodeString(strings.ReplaceAll(d.GUID, "-", ""))
 	if err != nil || len(b) != len(id.GUID) {
 		return id, fmt.Errorf("the registry returned no GUID; remove %s", s.name("schema.id.serializer"))

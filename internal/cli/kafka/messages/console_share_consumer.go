@@ -23,6 +23,7 @@ func RunConsoleShareConsumer(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	c, err := newConsoleShareConsumer(env, o)
 	var wrong *joptsimple.OptionError
 	switch {
@@ -31,6 +32,7 @@ func RunConsoleShareConsumer(env *process.Env, args []string) int {
 	case err != nil:
 		return o.parser.Stop(env, err)
 	}
+
 	return c.run(o)
 }
 
@@ -57,6 +59,7 @@ func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consol
 	case o.set.Has(o.release):
 		c.outcome = kgo.AckRelease
 	}
+
 	var err error
 	if c.props, err = o.props(); err != nil {
 		return nil, err
@@ -67,19 +70,20 @@ func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consol
 	if c.topic, err = o.set.Value(o.topic); err != nil {
 		return nil, err
 	}
+
 	if !o.set.Has(o.timeoutMs) {
 		return c, nil
 	}
 	ms, err := o.set.Number(o.timeoutMs)
 	if ms >= 0 {
-		c.timeout = max(time.Duration(ms), 1) * time.Millisecond
+		c.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
 	}
 	return c, err
 }
 
 // run prints records until a stop condition is reached, then prints the record count.
 func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
-	c.env.UntilStopped()
+	c.env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	opts, err := shareOptions(c.props)
 	if err == nil {
 		c.client, err = connection.New(c.env, "ShareConsumer", c.props, append(opts, kgo.ConsumeTopics(c.topic))...)
@@ -88,10 +92,12 @@ func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
 		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, shareNotConstructed(err))
 		return 1
 	}
+
 	count, err := c.consume(o)
 	_ = c.env.Flush()
 	c.client.Close() // sends the acknowledgements and releases the records that were not printed
 	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))
+
 	code := 0
 	var stopped *process.SignalError
 	switch {
@@ -101,6 +107,7 @@ func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
 		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, err)
 		code = 1
 	}
+
 	if c.systest {
 		c.env.Outln("shutdown_complete")
 	}
@@ -117,6 +124,7 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ShareGroup(props["group.id"]),
@@ -126,6 +134,7 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 		kgo.FetchMaxWait(n.Millis("fetch.max.wait.ms", 500)),
 		kgo.MetadataMaxAge(max(n.Millis("metadata.max.age.ms", 300_000), time.Second)),
 	}
+
 	if mode == "record_limit" {
 		opts = append(opts, kgo.ShareMaxRecordsStrict())
 	}
@@ -138,7 +147,8 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 	return opts, n.Err
 }
 
-// consume returns the number of records printed and the error that ended the loop, if any.
+// consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
+// and an error that affects the exit code. An error of a poll is only logged.
 func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 	limit := int64(-1)
 	if o.set.Has(o.maxMessages) {
@@ -148,10 +158,12 @@ func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 		}
 		limit = n
 	}
+
 	for count := int64(0); ; {
 		if limit != -1 && count >= limit {
 			return count, nil
 		}
+
 		records, err := c.poll()
 		var stopped *process.SignalError
 		if errors.As(err, &stopped) {
@@ -161,6 +173,7 @@ func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 			c.env.LogException("ERROR", "Error processing message, terminating consumer process: ", shareConsumerLogger, err)
 			return count, nil
 		}
+
 		if limit != -1 && count+int64(len(records)) >= limit {
 			c.client.PauseFetchTopics(c.topic) // otherwise released records could be redelivered to this consumer immediately
 		}
@@ -173,6 +186,7 @@ func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 				break
 			}
 		}
+
 		if err := c.env.Flush(); err != nil {
 			c.env.Errln("Unable to write to standard out, closing consumer.")
 			return count, nil
@@ -180,6 +194,7 @@ func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 	}
 }
 
+// poll waits for records. It fails on a signal, after --timeout-ms, or with the result of pollError.
 func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 	stopped := c.env.UntilStopped()
 	ctx, cancel := stopped, context.CancelFunc(func() {})
@@ -187,6 +202,7 @@ func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 		ctx, cancel = context.WithTimeout(stopped, c.timeout)
 	}
 	defer cancel()
+
 	for {
 		fetches := c.client.PollRecords(ctx, 0)
 		if records := fetches.Records(); len(records) > 0 {
@@ -212,6 +228,7 @@ func (c *consoleShareConsumer) print(r *kgo.Record) error {
 		c.client.MarkAcks(c.outcome, r)
 		return nil
 	}
+
 	if !c.rejectOnError {
 		return err
 	}

@@ -56,6 +56,7 @@ func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error
 	if o.set, err = o.parser.Read(env, args, shareConsumerAbout); err != nil {
 		return err
 	}
+
 	s := o.set
 	if !s.Has(o.topic) {
 		return joptsimple.Usage("--topic is a required argument")
@@ -63,6 +64,7 @@ func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error
 	if err := joptsimple.RequireOptions(s, o.bootstrap); err != nil {
 		return err
 	}
+
 	switch {
 	case s.Has(o.reject) && s.Has(o.release):
 		return joptsimple.Usage("At most one of --reject and --release may be specified.")
@@ -71,6 +73,7 @@ func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error
 	case s.Has(o.consumerConfig) && s.Has(o.commandConfig):
 		return joptsimple.Usage("Options --consumer-config and --command-config cannot be specified together.")
 	}
+
 	if s.Has(o.consumerProperty) {
 		env.Outln("Option --consumer-property is deprecated and will be removed in a future version. Use --command-property instead.")
 		o.commandProperty = o.consumerProperty
@@ -88,12 +91,14 @@ func (o *shareConsumerOptions) props() (connection.Props, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	extra := connection.Props(joptsimple.ParseKeyValues(o.set.All(o.commandProperty)))
 	group, err := o.groupID(props, extra)
 	if err != nil {
 		return nil, err
 	}
 	props.Merge(extra)
+
 	props["group.id"] = group
 	props.OrDefault("client.id", "console-share-consumer")
 	props["bootstrap.servers"], err = o.set.Value(o.bootstrap)
@@ -110,11 +115,13 @@ func (o *shareConsumerOptions) groupID(file, extra connection.Props) (string, er
 		}
 		ids = append(ids, id)
 	}
+
 	for _, props := range []connection.Props{file, extra} {
 		if id, ok := props["group.id"]; ok && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
+
 	switch len(ids) {
 	case 0:
 		return "console-share-consumer", nil

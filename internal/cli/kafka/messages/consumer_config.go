@@ -17,7 +17,7 @@ import (
 type consumerConfig struct {
 	opts       []kgo.Opt
 	reset      kgo.Offset
-	isolation  int8
+	isolation  int8 // as in the protocol: 0 is read_uncommitted, 1 is read_committed
 	autoCommit bool
 	interval   time.Duration
 	autoCreate bool
@@ -36,9 +36,11 @@ func newConsumerConfig(env *process.Env, props connection.Props) (*consumerConfi
 	if isolation == "read_committed" {
 		level, c.isolation = kgo.ReadCommitted(), 1
 	}
+
 	if c.reset, err = resetOffset(env, props["auto.offset.reset"]); err != nil {
 		return nil, err
 	}
+
 	n := connection.Numbers{Props: props}
 	c.autoCommit = n.Boolean("enable.auto.commit", true)
 	c.interval = n.Millis("auto.commit.interval.ms", 5000)
@@ -51,6 +53,7 @@ func newConsumerConfig(env *process.Env, props connection.Props) (*consumerConfi
 	if n.Err != nil {
 		return nil, n.Err
 	}
+
 	c.opts = []kgo.Opt{
 		kgo.FetchIsolationLevel(level),
 		kgo.ConsumeResetOffset(c.reset),
@@ -82,22 +85,26 @@ func resetOffset(env *process.Env, policy string) (kgo.Offset, error) {
 	case "none":
 		return kgo.NoResetOffset(), nil
 	}
+
 	if text, ok := strings.CutPrefix(policy, "by_duration:"); ok {
 		if d, err := java.ParseDuration(text); err == nil && d >= 0 {
 			return kgo.NewOffset().AfterMilli(env.Now().Add(-d).UnixMilli()), nil
 		}
 	}
+
 	return kgo.Offset{}, connection.ConfigError("Invalid value " + policy + " for configuration auto.offset.reset: Invalid value `" + policy +
 		"` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the " +
 		"format 'by_duration:<PnDTnHnMn.nS.>'.")
 }
 
-// groupOptions returns the client options for members of a group.
+// groupOptions returns the client options for members of a group. The caller must commit offsets itself, and call AllowRebalance
+// after each poll.
 func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 	protocol, err := props.OneOf("group.protocol", "classic", "classic", "consumer", "CLASSIC", "CONSUMER")
 	if err != nil {
 		return nil, err
 	}
+
 	n := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ConsumerGroup(props["group.id"]),
@@ -105,6 +112,7 @@ func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 		kgo.DisableAutoCommit(),
 		kgo.BlockRebalanceOnPoll(),
 	}
+
 	if strings.EqualFold(protocol, "consumer") {
 		opts = append(opts, kgo.ServerSideBalancer(), kgo.Balancers(serverAssignor(props["group.remote.assignor"])))
 	} else {
@@ -116,6 +124,7 @@ func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 			kgo.SessionTimeout(n.Millis("session.timeout.ms", 45_000)),
 			kgo.HeartbeatInterval(n.Millis("heartbeat.interval.ms", 3000)))
 	}
+
 	if id := props["group.instance.id"]; id != "" {
 		opts = append(opts, kgo.InstanceID(id))
 	}
@@ -136,6 +145,7 @@ func balancers(classes string) ([]kgo.GroupBalancer, error) {
 	if classes == "" {
 		return []kgo.GroupBalancer{kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()}, nil
 	}
+
 	var list []kgo.GroupBalancer
 	for _, class := range strings.Split(classes, ",") {
 		class = strings.TrimSpace(class)

@@ -19,13 +19,16 @@ func RunConsumerPerf(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	if !o.set.Has(o.hideHeader) {
 		printConsumerPerfHeader(env, o.set.Has(o.details))
 	}
+
 	c, err := openConsumerPerf(env, o)
 	if err == nil {
 		err = c.run()
 	}
+
 	var exit *process.ExitError
 	switch {
 	case err == nil:
@@ -61,16 +64,18 @@ type consumerPerf struct {
 // openConsumerPerf creates the client before validating the rest of the command line. Kafka's tool does the same, so
 // both report the same error when there are several.
 func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, error) {
-	env.UntilStopped()
+	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	props, err := o.props()
 	if err != nil {
 		return nil, err
 	}
+
 	c := &consumerPerf{
 		env: env, clientID: connection.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
 		printMetrics: o.set.Has(o.printMetrics),
 	}
 	c.metrics = newClientMetrics("consumer", props["client.id"])
+
 	opts, err := c.options(o, props)
 	if err != nil {
 		return nil, err
@@ -78,6 +83,7 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 	if c.client, err = connection.New(env, "Consumer", props, opts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
+
 	if c.consumerPerfPlan, err = o.plan(); err != nil {
 		c.client.Close()
 		return nil, err
@@ -85,6 +91,7 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 	return c, nil
 }
 
+// clientOptions sets c.conf and returns the options for the client.
 func (c *consumerPerf) options(o *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
 	var err error
 	if c.conf, err = newConsumerConfig(c.env, props); err != nil {
@@ -98,11 +105,13 @@ func (c *consumerPerf) options(o *consumerPerfOptions, props connection.Props) (
 	if err != nil {
 		return nil, err
 	}
+
 	opts := append(append(c.conf.opts, group...), topics...)
 	return append(opts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.assigned),
 		kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost)), nil
 }
 
+// subscription returns the client options for --topic or --include.
 func (o *consumerPerfOptions) topics() ([]kgo.Opt, error) {
 	topic, err := o.set.Value(o.topic)
 	if err != nil {
@@ -111,6 +120,7 @@ func (o *consumerPerfOptions) topics() ([]kgo.Opt, error) {
 	if o.set.Has(o.topic) {
 		return []kgo.Opt{kgo.ConsumeTopics(topic)}, nil
 	}
+
 	include, err := o.set.Value(o.include)
 	if err != nil {
 		return nil, err
@@ -127,6 +137,7 @@ func (c *consumerPerf) assigned(_ context.Context, _ *kgo.Client, partitions map
 
 func (c *consumerPerf) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	if c.conf.autoCommit {
+		// c.client may not be set yet, so its name is rebuilt here.
 		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+c.clientID+"]")
 	}
 	c.lost(ctx, cl, partitions)
@@ -140,14 +151,16 @@ func (c *consumerPerf) lost(_ context.Context, _ *kgo.Client, partitions map[str
 func (c *consumerPerf) run() error {
 	report := newConsumerPerfReport(c.env, c.consumerPerfPlan, c.joining)
 	err := c.consume(report)
-	end := c.env.Now()
+	end := c.env.Now() // closing the client is not part of the measurement
 	if err == nil && report.records < c.numRecords {
 		report.warnAboutTimeout()
 	}
+
 	c.close()
 	if err != nil {
 		return err
 	}
+
 	if !c.details {
 		report.printTotal(end)
 	}
@@ -157,12 +170,14 @@ func (c *consumerPerf) run() error {
 	return nil
 }
 
+// pollTimeout limits one poll of the performance and verifiable consumers.
 const perfPoll = 100 * time.Millisecond
 
 // consume polls until it has enough records or times out waiting for more.
 func (c *consumerPerf) consume(report *consumerPerfReport) error {
 	now := c.env.Now()
 	idleSince, committed := now, now
+
 	for report.records < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
 		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
 		fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
@@ -170,12 +185,14 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 		if err := c.env.Stopped(); err != nil {
 			return err
 		}
+
 		now = c.env.Now()
 		if c.count(fetches, report, now) {
 			idleSince = now
 		} else if err := pollError(fetches); err != nil {
 			return err
 		}
+
 		if c.conf.autoCommit && now.Sub(committed) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
@@ -201,6 +218,7 @@ func (c *consumerPerf) count(fetches kgo.Fetches, report *consumerPerfReport, no
 	return any
 }
 
+// close commits the positions if auto-commit is enabled, and closes the client.
 func (c *consumerPerf) close() {
 	if c.conf.autoCommit {
 		ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), 5*time.Second)

@@ -45,6 +45,7 @@ func newConsumerPerfOptions(env *process.Env) *consumerPerfOptions {
 		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
 	o.commandConfig = p.Accepts("command-config", "Config properties file.").WithRequired("config file")
 	o.addReports(p)
+
 	// Options from other Kafka versions: an alias for the address, and two that never had any effect.
 	o.oldBrokerList = p.AcceptsOld("broker-list").WithRequired("")
 	p.AcceptsOld("threads").WithRequired("")
@@ -74,9 +75,11 @@ func (o *consumerPerfOptions) parse(env *process.Env, args []string) (err error)
 	if o.set, err = o.parser.Read(env, args, consumerPerfAbout); err != nil {
 		return err
 	}
+
 	if !o.set.Has(o.bootstrap) && o.set.Has(o.oldBrokerList) {
 		o.bootstrap = o.oldBrokerList
 	}
+
 	if err := cmp.Or(
 		joptsimple.RequireOptions(o.set, o.bootstrap),
 		joptsimple.RequireOneOf(o.set, o.topic, o.include),
@@ -85,10 +88,12 @@ func (o *consumerPerfOptions) parse(env *process.Env, args []string) (err error)
 	); err != nil {
 		return err
 	}
+
 	o.replaceOld(env)
 	return nil
 }
 
+// replaceOld warns about deprecated options, and makes the fields of their replacements refer to them.
 func (o *consumerPerfOptions) replaceOld(env *process.Env) {
 	if o.set.Has(o.messages) {
 		env.Outln("Warning: --messages is deprecated. Use --num-records instead.")
@@ -100,19 +105,21 @@ func (o *consumerPerfOptions) replaceOld(env *process.Env) {
 	}
 }
 
-// props returns the consumer's properties. As in Kafka's tool, option defaults take precedence over the properties
-// file.
+// props returns the consumer's properties. As in Kafka's tool, the defaults of --group and --fetch-size take precedence over the
+// properties file.
 func (o *consumerPerfOptions) props() (connection.Props, error) {
 	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}
 	props.Merge(joptsimple.ParseKeyValues(o.set.All(o.property)))
+
 	for key, opt := range map[string]*joptsimple.Option{"bootstrap.servers": o.bootstrap, "group.id": o.group} {
 		if props[key], err = o.set.Value(opt); err != nil {
 			return nil, err
 		}
 	}
+
 	size, err := o.set.Number(o.fetchSize)
 	if err != nil {
 		return nil, err
@@ -124,6 +131,7 @@ func (o *consumerPerfOptions) props() (connection.Props, error) {
 	if o.set.Has(o.socketBuffer) {
 		props["receive.buffer.bytes"] = strconv.FormatInt(size, 10)
 	}
+
 	props["auto.offset.reset"] = "earliest"
 	if o.set.Has(o.fromLatest) {
 		props["auto.offset.reset"] = "latest"
@@ -144,6 +152,7 @@ type consumerPerfPlan struct {
 
 func (o *consumerPerfOptions) plan() (*consumerPerfPlan, error) {
 	p := &consumerPerfPlan{details: o.set.Has(o.details)}
+
 	var err error
 	if p.numRecords, err = o.set.Number(o.records); err != nil {
 		return nil, err
@@ -157,6 +166,7 @@ func (o *consumerPerfOptions) plan() (*consumerPerfPlan, error) {
 	if p.intervalMs <= 0 {
 		return nil, java.IllegalArgument("Reporting interval must be greater than 0.")
 	}
+
 	pattern, err := o.set.Value(o.dateFormat)
 	if err != nil {
 		return nil, err

@@ -35,6 +35,7 @@ func (r *consumerPerfReport) record(bytes int, now time.Time) {
 	if now.Sub(r.lastReport) < r.interval {
 		return
 	}
+
 	joinMs := r.joining.sinceLastCall()
 	if r.details {
 		r.printWindow(now, joinMs)
@@ -44,15 +45,20 @@ func (r *consumerPerfReport) record(bytes int, now time.Time) {
 
 const bytesPerMB = 1 << 20
 
+// printWindow prints a line of --show-detailed-stats. The sizes and counts are totals, and the rates are those since the previous
+// line.
 func (r *consumerPerfReport) printWindow(now time.Time, joinMs int64) {
 	elapsedMs := now.UnixMilli() - r.lastReport.UnixMilli()
 	mb := float64(r.bytes-r.lastBytes) / bytesPerMB
 	records := float64(r.records - r.lastRecords)
+
 	fetchMs := elapsedMs - joinMs
 	fetchMBPerSecond, fetchPerSecond := 0.0, 0.0
 	if fetchMs > 0 {
 		fetchMBPerSecond, fetchPerSecond = 1000*mb/float64(fetchMs), 1000*records/float64(fetchMs)
 	}
+
+	// The threadId column is 0, as in Kafka's tool.
 	r.env.Outf("%s, 0, %s, %s, %d, %s, %d, %d, %s, %s\n", r.dates.Format(now),
 		java.Fixed(float64(r.bytes)/bytesPerMB, 4), java.Fixed(1000*mb/float64(elapsedMs), 4), r.records,
 		java.Fixed(1000*records/float64(elapsedMs), 4),
@@ -65,6 +71,7 @@ func (r *consumerPerfReport) printTotal(end time.Time) {
 	fetchMs := elapsedMs - joinMs
 	mb, records := float64(r.bytes)/bytesPerMB, float64(r.records)
 	seconds, fetchSeconds := float64(elapsedMs)/1000, float64(fetchMs)/1000
+
 	r.env.Outf("%s, %s, %s, %s, %d, %s, %d, %d, %s, %s\n", r.dates.Format(r.start), r.dates.Format(end),
 		java.Fixed(mb, 4), java.Fixed(mb/seconds, 4), r.records, java.Fixed(records/seconds, 4),
 		joinMs, fetchMs, java.Fixed(mb/fetchSeconds, 4), java.Fixed(records/fetchSeconds, 4))
@@ -82,10 +89,10 @@ type joinClock struct {
 	start time.Time
 
 	mu      sync.Mutex
-	since   time.Time
+	since   time.Time // start of the current or last period without partitions
 	held    map[clusterinfo.TopicPartition]bool
 	totalMs int64
-	roundMs int64
+	roundMs int64 // the part of totalMs that takeWindowMs has not returned yet
 }
 
 func newJoinClock(env *process.Env) *joinClock {
@@ -101,6 +108,7 @@ func (j *joinClock) assigned(partitions map[string][]int32) {
 		j.totalMs += ms
 		j.roundMs += ms
 	}
+
 	for topic, ids := range partitions {
 		for _, id := range ids {
 			j.held[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = true
@@ -116,6 +124,7 @@ func (j *joinClock) revoked(partitions map[string][]int32) {
 			delete(j.held, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 		}
 	}
+
 	if len(j.held) == 0 {
 		j.since = j.env.Now()
 	}
@@ -127,7 +136,7 @@ func (j *joinClock) total() int64 {
 	return j.totalMs
 }
 
-// sinceLastCall returns the time without partitions since the last call.
+// takeWindowMs returns the time without partitions since the last call. A period counts once an assignment ends it.
 func (j *joinClock) sinceLastCall() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 type positions struct {
 	mu      sync.Mutex
 	next    map[string]map[int32]kgo.EpochOffset
-	unsaved bool
+	unsaved bool // set has been called since the last takeChanged
 }
 
 func newPositions() *positions { return &positions{next: map[string]map[int32]kgo.EpochOffset{}} }
@@ -34,13 +34,12 @@ func (p *positions) set(topic string, partition int32, at kgo.EpochOffset) {
 	p.unsaved = true
 }
 
-// advance moves a partition's position past a printed record.
+// advance moves a partition's position past a consumed record.
 func (p *positions) advance(r *kgo.Record) {
 	p.set(r.Topic, r.Partition, kgo.EpochOffset{Epoch: r.LeaderEpoch, Offset: r.Offset + 1})
 }
 
-// changed returns a copy of all positions if any of them changed since the last call,
-// otherwise nil.
+// takeChanged returns a copy of all positions if any of them was set since the last call, otherwise nil.
 func (p *positions) changed() map[string]map[int32]kgo.EpochOffset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -48,6 +47,7 @@ func (p *positions) changed() map[string]map[int32]kgo.EpochOffset {
 		return nil
 	}
 	p.unsaved = false
+
 	all := map[string]map[int32]kgo.EpochOffset{}
 	for topic, partitions := range p.next {
 		all[topic] = map[int32]kgo.EpochOffset{}
@@ -72,6 +72,7 @@ func (p *positions) commit(ctx context.Context, cl *kgo.Client, env *process.Env
 	if len(offsets) == 0 {
 		return
 	}
+
 	cl.CommitOffsetsSync(kgo.PreCommitFnContext(ctx, withoutMetadata),
 		offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 			if err == nil && resp != nil {

@@ -32,6 +32,7 @@ func RunE2ELatency(env *process.Env, args []string) int {
 	if o.set, err = o.parser.Parse(args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	plan, err := o.plan(env, args)
 	switch err.(type) {
 	case nil:
@@ -40,11 +41,13 @@ func RunE2ELatency(env *process.Env, args []string) int {
 	default:
 		return env.FailCaused(err)
 	}
+
 	t, err := openE2E(env, plan)
 	if err != nil {
 		return env.FailCaused(err)
 	}
 	defer t.Close()
+
 	if err := t.run(); err != nil {
 		if env.Stopped() != nil {
 			return process.ExitCode(env.Stopped())
@@ -68,6 +71,7 @@ type e2eTool struct {
 func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	t := &e2eTool{e2ePlan: plan, env: env, random: java.NewRandom(0)}
 	plan.props["bootstrap.servers"] = plan.bootstrap
+
 	read := connection.Props{}.Merge(plan.props)
 	read["group.id"] = "test-group-" + strconv.FormatInt(env.Now().UnixMilli(), 10)
 	read["auto.offset.reset"] = "latest"
@@ -79,6 +83,7 @@ func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	if t.consumer, err = connection.New(env, "Consumer", read, conf.opts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
+
 	write := connection.Props{}.Merge(plan.props)
 	write["linger.ms"], write["acks"] = "0", plan.acks
 	write["max.block.ms"] = strconv.FormatInt(math.MaxInt64, 10)
@@ -105,6 +110,7 @@ func (t *e2eTool) run() error {
 	if err := t.start(); err != nil {
 		return err
 	}
+
 	latencies := make([]time.Duration, 0, t.records)
 	total := time.Duration(0)
 	for i := range t.records {
@@ -113,6 +119,8 @@ func (t *e2eTool) run() error {
 		if err := t.producer.ProduceSync(stopped, record).FirstErr(); err != nil {
 			return java.ExecutionFailed(t.producer.ProduceError(record, err))
 		}
+
+		// The clock stops before the record is checked.
 		fetches, err := t.poll()
 		elapsed := t.env.Now().Sub(begin)
 		if err == nil {
@@ -121,13 +129,16 @@ func (t *e2eTool) run() error {
 		if err != nil {
 			return err
 		}
+
 		if i%1000 == 0 {
 			t.env.Outln(strconv.FormatInt(i, 10) + "\t" + java.Double(milliseconds(elapsed), 64))
 			_ = t.env.Flush()
 		}
+
 		total += elapsed
 		latencies = append(latencies, elapsed)
 	}
+
 	t.printResults(total, latencies)
 	return nil
 }
@@ -142,6 +153,7 @@ func (t *e2eTool) start() error {
 	if err != nil {
 		return err
 	}
+
 	if len(partitions) == 0 {
 		if err := t.createTopic(a); err != nil {
 			return err
@@ -154,6 +166,7 @@ func (t *e2eTool) start() error {
 			return err
 		}
 	}
+
 	ends, err := a.ListOffsets(partitions, adminclient.LatestOffset)
 	if err != nil {
 		return err
@@ -165,16 +178,18 @@ func (t *e2eTool) start() error {
 		}
 		at[tp.Partition] = kgo.NewOffset().At(ends[tp].Offset)
 	}
+
 	t.consumer.AddConsumePartitions(map[string]map[int32]kgo.Offset{t.topic: at})
 	return nil
 }
 
 // partitionsOf returns the partitions of a topic, or none if the topic does not exist.
 func partitionsOf(a *adminclient.Client, topic string) ([]clusterinfo.TopicPartition, error) {
-	resp, err := a.Metadata("listTopics", nil)
+	resp, err := a.Metadata("listTopics", nil) // nil requests all topics
 	if err != nil {
 		return nil, err
 	}
+
 	var partitions []clusterinfo.TopicPartition
 	for _, t := range resp.Topics {
 		if t.Topic == nil || *t.Topic != topic {
@@ -199,6 +214,7 @@ func (t *e2eTool) createTopic(a *adminclient.Client) error {
 	return nil
 }
 
+// newRecord returns the next record to send. Its key is empty, not null, if the key size is 0.
 func (t *e2eTool) record() *kgo.Record {
 	r := &kgo.Record{Topic: t.topic, Key: t.letters(t.keySize), Value: t.letters(t.recordSize)}
 	for range t.headers {
@@ -218,6 +234,7 @@ func (t *e2eTool) letters(size int64) []byte {
 
 const e2ePoll = time.Minute
 
+// poll waits for at least one record.
 func (t *e2eTool) poll() (kgo.Fetches, error) {
 	ctx, cancel := context.WithTimeout(t.env.UntilStopped(), e2ePoll)
 	defer cancel()
@@ -234,6 +251,7 @@ func (t *e2eTool) poll() (kgo.Fetches, error) {
 	}
 }
 
+// checkReceived verifies that read, which must not be empty, consists of the record that was sent.
 func checkReceived(sent *kgo.Record, read []*kgo.Record) error {
 	r := read[0]
 	switch {
@@ -249,12 +267,14 @@ func checkReceived(sent *kgo.Record, read []*kgo.Record) error {
 	case len(r.Headers) != len(sent.Headers):
 		return java.RuntimeException("Header count mismatch between sent and received messages")
 	}
+
 	for i, h := range sent.Headers {
 		if got := r.Headers[i]; got.Key != h.Key || !bytes.Equal(got.Value, h.Value) {
 			return java.RuntimeException(fmt.Sprintf("The message header read [%s:%v] did not match the message header sent [%s:%v]",
 				got.Key, got.Value, h.Key, h.Value))
 		}
 	}
+
 	if len(read) != 1 {
 		return java.RuntimeException(fmt.Sprintf("Only one result was expected during this test. We found [%d]", len(read)))
 	}
@@ -263,6 +283,7 @@ func checkReceived(sent *kgo.Record, read []*kgo.Record) error {
 
 func (t *e2eTool) printResults(total time.Duration, latencies []time.Duration) {
 	t.env.Outf("Avg latency: %s ms\n", java.Fixed(milliseconds(total)/float64(t.records), 4))
+
 	slices.Sort(latencies)
 	at := func(share float64) int64 { return latencies[int(float64(len(latencies))*share)].Milliseconds() }
 	t.env.Outf("Percentiles: 50th = %d, 99th = %d, 99.9th = %d\n", at(0.5), at(0.99), at(0.999))

@@ -48,7 +48,7 @@ type e2ePlan struct {
 	topic, bootstrap, acks    string
 	records, recordSize       int64
 	keySize, headers          int64
-	headerKeySize, headerSize int64 // a size of -1 means a null value
+	headerKeySize, headerSize int64 // a headerSize of -1 means a null value
 	props                     connection.Props
 }
 
@@ -58,15 +58,18 @@ func namedArgs(env *process.Env, args []string) ([]string, error) {
 	if len(args) == 0 {
 		return args, nil
 	}
+	// A command line that has one of these options is not positional.
 	for _, arg := range args {
 		if slices.Contains(names, arg) || arg == "--help" || arg == "--version" {
 			return args, nil
 		}
 	}
+
 	if len(args) != 5 && len(args) != 6 {
 		return nil, process.Terse(fmt.Sprintf("Invalid number of arguments. Expected 5 or 6 positional arguments, but got %d. "+
 			"Usage: bootstrap-server topic num-records producer-acks record-size [optional] command-config", len(args)))
 	}
+
 	env.Outln("WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. " +
 		"Please use named arguments instead: " +
 		"--bootstrap-server, --topic, --num-records, --producer-acks, --record-size, --command-config")
@@ -84,6 +87,7 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 	if err := joptsimple.RequireOptions(o.set, o.bootstrap, o.topic, o.records, o.acks, o.recordSize); err != nil {
 		return nil, err
 	}
+
 	p := &e2ePlan{}
 	if err := o.readTexts(p); err != nil {
 		return nil, err
@@ -92,6 +96,7 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 		return nil, joptsimple.Usage("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. " +
 			"Please use '1' or 'all'.")
 	}
+
 	for _, n := range []struct {
 		opt    *joptsimple.Option
 		value  *int64
@@ -113,6 +118,7 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 			return nil, joptsimple.Usage("Value for --%s must be %s", n.opt.Name, n.must)
 		}
 	}
+
 	var err error
 	p.props, err = connection.LoadPropsOption(o.set, o.config)
 	return p, err

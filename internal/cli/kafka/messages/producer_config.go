@@ -27,6 +27,7 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n := connection.Numbers{Props: props}
 	linger := n.Millis("linger.ms", 5)
 	requestTimeout := n.Millis("request.timeout.ms", 30_000)
@@ -44,6 +45,8 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 	if n.Err != nil {
 		return nil, n.Err
 	}
+
+	// Like Java's default partitioner, this one moves records without a key to another partition after batch.size bytes.
 	partitioner := kgo.UniformBytesPartitioner(int(max(batchSize, 1)), true, !ignoreKeys, nil)
 	switch class := props["partitioner.class"]; class {
 	case "", "org.apache.kafka.clients.producer.internals.DefaultPartitioner": // the default before Kafka 3.3
@@ -53,6 +56,7 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 		return nil, connection.ConfigError("Invalid value " + class + " for configuration partitioner.class: Java classes cannot be " +
 			"loaded. Remove the property, or use org.apache.kafka.clients.producer.RoundRobinPartitioner.")
 	}
+
 	c.opts = []kgo.Opt{
 		kgo.ProducerBatchCompression(codec),
 		kgo.ProducerLinger(linger),
@@ -74,6 +78,7 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 		kgo.RecordPartitioner(partitioner),
 		kgo.AllowAutoTopicCreation(),
 	}
+
 	switch acks {
 	case "0":
 		c.opts = append(c.opts, kgo.RequiredAcks(kgo.NoAck()))
@@ -84,6 +89,7 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 	default:
 		c.opts = append(c.opts, kgo.RequiredAcks(kgo.AllISRAcks()))
 	}
+
 	// As in Java, idempotence requires retries.
 	if !idempotent || retries == 0 {
 		c.opts = append(c.opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(int(max(inFlight, 1))))

@@ -25,6 +25,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	if err != nil {
 		return err
 	}
+
 	metrics := newClientMetrics("producer", plan.props["client.id"])
 	opts := append(conf.opts, kgo.WithHooks(metrics), kgo.MaxBufferedRecords(1<<20))
 	if plan.transactionalID != "" {
@@ -35,6 +36,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 		return err
 	}
 	defer client.Close()
+
 	run := &producerPerf{env: env, producerPerfPlan: plan, client: client, maxBlock: conf.maxBlock, maxRequestBytes: conf.maxRequest}
 	if err := run.send(); err != nil {
 		return err
@@ -42,6 +44,7 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	if err := client.Flush(env.UntilGraceExpires()); err != nil {
 		return err
 	}
+
 	run.stats.printTotal()
 	if run.steadyStats != nil {
 		run.steadyStats.printTotal()
@@ -68,9 +71,11 @@ func (p *producerPerf) send() error {
 	if err := p.awaitTopic(stopped); err != nil {
 		return cmp.Or(p.env.Stopped(), err)
 	}
+
 	if p.warmupRecords > 0 {
 		p.env.Outf("Warmup first %d records. Steady state results will print after the complete test summary.\n", p.warmupRecords)
 	}
+
 	p.stats = newPerfStats(p.env, p.numRecords, p.interval, false)
 	pace := newThrottle(p.env, p.perSecond)
 	txn := &perfTransaction{producerPerf: p}
@@ -78,6 +83,7 @@ func (p *producerPerf) send() error {
 		if stopped.Err() != nil {
 			return p.env.Stopped()
 		}
+
 		if err := txn.begin(); err != nil {
 			return err
 		}
@@ -86,10 +92,12 @@ func (p *producerPerf) send() error {
 		if err := txn.commitIfDue(now); err != nil {
 			return err
 		}
+
 		if err := pace.wait(); err != nil {
 			return err
 		}
 	}
+
 	return txn.commit()
 }
 
@@ -104,11 +112,16 @@ func (p *producerPerf) awaitTopic(ctx context.Context) error {
 	return err
 }
 
+// sendOne produces the i-th record without waiting for the result. now is the start of its latency. An error is printed and does
+// not end the test.
 func (p *producerPerf) sendOne(i int64, now time.Time) {
 	if p.warmupRecords > 0 && i == p.warmupRecords {
 		p.steadyStats = newPerfStats(p.env, p.numRecords-p.warmupRecords, p.interval, true)
 		p.stats.stopReports()
 	}
+
+	// The callback runs on another goroutine. With these copies, a warmup record that is acknowledged late does not count as steady
+	// state.
 	stats, steady := p.stats, p.steadyStats
 	value := p.payload(i)
 	record := &kgo.Record{Topic: p.topic, Key: p.key(i), Value: value}
@@ -116,6 +129,7 @@ func (p *producerPerf) sendOne(i int64, now time.Time) {
 		p.env.Errln(java.ExceptionLine(err))
 		return
 	}
+
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		if err != nil {
 			p.env.Errln(java.ExceptionLine(p.client.ProduceError(r, err)))
@@ -157,7 +171,9 @@ func (t *perfTransaction) commit() error {
 	if !t.open {
 		return nil
 	}
+
 	t.open = false
+	// The library's EndTransaction does not flush.
 	if err := t.client.Flush(t.env.UntilGraceExpires()); err != nil {
 		return err
 	}

@@ -37,10 +37,12 @@ func newProducerPerfArgs() *producerPerfArgs {
 		reportingIntervalMs: &argparse.Argument{Names: []string{"--reporting-interval"}, Meta: "INTERVAL-MS", JavaType: "Long", Def: "5000",
 			Help: "Interval in milliseconds at which to print progress info."},
 	}
+
 	p.addProperties()
 	p.addTransactions()
 	p.addPayload()
 	p.addKeys()
+
 	p.Parser = &argparse.Parser{
 		Prog: "kafka-producer-perf-test", ShowDefault: true,
 		About: "This tool is used to verify the producer performance. To enable transactions, " +

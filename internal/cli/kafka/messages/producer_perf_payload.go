@@ -14,11 +14,12 @@ import (
 // payloadSource returns the value or the key of the i-th record. It is called with increasing i.
 type payloadSource func(i int64) []byte
 
+// payload returns the source of values that the options select.
 func (p *producerPerfArgs) payload(env *process.Env, given *argparse.Result, random *rand.Rand) (payloadSource, error) {
 	switch {
 	case given.Has(p.payloadFile):
 		delimiter := given.Value(p.delimiter)
-		if delimiter == `\n` {
+		if delimiter == `\n` { // the default is these two characters, as the help prints them
 			delimiter = "\n"
 		}
 		payloads, err := readPayloads(env, given.Value(p.payloadFile), delimiter)
@@ -51,6 +52,7 @@ func randomLetters(size int, random *rand.Rand) payloadSource {
 		value := make([]byte, size)
 		var bits uint64
 		for i := range value {
+			// One random number provides eight letters.
 			if i%8 == 0 {
 				bits = random.Uint64()
 			}
@@ -69,10 +71,12 @@ func readPayloads(env *process.Env, path, delimiter string) ([][]byte, error) {
 	if err != nil || len(raw) == 0 {
 		return nil, java.IllegalArgument("File does not exist or empty file provided.")
 	}
+
 	pattern, err := regexp.Compile(delimiter)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.util.regex.PatternSyntaxException", Text: err.Error()}
 	}
+
 	payloads := cutPayloads(raw, pattern)
 	env.Outf("Number of records read: %d\n", len(payloads))
 	if len(payloads) == 0 {
@@ -81,6 +85,7 @@ func readPayloads(env *process.Env, path, delimiter string) ([][]byte, error) {
 	return payloads, nil
 }
 
+// cutPayloads splits raw for readPayloads. A match of length zero does not count as a delimiter.
 func cutPayloads(raw []byte, delimiter *regexp.Regexp) [][]byte {
 	var payloads [][]byte
 	for {
@@ -90,6 +95,7 @@ func cutPayloads(raw []byte, delimiter *regexp.Regexp) [][]byte {
 		if len(raw) == 0 {
 			return payloads
 		}
+
 		end := len(raw)
 		if at := delimiter.FindIndex(raw); at != nil && at[1] > at[0] {
 			end = at[0]

@@ -31,7 +31,7 @@ type producerPerfPlan struct {
 
 func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*producerPerfPlan, error) {
 	number := given.Number
-	perSecond, _ := strconv.ParseFloat(given.Value(p.throughput), 64)
+	perSecond, _ := strconv.ParseFloat(given.Value(p.throughput), 64) // the parser has validated it
 	plan := &producerPerfPlan{
 		topic: given.Value(p.topic), numRecords: number(p.numRecords), warmupRecords: max(number(p.warmupRecords), 0), perSecond: perSecond,
 		printMetrics: given.Has(p.printMetrics), interval: time.Duration(number(p.reportingIntervalMs)) * time.Millisecond,
@@ -39,12 +39,14 @@ func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*prod
 	if err := p.check(given, plan, number); err != nil {
 		return nil, err
 	}
+
 	var err error
 	random := rand.New(rand.NewPCG(uint64(number(p.randomSeed)), 0))
 	if plan.payload, err = p.payload(env, given, random); err != nil {
 		return nil, err
 	}
 	plan.key = keys(given.Value(p.keyDistribution), number(p.keyRange), random)
+
 	if plan.props, err = p.props(env, given); err != nil {
 		return nil, err
 	}
@@ -99,6 +101,7 @@ func (p *producerPerfArgs) props(env *process.Env, given *argparse.Result) (conn
 		env.Outln("Option --producer.config has been deprecated and will be removed in a future version. Use --command-config instead.")
 		path = given.Value(p.oldConfig)
 	}
+
 	props := connection.Props{}
 	if path != "" {
 		var err error
@@ -106,13 +109,16 @@ func (p *producerPerfArgs) props(env *process.Env, given *argparse.Result) (conn
 			return nil, err
 		}
 	}
+
 	for _, property := range properties {
 		key, value, ok := strings.Cut(property, "=")
+		// A value must not be empty or contain "=", because Kafka's tool splits at every "=" and requires two parts.
 		if !ok || value == "" || strings.Contains(value, "=") {
 			return nil, java.IllegalArgument("Invalid property: " + property)
 		}
 		props[key] = value
 	}
+
 	props.OrDefault("client.id", "perf-producer-client")
 	if given.Has(p.bootstrap) {
 		props["bootstrap.servers"] = given.Value(p.bootstrap)
@@ -128,6 +134,7 @@ func (p *producerPerfArgs) planTransactions(given *argparse.Result, plan *produc
 	if !hasID && !given.Has(p.transactionDurationMs) && !given.Has(p.transactionalID) {
 		return
 	}
+
 	switch {
 	case given.Has(p.transactionalID):
 		plan.transactionalID = given.Value(p.transactionalID)
@@ -138,6 +145,7 @@ func (p *producerPerfArgs) planTransactions(given *argparse.Result, plan *produc
 		_, _ = cryptorand.Read(id[:]) // crypto/rand.Read never returns an error
 		plan.transactionalID = "performance-producer-" + id.String()
 	}
+
 	if durationMs == 0 {
 		durationMs = defaultTransactionMs
 	}

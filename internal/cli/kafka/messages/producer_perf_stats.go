@@ -19,13 +19,14 @@ type perfStats struct {
 
 	mu          sync.Mutex
 	start       time.Time
-	quiet       bool
+	quiet       bool // the periodic reports have been stopped
 	latenciesMs []int
 	total       perfWindow
 	window      perfWindow
 	windowStart time.Time
 }
 
+// perfWindow sums up the records that were acknowledged in a period.
 type perfWindow struct {
 	count, bytes, latencyMs int64
 	maxMs                   int64
@@ -52,15 +53,18 @@ func (w *perfWindow) add(latencyMs int64, bytes int) {
 func (s *perfStats) record(latencyMs int64, bytes int, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.total.count%s.sampling == 0 {
 		s.latenciesMs = append(s.latenciesMs, int(latencyMs))
 	}
 	s.total.add(latencyMs, bytes)
 	s.window.add(latencyMs, bytes)
+
 	if now.Sub(s.windowStart) < s.interval {
 		return
 	}
-	if s.steady && s.total.count == s.window.count {
+
+	if s.steady && s.total.count == s.window.count { // the first window ends
 		s.env.Outln("In steady state.")
 	}
 	if !s.quiet {
@@ -93,11 +97,13 @@ func (w *perfWindow) averageMs() float64 { return float64(w.latencyMs) / float64
 func (s *perfStats) printTotal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	perSecond, mbPerSecond := s.total.rates(s.env.Now().Sub(s.start))
 	steady := ""
 	if s.steady {
 		steady = " steady state"
 	}
+
 	slices.Sort(s.latenciesMs)
 	s.env.Outf("%d%s records sent, %s records/sec (%s MB/sec), %s ms avg latency, %s ms max latency, %d ms 50th, "+
 		"%d ms 95th, %d ms 99th, %d ms 99.9th.\n",
@@ -106,6 +112,7 @@ func (s *perfStats) printTotal() {
 		s.percentileLocked(0.5), s.percentileLocked(0.95), s.percentileLocked(0.99), s.percentileLocked(0.999))
 }
 
+// percentileLocked returns the latency at a fraction below 1 of the samples, which must be sorted.
 func (s *perfStats) percentileLocked(p float64) int {
 	if len(s.latenciesMs) == 0 {
 		return 0

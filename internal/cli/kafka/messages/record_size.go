@@ -19,6 +19,7 @@ func checkRecordSize(r *kgo.Record, maxRequestBytes int64) error {
 	for _, h := range r.Headers {
 		size += int64(varintSize(len(h.Key)) + len(h.Key) + sizeWithLength(h.Value))
 	}
+
 	if size <= maxRequestBytes {
 		return nil
 	}
@@ -29,7 +30,7 @@ func checkRecordSize(r *kgo.Record, maxRequestBytes int64) error {
 
 func sizeWithLength(b []byte) int {
 	if b == nil {
-		return varintSize(-1)
+		return varintSize(-1) // a length of -1 means null
 	}
 	return varintSize(len(b)) + len(b)
 }

@@ -22,14 +22,17 @@ func RunShareConsumerPerf(env *process.Env, args []string) int {
 	if err := o.parse(env, args); err != nil {
 		return o.parser.Stop(env, err)
 	}
+
 	if !o.set.Has(o.hideHeader) {
 		env.Outln("start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms")
 	}
+
 	s, err := openSharePerf(env, o)
 	if err == nil {
 		defer s.close()
 		err = s.run()
 	}
+
 	var exit *process.ExitError
 	switch {
 	case err == nil:
@@ -53,7 +56,7 @@ type sharePerf struct {
 // sharePerfConsumer is one of the consumers that share the load.
 type sharePerfConsumer struct {
 	*sharePerf
-	number         int
+	number         int // starts at 1
 	id             string
 	client         *connection.Client
 	metrics        *clientMetrics
@@ -61,7 +64,7 @@ type sharePerfConsumer struct {
 }
 
 func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
-	env.UntilStopped()
+	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	s := &sharePerf{env: env, eachStats: o.set.Has(o.consumerStats), printMetrics: o.set.Has(o.printMetrics)}
 	threads, err := o.set.Number(o.threads)
 	if err != nil {
@@ -75,6 +78,7 @@ func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range int(threads) {
 		own := maps.Clone(props)
 		if threads > 1 {
@@ -84,6 +88,8 @@ func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
 			break
 		}
 	}
+
+	// The remaining options are parsed after the clients have been created, as in openConsumerPerf.
 	if err == nil {
 		s.consumerPerfPlan, err = o.plan()
 	}
@@ -94,6 +100,7 @@ func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
 	return s, nil
 }
 
+// addConsumer creates a consumer with its own client.
 func (s *sharePerf) add(props connection.Props, topic string) error {
 	c := &sharePerfConsumer{
 		sharePerf: s, number: len(s.consumers) + 1, id: props["client.id"], metrics: newClientMetrics("consumer", props["client.id"]),
@@ -117,6 +124,7 @@ func (s *sharePerf) close() {
 
 func (s *sharePerf) run() error {
 	start := s.env.Now()
+
 	failed := make([]error, len(s.consumers))
 	var all sync.WaitGroup
 	for i, c := range s.consumers {
@@ -127,6 +135,7 @@ func (s *sharePerf) run() error {
 	if err := errors.Join(failed...); err != nil {
 		return err
 	}
+
 	bytes := int64(0)
 	for _, c := range s.consumers {
 		bytes += c.bytes
@@ -138,11 +147,13 @@ func (s *sharePerf) run() error {
 		s.env.Outf("WARNING: Exiting before consuming the expected number of records: timeout (%d ms) exceeded. "+
 			"You can use the --timeout option to increase the timeout.\n", s.timeoutMs)
 	}
+
 	for _, c := range s.consumers {
 		if err := c.client.FlushAcks(s.env.UntilGraceExpires()); err != nil {
 			return err
 		}
 	}
+
 	s.env.Outln(s.totals(start, end, bytes, s.records.Load()))
 	if s.printMetrics {
 		for _, c := range s.consumers {
@@ -152,6 +163,7 @@ func (s *sharePerf) run() error {
 	return nil
 }
 
+// totals returns a line of results, with the columns of the header.
 func (s *sharePerf) totals(start, end time.Time, bytes, records int64) string {
 	ms := end.UnixMilli() - start.UnixMilli()
 	mb, seconds := float64(bytes)/bytesPerMB, float64(ms)/1000
@@ -164,6 +176,7 @@ func (c *sharePerfConsumer) consume() error {
 	now := c.env.Now()
 	idleSince, reported := now, now
 	var lastRecords, lastBytes int64
+
 	for c.sharePerf.records.Load() < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
 		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
 		fetches := c.client.PollFetches(ctx)
@@ -171,6 +184,7 @@ func (c *sharePerfConsumer) consume() error {
 		if err := c.env.Stopped(); err != nil {
 			return err
 		}
+
 		now = c.env.Now()
 		if fetches.NumRecords() == 0 {
 			if err := pollError(fetches); err != nil {
@@ -178,13 +192,15 @@ func (c *sharePerfConsumer) consume() error {
 			}
 			continue
 		}
+
 		idleSince = now
 		fetches.EachRecord(func(r *kgo.Record) {
 			c.records++
 			c.bytes += int64(len(r.Key) + len(r.Value))
 		})
-		c.client.MarkAcks(kgo.AckAccept)
+		c.client.MarkAcks(kgo.AckAccept) // without records, it applies to all unacknowledged ones
 		c.sharePerf.records.Add(int64(fetches.NumRecords()))
+
 		if now.Sub(reported).Milliseconds() < c.intervalMs {
 			continue
 		}

@@ -45,6 +45,7 @@ func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, sharePerfAbout); err != nil {
 		return err
 	}
+
 	if err := cmp.Or(
 		joptsimple.RequireOptions(o.set, o.topic, o.bootstrap),
 		joptsimple.RequireOneOf(o.set, o.messages, o.records),
@@ -52,6 +53,7 @@ func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 	); err != nil {
 		return err
 	}
+
 	o.replaceOld(env)
 	return nil
 }
@@ -63,11 +65,13 @@ func (o *sharePerfOptions) props() (connection.Props, error) {
 		return nil, err
 	}
 	props.Merge(joptsimple.ParseKeyValues(o.set.All(o.property)))
+
 	for key, opt := range map[string]*joptsimple.Option{"bootstrap.servers": o.bootstrap, "group.id": o.group} {
 		if props[key], err = o.set.Value(opt); err != nil {
 			return nil, err
 		}
 	}
+
 	buffer, err := o.set.Number(o.socketBuffer)
 	if err != nil {
 		return nil, err
@@ -75,6 +79,7 @@ func (o *sharePerfOptions) props() (connection.Props, error) {
 	if o.set.Has(o.socketBuffer) {
 		props["receive.buffer.bytes"] = strconv.FormatInt(buffer, 10)
 	}
+
 	size, err := o.set.Number(o.fetchSize)
 	props["fetch.max.bytes"] = strconv.FormatInt(size, 10)
 	props["check.crcs"] = "false"

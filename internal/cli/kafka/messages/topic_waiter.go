@@ -18,12 +18,12 @@ import (
 // the cluster allows that. Meanwhile it logs the same warnings as Java's clients.
 type topicWaiter struct {
 	*connection.Client
-	create      bool
-	correlation int
+	create      bool // allow the broker to create the topic
+	correlation int  // counts the requests, and stands in for the correlation ID in warnings
 }
 
-// wait returns nil once the topic exists. It returns the error of Java's producer if the topic
-// cannot be used or the context ends.
+// wait returns nil once the topic exists. It returns the error of Java's producer if the topic cannot be used, and the context's
+// error if that ends.
 func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for {
@@ -32,12 +32,14 @@ func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 			java.HasCode(err, wire.None) {
 			return err
 		}
+
 		if sched.Sleep(ctx, backoff.Next()) != nil {
 			return ctx.Err()
 		}
 	}
 }
 
+// fetchMetadata requests the topic's metadata once. It logs the topic's error, if any, and returns it.
 func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	w.correlation++
 	req := kmsg.NewPtrMetadataRequest()
@@ -45,10 +47,12 @@ func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	rt := kmsg.NewMetadataRequestTopic()
 	rt.Topic = kmsg.StringPtr(topic)
 	req.Topics = append(req.Topics, rt)
+
 	resp, err := w.Request(ctx, req)
 	if err != nil {
 		return err
 	}
+
 	code := wire.None
 	for _, t := range resp.(*kmsg.MetadataResponse).Topics {
 		code = wire.ErrorCode(t.ErrorCode)
@@ -56,6 +60,7 @@ func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	if code == wire.None {
 		return nil
 	}
+
 	w.Env.Log("WARN", fmt.Sprintf("%s The metadata response from the cluster reported a recoverable issue with correlation id %d : {%s=%s}",
 		w.Name, w.correlation, topic, code.Name()), "org.apache.kafka.clients.NetworkClient")
 	err = java.BrokerError(int16(code), nil)

@@ -34,7 +34,7 @@ type verifiableConsumer struct {
 }
 
 func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error {
-	env.UntilStopped()
+	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	c := &verifiableConsumer{verifiableConsumerPlan: plan, env: env, events: &eventWriter{env: env}, positions: newPositions()}
 	var err error
 	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
@@ -44,13 +44,15 @@ func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error
 	if err != nil {
 		return java.NotConstructed("consumer", err)
 	}
-	// Creating the client joins the group.
+
+	// Creating the client joins the group, so this event must be printed first to precede partitions_assigned.
 	c.events.write("startup_complete", nil)
 	opts := append(append(c.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
 		kgo.OnPartitionsAssigned(c.assigned), kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
 	if c.client, err = connection.New(env, "Consumer", plan.props, opts...); err != nil {
 		return java.NotConstructed("consumer", err)
 	}
+
 	return c.run()
 }
 
@@ -66,11 +68,13 @@ func (c *verifiableConsumer) run() error {
 	case err != nil:
 		c.env.LogException("ERROR", "Error during processing, terminating consumer process: ", "org.apache.kafka.tools.VerifiableConsumer", err)
 	}
+
 	c.close()
 	c.events.write("shutdown_complete", nil)
 	if interrupted {
 		return &process.ExitError{Code: process.SignalExit(stopped.Signal)}
 	}
+	// Without a signal, Kafka's tool prints this event after shutdown_complete.
 	c.events.write("shutdown_requested", nil)
 	return nil
 }
@@ -81,6 +85,8 @@ func (c *verifiableConsumer) close() {
 	if c.autocommit {
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 	}
+
+	// After a signal or an error, the last poll still blocks the rebalance that leaving the group requires.
 	c.client.AllowRebalance()
 	_ = c.client.LeaveGroupContext(ctx) // if this fails, the session timeout removes the member
 	c.client.Close()
@@ -96,6 +102,7 @@ func (c *verifiableConsumer) consume() error {
 		if stopped.Err() != nil {
 			return context.Cause(stopped)
 		}
+
 		if fetches.NumRecords() == 0 {
 			if err := pollError(fetches); err != nil {
 				return err
@@ -103,6 +110,7 @@ func (c *verifiableConsumer) consume() error {
 		} else if err := c.received(fetches); err != nil {
 			return err
 		}
+
 		if now := c.env.Now(); c.autocommit && now.Sub(committed) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			committed = now
@@ -122,7 +130,7 @@ type recordsEvent struct {
 // received prints an event for the polled records, up to the maximum count, and commits them unless auto-commit is
 // enabled.
 func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
-	summaries := []recordsEvent{}
+	summaries := []recordsEvent{} // not nil, which would be printed as null
 	offsets := map[string]map[int32]kgo.EpochOffset{}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		records := p.Records
@@ -132,23 +140,29 @@ func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 		if len(records) == 0 {
 			return
 		}
+
 		last := records[len(records)-1]
 		tp := clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 		summaries = append(summaries, recordsEvent{tp, len(records), records[0].Offset, last.Offset})
+
 		if offsets[p.Topic] == nil {
 			offsets[p.Topic] = map[int32]kgo.EpochOffset{}
 		}
 		offsets[p.Topic][p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: last.Offset + 1}
 		c.positions.advance(last)
+
 		if c.verbose {
 			c.printRecords(records)
 		}
 		c.consumed += int64(len(records))
 	})
+
+	// As in Kafka's tool, the count includes the polled records beyond --max-messages.
 	c.events.write("records_consumed", struct {
 		Count      int            `json:"count"`
 		Partitions []recordsEvent `json:"partitions"`
 	}{fetches.NumRecords(), summaries})
+
 	if c.autocommit {
 		return nil
 	}
@@ -182,10 +196,12 @@ func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset
 	c.client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 		failed = commitFailure(resp, err)
 	})
+
 	var e *java.Exception
 	if errors.As(failed, &e) && e.Class == java.ErrorsPackage+"FencedInstanceIdException" {
 		return failed
 	}
+
 	event := struct {
 		Offsets []commitEvent `json:"offsets"`
 		Error   string        `json:"error,omitempty"`
@@ -202,6 +218,7 @@ func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset
 	slices.SortFunc(event.Offsets, func(a, b commitEvent) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
+
 	c.events.write("offsets_committed", event)
 	return nil
 }
@@ -214,6 +231,7 @@ func commitFailure(resp *kmsg.OffsetCommitResponse, err error) error {
 	if err != nil || resp == nil {
 		return err
 	}
+
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			err = cmp.Or(err, java.BrokerError(p.ErrorCode, nil))
@@ -228,12 +246,13 @@ func (c *verifiableConsumer) assigned(_ context.Context, _ *kgo.Client, partitio
 
 func (c *verifiableConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	if c.autocommit {
+		// c.client may not be set yet, so its name is rebuilt here.
 		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+connection.ClientLabel("Consumer", c.props)+"]")
 	}
 	c.lost(ctx, cl, partitions)
 }
 
-// lost prints the same event as revoked, matching the default onPartitionsLost of a Java listener.
+// onLost prints the same event as onRevoked, matching the default onPartitionsLost of a Java listener.
 func (c *verifiableConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.positions.forget(partitions)
 	c.partitionsEvent("partitions_revoked", partitions)
@@ -246,6 +265,7 @@ func (c *verifiableConsumer) partitionsEvent(name string, partitions map[string]
 			list = append(list, clusterinfo.TopicPartition{Topic: topic, Partition: id})
 		}
 	}
+
 	slices.SortFunc(list, clusterinfo.ComparePartitions)
 	c.events.write(name, struct {
 		Partitions []clusterinfo.TopicPartition `json:"partitions"`

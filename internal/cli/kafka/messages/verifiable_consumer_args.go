@@ -54,6 +54,7 @@ func newVerifiableConsumerArgs() *verifiableConsumerArgs {
 		bootstrap: &argparse.Argument{Names: []string{"--bootstrap-server"}, Old: "--broker-list", Meta: hostPortMeta, Required: true,
 			Help: "The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,..."},
 	}
+
 	p.Parser = &argparse.Parser{
 		Prog: "verifiable-consumer", ShowDefault: true,
 		About: "This tool consumes messages from a specific topic and emits consumer events " +
@@ -79,10 +80,12 @@ func (p *verifiableConsumerArgs) plan(env *process.Env, given *argparse.Result) 
 	plan := &verifiableConsumerPlan{topic: given.Value(p.topic), maxMessages: given.Number(p.maxMessages),
 		verbose: given.Has(p.verbose), autocommit: given.Has(p.autocommit),
 		closing: time.Duration(given.Number(p.closeTimeout)) * time.Millisecond}
+
 	props, err := configFile(p.Parser, env, given, p.oldConfig, p.config)
 	if err != nil {
 		return nil, err
 	}
+
 	protocol := given.Value(p.groupProtocol)
 	switch strings.ToUpper(protocol) {
 	case "CONSUMER":
@@ -99,6 +102,7 @@ func (p *verifiableConsumerArgs) plan(env *process.Env, given *argparse.Result) 
 	default:
 		return nil, java.IllegalArgument("No enum constant org.apache.kafka.clients.consumer.GroupProtocol." + strings.ToUpper(protocol))
 	}
+
 	props["group.id"] = given.Value(p.groupID)
 	if given.Has(p.instanceID) {
 		props["group.instance.id"] = given.Value(p.instanceID)
@@ -110,6 +114,7 @@ func (p *verifiableConsumerArgs) plan(env *process.Env, given *argparse.Result) 
 		props["enable.auto.commit"] = "true"
 	}
 	props.OrDefault("client.id", "consumer-"+props["group.id"]+"-1")
+
 	plan.props = props
 	return plan, nil
 }

@@ -16,16 +16,19 @@ type eventWriter struct {
 	mu  sync.Mutex
 }
 
-// write prints an event: the timestamp and name, followed by the fields of a struct if fields is not nil.
+// write prints an event: the timestamp and name, followed by the fields of a struct if fields is not nil. The struct must have at
+// least one field in JSON.
 func (w *eventWriter) write(name string, fields any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	line := `{"timestamp":` + adminclient.JSON(w.env.Now().UnixMilli()) + `,"name":` + adminclient.JSON(name)
 	if fields != nil {
-		line += "," + adminclient.JSON(fields)[1:]
+		line += "," + adminclient.JSON(fields)[1:] // without the opening brace
 	} else {
 		line += "}"
 	}
+
 	w.env.Outln(line)
 	_ = w.env.Flush()
 }

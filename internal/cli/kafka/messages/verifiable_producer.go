@@ -43,6 +43,7 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 		verifiableProducerPlan: plan, env: env, events: &eventWriter{env: env}, maxBlock: conf.maxBlock,
 		maxRequest: conf.maxRequest, start: env.Now(),
 	}
+
 	opts := conf.opts
 	if !plan.createTime.IsZero() {
 		// Disable the delivery timeout: the library measures it from the record's timestamp, which
@@ -52,10 +53,13 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 	if p.client, err = connection.New(env, "Producer", plan.props, opts...); err != nil {
 		return java.NotConstructed("producer", err)
 	}
+
+	// The final events are printed even if a signal has ended the run.
 	err = p.run()
 	_ = p.client.Flush(env.UntilGraceExpires()) // only fails if the context ends
 	p.client.Close()
 	p.events.write("shutdown_complete", nil)
+
 	seconds := float64(env.Now().UnixMilli()-p.start.UnixMilli()) / 1000
 	p.events.write("tool_data", struct {
 		Sent             int64      `json:"sent"`
@@ -69,11 +73,13 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 func (p *verifiableProducer) run() error {
 	stopped := p.env.UntilStopped()
 	p.events.write("startup_complete", nil)
+
 	pace := newThrottle(p.env, float64(p.perSecond))
 	for i := int64(0); p.maxMessages < 0 || i < p.maxMessages; i++ {
 		if stopped.Err() != nil {
 			return p.env.Stopped()
 		}
+
 		now := p.env.Now()
 		p.send(i, now)
 		if err := pace.wait(); err != nil {
@@ -83,6 +89,7 @@ func (p *verifiableProducer) run() error {
 	return nil
 }
 
+// send produces the i-th record without waiting for the result, which is printed as an event.
 func (p *verifiableProducer) send(i int64, now time.Time) {
 	record := &kgo.Record{Topic: p.topic, Value: strconv.AppendInt([]byte(p.prefix), i, 10)}
 	if p.repeatingKeys > 0 {
@@ -93,6 +100,7 @@ func (p *verifiableProducer) send(i int64, now time.Time) {
 		// Like Kafka's tool, increase the timestamp with each record by the time since the start.
 		p.createTime = p.createTime.Add(now.Sub(p.start))
 	}
+
 	p.sent++
 	err := checkRecordSize(record, p.maxRequest)
 	if err == nil {
@@ -102,11 +110,13 @@ func (p *verifiableProducer) send(i int64, now time.Time) {
 		p.failed(record, err)
 		return
 	}
+
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		if err != nil {
 			p.failed(r, p.client.ProduceError(r, err))
 			return
 		}
+
 		p.acked.Add(1)
 		offset := r.Offset
 		if p.props["acks"] == "0" {
@@ -129,6 +139,7 @@ func (p *verifiableProducer) awaitTopic() error {
 	if p.known {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(p.env.UntilStopped(), p.maxBlock)
 	defer cancel()
 	err := (&topicWaiter{Client: p.client, create: true}).wait(ctx, p.topic)

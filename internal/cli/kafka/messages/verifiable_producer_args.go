@@ -47,6 +47,7 @@ func newVerifiableProducerArgs() *verifiableProducerArgs {
 		bootstrap: &argparse.Argument{Names: []string{"--bootstrap-server"}, Old: "--broker-list", Meta: hostPortMeta,
 			Help: "REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,..."},
 	}
+
 	p.Parser = &argparse.Parser{
 		Prog: "verifiable-producer", ShowDefault: true,
 		About: `This tool produces increasing integers to the specified topic and prints JSON metadata to stdout on each "send" request, ` +
@@ -62,9 +63,9 @@ func newVerifiableProducerArgs() *verifiableProducerArgs {
 // verifiableProducerPlan is a parsed command line of kafka-verifiable-producer.
 type verifiableProducerPlan struct {
 	topic         string
-	maxMessages   int64 // negative means no limit
-	perSecond     int64 // negative means no limit
-	createTime    time.Time
+	maxMessages   int64     // negative means no limit
+	perSecond     int64     // negative means no limit
+	createTime    time.Time // timestamp of the next record; zero means the current time
 	prefix        string
 	repeatingKeys int64 // 0 means no keys
 	props         connection.Props
@@ -81,18 +82,20 @@ func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) 
 	if given.Has(p.valuePrefix) {
 		plan.prefix = strconv.FormatInt(given.Number(p.valuePrefix), 10) + "."
 	}
+
 	file, err := configFile(p.Parser, env, given, p.oldConfig, p.config)
 	if err != nil {
 		return nil, err
 	}
+
 	// The properties file takes precedence, even for the bootstrap address.
 	plan.props = connection.Props{"bootstrap.servers": given.Value(p.bootstrap), "acks": given.Value(p.acks), "retries": "0"}.Merge(file)
 	plan.props.OrDefault("client.id", "producer-1")
 	return plan, nil
 }
 
-// configFile reads the file given with the old or the new option name. An unreadable file is reported as a command-line
-// error.
+// configFile reads the file given with the deprecated or the current option. deprecated is nil if the tool has no such option. An
+// unreadable file is reported as a command-line error.
 func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, old, now *argparse.Argument) (connection.Props, error) {
 	path := given.Value(now)
 	if old == nil {
@@ -105,6 +108,7 @@ func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, ol
 		env.Outln("Option " + old.String() + " has been deprecated and will be removed in a future version. Use --command-config instead.")
 		path = given.Value(old)
 	}
+
 	if path == "" {
 		return connection.Props{}, nil
 	}

@@ -33,8 +33,8 @@ type verifiableShareConsumer struct {
 	client *connection.Client
 
 	acknowledged int64
-	// renewed holds the records that are redelivered without a fetch. next holds, for each of them, the pattern index
-	// of its next acknowledgement.
+	// renewed holds the records that are redelivered without a fetch. nextAck holds, for each of them, the pattern index of its next
+	// acknowledgement.
 	renewed []*kgo.Record
 	next    map[recordPosition]int
 
@@ -48,11 +48,12 @@ type recordPosition struct {
 }
 
 func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
-	env.UntilStopped()
+	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	c := &verifiableShareConsumer{
 		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
 		rejected: map[clusterinfo.TopicPartition]error{},
 	}
+
 	opts, err := shareOptions(plan.props)
 	if err != nil {
 		return shareNotConstructed(err)
@@ -62,6 +63,7 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 		return err
 	}
 	defer a.Close()
+
 	c.events.write("startup_complete", nil)
 	if err = c.setReset(a); err == nil {
 		// Creating the client joins the group, so its offset reset strategy must already be set.
@@ -79,6 +81,7 @@ func (c *verifiableShareConsumer) end(err error) error {
 	if errors.Is(err, context.Canceled) && c.env.Stopped() != nil { // the signal arrived during a request
 		err = context.Cause(c.env.UntilStopped())
 	}
+
 	var stopped *process.SignalError
 	interrupted := errors.As(err, &stopped)
 	switch {
@@ -88,10 +91,12 @@ func (c *verifiableShareConsumer) end(err error) error {
 		c.env.LogException("ERROR", "Error during processing, terminating share consumer process: ",
 			"org.apache.kafka.tools.VerifiableShareConsumer", err)
 	}
+
 	if c.client != nil {
 		c.client.Close()
 	}
 	c.events.write("shutdown_complete", nil)
+
 	if interrupted {
 		return &process.ExitError{Code: process.SignalExit(stopped.Signal)}
 	}
@@ -99,7 +104,7 @@ func (c *verifiableShareConsumer) end(err error) error {
 	return nil
 }
 
-// setReset configures the group's offset reset strategy.
+// setResetStrategy configures the group's offset reset strategy, if one was given.
 func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
 	if c.reset == "" {
 		return nil
@@ -107,6 +112,7 @@ func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
 	if c.reset != "earliest" && c.reset != "latest" {
 		return java.IllegalArgument("Unknown auto offset reset strategy: " + c.reset)
 	}
+
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, c.props["group.id"]
 	resource.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{
@@ -115,12 +121,14 @@ func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
 	if err := a.AlterConfigs(resource); err != nil {
 		return err
 	}
+
 	c.events.write("offset_reset_strategy_set", struct {
 		Strategy string `json:"offsetResetStrategy"`
 	}{c.reset})
 	return nil
 }
 
+// consume processes records until enough have been acknowledged. Renewed records come before the next poll.
 func (c *verifiableShareConsumer) consume() error {
 	for c.maxMessages < 0 || c.acknowledged < c.maxMessages {
 		records := c.renewed
@@ -140,6 +148,7 @@ func (c *verifiableShareConsumer) consume() error {
 				continue
 			}
 		}
+
 		if err := c.received(records); err != nil {
 			return err
 		}
@@ -147,7 +156,7 @@ func (c *verifiableShareConsumer) consume() error {
 	return nil
 }
 
-// sharedEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
+// offsetsEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
 type sharedEvent struct {
 	clusterinfo.TopicPartition
 	Count   int     `json:"count"`
@@ -179,14 +188,17 @@ func (n *ackCounts) add(status kgo.AckStatus) {
 // modes of Kafka's tool differ only in which Java client call sends them.
 func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	offsets, counts := map[clusterinfo.TopicPartition][]int64{}, map[clusterinfo.TopicPartition]*ackCounts{}
+
 	for _, r := range records {
 		p := clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 		if c.verbose {
 			c.events.write("record_data", recordEvent(r))
 		}
+
 		if counts[p] == nil {
 			counts[p] = &ackCounts{}
 		}
+
 		status := c.outcome(recordPosition{p, r.Offset})
 		c.client.MarkAcks(status, r)
 		offsets[p] = append(offsets[p], r.Offset)
@@ -195,10 +207,12 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 		}
 		counts[p].add(status)
 	}
+
 	c.events.write("records_consumed", struct {
 		Count      int           `json:"count"`
 		Partitions []sharedEvent `json:"partitions"`
 	}{len(records), sharedEvents(offsets)})
+
 	if err := c.client.FlushAcks(c.env.UntilGraceExpires()); err != nil {
 		return err
 	}
@@ -206,16 +220,18 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	return nil
 }
 
-// outcome returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal,
-// the next entry.
+// nextAckType returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal, the
+// next entry. It remembers a renewal for the next call.
 func (c *verifiableShareConsumer) outcome(at recordPosition) kgo.AckStatus {
 	if len(c.pattern) == 0 {
 		return kgo.AckAccept
 	}
+
 	i, again := c.next[at]
 	if !again {
 		i = int(at.offset % int64(len(c.pattern)))
 	}
+
 	delete(c.next, at)
 	if c.pattern[i] == kgo.AckRenew {
 		c.next[at] = (i + 1) % len(c.pattern)
@@ -234,8 +250,8 @@ func (c *verifiableShareConsumer) onAcknowledged(_ *kgo.Client, results kgo.Shar
 	}
 }
 
-// results prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were
-// rejected.
+// reportAcks prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were rejected.
+// It removes those partitions from offsets, and adds the accepted ones to c.acknowledged.
 func (c *verifiableShareConsumer) results(
 	offsets map[clusterinfo.TopicPartition][]int64, counts map[clusterinfo.TopicPartition]*ackCounts,
 ) {
@@ -243,6 +259,7 @@ func (c *verifiableShareConsumer) results(
 	rejected := c.rejected
 	c.rejected = map[clusterinfo.TopicPartition]error{}
 	c.mu.Unlock()
+
 	type event struct {
 		Count      int           `json:"count"`
 		Partitions []sharedEvent `json:"partitions"`
@@ -250,6 +267,7 @@ func (c *verifiableShareConsumer) results(
 		Success    bool          `json:"success"`
 		Types      *ackCounts    `json:"ackTypeCounts,omitempty"`
 	}
+
 	for p, err := range rejected {
 		if known, ok := java.AsBrokerError(err); ok {
 			err = known
@@ -264,6 +282,7 @@ func (c *verifiableShareConsumer) results(
 	if len(offsets) == 0 {
 		return
 	}
+
 	e := event{Partitions: sharedEvents(offsets), Success: true}
 	if len(c.pattern) > 0 {
 		e.Types = &ackCounts{}
@@ -277,6 +296,7 @@ func (c *verifiableShareConsumer) results(
 			e.Types.Release += n.Release
 		}
 	}
+
 	c.events.write("offsets_acknowledged", e)
 	c.acknowledged += int64(e.Count)
 }
@@ -286,6 +306,7 @@ func sharedEvents(offsets map[clusterinfo.TopicPartition][]int64) []sharedEvent 
 	for p, of := range offsets {
 		events = append(events, sharedEvent{p, len(of), of})
 	}
+
 	slices.SortFunc(events, func(a, b sharedEvent) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})

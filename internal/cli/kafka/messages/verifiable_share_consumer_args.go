@@ -40,6 +40,7 @@ func newVerifiableShareConsumerArgs() *verifiableShareConsumerArgs {
 		bootstrap: &argparse.Argument{Names: []string{"--bootstrap-server"}, Meta: hostPortMeta, Required: true,
 			Help: "The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,..."},
 	}
+
 	p.Parser = &argparse.Parser{
 		Prog: "verifiable-share-consumer", ShowDefault: true,
 		About: "This tool creates a share group and consumes messages from a specific topic and emits share consumer events " +
@@ -66,6 +67,8 @@ var ackTypes = map[string]kgo.AckStatus{"ACCEPT": kgo.AckAccept, "RELEASE": kgo.
 func (p *verifiableShareConsumerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableShareConsumerPlan, error) {
 	plan := &verifiableShareConsumerPlan{topic: given.Value(p.topic), maxMessages: given.Number(p.maxMessages),
 		verbose: given.Has(p.verbose), reset: strings.ToLower(given.Value(p.reset))}
+
+	// The mode is only validated. See verifiableShareConsumer.handleRecords.
 	mode := strings.ToUpper(given.Value(p.mode))
 	if !slices.Contains([]string{"AUTO", "SYNC", "ASYNC"}, mode) {
 		return nil, java.IllegalArgument("No enum constant org.apache.kafka.tools.VerifiableShareConsumer.AcknowledgementMode." + mode)
@@ -79,6 +82,7 @@ func (p *verifiableShareConsumerArgs) plan(env *process.Env, given *argparse.Res
 			}
 			plan.pattern = append(plan.pattern, status)
 		}
+
 		if mode == "AUTO" {
 			return nil, p.UsageError("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'")
 		}
@@ -87,6 +91,7 @@ func (p *verifiableShareConsumerArgs) plan(env *process.Env, given *argparse.Res
 				"a pattern of only 'renew' would re-deliver every record indefinitely without ever resolving it")
 		}
 	}
+
 	props, err := configFile(p.Parser, env, given, nil, p.config)
 	if err != nil {
 		return nil, err
