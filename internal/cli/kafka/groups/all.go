@@ -43,22 +43,22 @@ func newGroupListingOptions() *groupListingOptions {
 
 // RunGroups runs kafka-groups, which lists groups of all types (KIP-1043).
 func RunGroups(env *process.Env, args []string) int {
-	o := newGroupListingOptions()
+	opts := newGroupListingOptions()
 	var err error
-	if o.set, err = o.parser.Parse(args); err != nil {
-		return o.parser.Stop(env, err)
+	if opts.set, err = opts.parser.Parse(args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	filter, err := o.check(env, args)
+	filter, err := opts.check(env, args)
 	if err != nil {
-		return o.parser.End(env, err)
+		return opts.parser.End(env, err)
 	}
-	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
+	props, err := connection.LoadPropsOption(opts.set, opts.commandConfig)
 	if err != nil {
-		return o.parser.End(env, err)
+		return opts.parser.End(env, err)
 	}
 
-	if err := o.run(env, props, filter); err != nil {
+	if err := opts.run(env, props, filter); err != nil {
 		message, _, _ := strings.Cut(err.Error(), "\n")
 		env.Outln("Error while executing groups command : " + message)
 		env.Log("ERROR", java.ExceptionLine(err)+"\n", "org.apache.kafka.tools.GroupsCommand")
@@ -72,13 +72,13 @@ func (o *groupListingOptions) run(env *process.Env, props connection.Props, filt
 	if err != nil {
 		return err
 	}
-	a, err := adminclient.New(env, props, servers)
+	admin, err := adminclient.New(env, props, servers)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	groups, err := a.ListGroups()
+	groups, err := admin.ListGroups()
 	if err != nil {
 		return err
 	}
@@ -95,21 +95,21 @@ func (o *groupListingOptions) check(env *process.Env, args []string) (*groupFilt
 		return nil, joptsimple.Usage("Command must include exactly one action: --list.")
 	}
 
-	f := &groupFilter{consumer: o.set.Has(o.consumer), share: o.set.Has(o.share), streams: o.set.Has(o.streams)}
+	filter := &groupFilter{consumer: o.set.Has(o.consumer), share: o.set.Has(o.share), streams: o.set.Has(o.streams)}
 	var err error
-	if f.groupType, err = o.set.Value(o.groupType); err != nil {
+	if filter.groupType, err = o.set.Value(o.groupType); err != nil {
 		return nil, err
 	}
-	if o.set.Has(o.groupType) && adminclient.GroupTypeName(f.groupType) == "" {
+	if o.set.Has(o.groupType) && adminclient.GroupTypeName(filter.groupType) == "" {
 		return nil, java.IllegalArgument("--group-type must be a valid group type.")
 	}
 
-	f.groupType, f.hasProtocol = adminclient.GroupTypeName(f.groupType), o.set.Has(o.protocol)
-	if f.protocol, err = o.set.Value(o.protocol); err != nil {
+	filter.groupType, filter.hasProtocol = adminclient.GroupTypeName(filter.groupType), o.set.Has(o.protocol)
+	if filter.protocol, err = o.set.Value(o.protocol); err != nil {
 		return nil, err
 	}
 
-	return f, cmp.Or(
+	return filter, cmp.Or(
 		joptsimple.RejectOptions(o.set, o.consumer, o.groupType, o.protocol, o.share, o.streams),
 		joptsimple.RejectOptions(o.set, o.share, o.consumer, o.groupType, o.protocol, o.streams),
 		joptsimple.RejectOptions(o.set, o.streams, o.consumer, o.groupType, o.protocol, o.share))

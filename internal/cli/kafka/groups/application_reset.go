@@ -20,19 +20,19 @@ import (
 // RunApplicationReset runs kafka-streams-application-reset, which resets the input offsets of a stopped Kafka Streams
 // application and deletes its internal topics. It exits with 1 on any error, including a topic that does not exist.
 func RunApplicationReset(env *process.Env, args []string) int {
-	o := newApplicationResetOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newApplicationResetOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	t := &applicationReset{applicationResetOptions: o}
-	if err := t.run(env); err != nil {
+	tool := &applicationReset{applicationResetOptions: opts}
+	if err := tool.run(env); err != nil {
 		line, _, _ := strings.Cut(java.ExceptionLine(err), "\n")
 		env.Errln("ERROR: " + line)
 		env.Errln(java.ExceptionLine(err))
 		return 1
 	}
-	if t.skippedTopics {
+	if tool.skippedTopics {
 		return 1
 	}
 	return 0
@@ -94,22 +94,22 @@ func (t *applicationReset) run(env *process.Env) (err error) {
 func (t *applicationReset) requireNoMembers() error {
 	const attempts = 4 // a member may leave between the two requests
 	for attempt := 1; ; attempt++ {
-		d, err := describeGroup(t.Client, t.group)
+		group, err := describeGroup(t.Client, t.group)
 		switch {
 		case java.HasCode(err, wire.GroupIdNotFound):
 			return nil
 		case err != nil:
 			return java.ExecutionFailed(err)
-		case len(d.members) == 0:
+		case len(group.members) == 0:
 			return nil
 		case !t.set.Has(t.force):
-			return illegalState("Consumer group '" + t.group + "' is still active and has following members: " + membersText(d.members) +
+			return illegalState("Consumer group '" + t.group + "' is still active and has following members: " + membersText(group.members) +
 				". Make sure to stop all running application instances before running the reset tool. " +
 				"You can use option '--force' to remove active members from the group.")
 		}
 
 		t.Env.Outln("Force deleting all active members in the group: " + t.group)
-		if err = t.removeMembers(d.members); err == nil {
+		if err = t.removeMembers(group.members); err == nil {
 			return nil
 		}
 		if !java.HasCode(err, wire.UnknownMemberId) || attempt == attempts {
@@ -187,10 +187,12 @@ func (t *applicationReset) requireNoStreamsMembers() error {
 // deleteInternalTopics deletes the topics that are named like the application's internal topics, except those given as input or
 // intermediate topics. --internal-topics selects a subset of them.
 func (t *applicationReset) deleteInternalTopics() error {
-	own := slices.Concat(t.topics(t.input), t.topics(t.intermediate))
+	userTopics := slices.Concat(t.topics(t.input), t.topics(t.intermediate))
 	all := slices.Clone(t.existing)
 	java.InHashOrder(all) // the order in which Kafka's tool prints them
-	topics := slices.DeleteFunc(all, func(topic string) bool { return slices.Contains(own, topic) || !isInternalTopicName(topic, t.group) })
+	topics := slices.DeleteFunc(all, func(topic string) bool {
+		return slices.Contains(userTopics, topic) || !isInternalTopicName(topic, t.group)
+	})
 
 	kind := "inferred"
 	if specified := t.topics(t.internal); len(specified) > 0 {

@@ -32,34 +32,34 @@ func (t *groupsTool) deleteGroupOffsets() error {
 
 // deleteAndReport deletes committed offsets, adds the results to outcome and prints it.
 func deleteAndReport(
-	a *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
+	admin *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
 ) {
-	top := deleteCommits(a, group, partitions, outcome)
+	firstErr := deleteCommits(admin, group, partitions, outcome)
 	switch {
-	case top == nil:
-		a.Env.Outln("Request succeeded for deleting offsets from group " + group + ".")
-	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
-		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
-		printGroupsError(a.Env, top.Error())
-	case java.HasCode(top, wire.GroupSubscribedToTopic), java.HasCode(top, wire.TopicAuthorizationFailed),
-		java.HasCode(top, wire.UnknownTopicOrPartition):
-		printGroupsError(a.Env, "Encountered some partition-level error, see the follow-up details.")
+	case firstErr == nil:
+		admin.Env.Outln("Request succeeded for deleting offsets from group " + group + ".")
+	case java.HasCode(firstErr, wire.InvalidGroupId), java.HasCode(firstErr, wire.GroupIdNotFound),
+		java.HasCode(firstErr, wire.GroupAuthorizationFailed), java.HasCode(firstErr, wire.NonEmptyGroup):
+		printGroupsError(admin.Env, firstErr.Error())
+	case java.HasCode(firstErr, wire.GroupSubscribedToTopic), java.HasCode(firstErr, wire.TopicAuthorizationFailed),
+		java.HasCode(firstErr, wire.UnknownTopicOrPartition):
+		printGroupsError(admin.Env, "Encountered some partition-level error, see the follow-up details.")
 	default:
-		printGroupsError(a.Env, "Encountered some unknown error: "+java.ExceptionLine(top))
+		printGroupsError(admin.Env, "Encountered some unknown error: "+java.ExceptionLine(firstErr))
 	}
 
-	printDeleted(a.Env, outcome)
+	printDeleted(admin.Env, outcome)
 }
 
 // offsetsToDelete parses the values of --topic, and returns the sorted partitions and the errors so far. A topic that is given
 // without partitions and cannot be described is reported as an error of partition -1.
-func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicPartition, map[clusterinfo.TopicPartition]error, error) {
+func offsetsToDelete(admin *adminclient.Client, args []string) ([]clusterinfo.TopicPartition, map[clusterinfo.TopicPartition]error, error) {
 	outcome := map[clusterinfo.TopicPartition]error{}
 	var partitions []clusterinfo.TopicPartition
-	var whole []string
+	var wholeTopics []string
 	for _, arg := range args {
 		if !strings.Contains(arg, ":") {
-			whole = append(whole, arg)
+			wholeTopics = append(wholeTopics, arg)
 			continue
 		}
 		listed, err := parseTopicPartitions(arg)
@@ -69,8 +69,8 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicP
 		partitions = append(partitions, listed...)
 	}
 
-	if len(whole) > 0 {
-		resp, err := a.Metadata("describeTopics", whole)
+	if len(wholeTopics) > 0 {
+		resp, err := admin.Metadata("describeTopics", wholeTopics)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -91,7 +91,7 @@ func offsetsToDelete(a *adminclient.Client, args []string) ([]clusterinfo.TopicP
 // deleteCommits deletes committed offsets and adds each partition's result to outcome. It returns the request-level error or, if
 // there is none, the first partition error.
 func deleteCommits(
-	a *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
+	admin *adminclient.Client, group string, partitions []clusterinfo.TopicPartition, outcome map[clusterinfo.TopicPartition]error,
 ) error {
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = group
@@ -106,7 +106,7 @@ func deleteCommits(
 		req.Topics = append(req.Topics, rt)
 	}
 
-	resp, err := adminclient.Call[*kmsg.OffsetDeleteResponse](a, a.CoordinatorCall("deleteConsumerGroupOffsets"), req)
+	resp, err := adminclient.Call[*kmsg.OffsetDeleteResponse](admin, admin.CoordinatorCall("deleteConsumerGroupOffsets"), req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, nil)
 	}

@@ -62,11 +62,11 @@ func (d *descriptions) add(g *describedGroup, err error) {
 // describeConsumerGroups describes groups in the given order, with one request per coordinator. It tries
 // ConsumerGroupDescribe first, because only that API covers groups that use the new protocol, and falls back to
 // DescribeGroups for the rest.
-func describeConsumerGroups(a *adminclient.Client, groups []string) ([]*describedGroup, error) {
+func describeConsumerGroups(admin *adminclient.Client, groups []string) ([]*describedGroup, error) {
 	results := descriptions{map[string]*describedGroup{}, map[string]error{}}
 	// ConsumerGroupDescribe reports a classic group as not found. If the brokers lack that API, all groups remain.
 	classic := groups
-	switch err := describeNewGroups(a, groups, &results); {
+	switch err := describeNewGroups(admin, groups, &results); {
 	case err == nil:
 		classic = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !java.HasCode(results.failed[g], wire.GroupIdNotFound) })
 	case !adminclient.IsUnsupported(err):
@@ -74,15 +74,15 @@ func describeConsumerGroups(a *adminclient.Client, groups []string) ([]*describe
 	}
 
 	if len(classic) > 0 {
-		others := descriptions{map[string]*describedGroup{}, map[string]error{}}
-		if err := describeClassicGroups(a, classic, &others); err != nil {
+		classicResults := descriptions{map[string]*describedGroup{}, map[string]error{}}
+		if err := describeClassicGroups(admin, classic, &classicResults); err != nil {
 			return nil, err
 		}
 		for _, g := range classic {
-			switch err := others.failed[g]; {
+			switch err := classicResults.failed[g]; {
 			case err == nil:
 				delete(results.failed, g)
-				results.found[g] = others.found[g]
+				results.found[g] = classicResults.found[g]
 			case !java.HasCode(err, wire.GroupIdNotFound) || results.failed[g] == nil:
 				results.failed[g] = err
 			} // otherwise keep the first error, as Kafka does: "not a consumer group" rather than "not a classic group"
@@ -123,30 +123,30 @@ func describeNewGroups(a *adminclient.Client, groups []string, results *descript
 		})
 }
 
-func newMember(m kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember {
-	d := describedMember{id: m.MemberID, host: m.ClientHost, clientID: m.ClientID, epoch: m.MemberEpoch}
-	if m.InstanceID != nil {
-		d.instanceID = *m.InstanceID
+func newMember(described kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember {
+	member := describedMember{id: described.MemberID, host: described.ClientHost, clientID: described.ClientID, epoch: described.MemberEpoch}
+	if described.InstanceID != nil {
+		member.instanceID = *described.InstanceID
 	}
-	if m.RackID != nil {
-		d.rack = *m.RackID
+	if described.RackID != nil {
+		member.rack = *described.RackID
 	}
 
 	// The type is -1 if it is unknown.
-	switch m.MemberType {
+	switch described.MemberType {
 	case 0:
-		d.upgraded = "false"
+		member.upgraded = "false"
 	case 1:
-		d.upgraded = "true"
+		member.upgraded = "true"
 	}
 
-	for _, t := range m.Assignment.TopicPartitions {
-		d.assigned = appendPartitions(d.assigned, t.Topic, t.Partitions)
+	for _, t := range described.Assignment.TopicPartitions {
+		member.assigned = appendPartitions(member.assigned, t.Topic, t.Partitions)
 	}
-	for _, t := range m.TargetAssignment.TopicPartitions {
-		d.target = appendPartitions(d.target, t.Topic, t.Partitions)
+	for _, t := range described.TargetAssignment.TopicPartitions {
+		member.target = appendPartitions(member.target, t.Topic, t.Partitions)
 	}
-	return d
+	return member
 }
 
 func appendPartitions(to []clusterinfo.TopicPartition, topic string, ids []int32) []clusterinfo.TopicPartition {
@@ -178,20 +178,20 @@ func describeClassicGroups(a *adminclient.Client, groups []string, results *desc
 		})
 }
 
-func classicMember(m kmsg.DescribeGroupsResponseGroupMember) describedMember {
-	d := describedMember{id: m.MemberID, host: m.ClientHost, clientID: m.ClientID, epoch: -1}
-	if m.InstanceID != nil {
-		d.instanceID = *m.InstanceID
+func classicMember(described kmsg.DescribeGroupsResponseGroupMember) describedMember {
+	member := describedMember{id: described.MemberID, host: described.ClientHost, clientID: described.ClientID, epoch: -1}
+	if described.InstanceID != nil {
+		member.instanceID = *described.InstanceID
 	}
 
 	// A member whose assignment is empty or malformed is shown without partitions.
 	var assignment kmsg.ConsumerMemberAssignment
-	if assignment.ReadFrom(m.MemberAssignment) == nil {
+	if assignment.ReadFrom(described.MemberAssignment) == nil {
 		for _, t := range assignment.Topics {
-			d.assigned = appendPartitions(d.assigned, t.Topic, t.Partitions)
+			member.assigned = appendPartitions(member.assigned, t.Topic, t.Partitions)
 		}
 	}
-	return d
+	return member
 }
 
 // committedOffset is the offset that a group has committed for a partition.
@@ -206,10 +206,10 @@ func committedOffsets(a *adminclient.Client, group string) (map[clusterinfo.Topi
 }
 
 // committedOffsetsOf returns the committed offsets of several groups, with one request per coordinator.
-func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[clusterinfo.TopicPartition]committed, error) {
+func committedOffsetsOf(admin *adminclient.Client, groups []string) (map[string]map[clusterinfo.TopicPartition]committed, error) {
 	var responses kadm.FetchOffsetsResponses
-	err := a.Retry(a.CoordinatorCall("listConsumerGroupOffsets"), func(ctx context.Context) error {
-		responses = kadm.NewClient(a.Client.Client).FetchManyOffsets(ctx, groups...)
+	err := admin.Retry(admin.CoordinatorCall("listConsumerGroupOffsets"), func(ctx context.Context) error {
+		responses = kadm.NewClient(admin.Client.Client).FetchManyOffsets(ctx, groups...)
 		for _, g := range groups {
 			if r := responses[g]; r.Err != nil || r.Fetched.Error() != nil {
 				return cmp.Or(r.Err, r.Fetched.Error())
@@ -223,15 +223,15 @@ func committedOffsetsOf(a *adminclient.Client, groups []string) (map[string]map[
 
 	offsets := make(map[string]map[clusterinfo.TopicPartition]committed, len(groups))
 	for _, g := range groups {
-		of := map[clusterinfo.TopicPartition]committed{}
+		groupOffsets := map[clusterinfo.TopicPartition]committed{}
 		for topic, partitions := range responses[g].Fetched {
 			for id, r := range partitions {
 				if r.At >= 0 { // -1 means that there is no committed offset
-					of[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
+					groupOffsets[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
 				}
 			}
 		}
-		offsets[g] = of
+		offsets[g] = groupOffsets
 	}
 	return offsets, nil
 }
@@ -296,8 +296,8 @@ type offsetRow struct {
 
 // offsetRows returns the partitions of the members, starting with the member that has the
 // most, and then the partitions that have a committed offset but no consumer.
-func offsetRows(d *describedGroup, commits map[clusterinfo.TopicPartition]committed) []offsetRow {
-	members := slices.Clone(d.members)
+func offsetRows(group *describedGroup, commits map[clusterinfo.TopicPartition]committed) []offsetRow {
+	members := slices.Clone(group.members)
 	slices.SortStableFunc(members, func(a, b describedMember) int { return len(b.assigned) - len(a.assigned) })
 
 	assigned := map[clusterinfo.TopicPartition]bool{}
@@ -335,18 +335,18 @@ func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 		}
 	}
 
-	known, err := t.Leaders(slices.Collect(maps.Keys(wanted)))
+	leaders, err := t.Leaders(slices.Collect(maps.Keys(wanted)))
 	if err != nil {
 		return err
 	}
 
-	var led []clusterinfo.TopicPartition
-	for tp, leader := range known {
+	var withLeader []clusterinfo.TopicPartition
+	for tp, leader := range leaders {
 		if leader >= 0 {
-			led = append(led, tp)
+			withLeader = append(withLeader, tp)
 		}
 	}
-	ends, err := t.ListOffsets(led, adminclient.LatestOffset)
+	ends, err := t.ListOffsets(withLeader, adminclient.LatestOffset)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}

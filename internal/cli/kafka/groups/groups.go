@@ -22,24 +22,24 @@ import (
 // RunConsumerGroups runs kafka-consumer-groups. Like Kafka's tool, it exits with 0 even if the
 // cluster rejected the request.
 func RunConsumerGroups(env *process.Env, args []string) int {
-	o := newGroupsOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newGroupsOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
-	if o.set.Has(o.validateRegex) {
-		return validateRegex(env, o)
+	if opts.set.Has(opts.validateRegex) {
+		return validateRegex(env, opts)
 	}
 
-	err := runGroups(env, o)
-	var wrong *joptsimple.UsageError
+	err := runGroups(env, opts)
+	var usage *joptsimple.UsageError
 	var exit *process.ExitError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &wrong) || errors.As(err, &exit):
-		return o.parser.Stop(env, err)
+	case errors.As(err, &usage) || errors.As(err, &exit):
+		return opts.parser.Stop(env, err)
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
 
 	printGroupsError(env, "Executing consumer group command failed due to "+err.Error())
@@ -50,16 +50,16 @@ func RunConsumerGroups(env *process.Env, args []string) int {
 func printGroupsError(env *process.Env, text string) { env.Outf("\nError: %s\n", env.Cell(text)) }
 
 // validateRegex implements --validate-regex. It exits with 0 for an invalid expression too.
-func validateRegex(env *process.Env, o *groupsOptions) int {
-	pattern, err := o.set.Value(o.validateRegex)
+func validateRegex(env *process.Env, opts *groupsOptions) int {
+	pattern, err := opts.set.Value(opts.validateRegex)
 	if err != nil {
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
 
 	_, err = syntax.Parse(pattern, syntax.Perl)
-	var wrong *syntax.Error
-	if errors.As(err, &wrong) {
-		env.Outf("The regular expression `%s` is invalid: %s.\n", pattern, wrong.Code)
+	var syntaxErr *syntax.Error
+	if errors.As(err, &syntaxErr) {
+		env.Outf("The regular expression `%s` is invalid: %s.\n", pattern, syntaxErr.Code)
 		return 0
 	}
 	env.Outf("The regular expression `%s` is valid.\n", pattern)
@@ -72,49 +72,49 @@ type groupsTool struct {
 	*groupsOptions
 }
 
-func runGroups(env *process.Env, o *groupsOptions) error {
-	t, err := openGroups(env, o)
+func runGroups(env *process.Env, opts *groupsOptions) error {
+	tool, err := openGroups(env, opts)
 	if err != nil {
 		return err
 	}
-	defer t.Close()
+	defer tool.Close()
 
 	switch {
-	case o.set.Has(o.list):
-		return t.listGroups()
-	case o.set.Has(o.describe):
-		return t.describeGroups()
-	case o.set.Has(o.delete):
-		return t.deleteGroups()
-	case o.set.Has(o.reset):
-		return t.resetOffsets()
+	case opts.set.Has(opts.list):
+		return tool.listGroups()
+	case opts.set.Has(opts.describe):
+		return tool.describeGroups()
+	case opts.set.Has(opts.delete):
+		return tool.deleteGroups()
+	case opts.set.Has(opts.reset):
+		return tool.resetOffsets()
 	default:
-		return t.deleteGroupOffsets()
+		return tool.deleteGroupOffsets()
 	}
 }
 
-func openGroups(env *process.Env, o *groupsOptions) (*groupsTool, error) {
-	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
+func openGroups(env *process.Env, opts *groupsOptions) (*groupsTool, error) {
+	props, err := connection.LoadPropsOption(opts.set, opts.commandConfig)
 	if err != nil {
 		return nil, err
 	}
 
-	bootstrap, err := o.set.Value(o.bootstrap)
+	bootstrap, err := opts.set.Value(opts.bootstrap)
 	if err != nil {
 		return nil, err
 	}
-	a, err := adminclient.New(env, props, bootstrap)
+	admin, err := adminclient.New(env, props, bootstrap)
 	if err != nil {
 		return nil, err
 	}
 
-	ms, err := o.set.Number(o.timeoutMs)
+	ms, err := opts.set.Number(opts.timeoutMs)
 	if err != nil {
-		a.Close()
+		admin.Close()
 		return nil, err
 	}
-	a.Timeout = time.Duration(ms) * time.Millisecond
-	return &groupsTool{a, o}, nil
+	admin.Timeout = time.Duration(ms) * time.Millisecond
+	return &groupsTool{admin, opts}, nil
 }
 
 // chosenGroups returns the groups given with --group, or all groups.

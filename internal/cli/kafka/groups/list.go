@@ -62,7 +62,7 @@ func (t *groupsTool) groupIDs() ([]string, error) {
 
 // consumerGroups lists the classic and consumer groups of all brokers, sorted by ID. An empty list of states or types
 // matches all groups.
-func consumerGroups(a *adminclient.Client, states, kinds []string) ([]groupListing, error) {
+func consumerGroups(admin *adminclient.Client, states, kinds []string) ([]groupListing, error) {
 	if len(kinds) == 0 {
 		kinds = groupTypes
 	}
@@ -75,7 +75,7 @@ func consumerGroups(a *adminclient.Client, states, kinds []string) ([]groupListi
 
 	var listings []groupListing
 	var failed error
-	err := adminclient.CallEach(a, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
+	err := adminclient.CallEach(admin, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
 			if g.ProtocolType == "" || g.ProtocolType == "consumer" { // other classic groups, such as those of Connect, are not listed
@@ -84,7 +84,7 @@ func consumerGroups(a *adminclient.Client, states, kinds []string) ([]groupListi
 		}
 	})
 
-	if err != nil && !a.Connected.Load() {
+	if err != nil && !admin.Connected.Load() {
 		err = &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to find brokers to send ListGroups", Cause: err}
 	}
 	if err := cmp.Or(err, failed); err != nil {

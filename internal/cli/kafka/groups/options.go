@@ -113,57 +113,57 @@ func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 }
 
 func (o *groupsOptions) checkDescribe() error {
-	s := o.set
-	if !s.Has(o.describe) {
+	set := o.set
+	if !set.Has(o.describe) {
 		return nil
 	}
-	if !s.Has(o.group) && !s.Has(o.allGroups) {
+	if !set.Has(o.group) && !set.Has(o.allGroups) {
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.describe, o.group, o.allGroups)
 	}
-	if joptsimple.CountGiven(s, o.members, o.offsets, o.state) > 1 {
+	if joptsimple.CountGiven(set, o.members, o.offsets, o.state) > 1 {
 		return joptsimple.Usage("Option %s takes at most one of these options: %s",
 			o.describe, joptsimple.JoinOptions([]*joptsimple.Option{o.members, o.offsets, o.state}))
 	}
-	if len(s.All(o.state)) > 0 {
+	if len(set.All(o.state)) > 0 {
 		return joptsimple.Usage("Option %s does not take a value for %s", o.describe, o.state)
 	}
 	return nil
 }
 
 func (o *groupsOptions) checkDelete() error {
-	s := o.set
-	if s.Has(o.delete) {
-		if !s.Has(o.group) && !s.Has(o.allGroups) {
+	set := o.set
+	if set.Has(o.delete) {
+		if !set.Has(o.group) && !set.Has(o.allGroups) {
 			return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.delete, o.group, o.allGroups)
 		}
-		if s.Has(o.topic) {
+		if set.Has(o.topic) {
 			return joptsimple.Usage("The consumer does not support topic-specific offset deletion from a consumer group.")
 		}
 	}
-	if s.Has(o.deleteOffsets) && (!s.Has(o.group) || !s.Has(o.topic)) {
+	if set.Has(o.deleteOffsets) && (!set.Has(o.group) || !set.Has(o.topic)) {
 		return joptsimple.Usage("Option %s takes the following options: %s, %s", o.deleteOffsets, o.group, o.topic)
 	}
 	return nil
 }
 
 func (o *groupsOptions) checkReset(env *process.Env) error {
-	s := o.set
-	if !s.Has(o.reset) {
+	set := o.set
+	if !set.Has(o.reset) {
 		return nil
 	}
-	if s.Has(o.dryRun) && s.Has(o.execute) {
+	if set.Has(o.dryRun) && set.Has(o.execute) {
 		return joptsimple.Usage("Option %s only accepts one of %s and %s", o.reset, o.execute, o.dryRun)
 	}
 
-	if !s.Has(o.dryRun) && !s.Has(o.execute) {
+	if !set.Has(o.dryRun) && !set.Has(o.execute) {
 		env.Errln("WARN: No action will be performed as the --execute option is missing. " +
 			"In version 5.0, this command will require either --dry-run or --execute to be specified. " +
 			"You should add the --dry-run option explicitly if you are scripting this command and want to " +
 			"keep the current default behavior without prompting.")
 	}
 
-	if !s.Has(o.group) && !s.Has(o.allGroups) {
+	if !set.Has(o.group) && !set.Has(o.allGroups) {
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.reset, o.group, o.allGroups)
 	}
-	return rejectCombinations(s, o.scenarios()...)
+	return rejectCombinations(set, o.scenarios()...)
 }

@@ -11,15 +11,15 @@ import (
 
 // warnAboutState prints a warning about a group's state ahead of its table. It returns false if there is no table to
 // print.
-func (t *groupsTool) warnAboutState(d *describedGroup, rows int) bool {
-	switch d.state {
+func (t *groupsTool) warnAboutState(group *describedGroup, rows int) bool {
+	switch group.state {
 	case "Dead":
-		printGroupsError(t.Env, "Consumer group '"+d.id+"' does not exist.")
+		printGroupsError(t.Env, "Consumer group '"+group.id+"' does not exist.")
 		return false
 	case "Empty":
-		t.Env.Errln("\nConsumer group '" + t.Env.Cell(d.id) + "' has no active members.")
+		t.Env.Errln("\nConsumer group '" + t.Env.Cell(group.id) + "' has no active members.")
 	case "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling":
-		t.Env.Errln("\nWarning: Consumer group '" + t.Env.Cell(d.id) + "' is rebalancing.")
+		t.Env.Errln("\nWarning: Consumer group '" + t.Env.Cell(group.id) + "' is rebalancing.")
 	}
 	return rows > 0
 }
@@ -74,8 +74,8 @@ func (t *table) print(env *process.Env) {
 	}
 }
 
-func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
-	if !t.warnAboutState(d, len(rows)) {
+func (t *groupsTool) printOffsets(group *describedGroup, rows []offsetRow) {
+	if !t.warnAboutState(group, len(rows)) {
 		return
 	}
 
@@ -87,7 +87,7 @@ func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
 		if r.hasNoConsumer {
 			consumer, host, client = "-", "-", "-"
 		}
-		tab.add(d.id, r.Topic, strconv.Itoa(int(r.Partition)), epochText(r.epoch), numberText(r.offset), numberText(r.end), r.lag(),
+		tab.add(group.id, r.Topic, strconv.Itoa(int(r.Partition)), epochText(r.epoch), numberText(r.offset), numberText(r.end), r.lag(),
 			consumer, host, client)
 	}
 
@@ -132,33 +132,33 @@ func epochText(epoch int32) string {
 	return strconv.Itoa(int(epoch))
 }
 
-func (t *groupsTool) printMembers(d *describedGroup) {
-	t.warnAboutState(d, len(d.members)) // the header is printed even without members
+func (t *groupsTool) printMembers(group *describedGroup) {
+	t.warnAboutState(group, len(group.members)) // the header is printed even without members
 
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"CONSUMER-ID", 15}, {"GROUP-INSTANCE-ID", 17}, {"HOST", 15}, {"CLIENT-ID", 15},
 		{"#PARTITIONS", 15}, {"CURRENT-EPOCH", 15}, {"CURRENT-ASSIGNMENT", 20}, {"TARGET-EPOCH", 15}, {"TARGET-ASSIGNMENT", 20}, {"UPGRADED", 0}}}
-	static, classic, upgraded := false, false, false
-	for _, m := range d.members {
-		tab.add(d.id, m.id, m.instanceID, m.host, m.clientID, strconv.Itoa(len(m.assigned)),
-			epochText(m.epoch), assignmentText(m.assigned), epochText(d.assignmentEpoch), assignmentText(m.target), orDash(m.upgraded))
-		static = static || m.instanceID != ""
-		classic = classic || m.upgraded == "false"
-		upgraded = upgraded || m.upgraded == "true"
+	hasStatic, hasClassic, hasUpgraded := false, false, false
+	for _, m := range group.members {
+		tab.add(group.id, m.id, m.instanceID, m.host, m.clientID, strconv.Itoa(len(m.assigned)),
+			epochText(m.epoch), assignmentText(m.assigned), epochText(group.assignmentEpoch), assignmentText(m.target), orDash(m.upgraded))
+		hasStatic = hasStatic || m.instanceID != ""
+		hasClassic = hasClassic || m.upgraded == "false"
+		hasUpgraded = hasUpgraded || m.upgraded == "true"
 	}
 
 	tab.fit(0, 1, 2, 3, 4, 7, 9) // GROUP to CLIENT-ID, and both assignments
 	// UPGRADED is shown only while the group has members of both protocols.
-	if !classic || !upgraded {
+	if !hasClassic || !hasUpgraded {
 		tab.drop(10)
 	}
-	last := len(tab.columns)
+	kept := len(tab.columns)
 	if !t.set.Has(t.verbose) {
-		last = 6 // up to #PARTITIONS
+		kept = 6 // up to #PARTITIONS
 	}
-	for c := len(tab.columns) - 1; c >= last; c-- {
+	for c := len(tab.columns) - 1; c >= kept; c-- {
 		tab.drop(c)
 	}
-	if !static {
+	if !hasStatic {
 		tab.drop(2) // GROUP-INSTANCE-ID
 	}
 
@@ -180,14 +180,15 @@ func orDash(s string) string {
 	return s
 }
 
-func (t *groupsTool) printState(d *describedGroup) {
-	if !t.warnAboutState(d, 1) {
+func (t *groupsTool) printState(group *describedGroup) {
+	if !t.warnAboutState(group, 1) {
 		return
 	}
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNMENT-STRATEGY", 20}, {"STATE", 20},
 		{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}, {"#MEMBERS", 0}}}
-	coordinator := fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID)
-	tab.add(d.id, coordinator, orDash(d.assignor), d.state, epochText(d.epoch), epochText(d.assignmentEpoch), strconv.Itoa(len(d.members)))
+	coordinator := fmt.Sprintf("%s:%d  (%d)", group.coordinator.Host, group.coordinator.Port, group.coordinator.NodeID)
+	tab.add(group.id, coordinator, orDash(group.assignor), group.state,
+		epochText(group.epoch), epochText(group.assignmentEpoch), strconv.Itoa(len(group.members)))
 	tab.fit(0, 1) // GROUP, COORDINATOR (ID)
 	if !t.set.Has(t.verbose) {
 		tab.drop(5) // TARGET-ASSIGNMENT-EPOCH

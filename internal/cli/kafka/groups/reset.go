@@ -61,13 +61,14 @@ func (t *offsetResetter) report(results []resetResult) {
 // resetGroup computes a group's new offsets and, with --execute, commits them. For a group with active members, whose next commit
 // would undo the reset, it prints an error and returns no offsets.
 func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
-	d, err := describeGroup(t.Client, group)
+	described, err := describeGroup(t.Client, group)
 	switch {
 	case java.HasCode(err, wire.GroupIdNotFound): // a commit creates the group
 	case err != nil:
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(java.ExecutionFailed(err)), Cause: err}
-	case d.state != "Empty" && d.state != "Dead":
-		printGroupsError(t.Env, "Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+d.state+".")
+	case described.state != "Empty" && described.state != "Dead":
+		printGroupsError(t.Env,
+			"Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+described.state+".")
 		return nil, nil
 	}
 
@@ -122,10 +123,10 @@ func (t *groupsTool) partitionsToReset(group string) ([]clusterinfo.TopicPartiti
 // partitionsOfTopics parses the values of --topic: "topic:0,1" or just a topic.
 func (t *offsetResetter) partitionsOfTopics(args []string) ([]clusterinfo.TopicPartition, error) {
 	var partitions []clusterinfo.TopicPartition
-	var whole []string
+	var wholeTopics []string
 	for _, arg := range args {
 		if !strings.Contains(arg, ":") {
-			whole = append(whole, arg)
+			wholeTopics = append(wholeTopics, arg)
 			continue
 		}
 		listed, err := parseTopicPartitions(arg)
@@ -134,11 +135,11 @@ func (t *offsetResetter) partitionsOfTopics(args []string) ([]clusterinfo.TopicP
 		}
 		partitions = append(partitions, listed...)
 	}
-	if len(whole) == 0 {
+	if len(wholeTopics) == 0 {
 		return partitions, nil
 	}
 
-	resp, err := t.Metadata("describeTopics", whole)
+	resp, err := t.Metadata("describeTopics", wholeTopics)
 	if err != nil {
 		return nil, err
 	}

@@ -16,17 +16,17 @@ import (
 // readResetPlan reads a file written by --export. Its lines are "topic,partition,offset" for a
 // single group, otherwise "group,topic,partition,offset".
 func readResetPlan(path string, groups []string) (map[string]map[clusterinfo.TopicPartition]int64, error) {
-	f, err := os.Open(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "java.io.IOException: Unable to read file " + path, Cause: err}
 	}
-	defer f.Close()
+	defer file.Close()
 
-	in := csv.NewReader(f)
-	in.FieldsPerRecord = -1 // the number of fields is checked below
+	reader := csv.NewReader(file)
+	reader.FieldsPerRecord = -1 // the number of fields is checked below
 	plan := map[string]map[clusterinfo.TopicPartition]int64{}
 	for {
-		fields, err := in.Read()
+		fields, err := reader.Read()
 		if errors.Is(err, io.EOF) {
 			return plan, nil
 		}
@@ -38,7 +38,7 @@ func readResetPlan(path string, groups []string) (map[string]map[clusterinfo.Top
 			fields = append([]string{groups[0]}, fields...)
 		}
 		if err := addToPlan(plan, fields); err != nil {
-			line, _ := in.FieldPos(0)
+			line, _ := reader.FieldPos(0)
 			return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s, line %d: %v", path, line, err), Cause: err}
 		}
 	}

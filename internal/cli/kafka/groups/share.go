@@ -19,22 +19,22 @@ import (
 // RunShareGroups runs kafka-share-groups (KIP-932). Like Kafka's tool, it exits with 0 even if
 // the cluster rejected the request.
 func RunShareGroups(env *process.Env, args []string) int {
-	o := newShareGroupsOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newShareGroupsOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	err := o.run(env)
-	var wrong *joptsimple.UsageError
+	err := opts.run(env)
+	var usage *joptsimple.UsageError
 	var exit *process.ExitError
 	var terse *process.TerseError
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &wrong) || errors.As(err, &exit) || errors.As(err, &terse):
-		return o.parser.Stop(env, err)
+	case errors.As(err, &usage) || errors.As(err, &exit) || errors.As(err, &terse):
+		return opts.parser.Stop(env, err)
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
 
 	message, _, _ := strings.Cut(err.Error(), "\n")
@@ -50,24 +50,24 @@ type shareGroupsTool struct {
 }
 
 func (o *shareGroupsOptions) run(env *process.Env) error {
-	a, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig, o.timeoutMs)
+	admin, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig, o.timeoutMs)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	t := &shareGroupsTool{a, o}
+	tool := &shareGroupsTool{admin, o}
 	switch {
 	case o.set.Has(o.list):
-		return printGroupsOfType(a, "share", []string{"Dead", "Empty", "Stable"}, o.set, o.state)
+		return printGroupsOfType(admin, "share", []string{"Dead", "Empty", "Stable"}, o.set, o.state)
 	case o.set.Has(o.describe):
-		return t.describeGroups()
+		return tool.describeGroups()
 	case o.set.Has(o.delete):
-		return t.deleteGroups()
+		return tool.deleteGroups()
 	case o.set.Has(o.reset):
-		return t.resetOffsets()
+		return tool.resetOffsets()
 	default:
-		return t.deleteGroupOffsets()
+		return tool.deleteGroupOffsets()
 	}
 }
 
@@ -144,15 +144,15 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
 
-	outcome, top := t.deleteTopics(group, topics)
+	outcome, firstErr := t.deleteTopics(group, topics)
 	switch {
-	case top == nil, java.HasCode(top, wire.TopicAuthorizationFailed), java.HasCode(top, wire.UnknownTopicOrPartition):
+	case firstErr == nil, java.HasCode(firstErr, wire.TopicAuthorizationFailed), java.HasCode(firstErr, wire.UnknownTopicOrPartition):
 		// The table shows the results.
-	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
-		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
-		printGroupsError(t.Env, top.Error())
+	case java.HasCode(firstErr, wire.InvalidGroupId), java.HasCode(firstErr, wire.GroupIdNotFound),
+		java.HasCode(firstErr, wire.GroupAuthorizationFailed), java.HasCode(firstErr, wire.NonEmptyGroup):
+		printGroupsError(t.Env, firstErr.Error())
 	default:
-		printGroupsError(t.Env, "Encounter some unknown error: "+java.ExceptionLine(top))
+		printGroupsError(t.Env, "Encounter some unknown error: "+java.ExceptionLine(firstErr))
 	}
 
 	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"STATUS", 0}}}

@@ -84,7 +84,7 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 		func(_ kgo.BrokerMetadata, resp *kmsg.DescribeShareGroupOffsetsResponse) {
 			for _, g := range resp.Groups {
 				failed = cmp.Or(failed, java.BrokerError(g.ErrorCode, g.ErrorMessage))
-				of := map[clusterinfo.TopicPartition]sharePartition{}
+				groupOffsets := map[clusterinfo.TopicPartition]sharePartition{}
 				for _, rt := range g.Topics {
 					for _, p := range rt.Partitions {
 						if p.ErrorCode == 0 {
@@ -92,12 +92,12 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 							if resp.Version < 1 { // version 0 has no lag
 								lag = -1
 							}
-							of[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
+							groupOffsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
 								p.LeaderEpoch}
 						}
 					}
 				}
-				offsets[g.GroupID] = of
+				offsets[g.GroupID] = groupOffsets
 			}
 		})
 	return offsets, cmp.Or(err, failed)
@@ -150,9 +150,9 @@ func (t *shareGroupsTool) warnAboutState(d *shareGroup) bool {
 	return true
 }
 
-func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[clusterinfo.TopicPartition]sharePartition) {
+func (t *shareGroupsTool) printOffsets(group *shareGroup, offsets map[clusterinfo.TopicPartition]sharePartition) {
 	if len(offsets) == 0 {
-		t.Env.Outln("\nShare group '" + d.GroupID + "' has no offset information.")
+		t.Env.Outln("\nShare group '" + group.GroupID + "' has no offset information.")
 		return
 	}
 
@@ -161,7 +161,7 @@ func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[clusterinfo.To
 	}
 	for _, tp := range clusterinfo.SortedPartitions(offsets) {
 		o := offsets[tp]
-		tab.add(d.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
+		tab.add(group.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
 	}
 
 	tab.fit(0, 1) // GROUP, TOPIC
@@ -188,8 +188,8 @@ func (t *shareGroupsTool) print(tab *table) {
 	t.Env.Outln("")
 }
 
-func (t *shareGroupsTool) printMembers(d *shareGroup) {
-	if !t.warnAboutState(d) || len(d.Members) == 0 {
+func (t *shareGroupsTool) printMembers(group *shareGroup) {
+	if !t.warnAboutState(group) || len(group.Members) == 0 {
 		return
 	}
 
@@ -199,16 +199,16 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 		},
 	}
 
-	members := slices.Clone(d.Members)
+	members := slices.Clone(group.Members)
 	slices.SortFunc(members, func(a, b kmsg.ShareGroupDescribeResponseGroupMember) int {
 		return strings.Compare(a.MemberID, b.MemberID)
 	})
 	for _, m := range members {
 		var assigned []clusterinfo.TopicPartition
-		for _, tp := range m.Assignment.TopicPartitions {
-			assigned = appendPartitions(assigned, tp.Topic, tp.Partitions)
+		for _, topic := range m.Assignment.TopicPartitions {
+			assigned = appendPartitions(assigned, topic.Topic, topic.Partitions)
 		}
-		tab.add(d.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)),
+		tab.add(group.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)),
 			assignmentText(assigned))
 	}
 
@@ -219,15 +219,15 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 	t.print(tab)
 }
 
-func (t *shareGroupsTool) printState(d *shareGroup) {
-	t.warnAboutState(d) // the state is printed even if it is Dead
+func (t *shareGroupsTool) printState(group *shareGroup) {
+	t.warnAboutState(group) // the state is printed even if it is Dead
 	tab := &table{
 		columns: []tableColumn{
 			{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0},
 		},
 	}
-	tab.add(d.GroupID, fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID), d.GroupState,
-		strconv.Itoa(int(d.GroupEpoch)), strconv.Itoa(int(d.AssignmentEpoch)), strconv.Itoa(len(d.Members)))
+	tab.add(group.GroupID, fmt.Sprintf("%s:%d  (%d)", group.coordinator.Host, group.coordinator.Port, group.coordinator.NodeID),
+		group.GroupState, strconv.Itoa(int(group.GroupEpoch)), strconv.Itoa(int(group.AssignmentEpoch)), strconv.Itoa(len(group.Members)))
 	tab.fit(0, 1) // GROUP, COORDINATOR (ID)
 	if !t.set.Has(t.verbose) {
 		tab.drop(4) // ASSIGNMENT-EPOCH

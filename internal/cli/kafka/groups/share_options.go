@@ -84,64 +84,64 @@ func (o *shareGroupsOptions) parse(env *process.Env, args []string) (err error) 
 }
 
 func (o *shareGroupsOptions) checkDescribe() error {
-	s := o.set
+	set := o.set
 	switch {
-	case !s.Has(o.describe):
+	case !set.Has(o.describe):
 		return nil
-	case !s.Has(o.group) && !s.Has(o.allGroups):
+	case !set.Has(o.group) && !set.Has(o.allGroups):
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.describe, o.allGroups, o.group)
-	case joptsimple.CountGiven(s, o.members, o.offsets, o.state) > 1:
+	case joptsimple.CountGiven(set, o.members, o.offsets, o.state) > 1:
 		return joptsimple.Usage("Option %s takes at most one of these options: %s, %s, %s", o.describe, o.members, o.offsets, o.state)
-	case len(s.All(o.state)) > 0:
+	case len(set.All(o.state)) > 0:
 		return joptsimple.Usage("Option %s does not take a value for %s", o.describe, o.state)
 	}
 	return nil
 }
 
 func (o *shareGroupsOptions) checkDelete() error {
-	s := o.set
-	if s.Has(o.delete) {
+	set := o.set
+	if set.Has(o.delete) {
 		switch {
-		case !s.Has(o.group) && !s.Has(o.allGroups):
+		case !set.Has(o.group) && !set.Has(o.allGroups):
 			return joptsimple.Usage("Option %s takes the options %s or %s.", o.delete, o.group, o.allGroups)
-		case s.Has(o.group) && s.Has(o.allGroups):
+		case set.Has(o.group) && set.Has(o.allGroups):
 			return joptsimple.Usage("Option %s takes either %s or %s, not both.", o.delete, o.group, o.allGroups)
-		case s.Has(o.allTopics) || s.Has(o.topic):
+		case set.Has(o.allTopics) || set.Has(o.topic):
 			return joptsimple.Usage("Option %s does not take the options %s or %s.", o.delete, o.topic, o.allTopics)
 		}
 	}
 
-	if s.Has(o.deleteOffsets) && (!s.Has(o.group) || !s.Has(o.topic)) {
+	if set.Has(o.deleteOffsets) && (!set.Has(o.group) || !set.Has(o.topic)) {
 		return joptsimple.Usage("Option %s takes the following options: %s, %s", o.deleteOffsets, o.group, o.topic)
 	}
 	return nil
 }
 
 func (o *shareGroupsOptions) checkReset() error {
-	s := o.set
+	set := o.set
 	scenarios := []*joptsimple.Option{o.fromFile, o.toCurrent, o.toDatetime, o.toEarliest, o.toLatest, o.toOffset}
 	switch {
-	case !s.Has(o.reset):
+	case !set.Has(o.reset):
 		return nil
-	case s.Has(o.dryRun) && s.Has(o.execute):
+	case set.Has(o.dryRun) && set.Has(o.execute):
 		return joptsimple.Usage("Option %s only accepts one of %s and %s", o.reset, o.execute, o.dryRun)
-	case !s.Has(o.dryRun) && !s.Has(o.execute):
+	case !set.Has(o.dryRun) && !set.Has(o.execute):
 		return joptsimple.Usage("Option %s takes the option: %s or %s", o.reset, o.execute, o.dryRun)
-	case !s.Has(o.group):
+	case !set.Has(o.group):
 		return joptsimple.Usage("Option %s takes the option: %s", o.reset, o.group)
-	case joptsimple.CountGiven(s, o.topic, o.allTopics, o.fromFile) == 0:
+	case joptsimple.CountGiven(set, o.topic, o.allTopics, o.fromFile) == 0:
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s, %s", o.reset, o.allTopics, o.fromFile, o.topic)
 	}
-	if err := cmp.Or(joptsimple.RejectOptions(s, o.topic, o.allTopics, o.fromFile),
-		joptsimple.RejectOptions(s, o.allTopics, o.fromFile)); err != nil {
+	if err := cmp.Or(joptsimple.RejectOptions(set, o.topic, o.allTopics, o.fromFile),
+		joptsimple.RejectOptions(set, o.allTopics, o.fromFile)); err != nil {
 		return err
 	}
 
-	if !s.HasAny(scenarios) {
+	if !set.HasAny(scenarios) {
 		return joptsimple.Usage("Option %s takes one of these options: %s", o.reset, joptsimple.JoinOptions(scenarios))
 	}
 	for _, scenario := range []*joptsimple.Option{o.toOffset, o.toDatetime, o.toEarliest, o.toLatest, o.toCurrent} {
-		if err := joptsimple.RejectOptions(s, scenario, scenarios...); err != nil {
+		if err := joptsimple.RejectOptions(set, scenario, scenarios...); err != nil {
 			return err
 		}
 	}

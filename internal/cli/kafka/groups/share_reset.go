@@ -37,25 +37,25 @@ func (t *shareGroupsTool) resetOffsets() error {
 		return err
 	}
 
-	d, err := t.describeGroup(group)
+	described, err := t.describeGroup(group)
 	switch {
 	case java.HasCode(err, wire.GroupIdNotFound): // offsets can be set before the group exists
 	case err != nil:
 		return process.Terse(err.Error())
-	case d.GroupState != "Empty" && d.GroupState != "Dead":
+	case described.GroupState != "Empty" && described.GroupState != "Dead":
 		return process.Terse("Share group '" + group + "' is not empty.")
 	}
 
-	r := t.resetter()
-	partitions, err := t.partitionsToReset(r, group)
+	resetter := t.resetter()
+	partitions, err := t.partitionsToReset(resetter, group)
 	if err != nil {
 		return err
 	}
-	if err := r.checkPartitions(partitions); err != nil {
+	if err := resetter.checkPartitions(partitions); err != nil {
 		return err
 	}
 
-	offsets, err := r.newOffsets(group, partitions)
+	offsets, err := resetter.newOffsets(group, partitions)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (t *shareGroupsTool) resetOffsets() error {
 	if len(offsets) > 0 {
 		results = append(results, resetResult{group, offsets})
 	}
-	r.report(results)
+	resetter.report(results)
 	return nil
 }
 

@@ -17,15 +17,15 @@ import (
 // RunStreamsGroups runs kafka-streams-groups (KIP-1071). Like Kafka's tool, it exits with 1 if a command fails as a
 // whole, but with 0 if it only reports errors for individual groups or partitions.
 func RunStreamsGroups(env *process.Env, args []string) int {
-	o := newStreamsGroupsOptions()
+	opts := newStreamsGroupsOptions()
 	var err error
-	if o.set, err = o.parser.Parse(args); err != nil {
+	if opts.set, err = opts.parser.Parse(args); err != nil {
 		env.Errln(err.Error())
 		return 1
 	}
 
-	if err = o.check(env, args); err == nil {
-		err = o.run(env)
+	if err = opts.check(env, args); err == nil {
+		err = opts.run(env)
 	}
 
 	var usage *joptsimple.UsageError
@@ -35,9 +35,9 @@ func RunStreamsGroups(env *process.Env, args []string) int {
 	case err == nil:
 		return 0
 	case errors.As(err, &usage) || errors.As(err, &option) || errors.As(err, &exit):
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	}
 
 	message, _, _ := strings.Cut(err.Error(), "\n")
@@ -55,24 +55,24 @@ type streamsGroupsTool struct {
 var streamsGroupStates = []string{"Dead", "Empty", "Assigning", "Reconciling", "Stable", "NotReady"}
 
 func (o *streamsGroupsOptions) run(env *process.Env) error {
-	a, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig, o.timeoutMs)
+	admin, err := openAdmin(env, o.set, o.bootstrap, o.commandConfig, o.timeoutMs)
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	t := &streamsGroupsTool{a, o}
+	tool := &streamsGroupsTool{admin, o}
 	switch {
 	case o.set.Has(o.list):
-		return printGroupsOfType(a, "streams", streamsGroupStates, o.set, o.state)
+		return printGroupsOfType(admin, "streams", streamsGroupStates, o.set, o.state)
 	case o.set.Has(o.describe):
-		return t.describeGroups()
+		return tool.describeGroups()
 	case o.set.Has(o.delete):
-		return t.deleteGroups()
+		return tool.deleteGroups()
 	case o.set.Has(o.reset):
-		return t.resetOffsets()
+		return tool.resetOffsets()
 	default:
-		return t.deleteGroupOffsets()
+		return tool.deleteGroupOffsets()
 	}
 }
 
@@ -97,28 +97,28 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	}
 
 	var deleted, failed []string
-	internal, deletedInternal := 0, map[string][]string{}
-	for _, g := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+	internalCount, topicsToDelete := 0, map[string][]string{}
+	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 		var topics []string
-		err := streamsDeletable(g, listings)
+		err := streamsDeletable(group, listings)
 		if err == nil && t.set.Has(t.deleteAllInternal) {
-			topics = t.internalTopics(g) // the topology is deleted with the group
-			internal += len(topics)
+			topics = t.internalTopics(group) // the topology is deleted with the group
+			internalCount += len(topics)
 		}
 		if err == nil {
-			err = deleteGroup(t.Client, g)
+			err = deleteGroup(t.Client, group)
 		}
 		if err != nil {
-			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
+			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", group, java.ExceptionLine(err)))
 			continue
 		}
 
-		deleted = append(deleted, g)
+		deleted = append(deleted, group)
 		if len(topics) > 0 {
-			deletedInternal[g] = topics
+			topicsToDelete[group] = topics
 		}
 	}
-	topicFailures := t.deleteInternalTopics(deletedInternal)
+	topicFailures := t.deleteInternalTopics(topicsToDelete)
 
 	if len(failed) == 0 {
 		t.Env.Outln("Deletion of requested streams groups (" + quoteGroups(deleted) + ") was successful.")
@@ -131,12 +131,12 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	}
 
 	switch {
-	case internal == 0 || len(deleted) == 0: // there were no topics to delete
+	case internalCount == 0 || len(deleted) == 0: // there were no topics to delete
 	case len(topicFailures) > 0:
 		t.Env.Outln("Deletion of some associated internal topics failed:\n" + strings.Join(topicFailures, "\n"))
 	default:
 		t.Env.Outln("Deletion of associated internal topics of the streams groups (" +
-			quoteGroups(slices.Sorted(maps.Keys(deletedInternal))) + ") was successful.")
+			quoteGroups(slices.Sorted(maps.Keys(topicsToDelete))) + ") was successful.")
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (t *streamsGroupsTool) deleteInternalTopics(byGroup map[string][]string) (f
 // internalTopics returns the repartition and changelog topics of a group that are safe to delete. It omits source topics
 // that also serve as changelogs, and reports and omits topics whose names Kafka Streams would not have generated.
 func (t *streamsGroupsTool) internalTopics(group string) []string {
-	d, err := describeStreamsGroup(t.Client, group, false)
+	described, err := describeStreamsGroup(t.Client, group, false)
 	if err != nil {
 		err = java.ExecutionFailed(err)
 		printGroupsError(t.Env, "Retrieving internal topics failed due to "+err.Error())
@@ -177,10 +177,10 @@ func (t *streamsGroupsTool) internalTopics(group string) []string {
 		return nil
 	}
 
-	inputs := d.inputTopics()
+	inputs := described.inputTopics()
 	var topics []string
-	for _, s := range d.Topology.Subtopologies {
-		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+	for _, subtopology := range described.Topology.Subtopologies {
+		for _, info := range slices.Concat(subtopology.RepartitionSourceTopics, subtopology.StateChangelogTopics) {
 			switch {
 			case inputs[info.Topic] || slices.Contains(topics, info.Topic): // an input topic or a duplicate
 			case isInternalTopicName(info.Topic, group):

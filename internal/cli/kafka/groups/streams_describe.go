@@ -27,17 +27,17 @@ type streamsGroup struct {
 
 // describeStreamsGroup describes a group, optionally with the description of its processors (KIP-1331). It finds the
 // coordinator itself, because the client library does not route this request.
-func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bool) (*streamsGroup, error) {
-	var d *streamsGroup
-	err := a.Retry(a.CoordinatorCall("describeStreamsGroups"), func(ctx context.Context) error {
-		c := kadm.NewClient(a.Client.Client).FindGroupCoordinators(ctx, group)[group]
-		if c.Err != nil {
-			return c.Err
+func describeStreamsGroup(admin *adminclient.Client, group string, withProcessors bool) (*streamsGroup, error) {
+	var described *streamsGroup
+	err := admin.Retry(admin.CoordinatorCall("describeStreamsGroups"), func(ctx context.Context) error {
+		coordinator := kadm.NewClient(admin.Client.Client).FindGroupCoordinators(ctx, group)[group]
+		if coordinator.Err != nil {
+			return coordinator.Err
 		}
 
 		req := kmsg.NewPtrStreamsGroupDescribeRequest()
 		req.Groups, req.IncludeTopologyDescription = []string{group}, withProcessors
-		resp, err := req.RequestWith(ctx, a.Broker(int(c.NodeID)))
+		resp, err := req.RequestWith(ctx, admin.Broker(int(coordinator.NodeID)))
 		if err != nil {
 			return err
 		}
@@ -45,9 +45,9 @@ func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bo
 			return missingFromResponse(group)
 		}
 
-		d = &streamsGroup{resp.Groups[0], fmt.Sprintf("%s:%d (%d)", c.Host, c.Port, c.NodeID)}
+		described = &streamsGroup{resp.Groups[0], fmt.Sprintf("%s:%d (%d)", coordinator.Host, coordinator.Port, coordinator.NodeID)}
 		// Retry repeats the request after a retriable error. Other errors are converted below, with the broker's message.
-		if err := kerr.ErrorForCode(d.ErrorCode); kerr.IsRetriable(err) {
+		if err := kerr.ErrorForCode(described.ErrorCode); kerr.IsRetriable(err) {
 			return err
 		}
 		return nil
@@ -55,12 +55,12 @@ func describeStreamsGroup(a *adminclient.Client, group string, withProcessors bo
 	switch {
 	case err != nil:
 		return nil, err
-	case d.ErrorCode != 0:
-		return nil, java.BrokerError(d.ErrorCode, d.ErrorMessage)
-	case d.Topology == nil:
+	case described.ErrorCode != 0:
+		return nil, java.BrokerError(described.ErrorCode, described.ErrorMessage)
+	case described.Topology == nil:
 		return nil, illegalState("Topology information is missing")
 	}
-	return d, nil
+	return described, nil
 }
 
 // inputTopics returns the source topics of all subtopologies, without repartition topics.
@@ -106,23 +106,23 @@ func (t *streamsGroupsTool) describeGroups() error {
 
 	var result error
 	for _, group := range groups {
-		d, err := describeStreamsGroup(t.Client, group, t.set.Has(t.topology))
+		described, err := describeStreamsGroup(t.Client, group, t.set.Has(t.topology))
 		if err != nil {
 			return java.ExecutionFailed(err)
 		}
 
 		switch {
 		case t.set.Has(t.topology):
-			if !t.printTopology(d) {
+			if !t.printTopology(described) {
 				result = &process.ExitError{Code: 1}
 			}
 		case t.set.Has(t.state):
-			t.printState(d)
-		case len(d.Members) == 0: // Kafka's tool prints neither members nor offsets
+			t.printState(described)
+		case len(described.Members) == 0: // Kafka's tool prints neither members nor offsets
 		case t.set.Has(t.members):
-			t.printMembers(d)
+			t.printMembers(described)
 		default:
-			if err := t.printOffsets(d); err != nil {
+			if err := t.printOffsets(described); err != nil {
 				return err
 			}
 		}
@@ -130,21 +130,22 @@ func (t *streamsGroupsTool) describeGroups() error {
 	return result
 }
 
-func (t *streamsGroupsTool) printState(d *streamsGroup) {
-	switch d.State {
+func (t *streamsGroupsTool) printState(group *streamsGroup) {
+	switch group.State {
 	case "Dead":
-		printGroupsError(t.Env, "Streams group '"+d.Group+"' does not exist.")
+		printGroupsError(t.Env, "Streams group '"+group.Group+"' does not exist.")
 	case "Empty":
-		printGroupsError(t.Env, "Streams group '"+d.Group+"' has no active members.")
+		printGroupsError(t.Env, "Streams group '"+group.Group+"' has no active members.")
 	}
 
 	assignor := ""
-	if d.AssignorName != nil {
-		assignor = *d.AssignorName
+	if group.AssignorName != nil {
+		assignor = *group.AssignorName
 	}
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNOR", 15}, {"STATE", 25},
 		{"GROUP-EPOCH", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25}, {"#MEMBERS", 0}}}
-	tab.add(d.Group, d.coordinator, assignor, d.State, fmt.Sprint(d.Epoch), fmt.Sprint(d.AssignmentEpoch), strconv.Itoa(len(d.Members)))
+	tab.add(group.Group, group.coordinator, assignor, group.State,
+		fmt.Sprint(group.Epoch), fmt.Sprint(group.AssignmentEpoch), strconv.Itoa(len(group.Members)))
 
 	tab.fit(0, 1, 2) // GROUP, COORDINATOR (ID), ASSIGNOR
 	if !t.set.Has(t.verbose) {
@@ -154,7 +155,7 @@ func (t *streamsGroupsTool) printState(d *streamsGroup) {
 	tab.print(t.Env)
 }
 
-func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
+func (t *streamsGroupsTool) printMembers(group *streamsGroup) {
 	verbose := t.set.Has(t.verbose)
 
 	// Kafka's tool has no separator between these two columns.
@@ -168,7 +169,7 @@ func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TARGET-ASSIGNMENT-EPOCH", 25},
 		{epochAndMember("TOPOLOGY-EPOCH", "MEMBER"), len(epochAndMember("", "")) + 15},
 		{"MEMBER-PROTOCOL", 15}, {"MEMBER-EPOCH", 15}, {"PROCESS", 15}, {"CLIENT-ID", 15}, {"ASSIGNMENTS", 0}}}
-	for _, m := range d.Members {
+	for _, m := range group.Members {
 		protocol, tasks := "streams", tasksText("", m.Assignment)
 		if m.IsClassic {
 			protocol = "classic"
@@ -176,7 +177,7 @@ func (t *streamsGroupsTool) printMembers(d *streamsGroup) {
 		if verbose {
 			tasks += tasksText("TARGET-", m.TargetAssignment)
 		}
-		tab.add(d.Group, fmt.Sprint(d.AssignmentEpoch), epochAndMember(fmt.Sprint(d.Topology.Epoch), m.MemberID), protocol,
+		tab.add(group.Group, fmt.Sprint(group.AssignmentEpoch), epochAndMember(fmt.Sprint(group.Topology.Epoch), m.MemberID), protocol,
 			fmt.Sprint(m.MemberEpoch), m.ProcessID, m.ClientID, tasks)
 	}
 
@@ -207,8 +208,8 @@ func tasksText(prefix string, a kmsg.StreamsAssignment) string {
 }
 
 // printOffsets prints the lag of the active tasks' partitions. Without a committed offset, all records count as lag.
-func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
-	partitions := d.activePartitions()
+func (t *streamsGroupsTool) printOffsets(group *streamsGroup) error {
+	partitions := group.activePartitions()
 
 	// A task number may exceed the partition count of one of its subtopology's topics, if these are not copartitioned.
 	existing, err := t.Leaders(partitions)
@@ -217,16 +218,16 @@ func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 	}
 	partitions = slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := existing[tp]; return !ok })
 
-	r := t.resetter()
-	starts, err := r.offsetsAt(partitions, adminclient.EarliestOffset)
+	resetter := t.resetter()
+	starts, err := resetter.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
 		return err
 	}
-	ends, err := r.offsetsAt(partitions, adminclient.LatestOffset)
+	ends, err := resetter.offsetsAt(partitions, adminclient.LatestOffset)
 	if err != nil {
 		return err
 	}
-	commits, err := committedOffsets(t.Client, d.Group)
+	commits, err := committedOffsets(t.Client, group.Group)
 	if err != nil {
 		return err
 	}
@@ -238,7 +239,7 @@ func (t *streamsGroupsTool) printOffsets(d *streamsGroup) error {
 		if c, ok := commits[tp]; ok {
 			position, offset, epoch = c.offset, fmt.Sprint(c.offset), epochText(c.epoch)
 		}
-		tab.add(d.Group, tp.Topic, fmt.Sprint(tp.Partition), offset, epoch, fmt.Sprint(ends[tp]), fmt.Sprint(ends[tp]-position))
+		tab.add(group.Group, tp.Topic, fmt.Sprint(tp.Partition), offset, epoch, fmt.Sprint(ends[tp]), fmt.Sprint(ends[tp]-position))
 	}
 
 	tab.fit(0, 1) // GROUP, TOPIC
@@ -260,18 +261,18 @@ const (
 )
 
 // printTopology prints the processors of a group. It returns false if the broker has no description of them.
-func (t *streamsGroupsTool) printTopology(d *streamsGroup) bool {
-	switch status := d.TopologyDescriptionStatus; {
-	case status == descriptionAvailable && d.TopologyDescription != nil:
-		t.Env.Outln(topologyText(d.TopologyDescription))
+func (t *streamsGroupsTool) printTopology(group *streamsGroup) bool {
+	switch status := group.TopologyDescriptionStatus; {
+	case status == descriptionAvailable && group.TopologyDescription != nil:
+		t.Env.Outln(topologyText(group.TopologyDescription))
 		return true
 	case status == descriptionNotStored:
-		printGroupsError(t.Env, "No topology description is stored for streams group '"+d.Group+"'.")
+		printGroupsError(t.Env, "No topology description is stored for streams group '"+group.Group+"'.")
 	case status == descriptionError:
-		printGroupsError(t.Env, "The broker failed to fetch the topology description for streams group '"+d.Group+
+		printGroupsError(t.Env, "The broker failed to fetch the topology description for streams group '"+group.Group+
 			"'. See the broker logs for details.")
 	default:
-		printGroupsError(t.Env, "No topology description is available for streams group '"+d.Group+"' (status: NOT_REQUESTED).")
+		printGroupsError(t.Env, "No topology description is available for streams group '"+group.Group+"' (status: NOT_REQUESTED).")
 	}
 	return false
 }
@@ -300,12 +301,12 @@ const (
 // predecessors.
 func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDescriptionNode) {
 	predecessors := map[string]map[string]bool{}
-	for _, n := range nodes {
-		for _, next := range n.Successors {
+	for _, node := range nodes {
+		for _, next := range node.Successors {
 			if predecessors[next] == nil {
 				predecessors[next] = map[string]bool{}
 			}
-			predecessors[next][n.Name] = true
+			predecessors[next][node.Name] = true
 		}
 	}
 
@@ -320,21 +321,21 @@ func writeSubtopology(b *strings.Builder, title string, nodes []kmsg.TopologyDes
 	}
 
 	fmt.Fprintf(b, "   Sub-topology: %s\n", title)
-	for _, n := range nodes {
-		switch n.NodeType {
+	for _, node := range nodes {
+		switch node.NodeType {
 		case sourceNode:
-			fmt.Fprintf(b, "    Source: %s (topics: [%s])\n", n.Name, list(n.SourceTopics))
+			fmt.Fprintf(b, "    Source: %s (topics: [%s])\n", node.Name, list(node.SourceTopics))
 		case sinkNode:
-			fmt.Fprintf(b, "    Sink: %s (topic: %s)\n", n.Name, adminclient.TextOrNull(n.SinkTopic))
+			fmt.Fprintf(b, "    Sink: %s (topic: %s)\n", node.Name, adminclient.TextOrNull(node.SinkTopic))
 		default:
-			fmt.Fprintf(b, "    Processor: %s (stores: [%s])\n", n.Name, list(n.Stores))
+			fmt.Fprintf(b, "    Processor: %s (stores: [%s])\n", node.Name, list(node.Stores))
 		}
 
-		if n.NodeType != sinkNode {
-			edge("-->", n.Successors)
+		if node.NodeType != sinkNode {
+			edge("-->", node.Successors)
 		}
-		if n.NodeType != sourceNode {
-			edge("<--", slices.Collect(maps.Keys(predecessors[n.Name])))
+		if node.NodeType != sourceNode {
+			edge("<--", slices.Collect(maps.Keys(predecessors[node.Name])))
 		}
 	}
 	b.WriteString("\n")

@@ -85,23 +85,23 @@ func (o *streamsGroupsOptions) check(env *process.Env, args []string) error {
 		return err
 	}
 
-	s := o.set
-	err := cmp.Or(joptsimple.RequireOptions(s, o.bootstrap), o.checkDescribe(), o.checkDelete(), o.checkReset(), o.checkInternalTopics())
+	set := o.set
+	err := cmp.Or(joptsimple.RequireOptions(set, o.bootstrap), o.checkDescribe(), o.checkDelete(), o.checkReset(), o.checkInternalTopics())
 	if err != nil {
 		return err
 	}
-	if (s.Has(o.dryRun) || s.Has(o.execute)) && !s.Has(o.reset) {
+	if (set.Has(o.dryRun) || set.Has(o.execute)) && !set.Has(o.reset) {
 		return joptsimple.Usage("Only Option %s accepts %s or %s", o.reset, o.execute, o.dryRun)
 	}
 
-	err = cmp.Or(joptsimple.RejectOptions(s, o.list, o.members, o.offsets, o.topology),
-		joptsimple.RejectOptions(s, o.group, o.allGroups, o.list),
-		joptsimple.RejectOptions(s, o.topic, o.list, o.describe, o.delete))
+	err = cmp.Or(joptsimple.RejectOptions(set, o.list, o.members, o.offsets, o.topology),
+		joptsimple.RejectOptions(set, o.group, o.allGroups, o.list),
+		joptsimple.RejectOptions(set, o.topic, o.list, o.describe, o.delete))
 	if err != nil {
 		return err
 	}
 
-	if joptsimple.CountGiven(s, o.list, o.describe, o.delete, o.reset, o.deleteOffsets) != 1 {
+	if joptsimple.CountGiven(set, o.list, o.describe, o.delete, o.reset, o.deleteOffsets) != 1 {
 		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.")
 	}
 	return nil
@@ -116,8 +116,8 @@ func (o *streamsGroupsOptions) requireGroups(action *joptsimple.Option) error {
 }
 
 func (o *streamsGroupsOptions) checkDescribe() error {
-	s := o.set
-	if !s.Has(o.describe) {
+	set := o.set
+	if !set.Has(o.describe) {
 		return nil
 	}
 	if err := o.requireGroups(o.describe); err != nil {
@@ -125,18 +125,18 @@ func (o *streamsGroupsOptions) checkDescribe() error {
 	}
 
 	switch views := []*joptsimple.Option{o.members, o.offsets, o.state, o.topology}; {
-	case joptsimple.CountGiven(s, views...) > 1:
+	case joptsimple.CountGiven(set, views...) > 1:
 		return joptsimple.Usage("Option %s takes at most one of these options: %s", o.describe, joptsimple.JoinOptions(views))
-	case len(s.All(o.state)) > 0:
+	case len(set.All(o.state)) > 0:
 		return joptsimple.Usage("Option %s does not take a value for %s", o.describe, o.state)
 	}
 	return nil
 }
 
 func (o *streamsGroupsOptions) checkDelete() error {
-	s := o.set
-	hasTopics := s.Has(o.topic) || s.Has(o.allTopics)
-	if s.Has(o.delete) {
+	set := o.set
+	hasTopics := set.Has(o.topic) || set.Has(o.allTopics)
+	if set.Has(o.delete) {
 		if err := o.requireGroups(o.delete); err != nil {
 			return err
 		}
@@ -145,8 +145,8 @@ func (o *streamsGroupsOptions) checkDelete() error {
 		}
 	}
 
-	switch groups := s.All(o.group); {
-	case !s.Has(o.deleteOffsets):
+	switch groups := set.All(o.group); {
+	case !set.Has(o.deleteOffsets):
 	case !hasTopics || len(groups) == 0:
 		return joptsimple.Usage("Option %s takes the %s and one of these options: %s, %s", o.deleteOffsets, o.group, o.allTopics, o.topic)
 	case len(groups) > 1:

@@ -54,14 +54,15 @@ func (t *streamsGroupsTool) resetOffsets() error {
 // resetGroup computes a group's new offsets. With --execute, it commits them and then deletes the selected internal
 // topics. It changes nothing if the group has members.
 func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
-	d, err := describeStreamsGroup(t.Client, group, false)
+	described, err := describeStreamsGroup(t.Client, group, false)
 	exists := err == nil
 	switch {
 	case java.HasCode(err, wire.GroupIdNotFound): // a commit creates the group
 	case err != nil:
 		return nil, runtimeFailed(err)
-	case d.State != "Empty" && d.State != "Dead":
-		printGroupsError(t.Env, "Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+d.State+".")
+	case described.State != "Empty" && described.State != "Dead":
+		printGroupsError(t.Env,
+			"Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+described.State+".")
 		return nil, nil
 	}
 

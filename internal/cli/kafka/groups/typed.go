@@ -30,26 +30,26 @@ func openAdmin(
 	if err != nil {
 		return nil, err
 	}
-	a, err := adminclient.New(env, props, servers)
+	admin, err := adminclient.New(env, props, servers)
 	if err != nil {
 		return nil, err
 	}
 	ms, err := set.Number(timeoutMs)
 	if err != nil {
-		a.Close()
+		admin.Close()
 		return nil, err
 	}
-	a.Timeout = time.Duration(ms) * time.Millisecond
-	return a, nil
+	admin.Timeout = time.Duration(ms) * time.Millisecond
+	return admin, nil
 }
 
 // groupsOfType lists the groups of one type that are in one of the given states, sorted by ID. No states means all.
-func groupsOfType(a *adminclient.Client, kind string, states []string) ([]groupListing, error) {
+func groupsOfType(admin *adminclient.Client, kind string, states []string) ([]groupListing, error) {
 	req := kmsg.NewPtrListGroupsRequest()
 	req.StatesFilter, req.TypesFilter = states, []string{kind}
 	var listings []groupListing
 	var failed error
-	err := adminclient.CallEach(a, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
+	err := adminclient.CallEach(admin, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
 			listings = append(listings, groupListing{g.Group, g.GroupState, g.GroupType})
@@ -75,11 +75,11 @@ func groupIDsOfType(a *adminclient.Client, kind string) ([]string, error) {
 }
 
 // printGroupsOfType implements --list. valid are the states that the option state accepts.
-func printGroupsOfType(a *adminclient.Client, kind string, valid []string, set *joptsimple.OptionSet, state *joptsimple.Option) error {
+func printGroupsOfType(admin *adminclient.Client, kind string, valid []string, set *joptsimple.OptionSet, state *joptsimple.Option) error {
 	if !set.Has(state) {
-		ids, err := groupIDsOfType(a, kind)
+		ids, err := groupIDsOfType(admin, kind)
 		for _, id := range ids {
-			a.Env.Outln(a.Env.Cell(id))
+			admin.Env.Outln(admin.Env.Cell(id))
 		}
 		return err
 	}
@@ -91,7 +91,7 @@ func printGroupsOfType(a *adminclient.Client, kind string, valid []string, set *
 	if !ok && text != "" {
 		return java.IllegalArgument("Invalid state list '" + text + "'. Valid states are: " + strings.Join(valid, ", "))
 	}
-	listings, err := groupsOfType(a, kind, states)
+	listings, err := groupsOfType(admin, kind, states)
 	if err != nil {
 		return java.ExecutionFailed(err)
 	}
@@ -100,7 +100,7 @@ func printGroupsOfType(a *adminclient.Client, kind string, valid []string, set *
 		tab.add(l.id, orUnknown(l.state))
 	}
 	tab.fit(0)
-	tab.print(a.Env)
+	tab.print(admin.Env)
 	return nil
 }
 

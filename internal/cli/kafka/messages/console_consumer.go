@@ -19,27 +19,27 @@ func RunConsoleConsumer(env *process.Env, args []string) int {
 	return runConsoleConsumer(env, newConsumerOptions(), args)
 }
 
-func runConsoleConsumer(env *process.Env, o *consumerOptions, args []string) int {
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+func runConsoleConsumer(env *process.Env, opts *consumerOptions, args []string) int {
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	plan, err := newConsumerPlan(env, o)
-	var wrong *joptsimple.OptionError
+	plan, err := newConsumerPlan(env, opts)
+	var optionErr *joptsimple.OptionError
 	switch {
-	case errors.As(err, &wrong):
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	case errors.As(err, &optionErr):
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	case err != nil:
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	}
 
-	c, err := openConsoleConsumer(env, plan)
+	consumer, err := openConsoleConsumer(env, plan)
 	if err != nil {
 		env.LogException("ERROR", "Unknown error when running consumer: ", consoleConsumerLogger, err)
 		return 1
 	}
 
-	return c.run(o)
+	return consumer.run(opts)
 }
 
 // consumerPlan is a parsed command line of kafka-console-consumer.
@@ -55,53 +55,53 @@ type consumerPlan struct {
 	systest     bool
 }
 
-func newConsumerPlan(env *process.Env, o *consumerOptions) (*consumerPlan, error) {
-	p := &consumerPlan{skipOnError: o.set.Has(o.skipOnError), systest: o.set.Has(o.systestEvents)}
+func newConsumerPlan(env *process.Env, opts *consumerOptions) (*consumerPlan, error) {
+	plan := &consumerPlan{skipOnError: opts.set.Has(opts.skipOnError), systest: opts.set.Has(opts.systestEvents)}
 	var err error
-	if p.props, err = o.props(env); err != nil {
+	if plan.props, err = opts.props(env); err != nil {
 		return nil, err
 	}
 
-	if p.startOffset, err = o.startOffset(); err != nil {
+	if plan.startOffset, err = opts.startOffset(); err != nil {
 		return nil, err
 	}
 
-	if o.set.Has(o.timeoutMs) {
-		ms, err := o.set.Number(o.timeoutMs)
+	if opts.set.Has(opts.timeoutMs) {
+		ms, err := opts.set.Number(opts.timeoutMs)
 		if err != nil {
 			return nil, err
 		}
 		if ms >= 0 {
-			p.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
+			plan.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
 		}
 	}
 
-	if p.formatter, err = o.read(env); err != nil {
+	if plan.formatter, err = opts.read(env); err != nil {
 		return nil, err
 	}
 
-	if p.topic, err = o.set.Value(o.topic); err != nil {
+	if plan.topic, err = opts.set.Value(opts.topic); err != nil {
 		return nil, err
 	}
-	if p.include, err = o.set.Value(o.include); err != nil {
+	if plan.include, err = opts.set.Value(opts.include); err != nil {
 		return nil, err
 	}
 
-	if o.set.Has(o.partition) {
-		id, err := o.set.Number(o.partition)
+	if opts.set.Has(opts.partition) {
+		id, err := opts.set.Number(opts.partition)
 		if err != nil {
 			return nil, err
 		}
 		partition := int32(id)
-		p.partition = &partition
+		plan.partition = &partition
 	}
 
-	return p, nil
+	return plan, nil
 }
 
 // run prints records until a stop condition is reached, then prints the record count.
-func (c *consoleConsumer) run(o *consumerOptions) int {
-	count, err := c.consume(o)
+func (c *consoleConsumer) run(opts *consumerOptions) int {
+	count, err := c.consume(opts)
 	_ = c.env.Flush()
 	c.close()
 	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))

@@ -81,23 +81,23 @@ func recordJSON(recordType int16, key jsonObject, value jsonObject, version int1
 
 // decodeGroupRecord parses a record of __consumer_offsets into its key, its value and the value's version. The value is nil for a
 // tombstone. It returns a nil key without an error for a record type that this release does not know.
-func groupRecord(key, value []byte) (wire.Record, wire.Record, int16, error) {
-	k, err := wire.DecodeGroupRecordKey(key)
+func groupRecord(rawKey, rawValue []byte) (wire.Record, wire.Record, int16, error) {
+	key, err := wire.DecodeGroupRecordKey(rawKey)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil, nil, 0, nil
 	}
 
-	if err != nil || value == nil {
-		return k, nil, 0, err
+	if err != nil || rawValue == nil {
+		return key, nil, 0, err
 	}
 
-	v, version, err := wire.DecodeGroupRecordValue(k.RecordType(), value)
-	return k, v, version, err
+	value, version, err := wire.DecodeGroupRecordValue(key.RecordType(), rawValue)
+	return key, value, version, err
 }
 
 // offsetRecordJSON converts an offset commit. It returns nil for other records.
-func offsetRecordJSON(key, value []byte) (jsonObject, error) {
-	k, v, version, err := groupRecord(key, value)
+func offsetRecordJSON(rawKey, rawValue []byte) (jsonObject, error) {
+	k, v, version, err := groupRecord(rawKey, rawValue)
 	if err != nil || k == nil {
 		return nil, err
 	}
@@ -124,24 +124,24 @@ func offsetRecordJSON(key, value []byte) (jsonObject, error) {
 }
 
 // offsetValueJSON includes only the fields of the record's version.
-func offsetValueJSON(v *wire.OffsetCommitValue, version int16) jsonObject {
-	o := jsonObject{{"offset", v.Offset}}
+func offsetValueJSON(value *wire.OffsetCommitValue, version int16) jsonObject {
+	object := jsonObject{{"offset", value.Offset}}
 	if version >= 3 {
-		o = append(o, jsonField{"leaderEpoch", v.LeaderEpoch})
+		object = append(object, jsonField{"leaderEpoch", value.LeaderEpoch})
 	}
-	o = append(o, jsonField{"metadata", v.Metadata}, jsonField{"commitTimestamp", v.CommitTimestamp})
+	object = append(object, jsonField{"metadata", value.Metadata}, jsonField{"commitTimestamp", value.CommitTimestamp})
 	if version == 1 {
-		o = append(o, jsonField{"expireTimestamp", v.ExpireTimestamp})
+		object = append(object, jsonField{"expireTimestamp", value.ExpireTimestamp})
 	}
-	if version >= 4 && v.TopicId != (wire.UUID{}) {
-		o = append(o, jsonField{"topicId", v.TopicId.String()})
+	if version >= 4 && value.TopicId != (wire.UUID{}) {
+		object = append(object, jsonField{"topicId", value.TopicId.String()})
 	}
-	return o
+	return object
 }
 
 // groupRecordJSON converts the metadata of a classic group. It returns nil for other records.
-func groupRecordJSON(key, value []byte) (jsonObject, error) {
-	k, v, version, err := groupRecord(key, value)
+func groupRecordJSON(rawKey, rawValue []byte) (jsonObject, error) {
+	k, v, version, err := groupRecord(rawKey, rawValue)
 	group, isGroup := k.(*wire.GroupMetadataKey)
 	if err != nil || !isGroup {
 		return nil, err
@@ -156,31 +156,33 @@ func groupRecordJSON(key, value []byte) (jsonObject, error) {
 }
 
 // groupValueJSON includes only the fields of the record's version.
-func groupValueJSON(v *wire.GroupMetadataValue, version int16) jsonObject {
-	members := make([]jsonObject, len(v.Members))
-	for i, m := range v.Members {
-		o := jsonObject{{"memberId", m.MemberId}}
+func groupValueJSON(value *wire.GroupMetadataValue, version int16) jsonObject {
+	members := make([]jsonObject, len(value.Members))
+	for i, member := range value.Members {
+		object := jsonObject{{"memberId", member.MemberId}}
 		if version >= 3 {
-			o = append(o, jsonField{"groupInstanceId", m.GroupInstanceId})
+			object = append(object, jsonField{"groupInstanceId", member.GroupInstanceId})
 		}
-		o = append(o, jsonField{"clientId", m.ClientId}, jsonField{"clientHost", m.ClientHost})
+		object = append(object, jsonField{"clientId", member.ClientId}, jsonField{"clientHost", member.ClientHost})
 		if version >= 1 {
-			o = append(o, jsonField{"rebalanceTimeout", m.RebalanceTimeout})
+			object = append(object, jsonField{"rebalanceTimeout", member.RebalanceTimeout})
 		}
-		members[i] = append(o, jsonField{"sessionTimeout", m.SessionTimeout},
-			jsonField{"subscription", m.Subscription}, jsonField{"assignment", m.Assignment})
+		members[i] = append(object, jsonField{"sessionTimeout", member.SessionTimeout},
+			jsonField{"subscription", member.Subscription}, jsonField{"assignment", member.Assignment})
 	}
 
-	o := jsonObject{{"protocolType", v.ProtocolType}, {"generation", v.Generation}, {"protocol", v.Protocol}, {"leader", v.Leader}}
-	if version >= 2 {
-		o = append(o, jsonField{"currentStateTimestamp", v.CurrentStateTimestamp})
+	object := jsonObject{
+		{"protocolType", value.ProtocolType}, {"generation", value.Generation}, {"protocol", value.Protocol}, {"leader", value.Leader},
 	}
-	return append(o, jsonField{"members", members})
+	if version >= 2 {
+		object = append(object, jsonField{"currentStateTimestamp", value.CurrentStateTimestamp})
+	}
+	return append(object, jsonField{"members", members})
 }
 
 // transactionRecordJSON converts a record of __transaction_state. It returns nil if the key is not that of a transaction.
-func transactionRecordJSON(key, value []byte) (jsonObject, error) {
-	k, err := wire.DecodeTransactionRecordKey(key)
+func transactionRecordJSON(rawKey, rawValue []byte) (jsonObject, error) {
+	key, err := wire.DecodeTransactionRecordKey(rawKey)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil, nil
 	}
@@ -188,55 +190,55 @@ func transactionRecordJSON(key, value []byte) (jsonObject, error) {
 		return nil, err
 	}
 
-	id, isTransaction := k.(*wire.TransactionLogKey)
+	txnKey, isTransaction := key.(*wire.TransactionLogKey)
 	if !isTransaction {
 		return nil, nil
 	}
 
-	keyJSON := jsonObject{{"transactionalId", id.TransactionalId}}
-	if value == nil {
-		return recordJSON(k.RecordType(), keyJSON, nil, 0), nil
+	keyJSON := jsonObject{{"transactionalId", txnKey.TransactionalId}}
+	if rawValue == nil {
+		return recordJSON(key.RecordType(), keyJSON, nil, 0), nil
 	}
 
-	v, version, err := wire.DecodeTransactionRecordValue(k.RecordType(), value)
+	value, version, err := wire.DecodeTransactionRecordValue(key.RecordType(), rawValue)
 	if err != nil {
 		return nil, err
 	}
-	return recordJSON(k.RecordType(), keyJSON, transactionValueJSON(v.(*wire.TransactionLogValue)), version), nil
+	return recordJSON(key.RecordType(), keyJSON, transactionValueJSON(value.(*wire.TransactionLogValue)), version), nil
 }
 
 // transactionValueJSON omits tagged fields that have their default value.
-func transactionValueJSON(v *wire.TransactionLogValue) jsonObject {
-	o := jsonObject{{"producerId", v.ProducerId}}
-	if v.PreviousProducerId != -1 {
-		o = append(o, jsonField{"previousProducerId", v.PreviousProducerId})
+func transactionValueJSON(value *wire.TransactionLogValue) jsonObject {
+	object := jsonObject{{"producerId", value.ProducerId}}
+	if value.PreviousProducerId != -1 {
+		object = append(object, jsonField{"previousProducerId", value.PreviousProducerId})
 	}
-	if v.NextProducerId != -1 {
-		o = append(o, jsonField{"nextProducerId", v.NextProducerId})
+	if value.NextProducerId != -1 {
+		object = append(object, jsonField{"nextProducerId", value.NextProducerId})
 	}
-	o = append(o, jsonField{"producerEpoch", v.ProducerEpoch})
-	if v.NextProducerEpoch != -1 {
-		o = append(o, jsonField{"nextProducerEpoch", v.NextProducerEpoch})
+	object = append(object, jsonField{"producerEpoch", value.ProducerEpoch})
+	if value.NextProducerEpoch != -1 {
+		object = append(object, jsonField{"nextProducerEpoch", value.NextProducerEpoch})
 	}
-	o = append(o, jsonField{"transactionTimeoutMs", v.TransactionTimeoutMs},
-		jsonField{"transactionStatus", java.TransactionStatus(v.TransactionStatus)})
+	object = append(object, jsonField{"transactionTimeoutMs", value.TransactionTimeoutMs},
+		jsonField{"transactionStatus", java.TransactionStatus(value.TransactionStatus)})
 
 	var partitions []jsonObject
-	for _, p := range v.TransactionPartitions {
+	for _, p := range value.TransactionPartitions {
 		partitions = append(partitions, jsonObject{{"topic", p.Topic}, {"partitionIds", p.PartitionIds}})
 	}
 	// A null array is printed as null, and an empty one as [].
 	var partitionsJSON any
-	if v.TransactionPartitions != nil {
+	if value.TransactionPartitions != nil {
 		partitionsJSON = append([]jsonObject{}, partitions...)
 	}
 
-	o = append(o, jsonField{"transactionPartitions", partitionsJSON},
-		jsonField{"transactionLastUpdateTimestampMs", v.TransactionLastUpdateTimestampMs},
-		jsonField{"transactionStartTimestampMs", v.TransactionStartTimestampMs})
+	object = append(object, jsonField{"transactionPartitions", partitionsJSON},
+		jsonField{"transactionLastUpdateTimestampMs", value.TransactionLastUpdateTimestampMs},
+		jsonField{"transactionStartTimestampMs", value.TransactionStartTimestampMs})
 
-	if v.ClientTransactionVersion != 0 {
-		o = append(o, jsonField{"clientTransactionVersion", v.ClientTransactionVersion})
+	if value.ClientTransactionVersion != 0 {
+		object = append(object, jsonField{"clientTransactionVersion", value.ClientTransactionVersion})
 	}
-	return o
+	return object
 }

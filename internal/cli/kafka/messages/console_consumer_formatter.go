@@ -59,11 +59,11 @@ type defaultFormatter struct {
 }
 
 func newDefaultFormatter(env *process.Env, props connection.Props) *defaultFormatter {
-	text := func(key, def string) string {
+	text := func(key, fallback string) string {
 		if v, ok := props[key]; ok {
 			return v
 		}
-		return def
+		return fallback
 	}
 
 	return &defaultFormatter{
@@ -80,35 +80,35 @@ func newDefaultFormatter(env *process.Env, props connection.Props) *defaultForma
 
 // write prints a record, stopping at the first part that cannot be deserialized. As with Kafka's formatter, the earlier
 // parts have already been printed.
-func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
+func (f *defaultFormatter) write(out io.Writer, record *kgo.Record) error {
 	parts := []struct {
 		wanted bool
 		text   func() (string, error)
 	}{
-		{f.timestamp, func() (string, error) { return timestampText(r), nil }},
-		{f.partition, func() (string, error) { return "Partition:" + strconv.Itoa(int(r.Partition)), nil }},
-		{f.offset, func() (string, error) { return "Offset:" + strconv.FormatInt(r.Offset, 10), nil }},
-		{f.delivery, func() (string, error) { return deliveryText(r), nil }},
+		{f.timestamp, func() (string, error) { return timestampText(record), nil }},
+		{f.partition, func() (string, error) { return "Partition:" + strconv.Itoa(int(record.Partition)), nil }},
+		{f.offset, func() (string, error) { return "Offset:" + strconv.FormatInt(record.Offset, 10), nil }},
+		{f.delivery, func() (string, error) { return deliveryText(record), nil }},
 		// Kafka's console consumers do not pass the leader epoch to their formatters.
 		{f.epoch, func() (string, error) { return "Epoch:NOT_PRESENT", nil }},
-		{f.headers, func() (string, error) { return f.headersText(r) }},
-		{f.key, func() (string, error) { return f.keyText(r) }},
-		{f.value, func() (string, error) { return f.valueText(r) }},
+		{f.headers, func() (string, error) { return f.headersText(record) }},
+		{f.key, func() (string, error) { return f.keyText(record) }},
+		{f.value, func() (string, error) { return f.valueText(record) }},
 	}
 
 	last := -1
-	for i, p := range parts {
-		if p.wanted {
+	for i, part := range parts {
+		if part.wanted {
 			last = i
 		}
 	}
 
-	for i, p := range parts {
-		if !p.wanted {
+	for i, part := range parts {
+		if !part.wanted {
 			continue
 		}
 
-		text, err := p.text()
+		text, err := part.text()
 		if err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 		if i == last {
 			end = f.lineSeparator
 		}
-		if _, err := io.WriteString(w, text+end); err != nil {
+		if _, err := io.WriteString(out, text+end); err != nil {
 			return nil // a write error surfaces when the output is flushed
 		}
 	}

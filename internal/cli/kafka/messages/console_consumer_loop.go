@@ -36,34 +36,34 @@ type consoleConsumer struct {
 // openConsoleConsumer creates the client, which starts to consume at once. The caller must call close.
 func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer, error) {
 	stopped := env.UntilStopped()
-	c := &consoleConsumer{env: env, plan: plan, opened: make(chan struct{}), positions: newPositions()}
+	consumer := &consoleConsumer{env: env, plan: plan, opened: make(chan struct{}), positions: newPositions()}
 	var err error
-	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
+	if consumer.conf, err = newConsumerConfig(env, plan.props); err != nil {
 		return nil, err
 	}
 	if n := len(plan.topic); n > math.MaxInt16 { // the limit of a string in Kafka's protocol
 		return nil, connection.FieldTooLong("The topic name", n)
 	}
 
-	opts, err := c.subscription()
+	opts, err := consumer.subscription()
 	if err != nil {
 		return nil, err
 	}
-	c.client, err = connection.New(env, "Consumer", plan.props, append(c.conf.opts, opts...)...)
+	consumer.client, err = connection.New(env, "Consumer", plan.props, append(consumer.conf.opts, opts...)...)
 	if err != nil {
 		return nil, &java.Exception{
 			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka consumer\n" + err.Error(), Cause: err,
 		}
 	}
-	close(c.opened)
+	close(consumer.opened)
 
 	var ctx context.Context
-	ctx, c.stop = context.WithCancel(stopped)
+	ctx, consumer.stop = context.WithCancel(stopped)
 	if plan.topic != "" && plan.partition == nil {
-		c.background.Add(1)
-		go c.runTopicWatch(ctx)
+		consumer.background.Add(1)
+		go consumer.runTopicWatch(ctx)
 	}
-	return c, nil
+	return consumer, nil
 }
 
 // runTopicWatch logs warnings while the topic does not exist. Its Metadata requests create the topic if the cluster
@@ -132,8 +132,8 @@ func (c *consoleConsumer) startPositions(
 		return offsets, nil
 	}
 
-	a := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}
-	listed, err := a.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
+	admin := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}
+	listed, err := admin.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
 	if err != nil {
 		// Leave the lookup to the client library, which performs it later.
 		return offsets, nil
@@ -163,24 +163,24 @@ func (c *consoleConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[
 
 // consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
 // and an error that affects the exit code.
-func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
+func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
 	limit := int64(-1)
-	if o.set.Has(o.maxMessages) {
-		n, err := o.set.Number(o.maxMessages)
+	if opts.set.Has(opts.maxMessages) {
+		n, err := opts.set.Number(opts.maxMessages)
 		if err != nil {
 			return 0, err
 		}
 		limit = n
 	}
 
-	committed := c.env.Now()
-	idleSince := committed
+	lastCommit := c.env.Now()
+	idleSince := lastCommit
 	for count := 0; ; {
 		if limit != -1 && int64(count) >= limit {
 			return count, nil
 		}
 
-		records, err := c.poll(committed.Add(c.conf.interval), idleSince.Add(c.plan.timeout))
+		records, err := c.poll(lastCommit.Add(c.conf.interval), idleSince.Add(c.plan.timeout))
 		if err != nil {
 			return count, c.loopError(err)
 		}
@@ -203,9 +203,9 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 			return count, nil
 		}
 
-		if now := c.env.Now(); c.commits() && now.Sub(committed) >= c.conf.interval {
+		if now := c.env.Now(); c.commits() && now.Sub(lastCommit) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
-			committed = now
+			lastCommit = now
 		}
 		// A poll blocks rebalances (see groupOptions), so that the positions include its records before partitions are revoked.
 		if c.plan.partition == nil {
@@ -258,26 +258,28 @@ func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, e
 
 // pollError returns the first error of a poll that should end a tool, converted to a Java exception, or nil if there is none.
 func pollError(fetches kgo.Fetches) error {
-	for _, e := range fetches.Errors() {
-		var k *kerr.Error
+	for _, fetchErr := range fetches.Errors() {
+		var kafkaErr *kerr.Error
 		var session *kgo.ErrGroupSession
 		var lost *kgo.ErrDataLoss
 		var rejected *java.Exception
 		switch {
 
-		case errors.As(e.Err, &rejected):
+		case errors.As(fetchErr.Err, &rejected):
 			return rejected
-		case errors.Is(e.Err, context.Canceled), errors.Is(e.Err, context.DeadlineExceeded), errors.As(e.Err, &lost):
+		case errors.Is(fetchErr.Err, context.Canceled), errors.Is(fetchErr.Err, context.DeadlineExceeded), errors.As(fetchErr.Err, &lost):
 		// The poll was interrupted, or the library has already moved past the lost records.
-		case errors.As(e.Err, &k):
-			if !k.Retriable && (!errors.As(e.Err, &session) || endsMembership(k)) {
-				return java.BrokerError(k.Code, nil)
+		case errors.As(fetchErr.Err, &kafkaErr):
+			if !kafkaErr.Retriable && (!errors.As(fetchErr.Err, &session) || endsMembership(kafkaErr)) {
+				return java.BrokerError(kafkaErr.Code, nil)
 			}
-		case errors.As(e.Err, &session):
+		case errors.As(fetchErr.Err, &session):
 		// The library rejoins the group.
 		default:
 			return &java.Exception{
-				Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf("%s-%d: %v", e.Topic, e.Partition, e.Err), Cause: e.Err,
+				Class: "org.apache.kafka.common.KafkaException",
+				Text:  fmt.Sprintf("%s-%d: %v", fetchErr.Topic, fetchErr.Partition, fetchErr.Err),
+				Cause: fetchErr.Err,
 			}
 		}
 	}

@@ -74,31 +74,31 @@ func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 		return err
 	}
 
-	s := o.set
-	if !s.Has(o.include) && s.Has(o.whitelist) {
+	set := o.set
+	if !set.Has(o.include) && set.Has(o.whitelist) {
 		o.include = o.whitelist
 	}
-	if err := joptsimple.RequireOneOf(s, o.topic, o.include); err != nil {
+	if err := joptsimple.RequireOneOf(set, o.topic, o.include); err != nil {
 		return err
 	}
 
 	switch {
-	case s.Has(o.partition) && !s.Has(o.topic):
+	case set.Has(o.partition) && !set.Has(o.topic):
 		return joptsimple.Usage("The topic is required when partition is specified.")
-	case s.Has(o.partition) && s.Has(o.fromBeginning) && s.Has(o.offset):
+	case set.Has(o.partition) && set.Has(o.fromBeginning) && set.Has(o.offset):
 		return joptsimple.Usage("Options from-beginning and offset cannot be specified together.")
-	case !s.Has(o.partition) && s.Has(o.offset):
+	case !set.Has(o.partition) && set.Has(o.offset):
 		return joptsimple.Usage("The partition is required when offset is specified.")
 	}
 
-	if err := joptsimple.RequireOptions(s, o.bootstrap); err != nil {
+	if err := joptsimple.RequireOptions(set, o.bootstrap); err != nil {
 		return err
 	}
 
 	switch {
-	case s.Has(o.consumerProperty) && s.Has(o.commandProperty):
+	case set.Has(o.consumerProperty) && set.Has(o.commandProperty):
 		return joptsimple.Usage("Options --consumer-property and --command-property cannot be specified together.")
-	case s.Has(o.oldConfig) && s.Has(o.conf):
+	case set.Has(o.oldConfig) && set.Has(o.conf):
 		return joptsimple.Usage("Options --consumer.config and --command-config cannot be specified together.")
 	}
 
@@ -184,12 +184,12 @@ func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 
 // applyResetPolicy sets auto.offset.reset according to --from-beginning, unless the properties already have a value.
 func (o *consumerOptions) resetPolicy(env *process.Env, props connection.Props) error {
-	policy, set := props["auto.offset.reset"]
+	policy, hasPolicy := props["auto.offset.reset"]
 	switch {
-	case set && o.set.Has(o.fromBeginning) && policy != "earliest":
+	case hasPolicy && o.set.Has(o.fromBeginning) && policy != "earliest":
 		env.Errln("Can't simultaneously specify --from-beginning and 'auto.offset.reset=" + policy + "', please remove one option")
 		return &process.ExitError{Code: 1}
-	case set:
+	case hasPolicy:
 	case o.set.Has(o.fromBeginning):
 		props["auto.offset.reset"] = "earliest"
 	default:

@@ -20,14 +20,14 @@ func RunConsoleProducer(env *process.Env, args []string) int {
 	return runConsoleProducer(env, newProducerOptions(), args)
 }
 
-func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int {
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+func runConsoleProducer(env *process.Env, opts *producerOptions, args []string) int {
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	p, err := openConsoleProducer(env, o)
-	var wrong *joptsimple.OptionError
-	if errors.As(err, &wrong) {
+	producer, err := openConsoleProducer(env, opts)
+	var optionErr *joptsimple.OptionError
+	if errors.As(err, &optionErr) {
 		env.Errln(err.Error())
 		return 1
 	}
@@ -36,7 +36,7 @@ func runConsoleProducer(env *process.Env, o *producerOptions, args []string) int
 		return 1
 	}
 
-	return p.run()
+	return producer.run()
 }
 
 // consoleProducer sends each line of stdin as a record.
@@ -52,17 +52,17 @@ type consoleProducer struct {
 	known      bool // the topic has been seen at least once
 }
 
-func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer, error) {
-	topic, err := o.set.Value(o.topic)
+func openConsoleProducer(env *process.Env, opts *producerOptions) (*consoleProducer, error) {
+	topic, err := opts.set.Value(opts.topic)
 	if err != nil {
 		return nil, err
 	}
-	reader, err := openLineReader(env, o, topic)
+	reader, err := openLineReader(env, opts, topic)
 	if err != nil {
 		return nil, err
 	}
 
-	props, err := o.props()
+	props, err := opts.props()
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 		}
 	}
 
-	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: o.set.Has(o.sync),
+	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: opts.set.Has(opts.sync),
 		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil
 }
 
@@ -87,8 +87,8 @@ type recordReader interface {
 }
 
 // openLineReader creates the reader that --line-reader selects: Kafka's, under either of its class names, or one of Confluent's.
-func openLineReader(env *process.Env, o *producerOptions, topic string) (recordReader, error) {
-	class, err := o.set.Value(o.lineReader)
+func openLineReader(env *process.Env, opts *producerOptions, topic string) (recordReader, error) {
+	class, err := opts.set.Value(opts.lineReader)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func openLineReader(env *process.Env, o *producerOptions, topic string) (recordR
 		return nil, &java.Exception{Class: "java.lang.ClassNotFoundException", Text: class}
 	}
 
-	props, err := o.readerProps()
+	props, err := opts.readerProps()
 	if err != nil {
 		return nil, err
 	}

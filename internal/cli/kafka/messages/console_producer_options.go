@@ -135,25 +135,25 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 		return err
 	}
 
-	s := o.set
-	if err := joptsimple.RequireOptions(s, o.topic); err != nil {
+	set := o.set
+	if err := joptsimple.RequireOptions(set, o.topic); err != nil {
 		return err
 	}
 	switch {
-	case s.Has(o.conf) && s.Has(o.oldConfig):
+	case set.Has(o.conf) && set.Has(o.oldConfig):
 		return joptsimple.Usage("Options --command-config and --producer.config cannot be specified together.")
-	case s.Has(o.commandProperty) && s.Has(o.producerProperty):
+	case set.Has(o.commandProperty) && set.Has(o.producerProperty):
 		return joptsimple.Usage("Options --command-property and --producer-property cannot be specified together.")
-	case s.Has(o.readerProperty) && s.Has(o.property):
+	case set.Has(o.readerProperty) && set.Has(o.property):
 		return joptsimple.Usage("Options --reader-property and --property cannot be specified together.")
 	}
 
 	o.replaceOld(env)
-	if !s.Has(o.bootstrap) && s.Has(o.brokerList) {
+	if !set.Has(o.bootstrap) && set.Has(o.brokerList) {
 		o.bootstrap = o.brokerList
 	}
 
-	bootstrap, err := s.Value(o.bootstrap)
+	bootstrap, err := set.Value(o.bootstrap)
 	if err != nil {
 		return err
 	}
@@ -163,22 +163,22 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 // replaceOld warns about deprecated options, and makes the fields of their replacements refer to them. The exception is
 // --max-partition-memory-bytes, which props handles.
 func (o *producerOptions) replaceOld(env *process.Env) {
-	s := o.set
-	if s.Has(o.producerProperty) {
+	set := o.set
+	if set.Has(o.producerProperty) {
 		env.Outln("Warning: --producer-property is deprecated and will be removed in a future version. Use --command-property instead.")
 		o.commandProperty = o.producerProperty
 	}
-	if s.Has(o.oldConfig) {
+	if set.Has(o.oldConfig) {
 		env.Outln("Warning: --producer.config is deprecated and will be removed in a future version. Use --command-config instead.")
 		o.conf = o.oldConfig
 	}
-	if s.Has(o.property) {
+	if set.Has(o.property) {
 		if !o.schemaTool {
 			env.Outln("Warning: --property is deprecated and will be removed in a future version. Use --reader-property instead.")
 		}
 		o.readerProperty = o.property
 	}
-	if s.Has(o.partitionMemory) {
+	if set.Has(o.partitionMemory) {
 		env.Outln("Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size instead.")
 	}
 }

@@ -25,14 +25,14 @@ type lineReader struct {
 }
 
 func newLineReader(topic string, props connection.Props) (*lineReader, error) {
-	text := func(key, def string) string {
+	text := func(key, fallback string) string {
 		if v, ok := props[key]; ok {
 			return v
 		}
-		return def
+		return fallback
 	}
 
-	r := &lineReader{
+	reader := &lineReader{
 		topic:              topic,
 		parseKey:           isTrue(props["parse.key"]),
 		parseHeaders:       isTrue(props["parse.headers"]),
@@ -44,37 +44,37 @@ func newLineReader(topic string, props connection.Props) (*lineReader, error) {
 
 	separator := text("headers.separator", ",")
 	var err error
-	if r.headersSeparator, err = regexp.Compile(separator); err != nil {
+	if reader.headersSeparator, err = regexp.Compile(separator); err != nil {
 		return nil, &java.Exception{Class: "java.util.regex.PatternSyntaxException", Text: err.Error()}
 	}
 	if marker, ok := props["null.marker"]; ok {
-		r.nullMarker = &marker
+		reader.nullMarker = &marker
 	}
-	return r, r.checkSeparators(separator)
+	return reader, reader.checkSeparators(separator)
 }
 
 func isTrue(s string) bool { return strings.EqualFold(strings.TrimSpace(s), "true") }
 
 // checkSeparators rejects settings that would make a line ambiguous. headers is the text of headers.separator.
 func (r *lineReader) checkSeparators(headers string) error {
-	equal := func(a, b string, x, y string) error {
-		if x == y {
-			return readerError(a + " and " + b + " may not be equal")
+	mustDiffer := func(name, otherName string, value, otherValue string) error {
+		if value == otherValue {
+			return readerError(name + " and " + otherName + " may not be equal")
 		}
 		return nil
 	}
 	err := cmp.Or(
-		equal("headers.delimiter", "headers.separator", r.headersDelimiter, headers),
-		equal("headers.delimiter", "headers.key.separator", r.headersDelimiter, r.headerKeySeparator),
-		equal("headers.separator", "headers.key.separator", headers, r.headerKeySeparator))
+		mustDiffer("headers.delimiter", "headers.separator", r.headersDelimiter, headers),
+		mustDiffer("headers.delimiter", "headers.key.separator", r.headersDelimiter, r.headerKeySeparator),
+		mustDiffer("headers.separator", "headers.key.separator", headers, r.headerKeySeparator))
 	if err != nil || r.nullMarker == nil {
 		return err
 	}
 	return cmp.Or(
-		equal("null.marker", "key.separator", *r.nullMarker, r.keySeparator),
-		equal("null.marker", "headers.separator", *r.nullMarker, headers),
-		equal("null.marker", "headers.delimiter", *r.nullMarker, r.headersDelimiter),
-		equal("null.marker", "headers.key.separator", *r.nullMarker, r.headerKeySeparator))
+		mustDiffer("null.marker", "key.separator", *r.nullMarker, r.keySeparator),
+		mustDiffer("null.marker", "headers.separator", *r.nullMarker, headers),
+		mustDiffer("null.marker", "headers.delimiter", *r.nullMarker, r.headersDelimiter),
+		mustDiffer("null.marker", "headers.key.separator", *r.nullMarker, r.headerKeySeparator))
 }
 
 func readerError(text string) error {

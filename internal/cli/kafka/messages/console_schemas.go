@@ -77,19 +77,19 @@ func newSchemaFormatter(env *process.Env, props connection.Props) (recordFormatt
 	if strings.HasPrefix(props["key.deserializer"], "io.confluent.kafka.serializers.") {
 		delete(props, "key.deserializer")
 	}
-	f := newDefaultFormatter(env, props)
+	formatter := newDefaultFormatter(env, props)
 
 	printIDs, idSeparator := isTrue(props["print.schema.ids"]), cmp.Or(props["schema.id.separator"], "\t")
-	f.withSchema = func(r *kgo.Record, key bool) (string, error) {
-		text, id := f.nullLiteral, f.nullLiteral
-		if data := schemaclient.DataOf(r, key); data.Bytes != nil {
+	formatter.withSchema = func(record *kgo.Record, isKey bool) (string, error) {
+		text, id := formatter.nullLiteral, formatter.nullLiteral
+		if data := schemaclient.DataOf(record, isKey); data.Bytes != nil {
 			framed, err := registry.Unframe(env.UntilStopped(), data)
 			var decoded []byte
 			if err == nil {
 				decoded, err = framed.Schema.Decode(framed.Payload, framed.Message)
 			}
 			if err != nil {
-				return "", deserializationError(r, key, err)
+				return "", deserializationError(record, isKey, err)
 			}
 			text, id = string(decoded), framed.ID.String()
 		}
@@ -99,20 +99,20 @@ func newSchemaFormatter(env *process.Env, props connection.Props) (recordFormatt
 		}
 		return text, nil
 	}
-	return f, nil
+	return formatter, nil
 }
 
-func deserializationError(r *kgo.Record, key bool, err error) error {
+func deserializationError(r *kgo.Record, isKey bool, err error) error {
 	hint := ""
-	if key && err == schemaclient.ErrNoSchemaID {
+	if isKey && err == schemaclient.ErrNoSchemaID {
 		hint = "; for string keys, add --key-deserializer org.apache.kafka.common.serialization.StringDeserializer"
 	}
 	return serializationError(fmt.Sprintf("Failed to deserialize the %s of %s-%d at offset %d: %v%s",
-		partName(key), r.Topic, r.Partition, r.Offset, connection.ExplainRegistryError(err), hint))
+		partName(isKey), r.Topic, r.Partition, r.Offset, connection.ExplainRegistryError(err), hint))
 }
 
-func partName(key bool) string {
-	if key {
+func partName(isKey bool) string {
+	if isKey {
 		return "key"
 	}
 	return "value"
@@ -128,7 +128,7 @@ type schemaReader struct {
 // serializer converts the text of a key or value. It may add a header to the record.
 type serializer func(r *kgo.Record, text []byte) ([]byte, error)
 
-func newSchemaReader(env *process.Env, t schema.Type, topic string, props connection.Props) (*schemaReader, error) {
+func newSchemaReader(env *process.Env, schemaType schema.Type, topic string, props connection.Props) (*schemaReader, error) {
 	lines, err := newLineReader(topic, props)
 	if err != nil {
 		return nil, err
@@ -138,44 +138,44 @@ func newSchemaReader(env *process.Env, t schema.Type, topic string, props connec
 		return nil, err
 	}
 
-	r := &schemaReader{lines: lines}
-	settings := serializerSettings{ctx: env.UntilGraceExpires(), registry: registry, props: props, t: t, topic: topic}
-	if r.value, err = settings.serializer(); err != nil || !lines.parseKey {
-		return r, err
+	reader := &schemaReader{lines: lines}
+	settings := serializerSettings{ctx: env.UntilGraceExpires(), registry: registry, props: props, t: schemaType, topic: topic}
+	if reader.value, err = settings.serializer(); err != nil || !lines.parseKey {
+		return reader, err
 	}
 
 	if class := props["key.serializer"]; class != "" && !strings.HasPrefix(class, "io.confluent.kafka.serializers.") {
-		r.key, err = plainSerializer(class)
-		return r, err
+		reader.key, err = plainSerializer(class)
+		return reader, err
 	}
 
 	settings.key = true
-	r.key, err = settings.serializer()
-	return r, err
+	reader.key, err = settings.serializer()
+	return reader, err
 }
 
 func (s *schemaReader) record(line string) (*kgo.Record, error) {
-	r, err := s.lines.record(line)
+	record, err := s.lines.record(line)
 	if err != nil {
 		return nil, err
 	}
 
-	failed := func(key bool, err error) error {
+	failed := func(isKey bool, err error) error {
 		return serializationError(fmt.Sprintf("Failed to serialize the %s on line number %d: %v",
-			partName(key), s.lines.line, connection.ExplainRegistryError(err)))
+			partName(isKey), s.lines.line, connection.ExplainRegistryError(err)))
 	}
 
-	if r.Key != nil {
-		if r.Key, err = s.key(r, r.Key); err != nil {
+	if record.Key != nil {
+		if record.Key, err = s.key(record, record.Key); err != nil {
 			return nil, failed(true, err)
 		}
 	}
-	if r.Value != nil {
-		if r.Value, err = s.value(r, r.Value); err != nil {
+	if record.Value != nil {
+		if record.Value, err = s.value(record, record.Value); err != nil {
 			return nil, failed(false, err)
 		}
 	}
-	return r, nil
+	return record, nil
 }
 
 // plainSerializer returns one of Kafka's serializers for keys that have no schema.
@@ -218,7 +218,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 		return nil, connection.ConfigError(err.Error())
 	}
 
-	d, parsed, err := s.definition()
+	def, parsed, err := s.definition()
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +234,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 
 	// The subject may depend on the schema's record name, so its latest version can be fetched only now.
 	if s.useLatest() {
-		if d, parsed, err = s.latest(subject); err != nil {
+		if def, parsed, err = s.latest(subject); err != nil {
 			return nil, err
 		}
 		if message, err = s.message(parsed); err != nil {
@@ -244,14 +244,14 @@ func (s serializerSettings) serializer() (serializer, error) {
 
 	inHeader := strings.HasSuffix(s.get("schema.id.serializer"), "HeaderSchemaIdSerializer")
 	var id []byte // the encoded schema ID; nil until the first valid record
-	return func(r *kgo.Record, text []byte) ([]byte, error) {
+	return func(record *kgo.Record, text []byte) ([]byte, error) {
 		payload, err := parsed.Encode(text, message)
 		if err != nil {
 			return nil, err
 		}
 
 		if id == nil {
-			registered, err := s.register(subject, d, parsed, inHeader)
+			registered, err := s.register(subject, def, parsed, inHeader)
 			if err != nil {
 				return nil, err
 			}
@@ -259,7 +259,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 		}
 
 		if inHeader {
-			r.Headers = append(r.Headers, kgo.RecordHeader{Key: schema.Header(s.key), Value: id})
+			record.Headers = append(record.Headers, kgo.RecordHeader{Key: schema.Header(s.key), Value: id})
 			return append([]byte{}, payload...), nil // an empty payload is not null
 		}
 		return slices.Concat(id, payload), nil
@@ -279,65 +279,65 @@ func (s serializerSettings) useLatest() bool {
 
 // definition returns the schema that the properties specify: by ID, as text, in a file or as the latest version, in this order of
 // precedence.
-func (s serializerSettings) definition() (d schemaclient.Definition, parsed *schema.Schema, err error) {
-	d = schemaclient.Definition{Type: s.t, Schema: s.get("schema")}
+func (s serializerSettings) definition() (def schemaclient.Definition, parsed *schema.Schema, err error) {
+	def = schemaclient.Definition{Type: s.t, Schema: s.get("schema")}
 	switch {
 	case s.get("schema.id") != "":
 		id, err := strconv.ParseInt(s.get("schema.id"), 10, 32)
 		if err != nil {
-			return d, nil, connection.ConfigError("Invalid value " + s.get("schema.id") + " for configuration " + s.name("schema.id"))
+			return def, nil, connection.ConfigError("Invalid value " + s.get("schema.id") + " for configuration " + s.name("schema.id"))
 		}
-		if d, err = s.registry.Definition(s.ctx, schema.ID{Number: int32(id)}, schema.TopicSubject(s.topic, s.key)); err != nil {
-			return d, nil, serializationError(fmt.Sprintf("Error retrieving schema for id %d: %v", id, connection.ExplainRegistryError(err)))
+		if def, err = s.registry.Definition(s.ctx, schema.ID{Number: int32(id)}, schema.TopicSubject(s.topic, s.key)); err != nil {
+			return def, nil, serializationError(fmt.Sprintf("Error retrieving schema for id %d: %v", id, connection.ExplainRegistryError(err)))
 		}
-		parsed, err = s.parse(d)
-		return d, parsed, err
-	case d.Schema != "":
+		parsed, err = s.parse(def)
+		return def, parsed, err
+	case def.Schema != "":
 	case s.get("schema.file") != "":
 		text, err := os.ReadFile(s.get("schema.file"))
 		if err != nil {
-			return d, nil, connection.ConfigError("Error reading schema: " + err.Error())
+			return def, nil, connection.ConfigError("Error reading schema: " + err.Error())
 		}
-		d.Schema = string(text)
+		def.Schema = string(text)
 	case s.useLatest():
 		return s.latest(schema.TopicSubject(s.topic, s.key))
 	default:
-		return d, nil, connection.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
+		return def, nil, connection.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
 			partName(s.key), s.name("schema"), s.name("schema.id"), s.name("schema.file")))
 	}
 
 	// A schema that is given as text or in a file takes its other parts from the properties.
-	for suffix, into := range map[string]any{"refs": &d.References, "metadata": &d.Metadata, "rule.set": &d.RuleSet} {
+	for suffix, into := range map[string]any{"refs": &def.References, "metadata": &def.Metadata, "rule.set": &def.RuleSet} {
 		if text := s.get(suffix); text != "" {
 			if err := json.Unmarshal([]byte(text), into); err != nil {
-				return d, nil, connection.ConfigError("Invalid value for configuration " + s.name(suffix) + ": " + err.Error())
+				return def, nil, connection.ConfigError("Invalid value for configuration " + s.name(suffix) + ": " + err.Error())
 			}
 		}
 	}
 
-	parsed, err = s.parse(d)
-	return d, parsed, err
+	parsed, err = s.parse(def)
+	return def, parsed, err
 }
 
 func (s serializerSettings) latest(subject string) (schemaclient.Definition, *schema.Schema, error) {
-	d, err := s.registry.Version(s.ctx, subject, schemaclient.Latest)
+	def, err := s.registry.Version(s.ctx, subject, schemaclient.Latest)
 	if err != nil {
-		return d, nil, serializationError(fmt.Sprintf("Error retrieving the latest version of %s: %v",
+		return def, nil, serializationError(fmt.Sprintf("Error retrieving the latest version of %s: %v",
 			subject, connection.ExplainRegistryError(err)))
 	}
-	parsed, err := s.parse(d)
-	return d, parsed, err
+	parsed, err := s.parse(def)
+	return def, parsed, err
 }
 
 // parse parses a schema, and rejects one that this tool cannot write.
-func (s serializerSettings) parse(d schemaclient.Definition) (*schema.Schema, error) {
-	parsed, err := s.registry.Parse(s.ctx, d)
+func (s serializerSettings) parse(def schemaclient.Definition) (*schema.Schema, error) {
+	parsed, err := s.registry.Parse(s.ctx, def)
 	switch {
 	case err != nil:
 		return nil, serializationError(fmt.Sprintf("Invalid %s schema: %v", partName(s.key), connection.ExplainRegistryError(err)))
 	case parsed.Type() != s.t:
 		return nil, serializationError(fmt.Sprintf("The %s schema has type %s, but this tool writes %s", partName(s.key), parsed.Type(), s.t))
-	case hasRules(d.RuleSet):
+	case hasRules(def.RuleSet):
 		// Writing the data anyway could, for example, store fields in clear text that a rule should encrypt.
 		return nil, serializationError(fmt.Sprintf("The %s schema has a rule set, which this tool cannot execute", partName(s.key)))
 	}
@@ -370,7 +370,7 @@ func (s serializerSettings) message(parsed *schema.Schema) ([]int, error) {
 }
 
 // register returns the ID of def under the subject, or its GUID if wantGUID is set. It registers the schema if that is enabled.
-func (s serializerSettings) register(subject string, d schemaclient.Definition, parsed *schema.Schema, guid bool,
+func (s serializerSettings) register(subject string, def schemaclient.Definition, parsed *schema.Schema, wantGUID bool,
 ) (id schema.ID, err error) {
 	ctx := s.ctx
 	// A registry takes normalization to mean that message indexes skip map entries.
@@ -378,25 +378,25 @@ func (s serializerSettings) register(subject string, d schemaclient.Definition, 
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
 
-	request := schemaclient.Definition{Type: d.Type, Schema: d.Schema, References: d.References, Metadata: d.Metadata, RuleSet: d.RuleSet}
+	request := schemaclient.Definition{Type: def.Type, Schema: def.Schema, References: def.References, Metadata: def.Metadata, RuleSet: def.RuleSet}
 	switch {
 	case s.useLatest(): // def came from the registry and has its ID
 	case s.autoRegister():
-		d, err = s.registry.Register(ctx, subject, request)
+		def, err = s.registry.Register(ctx, subject, request)
 	default:
-		d, err = s.registry.Lookup(ctx, subject, request)
+		def, err = s.registry.Lookup(ctx, subject, request)
 	}
 
 	switch {
 	case err != nil:
 		return id, fmt.Errorf("subject %s: %w", subject, err)
-	case hasRules(d.RuleSet):
+	case hasRules(def.RuleSet):
 		return id, fmt.Errorf("subject %s has a rule set, which this tool cannot execute", subject)
-	case !guid:
-		return schema.ID{Number: d.ID}, nil
+	case !wantGUID:
+		return schema.ID{Number: def.ID}, nil
 	}
 
-	b, err := hex.DecodeString(strings.ReplaceAll(d.GUID, "-", ""))
+	b, err := hex.DecodeString(strings.ReplaceAll(def.GUID, "-", ""))
 	if err != nil || len(b) != len(id.GUID) {
 		return id, fmt.Errorf("the registry returned no GUID; remove %s", s.name("schema.id.serializer"))
 	}

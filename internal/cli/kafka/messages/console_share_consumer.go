@@ -19,21 +19,21 @@ const shareConsumerLogger = "org.apache.kafka.tools.consumer.ConsoleShareConsume
 
 // RunConsoleShareConsumer runs kafka-console-share-consumer (KIP-932).
 func RunConsoleShareConsumer(env *process.Env, args []string) int {
-	o := newShareConsumerOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newShareConsumerOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	c, err := newConsoleShareConsumer(env, o)
-	var wrong *joptsimple.OptionError
+	consumer, err := newConsoleShareConsumer(env, opts)
+	var optionErr *joptsimple.OptionError
 	switch {
-	case errors.As(err, &wrong):
-		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	case errors.As(err, &optionErr):
+		return opts.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
 	case err != nil:
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	}
 
-	return c.run(o)
+	return consumer.run(opts)
 }
 
 // consoleShareConsumer holds the state of one invocation of kafka-console-share-consumer.
@@ -49,51 +49,51 @@ type consoleShareConsumer struct {
 	client        *connection.Client
 }
 
-func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consoleShareConsumer, error) {
-	c := &consoleShareConsumer{
-		env: env, outcome: kgo.AckAccept, rejectOnError: o.set.Has(o.rejectOnError), systest: o.set.Has(o.systestEvents),
+func newConsoleShareConsumer(env *process.Env, opts *shareConsumerOptions) (*consoleShareConsumer, error) {
+	consumer := &consoleShareConsumer{
+		env: env, outcome: kgo.AckAccept, rejectOnError: opts.set.Has(opts.rejectOnError), systest: opts.set.Has(opts.systestEvents),
 	}
 	switch {
-	case o.set.Has(o.reject):
-		c.outcome = kgo.AckReject
-	case o.set.Has(o.release):
-		c.outcome = kgo.AckRelease
+	case opts.set.Has(opts.reject):
+		consumer.outcome = kgo.AckReject
+	case opts.set.Has(opts.release):
+		consumer.outcome = kgo.AckRelease
 	}
 
 	var err error
-	if c.props, err = o.props(); err != nil {
+	if consumer.props, err = opts.props(); err != nil {
 		return nil, err
 	}
-	if c.formatter, err = o.read(env); err != nil {
+	if consumer.formatter, err = opts.read(env); err != nil {
 		return nil, err
 	}
-	if c.topic, err = o.set.Value(o.topic); err != nil {
+	if consumer.topic, err = opts.set.Value(opts.topic); err != nil {
 		return nil, err
 	}
 
-	if !o.set.Has(o.timeoutMs) {
-		return c, nil
+	if !opts.set.Has(opts.timeoutMs) {
+		return consumer, nil
 	}
-	ms, err := o.set.Number(o.timeoutMs)
+	ms, err := opts.set.Number(opts.timeoutMs)
 	if ms >= 0 {
-		c.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
+		consumer.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
 	}
-	return c, err
+	return consumer, err
 }
 
 // run prints records until a stop condition is reached, then prints the record count.
-func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
+func (c *consoleShareConsumer) run(opts *shareConsumerOptions) int {
 	c.env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	opts, err := shareOptions(c.props)
+	clientOpts, err := shareOptions(c.props)
 	if err == nil {
-		c.client, err = connection.New(c.env, "ShareConsumer", c.props, append(opts, kgo.ConsumeTopics(c.topic))...)
+		c.client, err = connection.New(c.env, "ShareConsumer", c.props, append(clientOpts, kgo.ConsumeTopics(c.topic))...)
 	}
 	if err != nil {
 		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, shareNotConstructed(err))
 		return 1
 	}
 
-	count, err := c.consume(o)
+	count, err := c.consume(opts)
 	_ = c.env.Flush()
 	c.client.Close() // sends the acknowledgements and releases the records that were not printed
 	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))
@@ -125,14 +125,14 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 		return nil, err
 	}
 
-	n := connection.Numbers{Props: props}
+	numbers := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ShareGroup(props["group.id"]),
-		kgo.ShareMaxRecords(int32(n.Int("max.poll.records", 500, 1))),
-		kgo.FetchMinBytes(int32(n.Int("fetch.min.bytes", 1, 0))),
-		kgo.FetchMaxBytes(int32(min(n.Int("fetch.max.bytes", 50<<20, 0), math.MaxInt32))),
-		kgo.FetchMaxWait(n.Millis("fetch.max.wait.ms", 500)),
-		kgo.MetadataMaxAge(max(n.Millis("metadata.max.age.ms", 300_000), time.Second)),
+		kgo.ShareMaxRecords(int32(numbers.Int("max.poll.records", 500, 1))),
+		kgo.FetchMinBytes(int32(numbers.Int("fetch.min.bytes", 1, 0))),
+		kgo.FetchMaxBytes(int32(min(numbers.Int("fetch.max.bytes", 50<<20, 0), math.MaxInt32))),
+		kgo.FetchMaxWait(numbers.Millis("fetch.max.wait.ms", 500)),
+		kgo.MetadataMaxAge(max(numbers.Millis("metadata.max.age.ms", 300_000), time.Second)),
 	}
 
 	if mode == "record_limit" {
@@ -141,18 +141,18 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 	if rack := props["client.rack"]; rack != "" {
 		opts = append(opts, kgo.Rack(rack))
 	}
-	if !n.Boolean("check.crcs", true) {
+	if !numbers.Boolean("check.crcs", true) {
 		opts = append(opts, kgo.DisableFetchCRCValidation())
 	}
-	return opts, n.Err
+	return opts, numbers.Err
 }
 
 // consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
 // and an error that affects the exit code. An error of a poll is only logged.
-func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
+func (c *consoleShareConsumer) consume(opts *shareConsumerOptions) (int64, error) {
 	limit := int64(-1)
-	if o.set.Has(o.maxMessages) {
-		n, err := o.set.Number(o.maxMessages)
+	if opts.set.Has(opts.maxMessages) {
+		n, err := opts.set.Number(opts.maxMessages)
 		if err != nil {
 			return 0, err
 		}

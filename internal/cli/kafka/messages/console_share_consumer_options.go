@@ -57,28 +57,28 @@ func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error
 		return err
 	}
 
-	s := o.set
-	if !s.Has(o.topic) {
+	set := o.set
+	if !set.Has(o.topic) {
 		return joptsimple.Usage("--topic is a required argument")
 	}
-	if err := joptsimple.RequireOptions(s, o.bootstrap); err != nil {
+	if err := joptsimple.RequireOptions(set, o.bootstrap); err != nil {
 		return err
 	}
 
 	switch {
-	case s.Has(o.reject) && s.Has(o.release):
+	case set.Has(o.reject) && set.Has(o.release):
 		return joptsimple.Usage("At most one of --reject and --release may be specified.")
-	case s.Has(o.consumerProperty) && s.Has(o.commandProperty):
+	case set.Has(o.consumerProperty) && set.Has(o.commandProperty):
 		return joptsimple.Usage("Options --consumer-property and --command-property cannot be specified together.")
-	case s.Has(o.consumerConfig) && s.Has(o.commandConfig):
+	case set.Has(o.consumerConfig) && set.Has(o.commandConfig):
 		return joptsimple.Usage("Options --consumer-config and --command-config cannot be specified together.")
 	}
 
-	if s.Has(o.consumerProperty) {
+	if set.Has(o.consumerProperty) {
 		env.Outln("Option --consumer-property is deprecated and will be removed in a future version. Use --command-property instead.")
 		o.commandProperty = o.consumerProperty
 	}
-	if s.Has(o.consumerConfig) {
+	if set.Has(o.consumerConfig) {
 		env.Outln("Option --consumer-config is deprecated and will be removed in a future version. Use --command-config instead.")
 		o.commandConfig = o.consumerConfig
 	}

@@ -27,52 +27,52 @@ type consumerConfig struct {
 
 // newConsumerConfig converts Java's consumer properties.
 func newConsumerConfig(env *process.Env, props connection.Props) (*consumerConfig, error) {
-	c := &consumerConfig{}
+	conf := &consumerConfig{}
 	isolation, err := props.OneOf("isolation.level", "read_uncommitted", "read_committed", "read_uncommitted")
 	if err != nil {
 		return nil, err
 	}
 	level := kgo.ReadUncommitted()
 	if isolation == "read_committed" {
-		level, c.isolation = kgo.ReadCommitted(), 1
+		level, conf.isolation = kgo.ReadCommitted(), 1
 	}
 
-	if c.reset, err = resetOffset(env, props["auto.offset.reset"]); err != nil {
+	if conf.reset, err = resetOffset(env, props["auto.offset.reset"]); err != nil {
 		return nil, err
 	}
 
-	n := connection.Numbers{Props: props}
-	c.autoCommit = n.Boolean("enable.auto.commit", true)
-	c.interval = n.Millis("auto.commit.interval.ms", 5000)
-	c.autoCreate = n.Boolean("allow.auto.create.topics", true)
-	minBytes, maxBytes := n.Int("fetch.min.bytes", 1, 0), n.Int("fetch.max.bytes", 50<<20, 0)
-	partitionBytes := n.Int("max.partition.fetch.bytes", 1<<20, 0)
-	c.pollRecords = int(n.Int("max.poll.records", 500, 1))
-	checkCRCs := n.Boolean("check.crcs", true)
-	maxWait, age := n.Millis("fetch.max.wait.ms", 500), n.Millis("metadata.max.age.ms", 300_000)
-	if n.Err != nil {
-		return nil, n.Err
+	numbers := connection.Numbers{Props: props}
+	conf.autoCommit = numbers.Boolean("enable.auto.commit", true)
+	conf.interval = numbers.Millis("auto.commit.interval.ms", 5000)
+	conf.autoCreate = numbers.Boolean("allow.auto.create.topics", true)
+	minBytes, maxBytes := numbers.Int("fetch.min.bytes", 1, 0), numbers.Int("fetch.max.bytes", 50<<20, 0)
+	partitionBytes := numbers.Int("max.partition.fetch.bytes", 1<<20, 0)
+	conf.pollRecords = int(numbers.Int("max.poll.records", 500, 1))
+	checkCRCs := numbers.Boolean("check.crcs", true)
+	maxWait, metadataAge := numbers.Millis("fetch.max.wait.ms", 500), numbers.Millis("metadata.max.age.ms", 300_000)
+	if numbers.Err != nil {
+		return nil, numbers.Err
 	}
 
-	c.opts = []kgo.Opt{
+	conf.opts = []kgo.Opt{
 		kgo.FetchIsolationLevel(level),
-		kgo.ConsumeResetOffset(c.reset),
+		kgo.ConsumeResetOffset(conf.reset),
 		kgo.FetchMinBytes(int32(minBytes)),
 		kgo.FetchMaxBytes(int32(min(maxBytes, math.MaxInt32))),
 		kgo.FetchMaxPartitionBytes(int32(min(partitionBytes, maxBytes, math.MaxInt32))),
 		kgo.FetchMaxWait(maxWait),
-		kgo.MetadataMaxAge(max(age, time.Second)),
+		kgo.MetadataMaxAge(max(metadataAge, time.Second)),
 	}
 	if rack := props["client.rack"]; rack != "" {
-		c.opts = append(c.opts, kgo.Rack(rack))
+		conf.opts = append(conf.opts, kgo.Rack(rack))
 	}
-	if c.autoCreate {
-		c.opts = append(c.opts, kgo.AllowAutoTopicCreation())
+	if conf.autoCreate {
+		conf.opts = append(conf.opts, kgo.AllowAutoTopicCreation())
 	}
 	if !checkCRCs {
-		c.opts = append(c.opts, kgo.DisableFetchCRCValidation())
+		conf.opts = append(conf.opts, kgo.DisableFetchCRCValidation())
 	}
-	return c, nil
+	return conf, nil
 }
 
 // resetOffset returns the start position for partitions that have no valid committed offset.
@@ -105,10 +105,10 @@ func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 		return nil, err
 	}
 
-	n := connection.Numbers{Props: props}
+	numbers := connection.Numbers{Props: props}
 	opts := []kgo.Opt{
 		kgo.ConsumerGroup(props["group.id"]),
-		kgo.RebalanceTimeout(n.Millis("max.poll.interval.ms", 300_000)),
+		kgo.RebalanceTimeout(numbers.Millis("max.poll.interval.ms", 300_000)),
 		kgo.DisableAutoCommit(),
 		kgo.BlockRebalanceOnPoll(),
 	}
@@ -116,19 +116,19 @@ func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 	if strings.EqualFold(protocol, "consumer") {
 		opts = append(opts, kgo.ServerSideBalancer(), kgo.Balancers(serverAssignor(props["group.remote.assignor"])))
 	} else {
-		balancers, err := balancers(props["partition.assignment.strategy"])
+		assignors, err := balancers(props["partition.assignment.strategy"])
 		if err != nil {
 			return nil, err
 		}
-		opts = append(opts, kgo.Balancers(balancers...),
-			kgo.SessionTimeout(n.Millis("session.timeout.ms", 45_000)),
-			kgo.HeartbeatInterval(n.Millis("heartbeat.interval.ms", 3000)))
+		opts = append(opts, kgo.Balancers(assignors...),
+			kgo.SessionTimeout(numbers.Millis("session.timeout.ms", 45_000)),
+			kgo.HeartbeatInterval(numbers.Millis("heartbeat.interval.ms", 3000)))
 	}
 
 	if id := props["group.instance.id"]; id != "" {
 		opts = append(opts, kgo.InstanceID(id))
 	}
-	return opts, n.Err
+	return opts, numbers.Err
 }
 
 // serverAssignor maps the name of a server-side assignor to the library's. Without a name the

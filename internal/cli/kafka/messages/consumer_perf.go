@@ -15,18 +15,18 @@ import (
 
 // RunConsumerPerf runs kafka-consumer-perf-test.
 func RunConsumerPerf(env *process.Env, args []string) int {
-	o := newConsumerPerfOptions(env)
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newConsumerPerfOptions(env)
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	if !o.set.Has(o.hideHeader) {
-		printConsumerPerfHeader(env, o.set.Has(o.details))
+	if !opts.set.Has(opts.hideHeader) {
+		printConsumerPerfHeader(env, opts.set.Has(opts.details))
 	}
 
-	c, err := openConsumerPerf(env, o)
+	perf, err := openConsumerPerf(env, opts)
 	if err == nil {
-		err = c.run()
+		err = perf.run()
 	}
 
 	var exit *process.ExitError
@@ -63,36 +63,36 @@ type consumerPerf struct {
 
 // openConsumerPerf creates the client before validating the rest of the command line. Kafka's tool does the same, so
 // both report the same error when there are several.
-func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, error) {
+func openConsumerPerf(env *process.Env, opts *consumerPerfOptions) (*consumerPerf, error) {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	props, err := o.props()
+	props, err := opts.props()
 	if err != nil {
 		return nil, err
 	}
 
-	c := &consumerPerf{
+	perf := &consumerPerf{
 		env: env, clientID: connection.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
-		printMetrics: o.set.Has(o.printMetrics),
+		printMetrics: opts.set.Has(opts.printMetrics),
 	}
-	c.metrics = newClientMetrics("consumer", props["client.id"])
+	perf.metrics = newClientMetrics("consumer", props["client.id"])
 
-	opts, err := c.options(o, props)
+	clientOpts, err := perf.options(opts, props)
 	if err != nil {
 		return nil, err
 	}
-	if c.client, err = connection.New(env, "Consumer", props, opts...); err != nil {
+	if perf.client, err = connection.New(env, "Consumer", props, clientOpts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
 
-	if c.consumerPerfPlan, err = o.plan(); err != nil {
-		c.client.Close()
+	if perf.consumerPerfPlan, err = opts.plan(); err != nil {
+		perf.client.Close()
 		return nil, err
 	}
-	return c, nil
+	return perf, nil
 }
 
 // clientOptions sets c.conf and returns the options for the client.
-func (c *consumerPerf) options(o *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
+func (c *consumerPerf) options(opts *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
 	var err error
 	if c.conf, err = newConsumerConfig(c.env, props); err != nil {
 		return nil, err
@@ -101,13 +101,13 @@ func (c *consumerPerf) options(o *consumerPerfOptions, props connection.Props) (
 	if err != nil {
 		return nil, err
 	}
-	topics, err := o.topics()
+	topics, err := opts.topics()
 	if err != nil {
 		return nil, err
 	}
 
-	opts := append(append(c.conf.opts, group...), topics...)
-	return append(opts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.assigned),
+	clientOpts := append(append(c.conf.opts, group...), topics...)
+	return append(clientOpts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.assigned),
 		kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost)), nil
 }
 
@@ -176,7 +176,7 @@ const perfPoll = 100 * time.Millisecond
 // consume polls until it has enough records or times out waiting for more.
 func (c *consumerPerf) consume(report *consumerPerfReport) error {
 	now := c.env.Now()
-	idleSince, committed := now, now
+	idleSince, lastCommit := now, now
 
 	for report.records < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
 		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
@@ -193,9 +193,9 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 			return err
 		}
 
-		if c.conf.autoCommit && now.Sub(committed) >= c.conf.interval {
+		if c.conf.autoCommit && now.Sub(lastCommit) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
-			committed = now
+			lastCommit = now
 		}
 		c.client.AllowRebalance()
 	}
@@ -204,18 +204,18 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 
 // count adds the records of a poll and reports whether there were any.
 func (c *consumerPerf) count(fetches kgo.Fetches, report *consumerPerfReport, now time.Time) bool {
-	any := false
+	found := false
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		if len(p.Records) == 0 {
 			return
 		}
-		any = true
+		found = true
 		for _, r := range p.Records {
 			report.record(len(r.Key)+len(r.Value), now)
 		}
 		c.positions.advance(p.Records[len(p.Records)-1])
 	})
-	return any
+	return found
 }
 
 // close commits the positions if auto-commit is enabled, and closes the client.

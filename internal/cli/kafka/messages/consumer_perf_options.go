@@ -151,19 +151,19 @@ type consumerPerfPlan struct {
 }
 
 func (o *consumerPerfOptions) plan() (*consumerPerfPlan, error) {
-	p := &consumerPerfPlan{details: o.set.Has(o.details)}
+	plan := &consumerPerfPlan{details: o.set.Has(o.details)}
 
 	var err error
-	if p.numRecords, err = o.set.Number(o.records); err != nil {
+	if plan.numRecords, err = o.set.Number(o.records); err != nil {
 		return nil, err
 	}
-	if p.timeoutMs, err = o.set.Number(o.timeout); err != nil {
+	if plan.timeoutMs, err = o.set.Number(o.timeout); err != nil {
 		return nil, err
 	}
-	if p.intervalMs, err = o.set.Number(o.intervalMs); err != nil {
+	if plan.intervalMs, err = o.set.Number(o.intervalMs); err != nil {
 		return nil, err
 	}
-	if p.intervalMs <= 0 {
+	if plan.intervalMs <= 0 {
 		return nil, java.IllegalArgument("Reporting interval must be greater than 0.")
 	}
 
@@ -171,6 +171,6 @@ func (o *consumerPerfOptions) plan() (*consumerPerfPlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.dates, err = java.ParseDateFormat(pattern)
-	return p, err
+	plan.dates, err = java.ParseDateFormat(pattern)
+	return plan, err
 }

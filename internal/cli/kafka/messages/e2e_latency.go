@@ -24,31 +24,31 @@ import (
 // RunE2ELatency runs kafka-e2e-latency, which measures how long single records take from
 // producer to consumer.
 func RunE2ELatency(env *process.Env, args []string) int {
-	o := newE2EOptions()
+	opts := newE2EOptions()
 	args, err := namedArgs(env, args)
 	if err != nil {
 		return argparse.ArgsExitCode(env, err)
 	}
-	if o.set, err = o.parser.Parse(args); err != nil {
-		return o.parser.Stop(env, err)
+	if opts.set, err = opts.parser.Parse(args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	plan, err := o.plan(env, args)
+	plan, err := opts.plan(env, args)
 	switch err.(type) {
 	case nil:
 	case *joptsimple.UsageError, *process.ExitError:
-		return o.parser.Stop(env, err)
+		return opts.parser.Stop(env, err)
 	default:
 		return env.FailCaused(err)
 	}
 
-	t, err := openE2E(env, plan)
+	tool, err := openE2E(env, plan)
 	if err != nil {
 		return env.FailCaused(err)
 	}
-	defer t.Close()
+	defer tool.Close()
 
-	if err := t.run(); err != nil {
+	if err := tool.run(); err != nil {
 		if env.Stopped() != nil {
 			return process.ExitCode(env.Stopped())
 		}
@@ -69,35 +69,35 @@ type e2eTool struct {
 // openE2E creates the clients. Unlike Kafka's tool, it does not set the consumer's fetch.max.wait.ms to 0. A waiting
 // fetch completes as soon as a record arrives, so the latency is the same without busy polling.
 func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
-	t := &e2eTool{e2ePlan: plan, env: env, random: java.NewRandom(0)}
+	tool := &e2eTool{e2ePlan: plan, env: env, random: java.NewRandom(0)}
 	plan.props["bootstrap.servers"] = plan.bootstrap
 
-	read := connection.Props{}.Merge(plan.props)
-	read["group.id"] = "test-group-" + strconv.FormatInt(env.Now().UnixMilli(), 10)
-	read["auto.offset.reset"] = "latest"
-	read.OrDefault("client.id", "consumer-"+read["group.id"]+"-1")
-	conf, err := newConsumerConfig(env, read)
+	consumerProps := connection.Props{}.Merge(plan.props)
+	consumerProps["group.id"] = "test-group-" + strconv.FormatInt(env.Now().UnixMilli(), 10)
+	consumerProps["auto.offset.reset"] = "latest"
+	consumerProps.OrDefault("client.id", "consumer-"+consumerProps["group.id"]+"-1")
+	consumerConf, err := newConsumerConfig(env, consumerProps)
 	if err != nil {
 		return nil, err
 	}
-	if t.consumer, err = connection.New(env, "Consumer", read, conf.opts...); err != nil {
+	if tool.consumer, err = connection.New(env, "Consumer", consumerProps, consumerConf.opts...); err != nil {
 		return nil, java.NotConstructed("consumer", err)
 	}
 
-	write := connection.Props{}.Merge(plan.props)
-	write["linger.ms"], write["acks"] = "0", plan.acks
-	write["max.block.ms"] = strconv.FormatInt(math.MaxInt64, 10)
-	write.OrDefault("client.id", "producer-1")
-	sending, err := newProducerConfig(write)
+	producerProps := connection.Props{}.Merge(plan.props)
+	producerProps["linger.ms"], producerProps["acks"] = "0", plan.acks
+	producerProps["max.block.ms"] = strconv.FormatInt(math.MaxInt64, 10)
+	producerProps.OrDefault("client.id", "producer-1")
+	producerConf, err := newProducerConfig(producerProps)
 	if err == nil {
-		if t.producer, err = connection.New(env, "Producer", write, sending.opts...); err != nil {
+		if tool.producer, err = connection.New(env, "Producer", producerProps, producerConf.opts...); err != nil {
 			err = java.NotConstructed("producer", err)
 		}
 	}
 	if err != nil {
-		t.consumer.Close()
+		tool.consumer.Close()
 	}
-	return t, err
+	return tool, err
 }
 
 func (t *e2eTool) Close() {
@@ -148,26 +148,26 @@ func milliseconds(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1
 // start creates the topic if it does not exist, and moves the consumer to the end of its
 // partitions.
 func (t *e2eTool) start() error {
-	a := &adminclient.Client{Client: t.consumer, Timeout: adminclient.DefaultAPITimeout}
-	partitions, err := partitionsOf(a, t.topic)
+	admin := &adminclient.Client{Client: t.consumer, Timeout: adminclient.DefaultAPITimeout}
+	partitions, err := partitionsOf(admin, t.topic)
 	if err != nil {
 		return err
 	}
 
 	if len(partitions) == 0 {
-		if err := t.createTopic(a); err != nil {
+		if err := t.createTopic(admin); err != nil {
 			return err
 		}
 		waiter := &topicWaiter{Client: t.consumer}
 		if err := waiter.wait(t.env.UntilStopped(), t.topic); err != nil {
 			return err
 		}
-		if partitions, err = partitionsOf(a, t.topic); err != nil {
+		if partitions, err = partitionsOf(admin, t.topic); err != nil {
 			return err
 		}
 	}
 
-	ends, err := a.ListOffsets(partitions, adminclient.LatestOffset)
+	ends, err := admin.ListOffsets(partitions, adminclient.LatestOffset)
 	if err != nil {
 		return err
 	}
@@ -184,8 +184,8 @@ func (t *e2eTool) start() error {
 }
 
 // partitionsOf returns the partitions of a topic, or none if the topic does not exist.
-func partitionsOf(a *adminclient.Client, topic string) ([]clusterinfo.TopicPartition, error) {
-	resp, err := a.Metadata("listTopics", nil) // nil requests all topics
+func partitionsOf(admin *adminclient.Client, topic string) ([]clusterinfo.TopicPartition, error) {
+	resp, err := admin.Metadata("listTopics", nil) // nil requests all topics
 	if err != nil {
 		return nil, err
 	}
@@ -202,11 +202,11 @@ func partitionsOf(a *adminclient.Client, topic string) ([]clusterinfo.TopicParti
 	return partitions, nil
 }
 
-func (t *e2eTool) createTopic(a *adminclient.Client) error {
+func (t *e2eTool) createTopic(admin *adminclient.Client) error {
 	t.env.Outf("Topic \"%s\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n", t.topic)
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = t.topic, 1, 1
-	if err := a.CreateTopic(topic); err != nil {
+	if err := admin.CreateTopic(topic); err != nil {
 		t.env.Outf("Creation of topic %s failed\n", t.topic)
 		failed := java.ExecutionFailed(err)
 		return &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(failed), Cause: failed}
@@ -253,23 +253,23 @@ func (t *e2eTool) poll() (kgo.Fetches, error) {
 
 // checkReceived verifies that read, which must not be empty, consists of the record that was sent.
 func checkReceived(sent *kgo.Record, read []*kgo.Record) error {
-	r := read[0]
+	received := read[0]
 	switch {
-	case !bytes.Equal(sent.Value, r.Value):
-		return java.RuntimeException(fmt.Sprintf("The message value read [%s] did not match the message value sent [%s]", r.Value,
+	case !bytes.Equal(sent.Value, received.Value):
+		return java.RuntimeException(fmt.Sprintf("The message value read [%s] did not match the message value sent [%s]", received.Value,
 			sent.Value))
-	case r.Key == nil:
+	case received.Key == nil:
 		return java.RuntimeException("Expected message key but received null")
-	case !bytes.Equal(sent.Key, r.Key):
-		return java.RuntimeException(fmt.Sprintf("The message key read [%s] did not match the message key sent [%s]", r.Key, sent.Key))
-	case len(r.Headers) == 0 && len(sent.Headers) > 0:
+	case !bytes.Equal(sent.Key, received.Key):
+		return java.RuntimeException(fmt.Sprintf("The message key read [%s] did not match the message key sent [%s]", received.Key, sent.Key))
+	case len(received.Headers) == 0 && len(sent.Headers) > 0:
 		return java.RuntimeException("Expected message headers but received none")
-	case len(r.Headers) != len(sent.Headers):
+	case len(received.Headers) != len(sent.Headers):
 		return java.RuntimeException("Header count mismatch between sent and received messages")
 	}
 
 	for i, h := range sent.Headers {
-		if got := r.Headers[i]; got.Key != h.Key || !bytes.Equal(got.Value, h.Value) {
+		if got := received.Headers[i]; got.Key != h.Key || !bytes.Equal(got.Value, h.Value) {
 			return java.RuntimeException(fmt.Sprintf("The message header read [%s:%v] did not match the message header sent [%s:%v]",
 				got.Key, got.Value, h.Key, h.Value))
 		}
@@ -285,6 +285,6 @@ func (t *e2eTool) printResults(total time.Duration, latencies []time.Duration) {
 	t.env.Outf("Avg latency: %s ms\n", java.Fixed(milliseconds(total)/float64(t.records), 4))
 
 	slices.Sort(latencies)
-	at := func(share float64) int64 { return latencies[int(float64(len(latencies))*share)].Milliseconds() }
-	t.env.Outf("Percentiles: 50th = %d, 99th = %d, 99.9th = %d\n", at(0.5), at(0.99), at(0.999))
+	percentile := func(fraction float64) int64 { return latencies[int(float64(len(latencies))*fraction)].Milliseconds() }
+	t.env.Outf("Percentiles: 50th = %d, 99th = %d, 99.9th = %d\n", percentile(0.5), percentile(0.99), percentile(0.999))
 }

@@ -88,40 +88,40 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 		return nil, err
 	}
 
-	p := &e2ePlan{}
-	if err := o.readTexts(p); err != nil {
+	plan := &e2ePlan{}
+	if err := o.readTexts(plan); err != nil {
 		return nil, err
 	}
-	if p.acks != "1" && p.acks != "all" {
+	if plan.acks != "1" && plan.acks != "all" {
 		return nil, joptsimple.Usage("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. " +
 			"Please use '1' or 'all'.")
 	}
 
-	for _, n := range []struct {
+	for _, number := range []struct {
 		opt    *joptsimple.Option
 		value  *int64
 		lowest int64
 		must   string
 	}{
-		{o.records, &p.records, 1, "a positive integer."},
-		{o.recordSize, &p.recordSize, 0, "a non-negative integer."},
-		{o.keySize, &p.keySize, 0, "a non-negative integer."},
-		{o.headerKeySize, &p.headerKeySize, 0, "a non-negative integer."},
-		{o.headerSize, &p.headerSize, -1, "a non-negative integer or -1 for null header value."},
-		{o.headers, &p.headers, 0, "a non-negative integer."},
+		{o.records, &plan.records, 1, "a positive integer."},
+		{o.recordSize, &plan.recordSize, 0, "a non-negative integer."},
+		{o.keySize, &plan.keySize, 0, "a non-negative integer."},
+		{o.headerKeySize, &plan.headerKeySize, 0, "a non-negative integer."},
+		{o.headerSize, &plan.headerSize, -1, "a non-negative integer or -1 for null header value."},
+		{o.headers, &plan.headers, 0, "a non-negative integer."},
 	} {
 		var err error
-		if *n.value, err = o.set.Number(n.opt); err != nil {
+		if *number.value, err = o.set.Number(number.opt); err != nil {
 			return nil, err
 		}
-		if *n.value < n.lowest {
-			return nil, joptsimple.Usage("Value for --%s must be %s", n.opt.Name, n.must)
+		if *number.value < number.lowest {
+			return nil, joptsimple.Usage("Value for --%s must be %s", number.opt.Name, number.must)
 		}
 	}
 
 	var err error
-	p.props, err = connection.LoadPropsOption(o.set, o.config)
-	return p, err
+	plan.props, err = connection.LoadPropsOption(o.set, o.config)
+	return plan, err
 }
 
 func (o *e2eOptions) readTexts(p *e2ePlan) error {

@@ -28,22 +28,22 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 		return nil, err
 	}
 
-	n := connection.Numbers{Props: props}
-	linger := n.Millis("linger.ms", 5)
-	requestTimeout := n.Millis("request.timeout.ms", 30_000)
-	deliveryTimeout := n.Millis("delivery.timeout.ms", 120_000)
-	metadataAge := n.Millis("metadata.max.age.ms", 300_000)
-	transactionTimeout := n.Millis("transaction.timeout.ms", 60_000)
-	c := &producerConfig{maxBlock: n.Millis("max.block.ms", 60_000)}
-	retries := n.Int("retries", math.MaxInt32, 0)
-	memory := n.Number("buffer.memory", 32<<20)
-	batchSize := n.Int("batch.size", 16<<10, 0)
-	c.maxRequest = n.Int("max.request.size", 1<<20, 0)
-	inFlight := n.Int("max.in.flight.requests.per.connection", 5, 1)
-	ignoreKeys := n.Boolean("partitioner.ignore.keys", false)
-	idempotent := n.Boolean("enable.idempotence", true)
-	if n.Err != nil {
-		return nil, n.Err
+	numbers := connection.Numbers{Props: props}
+	linger := numbers.Millis("linger.ms", 5)
+	requestTimeout := numbers.Millis("request.timeout.ms", 30_000)
+	deliveryTimeout := numbers.Millis("delivery.timeout.ms", 120_000)
+	metadataAge := numbers.Millis("metadata.max.age.ms", 300_000)
+	transactionTimeout := numbers.Millis("transaction.timeout.ms", 60_000)
+	conf := &producerConfig{maxBlock: numbers.Millis("max.block.ms", 60_000)}
+	retries := numbers.Int("retries", math.MaxInt32, 0)
+	memory := numbers.Number("buffer.memory", 32<<20)
+	batchSize := numbers.Int("batch.size", 16<<10, 0)
+	conf.maxRequest = numbers.Int("max.request.size", 1<<20, 0)
+	inFlight := numbers.Int("max.in.flight.requests.per.connection", 5, 1)
+	ignoreKeys := numbers.Boolean("partitioner.ignore.keys", false)
+	idempotent := numbers.Boolean("enable.idempotence", true)
+	if numbers.Err != nil {
+		return nil, numbers.Err
 	}
 
 	// Like Java's default partitioner, this one moves records without a key to another partition after batch.size bytes.
@@ -57,7 +57,7 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 			"loaded. Remove the property, or use org.apache.kafka.clients.producer.RoundRobinPartitioner.")
 	}
 
-	c.opts = []kgo.Opt{
+	conf.opts = []kgo.Opt{
 		kgo.ProducerBatchCompression(codec),
 		kgo.ProducerLinger(linger),
 		kgo.RecordRetries(int(retries)),
@@ -73,28 +73,28 @@ func newProducerConfig(props connection.Props) (*producerConfig, error) {
 		// In Java, batch.size only determines when a batch is full. A larger record gets a batch
 		// of its own, up to max.request.size. The library accepts 512 B to 1 GiB; checkRecordSize
 		// handles all sizes.
-		kgo.ProducerBatchMaxBytes(int32(min(max(c.maxRequest, 512), 1<<30))),
-		kgo.BrokerMaxWriteBytes(int32(min(max(c.maxRequest, 100<<20), 1<<30))),
+		kgo.ProducerBatchMaxBytes(int32(min(max(conf.maxRequest, 512), 1<<30))),
+		kgo.BrokerMaxWriteBytes(int32(min(max(conf.maxRequest, 100<<20), 1<<30))),
 		kgo.RecordPartitioner(partitioner),
 		kgo.AllowAutoTopicCreation(),
 	}
 
 	switch acks {
 	case "0":
-		c.opts = append(c.opts, kgo.RequiredAcks(kgo.NoAck()))
+		conf.opts = append(conf.opts, kgo.RequiredAcks(kgo.NoAck()))
 		idempotent = false
 	case "1":
-		c.opts = append(c.opts, kgo.RequiredAcks(kgo.LeaderAck()))
+		conf.opts = append(conf.opts, kgo.RequiredAcks(kgo.LeaderAck()))
 		idempotent = false
 	default:
-		c.opts = append(c.opts, kgo.RequiredAcks(kgo.AllISRAcks()))
+		conf.opts = append(conf.opts, kgo.RequiredAcks(kgo.AllISRAcks()))
 	}
 
 	// As in Java, idempotence requires retries.
 	if !idempotent || retries == 0 {
-		c.opts = append(c.opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(int(max(inFlight, 1))))
+		conf.opts = append(conf.opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(int(max(inFlight, 1))))
 	}
-	return c, nil
+	return conf, nil
 }
 
 func producerCodec(props connection.Props) (kgo.CompressionCodec, error) {

@@ -37,17 +37,17 @@ func runPlan(env *process.Env, plan *producerPerfPlan) error {
 	}
 	defer client.Close()
 
-	run := &producerPerf{env: env, producerPerfPlan: plan, client: client, maxBlock: conf.maxBlock, maxRequestBytes: conf.maxRequest}
-	if err := run.send(); err != nil {
+	perf := &producerPerf{env: env, producerPerfPlan: plan, client: client, maxBlock: conf.maxBlock, maxRequestBytes: conf.maxRequest}
+	if err := perf.send(); err != nil {
 		return err
 	}
 	if err := client.Flush(env.UntilGraceExpires()); err != nil {
 		return err
 	}
 
-	run.stats.printTotal()
-	if run.steadyStats != nil {
-		run.steadyStats.printTotal()
+	perf.stats.printTotal()
+	if perf.steadyStats != nil {
+		perf.steadyStats.printTotal()
 	}
 	if plan.printMetrics {
 		metrics.print(env)

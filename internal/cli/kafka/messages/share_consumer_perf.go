@@ -18,19 +18,19 @@ import (
 
 // RunShareConsumerPerf runs kafka-share-consumer-perf-test.
 func RunShareConsumerPerf(env *process.Env, args []string) int {
-	o := newSharePerfOptions()
-	if err := o.parse(env, args); err != nil {
-		return o.parser.Stop(env, err)
+	opts := newSharePerfOptions()
+	if err := opts.parse(env, args); err != nil {
+		return opts.parser.Stop(env, err)
 	}
 
-	if !o.set.Has(o.hideHeader) {
+	if !opts.set.Has(opts.hideHeader) {
 		env.Outln("start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms")
 	}
 
-	s, err := openSharePerf(env, o)
+	perf, err := openSharePerf(env, opts)
 	if err == nil {
-		defer s.close()
-		err = s.run()
+		defer perf.close()
+		err = perf.run()
 	}
 
 	var exit *process.ExitError
@@ -63,41 +63,41 @@ type sharePerfConsumer struct {
 	records, bytes int64
 }
 
-func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
+func openSharePerf(env *process.Env, opts *sharePerfOptions) (*sharePerf, error) {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	s := &sharePerf{env: env, eachStats: o.set.Has(o.consumerStats), printMetrics: o.set.Has(o.printMetrics)}
-	threads, err := o.set.Number(o.threads)
+	perf := &sharePerf{env: env, eachStats: opts.set.Has(opts.consumerStats), printMetrics: opts.set.Has(opts.printMetrics)}
+	threads, err := opts.set.Number(opts.threads)
 	if err != nil {
 		return nil, err
 	}
-	props, err := o.props()
+	props, err := opts.props()
 	if err != nil {
 		return nil, err
 	}
-	topic, err := o.set.Value(o.topic)
+	topic, err := opts.set.Value(opts.topic)
 	if err != nil {
 		return nil, err
 	}
 
 	for i := range int(threads) {
-		own := maps.Clone(props)
+		consumerProps := maps.Clone(props)
 		if threads > 1 {
-			own["client.id"] += "-" + strconv.Itoa(i+1)
+			consumerProps["client.id"] += "-" + strconv.Itoa(i+1)
 		}
-		if err = s.add(own, topic); err != nil {
+		if err = perf.add(consumerProps, topic); err != nil {
 			break
 		}
 	}
 
 	// The remaining options are parsed after the clients have been created, as in openConsumerPerf.
 	if err == nil {
-		s.consumerPerfPlan, err = o.plan()
+		perf.consumerPerfPlan, err = opts.plan()
 	}
 	if err != nil {
-		s.close()
+		perf.close()
 		return nil, err
 	}
-	return s, nil
+	return perf, nil
 }
 
 // addConsumer creates a consumer with its own client.
@@ -174,7 +174,7 @@ func (s *sharePerf) totals(start, end time.Time, bytes, records int64) string {
 // consume polls until the consumers together have enough records, or it times out waiting for more.
 func (c *sharePerfConsumer) consume() error {
 	now := c.env.Now()
-	idleSince, reported := now, now
+	idleSince, lastReport := now, now
 	var lastRecords, lastBytes int64
 
 	for c.sharePerf.records.Load() < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
@@ -201,14 +201,14 @@ func (c *sharePerfConsumer) consume() error {
 		c.client.MarkAcks(kgo.AckAccept) // without records, it applies to all unacknowledged ones
 		c.sharePerf.records.Add(int64(fetches.NumRecords()))
 
-		if now.Sub(reported).Milliseconds() < c.intervalMs {
+		if now.Sub(lastReport).Milliseconds() < c.intervalMs {
 			continue
 		}
 		if c.details {
-			c.env.Outf("%s for share consumer %d\n", c.window(reported, now, lastBytes, lastRecords), c.number)
+			c.env.Outf("%s for share consumer %d\n", c.window(lastReport, now, lastBytes, lastRecords), c.number)
 			_ = c.env.Flush()
 		}
-		reported, lastRecords, lastBytes = now, c.records, c.bytes
+		lastReport, lastRecords, lastBytes = now, c.records, c.bytes
 	}
 	return nil
 }

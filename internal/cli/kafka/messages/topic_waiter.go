@@ -44,9 +44,9 @@ func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	w.correlation++
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = w.create
-	rt := kmsg.NewMetadataRequestTopic()
-	rt.Topic = kmsg.StringPtr(topic)
-	req.Topics = append(req.Topics, rt)
+	reqTopic := kmsg.NewMetadataRequestTopic()
+	reqTopic.Topic = kmsg.StringPtr(topic)
+	req.Topics = append(req.Topics, reqTopic)
 
 	resp, err := w.Request(ctx, req)
 	if err != nil {
@@ -64,13 +64,13 @@ func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	w.Env.Log("WARN", fmt.Sprintf("%s The metadata response from the cluster reported a recoverable issue with correlation id %d : {%s=%s}",
 		w.Name, w.correlation, topic, code.Name()), "org.apache.kafka.clients.NetworkClient")
 	err = java.BrokerError(int16(code), nil)
-	switch e := err.(*java.Exception); code {
+	switch exception := err.(*java.Exception); code {
 	case wire.InvalidTopicException:
 		w.Env.Log("ERROR", fmt.Sprintf("%s Metadata response reported invalid topics [%s]", w.Name, topic), "org.apache.kafka.clients.Metadata")
-		e.Text = "Invalid topics: [" + topic + "]"
+		exception.Text = "Invalid topics: [" + topic + "]"
 	case wire.TopicAuthorizationFailed:
 		w.Env.Log("ERROR", fmt.Sprintf("%s Topic authorization failed for topics [%s]", w.Name, topic), "org.apache.kafka.clients.Metadata")
-		e.Text = "Not authorized to access topics: [" + strings.TrimSpace(topic) + "]"
+		exception.Text = "Not authorized to access topics: [" + strings.TrimSpace(topic) + "]"
 	}
 	return err
 }

@@ -35,9 +35,9 @@ type verifiableConsumer struct {
 
 func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	c := &verifiableConsumer{verifiableConsumerPlan: plan, env: env, events: &eventWriter{env: env}, positions: newPositions()}
+	consumer := &verifiableConsumer{verifiableConsumerPlan: plan, env: env, events: &eventWriter{env: env}, positions: newPositions()}
 	var err error
-	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
+	if consumer.conf, err = newConsumerConfig(env, plan.props); err != nil {
 		return err
 	}
 	group, err := groupOptions(plan.props)
@@ -46,14 +46,14 @@ func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error
 	}
 
 	// Creating the client joins the group, so this event must be printed first to precede partitions_assigned.
-	c.events.write("startup_complete", nil)
-	opts := append(append(c.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
-		kgo.OnPartitionsAssigned(c.assigned), kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
-	if c.client, err = connection.New(env, "Consumer", plan.props, opts...); err != nil {
+	consumer.events.write("startup_complete", nil)
+	opts := append(append(consumer.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
+		kgo.OnPartitionsAssigned(consumer.assigned), kgo.OnPartitionsRevoked(consumer.revoked), kgo.OnPartitionsLost(consumer.lost))
+	if consumer.client, err = connection.New(env, "Consumer", plan.props, opts...); err != nil {
 		return java.NotConstructed("consumer", err)
 	}
 
-	return c.run()
+	return consumer.run()
 }
 
 // run consumes until it has enough records, a signal arrives or an error occurs. As in Kafka's
@@ -93,7 +93,7 @@ func (c *verifiableConsumer) close() {
 }
 
 func (c *verifiableConsumer) consume() error {
-	committed := c.env.Now()
+	lastCommit := c.env.Now()
 	for c.maxMessages < 0 || c.consumed < c.maxMessages {
 		stopped := c.env.UntilStopped()
 		ctx, cancel := context.WithTimeout(stopped, perfPoll)
@@ -111,9 +111,9 @@ func (c *verifiableConsumer) consume() error {
 			return err
 		}
 
-		if now := c.env.Now(); c.autocommit && now.Sub(committed) >= c.conf.interval {
+		if now := c.env.Now(); c.autocommit && now.Sub(lastCommit) >= c.conf.interval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
-			committed = now
+			lastCommit = now
 		}
 		c.client.AllowRebalance()
 	}
@@ -132,8 +132,8 @@ type recordsEvent struct {
 func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 	summaries := []recordsEvent{} // not nil, which would be printed as null
 	offsets := map[string]map[int32]kgo.EpochOffset{}
-	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		records := p.Records
+	fetches.EachPartition(func(partition kgo.FetchTopicPartition) {
+		records := partition.Records
 		if c.maxMessages >= 0 {
 			records = records[:min(int64(len(records)), c.maxMessages-c.consumed)]
 		}
@@ -142,13 +142,13 @@ func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 		}
 
 		last := records[len(records)-1]
-		tp := clusterinfo.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		tp := clusterinfo.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}
 		summaries = append(summaries, recordsEvent{tp, len(records), records[0].Offset, last.Offset})
 
-		if offsets[p.Topic] == nil {
-			offsets[p.Topic] = map[int32]kgo.EpochOffset{}
+		if offsets[partition.Topic] == nil {
+			offsets[partition.Topic] = map[int32]kgo.EpochOffset{}
 		}
-		offsets[p.Topic][p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: last.Offset + 1}
+		offsets[partition.Topic][partition.Partition] = kgo.EpochOffset{Epoch: -1, Offset: last.Offset + 1}
 		c.positions.advance(last)
 
 		if c.verbose {
@@ -197,8 +197,8 @@ func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset
 		failed = commitFailure(resp, err)
 	})
 
-	var e *java.Exception
-	if errors.As(failed, &e) && e.Class == java.ErrorsPackage+"FencedInstanceIdException" {
+	var exception *java.Exception
+	if errors.As(failed, &exception) && exception.Class == java.ErrorsPackage+"FencedInstanceIdException" {
 		return failed
 	}
 

@@ -39,7 +39,7 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 	if err != nil {
 		return err
 	}
-	p := &verifiableProducer{
+	producer := &verifiableProducer{
 		verifiableProducerPlan: plan, env: env, events: &eventWriter{env: env}, maxBlock: conf.maxBlock,
 		maxRequest: conf.maxRequest, start: env.Now(),
 	}
@@ -50,23 +50,23 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 		// this tool sets to other values.
 		opts = append(opts, kgo.RecordDeliveryTimeout(0))
 	}
-	if p.client, err = connection.New(env, "Producer", plan.props, opts...); err != nil {
+	if producer.client, err = connection.New(env, "Producer", plan.props, opts...); err != nil {
 		return java.NotConstructed("producer", err)
 	}
 
 	// The final events are printed even if a signal has ended the run.
-	err = p.run()
-	_ = p.client.Flush(env.UntilGraceExpires()) // only fails if the context ends
-	p.client.Close()
-	p.events.write("shutdown_complete", nil)
+	err = producer.run()
+	_ = producer.client.Flush(env.UntilGraceExpires()) // only fails if the context ends
+	producer.client.Close()
+	producer.events.write("shutdown_complete", nil)
 
-	seconds := float64(env.Now().UnixMilli()-p.start.UnixMilli()) / 1000
-	p.events.write("tool_data", struct {
+	seconds := float64(env.Now().UnixMilli()-producer.start.UnixMilli()) / 1000
+	producer.events.write("tool_data", struct {
 		Sent             int64      `json:"sent"`
 		Acked            int64      `json:"acked"`
 		TargetThroughput int64      `json:"target_throughput"`
 		AvgThroughput    jsonDouble `json:"avg_throughput"`
-	}{p.sent, p.acked.Load(), p.perSecond, jsonDouble(float64(p.acked.Load()) / seconds)})
+	}{producer.sent, producer.acked.Load(), producer.perSecond, jsonDouble(float64(producer.acked.Load()) / seconds)})
 	return err
 }
 

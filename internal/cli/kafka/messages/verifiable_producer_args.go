@@ -96,17 +96,17 @@ func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) 
 
 // configFile reads the file given with the deprecated or the current option. deprecated is nil if the tool has no such option. An
 // unreadable file is reported as a command-line error.
-func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, old, now *argparse.Argument) (connection.Props, error) {
-	path := given.Value(now)
-	if old == nil {
-		old = &argparse.Argument{}
+func configFile(parser *argparse.Parser, env *process.Env, given *argparse.Result, deprecated, current *argparse.Argument) (connection.Props, error) {
+	path := given.Value(current)
+	if deprecated == nil {
+		deprecated = &argparse.Argument{}
 	}
-	if given.Has(old) && given.Has(now) {
-		return nil, p.UsageError("Options " + old.String() + " and --command-config are mutually exclusive.")
+	if given.Has(deprecated) && given.Has(current) {
+		return nil, parser.UsageError("Options " + deprecated.String() + " and --command-config are mutually exclusive.")
 	}
-	if given.Has(old) {
-		env.Outln("Option " + old.String() + " has been deprecated and will be removed in a future version. Use --command-config instead.")
-		path = given.Value(old)
+	if given.Has(deprecated) {
+		env.Outln("Option " + deprecated.String() + " has been deprecated and will be removed in a future version. Use --command-config instead.")
+		path = given.Value(deprecated)
 	}
 
 	if path == "" {
@@ -114,7 +114,7 @@ func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, ol
 	}
 	props, err := connection.LoadProps(path)
 	if err != nil {
-		return nil, p.UsageError(err.Error())
+		return nil, parser.UsageError(err.Error())
 	}
 	return props, nil
 }

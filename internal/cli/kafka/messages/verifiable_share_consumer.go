@@ -49,7 +49,7 @@ type recordPosition struct {
 
 func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	c := &verifiableShareConsumer{
+	consumer := &verifiableShareConsumer{
 		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
 		rejected: map[clusterinfo.TopicPartition]error{},
 	}
@@ -58,22 +58,22 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 	if err != nil {
 		return shareNotConstructed(err)
 	}
-	a, err := adminclient.New(env, maps.Clone(plan.props), plan.props["bootstrap.servers"])
+	admin, err := adminclient.New(env, maps.Clone(plan.props), plan.props["bootstrap.servers"])
 	if err != nil {
 		return err
 	}
-	defer a.Close()
+	defer admin.Close()
 
-	c.events.write("startup_complete", nil)
-	if err = c.setReset(a); err == nil {
+	consumer.events.write("startup_complete", nil)
+	if err = consumer.setReset(admin); err == nil {
 		// Creating the client joins the group, so its offset reset strategy must already be set.
-		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(c.onAcknowledged))
-		if c.client, err = connection.New(env, "ShareConsumer", plan.props, opts...); err != nil {
+		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(consumer.onAcknowledged))
+		if consumer.client, err = connection.New(env, "ShareConsumer", plan.props, opts...); err != nil {
 			return shareNotConstructed(err)
 		}
-		err = c.consume()
+		err = consumer.consume()
 	}
-	return c.end(err)
+	return consumer.end(err)
 }
 
 // end closes the client. As in Kafka's tool, an error is logged but the exit code is 0.
@@ -105,7 +105,7 @@ func (c *verifiableShareConsumer) end(err error) error {
 }
 
 // setResetStrategy configures the group's offset reset strategy, if one was given.
-func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
+func (c *verifiableShareConsumer) setReset(admin *adminclient.Client) error {
 	if c.reset == "" {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (c *verifiableShareConsumer) setReset(a *adminclient.Client) error {
 	resource.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 		{Name: "share.auto.offset.reset", Op: kmsg.IncrementalAlterConfigOpSet, Value: &c.reset},
 	}
-	if err := a.AlterConfigs(resource); err != nil {
+	if err := admin.AlterConfigs(resource); err != nil {
 		return err
 	}
 
@@ -189,23 +189,23 @@ func (n *ackCounts) add(status kgo.AckStatus) {
 func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	offsets, counts := map[clusterinfo.TopicPartition][]int64{}, map[clusterinfo.TopicPartition]*ackCounts{}
 
-	for _, r := range records {
-		p := clusterinfo.TopicPartition{Topic: r.Topic, Partition: r.Partition}
+	for _, record := range records {
+		tp := clusterinfo.TopicPartition{Topic: record.Topic, Partition: record.Partition}
 		if c.verbose {
-			c.events.write("record_data", recordEvent(r))
+			c.events.write("record_data", recordEvent(record))
 		}
 
-		if counts[p] == nil {
-			counts[p] = &ackCounts{}
+		if counts[tp] == nil {
+			counts[tp] = &ackCounts{}
 		}
 
-		status := c.outcome(recordPosition{p, r.Offset})
-		c.client.MarkAcks(status, r)
-		offsets[p] = append(offsets[p], r.Offset)
+		status := c.outcome(recordPosition{tp, record.Offset})
+		c.client.MarkAcks(status, record)
+		offsets[tp] = append(offsets[tp], record.Offset)
 		if status == kgo.AckRenew {
-			c.renewed = append(c.renewed, r)
+			c.renewed = append(c.renewed, record)
 		}
-		counts[p].add(status)
+		counts[tp].add(status)
 	}
 
 	c.events.write("records_consumed", struct {
@@ -268,43 +268,43 @@ func (c *verifiableShareConsumer) results(
 		Types      *ackCounts    `json:"ackTypeCounts,omitempty"`
 	}
 
-	for p, err := range rejected {
+	for tp, err := range rejected {
 		if known, ok := java.AsBrokerError(err); ok {
 			err = known
 		}
-		if taken := offsets[p]; len(taken) > 0 {
+		if acked := offsets[tp]; len(acked) > 0 {
 			c.events.write("offsets_acknowledged", event{
-				Count: len(taken), Partitions: sharedEvents(map[clusterinfo.TopicPartition][]int64{p: taken}), Error: err.Error(),
+				Count: len(acked), Partitions: sharedEvents(map[clusterinfo.TopicPartition][]int64{tp: acked}), Error: err.Error(),
 			})
-			delete(offsets, p)
+			delete(offsets, tp)
 		}
 	}
 	if len(offsets) == 0 {
 		return
 	}
 
-	e := event{Partitions: sharedEvents(offsets), Success: true}
+	accepted := event{Partitions: sharedEvents(offsets), Success: true}
 	if len(c.pattern) > 0 {
-		e.Types = &ackCounts{}
+		accepted.Types = &ackCounts{}
 	}
-	for p, taken := range offsets {
-		e.Count += len(taken)
-		if n := counts[p]; e.Types != nil {
-			e.Types.Accept += n.Accept
-			e.Types.Reject += n.Reject
-			e.Types.Renew += n.Renew
-			e.Types.Release += n.Release
+	for tp, acked := range offsets {
+		accepted.Count += len(acked)
+		if n := counts[tp]; accepted.Types != nil {
+			accepted.Types.Accept += n.Accept
+			accepted.Types.Reject += n.Reject
+			accepted.Types.Renew += n.Renew
+			accepted.Types.Release += n.Release
 		}
 	}
 
-	c.events.write("offsets_acknowledged", e)
-	c.acknowledged += int64(e.Count)
+	c.events.write("offsets_acknowledged", accepted)
+	c.acknowledged += int64(accepted.Count)
 }
 
 func sharedEvents(offsets map[clusterinfo.TopicPartition][]int64) []sharedEvent {
 	events := make([]sharedEvent, 0, len(offsets))
-	for p, of := range offsets {
-		events = append(events, sharedEvent{p, len(of), of})
+	for tp, list := range offsets {
+		events = append(events, sharedEvent{tp, len(list), list})
 	}
 
 	slices.SortFunc(events, func(a, b sharedEvent) int {
