@@ -16,7 +16,7 @@ import (
 )
 
 // partitionOffsets maps partitions to offsets.
-type positions = map[clusterinfo.TopicPartition]int64
+type partitionOffsets = map[clusterinfo.TopicPartition]int64
 
 // resetOffsets moves the input topics to the requested position and the intermediate topics to their end.
 func (t *applicationReset) resetOffsets() error {
@@ -36,8 +36,8 @@ func (t *applicationReset) resetOffsets() error {
 		t.Env.Outln("Seek-to-end for intermediate topics [" + strings.Join(intermediate, ", ") + "]")
 	}
 
-	// The second label lacks the space in Kafka's tool too.
-	input, intermediate = t.skipMissing(input, "input", "Topic: "), t.skipMissing(intermediate, "intermediate", "Topic:")
+	input = t.skipMissing(input, "input", "Topic: ")
+	intermediate = t.skipMissing(intermediate, "intermediate", "Topic:") // Kafka's tool also omits the space
 	if len(input)+len(intermediate) == 0 {
 		return nil
 	}
@@ -51,7 +51,8 @@ func (t *applicationReset) resetOffsets() error {
 	}
 
 	// A topic that is given as both input and intermediate topic is treated as an input topic.
-	ends, err := t.intermediateOffsets(slices.DeleteFunc(intermediate, func(topic string) bool { return slices.Contains(input, topic) }))
+	intermediate = slices.DeleteFunc(intermediate, func(topic string) bool { return slices.Contains(input, topic) })
+	ends, err := t.intermediateOffsets(intermediate)
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (t *applicationReset) resetOffsets() error {
 }
 
 // commit commits the offsets. If the group has members, it reports the rejection as Java's consumer does.
-func (t *applicationReset) commit(offsets positions) error {
+func (t *applicationReset) commit(offsets partitionOffsets) error {
 	err := commitOffsets(t.Client, t.group, offsets)
 	if !java.HasCode(err, wire.UnknownMemberId) {
 		return err
@@ -112,7 +113,7 @@ func (t *applicationReset) partitionsOf(topics []string) ([]clusterinfo.TopicPar
 }
 
 // intermediateOffsets prints a line for each partition of the topics and returns their end offsets.
-func (t *applicationReset) intermediateOffsets(topics []string) (positions, error) {
+func (t *applicationReset) intermediateOffsets(topics []string) (partitionOffsets, error) {
 	partitions, err := t.partitionsOf(topics)
 	if err != nil || len(partitions) == 0 {
 		return nil, err
@@ -126,10 +127,10 @@ func (t *applicationReset) intermediateOffsets(topics []string) (positions, erro
 }
 
 // inputOffsets prints and returns the new offsets of the input topics. Without an error, the map is not nil.
-func (t *applicationReset) inputOffsets(topics []string) (positions, error) {
+func (t *applicationReset) inputOffsets(topics []string) (partitionOffsets, error) {
 	partitions, err := t.partitionsOf(topics)
 	if err != nil || len(partitions) == 0 {
-		return positions{}, err
+		return partitionOffsets{}, err
 	}
 
 	t.Env.Outln("Following input topics offsets will be reset to (for consumer group " + t.group + ")")
@@ -145,7 +146,7 @@ func (t *applicationReset) inputOffsets(topics []string) (positions, error) {
 }
 
 // newOffsets computes the offsets that the options select. The default is --to-earliest.
-func (t *applicationReset) newOffsets(partitions []clusterinfo.TopicPartition) (positions, error) {
+func (t *applicationReset) newOffsets(partitions []clusterinfo.TopicPartition) (partitionOffsets, error) {
 	switch {
 	case t.set.Has(t.toOffset):
 		offset, err := t.set.Number(t.toOffset)
@@ -170,7 +171,7 @@ func (t *applicationReset) newOffsets(partitions []clusterinfo.TopicPartition) (
 }
 
 // offsetsAt returns the offsets for a timestamp as a consumer with the configured isolation.level sees them.
-func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, timestamp int64) (positions, error) {
+func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, timestamp int64) (partitionOffsets, error) {
 	var isolation int8
 	if strings.EqualFold(t.props["isolation.level"], "read_committed") {
 		isolation = 1
@@ -181,7 +182,7 @@ func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, ti
 		return nil, err
 	}
 
-	offsets := positions{}
+	offsets := partitionOffsets{}
 	for _, tp := range partitions {
 		if err := listed[tp].Err; err != nil {
 			return nil, err
@@ -193,7 +194,9 @@ func (t *applicationReset) offsetsAt(partitions []clusterinfo.TopicPartition, ti
 
 // clamp limits the requested offsets to the range of the log. Like Kafka's tool, it also reports an offset that is
 // exactly at either end.
-func (t *applicationReset) clamp(partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition) int64) (positions, error) {
+func (t *applicationReset) clamp(
+	partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition) int64,
+) (partitionOffsets, error) {
 	starts, err := t.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
 		return nil, err
@@ -218,7 +221,7 @@ func (t *applicationReset) clamp(partitions []clusterinfo.TopicPartition, want f
 }
 
 // shifted shifts the committed offsets. A partition without one starts from the position given by auto.offset.reset.
-func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (positions, error) {
+func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (partitionOffsets, error) {
 	by, err := t.set.Number(t.shiftBy)
 	if err != nil {
 		return nil, err
@@ -228,7 +231,10 @@ func (t *applicationReset) shifted(partitions []clusterinfo.TopicPartition) (pos
 		return nil, err
 	}
 
-	uncommitted := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool { _, ok := commits[tp]; return ok })
+	uncommitted := slices.DeleteFunc(slices.Clone(partitions), func(tp clusterinfo.TopicPartition) bool {
+		_, ok := commits[tp]
+		return ok
+	})
 	fallback := int64(adminclient.LatestOffset)
 	switch policy := t.props["auto.offset.reset"]; {
 	case policy == "earliest":
@@ -268,7 +274,7 @@ func (t *applicationReset) targetTime() (time.Time, error) {
 }
 
 // atTimestamp returns the first offset with this or a later timestamp, or the end of the log if there is none.
-func (t *applicationReset) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (positions, error) {
+func (t *applicationReset) atTimestamp(partitions []clusterinfo.TopicPartition, at time.Time) (partitionOffsets, error) {
 	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0)) // negative timestamps have special meanings in ListOffsets
 	if err != nil {
 		return nil, err
@@ -286,7 +292,7 @@ func (t *applicationReset) atTimestamp(partitions []clusterinfo.TopicPartition, 
 }
 
 // planned returns the offsets from --from-file, which must list exactly the partitions of the input topics.
-func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (positions, error) {
+func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (partitionOffsets, error) {
 	path, err := t.set.Value(t.fromFile)
 	if err != nil {
 		return nil, err
@@ -316,12 +322,12 @@ func (t *applicationReset) planned(partitions []clusterinfo.TopicPartition) (pos
 }
 
 // parseApplicationPlan parses lines of the form "topic,partition,offset".
-func parseApplicationPlan(text string) (positions, error) {
+func parseApplicationPlan(text string) (partitionOffsets, error) {
 	if text == "" {
 		return nil, &java.Exception{Class: parseException, Text: "Error parsing reset plan CSV file. It is empty,"}
 	}
 
-	plan := positions{}
+	plan := partitionOffsets{}
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
 		fields := strings.Split(line, ",")
 		if len(fields) != 3 {

@@ -120,12 +120,12 @@ func deleteCommits(
 	var first error
 	for _, rt := range resp.Topics {
 		for _, rp := range rt.Partitions {
-			err := java.BrokerError(rp.ErrorCode, nil)
-			outcome[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = nil
-			if err != nil {
-				outcome[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = java.ExecutionFailed(err)
+			tp := clusterinfo.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}
+			outcome[tp] = nil // listed as successful
+			if err := java.BrokerError(rp.ErrorCode, nil); err != nil {
+				outcome[tp] = java.ExecutionFailed(err)
+				first = cmp.Or(first, err)
 			}
-			first = cmp.Or(first, err)
 		}
 	}
 	return first

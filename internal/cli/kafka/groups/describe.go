@@ -63,10 +63,10 @@ func (d *descriptions) add(g *describedGroup, err error) {
 // ConsumerGroupDescribe first, because only that API covers groups that use the new protocol, and falls back to
 // DescribeGroups for the rest.
 func describeConsumerGroups(admin *adminclient.Client, groups []string) ([]*describedGroup, error) {
-	results := descriptions{map[string]*describedGroup{}, map[string]error{}}
+	results := descriptions{found: map[string]*describedGroup{}, failed: map[string]error{}}
 	// ConsumerGroupDescribe reports a classic group as not found. If the brokers lack that API, all groups remain.
 	classic := groups
-	switch err := describeNewGroups(admin, groups, &results); {
+	switch err := describeWithConsumerProtocol(admin, groups, &results); {
 	case err == nil:
 		classic = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !java.HasCode(results.failed[g], wire.GroupIdNotFound) })
 	case !adminclient.IsUnsupported(err):
@@ -74,7 +74,7 @@ func describeConsumerGroups(admin *adminclient.Client, groups []string) ([]*desc
 	}
 
 	if len(classic) > 0 {
-		classicResults := descriptions{map[string]*describedGroup{}, map[string]error{}}
+		classicResults := descriptions{found: map[string]*describedGroup{}, failed: map[string]error{}}
 		if err := describeClassicGroups(admin, classic, &classicResults); err != nil {
 			return nil, err
 		}
@@ -85,7 +85,9 @@ func describeConsumerGroups(admin *adminclient.Client, groups []string) ([]*desc
 				results.found[g] = classicResults.found[g]
 			case !java.HasCode(err, wire.GroupIdNotFound) || results.failed[g] == nil:
 				results.failed[g] = err
-			} // otherwise keep the first error, as Kafka does: "not a consumer group" rather than "not a classic group"
+			default:
+				// Keep the first error, as Kafka does: "not a consumer group" rather than "not a classic group".
+			}
 		}
 	}
 
@@ -102,12 +104,14 @@ func describeConsumerGroups(admin *adminclient.Client, groups []string) ([]*desc
 }
 
 func missingFromResponse(group string) error {
-	return &java.Exception{Class: java.ErrorsPackage + "UnknownServerException", Text: "The coordinator's response does not include " +
-		"group " + group}
+	return &java.Exception{
+		Class: java.ErrorsPackage + "UnknownServerException",
+		Text:  "The coordinator's response does not include group " + group,
+	}
 }
 
 // describeWithConsumerProtocol adds the results of ConsumerGroupDescribe (KIP-848) to results.
-func describeNewGroups(a *adminclient.Client, groups []string, results *descriptions) error {
+func describeWithConsumerProtocol(a *adminclient.Client, groups []string, results *descriptions) error {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = groups
 	return adminclient.CallEach(a, a.CoordinatorCall("describeConsumerGroups"), req,
@@ -116,14 +120,14 @@ func describeNewGroups(a *adminclient.Client, groups []string, results *descript
 				d := &describedGroup{id: g.Group, state: g.State, assignor: g.AssignorName, coordinator: meta,
 					epoch: g.Epoch, assignmentEpoch: g.AssignmentEpoch}
 				for _, m := range g.Members {
-					d.members = append(d.members, newMember(m))
+					d.members = append(d.members, consumerGroupMember(m))
 				}
 				results.add(d, java.BrokerError(g.ErrorCode, g.ErrorMessage))
 			}
 		})
 }
 
-func newMember(described kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember {
+func consumerGroupMember(described kmsg.ConsumerGroupDescribeResponseGroupMember) describedMember {
 	member := describedMember{id: described.MemberID, host: described.ClientHost, clientID: described.ClientID, epoch: described.MemberEpoch}
 	if described.InstanceID != nil {
 		member.instanceID = *described.InstanceID
@@ -195,18 +199,18 @@ func classicMember(described kmsg.DescribeGroupsResponseGroupMember) describedMe
 }
 
 // committedOffset is the offset that a group has committed for a partition.
-type committed struct {
+type committedOffset struct {
 	offset int64
 	epoch  int32 // -1 if the commit had no leader epoch
 }
 
-func committedOffsets(a *adminclient.Client, group string) (map[clusterinfo.TopicPartition]committed, error) {
+func committedOffsets(a *adminclient.Client, group string) (map[clusterinfo.TopicPartition]committedOffset, error) {
 	offsets, err := committedOffsetsOf(a, []string{group})
 	return offsets[group], err
 }
 
 // committedOffsetsOf returns the committed offsets of several groups, with one request per coordinator.
-func committedOffsetsOf(admin *adminclient.Client, groups []string) (map[string]map[clusterinfo.TopicPartition]committed, error) {
+func committedOffsetsOf(admin *adminclient.Client, groups []string) (map[string]map[clusterinfo.TopicPartition]committedOffset, error) {
 	var responses kadm.FetchOffsetsResponses
 	err := admin.Retry(admin.CoordinatorCall("listConsumerGroupOffsets"), func(ctx context.Context) error {
 		responses = kadm.NewClient(admin.Client.Client).FetchManyOffsets(ctx, groups...)
@@ -221,13 +225,13 @@ func committedOffsetsOf(admin *adminclient.Client, groups []string) (map[string]
 		return nil, java.ExecutionFailed(err)
 	}
 
-	offsets := make(map[string]map[clusterinfo.TopicPartition]committed, len(groups))
+	offsets := make(map[string]map[clusterinfo.TopicPartition]committedOffset, len(groups))
 	for _, g := range groups {
-		groupOffsets := map[clusterinfo.TopicPartition]committed{}
+		groupOffsets := map[clusterinfo.TopicPartition]committedOffset{}
 		for topic, partitions := range responses[g].Fetched {
 			for id, r := range partitions {
 				if r.At >= 0 { // -1 means that there is no committed offset
-					groupOffsets[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committed{r.At, r.LeaderEpoch}
+					groupOffsets[clusterinfo.TopicPartition{Topic: topic, Partition: id}] = committedOffset{offset: r.At, epoch: r.LeaderEpoch}
 				}
 			}
 		}
@@ -242,7 +246,8 @@ func (t *groupsTool) describeGroups() error {
 	if err != nil {
 		return err
 	}
-	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) == 0 {
+	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	if len(groups) == 0 {
 		return nil
 	}
 
@@ -296,7 +301,7 @@ type offsetRow struct {
 
 // offsetRows returns the partitions of the members, starting with the member that has the
 // most, and then the partitions that have a committed offset but no consumer.
-func offsetRows(group *describedGroup, commits map[clusterinfo.TopicPartition]committed) []offsetRow {
+func offsetRows(group *describedGroup, commits map[clusterinfo.TopicPartition]committedOffset) []offsetRow {
 	members := slices.Clone(group.members)
 	slices.SortStableFunc(members, func(a, b describedMember) int { return len(b.assigned) - len(a.assigned) })
 

@@ -79,7 +79,7 @@ func consumerGroups(admin *adminclient.Client, states, kinds []string) ([]groupL
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
 			if g.ProtocolType == "" || g.ProtocolType == "consumer" { // other classic groups, such as those of Connect, are not listed
-				listings = append(listings, groupListing{g.Group, g.GroupState, g.GroupType})
+				listings = append(listings, groupListing{id: g.Group, state: g.GroupState, kind: g.GroupType})
 			}
 		}
 	})

@@ -148,7 +148,7 @@ func (t *groupsTool) printMembers(group *describedGroup) {
 
 	tab.fit(0, 1, 2, 3, 4, 7, 9) // GROUP to CLIENT-ID, and both assignments
 	// UPGRADED is shown only while the group has members of both protocols.
-	if !hasClassic || !hasUpgraded {
+	if mixed := hasClassic && hasUpgraded; !mixed {
 		tab.drop(10)
 	}
 	kept := len(tab.columns)

@@ -45,9 +45,10 @@ func (t *groupsTool) resetOffsets() error {
 }
 
 func (t *groupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
+	current := func(group string) (map[clusterinfo.TopicPartition]committedOffset, error) {
 		return committedOffsets(t.Client, group)
-	}}
+	}
+	return &offsetResetter{Client: t.Client, resetOptions: &t.resetOptions, current: current}
 }
 
 func (t *offsetResetter) report(results []resetResult) {
@@ -65,7 +66,7 @@ func (t *groupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]in
 	switch {
 	case java.HasCode(err, wire.GroupIdNotFound): // a commit creates the group
 	case err != nil:
-		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(java.ExecutionFailed(err)), Cause: err}
+		return nil, runtimeFailed(err)
 	case described.state != "Empty" && described.state != "Dead":
 		printGroupsError(t.Env,
 			"Assignments can only be reset if the group '"+group+"' is inactive, but the current state is "+described.state+".")

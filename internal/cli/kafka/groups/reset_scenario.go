@@ -79,7 +79,7 @@ type offsetResetter struct {
 	*adminclient.Client
 	*resetOptions
 	// current returns the offsets that --shift-by and --to-current start from.
-	current func(group string) (map[clusterinfo.TopicPartition]committed, error)
+	current func(group string) (map[clusterinfo.TopicPartition]committedOffset, error)
 }
 
 // errNoScenario means that no option specifies the new offsets.
@@ -140,8 +140,8 @@ func runtimeFailed(err error) error {
 
 // clamp limits the requested offsets to the range of the log.
 func (t *offsetResetter) clamp(
-	partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition,
-	) int64) (map[clusterinfo.TopicPartition]int64, error) {
+	partitions []clusterinfo.TopicPartition, want func(clusterinfo.TopicPartition) int64,
+) (map[clusterinfo.TopicPartition]int64, error) {
 	starts, err := t.offsetsAt(partitions, adminclient.EarliestOffset)
 	if err != nil {
 		return nil, err
@@ -236,7 +236,7 @@ func (t *offsetResetter) atTimestamp(partitions []clusterinfo.TopicPartition, at
 }
 
 // currentOffsets returns the committed offsets, using the log end offset for partitions without one.
-func (t *offsetResetter) currentOffsets(group string, partitions []clusterinfo.TopicPartition) (positions, error) {
+func (t *offsetResetter) currentOffsets(group string, partitions []clusterinfo.TopicPartition) (partitionOffsets, error) {
 	commits, err := t.current(group)
 	if err != nil {
 		return nil, err

@@ -98,7 +98,7 @@ func (t *shareGroupsTool) deleteGroups() error {
 
 	var deleted, failed []string
 	for _, g := range groups {
-		err := deletable(g, listings)
+		err := checkShareDeletable(g, listings)
 		if err == nil {
 			err = deleteGroup(t.Client, g)
 		}
@@ -125,7 +125,7 @@ func (t *shareGroupsTool) deleteGroups() error {
 }
 
 // checkShareDeletable returns the error that prevents the deletion of a group, if any.
-func deletable(group string, listings []groupListing) error {
+func checkShareDeletable(group string, listings []groupListing) error {
 	i := slices.IndexFunc(listings, func(l groupListing) bool { return l.id == group })
 	if i < 0 {
 		return &java.Exception{Class: java.ErrorsPackage + "GroupIdNotFoundException", Text: "Group '" + group + "' is not a share group."}
@@ -144,7 +144,7 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
 
-	outcome, firstErr := t.deleteTopics(group, topics)
+	outcome, firstErr := t.deleteTopicOffsets(group, topics)
 	switch {
 	case firstErr == nil, java.HasCode(firstErr, wire.TopicAuthorizationFailed), java.HasCode(firstErr, wire.UnknownTopicOrPartition):
 		// The table shows the results.
@@ -175,7 +175,7 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 
 // deleteTopicOffsets deletes a group's offsets for the given topics. It returns the per-topic errors, and the request-level error
 // or else the first topic error.
-func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[string]error, error) {
+func (t *shareGroupsTool) deleteTopicOffsets(group string, topics []string) (map[string]error, error) {
 	req := kmsg.NewPtrDeleteShareGroupOffsetsRequest()
 	req.GroupID = group
 	for _, topic := range topics {

@@ -87,14 +87,15 @@ func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[cluste
 				groupOffsets := map[clusterinfo.TopicPartition]sharePartition{}
 				for _, rt := range g.Topics {
 					for _, p := range rt.Partitions {
-						if p.ErrorCode == 0 {
-							lag := p.Lag
-							if resp.Version < 1 { // version 0 has no lag
-								lag = -1
-							}
-							groupOffsets[clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}] = sharePartition{p.StartOffset, lag,
-								p.LeaderEpoch}
+						if p.ErrorCode != 0 {
+							continue
 						}
+						lag := p.Lag
+						if resp.Version < 1 { // version 0 has no lag
+							lag = -1
+						}
+						tp := clusterinfo.TopicPartition{Topic: rt.Topic, Partition: p.Partition}
+						groupOffsets[tp] = sharePartition{start: p.StartOffset, lag: lag, epoch: p.LeaderEpoch}
 					}
 				}
 				offsets[g.GroupID] = groupOffsets
@@ -109,7 +110,8 @@ func (t *shareGroupsTool) describeGroups() error {
 	if err != nil {
 		return err
 	}
-	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) == 0 {
+	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	if len(groups) == 0 {
 		return nil
 	}
 

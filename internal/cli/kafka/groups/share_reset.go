@@ -14,20 +14,21 @@ import (
 
 // resetter returns a resetter for which the group's start offsets take the place of committed offsets.
 func (t *shareGroupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
+	current := func(group string) (map[clusterinfo.TopicPartition]committedOffset, error) {
 		starts, err := t.startOffsets(group)
 		if err != nil {
 			return nil, err
 		}
 
-		offsets := map[clusterinfo.TopicPartition]committed{}
+		offsets := map[clusterinfo.TopicPartition]committedOffset{}
 		for tp, p := range starts {
 			if p.start >= 0 {
-				offsets[tp] = committed{p.start, p.epoch}
+				offsets[tp] = committedOffset{offset: p.start, epoch: p.epoch}
 			}
 		}
 		return offsets, nil
-	}}
+	}
+	return &offsetResetter{Client: t.Client, resetOptions: &t.resetOptions, current: current}
 }
 
 // resetOffsets runs --reset-offsets. It rejects a group with active members, as the broker would.

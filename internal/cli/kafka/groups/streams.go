@@ -97,10 +97,11 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	}
 
 	var deleted, failed []string
-	internalCount, topicsToDelete := 0, map[string][]string{}
+	internalCount := 0 // includes the topics of groups whose deletion then fails
+	topicsToDelete := map[string][]string{}
 	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 		var topics []string
-		err := streamsDeletable(group, listings)
+		err := checkStreamsDeletable(group, listings)
 		if err == nil && t.set.Has(t.deleteAllInternal) {
 			topics = t.internalTopics(group) // the topology is deleted with the group
 			internalCount += len(topics)
@@ -131,7 +132,7 @@ func (t *streamsGroupsTool) deleteGroups() error {
 	}
 
 	switch {
-	case internalCount == 0 || len(deleted) == 0: // there were no topics to delete
+	case internalCount == 0 || len(deleted) == 0: // there is nothing to report
 	case len(topicFailures) > 0:
 		t.Env.Outln("Deletion of some associated internal topics failed:\n" + strings.Join(topicFailures, "\n"))
 	default:
@@ -143,7 +144,7 @@ func (t *streamsGroupsTool) deleteGroups() error {
 
 func quoteGroups(groups []string) string { return "'" + strings.Join(groups, "', '") + "'" }
 
-func streamsDeletable(group string, listings []groupListing) error {
+func checkStreamsDeletable(group string, listings []groupListing) error {
 	i := slices.IndexFunc(listings, func(l groupListing) bool { return l.id == group })
 	if i < 0 {
 		return java.IllegalArgument("Group '" + group + "' does not exist or is not a streams group.")

@@ -216,7 +216,10 @@ func (t *streamsGroupsTool) printOffsets(group *streamsGroup) error {
 	if err != nil {
 		return err
 	}
-	partitions = slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := existing[tp]; return !ok })
+	partitions = slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool {
+		_, ok := existing[tp]
+		return !ok
+	})
 
 	resetter := t.resetter()
 	starts, err := resetter.offsetsAt(partitions, adminclient.EarliestOffset)

@@ -169,12 +169,15 @@ func (o *streamsGroupsOptions) checkReset() error {
 }
 
 func (o *streamsGroupsOptions) checkInternalTopics() error {
-	switch s := o.set; {
-	case s.Has(o.deleteAllInternal) && !s.Has(o.reset) && !s.Has(o.delete):
+	set := o.set
+	deleteAll := set.Has(o.deleteAllInternal)
+	executesReset := set.Has(o.reset) && set.Has(o.execute)
+	switch {
+	case deleteAll && !set.Has(o.reset) && !set.Has(o.delete):
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.deleteAllInternal, o.delete, o.reset)
-	case s.Has(o.deleteAllInternal) && s.Has(o.reset) && !s.Has(o.execute):
+	case deleteAll && set.Has(o.reset) && !set.Has(o.execute):
 		return joptsimple.Usage("Option %s takes %s when %s is used.", o.deleteAllInternal, o.execute, o.reset)
-	case s.Has(o.deleteInternal) && !s.Has(o.deleteAllInternal) && !(s.Has(o.reset) && s.Has(o.execute)):
+	case set.Has(o.deleteInternal) && !deleteAll && !executesReset:
 		return joptsimple.Usage("Option %s takes %s when %s is used.", o.deleteInternal, o.reset, o.execute)
 	}
 	return nil

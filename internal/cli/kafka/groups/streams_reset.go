@@ -12,9 +12,10 @@ import (
 )
 
 func (t *streamsGroupsTool) resetter() *offsetResetter {
-	return &offsetResetter{t.Client, &t.resetOptions, func(group string) (map[clusterinfo.TopicPartition]committed, error) {
+	current := func(group string) (map[clusterinfo.TopicPartition]committedOffset, error) {
 		return committedOffsets(t.Client, group)
-	}}
+	}
+	return &offsetResetter{Client: t.Client, resetOptions: &t.resetOptions, current: current}
 }
 
 // resetOffsets runs --reset-offsets.
@@ -132,9 +133,11 @@ func (t *streamsGroupsTool) selectedPartitions(group string) ([]clusterinfo.Topi
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(partitions, func(tp clusterinfo.TopicPartition) bool { _, ok := commits[tp]; return !ok }) {
-		printGroupsError(t.Env, "One or more topics are not part of the group '"+group+"'.")
-		return nil, nil
+	for _, tp := range partitions {
+		if _, ok := commits[tp]; !ok {
+			printGroupsError(t.Env, "One or more topics are not part of the group '"+group+"'.")
+			return nil, nil
+		}
 	}
 	return partitions, nil
 }
@@ -147,8 +150,13 @@ func (t *streamsGroupsTool) committedInputs(group string) ([]clusterinfo.TopicPa
 	}
 
 	commits, err := committedOffsets(t.Client, group)
+	if err != nil {
+		return nil, err
+	}
+
 	inputs := d.inputTopics()
-	return slices.DeleteFunc(clusterinfo.SortedPartitions(commits), func(tp clusterinfo.TopicPartition) bool { return !inputs[tp.Topic] }), err
+	partitions := clusterinfo.SortedPartitions(commits)
+	return slices.DeleteFunc(partitions, func(tp clusterinfo.TopicPartition) bool { return !inputs[tp.Topic] }), nil
 }
 
 // deleteGroupOffsets implements --delete-offsets.

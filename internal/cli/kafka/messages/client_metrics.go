@@ -15,15 +15,17 @@ import (
 // clientMetrics collects client statistics under the metric names of Java's clients. The client library calls it from
 // several goroutines.
 type clientMetrics struct {
-	kind, clientID string // "producer" or "consumer"
-	start          time.Time
+	kind     string // "producer" or "consumer"
+	clientID string
+	start    time.Time
 
-	mu                                sync.Mutex
-	connections, closed               int64
-	requests, bytesOut, bytesIn       int64
-	latency, maxLatency               time.Duration
-	batches, records, bytes, unpacked int64
-	failedConnections                 int64
+	mu                          sync.Mutex
+	connections, closed         int64
+	requests, bytesOut, bytesIn int64
+	latency, maxLatency         time.Duration
+	batches, records            int64
+	bytes, uncompressedBytes    int64
+	failedConnections           int64
 }
 
 func newClientMetrics(kind, clientID string) *clientMetrics {
@@ -63,21 +65,21 @@ func (m *clientMetrics) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, e2e kgo.Broke
 
 // OnProduceBatchWritten implements kgo.HookProduceBatchWritten.
 func (m *clientMetrics) OnProduceBatchWritten(_ kgo.BrokerMetadata, _ string, _ int32, b kgo.ProduceBatchMetrics) {
-	m.batch(b.NumRecords, b.CompressedBytes, b.UncompressedBytes)
+	m.addBatch(b.NumRecords, b.CompressedBytes, b.UncompressedBytes)
 }
 
 // OnFetchBatchRead implements kgo.HookFetchBatchRead.
 func (m *clientMetrics) OnFetchBatchRead(_ kgo.BrokerMetadata, _ string, _ int32, b kgo.FetchBatchMetrics) {
-	m.batch(b.NumRecords, b.CompressedBytes, b.UncompressedBytes)
+	m.addBatch(b.NumRecords, b.CompressedBytes, b.UncompressedBytes)
 }
 
-func (m *clientMetrics) batch(records, bytes, unpacked int) {
+func (m *clientMetrics) addBatch(records, bytes, uncompressed int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.batches++
 	m.records += int64(records)
 	m.bytes += int64(bytes)
-	m.unpacked += int64(unpacked)
+	m.uncompressedBytes += int64(uncompressed)
 }
 
 // print writes the sorted table that Java's ToolsUtils.printMetrics writes.
@@ -133,7 +135,7 @@ func (m *clientMetrics) values() map[string]float64 {
 		values[group+"record-send-rate"] = float64(m.records) / seconds
 		values[group+"records-per-request-avg"] = ratio(m.records, m.batches)
 		values[group+"batch-size-avg"] = ratio(m.bytes, m.batches)
-		values[group+"compression-rate-avg"] = ratio(m.bytes, m.unpacked)
+		values[group+"compression-rate-avg"] = ratio(m.bytes, m.uncompressedBytes)
 		return values
 	}
 

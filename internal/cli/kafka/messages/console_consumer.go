@@ -76,7 +76,7 @@ func newConsumerPlan(env *process.Env, opts *consumerOptions) (*consumerPlan, er
 		}
 	}
 
-	if plan.formatter, err = opts.read(env); err != nil {
+	if plan.formatter, err = opts.buildFormatter(env); err != nil {
 		return nil, err
 	}
 

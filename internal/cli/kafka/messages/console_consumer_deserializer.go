@@ -41,20 +41,20 @@ func deserializers() map[string]deserializer {
 			return fmt.Sprintf("java.nio.HeapByteBuffer[pos=0 lim=%d cap=%d]", len(b), len(b)), nil
 		},
 		"BytesDeserializer": func(b []byte) (string, error) { return java.EscapedBytes(b), nil },
-		"ShortDeserializer": sized("ShortDeserializer", 2, func(b []byte) string {
+		"ShortDeserializer": fixedSize("ShortDeserializer", 2, func(b []byte) string {
 			return strconv.Itoa(int(int16(binary.BigEndian.Uint16(b))))
 		}),
-		"IntegerDeserializer": sized("IntegerDeserializer", 4, func(b []byte) string {
+		"IntegerDeserializer": fixedSize("IntegerDeserializer", 4, func(b []byte) string {
 			return strconv.Itoa(int(int32(binary.BigEndian.Uint32(b))))
 		}),
-		"LongDeserializer": sized("LongDeserializer", 8, func(b []byte) string {
+		"LongDeserializer": fixedSize("LongDeserializer", 8, func(b []byte) string {
 			return strconv.FormatInt(int64(binary.BigEndian.Uint64(b)), 10)
 		}),
 		// The messages of Kafka's FloatDeserializer and DoubleDeserializer do not name the class either.
-		"FloatDeserializer": sized("Deserializer", 4, func(b []byte) string {
+		"FloatDeserializer": fixedSize("Deserializer", 4, func(b []byte) string {
 			return java.Double(float64(math.Float32frombits(binary.BigEndian.Uint32(b))), 32)
 		}),
-		"DoubleDeserializer": sized("Deserializer", 8, func(b []byte) string {
+		"DoubleDeserializer": fixedSize("Deserializer", 8, func(b []byte) string {
 			return java.Double(math.Float64frombits(binary.BigEndian.Uint64(b)), 64)
 		}),
 		"BooleanDeserializer": booleanText,
@@ -70,7 +70,7 @@ func serializationError(text string) error {
 }
 
 // fixedSize returns a deserializer for values of exactly size bytes. name is the class that its error message names.
-func sized(name string, size int, text func([]byte) string) deserializer {
+func fixedSize(name string, size int, text func([]byte) string) deserializer {
 	return func(b []byte) (string, error) {
 		if len(b) != size {
 			return "", serializationError(fmt.Sprintf("Size of data received by %s is not %d", name, size))

@@ -67,11 +67,18 @@ func newDefaultFormatter(env *process.Env, props connection.Props) *defaultForma
 	}
 
 	return &defaultFormatter{
-		timestamp: isTrue(props["print.timestamp"]), partition: isTrue(props["print.partition"]),
-		offset: isTrue(props["print.offset"]), delivery: isTrue(props["print.delivery"]), epoch: isTrue(props["print.epoch"]),
-		headers: isTrue(props["print.headers"]), key: isTrue(props["print.key"]), value: isTrue(text("print.value", "true")),
-		keySeparator: text("key.separator", "\t"), lineSeparator: text("line.separator", "\n"),
-		headersSeparator: text("headers.separator", ","), nullLiteral: text("null.literal", "null"),
+		timestamp:           isTrue(props["print.timestamp"]),
+		partition:           isTrue(props["print.partition"]),
+		offset:              isTrue(props["print.offset"]),
+		delivery:            isTrue(props["print.delivery"]),
+		epoch:               isTrue(props["print.epoch"]),
+		headers:             isTrue(props["print.headers"]),
+		key:                 isTrue(props["print.key"]),
+		value:               isTrue(text("print.value", "true")),
+		keySeparator:        text("key.separator", "\t"),
+		lineSeparator:       text("line.separator", "\n"),
+		headersSeparator:    text("headers.separator", ","),
+		nullLiteral:         text("null.literal", "null"),
 		keyDeserializer:     findDeserializer(env, props["key.deserializer"]),
 		valueDeserializer:   findDeserializer(env, props["value.deserializer"]),
 		headersDeserializer: findDeserializer(env, props["headers.deserializer"]),

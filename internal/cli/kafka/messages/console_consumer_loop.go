@@ -93,7 +93,7 @@ func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 	}
 	if c.conf.autoCommit {
 		opts = append(opts, kgo.AdjustFetchOffsetsFn(c.startPositions),
-			kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
+			kgo.OnPartitionsRevoked(c.onRevoked), kgo.OnPartitionsLost(c.onLost))
 	}
 
 	if c.plan.topic != "" {
@@ -149,22 +149,25 @@ func (c *consoleConsumer) startPositions(
 }
 
 // onRevoked commits the positions before the partitions move to another member.
-func (c *consoleConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+func (c *consoleConsumer) onRevoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	<-c.opened
 	c.positions.commit(ctx, cl, c.env, c.client.Name)
 	c.positions.forget(partitions)
 }
 
 // onLost drops the partitions without committing, because they may already belong to another member.
-func (c *consoleConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+func (c *consoleConsumer) onLost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	<-c.opened
 	c.positions.forget(partitions)
 }
 
+// noMessageLimit is the value of --max-messages with which the console consumers do not stop.
+const noMessageLimit = -1
+
 // consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
 // and an error that affects the exit code.
 func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
-	limit := int64(-1)
+	limit := int64(noMessageLimit)
 	if opts.set.Has(opts.maxMessages) {
 		n, err := opts.set.Number(opts.maxMessages)
 		if err != nil {
@@ -176,13 +179,13 @@ func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
 	lastCommit := c.env.Now()
 	idleSince := lastCommit
 	for count := 0; ; {
-		if limit != -1 && int64(count) >= limit {
+		if limit != noMessageLimit && int64(count) >= limit {
 			return count, nil
 		}
 
-		records, err := c.poll(lastCommit.Add(c.conf.interval), idleSince.Add(c.plan.timeout))
+		records, err := c.poll(lastCommit.Add(c.conf.commitInterval), idleSince.Add(c.plan.timeout))
 		if err != nil {
-			return count, c.loopError(err)
+			return count, c.reportPollError(err)
 		}
 		if len(records) > 0 {
 			idleSince = c.env.Now()
@@ -203,7 +206,7 @@ func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
 			return count, nil
 		}
 
-		if now := c.env.Now(); c.commits() && now.Sub(lastCommit) >= c.conf.interval {
+		if now := c.env.Now(); c.autoCommits() && now.Sub(lastCommit) >= c.conf.commitInterval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			lastCommit = now
 		}
@@ -215,11 +218,11 @@ func (c *consoleConsumer) consume(opts *consumerOptions) (int, error) {
 }
 
 // autoCommits reports whether offsets are committed, which requires a group.
-func (c *consoleConsumer) commits() bool { return c.conf.autoCommit && c.plan.partition == nil }
+func (c *consoleConsumer) autoCommits() bool { return c.conf.autoCommit && c.plan.partition == nil }
 
 // reportPollError logs an error that ends the loop and returns nil, because it does not make the tool fail. A signal is returned
 // instead.
-func (c *consoleConsumer) loopError(err error) error {
+func (c *consoleConsumer) reportPollError(err error) error {
 	var stopped *process.SignalError
 	if errors.As(err, &stopped) {
 		return err
@@ -228,8 +231,8 @@ func (c *consoleConsumer) loopError(err error) error {
 	return nil
 }
 
-// errPollPause means that poll returned because it is time to commit.
-var errPollPause = errors.New("time to commit")
+// errCommitDue means that poll returned because it is time to commit.
+var errCommitDue = errors.New("time to commit")
 
 // poll returns when records arrive, a signal is received, the timeout expires or the next commit is due.
 func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, error) {
@@ -250,7 +253,7 @@ func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, e
 	if records := fetches.Records(); len(records) > 0 {
 		return records, nil
 	}
-	if cause == nil || errors.Is(cause, errPollPause) {
+	if cause == nil || errors.Is(cause, errCommitDue) {
 		return nil, pollError(fetches)
 	}
 	return nil, cause
@@ -270,7 +273,8 @@ func pollError(fetches kgo.Fetches) error {
 		case errors.Is(fetchErr.Err, context.Canceled), errors.Is(fetchErr.Err, context.DeadlineExceeded), errors.As(fetchErr.Err, &lost):
 		// The poll was interrupted, or the library has already moved past the lost records.
 		case errors.As(fetchErr.Err, &kafkaErr):
-			if !kafkaErr.Retriable && (!errors.As(fetchErr.Err, &session) || endsMembership(kafkaErr)) {
+			willRejoin := errors.As(fetchErr.Err, &session) && !endsMembership(kafkaErr)
+			if !kafkaErr.Retriable && !willRejoin {
 				return java.BrokerError(kafkaErr.Code, nil)
 			}
 		case errors.As(fetchErr.Err, &session):
@@ -303,7 +307,7 @@ func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.Cance
 		idle = timer.C
 	}
 
-	if c.commits() {
+	if c.autoCommits() {
 		timer := time.NewTimer(max(nextCommit.Sub(c.env.Now()), 0))
 		defer timer.Stop()
 		commit = timer.C
@@ -314,14 +318,14 @@ func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.Cance
 	case <-idle:
 		cancel(java.TimedOut(""))
 	case <-commit:
-		cancel(errPollPause)
+		cancel(errCommitDue)
 	}
 }
 
 // close commits, leaves the group and stops the background goroutines.
 func (c *consoleConsumer) close() {
 	c.stop()
-	if c.commits() {
+	if c.autoCommits() {
 		ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), 5*time.Second)
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 		cancel()

@@ -19,7 +19,7 @@ type consumerOptions struct {
 
 	topic, include, whitelist, partition, offset *joptsimple.Option
 	consumerProperty, commandProperty, oldConfig *joptsimple.Option
-	conf, fromBeginning, maxMessages             *joptsimple.Option
+	commandConfig, fromBeginning, maxMessages    *joptsimple.Option
 	timeoutMs, skipOnError, bootstrap            *joptsimple.Option
 	systestEvents, isolation, groupOpt           *joptsimple.Option
 }
@@ -43,7 +43,7 @@ func newConsumerOptions() *consumerOptions {
 	o.oldConfig = p.Accepts("consumer.config",
 		"(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. "+
 			"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
-	o.conf = p.Accepts("command-config",
+	o.commandConfig = p.Accepts("command-config",
 		"Consumer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 	o.acceptFormatter(p, "The name of a class to use for formatting kafka messages for display.", formatterPropertyText)
 	o.acceptReading(p)
@@ -98,7 +98,7 @@ func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 	switch {
 	case set.Has(o.consumerProperty) && set.Has(o.commandProperty):
 		return joptsimple.Usage("Options --consumer-property and --command-property cannot be specified together.")
-	case set.Has(o.oldConfig) && set.Has(o.conf):
+	case set.Has(o.oldConfig) && set.Has(o.commandConfig):
 		return joptsimple.Usage("Options --consumer.config and --command-config cannot be specified together.")
 	}
 
@@ -114,13 +114,13 @@ func (o *consumerOptions) replaceOld(env *process.Env) {
 	}
 	if o.set.Has(o.oldConfig) {
 		env.Outln("Option --consumer.config is deprecated and will be removed in a future version. Use --command-config instead.")
-		o.conf = o.oldConfig
+		o.commandConfig = o.oldConfig
 	}
 }
 
 // props returns the consumer's properties.
 func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
-	props, err := connection.LoadPropsOption(o.set, o.conf)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (o *consumerOptions) props(env *process.Env) (connection.Props, error) {
 	}
 	props.Merge(extra)
 
-	if err := o.resetPolicy(env, props); err != nil {
+	if err := o.applyResetPolicy(env, props); err != nil {
 		return nil, err
 	}
 
@@ -183,7 +183,7 @@ func (o *consumerOptions) group(file, extra connection.Props) (string, error) {
 }
 
 // applyResetPolicy sets auto.offset.reset according to --from-beginning, unless the properties already have a value.
-func (o *consumerOptions) resetPolicy(env *process.Env, props connection.Props) error {
+func (o *consumerOptions) applyResetPolicy(env *process.Env, props connection.Props) error {
 	policy, hasPolicy := props["auto.offset.reset"]
 	switch {
 	case hasPolicy && o.set.Has(o.fromBeginning) && policy != "earliest":

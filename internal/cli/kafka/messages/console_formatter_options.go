@@ -12,8 +12,8 @@ type formatterOptions struct {
 	// schemaTool is set for Confluent's tools, which are documented with --property and whose output is parsed as JSON.
 	schemaTool bool
 
-	formatter, property, formatterProperty      *joptsimple.Option
-	formatterConfig, keyDeserial, valueDeserial *joptsimple.Option
+	formatter, property, formatterProperty              *joptsimple.Option
+	formatterConfig, keyDeserializer, valueDeserializer *joptsimple.Option
 }
 
 const formatterPropertyText = "The properties to initialize the message formatter. Default properties include: \n" +
@@ -41,13 +41,14 @@ func (o *formatterOptions) acceptFormatter(p *joptsimple.Parser, class, properti
 	o.formatterProperty = p.Accepts("formatter-property", properties).WithRequired("prop")
 	o.formatterConfig = p.Accepts("formatter-config", "Config properties file to initialize the message formatter. "+
 		"Note that [formatter-property] takes precedence over this config.").WithRequired("config file")
-	o.keyDeserial = p.Accepts("key-deserializer", "The name of the class to use for deserializing keys.").WithRequired("deserializer for keys")
-	o.valueDeserial = p.Accepts("value-deserializer",
+	o.keyDeserializer = p.Accepts("key-deserializer",
+		"The name of the class to use for deserializing keys.").WithRequired("deserializer for keys")
+	o.valueDeserializer = p.Accepts("value-deserializer",
 		"The name of the class to use for deserializing values.").WithRequired("deserializer for values")
 }
 
 // buildFormatter creates the formatter. An unknown class and unreadable properties are usage errors.
-func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
+func (o *formatterOptions) buildFormatter(env *process.Env) (recordFormatter, error) {
 	class, err := o.set.Value(o.formatter)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (o *formatterOptions) formatterProps(env *process.Env) (connection.Props, e
 	if err != nil {
 		return nil, err
 	}
-	for key, opt := range map[string]*joptsimple.Option{"key.deserializer": o.keyDeserial, "value.deserializer": o.valueDeserial} {
+	for key, opt := range map[string]*joptsimple.Option{"key.deserializer": o.keyDeserializer, "value.deserializer": o.valueDeserializer} {
 		class, err := o.set.Value(opt)
 		if err != nil {
 			return nil, err

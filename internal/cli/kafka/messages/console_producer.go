@@ -49,7 +49,7 @@ type consoleProducer struct {
 	maxBlock   time.Duration
 	maxRequest int64
 	waiter     *topicWaiter
-	known      bool // the topic has been seen at least once
+	topicKnown bool // the topic has been seen at least once
 }
 
 func openConsoleProducer(env *process.Env, opts *producerOptions) (*consoleProducer, error) {
@@ -77,8 +77,16 @@ func openConsoleProducer(env *process.Env, opts *producerOptions) (*consoleProdu
 		}
 	}
 
-	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: opts.set.Has(opts.sync),
-		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil
+	return &consoleProducer{
+		env:        env,
+		client:     client,
+		reader:     reader,
+		topic:      topic,
+		sync:       opts.set.Has(opts.sync),
+		maxBlock:   conf.maxBlock,
+		maxRequest: conf.maxRequest,
+		waiter:     &topicWaiter{Client: client, create: true},
+	}, nil
 }
 
 // recordReader converts a line of input to a record.
@@ -93,7 +101,8 @@ func openLineReader(env *process.Env, opts *producerOptions, topic string) (reco
 		return nil, err
 	}
 	format, withSchema := schemaTypeOf(class, readerSuffix)
-	if !withSchema && class != "org.apache.kafka.tools.LineMessageReader" && class != "kafka.tools.ConsoleProducer$LineMessageReader" {
+	plain := class == "org.apache.kafka.tools.LineMessageReader" || class == "kafka.tools.ConsoleProducer$LineMessageReader"
+	if !withSchema && !plain {
 		return nil, &java.Exception{Class: "java.lang.ClassNotFoundException", Text: class}
 	}
 
@@ -177,22 +186,22 @@ func (p *consoleProducer) send(line string) error {
 	}
 
 	if err := p.awaitTopic(); err != nil {
-		return p.failed(record, err)
+		return p.handleFailure(record, err)
 	}
 	if err := checkRecordSize(record, p.maxRequest); err != nil {
-		return p.failed(record, err)
+		return p.handleFailure(record, err)
 	}
 
 	if p.sync {
 		if err := p.client.ProduceSync(p.env.UntilGraceExpires(), record).FirstErr(); err != nil {
-			return p.failed(record, err)
+			return p.handleFailure(record, err)
 		}
 		return nil
 	}
 
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		if err != nil {
-			_ = p.failed(r, err) // the tool continues, and run notices a signal by itself
+			_ = p.handleFailure(r, err) // the tool continues, and run notices a signal by itself
 		}
 	})
 	return nil
@@ -200,7 +209,7 @@ func (p *consoleProducer) send(line string) error {
 
 // awaitTopic waits for the topic's metadata, as Java's send does.
 func (p *consoleProducer) awaitTopic() error {
-	if p.known {
+	if p.topicKnown {
 		return nil
 	}
 
@@ -210,13 +219,13 @@ func (p *consoleProducer) awaitTopic() error {
 	if err != nil && ctx.Err() != nil && p.env.Stopped() == nil {
 		return java.TimedOut(fmt.Sprintf("Topic %s not present in metadata after %d ms.", p.topic, p.maxBlock.Milliseconds()))
 	}
-	p.known = err == nil
+	p.topicKnown = err == nil
 	return err
 }
 
-// failed handles a record that could not be produced. With --sync the tool exits; otherwise it logs the error and
+// handleFailure handles a record that could not be produced. With --sync the tool exits; otherwise it logs the error and
 // continues.
-func (p *consoleProducer) failed(r *kgo.Record, err error) error {
+func (p *consoleProducer) handleFailure(r *kgo.Record, err error) error {
 	if stopped := p.env.Stopped(); stopped != nil {
 		return stopped
 	}

@@ -13,12 +13,12 @@ type producerOptions struct {
 	// schemaTool is set for Confluent's tools, which are documented with --property.
 	schemaTool bool
 
-	topic, bootstrap, brokerList, sync, compression    *joptsimple.Option
-	batchSize, retries, retryBackoff, linger, acks     *joptsimple.Option
-	requestTimeout, metadataExpiry, maxBlock, memory   *joptsimple.Option
-	partitionMemory, lineReader, socketBuffer          *joptsimple.Option
-	property, readerProperty, readerConfig             *joptsimple.Option
-	producerProperty, commandProperty, oldConfig, conf *joptsimple.Option
+	topic, bootstrap, brokerList, sync, compression             *joptsimple.Option
+	batchSize, retries, retryBackoff, linger, acks              *joptsimple.Option
+	requestTimeout, metadataExpiry, maxBlock, memory            *joptsimple.Option
+	partitionMemory, lineReader, socketBuffer                   *joptsimple.Option
+	property, readerProperty, readerConfig                      *joptsimple.Option
+	producerProperty, commandProperty, oldConfig, commandConfig *joptsimple.Option
 }
 
 const producerAbout = "This tool helps to read data from standard input and publish it to Kafka."
@@ -124,7 +124,7 @@ func (o *producerOptions) acceptConfig(p *joptsimple.Parser) {
 	o.oldConfig = p.Accepts("producer.config",
 		"(DEPRECATED) Producer config properties file. Note that [command-property] takes precedence over this config. "+
 			"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
-	o.conf = p.Accepts("command-config",
+	o.commandConfig = p.Accepts("command-config",
 		"Producer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 }
 
@@ -140,7 +140,7 @@ func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 		return err
 	}
 	switch {
-	case set.Has(o.conf) && set.Has(o.oldConfig):
+	case set.Has(o.commandConfig) && set.Has(o.oldConfig):
 		return joptsimple.Usage("Options --command-config and --producer.config cannot be specified together.")
 	case set.Has(o.commandProperty) && set.Has(o.producerProperty):
 		return joptsimple.Usage("Options --command-property and --producer-property cannot be specified together.")
@@ -170,7 +170,7 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 	}
 	if set.Has(o.oldConfig) {
 		env.Outln("Warning: --producer.config is deprecated and will be removed in a future version. Use --command-config instead.")
-		o.conf = o.oldConfig
+		o.commandConfig = o.oldConfig
 	}
 	if set.Has(o.property) {
 		if !o.schemaTool {
@@ -186,7 +186,7 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 // props returns the producer's properties. An explicit option takes precedence over the properties file, which takes
 // precedence over the option's default.
 func (o *producerOptions) props() (connection.Props, error) {
-	props, err := connection.LoadPropsOption(o.set, o.conf)
+	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -139,9 +139,18 @@ func newSchemaReader(env *process.Env, schemaType schema.Type, topic string, pro
 	}
 
 	reader := &schemaReader{lines: lines}
-	settings := serializerSettings{ctx: env.UntilGraceExpires(), registry: registry, props: props, t: schemaType, topic: topic}
-	if reader.value, err = settings.serializer(); err != nil || !lines.parseKey {
-		return reader, err
+	settings := serializerSettings{
+		ctx:        env.UntilGraceExpires(),
+		registry:   registry,
+		props:      props,
+		schemaType: schemaType,
+		topic:      topic,
+	}
+	if reader.value, err = settings.serializer(); err != nil {
+		return nil, err
+	}
+	if !lines.parseKey {
+		return reader, nil
 	}
 
 	if class := props["key.serializer"]; class != "" && !strings.HasPrefix(class, "io.confluent.kafka.serializers.") {
@@ -149,7 +158,7 @@ func newSchemaReader(env *process.Env, schemaType schema.Type, topic string, pro
 		return reader, err
 	}
 
-	settings.key = true
+	settings.isKey = true
 	reader.key, err = settings.serializer()
 	return reader, err
 }
@@ -198,16 +207,16 @@ func plainSerializer(class string) (serializer, error) {
 
 // serializerSettings are the reader properties for either keys or values.
 type serializerSettings struct {
-	ctx      context.Context
-	registry *schemaclient.Client
-	props    connection.Props
-	t        schema.Type
-	topic    string
-	key      bool
+	ctx        context.Context
+	registry   *schemaclient.Client
+	props      connection.Props
+	schemaType schema.Type
+	topic      string
+	isKey      bool
 }
 
 // name returns the name of the property for keys or values, such as value.schema.
-func (s serializerSettings) name(suffix string) string { return partName(s.key) + "." + suffix }
+func (s serializerSettings) name(suffix string) string { return partName(s.isKey) + "." + suffix }
 
 func (s serializerSettings) get(suffix string) string { return s.props[s.name(suffix)] }
 
@@ -227,7 +236,7 @@ func (s serializerSettings) serializer() (serializer, error) {
 		return nil, err
 	}
 
-	subject := strategy.Subject(s.topic, s.key, parsed, message)
+	subject := strategy.Subject(s.topic, s.isKey, parsed, message)
 	if subject == "" {
 		return nil, connection.ConfigError(s.name("subject.name.strategy") + " requires a schema that has a record name")
 	}
@@ -255,11 +264,11 @@ func (s serializerSettings) serializer() (serializer, error) {
 			if err != nil {
 				return nil, err
 			}
-			id = s.t.AppendID(nil, registered, message)
+			id = s.schemaType.AppendID(nil, registered, message)
 		}
 
 		if inHeader {
-			record.Headers = append(record.Headers, kgo.RecordHeader{Key: schema.Header(s.key), Value: id})
+			record.Headers = append(record.Headers, kgo.RecordHeader{Key: schema.Header(s.isKey), Value: id})
 			return append([]byte{}, payload...), nil // an empty payload is not null
 		}
 		return slices.Concat(id, payload), nil
@@ -280,14 +289,14 @@ func (s serializerSettings) useLatest() bool {
 // definition returns the schema that the properties specify: by ID, as text, in a file or as the latest version, in this order of
 // precedence.
 func (s serializerSettings) definition() (def schemaclient.Definition, parsed *schema.Schema, err error) {
-	def = schemaclient.Definition{Type: s.t, Schema: s.get("schema")}
+	def = schemaclient.Definition{Type: s.schemaType, Schema: s.get("schema")}
 	switch {
 	case s.get("schema.id") != "":
 		id, err := strconv.ParseInt(s.get("schema.id"), 10, 32)
 		if err != nil {
 			return def, nil, connection.ConfigError("Invalid value " + s.get("schema.id") + " for configuration " + s.name("schema.id"))
 		}
-		if def, err = s.registry.Definition(s.ctx, schema.ID{Number: int32(id)}, schema.TopicSubject(s.topic, s.key)); err != nil {
+		if def, err = s.registry.Definition(s.ctx, schema.ID{Number: int32(id)}, schema.TopicSubject(s.topic, s.isKey)); err != nil {
 			return def, nil, serializationError(fmt.Sprintf("Error retrieving schema for id %d: %v", id, connection.ExplainRegistryError(err)))
 		}
 		parsed, err = s.parse(def)
@@ -300,10 +309,10 @@ func (s serializerSettings) definition() (def schemaclient.Definition, parsed *s
 		}
 		def.Schema = string(text)
 	case s.useLatest():
-		return s.latest(schema.TopicSubject(s.topic, s.key))
+		return s.latest(schema.TopicSubject(s.topic, s.isKey))
 	default:
 		return def, nil, connection.ConfigError(fmt.Sprintf("Must provide the %s schema in either %s, %s, or %s",
-			partName(s.key), s.name("schema"), s.name("schema.id"), s.name("schema.file")))
+			partName(s.isKey), s.name("schema"), s.name("schema.id"), s.name("schema.file")))
 	}
 
 	// A schema that is given as text or in a file takes its other parts from the properties.
@@ -334,12 +343,13 @@ func (s serializerSettings) parse(def schemaclient.Definition) (*schema.Schema, 
 	parsed, err := s.registry.Parse(s.ctx, def)
 	switch {
 	case err != nil:
-		return nil, serializationError(fmt.Sprintf("Invalid %s schema: %v", partName(s.key), connection.ExplainRegistryError(err)))
-	case parsed.Type() != s.t:
-		return nil, serializationError(fmt.Sprintf("The %s schema has type %s, but this tool writes %s", partName(s.key), parsed.Type(), s.t))
+		return nil, serializationError(fmt.Sprintf("Invalid %s schema: %v", partName(s.isKey), connection.ExplainRegistryError(err)))
+	case parsed.Type() != s.schemaType:
+		return nil, serializationError(fmt.Sprintf("The %s schema has type %s, but this tool writes %s",
+			partName(s.isKey), parsed.Type(), s.schemaType))
 	case hasRules(def.RuleSet):
 		// Writing the data anyway could, for example, store fields in clear text that a rule should encrypt.
-		return nil, serializationError(fmt.Sprintf("The %s schema has a rule set, which this tool cannot execute", partName(s.key)))
+		return nil, serializationError(fmt.Sprintf("The %s schema has a rule set, which this tool cannot execute", partName(s.isKey)))
 	}
 	return parsed, nil
 }
@@ -370,7 +380,8 @@ func (s serializerSettings) message(parsed *schema.Schema) ([]int, error) {
 }
 
 // register returns the ID of def under the subject, or its GUID if wantGUID is set. It registers the schema if that is enabled.
-func (s serializerSettings) register(subject string, def schemaclient.Definition, parsed *schema.Schema, wantGUID bool,
+func (s serializerSettings) register(
+	subject string, def schemaclient.Definition, parsed *schema.Schema, wantGUID bool,
 ) (id schema.ID, err error) {
 	ctx := s.ctx
 	// A registry takes normalization to mean that message indexes skip map entries.
@@ -378,7 +389,9 @@ func (s serializerSettings) register(subject string, def schemaclient.Definition
 		ctx = sr.WithParams(ctx, sr.Normalize)
 	}
 
-	request := schemaclient.Definition{Type: def.Type, Schema: def.Schema, References: def.References, Metadata: def.Metadata, RuleSet: def.RuleSet}
+	request := schemaclient.Definition{
+		Type: def.Type, Schema: def.Schema, References: def.References, Metadata: def.Metadata, RuleSet: def.RuleSet,
+	}
 	switch {
 	case s.useLatest(): // def came from the registry and has its ID
 	case s.autoRegister():

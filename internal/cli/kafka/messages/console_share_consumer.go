@@ -43,7 +43,7 @@ type consoleShareConsumer struct {
 	formatter     recordFormatter
 	topic         string
 	timeout       time.Duration // 0 means no timeout
-	outcome       kgo.AckStatus // acknowledgement type for each record
+	ackType       kgo.AckStatus // for each printed record
 	rejectOnError bool
 	systest       bool
 	client        *connection.Client
@@ -51,20 +51,23 @@ type consoleShareConsumer struct {
 
 func newConsoleShareConsumer(env *process.Env, opts *shareConsumerOptions) (*consoleShareConsumer, error) {
 	consumer := &consoleShareConsumer{
-		env: env, outcome: kgo.AckAccept, rejectOnError: opts.set.Has(opts.rejectOnError), systest: opts.set.Has(opts.systestEvents),
+		env:           env,
+		ackType:       kgo.AckAccept,
+		rejectOnError: opts.set.Has(opts.rejectOnError),
+		systest:       opts.set.Has(opts.systestEvents),
 	}
 	switch {
 	case opts.set.Has(opts.reject):
-		consumer.outcome = kgo.AckReject
+		consumer.ackType = kgo.AckReject
 	case opts.set.Has(opts.release):
-		consumer.outcome = kgo.AckRelease
+		consumer.ackType = kgo.AckRelease
 	}
 
 	var err error
 	if consumer.props, err = opts.props(); err != nil {
 		return nil, err
 	}
-	if consumer.formatter, err = opts.read(env); err != nil {
+	if consumer.formatter, err = opts.buildFormatter(env); err != nil {
 		return nil, err
 	}
 	if consumer.topic, err = opts.set.Value(opts.topic); err != nil {
@@ -75,10 +78,13 @@ func newConsoleShareConsumer(env *process.Env, opts *shareConsumerOptions) (*con
 		return consumer, nil
 	}
 	ms, err := opts.set.Number(opts.timeoutMs)
+	if err != nil {
+		return nil, err
+	}
 	if ms >= 0 {
 		consumer.timeout = max(time.Duration(ms), 1) * time.Millisecond // --timeout-ms 0 must not mean "no timeout"
 	}
-	return consumer, err
+	return consumer, nil
 }
 
 // run prints records until a stop condition is reached, then prints the record count.
@@ -150,7 +156,7 @@ func shareOptions(props connection.Props) ([]kgo.Opt, error) {
 // consume prints records until a stop condition is reached. It returns their number, including those that could not be formatted,
 // and an error that affects the exit code. An error of a poll is only logged.
 func (c *consoleShareConsumer) consume(opts *shareConsumerOptions) (int64, error) {
-	limit := int64(-1)
+	limit := int64(noMessageLimit)
 	if opts.set.Has(opts.maxMessages) {
 		n, err := opts.set.Number(opts.maxMessages)
 		if err != nil {
@@ -160,7 +166,7 @@ func (c *consoleShareConsumer) consume(opts *shareConsumerOptions) (int64, error
 	}
 
 	for count := int64(0); ; {
-		if limit != -1 && count >= limit {
+		if limit != noMessageLimit && count >= limit {
 			return count, nil
 		}
 
@@ -174,7 +180,7 @@ func (c *consoleShareConsumer) consume(opts *shareConsumerOptions) (int64, error
 			return count, nil
 		}
 
-		if limit != -1 && count+int64(len(records)) >= limit {
+		if limit != noMessageLimit && count+int64(len(records)) >= limit {
 			c.client.PauseFetchTopics(c.topic) // otherwise released records could be redelivered to this consumer immediately
 		}
 		for _, r := range records {
@@ -225,7 +231,7 @@ func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 func (c *consoleShareConsumer) print(r *kgo.Record) error {
 	err := c.formatter.write(c.env.RawStdout(), r)
 	if err == nil {
-		c.client.MarkAcks(c.outcome, r)
+		c.client.MarkAcks(c.ackType, r)
 		return nil
 	}
 

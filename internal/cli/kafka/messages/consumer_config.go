@@ -15,12 +15,12 @@ import (
 // consumerConfig is a set of Java consumer properties, converted to client options and to the
 // settings that the tools handle themselves.
 type consumerConfig struct {
-	opts       []kgo.Opt
-	reset      kgo.Offset
-	isolation  int8 // as in the protocol: 0 is read_uncommitted, 1 is read_committed
-	autoCommit bool
-	interval   time.Duration
-	autoCreate bool
+	opts           []kgo.Opt
+	reset          kgo.Offset
+	isolation      int8 // as in the protocol: 0 is read_uncommitted, 1 is read_committed
+	autoCommit     bool
+	commitInterval time.Duration
+	autoCreate     bool
 	// pollRecords is the maximum number of records per poll.
 	pollRecords int
 }
@@ -43,13 +43,15 @@ func newConsumerConfig(env *process.Env, props connection.Props) (*consumerConfi
 
 	numbers := connection.Numbers{Props: props}
 	conf.autoCommit = numbers.Boolean("enable.auto.commit", true)
-	conf.interval = numbers.Millis("auto.commit.interval.ms", 5000)
+	conf.commitInterval = numbers.Millis("auto.commit.interval.ms", 5000)
 	conf.autoCreate = numbers.Boolean("allow.auto.create.topics", true)
-	minBytes, maxBytes := numbers.Int("fetch.min.bytes", 1, 0), numbers.Int("fetch.max.bytes", 50<<20, 0)
+	minBytes := numbers.Int("fetch.min.bytes", 1, 0)
+	maxBytes := numbers.Int("fetch.max.bytes", 50<<20, 0)
 	partitionBytes := numbers.Int("max.partition.fetch.bytes", 1<<20, 0)
 	conf.pollRecords = int(numbers.Int("max.poll.records", 500, 1))
 	checkCRCs := numbers.Boolean("check.crcs", true)
-	maxWait, metadataAge := numbers.Millis("fetch.max.wait.ms", 500), numbers.Millis("metadata.max.age.ms", 300_000)
+	maxWait := numbers.Millis("fetch.max.wait.ms", 500)
+	metadataAge := numbers.Millis("metadata.max.age.ms", 300_000)
 	if numbers.Err != nil {
 		return nil, numbers.Err
 	}

@@ -71,12 +71,15 @@ func openConsumerPerf(env *process.Env, opts *consumerPerfOptions) (*consumerPer
 	}
 
 	perf := &consumerPerf{
-		env: env, clientID: connection.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
+		env:          env,
+		clientID:     connection.ClientLabel("Consumer", props),
+		positions:    newPositions(),
+		joining:      newJoinClock(env),
 		printMetrics: opts.set.Has(opts.printMetrics),
 	}
 	perf.metrics = newClientMetrics("consumer", props["client.id"])
 
-	clientOpts, err := perf.options(opts, props)
+	clientOpts, err := perf.clientOptions(opts, props)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +95,7 @@ func openConsumerPerf(env *process.Env, opts *consumerPerfOptions) (*consumerPer
 }
 
 // clientOptions sets c.conf and returns the options for the client.
-func (c *consumerPerf) options(opts *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
+func (c *consumerPerf) clientOptions(opts *consumerPerfOptions, props connection.Props) ([]kgo.Opt, error) {
 	var err error
 	if c.conf, err = newConsumerConfig(c.env, props); err != nil {
 		return nil, err
@@ -101,18 +104,18 @@ func (c *consumerPerf) options(opts *consumerPerfOptions, props connection.Props
 	if err != nil {
 		return nil, err
 	}
-	topics, err := opts.topics()
+	topics, err := opts.subscription()
 	if err != nil {
 		return nil, err
 	}
 
 	clientOpts := append(append(c.conf.opts, group...), topics...)
-	return append(clientOpts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.assigned),
-		kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost)), nil
+	return append(clientOpts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.onAssigned),
+		kgo.OnPartitionsRevoked(c.onRevoked), kgo.OnPartitionsLost(c.onLost)), nil
 }
 
 // subscription returns the client options for --topic or --include.
-func (o *consumerPerfOptions) topics() ([]kgo.Opt, error) {
+func (o *consumerPerfOptions) subscription() ([]kgo.Opt, error) {
 	topic, err := o.set.Value(o.topic)
 	if err != nil {
 		return nil, err
@@ -131,19 +134,19 @@ func (o *consumerPerfOptions) topics() ([]kgo.Opt, error) {
 	return []kgo.Opt{kgo.ConsumeRegex(), kgo.ConsumeTopics("^(?:" + include + ")$")}, nil
 }
 
-func (c *consumerPerf) assigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+func (c *consumerPerf) onAssigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.joining.assigned(partitions)
 }
 
-func (c *consumerPerf) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+func (c *consumerPerf) onRevoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	if c.conf.autoCommit {
 		// c.client may not be set yet, so its name is rebuilt here.
 		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+c.clientID+"]")
 	}
-	c.lost(ctx, cl, partitions)
+	c.onLost(ctx, cl, partitions)
 }
 
-func (c *consumerPerf) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+func (c *consumerPerf) onLost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.positions.forget(partitions)
 	c.joining.revoked(partitions)
 }
@@ -171,7 +174,7 @@ func (c *consumerPerf) run() error {
 }
 
 // pollTimeout limits one poll of the performance and verifiable consumers.
-const perfPoll = 100 * time.Millisecond
+const pollTimeout = 100 * time.Millisecond
 
 // consume polls until it has enough records or times out waiting for more.
 func (c *consumerPerf) consume(report *consumerPerfReport) error {
@@ -179,7 +182,7 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 	idleSince, lastCommit := now, now
 
 	for report.records < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
-		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
+		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), pollTimeout)
 		fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
 		cancel()
 		if err := c.env.Stopped(); err != nil {
@@ -193,7 +196,7 @@ func (c *consumerPerf) consume(report *consumerPerfReport) error {
 			return err
 		}
 
-		if c.conf.autoCommit && now.Sub(lastCommit) >= c.conf.interval {
+		if c.conf.autoCommit && now.Sub(lastCommit) >= c.conf.commitInterval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			lastCommit = now
 		}

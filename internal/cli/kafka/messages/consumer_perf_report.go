@@ -24,8 +24,16 @@ type consumerPerfReport struct {
 }
 
 func newConsumerPerfReport(env *process.Env, plan *consumerPerfPlan, joining *joinClock) *consumerPerfReport {
-	return &consumerPerfReport{consumerPerfPlan: plan, env: env, joining: joining, start: joining.start, lastReport: env.Now(),
-		interval: time.Duration(min(plan.intervalMs, int64(1<<62)/int64(time.Millisecond))) * time.Millisecond}
+	// The limit keeps the conversion to nanoseconds from overflowing.
+	intervalMs := min(plan.intervalMs, int64(1<<62)/int64(time.Millisecond))
+	return &consumerPerfReport{
+		consumerPerfPlan: plan,
+		env:              env,
+		joining:          joining,
+		start:            joining.start,
+		lastReport:       env.Now(),
+		interval:         time.Duration(intervalMs) * time.Millisecond,
+	}
 }
 
 // record counts a record that a poll returned at the given time.
@@ -36,7 +44,7 @@ func (r *consumerPerfReport) record(bytes int, now time.Time) {
 		return
 	}
 
-	joinMs := r.joining.sinceLastCall()
+	joinMs := r.joining.takeWindowMs()
 	if r.details {
 		r.printWindow(now, joinMs)
 	}
@@ -67,7 +75,8 @@ func (r *consumerPerfReport) printWindow(now time.Time, joinMs int64) {
 }
 
 func (r *consumerPerfReport) printTotal(end time.Time) {
-	elapsedMs, joinMs := end.UnixMilli()-r.start.UnixMilli(), r.joining.total()
+	elapsedMs := end.UnixMilli() - r.start.UnixMilli()
+	joinMs := r.joining.total()
 	fetchMs := elapsedMs - joinMs
 	mb, records := float64(r.bytes)/bytesPerMB, float64(r.records)
 	seconds, fetchSeconds := float64(elapsedMs)/1000, float64(fetchMs)/1000
@@ -88,11 +97,11 @@ type joinClock struct {
 	env   *process.Env
 	start time.Time
 
-	mu      sync.Mutex
-	since   time.Time // start of the current or last period without partitions
-	held    map[clusterinfo.TopicPartition]bool
-	totalMs int64
-	roundMs int64 // the part of totalMs that takeWindowMs has not returned yet
+	mu       sync.Mutex
+	since    time.Time // start of the current or last period without partitions
+	held     map[clusterinfo.TopicPartition]bool
+	totalMs  int64
+	windowMs int64 // the part of totalMs that takeWindowMs has not returned yet
 }
 
 func newJoinClock(env *process.Env) *joinClock {
@@ -106,7 +115,7 @@ func (j *joinClock) assigned(partitions map[string][]int32) {
 	if len(j.held) == 0 {
 		ms := j.env.Now().UnixMilli() - j.since.UnixMilli()
 		j.totalMs += ms
-		j.roundMs += ms
+		j.windowMs += ms
 	}
 
 	for topic, ids := range partitions {
@@ -137,10 +146,10 @@ func (j *joinClock) total() int64 {
 }
 
 // takeWindowMs returns the time without partitions since the last call. A period counts once an assignment ends it.
-func (j *joinClock) sinceLastCall() int64 {
+func (j *joinClock) takeWindowMs() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	ms := j.roundMs
-	j.roundMs = 0
+	ms := j.windowMs
+	j.windowMs = 0
 	return ms
 }

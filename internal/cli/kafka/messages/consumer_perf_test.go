@@ -61,14 +61,14 @@ func TestJoinClock(t *testing.T) {
 		t.Errorf("total %d ms, want 100", got)
 	}
 	for i, want := range []int64{100, 0} {
-		if got := j.sinceLastCall(); got != want {
+		if got := j.takeWindowMs(); got != want {
 			t.Errorf("call %d: %d ms since the last call, want %d", i+1, got, want)
 		}
 	}
 	j.revoked(map[string][]int32{"t": {0, 1}})
 	at(450)
 	j.assigned(map[string][]int32{"u": {0}})
-	if j.total() != 150 || j.sinceLastCall() != 50 {
+	if j.total() != 150 || j.takeWindowMs() != 50 {
 		t.Errorf("total %d ms, want 150", j.total())
 	}
 }

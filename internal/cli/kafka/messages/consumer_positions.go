@@ -17,9 +17,9 @@ import (
 // positions holds the offsets that a group member commits. As in Java, each starts at the first offset to be consumed,
 // so a group has committed offsets even before it receives a record.
 type positions struct {
-	mu      sync.Mutex
-	next    map[string]map[int32]kgo.EpochOffset
-	unsaved bool // set has been called since the last takeChanged
+	mu    sync.Mutex
+	next  map[string]map[int32]kgo.EpochOffset
+	dirty bool // set has been called since the last takeChanged
 }
 
 func newPositions() *positions { return &positions{next: map[string]map[int32]kgo.EpochOffset{}} }
@@ -31,7 +31,7 @@ func (p *positions) set(topic string, partition int32, at kgo.EpochOffset) {
 		p.next[topic] = map[int32]kgo.EpochOffset{}
 	}
 	p.next[topic][partition] = at
-	p.unsaved = true
+	p.dirty = true
 }
 
 // advance moves a partition's position past a consumed record.
@@ -40,13 +40,13 @@ func (p *positions) advance(r *kgo.Record) {
 }
 
 // takeChanged returns a copy of all positions if any of them was set since the last call, otherwise nil.
-func (p *positions) changed() map[string]map[int32]kgo.EpochOffset {
+func (p *positions) takeChanged() map[string]map[int32]kgo.EpochOffset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.unsaved {
+	if !p.dirty {
 		return nil
 	}
-	p.unsaved = false
+	p.dirty = false
 
 	all := map[string]map[int32]kgo.EpochOffset{}
 	for topic, partitions := range p.next {
@@ -68,7 +68,7 @@ func (p *positions) forget(lost map[string][]int32) {
 
 // commit commits the positions. It only logs errors, because the next commit may succeed.
 func (p *positions) commit(ctx context.Context, cl *kgo.Client, env *process.Env, name string) {
-	offsets := p.changed()
+	offsets := p.takeChanged()
 	if len(offsets) == 0 {
 		return
 	}

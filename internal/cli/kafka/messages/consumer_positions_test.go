@@ -14,20 +14,20 @@ import (
 
 func TestPositions(t *testing.T) {
 	p := newPositions()
-	if p.changed() != nil {
+	if p.takeChanged() != nil {
 		t.Error("there are positions to commit before any record was consumed")
 	}
 	p.set("t", 0, kgo.EpochOffset{Epoch: -1, Offset: 10})
 	p.advance(&kgo.Record{Topic: "t", Partition: 1, Offset: 4, LeaderEpoch: 2})
-	if got := fmt.Sprint(p.changed()); got != "map[t:map[0:{-1 10} 1:{2 5}]]" {
+	if got := fmt.Sprint(p.takeChanged()); got != "map[t:map[0:{-1 10} 1:{2 5}]]" {
 		t.Errorf("commits %s", got)
 	}
-	if p.changed() != nil {
+	if p.takeChanged() != nil {
 		t.Error("the same positions are committed twice")
 	}
 	p.forget(map[string][]int32{"t": {1}})
 	p.advance(&kgo.Record{Topic: "t", Partition: 0, Offset: 10})
-	if got := fmt.Sprint(p.changed()); got != "map[t:map[0:{0 11}]]" {
+	if got := fmt.Sprint(p.takeChanged()); got != "map[t:map[0:{0 11}]]" {
 		t.Errorf("after a revocation commits %s", got)
 	}
 }

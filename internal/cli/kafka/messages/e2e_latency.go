@@ -85,19 +85,20 @@ func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	}
 
 	producerProps := connection.Props{}.Merge(plan.props)
-	producerProps["linger.ms"], producerProps["acks"] = "0", plan.acks
+	producerProps["linger.ms"] = "0"
+	producerProps["acks"] = plan.acks
 	producerProps["max.block.ms"] = strconv.FormatInt(math.MaxInt64, 10)
 	producerProps.OrDefault("client.id", "producer-1")
 	producerConf, err := newProducerConfig(producerProps)
-	if err == nil {
-		if tool.producer, err = connection.New(env, "Producer", producerProps, producerConf.opts...); err != nil {
-			err = java.NotConstructed("producer", err)
-		}
-	}
 	if err != nil {
 		tool.consumer.Close()
+		return nil, err
 	}
-	return tool, err
+	if tool.producer, err = connection.New(env, "Producer", producerProps, producerConf.opts...); err != nil {
+		tool.consumer.Close()
+		return nil, java.NotConstructed("producer", err)
+	}
+	return tool, nil
 }
 
 func (t *e2eTool) Close() {
@@ -114,19 +115,18 @@ func (t *e2eTool) run() error {
 	latencies := make([]time.Duration, 0, t.records)
 	total := time.Duration(0)
 	for i := range t.records {
-		record := t.record()
+		record := t.newRecord()
 		begin := t.env.Now()
 		if err := t.producer.ProduceSync(stopped, record).FirstErr(); err != nil {
 			return java.ExecutionFailed(t.producer.ProduceError(record, err))
 		}
 
-		// The clock stops before the record is checked.
 		fetches, err := t.poll()
 		elapsed := t.env.Now().Sub(begin)
-		if err == nil {
-			err = checkReceived(record, fetches.Records())
-		}
 		if err != nil {
+			return err
+		}
+		if err := checkReceived(record, fetches.Records()); err != nil {
 			return err
 		}
 
@@ -215,7 +215,7 @@ func (t *e2eTool) createTopic(admin *adminclient.Client) error {
 }
 
 // newRecord returns the next record to send. Its key is empty, not null, if the key size is 0.
-func (t *e2eTool) record() *kgo.Record {
+func (t *e2eTool) newRecord() *kgo.Record {
 	r := &kgo.Record{Topic: t.topic, Key: t.letters(t.keySize), Value: t.letters(t.recordSize)}
 	for range t.headers {
 		h := kgo.RecordHeader{Key: string(t.letters(t.headerKeySize))}
@@ -232,11 +232,11 @@ func (t *e2eTool) letters(size int64) []byte {
 	return bytes.Repeat([]byte{byte('A' + t.random.Intn(26))}, int(size))
 }
 
-const e2ePoll = time.Minute
+const e2ePollTimeout = time.Minute
 
 // poll waits for at least one record.
 func (t *e2eTool) poll() (kgo.Fetches, error) {
-	ctx, cancel := context.WithTimeout(t.env.UntilStopped(), e2ePoll)
+	ctx, cancel := context.WithTimeout(t.env.UntilStopped(), e2ePollTimeout)
 	defer cancel()
 	for {
 		fetches := t.consumer.PollFetches(ctx)

@@ -17,10 +17,10 @@ import (
 // RunProducerPerf runs kafka-producer-perf-test.
 func RunProducerPerf(env *process.Env, args []string) int {
 	p := newProducerPerfArgs()
-	return argparse.Run(p.Parser, env, args, p.plan, runPlan)
+	return argparse.Run(p.Parser, env, args, p.plan, runProducerPerf)
 }
 
-func runPlan(env *process.Env, plan *producerPerfPlan) error {
+func runProducerPerf(env *process.Env, plan *producerPerfPlan) error {
 	conf, err := newProducerConfig(plan.props)
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ type perfTransaction struct {
 }
 
 func (t *perfTransaction) begin() error {
-	if t.transaction == 0 || t.open {
+	if t.transactionDuration == 0 || t.open {
 		return nil
 	}
 	t.open, t.since = true, t.env.Now()
@@ -161,7 +161,7 @@ func (t *perfTransaction) begin() error {
 }
 
 func (t *perfTransaction) commitIfDue(now time.Time) error {
-	if t.transaction == 0 || now.Sub(t.since) < t.transaction {
+	if t.transactionDuration == 0 || now.Sub(t.since) < t.transactionDuration {
 		return nil
 	}
 	return t.commit()

@@ -16,25 +16,29 @@ import (
 
 // producerPerfPlan is a parsed command line of kafka-producer-perf-test.
 type producerPerfPlan struct {
-	topic           string
-	numRecords      int64
-	warmupRecords   int64
-	perSecond       float64 // records per second; negative means no limit
-	payload         payloadSource
-	key             payloadSource
-	props           connection.Props
-	printMetrics    bool
-	interval        time.Duration
-	transaction     time.Duration // duration of a transaction, 0 without transactions
-	transactionalID string
+	topic               string
+	numRecords          int64
+	warmupRecords       int64
+	perSecond           float64 // records per second; negative means no limit
+	payload             payloadSource
+	key                 payloadSource
+	props               connection.Props
+	printMetrics        bool
+	interval            time.Duration
+	transactionDuration time.Duration // duration of a transaction, 0 without transactions
+	transactionalID     string
 }
 
 func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*producerPerfPlan, error) {
 	number := given.Number
 	perSecond, _ := strconv.ParseFloat(given.Value(p.throughput), 64) // the parser has validated it
 	plan := &producerPerfPlan{
-		topic: given.Value(p.topic), numRecords: number(p.numRecords), warmupRecords: max(number(p.warmupRecords), 0), perSecond: perSecond,
-		printMetrics: given.Has(p.printMetrics), interval: time.Duration(number(p.reportingIntervalMs)) * time.Millisecond,
+		topic:         given.Value(p.topic),
+		numRecords:    number(p.numRecords),
+		warmupRecords: max(number(p.warmupRecords), 0),
+		perSecond:     perSecond,
+		printMetrics:  given.Has(p.printMetrics),
+		interval:      time.Duration(number(p.reportingIntervalMs)) * time.Millisecond,
 	}
 	if err := p.check(given, plan, number); err != nil {
 		return nil, err
@@ -56,6 +60,8 @@ func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*prod
 
 // check validates the options, reporting the same errors as Kafka's tool in the same order.
 func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan, number func(*argparse.Argument) int64) error {
+	hasProps := given.Has(p.properties) || given.Has(p.oldProps)
+	hasConfigFile := given.Has(p.commandConfig) || given.Has(p.oldConfig)
 	switch {
 	case plan.numRecords <= 0:
 		return p.UsageError("--num-records should be greater than zero.")
@@ -63,8 +69,7 @@ func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan,
 		return p.UsageError("The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.")
 	case given.Has(p.recordSize) && number(p.recordSize) <= 0:
 		return p.UsageError("--record-size should be greater than zero.")
-	case !given.Has(p.bootstrap) && !given.Has(p.properties) && !given.Has(p.oldProps) && !given.Has(p.oldConfig) &&
-		!given.Has(p.commandConfig):
+	case !given.Has(p.bootstrap) && !hasProps && !hasConfigFile:
 		return p.UsageError("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config " +
 			"or --command-config must be specified.")
 	case given.Has(p.properties) && given.Has(p.oldProps):
@@ -149,5 +154,5 @@ func (p *producerPerfArgs) planTransactions(given *argparse.Result, plan *produc
 	if durationMs == 0 {
 		durationMs = defaultTransactionMs
 	}
-	plan.transaction = time.Duration(durationMs) * time.Millisecond
+	plan.transactionDuration = time.Duration(durationMs) * time.Millisecond
 }

@@ -36,9 +36,15 @@ const maxLatencySamples = 500_000
 
 func newPerfStats(env *process.Env, numRecords int64, interval time.Duration, steady bool) *perfStats {
 	now := env.Now()
+	sampling := numRecords / min(numRecords, maxLatencySamples)
 	return &perfStats{
-		env: env, interval: interval, steady: steady, sampling: numRecords / min(numRecords, maxLatencySamples),
-		start: now, windowStart: now, latenciesMs: make([]int, 0, numRecords/(numRecords/min(numRecords, maxLatencySamples))+1),
+		env:         env,
+		interval:    interval,
+		steady:      steady,
+		sampling:    sampling,
+		start:       now,
+		windowStart: now,
+		latenciesMs: make([]int, 0, numRecords/sampling+1),
 	}
 }
 

@@ -46,11 +46,11 @@ func RunShareConsumerPerf(env *process.Env, args []string) int {
 // sharePerf holds the state of one invocation of kafka-share-consumer-perf-test.
 type sharePerf struct {
 	*consumerPerfPlan
-	env          *process.Env
-	consumers    []*sharePerfConsumer
-	eachStats    bool
-	printMetrics bool
-	records      atomic.Int64 // total of all consumers
+	env           *process.Env
+	consumers     []*sharePerfConsumer
+	consumerStats bool
+	printMetrics  bool
+	totalRecords  atomic.Int64 // total of all consumers
 }
 
 // sharePerfConsumer is one of the consumers that share the load.
@@ -65,7 +65,7 @@ type sharePerfConsumer struct {
 
 func openSharePerf(env *process.Env, opts *sharePerfOptions) (*sharePerf, error) {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
-	perf := &sharePerf{env: env, eachStats: opts.set.Has(opts.consumerStats), printMetrics: opts.set.Has(opts.printMetrics)}
+	perf := &sharePerf{env: env, consumerStats: opts.set.Has(opts.consumerStats), printMetrics: opts.set.Has(opts.printMetrics)}
 	threads, err := opts.set.Number(opts.threads)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func openSharePerf(env *process.Env, opts *sharePerfOptions) (*sharePerf, error)
 		if threads > 1 {
 			consumerProps["client.id"] += "-" + strconv.Itoa(i+1)
 		}
-		if err = perf.add(consumerProps, topic); err != nil {
+		if err = perf.addConsumer(consumerProps, topic); err != nil {
 			break
 		}
 	}
@@ -101,9 +101,12 @@ func openSharePerf(env *process.Env, opts *sharePerfOptions) (*sharePerf, error)
 }
 
 // addConsumer creates a consumer with its own client.
-func (s *sharePerf) add(props connection.Props, topic string) error {
+func (s *sharePerf) addConsumer(props connection.Props, topic string) error {
 	c := &sharePerfConsumer{
-		sharePerf: s, number: len(s.consumers) + 1, id: props["client.id"], metrics: newClientMetrics("consumer", props["client.id"]),
+		sharePerf: s,
+		number:    len(s.consumers) + 1,
+		id:        props["client.id"],
+		metrics:   newClientMetrics("consumer", props["client.id"]),
 	}
 	opts, err := shareOptions(props)
 	if err == nil {
@@ -139,11 +142,11 @@ func (s *sharePerf) run() error {
 	bytes := int64(0)
 	for _, c := range s.consumers {
 		bytes += c.bytes
-		if s.eachStats {
+		if s.consumerStats {
 			s.env.Outf("Share consumer %d having client id %s consumption metrics- %s\n", c.number, c.id, s.totals(start, end, c.bytes, c.records))
 		}
 	}
-	if s.records.Load() < s.numRecords {
+	if s.totalRecords.Load() < s.numRecords {
 		s.env.Outf("WARNING: Exiting before consuming the expected number of records: timeout (%d ms) exceeded. "+
 			"You can use the --timeout option to increase the timeout.\n", s.timeoutMs)
 	}
@@ -154,7 +157,7 @@ func (s *sharePerf) run() error {
 		}
 	}
 
-	s.env.Outln(s.totals(start, end, bytes, s.records.Load()))
+	s.env.Outln(s.totals(start, end, bytes, s.totalRecords.Load()))
 	if s.printMetrics {
 		for _, c := range s.consumers {
 			c.metrics.print(s.env)
@@ -177,8 +180,8 @@ func (c *sharePerfConsumer) consume() error {
 	idleSince, lastReport := now, now
 	var lastRecords, lastBytes int64
 
-	for c.sharePerf.records.Load() < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
-		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
+	for c.totalRecords.Load() < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
+		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), pollTimeout)
 		fetches := c.client.PollFetches(ctx)
 		cancel()
 		if err := c.env.Stopped(); err != nil {
@@ -199,7 +202,7 @@ func (c *sharePerfConsumer) consume() error {
 			c.bytes += int64(len(r.Key) + len(r.Value))
 		})
 		c.client.MarkAcks(kgo.AckAccept) // without records, it applies to all unacknowledged ones
-		c.sharePerf.records.Add(int64(fetches.NumRecords()))
+		c.totalRecords.Add(int64(fetches.NumRecords()))
 
 		if now.Sub(lastReport).Milliseconds() < c.intervalMs {
 			continue

@@ -28,8 +28,9 @@ func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 	backoff := sched.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for {
 		err := w.fetchMetadata(ctx, topic)
-		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) ||
-			java.HasCode(err, wire.None) {
+		unusable := java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed)
+		clientFailed := java.HasCode(err, wire.None) // an exception that has no error code of a broker
+		if err == nil || unusable || clientFailed {
 			return err
 		}
 

@@ -48,7 +48,7 @@ func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error
 	// Creating the client joins the group, so this event must be printed first to precede partitions_assigned.
 	consumer.events.write("startup_complete", nil)
 	opts := append(append(consumer.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
-		kgo.OnPartitionsAssigned(consumer.assigned), kgo.OnPartitionsRevoked(consumer.revoked), kgo.OnPartitionsLost(consumer.lost))
+		kgo.OnPartitionsAssigned(consumer.onAssigned), kgo.OnPartitionsRevoked(consumer.onRevoked), kgo.OnPartitionsLost(consumer.onLost))
 	if consumer.client, err = connection.New(env, "Consumer", plan.props, opts...); err != nil {
 		return java.NotConstructed("consumer", err)
 	}
@@ -80,7 +80,7 @@ func (c *verifiableConsumer) run() error {
 }
 
 func (c *verifiableConsumer) close() {
-	ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), c.closing)
+	ctx, cancel := context.WithTimeout(c.env.UntilGraceExpires(), c.closeTimeout)
 	defer cancel()
 	if c.autocommit {
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
@@ -96,7 +96,7 @@ func (c *verifiableConsumer) consume() error {
 	lastCommit := c.env.Now()
 	for c.maxMessages < 0 || c.consumed < c.maxMessages {
 		stopped := c.env.UntilStopped()
-		ctx, cancel := context.WithTimeout(stopped, perfPoll)
+		ctx, cancel := context.WithTimeout(stopped, pollTimeout)
 		fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
 		cancel()
 		if stopped.Err() != nil {
@@ -107,11 +107,11 @@ func (c *verifiableConsumer) consume() error {
 			if err := pollError(fetches); err != nil {
 				return err
 			}
-		} else if err := c.received(fetches); err != nil {
+		} else if err := c.handleRecords(fetches); err != nil {
 			return err
 		}
 
-		if now := c.env.Now(); c.autocommit && now.Sub(lastCommit) >= c.conf.interval {
+		if now := c.env.Now(); c.autocommit && now.Sub(lastCommit) >= c.conf.commitInterval {
 			c.positions.commit(c.env.UntilGraceExpires(), c.client.Client, c.env, c.client.Name)
 			lastCommit = now
 		}
@@ -127,9 +127,9 @@ type recordsEvent struct {
 	MaxOffset int64 `json:"maxOffset"`
 }
 
-// received prints an event for the polled records, up to the maximum count, and commits them unless auto-commit is
+// handleRecords prints an event for the polled records, up to the maximum count, and commits them unless auto-commit is
 // enabled.
-func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
+func (c *verifiableConsumer) handleRecords(fetches kgo.Fetches) error {
 	summaries := []recordsEvent{} // not nil, which would be printed as null
 	offsets := map[string]map[int32]kgo.EpochOffset{}
 	fetches.EachPartition(func(partition kgo.FetchTopicPartition) {
@@ -143,7 +143,7 @@ func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 
 		last := records[len(records)-1]
 		tp := clusterinfo.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}
-		summaries = append(summaries, recordsEvent{tp, len(records), records[0].Offset, last.Offset})
+		summaries = append(summaries, recordsEvent{TopicPartition: tp, Count: len(records), MinOffset: records[0].Offset, MaxOffset: last.Offset})
 
 		if offsets[partition.Topic] == nil {
 			offsets[partition.Topic] = map[int32]kgo.EpochOffset{}
@@ -240,20 +240,20 @@ func commitFailure(resp *kmsg.OffsetCommitResponse, err error) error {
 	return err
 }
 
-func (c *verifiableConsumer) assigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+func (c *verifiableConsumer) onAssigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.partitionsEvent("partitions_assigned", partitions)
 }
 
-func (c *verifiableConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+func (c *verifiableConsumer) onRevoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
 	if c.autocommit {
 		// c.client may not be set yet, so its name is rebuilt here.
 		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+connection.ClientLabel("Consumer", c.props)+"]")
 	}
-	c.lost(ctx, cl, partitions)
+	c.onLost(ctx, cl, partitions)
 }
 
 // onLost prints the same event as onRevoked, matching the default onPartitionsLost of a Java listener.
-func (c *verifiableConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+func (c *verifiableConsumer) onLost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.positions.forget(partitions)
 	c.partitionsEvent("partitions_revoked", partitions)
 }

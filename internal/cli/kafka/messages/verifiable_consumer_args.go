@@ -68,18 +68,22 @@ func newVerifiableConsumerArgs() *verifiableConsumerArgs {
 
 // verifiableConsumerPlan is a parsed command line of kafka-verifiable-consumer.
 type verifiableConsumerPlan struct {
-	topic       string
-	maxMessages int64 // negative means no limit
-	verbose     bool
-	autocommit  bool
-	closing     time.Duration // timeout for the final commit and for leaving the group
-	props       connection.Props
+	topic        string
+	maxMessages  int64 // negative means no limit
+	verbose      bool
+	autocommit   bool
+	closeTimeout time.Duration // timeout for the final commit and for leaving the group
+	props        connection.Props
 }
 
 func (p *verifiableConsumerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableConsumerPlan, error) {
-	plan := &verifiableConsumerPlan{topic: given.Value(p.topic), maxMessages: given.Number(p.maxMessages),
-		verbose: given.Has(p.verbose), autocommit: given.Has(p.autocommit),
-		closing: time.Duration(given.Number(p.closeTimeout)) * time.Millisecond}
+	plan := &verifiableConsumerPlan{
+		topic:        given.Value(p.topic),
+		maxMessages:  given.Number(p.maxMessages),
+		verbose:      given.Has(p.verbose),
+		autocommit:   given.Has(p.autocommit),
+		closeTimeout: time.Duration(given.Number(p.closeTimeout)) * time.Millisecond,
+	}
 
 	props, err := configFile(p.Parser, env, given, p.oldConfig, p.config)
 	if err != nil {

@@ -28,7 +28,7 @@ type verifiableProducer struct {
 	client     *connection.Client
 	maxBlock   time.Duration
 	maxRequest int64
-	known      bool // the topic has been seen at least once
+	topicKnown bool // the topic has been seen at least once
 	start      time.Time
 	sent       int64
 	acked      atomic.Int64
@@ -40,8 +40,12 @@ func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error
 		return err
 	}
 	producer := &verifiableProducer{
-		verifiableProducerPlan: plan, env: env, events: &eventWriter{env: env}, maxBlock: conf.maxBlock,
-		maxRequest: conf.maxRequest, start: env.Now(),
+		verifiableProducerPlan: plan,
+		env:                    env,
+		events:                 &eventWriter{env: env},
+		maxBlock:               conf.maxBlock,
+		maxRequest:             conf.maxRequest,
+		start:                  env.Now(),
 	}
 
 	opts := conf.opts
@@ -107,13 +111,13 @@ func (p *verifiableProducer) send(i int64, now time.Time) {
 		err = p.awaitTopic()
 	}
 	if err != nil {
-		p.failed(record, err)
+		p.reportFailure(record, err)
 		return
 	}
 
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		if err != nil {
-			p.failed(r, p.client.ProduceError(r, err))
+			p.reportFailure(r, p.client.ProduceError(r, err))
 			return
 		}
 
@@ -136,7 +140,7 @@ type sentEvent struct {
 
 // awaitTopic waits for the topic's metadata, as Java's send does.
 func (p *verifiableProducer) awaitTopic() error {
-	if p.known {
+	if p.topicKnown {
 		return nil
 	}
 
@@ -146,11 +150,11 @@ func (p *verifiableProducer) awaitTopic() error {
 	if err != nil && ctx.Err() != nil {
 		err = java.TimedOut("Topic " + p.topic + " not present in metadata after " + strconv.FormatInt(p.maxBlock.Milliseconds(), 10) + " ms.")
 	}
-	p.known = err == nil
+	p.topicKnown = err == nil
 	return err
 }
 
-func (p *verifiableProducer) failed(r *kgo.Record, err error) {
+func (p *verifiableProducer) reportFailure(r *kgo.Record, err error) {
 	p.events.write("producer_send_error", struct {
 		Topic     string   `json:"topic"`
 		Key       jsonText `json:"key"`

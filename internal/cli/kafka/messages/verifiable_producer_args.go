@@ -73,8 +73,10 @@ type verifiableProducerPlan struct {
 
 func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableProducerPlan, error) {
 	plan := &verifiableProducerPlan{
-		topic: given.Value(p.topic), maxMessages: given.Number(p.maxMessages),
-		perSecond: given.Number(p.throughput), repeatingKeys: given.Number(p.repeatingKeys),
+		topic:         given.Value(p.topic),
+		maxMessages:   given.Number(p.maxMessages),
+		perSecond:     given.Number(p.throughput),
+		repeatingKeys: given.Number(p.repeatingKeys),
 	}
 	if ms := given.Number(p.createTime); ms != -1 {
 		plan.createTime = time.UnixMilli(ms)
@@ -96,7 +98,9 @@ func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) 
 
 // configFile reads the file given with the deprecated or the current option. deprecated is nil if the tool has no such option. An
 // unreadable file is reported as a command-line error.
-func configFile(parser *argparse.Parser, env *process.Env, given *argparse.Result, deprecated, current *argparse.Argument) (connection.Props, error) {
+func configFile(
+	parser *argparse.Parser, env *process.Env, given *argparse.Result, deprecated, current *argparse.Argument,
+) (connection.Props, error) {
 	path := given.Value(current)
 	if deprecated == nil {
 		deprecated = &argparse.Argument{}

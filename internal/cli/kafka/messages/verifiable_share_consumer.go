@@ -36,7 +36,7 @@ type verifiableShareConsumer struct {
 	// renewed holds the records that are redelivered without a fetch. nextAck holds, for each of them, the pattern index of its next
 	// acknowledgement.
 	renewed []*kgo.Record
-	next    map[recordPosition]int
+	nextAck map[recordPosition]int
 
 	mu       sync.Mutex
 	rejected map[clusterinfo.TopicPartition]error // acknowledgements rejected by the broker since the last flush
@@ -50,8 +50,11 @@ type recordPosition struct {
 func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
 	env.UntilStopped() // from here on, a signal lets the tool shut down by itself
 	consumer := &verifiableShareConsumer{
-		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPosition]int{},
-		rejected: map[clusterinfo.TopicPartition]error{},
+		verifiableShareConsumerPlan: plan,
+		env:                         env,
+		events:                      &eventWriter{env: env},
+		nextAck:                     map[recordPosition]int{},
+		rejected:                    map[clusterinfo.TopicPartition]error{},
 	}
 
 	opts, err := shareOptions(plan.props)
@@ -65,7 +68,7 @@ func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerP
 	defer admin.Close()
 
 	consumer.events.write("startup_complete", nil)
-	if err = consumer.setReset(admin); err == nil {
+	if err = consumer.setResetStrategy(admin); err == nil {
 		// Creating the client joins the group, so its offset reset strategy must already be set.
 		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(consumer.onAcknowledged))
 		if consumer.client, err = connection.New(env, "ShareConsumer", plan.props, opts...); err != nil {
@@ -105,7 +108,7 @@ func (c *verifiableShareConsumer) end(err error) error {
 }
 
 // setResetStrategy configures the group's offset reset strategy, if one was given.
-func (c *verifiableShareConsumer) setReset(admin *adminclient.Client) error {
+func (c *verifiableShareConsumer) setResetStrategy(admin *adminclient.Client) error {
 	if c.reset == "" {
 		return nil
 	}
@@ -135,7 +138,7 @@ func (c *verifiableShareConsumer) consume() error {
 		c.renewed = nil
 		if len(records) == 0 {
 			stopped := c.env.UntilStopped()
-			ctx, cancel := context.WithTimeout(stopped, perfPoll)
+			ctx, cancel := context.WithTimeout(stopped, pollTimeout)
 			fetches := c.client.PollRecords(ctx, 0)
 			cancel()
 			if stopped.Err() != nil {
@@ -149,7 +152,7 @@ func (c *verifiableShareConsumer) consume() error {
 			}
 		}
 
-		if err := c.received(records); err != nil {
+		if err := c.handleRecords(records); err != nil {
 			return err
 		}
 	}
@@ -157,7 +160,7 @@ func (c *verifiableShareConsumer) consume() error {
 }
 
 // offsetsEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
-type sharedEvent struct {
+type offsetsEvent struct {
 	clusterinfo.TopicPartition
 	Count   int     `json:"count"`
 	Offsets []int64 `json:"offsets"`
@@ -184,10 +187,11 @@ func (n *ackCounts) add(status kgo.AckStatus) {
 	}
 }
 
-// received prints the polled records and acknowledges them. Acknowledgements are sent immediately in every mode; the
+// handleRecords prints the polled records and acknowledges them. Acknowledgements are sent immediately in every mode; the
 // modes of Kafka's tool differ only in which Java client call sends them.
-func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
-	offsets, counts := map[clusterinfo.TopicPartition][]int64{}, map[clusterinfo.TopicPartition]*ackCounts{}
+func (c *verifiableShareConsumer) handleRecords(records []*kgo.Record) error {
+	offsets := map[clusterinfo.TopicPartition][]int64{}
+	counts := map[clusterinfo.TopicPartition]*ackCounts{}
 
 	for _, record := range records {
 		tp := clusterinfo.TopicPartition{Topic: record.Topic, Partition: record.Partition}
@@ -199,7 +203,7 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 			counts[tp] = &ackCounts{}
 		}
 
-		status := c.outcome(recordPosition{tp, record.Offset})
+		status := c.nextAckType(recordPosition{tp, record.Offset})
 		c.client.MarkAcks(status, record)
 		offsets[tp] = append(offsets[tp], record.Offset)
 		if status == kgo.AckRenew {
@@ -209,32 +213,32 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	}
 
 	c.events.write("records_consumed", struct {
-		Count      int           `json:"count"`
-		Partitions []sharedEvent `json:"partitions"`
-	}{len(records), sharedEvents(offsets)})
+		Count      int            `json:"count"`
+		Partitions []offsetsEvent `json:"partitions"`
+	}{len(records), offsetsEvents(offsets)})
 
 	if err := c.client.FlushAcks(c.env.UntilGraceExpires()); err != nil {
 		return err
 	}
-	c.results(offsets, counts)
+	c.reportAcks(offsets, counts)
 	return nil
 }
 
 // nextAckType returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal, the
 // next entry. It remembers a renewal for the next call.
-func (c *verifiableShareConsumer) outcome(at recordPosition) kgo.AckStatus {
+func (c *verifiableShareConsumer) nextAckType(at recordPosition) kgo.AckStatus {
 	if len(c.pattern) == 0 {
 		return kgo.AckAccept
 	}
 
-	i, again := c.next[at]
+	i, again := c.nextAck[at]
 	if !again {
 		i = int(at.offset % int64(len(c.pattern)))
 	}
 
-	delete(c.next, at)
+	delete(c.nextAck, at)
 	if c.pattern[i] == kgo.AckRenew {
-		c.next[at] = (i + 1) % len(c.pattern)
+		c.nextAck[at] = (i + 1) % len(c.pattern)
 	}
 	return c.pattern[i]
 }
@@ -252,7 +256,7 @@ func (c *verifiableShareConsumer) onAcknowledged(_ *kgo.Client, results kgo.Shar
 
 // reportAcks prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were rejected.
 // It removes those partitions from offsets, and adds the accepted ones to c.acknowledged.
-func (c *verifiableShareConsumer) results(
+func (c *verifiableShareConsumer) reportAcks(
 	offsets map[clusterinfo.TopicPartition][]int64, counts map[clusterinfo.TopicPartition]*ackCounts,
 ) {
 	c.mu.Lock()
@@ -261,11 +265,11 @@ func (c *verifiableShareConsumer) results(
 	c.mu.Unlock()
 
 	type event struct {
-		Count      int           `json:"count"`
-		Partitions []sharedEvent `json:"partitions"`
-		Error      string        `json:"error,omitempty"`
-		Success    bool          `json:"success"`
-		Types      *ackCounts    `json:"ackTypeCounts,omitempty"`
+		Count      int            `json:"count"`
+		Partitions []offsetsEvent `json:"partitions"`
+		Error      string         `json:"error,omitempty"`
+		Success    bool           `json:"success"`
+		Types      *ackCounts     `json:"ackTypeCounts,omitempty"`
 	}
 
 	for tp, err := range rejected {
@@ -274,7 +278,7 @@ func (c *verifiableShareConsumer) results(
 		}
 		if acked := offsets[tp]; len(acked) > 0 {
 			c.events.write("offsets_acknowledged", event{
-				Count: len(acked), Partitions: sharedEvents(map[clusterinfo.TopicPartition][]int64{tp: acked}), Error: err.Error(),
+				Count: len(acked), Partitions: offsetsEvents(map[clusterinfo.TopicPartition][]int64{tp: acked}), Error: err.Error(),
 			})
 			delete(offsets, tp)
 		}
@@ -283,7 +287,7 @@ func (c *verifiableShareConsumer) results(
 		return
 	}
 
-	accepted := event{Partitions: sharedEvents(offsets), Success: true}
+	accepted := event{Partitions: offsetsEvents(offsets), Success: true}
 	if len(c.pattern) > 0 {
 		accepted.Types = &ackCounts{}
 	}
@@ -301,13 +305,13 @@ func (c *verifiableShareConsumer) results(
 	c.acknowledged += int64(accepted.Count)
 }
 
-func sharedEvents(offsets map[clusterinfo.TopicPartition][]int64) []sharedEvent {
-	events := make([]sharedEvent, 0, len(offsets))
+func offsetsEvents(offsets map[clusterinfo.TopicPartition][]int64) []offsetsEvent {
+	events := make([]offsetsEvent, 0, len(offsets))
 	for tp, list := range offsets {
-		events = append(events, sharedEvent{tp, len(list), list})
+		events = append(events, offsetsEvent{tp, len(list), list})
 	}
 
-	slices.SortFunc(events, func(a, b sharedEvent) int {
+	slices.SortFunc(events, func(a, b offsetsEvent) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return events

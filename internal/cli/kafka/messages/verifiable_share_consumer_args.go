@@ -65,8 +65,12 @@ type verifiableShareConsumerPlan struct {
 var ackTypes = map[string]kgo.AckStatus{"ACCEPT": kgo.AckAccept, "RELEASE": kgo.AckRelease, "REJECT": kgo.AckReject, "RENEW": kgo.AckRenew}
 
 func (p *verifiableShareConsumerArgs) plan(env *process.Env, given *argparse.Result) (*verifiableShareConsumerPlan, error) {
-	plan := &verifiableShareConsumerPlan{topic: given.Value(p.topic), maxMessages: given.Number(p.maxMessages),
-		verbose: given.Has(p.verbose), reset: strings.ToLower(given.Value(p.reset))}
+	plan := &verifiableShareConsumerPlan{
+		topic:       given.Value(p.topic),
+		maxMessages: given.Number(p.maxMessages),
+		verbose:     given.Has(p.verbose),
+		reset:       strings.ToLower(given.Value(p.reset)),
+	}
 
 	// The mode is only validated. See verifiableShareConsumer.handleRecords.
 	mode := strings.ToUpper(given.Value(p.mode))

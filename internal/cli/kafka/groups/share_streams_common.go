@@ -52,7 +52,7 @@ func groupsOfType(admin *adminclient.Client, kind string, states []string) ([]gr
 	err := adminclient.CallEach(admin, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
 		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
 		for _, g := range resp.Groups {
-			listings = append(listings, groupListing{g.Group, g.GroupState, g.GroupType})
+			listings = append(listings, groupListing{id: g.Group, state: g.GroupState, kind: g.GroupType})
 		}
 	})
 	if err := cmp.Or(err, failed); err != nil {

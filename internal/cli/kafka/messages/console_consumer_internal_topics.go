@@ -81,7 +81,7 @@ func recordJSON(recordType int16, key jsonObject, value jsonObject, version int1
 
 // decodeGroupRecord parses a record of __consumer_offsets into its key, its value and the value's version. The value is nil for a
 // tombstone. It returns a nil key without an error for a record type that this release does not know.
-func groupRecord(rawKey, rawValue []byte) (wire.Record, wire.Record, int16, error) {
+func decodeGroupRecord(rawKey, rawValue []byte) (wire.Record, wire.Record, int16, error) {
 	key, err := wire.DecodeGroupRecordKey(rawKey)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil, nil, 0, nil
@@ -97,7 +97,7 @@ func groupRecord(rawKey, rawValue []byte) (wire.Record, wire.Record, int16, erro
 
 // offsetRecordJSON converts an offset commit. It returns nil for other records.
 func offsetRecordJSON(rawKey, rawValue []byte) (jsonObject, error) {
-	k, v, version, err := groupRecord(rawKey, rawValue)
+	k, v, version, err := decodeGroupRecord(rawKey, rawValue)
 	if err != nil || k == nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func offsetValueJSON(value *wire.OffsetCommitValue, version int16) jsonObject {
 
 // groupRecordJSON converts the metadata of a classic group. It returns nil for other records.
 func groupRecordJSON(rawKey, rawValue []byte) (jsonObject, error) {
-	k, v, version, err := groupRecord(rawKey, rawValue)
+	k, v, version, err := decodeGroupRecord(rawKey, rawValue)
 	group, isGroup := k.(*wire.GroupMetadataKey)
 	if err != nil || !isGroup {
 		return nil, err
