@@ -118,7 +118,8 @@ func (c *consoleConsumer) startPositions(
 	var unknown []clusterinfo.TopicPartition
 	for topic, partitions := range offsets {
 		for id, at := range partitions {
-			if o := at.EpochOffset(); o.Offset >= 0 {
+			// A partition without a committed offset has the reset policy, which for by_duration holds a timestamp.
+			if o := at.EpochOffset(); o.Offset >= 0 && at != c.conf.reset {
 				c.positions.set(topic, id, o)
 			} else {
 				unknown = append(unknown, clusterinfo.TopicPartition{Topic: topic, Partition: id})
@@ -126,10 +127,17 @@ func (c *consoleConsumer) startPositions(
 		}
 	}
 
-	// Only the policies earliest and latest are looked up here. Their offsets in the library equal the timestamps of ListOffsets.
-	timestamp := c.conf.reset.EpochOffset().Offset
-	if len(unknown) == 0 || (timestamp != adminclient.LatestOffset && timestamp != adminclient.EarliestOffset) {
+	// The policies are compared as a whole, because none has the same offset as latest.
+	var timestamp int64
+	switch {
+	case len(unknown) == 0:
 		return offsets, nil
+	case c.conf.reset == kgo.NewOffset().AtStart():
+		timestamp = adminclient.EarliestOffset
+	case c.conf.reset == kgo.NewOffset().AtEnd():
+		timestamp = adminclient.LatestOffset
+	default:
+		return offsets, nil // the client library applies the other policies
 	}
 
 	admin := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}
