@@ -105,11 +105,13 @@ type charts struct {
 func (s *Store) AddSample(sample Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	c := &s.charts
 	p := point{since: millis(sample.Since), at: millis(sample.At), known: sample.Known, brokers: sample.Brokers}
 	if sample.Since.IsZero() {
 		p.since = p.at
 	}
+
 	var topics, groups []namedRow
 	for _, t := range sample.Topics {
 		topics = append(topics, namedRow{seriesKey{Topic: t.Topic}, row{rate: float32(t.Records), value: float32(t.Growth)}})
@@ -119,6 +121,7 @@ func (s *Store) AddSample(sample Sample) {
 			seriesKey{g.Topic, g.Group}, row{members: uint16(min(g.Members, math.MaxUint16)), rate: float32(g.Committed), value: float32(g.Lag)},
 		})
 	}
+
 	c.add(p, topics, groups)
 	s.notify()
 }
@@ -128,6 +131,7 @@ type namedRow struct {
 	row
 }
 
+// add appends a point with the given rows, and enforces the retention and the size limits.
 func (c *charts) add(p point, topics, groups []namedRow) {
 	// After the clock was set back, the points that now lie in the future are dropped.
 	for _, list := range []*[]point{&c.recent, &c.merged} {
@@ -135,12 +139,14 @@ func (c *charts) add(p point, topics, groups []namedRow) {
 			*list = (*list)[:n-1]
 		}
 	}
+
 	p.topics, p.groups = c.intern(topics, p.at), c.intern(groups, p.at)
 	c.recent = appendPoint(c.recent, p)
 	c.compact(p.at)
 	c.unsaved = min(c.unsaved+1, len(c.recent))
 }
 
+// appendPoint appends a point, which shares the rows of the previous one if they are equal.
 func appendPoint(list []point, p point) []point {
 	if n := len(list); n > 0 {
 		if slices.Equal(list[n-1].topics, p.topics) {
@@ -153,12 +159,13 @@ func appendPoint(list []point, p point) []point {
 	return append(list, p)
 }
 
-// intern replaces names by IDs.
+// intern replaces names by IDs. At most the maxRows largest rows get one.
 func (c *charts) intern(named []namedRow, now jsontype.Millis) []row {
 	rows := make([]row, len(named))
 	if len(named) > maxRows {
 		slices.SortStableFunc(named, func(a, b namedRow) int { return compareRows(a.row, b.row) })
 	}
+
 	for i, r := range named {
 		rows[i] = r.row
 		if i < maxRows {
@@ -176,6 +183,7 @@ func compareRows(a, b row) int {
 // limitRows keeps the maxRows largest rows that have a name, and adds up the others under ID 0.
 func limitRows(rows []row) []row {
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Or(compareRows(a, b), cmp.Compare(a.id, b.id)) })
+
 	kept := make([]row, 0, min(len(rows), maxRows+1))
 	var rest row
 	for _, r := range rows {
@@ -185,6 +193,7 @@ func limitRows(rows []row) []row {
 			rest.rate, rest.value = sum(rest.rate, r.rate), sum(rest.value, r.value)
 		}
 	}
+
 	if len(kept) < len(rows) {
 		kept = append(kept, rest)
 	}
@@ -203,8 +212,9 @@ func sum[T float32 | float64](a, b T) T {
 // idOf returns the ID of a series, or 0 if it cannot have one.
 func (c *charts) idOf(key seriesKey, now jsontype.Millis) seriesID {
 	if c.ids == nil {
-		c.ids, c.series = map[seriesKey]seriesID{}, make([]series, 1)
+		c.ids, c.series = map[seriesKey]seriesID{}, make([]series, 1) // ID 0 is reserved
 	}
+
 	id, ok := c.ids[key]
 	switch {
 	case ok:
@@ -217,12 +227,14 @@ func (c *charts) idOf(key seriesKey, now jsontype.Millis) seriesID {
 	default:
 		return 0
 	}
+
 	c.ids[key], c.series[id] = id, series{key, max(now, c.series[id].lastSeen)}
 	return id
 }
 
 // compact merges old points, and drops expired points and the series that only they refer to.
 func (c *charts) compact(now jsontype.Millis) {
+	// Each iteration merges the oldest points that lie in the same step, have the same known parts and follow each other without a gap.
 	for c.recent[0].at/mergedStep < (now-recentPeriod)/mergedStep || len(c.recent) > maxRecentPoints {
 		n, first := 1, c.recent[0]
 		for n < len(c.recent)-1 && c.recent[n].at/mergedStep == first.at/mergedStep &&
@@ -232,6 +244,7 @@ func (c *charts) compact(now jsontype.Millis) {
 		c.merged = appendPoint(c.merged, merge(c.recent[:n]))
 		c.recent = slices.Delete(c.recent, 0, n)
 	}
+
 	n := 0
 	for n < len(c.merged) && (c.merged[n].at < now-jsontype.Millis(Retention.Milliseconds()) || len(c.merged)-n > maxMergedPoints) {
 		n++
@@ -239,6 +252,7 @@ func (c *charts) compact(now jsontype.Millis) {
 	if n == 0 {
 		return
 	}
+
 	expired := c.merged[n-1].at
 	c.merged = slices.Delete(c.merged, 0, n)
 	for key, id := range c.ids {
@@ -255,11 +269,14 @@ func merge(points []point) point {
 	if len(points) == 1 {
 		return last
 	}
+
 	m := point{since: points[0].since, at: last.at, known: last.known, brokers: BrokerValues{ProduceMs: Unknown, FetchMs: Unknown}}
 	topics, groups := map[seriesID]row{}, map[seriesID]row{}
 	for _, r := range last.groups {
 		groups[r.id] = row{id: r.id, members: r.members, value: r.value}
 	}
+
+	// Each point is weighted by its duration. Groups that are not in the last point are omitted.
 	for _, p := range points {
 		weight := float32(p.at-p.since) / float32(m.at-m.since)
 		add := func(total, value float32) float32 {
@@ -283,6 +300,7 @@ func merge(points []point) point {
 			}
 		}
 	}
+
 	m.topics, m.groups = limitRows(slices.Collect(maps.Values(topics))), limitRows(slices.Collect(maps.Values(groups)))
 	return m
 }

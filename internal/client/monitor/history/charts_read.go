@@ -16,6 +16,7 @@ func (c *charts) walk(now time.Time, period time.Duration, visit func(*point)) {
 	gap := func(at jsontype.Millis) {
 		visit(&point{at: at, brokers: BrokerValues{Unknown, Unknown, Unknown, Unknown}})
 	}
+
 	from, previous := millis(now.Add(-period)), jsontype.Millis(0)
 	for _, list := range [][]point{c.merged, c.recent} {
 		for i := range list {
@@ -30,6 +31,7 @@ func (c *charts) walk(now time.Time, period time.Duration, visit func(*point)) {
 			previous = p.at
 		}
 	}
+
 	if previous > 0 && millis(now)-previous > maxSampleAge {
 		gap(millis(now))
 	}
@@ -44,10 +46,12 @@ func (v *Viewer) seesSeries(key seriesKey) bool {
 func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	visible := make([]bool, len(s.charts.series))
 	for id, series := range s.charts.series {
 		visible[id] = v.seesSeries(series.key) && series.key.Group != adminapi.TableGroup
 	}
+
 	total := func(rows []row) (rate, value float64) {
 		for _, r := range rows {
 			if r.id == 0 && !v.Everything {
@@ -59,6 +63,7 @@ func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterH
 		}
 		return rate, value
 	}
+
 	var h ClusterHistory
 	s.charts.walk(now, period, func(p *point) {
 		records, growth := total(p.topics)
@@ -76,6 +81,7 @@ func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterH
 	return h
 }
 
+// appendValue appends a value, rounded to three decimals, or Unknown if it is negative or known is false.
 func appendValue(line *[]float64, value float64, known bool) {
 	if !known || value < 0 {
 		value = Unknown
@@ -88,22 +94,25 @@ func appendValue(line *[]float64, value float64, known bool) {
 func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...string) map[string]GroupHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	type chart struct {
 		times                   []jsontype.Millis
 		lag, committed, members []float64
-		current                 GroupValues
-		present                 bool
+		current                 GroupValues // the sum of the group's rows in the point that is being visited
+		present                 bool        // that point has a row for the group
 	}
 	byName := make(map[string]*chart, len(names))
 	for _, name := range names {
 		byName[name] = &chart{}
 	}
+
 	byID := make([]*chart, len(s.charts.series))
 	for id, series := range s.charts.series {
 		if c := byName[series.key.Group]; c != nil && series.key.Group != "" && v.seesSeries(series.key) {
 			byID[id] = c
 		}
 	}
+
 	s.charts.walk(now, period, func(p *point) {
 		for _, r := range p.groups {
 			if r.id == 0 || byID[r.id] == nil {
@@ -115,6 +124,7 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 				Lag: sum(c.current.Lag, float64(r.value)), Committed: sum(c.current.Committed, float64(r.rate)), Members: int(r.members),
 			}
 		}
+
 		for _, c := range byName {
 			if c.present || len(c.times) > 0 {
 				c.times = append(c.times, p.at)
@@ -125,6 +135,7 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 			c.current, c.present = GroupValues{}, false
 		}
 	})
+
 	all := map[string]GroupHistory{}
 	for name, c := range byName {
 		if len(c.times) > 0 {

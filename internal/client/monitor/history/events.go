@@ -77,7 +77,7 @@ type event struct {
 	Restricted bool               `json:"restricted,omitempty"` // only for viewers who may describe everything
 	Cause      *cause             `json:"cause,omitempty"`
 	Counts     map[string]*counts `json:"counts,omitempty"` // effects by topic
-	saved      bool
+	saved      bool               // its current state has been handed to the file writer
 }
 
 // counts holds the number of effects of each type.
@@ -96,8 +96,8 @@ func (c *cause) isBroker() bool {
 type eventLog struct {
 	all     []*event // oldest first
 	lastID  jsontype.Int64
-	removed []jsontype.Int64 // merged into other events, but still in the file
-	pending map[subject]attribution
+	removed []jsontype.Int64        // merged into other events, but still in the file
+	pending map[subject]attribution // the authors of changes that the collector has not observed yet
 }
 
 // subject is a change of a topic or group.
@@ -116,7 +116,7 @@ type Batch struct {
 	At      time.Time
 	events  []*event
 	effects []Effect
-	omitted int
+	omitted int // the number of events beyond maxBatchEvents
 }
 
 // Add adds an event that is not merged with others.
@@ -154,8 +154,10 @@ func (s *Store) AddBatch(b *Batch) {
 	if len(b.events) == 0 && len(b.effects) == 0 {
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	l, now := &s.events, millis(b.At)
 	for _, e := range b.events {
 		e.At = now
@@ -172,15 +174,18 @@ func (s *Store) AddBatch(b *Batch) {
 		}
 		l.add(e)
 	}
+
 	found := map[eventKey]*event{}
 	for _, e := range b.effects {
 		l.eventOf(e, now, found).append(e)
 	}
+
 	if b.omitted > 0 {
 		l.add(&event{Restricted: true, Event: Event{
 			At: now, Kind: EventGroup, Status: LevelInfo, Sentence: fmt.Sprintf("%d more changes were not recorded.", b.omitted),
 		}})
 	}
+
 	l.trim(now)
 	s.notify()
 }
@@ -201,11 +206,14 @@ func (s *Store) AddChange(at time.Time, author Author, e Event) {
 func (s *Store) Attribute(at time.Time, author Author, change Change, names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	l, now := &s.events, millis(at)
 	unobserved := map[string]bool{}
 	for _, name := range names {
 		unobserved[name] = true
 	}
+
+	// The collector may have observed the change already. An event gets the author only if all its subjects are among the names.
 	superseded := map[string]bool{} // by a later event, so the earlier one was another change
 	for _, e := range slices.Backward(l.all) {
 		if e.At < now-attributionWindow {
@@ -214,6 +222,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 		if e.Cause == nil || (e.Kind == EventGroup) != (change == GroupDeleted) || (e.Kind != EventGroup && e.Kind != EventTopic) {
 			continue
 		}
+
 		subjects := slices.Collect(maps.Keys(e.Counts))
 		if e.Group != "" {
 			subjects = []string{e.Group}
@@ -223,6 +232,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 		if own {
 			e.Author, e.saved = &author, false
 		}
+
 		for _, name := range subjects {
 			superseded[name] = true
 			if own {
@@ -230,6 +240,8 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 			}
 		}
 	}
+
+	// The remaining names wait for their events; see takeAuthor.
 	maps.DeleteFunc(l.pending, func(_ subject, a attribution) bool { return a.at < now-attributionWindow })
 	if l.pending == nil {
 		l.pending = map[subject]attribution{}
@@ -239,9 +251,11 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 			l.pending[subject{change, name}] = attribution{author, now}
 		}
 	}
+
 	s.notify()
 }
 
+// takeAuthor removes and returns the author that Attribute has left for a change, or nil if there is no recent one.
 func (l *eventLog) takeAuthor(of subject, now jsontype.Millis) *Author {
 	a, ok := l.pending[of]
 	delete(l.pending, of)
@@ -257,11 +271,13 @@ func (l *eventLog) add(e *event) {
 		e.Group, e.Restricted = unnamed, true
 	}
 	e.Sentence = wording.Clip(e.Sentence, maxSentenceBytes)
+
 	l.lastID = max(l.lastID+1, jsontype.Int64(e.At))
 	e.ID = l.lastID
 	l.all = append(l.all, e)
 }
 
+// remove removes an event that has been merged into another.
 func (l *eventLog) remove(e *event) {
 	l.all = slices.DeleteFunc(l.all, func(other *event) bool { return other == e })
 	if len(l.removed) < maxEvents {
@@ -274,10 +290,12 @@ func (e *event) weight() int { return len(e.Counts) + len(e.Details) }
 // trim enforces the retention and the size limits. Routine events are dropped first, so that they cannot displace an incident.
 func (l *eventLog) trim(now jsontype.Millis) {
 	l.all = slices.DeleteFunc(l.all, func(e *event) bool { return e.At < now-jsontype.Millis(Retention.Milliseconds()) })
+
 	n, weight := len(l.all), 0
 	for _, e := range l.all {
 		weight += e.weight()
 	}
+
 	const keepNewest = maxEvents / 4 // so that incidents cannot displace all routine events either
 	for _, routineOnly := range []bool{true, false} {
 		left := len(l.all)
@@ -303,6 +321,7 @@ func (l *eventLog) mergeRebalance(e *event) {
 		if old.Kind != EventGroup || old.Group != e.Group {
 			continue
 		}
+
 		if old.Cause != nil && old.Cause.Change == MembersChanged {
 			e.Details = append(slices.Clone(old.Details), EventDetail{Sentence: old.Sentence})
 			e.Details = e.Details[max(0, len(e.Details)-maxDetails):]
@@ -312,7 +331,8 @@ func (l *eventLog) mergeRebalance(e *event) {
 	}
 }
 
-// mergeOutage reports whether a broker's outage is already listed. A broker usually stops responding before it is fenced.
+// mergeOutage reports whether a broker's outage is already listed. A broker usually stops responding before it is fenced, and the
+// fencing then replaces the listed sentence. An outage that is not listed takes over the effects of a controlled shutdown.
 func (l *eventLog) mergeOutage(e *event) bool {
 	fenced := e.Cause.Change == BrokerOffline
 	e.Cause.Change = BrokerOffline
@@ -355,6 +375,7 @@ func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*ev
 	similar := eventKey{cause: cause{e.Change, e.From}}
 	var author *Author
 	var causes []cause
+	// The possible causes are in order of preference: a broker's outage or return, and then earlier changes of the same type.
 	switch e.Change {
 	case LeaderChanged, ControllerChanged:
 		causes = []cause{{BrokerOffline, e.From}, {BrokerOnline, e.To}, similar.cause}
@@ -367,6 +388,7 @@ func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*ev
 			similar.attributed, similar.author = true, *author
 		}
 	}
+
 	for _, c := range causes {
 		key := eventKey{cause: c}
 		if _, cached := found[key]; !cached {
@@ -376,6 +398,7 @@ func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*ev
 			return found[key]
 		}
 	}
+
 	if found[similar] == nil {
 		found[similar] = &event{
 			Event: Event{At: now, Kind: e.Change.eventKind(), Status: LevelInfo}, Cause: &cause{e.Change, e.From}, Author: author,
@@ -417,6 +440,7 @@ func (c Change) eventKind() EventKind {
 	}
 }
 
+// countsOf returns the counts of a topic, and creates them if necessary. Topics beyond maxEventTopics share the unnamed entry.
 func (e *event) countsOf(topic string) *counts {
 	if e.Counts == nil {
 		e.Counts = map[string]*counts{}
@@ -430,6 +454,7 @@ func (e *event) countsOf(topic string) *counts {
 	return e.Counts[topic]
 }
 
+// append counts an effect, and passes its sentence to addDetail.
 func (e *event) append(effect Effect) {
 	e.saved = false
 	e.countsOf(effect.Topic)[effect.Change]++
@@ -443,6 +468,7 @@ func (e *event) addDetail(detail EventDetail) {
 	if at < 0 || isInternal(detail) {
 		at = len(e.Details)
 	}
+
 	if at < maxDetails {
 		e.Details = slices.Insert(e.Details[:min(len(e.Details), maxDetails-1)], at, detail)
 	}

@@ -14,14 +14,17 @@ func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
 	if q.Topic != "" && (q.Topic == quorumSubject || !v.Topic(q.Topic)) {
 		return page
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	oldest := millis(now.Add(-Retention))
 	for _, e := range slices.Backward(s.events.all) {
 		if e.At < oldest || (q.Before > 0 && e.ID >= q.Before) || (q.Kind != "" && e.Kind != q.Kind) ||
 			(q.Topic != "" && e.Topic != q.Topic && e.Counts[q.Topic] == nil) || (q.Group != "" && e.Group != q.Group) {
 			continue
 		}
+
 		shown, ok := e.render(v)
 		if !ok {
 			continue
@@ -54,7 +57,9 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	if e.Kind == EventController && !v.Describe {
 		return Event{}, false
 	}
+
 	shown := e.Event
+	// Only the author and administrators see who made a change. A change that AddChange has stored is hidden from all others.
 	switch {
 	case e.Author == nil:
 	case *e.Author == v.Author || (v.Alter && v.Everything):
@@ -65,6 +70,8 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	if len(e.Counts) == 0 {
 		return shown, true
 	}
+
+	// The summary and the details cover only the subjects that the viewer may see.
 	var sum counts
 	total := 0
 	for topic, c := range e.Counts {
@@ -75,6 +82,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 			}
 		}
 	}
+
 	shown.Details = nil
 	for _, d := range e.Details {
 		if v.seesSubject(d.Topic) {
@@ -83,6 +91,8 @@ func (e *event) render(v *Viewer) (Event, bool) {
 		}
 	}
 	shown.MoreDetails = max(0, total-len(shown.Details))
+
+	// An event without a headline that has a single visible effect is shown as that effect.
 	if e.Sentence == "" && total == 1 && len(shown.Details) == 1 {
 		d := shown.Details[0]
 		shown.Sentence = d.Sentence
@@ -92,6 +102,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	} else {
 		shown.Sentence = joinSentence(e.Sentence, sum.summary())
 	}
+
 	if sum[LeaderLost] > 0 {
 		shown.Status = LevelBad
 	} else if sum[ISRShrunk] > 0 && !e.Cause.isBroker() {
@@ -100,6 +111,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	return shown, shown.Sentence != ""
 }
 
+// summary returns a phrase for each type of effect that has occurred, such as "2 topics were created".
 func (c *counts) summary() []string {
 	var parts []string
 	for _, p := range []struct {
@@ -119,6 +131,7 @@ func (c *counts) summary() []string {
 			parts = append(parts, wording.CountThat(int(n), p.noun, p.singular, p.plural))
 		}
 	}
+
 	if c[ControllerChanged] > 0 {
 		parts = append(parts, "the active controller changed")
 	}

@@ -58,6 +58,7 @@ func (s *Store) load(path string, now time.Time) (damaged int, err error) {
 	if !info.Mode().IsRegular() {
 		return 0, errors.New("not a regular file") // opening a FIFO would block
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return 0, err
@@ -72,11 +73,12 @@ func (f *File) Run(ctx context.Context) {
 		select {
 		case <-f.store.changed:
 		case <-ctx.Done():
-			if len(f.store.changed) > 0 {
+			if len(f.store.changed) > 0 { // changes are waiting to be written
 				f.flush()
 			}
 			return
 		}
+
 		if f.flush() {
 			continue
 		}
@@ -89,9 +91,11 @@ func (f *File) Run(ctx context.Context) {
 // flush writes the unsaved changes and reports whether it succeeded. Only the first of consecutive failures is logged.
 func (f *File) flush() bool {
 	var err error
+	// An error of append is not reported, because the snapshot also contains the changes that it has taken.
 	if f.encoder == nil || f.size > f.compactAt || f.append() != nil {
 		err = f.rewrite()
 	}
+
 	if err != nil {
 		f.encoder = nil
 		if !f.failing {
@@ -111,6 +115,7 @@ func (f *File) append() error {
 	if info, err := os.Stat(f.path); err != nil || !info.Mode().IsRegular() || info.Size() != f.size || changes.rewrite {
 		return errStaleFile
 	}
+
 	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
@@ -118,6 +123,7 @@ func (f *File) append() error {
 	return errors.Join(f.write(out, changes), out.Close())
 }
 
+// rewrite replaces the file with a snapshot of the store.
 func (f *File) rewrite() error {
 	temp := f.path + ".tmp"
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -127,6 +133,7 @@ func (f *File) rewrite() error {
 	if err != nil {
 		return err
 	}
+
 	f.encoder, f.size = &encoder{}, 0
 	err = errors.Join(f.write(out, f.store.takeChanges(true)), out.Sync(), out.Close())
 	if err == nil {
@@ -135,6 +142,7 @@ func (f *File) rewrite() error {
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))
 	}
+
 	f.compactAt = f.size + max(f.size/2, minCompactBytes)
 	return nil
 }

@@ -63,12 +63,15 @@ type changes struct {
 func (s *Store) takeChanges(everything bool) *changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	c := &changes{rewrite: s.rewrite, series: slices.Clone(s.charts.series)}
 	if everything {
 		c.header, c.points = &header{formatVersion, s.clusterID}, slices.Concat(s.charts.merged, s.charts.recent)
 	} else {
 		c.removed, c.points = s.events.removed, slices.Clone(s.charts.recent[len(s.charts.recent)-s.charts.unsaved:])
 	}
+
+	// The events are copied, because they are encoded after the lock has been released, and may change meanwhile.
 	for _, e := range s.events.all {
 		if everything || !e.saved {
 			e.saved = true
@@ -82,6 +85,7 @@ func (s *Store) takeChanges(everything bool) *changes {
 			c.events = append(c.events, &copied)
 		}
 	}
+
 	s.rewrite, s.charts.unsaved, s.events.removed = false, 0, nil
 	return c
 }
@@ -89,6 +93,7 @@ func (s *Store) takeChanges(everything bool) *changes {
 // encoder remembers the series that a file defines.
 type encoder struct{ numbers map[seriesKey]uint32 }
 
+// encode writes changes as records. It stops writing at the first error.
 func (e *encoder) encode(w io.Writer, c *changes) (written int64, err error) {
 	write := func(r record) {
 		if err != nil {
@@ -101,6 +106,7 @@ func (e *encoder) encode(w io.Writer, c *changes) (written int64, err error) {
 			written += int64(n)
 		}
 	}
+
 	if c.header != nil {
 		e.numbers = map[seriesKey]uint32{}
 		write(record{Header: c.header})
@@ -119,6 +125,7 @@ func (e *encoder) encode(w io.Writer, c *changes) (written int64, err error) {
 	return written, err
 }
 
+// encodeRows encodes the rows of a point. It numbers the series that the file does not define yet, and puts them in added.
 func (e *encoder) encodeRows(rows []row, series []series, added map[uint32]seriesKey) []byte {
 	b := make([]byte, 0, len(rows)*rowBytes)
 	for _, r := range rows {
@@ -130,6 +137,7 @@ func (e *encoder) encodeRows(rows []row, series []series, added map[uint32]serie
 				e.numbers[key], added[number] = number, key
 			}
 		}
+
 		b = binary.BigEndian.AppendUint32(b, number)
 		b = binary.BigEndian.AppendUint16(b, r.members)
 		b = binary.BigEndian.AppendUint32(b, math.Float32bits(r.rate))
@@ -142,6 +150,7 @@ func (e *encoder) encodeRows(rows []row, series []series, added map[uint32]serie
 func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	keys, events := map[uint32]seriesKey{}, map[jsontype.Int64]*event{}
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLineBytes)
@@ -150,6 +159,7 @@ func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 		if first && (!ok || rec.Header == nil || rec.Header.Version != formatVersion) {
 			return 0, fmt.Errorf("missing header of format version %d", formatVersion)
 		}
+
 		maps.Copy(keys, rec.Series)
 		switch {
 		case !ok:
@@ -166,6 +176,7 @@ func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 			delete(events, id)
 		}
 	}
+
 	s.events.all = slices.SortedFunc(maps.Values(events), func(a, b *event) int { return cmp.Compare(a.ID, b.ID) })
 	if n := len(s.events.all); n > 0 {
 		s.events.lastID = s.events.all[n-1].ID
@@ -174,6 +185,7 @@ func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 	return damaged, lines.Err()
 }
 
+// parseRecord parses a line. It returns false if the checksum is wrong, or the record is malformed or inconsistent.
 func parseRecord(line []byte) (record, bool) {
 	checksum, text, _ := bytes.Cut(line, []byte(" "))
 	want, err := strconv.ParseUint(string(checksum), 16, 32)
@@ -181,6 +193,7 @@ func parseRecord(line []byte) (record, bool) {
 	if err != nil || uint32(want) != crc32.ChecksumIEEE(text) || json.Unmarshal(text, &r) != nil {
 		return record{}, false
 	}
+
 	if (r.Point != nil && (r.Point.Since < 0 || r.Point.Since > r.Point.At)) ||
 		(r.Event != nil && slices.Contains(slices.Collect(maps.Values(r.Event.Counts)), nil)) {
 		return record{}, false
@@ -196,6 +209,7 @@ func decodeRows(b []byte, keys map[uint32]seriesKey) []namedRow {
 		}
 		return Unknown
 	}
+
 	rows := make([]namedRow, 0, len(b)/rowBytes)
 	for ; len(b) >= rowBytes; b = b[rowBytes:] {
 		r := row{members: binary.BigEndian.Uint16(b[4:]), rate: value(b[6:]), value: value(b[10:])}

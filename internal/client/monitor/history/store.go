@@ -56,6 +56,7 @@ func (s *Store) SetClusterID(id string) {
 	if id == s.clusterID || id == "" {
 		return
 	}
+
 	if s.clusterID != "" {
 		s.events, s.charts = eventLog{}, charts{}
 	}
@@ -66,6 +67,7 @@ func (s *Store) SetClusterID(id string) {
 func (s *Store) Names() (topics, groups []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	topicSet, groupSet := map[string]bool{}, map[string]bool{}
 	for key := range s.charts.ids {
 		topicSet[key.Topic], groupSet[key.Group] = true, true
@@ -76,6 +78,7 @@ func (s *Store) Names() (topics, groups []string) {
 			topicSet[topic] = true
 		}
 	}
+
 	delete(topicSet, unnamed)
 	delete(topicSet, quorumSubject)
 	delete(groupSet, unnamed)

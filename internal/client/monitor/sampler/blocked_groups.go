@@ -40,10 +40,13 @@ func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 	if g == nil || e == nil {
 		return nil, errNotSampled
 	}
+
 	b := &BlockedGroups{At: k.Now(), stable: map[clusterinfo.TopicPartition]stableOffset{}}
 	if prev == nil {
 		prev = &BlockedGroups{}
 	}
+
+	// While a partition's end offset equals its previous last stable offset, no transaction is open below the end, so it needs no request.
 	want := map[clusterinfo.TopicPartition]int64{}
 	for _, s := range g.Groups {
 		for _, p := range s.unread(e) {
@@ -54,6 +57,7 @@ func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 			}
 		}
 	}
+
 	const readCommitted = 1
 	held := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	for p, l := range k.ListOffsets(ctx, readCommitted, want) {
@@ -73,17 +77,20 @@ func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 		default:
 			b.stable[p] = stableOffset{l.Offset, b.At}
 		}
+
+		// A last stable offset that has advanced since the previous poll blocks nobody yet.
 		if l.Offset < end && (!known || was.offset == l.Offset) {
 			held[p] = BlockingTransaction{TopicPartition: p, Stable: l.Offset, End: end, OpenMs: -1}
 		}
 	}
+
 	if len(held) > 0 {
 		k.addBlockedGroups(ctx, b, g, held)
 	}
 	return b, nil
 }
 
-// unread returns the assigned partitions that may have records that the group has not read.
+// unread returns the assigned partitions that may have records that the group has not read. It may list a partition more than once.
 func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
 	var all []clusterinfo.TopicPartition
 	if s.MemberCount() < 0 {
@@ -98,6 +105,7 @@ func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
 	})
 }
 
+// addBlockedGroups adds the groups that have waited too long in the held partitions, and fills in the transactions that hold them.
 func (k *Sampler) addBlockedGroups(
 	ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction,
 ) {
@@ -111,12 +119,14 @@ func (k *Sampler) addBlockedGroups(
 			}
 		}
 	}
+
 	partitions := slices.SortedFunc(maps.Keys(held), clusterinfo.ComparePartitions)
 	for _, s := range k.readersOf(ctx, g, partitions) {
 		first, limit := len(b.Groups), s.Progress.limit
 		for _, p := range partitions {
 			h := held[p]
 			t, open := h.Transaction, max(time.Duration(h.OpenMs)*time.Millisecond, b.At.Sub(b.stable[p].since))
+
 			// For a transaction that ACLs may hide, OpenMs counts from its last record. It is not hanging while its producer writes.
 			mayHang := t != nil && t.Hanging() && (!t.MayBeHidden || h.OpenMs >= blockingAfter.Milliseconds())
 			due := mayHang || (limit >= 0 && open > limit)
@@ -129,6 +139,7 @@ func (k *Sampler) addBlockedGroups(
 				b.hidden = b.hidden || open >= blockingAfter
 				continue
 			}
+
 			found := health.BlockedGroup{Group: s.Name, Producer: -1}
 			if t != nil {
 				found.Producer = t.Producer
@@ -136,6 +147,8 @@ func (k *Sampler) addBlockedGroups(
 				found.Open = open
 				found.Hanging = t.Hanging() && !t.MayBeHidden
 			}
+
+			// A group has one entry for each producer that blocks it.
 			i := slices.IndexFunc(b.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
 			if i < 0 {
 				i, b.Groups = len(b.Groups)-first, append(b.Groups, found)
@@ -143,6 +156,7 @@ func (k *Sampler) addBlockedGroups(
 			b.Groups[first+i].Partitions = append(b.Groups[first+i].Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 		}
 	}
+
 	slices.SortStableFunc(b.Groups, func(x, y health.BlockedGroup) int { return cmp.Compare(y.Open, x.Open) })
 }
 
@@ -155,6 +169,7 @@ func (k *Sampler) readersOf(ctx context.Context, g *Groups, partitions []cluster
 			readers = append(readers, new(*s))
 		}
 	}
+
 	if k.version.Load() == nil { // which addLimits needs
 		k.detectVersion(ctx)
 	}

@@ -24,7 +24,8 @@ type BlockingTransaction struct {
 	OpenMs      int64        // time since the transaction started, or -1 if unknown
 }
 
-// BlockingTransactions returns the transactions that have blocked a partition for a while.
+// BlockingTransactions returns the transactions that have blocked a partition for a while. Without ListTransactions, their ages are
+// unknown, so it returns every partition that has an open transaction.
 func (k *Sampler) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
 	all := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	if t.TooOld {
@@ -33,6 +34,7 @@ func (k *Sampler) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo
 		}
 		return all
 	}
+
 	for _, s := range t.Open {
 		ms := t.At.UnixMilli() - s.Began
 		if s.Began < 0 || (ms < blockingAfter.Milliseconds() && !s.Hanging()) {
@@ -64,6 +66,8 @@ func (k *Sampler) isWaiting(ctx context.Context, s *Group, h BlockingTransaction
 	case c.Out > minReadRate:
 		return false
 	}
+
+	// The offsets between the commit and the transaction may hold nothing that the group would receive.
 	const maxRangeLength = 1000 // a longer range is assumed to contain records
 	if h.Stable-c.Offset > maxRangeLength {
 		return false
@@ -94,6 +98,7 @@ func (k *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 	if m == nil || m.Topics[p.Topic] == nil {
 		return from, false, kerr.UnknownTopicOrPartition
 	}
+
 	at, denial := offsetRange{p, m.Topics[p.Topic].ID, from, to}, DenialKey{"Fetch", p.Topic}
 	k.firstRecords.mu.Lock()
 	offset, known := k.firstRecords.offsets[at]
@@ -101,9 +106,11 @@ func (k *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 	if known {
 		return offset, offset < to, nil
 	}
+
 	if err := cmp.Or(ctx.Err(), k.Denials.Recent(denial, k.Now())); err != nil {
 		return from, false, err
 	}
+
 	f := k.Reader(m.Topics[p.Topic], 16<<10)
 	f.Committed = true
 	for offset = from; offset < to && !found; {
@@ -122,11 +129,13 @@ func (k *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 			offset = got.Next
 		}
 	}
+
 	offset = min(offset, to)
 	k.firstRecords.put(at, offset)
 	return offset, offset < to, nil
 }
 
+// put adds an entry. A full cache is emptied first.
 func (r *firstRecords) put(at offsetRange, offset int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -67,6 +67,7 @@ func (k *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 	if m == nil || k.Source == SourceAdded {
 		return nil, errNoMetrics
 	}
+
 	v := &BrokerMetrics{At: k.Now(), Brokers: map[int32]Samples{}, Charts: k.metrics.allUntil.Load() <= k.Now().UnixNano()}
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -79,6 +80,7 @@ func (k *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 			if err != nil || address == "" {
 				return
 			}
+
 			if v.Charts {
 				address += "?" + chartMetrics
 			}
@@ -87,12 +89,14 @@ func (k *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 				k.Log.Debug("Failed to read broker metrics", "broker", b.ID, "err", err)
 				return
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			v.Brokers[b.ID] = samples
 		})
 	}
 	all.Wait()
+
 	v.Missing = len(v.Brokers) < m.Online()
 	if len(v.Brokers) == 0 {
 		return nil, errNoMetrics
@@ -146,6 +150,7 @@ func metricsAddress(listener, brokerHost string, local bool) string {
 	return a.String() + "/metrics"
 }
 
+// read scrapes one broker's metrics.
 func (s *metricsSource) read(ctx context.Context, address string) (Samples, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -154,6 +159,7 @@ func (s *metricsSource) read(ctx context.Context, address string) (Samples, erro
 	if req.URL.RawQuery != "" {
 		req.Header.Set("Accept-Encoding", "identity") // compression is not worthwhile for a few lines
 	}
+
 	resp, err := s.http.Do(req)
 	if err != nil {
 		return nil, err
@@ -162,6 +168,7 @@ func (s *metricsSource) read(ctx context.Context, address string) (Samples, erro
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s", address, resp.Status)
 	}
+
 	return parseSamples(resp.Body)
 }
 
@@ -174,6 +181,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) {
 			continue
 		}
+
 		end := strings.LastIndexByte(line, '}') + 1 // label values may contain spaces
 		space := strings.IndexByte(line[end:], ' ')
 		if space < 0 {
@@ -193,6 +201,7 @@ func (k *Sampler) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
 	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m
 	}
+
 	k.AwaitRefresh(ctx, k.BrokerMetrics)
 	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m
@@ -230,6 +239,7 @@ func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
 	if was == nil || v.Missing || was.Missing || !v.At.After(was.At) {
 		return history.Unknown
 	}
+
 	sum := 0.0
 	for id, samples := range v.Brokers {
 		if before, known := was.Brokers[id][name]; known {

@@ -27,12 +27,14 @@ func (k *Sampler) watchBrokers(ctx context.Context) {
 	tick := time.NewTicker(brokerCheckInterval)
 	defer tick.Stop()
 	clusterFailures, brokerFailures := 0, map[int32]int{}
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
+
 		resp, err := k.RequestAny(ctx, newBrokerListRequest())
 		m, batch := k.Meta.Newest.Load(), &history.Batch{}
 		switch {
@@ -46,12 +48,13 @@ func (k *Sampler) watchBrokers(ctx context.Context) {
 				k.Meta.PollNow()
 			}
 			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
-		case m != nil:
+		case m != nil: // a cluster that has never been reached has no outage
 			if clusterFailures++; clusterFailures == outageFailures {
 				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad,
 					Sentence: "The cluster is unreachable: no broker responds."})
 			}
 		}
+
 		if ctx.Err() != nil {
 			return
 		}
@@ -80,6 +83,7 @@ func (k *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataRespon
 	}
 	ctx, cancel := context.WithTimeout(ctx, brokerCheckTimeout)
 	defer cancel()
+
 	responds := make(map[int32]bool, len(brokers))
 	var mu sync.Mutex
 	var pending sync.WaitGroup
@@ -109,7 +113,7 @@ func addOutageEvents(batch *history.Batch, failures map[int32]int, responds map[
 				e.Status, e.Sentence = history.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
 				batch.AddBroker(history.BrokerOnline, e)
 			}
-		case known:
+		case known: // it has responded before
 			updated[id] = n + 1
 			if n+1 == outageFailures {
 				e.Status, e.Sentence = history.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)

@@ -26,7 +26,7 @@ const (
 	historyCloseTimeout = time.Second
 )
 
-// Collecting returns the cluster whose connections fill k.Store.
+// Collecting returns the sampler that fills k.Store: the Collector, or k itself if it has none.
 func (k *Sampler) Collecting() *Sampler {
 	if k.Collector != nil {
 		return k.Collector
@@ -39,6 +39,8 @@ func (k *Sampler) startCollector() {
 	if k.HistoryFile != "" {
 		file := k.Store.Open(k.HistoryFile, k.Now(), k.Log)
 		k.addRestartEvent()
+
+		// Close waits for the second goroutine, not for the writer, which a hung disk could block.
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
@@ -52,6 +54,7 @@ func (k *Sampler) startCollector() {
 			}
 		})
 	}
+
 	k.running.Go(func() { k.runSamples(k.ctx) })
 	k.running.Go(func() { k.watchBrokers(k.ctx) })
 }
@@ -62,11 +65,13 @@ func (k *Sampler) addRestartEvent() {
 	if last.IsZero() {
 		return
 	}
+
 	e, who := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: k.HostBroker}, "The console"
 	if k.HostBroker != nil {
 		e.Status, who = history.LevelWarning, fmt.Sprintf("Broker %d", *k.HostBroker)
 	}
 	e.Sentence = fmt.Sprintf("%s restarted; the history has a gap of %s.", who, max(time.Second, k.Now().Sub(last).Round(time.Second)))
+
 	b := &history.Batch{At: k.Now()}
 	b.Add(e)
 	k.Store.AddBatch(b)
@@ -106,15 +111,19 @@ func (k *Sampler) runSamples(ctx context.Context) {
 				previous = snapshot{} // the process was stopped, so the chart gets a gap
 			}
 		}
+
 		current := k.takeSnapshot(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		k.Store.AddSample(current.sampleSince(previous))
 		previous = current
+
+		// These pollers have no interval of their own while nobody is watching.
 		k.Blocked.PollNow()
 		k.connectors.PollNow()
 		k.recordIncidents(ctx)
+
 		if current.ends == nil {
 			timer.Reset(watchedSampleInterval)
 		} else {
@@ -137,6 +146,8 @@ func (k *Sampler) takeSnapshot(ctx context.Context) snapshot {
 	begun := k.Now()
 	awaitRefresh(ctx, sampleTimeout, k.Meta, k.Groups)
 	awaitRefresh(ctx, sampleTimeout, k.Ends, k.LogDirs, k.BrokerMetrics)
+
+	// A poller keeps its previous result if a request fails, which must not count as a new sample.
 	s := snapshot{at: k.Now()}
 	if m := k.Meta.Newest.Load(); m == nil || m.At.Before(begun) {
 		return s
@@ -162,15 +173,18 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 	if elapsed := s.at.Round(0).Sub(previous.at.Round(0)); elapsed <= 0 || elapsed > 2*maxSampleInterval {
 		previous = snapshot{}
 	}
+
 	sample := history.Sample{Since: previous.at, At: s.at, Brokers: s.metrics.chartValues(previous.metrics)}
 	if s.ends == nil {
 		return sample
 	}
+
 	records := previous.ends != nil && s.ends.at.After(previous.ends.at)
 	sample.Known = history.Known{
 		Records: records, Groups: s.groups != nil && !s.groups.Incomplete,
 		Growth: records && s.dirs != nil && previous.dirs != nil && s.dirs.at.After(previous.dirs.at),
 	}
+
 	for _, name := range s.ends.meta.Names {
 		t := s.ends.meta.Topics[name]
 		if !records || t.IsInternal() {
@@ -184,6 +198,7 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 			sample.Topics = append(sample.Topics, values)
 		}
 	}
+
 	if s.groups != nil {
 		for _, name := range s.groups.Names {
 			g := s.groups.Groups[name]
@@ -229,7 +244,7 @@ func (d *LogDirs) growthRate(earlier *LogDirs, t *clusterinfo.Topic, earlierMeta
 		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(i)}
 		now, was := d.Largest(at), earlier.Largest(at)
 		switch {
-		case p.Leader < 0 && t.Offline < len(t.Partitions):
+		case p.Leader < 0 && t.Offline < len(t.Partitions): // it accepts no records, but the other partitions do
 		case isNew(earlierMeta, t, i):
 			grown += max(0, now)
 		case now < 0 || was < 0:
@@ -250,6 +265,8 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 		}
 		v, ends := byTopic[p.Topic], e.Get(p.Topic, p.Partition)
 		v.Group, v.Topic, v.Members = s.Name, p.Topic, s.MemberCount()
+
+		// Once the lag in one partition is unknown, so is the topic's.
 		lag, ok := c.Lag(ends)
 		if !ok || ends.Err != nil || s.err != nil || v.Lag < 0 {
 			v.Lag, v.Committed = history.Unknown, history.Unknown
@@ -259,6 +276,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 		}
 		byTopic[p.Topic] = v
 	}
+
 	values := make([]history.GroupValues, 0, len(byTopic))
 	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		values = append(values, byTopic[topic])
@@ -266,6 +284,8 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 	return values
 }
 
+// commitRate returns the records per second that the group has completed in a partition since an earlier state, which may be nil. If
+// the two are not comparable, it returns the moving average.
 func (s *Group) commitRate(earlier *Group, p clusterinfo.TopicPartition) float64 {
 	if earlier != nil && s.At.After(earlier.At) {
 		if was, ok := earlier.Commits[p]; ok && was.paced() == s.Commits[p].paced() {

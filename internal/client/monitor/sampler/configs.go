@@ -10,13 +10,14 @@ import (
 
 // DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
 // with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
-// recently denied.
+// recently denied. If there are several resources, those that fail are omitted, and a denial is returned only if none has succeeded.
 func (k *Sampler) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms, req.IncludeDocumentation = len(names) == 0, len(names) == 0
 	key := func(resource string) DenialKey { return DenialKey{"DescribeConfigs " + kind.String(), resource} }
+
 	var denied error
 	for _, name := range resources {
 		if err := k.Denials.Recent(key(name), k.Now()); err != nil && len(names) > 0 {
@@ -27,10 +28,12 @@ func (k *Sampler) DescribeConfigs(
 		r.ResourceType, r.ResourceName, r.ConfigNames = kind, name, names
 		req.Resources = append(req.Resources, r)
 	}
+
 	all := map[string][]kmsg.DescribeConfigsResponseResourceConfig{}
 	if len(req.Resources) == 0 {
 		return all, denied
 	}
+
 	for _, shard := range k.RequestOptional(ctx, req) {
 		if shard.Err != nil {
 			for _, r := range req.Resources {
@@ -52,6 +55,7 @@ func (k *Sampler) DescribeConfigs(
 			all[r.ResourceName] = r.Configs
 		}
 	}
+
 	if len(all) == 0 {
 		return all, denied
 	}

@@ -55,8 +55,10 @@ func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 	} else if !failure.Denied(err) {
 		return
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	// If removing the expired denials makes no room, all are forgotten, which costs only repeated requests.
 	if len(d.recent) >= maxDenials {
 		maps.DeleteFunc(d.recent, func(_ DenialKey, old denial) bool { return !now.Before(old.until) })
 	}

@@ -44,6 +44,7 @@ func (k *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	if m == nil {
 		return nil, errors.Join(k.Meta.Problem(), context.DeadlineExceeded)
 	}
+
 	ends, starts := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	now := k.Now()
 	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*k.Ends.floor())
@@ -58,8 +59,10 @@ func (k *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 			}
 		}
 	}
+
 	first := k.ListOffsets(ctx, 0, starts)
 	last := k.ListOffsets(ctx, 0, ends)
+
 	e := &Ends{at: now, startsAt: now, meta: m, Topics: make(map[string][]PartitionEnds, len(m.Topics))}
 	if !allStarts {
 		e.startsAt = prev.startsAt
@@ -75,6 +78,7 @@ func (k *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 					was.End = start.Offset // all its records were appended since the previous response
 				}
 			}
+
 			if list[p] = nextEnds(was, first, last, at, prev.age(now)); list[p].Err == nil {
 				list[p].At = now
 			} else {
@@ -95,9 +99,10 @@ func nextEnds(
 	if s, ok := first[at]; ok && s.Err == nil {
 		now.Start = s.Offset
 	}
+
 	l, ok := last[at]
 	switch {
-	case !ok:
+	case !ok: // it was not requested, because it has no leader
 		now.Err = kerr.LeaderNotAvailable
 	case l.Err != nil:
 		now.Err = l.Err
@@ -117,9 +122,10 @@ func smoothRate(rate float64, was, now int64, elapsed time.Duration) float64 {
 	if was < 0 || now < was || elapsed <= 0 {
 		return 0
 	}
+
 	weight := 1 - math.Exp(-elapsed.Seconds()/rateTimeConstant.Seconds())
 	rate += (float64(now-was)/elapsed.Seconds() - rate) * weight
-	if rate < 0.005 {
+	if rate < 0.005 { // the average of an idle counter would otherwise only approach 0
 		return 0
 	}
 	return math.Round(rate*1000) / 1000
@@ -135,6 +141,7 @@ func (e *Ends) Get(topic string, partition int32) PartitionEnds {
 	return PartitionEnds{Start: -1, End: -1}
 }
 
+// age returns the time since the offsets were requested, or 0 if e is nil.
 func (e *Ends) age(now time.Time) time.Duration {
 	if e == nil {
 		return 0

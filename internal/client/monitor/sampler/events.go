@@ -14,14 +14,16 @@ import (
 func (k *Sampler) onMetadata(was, now *clusterinfo.Metadata) {
 	k.Changes.Add(1)
 	if k.Collector != nil {
-		return
+		return // the collector records the events
 	}
+
 	k.Store.SetClusterID(now.ClusterID)
 	b := &history.Batch{At: now.At}
 	k.controller.addEvents(b, now)
 	if was == nil || was.ClusterID != now.ClusterID {
 		return
 	}
+
 	addBrokerEvents(b, was, now)
 	for _, name := range now.Names {
 		switch t, before := now.Topics[name], was.Topics[name]; {
@@ -35,11 +37,13 @@ func (k *Sampler) onMetadata(was, now *clusterinfo.Metadata) {
 			addPartitionEvents(b, before, t)
 		}
 	}
+
 	for _, name := range was.Names {
 		if now.Topics[name] == nil {
 			b.AddEffect(history.Effect{Change: history.TopicDeleted, Topic: name, Sentence: fmt.Sprintf("Topic %s was deleted.", name)})
 		}
 	}
+
 	k.Store.AddBatch(b)
 }
 
@@ -57,6 +61,7 @@ func addBrokerEvents(batch *history.Batch, was, now *clusterinfo.Metadata) {
 		case !b.Online && known && before.Online:
 			batch.AddBroker(history.BrokerOffline, event(history.LevelBad, "went offline"))
 		}
+
 		if b.Online && before.Host != "" && (b.Host != before.Host || b.Port != before.Port) {
 			batch.Add(event(history.LevelInfo, fmt.Sprintf("now advertises %s:%d", b.Host, b.Port)))
 		}
@@ -74,6 +79,7 @@ type controllerWatch struct {
 // minControllerOutage is how long there must be no active controller before an event is recorded. An election is shorter.
 const minControllerOutage = 4 * time.Second
 
+// addEvents adds an effect if a controller has become active, or an event if there has been none for minControllerOutage.
 func (w *controllerWatch) addEvents(b *history.Batch, m *clusterinfo.Metadata) {
 	switch {
 	case m.Controller >= 0:
@@ -95,6 +101,7 @@ func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 		b.AddEffect(history.Effect{Change: history.PartitionsAdded, Topic: now.Name,
 			Sentence: fmt.Sprintf("Topic %s was expanded from %d to %d partitions.", now.Name, len(was.Partitions), len(now.Partitions))})
 	}
+
 	for i := range min(len(was.Partitions), len(now.Partitions)) {
 		before, p := was.Partitions[i], now.Partitions[i]
 		add := func(change history.Change, from, to int32, text string) {
@@ -102,6 +109,7 @@ func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 			b.AddEffect(history.Effect{Change: change, From: from, To: to, Topic: now.Name, Partition: &number,
 				Sentence: fmt.Sprintf("%s-%d: %s.", now.Name, i, text)})
 		}
+
 		switch {
 		case before.Leader == p.Leader:
 		case p.Leader < 0:
@@ -111,6 +119,7 @@ func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 		default:
 			add(history.LeaderChanged, before.Leader, p.Leader, fmt.Sprintf("leader changed from %d to %d", before.Leader, p.Leader))
 		}
+
 		for _, id := range before.ISR {
 			if !slices.Contains(p.ISR, id) {
 				add(history.ISRShrunk, id, 0, fmt.Sprintf("broker %d left the ISR (now %s)", id, wording.IDs(p.ISR)))
@@ -128,8 +137,9 @@ func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 func (k *Sampler) onGroups(was, now *Groups) {
 	k.Changes.Add(1)
 	if k.Collector != nil {
-		return
+		return // the collector records the events
 	}
+
 	b := &history.Batch{At: now.At}
 	if !now.Incomplete {
 		if k.completeGroups != nil {
@@ -137,6 +147,7 @@ func (k *Sampler) onGroups(was, now *Groups) {
 		}
 		k.completeGroups = now
 	}
+
 	for _, name := range now.Names {
 		g, before := now.Groups[name], was.Get(name)
 		if before != nil && len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero() &&
@@ -145,6 +156,7 @@ func (k *Sampler) onGroups(was, now *Groups) {
 				fmt.Sprintf("Group %s has %s (previously %d).", name, wording.Count(len(g.Members), "member"), len(before.Members)))
 		}
 	}
+
 	k.Store.AddBatch(b)
 }
 

@@ -14,12 +14,14 @@ import (
 // maxExportAge is the age from which a sample is not exported. It allows for the long intervals of a large cluster without viewers.
 const maxExportAge = 3 * maxSampleInterval
 
-// Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample.
+// Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample. A lag
+// is -1 if it is unknown or outdated in any partition.
 func (k *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 	g, e, now := k.Groups.Newest.Load(), k.Ends.Newest.Load(), k.Now()
 	if g == nil || e == nil || !k.Groups.sampled(now, maxExportAge) || !k.Ends.sampled(now, maxExportAge) {
 		return nil, false
 	}
+
 	for _, name := range g.Names {
 		s, lags := g.Groups[name], map[string]int64{}
 		current := s.err == nil && now.Sub(s.At) <= idleGroupInterval+maxExportAge
@@ -31,6 +33,7 @@ func (k *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 				lags[p.Topic] = -1 // the sum of the other partitions would look like an improvement
 			}
 		}
+
 		for _, topic := range slices.Sorted(maps.Keys(lags)) {
 			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: s.Wait(topic)})
 		}
@@ -46,6 +49,7 @@ func (k *Sampler) Findings() (all []metrics.Finding) {
 	if k.Now().Sub(o.reportedAt) > maxExportAge {
 		return nil
 	}
+
 	for name, count := range o.report.Counts() {
 		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
 	}
@@ -59,12 +63,15 @@ func (k *Sampler) IsLagExporter(broker int32) bool {
 	if m == nil {
 		return false
 	}
+
 	type candidate struct {
 		id      int32
 		sinceMs int64
 	}
+
 	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
 	defer cancel()
+
 	candidates := make([]candidate, len(m.Brokers))
 	var requests sync.WaitGroup
 	for i, b := range m.Brokers {
@@ -77,6 +84,8 @@ func (k *Sampler) IsLagExporter(broker int32) bool {
 		}
 	}
 	requests.Wait()
+
+	// A broker that is offline, has failed to respond or reports no start time is not a candidate.
 	candidates = slices.DeleteFunc(candidates, func(c candidate) bool { return c.sinceMs == 0 })
 	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.sinceMs, b.sinceMs), cmp.Compare(a.id, b.id)) })
 	return len(candidates) > 0 && candidates[0].id == broker

@@ -27,7 +27,7 @@ func (k *Sampler) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader
 	}
 }
 
-// topicLeaders locates partitions with the cluster's polled metadata.
+// topicLeaders locates partitions with the sampler's metadata.
 type topicLeaders struct {
 	k     *Sampler
 	topic *clusterinfo.Topic
@@ -50,6 +50,7 @@ func (t *topicLeaders) Refresh(ctx context.Context) error {
 	if m == nil {
 		return nil
 	}
+
 	now := m.Topics[t.topic.Name]
 	if now == nil || now.ID != t.topic.ID {
 		return kerr.UnknownTopicID

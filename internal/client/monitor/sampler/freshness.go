@@ -51,6 +51,7 @@ func (k *Sampler) Freshness() *Freshness {
 	return f
 }
 
+// age returns the staleness of a sample that was taken at the given time.
 func (f *Freshness) age(at time.Time) Staleness {
 	if f.now.Sub(at) > staleAfter {
 		return Staleness{true, at}
@@ -58,6 +59,7 @@ func (f *Freshness) age(at time.Time) Staleness {
 	return Staleness{}
 }
 
+// broker returns the staleness of what a broker reports, which is stale while it does not respond.
 func (f *Freshness) broker(id int32) Staleness {
 	since, silent := f.silent[id]
 	return Staleness{silent, since}

@@ -27,6 +27,7 @@ func (k *Sampler) addLimits(ctx context.Context, groups []*Group) {
 	if !k.isBrolga.Load() {
 		return // Apache Kafka 3 logs an error for each request for group configs
 	}
+
 	var names []string
 	due := map[string]*GroupProgress{}
 	for _, s := range groups {
@@ -35,7 +36,9 @@ func (k *Sampler) addLimits(ctx context.Context, groups []*Group) {
 			names, due[s.Name] = append(names, s.Name), &s.Progress
 		}
 	}
+
 	for round := range slices.Chunk(names, groupsPerRound) {
+		// On error, the previous limits stay.
 		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, round, []string{LagWarningKey})
 		for _, name := range round {
 			for _, c := range configs[name] {

@@ -35,6 +35,7 @@ type viewedGroups struct {
 func (v *viewedGroups) add(name string, now time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
 	if v.at == nil {
 		v.at = map[string]time.Time{}
 	}
@@ -64,6 +65,7 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 		*Group
 		priority int
 	}
+
 	shown := k.viewedGroups.recent(g.At)
 	var candidates []candidate
 	due := 0
@@ -77,8 +79,9 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 		if s.unlisted {
 			continue
 		}
+
 		_, s.viewed = shown[name]
-		s.skipped = true
+		s.skipped = true // until describeGroups reaches it
 		priority := notDue
 		switch age := g.At.Sub(s.asked); {
 		case s.viewed:
@@ -93,9 +96,12 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 		}
 		candidates = append(candidates, candidate{s, priority})
 	}
+
 	slices.SortStableFunc(candidates, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.priority, b.priority), a.asked.Compare(b.asked))
 	})
+
+	// Groups that are not due yet fill up the first round.
 	var names []string
 	for _, c := range candidates[:min(len(candidates), max(due, groupsPerRound))] {
 		names = append(names, c.Name)
@@ -107,6 +113,7 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 func (k *Sampler) describeGroups(ctx context.Context, g, prev *Groups, names []string) {
 	k.addMembers(ctx, g, names)
 	k.addCommits(ctx, g, prev, names)
+
 	for _, name := range names {
 		s := g.Groups[name]
 		s.asked, s.skipped = g.At, false
@@ -140,6 +147,7 @@ func (k *Sampler) CurrentGroups(ctx context.Context, g *Groups, names ...string)
 		current.Names = append(current.Names, name)
 	}
 	slices.Sort(current.Names)
+
 	for round := range slices.Chunk(skipped, groupsPerRound) {
 		k.describeGroups(ctx, current, g, round)
 	}

@@ -30,10 +30,12 @@ func (k *Sampler) addShareMembers(ctx context.Context, g *Groups, names []string
 	}
 }
 
+// setShare stores the description of a share group.
 func (s *Group) setShare(d kmsg.ShareGroupDescribeResponseGroup) {
 	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
 		return
 	}
+
 	s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
 	s.Members = make([]Member, 0, len(d.Members))
 	for _, m := range d.Members {
@@ -67,6 +69,7 @@ func (k *Sampler) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			s.setError(errors.Join(err, d.Err))
 			continue
 		}
+
 		fetched = append(fetched, name)
 		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
 		d.Offsets.Each(func(o kadm.ShareOffset) {
@@ -80,6 +83,8 @@ func (k *Sampler) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			s.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
 		})
 	}
+
+	// The rates come last, because they depend on the status of the queues.
 	k.addQueues(ctx, g, fetched)
 	for _, name := range fetched {
 		commits := g.Groups[name].Commits
@@ -116,6 +121,7 @@ func (s *Group) WaitsFor(m Member) []Waiting {
 		if slices.Contains(m.Assigned, p) {
 			continue
 		}
+
 		w := Waiting{TopicPartition: p}
 		for _, other := range s.Members {
 			if slices.Contains(other.Assigned, p) {

@@ -95,6 +95,8 @@ func (k *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 		return nil, err
 	}
 	g.Names = slices.Sorted(maps.Keys(g.Groups))
+
+	// trackProgress needs end offsets that were sampled before the commits.
 	ends := k.Ends.Newest.Load()
 	for round := range slices.Chunk(k.dueGroups(g), groupsPerRound) {
 		k.describeGroups(ctx, g, prev, round)
@@ -102,6 +104,7 @@ func (k *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 			break
 		}
 	}
+
 	k.trackProgress(ctx, g, prev, ends)
 	return g, nil
 }
@@ -121,6 +124,7 @@ func (k *Sampler) addMembers(ctx context.Context, g *Groups, names []string) {
 			streams = append(streams, name)
 		}
 	}
+
 	if len(streams) > 0 {
 		k.addStreamsMembers(ctx, g, streams)
 	}
@@ -166,11 +170,13 @@ func (f *assignmentFilter) keeps(topic string, partition int32) bool {
 	return f.unknown <= maxUnknownPartitions
 }
 
+// setClassic stores the description of a classic group. ok is false if the response lacks the group, and err is the request's error.
 func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok bool, err error) {
 	if !ok || d.Err != nil {
 		s.err = errors.Join(err, d.Err)
 		return
 	}
+
 	s.State, s.Assignor, s.ProtocolType = d.State, d.Protocol, d.ProtocolType
 	filter := assignmentFilter{meta: meta}
 	s.Members = make([]Member, 0, len(d.Members))
@@ -179,6 +185,7 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 		if m.InstanceID != nil {
 			member.Instance = *m.InstanceID
 		}
+
 		if a, ok := m.Assigned.AsConsumer(); ok {
 			for _, t := range a.Topics {
 				for _, p := range t.Partitions {
@@ -188,10 +195,13 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 				}
 			}
 		}
+
+		// The clones here and below release the memory of the entries that have been removed.
 		if j, ok := m.Join.AsConsumer(); ok {
 			topics := slices.Compact(slices.Sorted(slices.Values(j.Topics)))
 			member.Subscribed = slices.Clone(slices.DeleteFunc(topics, func(topic string) bool { return meta == nil || meta.Topics[topic] == nil }))
 		}
+
 		slices.SortFunc(member.Assigned, clusterinfo.ComparePartitions)
 		member.Assigned = slices.Clone(slices.Compact(member.Assigned))
 		s.Members = append(s.Members, member)
@@ -219,6 +229,7 @@ func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
 	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
 		return
 	}
+
 	s.State, s.Assignor, s.Epoch = d.State, d.AssignorName, &d.Epoch
 	s.Members = make([]Member, 0, len(d.Members))
 	for _, m := range d.Members {
@@ -229,6 +240,7 @@ func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
 		if m.RackID != nil {
 			member.Rack = *m.RackID
 		}
+
 		member.Assigned, member.Target = sortedPartitions(m.Assignment.TopicPartitions), sortedPartitions(m.TargetAssignment.TopicPartitions)
 		member.Epoch, member.Subscribed = &m.MemberEpoch, m.SubscribedTopics
 		if m.SubscribedTopicRegex != nil && *m.SubscribedTopicRegex != "" {
@@ -249,12 +261,14 @@ func (k *Sampler) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			query = append(query, name)
 		}
 	}
+
 	if len(share) > 0 {
 		k.addShareOffsets(ctx, g, prev, share)
 	}
 	if len(query) == 0 {
 		return
 	}
+
 	now := k.Now()
 	for name, r := range k.Admin.FetchManyOffsets(ctx, query...) {
 		s := g.Groups[name]
@@ -265,6 +279,7 @@ func (k *Sampler) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			s.setError(r.Err)
 			continue
 		}
+
 		was := prev.Get(name)
 		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
 		r.Fetched.Each(func(o kadm.OffsetResponse) {
@@ -293,6 +308,7 @@ func (c Commit) withRate(was *Group, at clusterinfo.TopicPartition, now time.Tim
 	if was == nil {
 		return c
 	}
+
 	before, ok := was.Commits[at]
 	c.Out = before.Out
 	if ok && before.paced() == c.paced() {

@@ -81,6 +81,7 @@ func (p *Poller[T]) runWhileWatched(ctx context.Context, now func() time.Time, w
 		case <-next:
 		case <-p.wake:
 		}
+
 		p.poll(ctx, now)
 		next = nil
 		if watched() {
@@ -96,6 +97,7 @@ func (p *Poller[T]) SampledAt() time.Time {
 	return p.at
 }
 
+// sampled reports whether the latest result is at most maxAge old.
 func (p *Poller[T]) sampled(now time.Time, maxAge time.Duration) bool {
 	return now.Sub(p.SampledAt()) <= maxAge
 }
@@ -122,6 +124,8 @@ func (k *Sampler) AwaitSamples(ctx context.Context) {
 	if k.Meta.manual {
 		return
 	}
+
+	// Callers share one deadline. Once it has passed, nobody waits for another awaitLimit, even if the probes are still old.
 	k.awaitMu.Lock()
 	idle := k.awaitUntil.IsZero() || !k.Probes.sampled(k.Now(), awaitLimit)
 	if idle && time.Since(k.awaitUntil) > awaitLimit {
@@ -129,6 +133,7 @@ func (k *Sampler) AwaitSamples(ctx context.Context) {
 	}
 	limit := time.Until(k.awaitUntil)
 	k.awaitMu.Unlock()
+
 	k.Touch() // after the check, because a fast probe would hide that the other samples are old
 	awaitCondition(ctx, limit, k.hasRecentSamples)
 }
@@ -150,16 +155,18 @@ func (k *Sampler) hasRecentSamples() bool {
 		(len(k.Connect) == 0 || k.connectors.sampled(now, awaitLimit))
 }
 
-// Diagnose observes a cluster that has not been started, until the result is conclusive, usually for at most eight
+// Diagnose observes the cluster with a sampler that has not been started, until the result is conclusive, usually for at most eight
 // seconds. That is too short to measure the waits of groups, so it asks the brokers about them.
 func (k *Sampler) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
+
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){k.Meta.run, k.Ends.run, k.Groups.run, k.Transactions.run} {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}
 	k.startHealth()
 	k.Touch()
+
 	awaitCondition(ctx, limit, func() bool {
 		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load())
 	})
@@ -168,18 +175,22 @@ func (k *Sampler) Diagnose(ctx context.Context) health.Observations {
 		b := k.Blocked.Newest.Load()
 		return b == nil || !b.undecided
 	})
+
 	if health.Evaluate(k.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
 		k.AwaitRefresh(ctx, k.Meta) // the metadata may have come from the isolated broker
 	}
+
 	if m := k.Meta.Newest.Load(); m != nil && len(underReplicatedTopics(m)) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		k.fetchTopicConfigs(ctx, underReplicatedTopics(m))
+		k.fetchTopicConfigs(ctx, underReplicatedTopics(m)) // for the min.insync.replicas that partitionStates reports
 	}
+
 	o := k.observations(ctx)
 	if b := k.Blocked.Newest.Load(); b != nil && b.undecided && len(o.Blocked.Value) == 0 {
 		o.Blocked.Hidden = true
 	}
+
 	reported := k.ReportedWaits(ctx, k.Groups.Newest.Load())
 	o.GroupsUnwatched, o.GroupsTruncated = reported.Unwatched, reported.Truncated
 	o.Groups.Value = slices.SortedFunc(maps.Values(reported.Groups), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
@@ -194,6 +205,7 @@ func (k *Sampler) resampleWithoutDeadSeeds(ctx context.Context) {
 	if p == nil || p.source == nil || p.source.noController || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
 		return
 	}
+
 	_ = k.Client.UpdateSeedBrokers(p.source.address) // valid, because it has responded
 	k.AwaitRefresh(ctx, k.Ends, k.Groups)
 	k.AwaitRefresh(ctx, k.Blocked)
@@ -227,10 +239,12 @@ func (k *Sampler) observations(ctx context.Context) health.Observations {
 		o.Tables = health.Current(status.Tables, o.Now)
 		countLeaders(o.Brokers.Value.List, m)
 	}
+
 	o.Partitions.MaxAge = maxSampleAge
 	if m != nil {
 		o.Partitions.At, o.Partitions.Value = k.Meta.SampledAt(), k.partitionStates(ctx, m)
 	}
+
 	k.observeClients(&o, maxSampleAge)
 	return o
 }
@@ -249,13 +263,16 @@ func (k *Sampler) observeClients(o *health.Observations, maxAge time.Duration) {
 			}
 		}
 	}
+
 	if b := k.Blocked.Newest.Load(); b != nil {
 		o.Blocked.At, o.Blocked.Value = b.At, b.Groups
 		o.Blocked.Hidden = b.hidden && len(b.Groups) == 0
 	}
+
 	if e := k.ClientErrors(maxAge); e.Failing != nil {
 		o.Rejections = health.Current(e.rejections, o.Now)
 	}
+
 	if len(k.Connect) > 0 {
 		o.Connect = health.Sample[[]health.ConnectCluster]{At: k.connectors.SampledAt(), MaxAge: maxAge}
 		if c := k.connectors.Newest.Load(); c != nil {
@@ -264,6 +281,7 @@ func (k *Sampler) observeClients(o *health.Observations, maxAge time.Duration) {
 	}
 }
 
+// observeAll returns the state of each broker that the probe or the metadata, which may be nil, lists.
 func (p *Probe) observeAll(m *clusterinfo.Metadata) []health.Broker {
 	var all []health.Broker
 	for _, b := range p.brokers(m) {
@@ -317,7 +335,7 @@ func (k *Sampler) ActiveController(m *clusterinfo.Metadata) int32 {
 	return m.Controller
 }
 
-// countLeaders sets the number of leaderships of the brokers that do not respond.
+// countLeaders sets the number of leaderships of the unfenced brokers that do not respond.
 func countLeaders(brokers []health.Broker, m *clusterinfo.Metadata) {
 	for i, b := range brokers {
 		if b.Failure == nil || b.Fenced || m == nil {
@@ -352,10 +370,12 @@ func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
 			s.Hidden = s.Hidden || e.dirsHidden
 		}
 	}
+
 	s.Hidden = s.Hidden && len(s.Value) == 0 // one broker must not hide the failed disk of another
 	return s
 }
 
+// replicaStatus combines the latest reports of the responding brokers.
 func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && !e.describeDenied {
@@ -403,6 +423,7 @@ func (p *Probe) certificates() health.Sample[[]health.Certificate] {
 	return s
 }
 
+// underReplicatedTopics returns up to maxMinISRTopics topics that have an under-replicated partition.
 func underReplicatedTopics(m *clusterinfo.Metadata) []string {
 	var names []string
 	for _, name := range m.Degraded {
@@ -413,6 +434,7 @@ func underReplicatedTopics(m *clusterinfo.Metadata) []string {
 	return names
 }
 
+// partitionStates returns the offline and under-replicated partitions, and the number of partitions outside of internal topics.
 func (k *Sampler) partitionStates(ctx context.Context, m *clusterinfo.Metadata) health.Partitions {
 	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
 	configs := k.TopicConfigs.Get(ctx, k.Now(), underReplicatedTopics(m))
@@ -444,6 +466,7 @@ func (k *Sampler) fetchConnectors(ctx context.Context, _ *connectorStates) (*con
 			if err != nil {
 				states[i].Error = wording.Clip(connectors.Redact(err.Error(), nil), 200)
 			}
+
 			for _, name := range slices.Sorted(maps.Keys(all)) {
 				status := all[name].Status
 				if slices.ContainsFunc(append(status.Tasks, status.Connector), func(t connectors.Task) bool { return t.State == "FAILED" }) {

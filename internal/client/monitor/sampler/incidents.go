@@ -30,6 +30,7 @@ func (k *Sampler) Since(f health.Finding) time.Time {
 	if !f.Since.IsZero() {
 		return f.Since
 	}
+
 	o := &k.Collecting().onsets
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -44,16 +45,20 @@ func (k *Sampler) recordIncidents(ctx context.Context) {
 	k.AwaitRefresh(ctx, k.Probes)
 	observed := k.observations(ctx)
 	report := health.Evaluate(observed)
+
 	for _, f := range report.Findings {
-		k.Since(f)
+		k.Since(f) // records the time if the finding is new and has no start time
 	}
+
 	o, batch := &k.onsets, &history.Batch{At: observed.Now}
-	defer k.Store.AddBatch(batch)
+	defer k.Store.AddBatch(batch) // runs last, after the mutex has been released
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	o.report, o.reportedAt = report, observed.Now
 	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
 	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
+
 	announce := func(problem health.Name, group, topic, sentence string) {
 		subject := string(problem) + " " + group
 		if o.announced[subject].IsZero() {
@@ -66,7 +71,7 @@ func (k *Sampler) recordIncidents(ctx context.Context) {
 	}
 	for _, f := range report.Cards() {
 		switch {
-		case f.Name != health.GroupLate && f.Name != health.GroupLateWithoutMembers:
+		case f.Name != health.GroupLate && f.Name != health.GroupLateWithoutMembers: // other findings get no event here
 		case f.Count == 1:
 			announce(health.GroupLate, f.Groups[0], f.Topics[0], f.Title()+".") // once, even if its members come and go
 		default:
@@ -90,6 +95,7 @@ func (k *Sampler) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
 	if m == nil || g == nil || len(g.Groups) == 0 {
 		return all
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	reports := make([]adminapi.GroupWaits, len(m.Brokers))
@@ -109,6 +115,7 @@ func (k *Sampler) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
 		}
 	}
 	requests.Wait()
+
 	all.Unwatched = !slices.ContainsFunc(reports, func(r adminapi.GroupWaits) bool { return r.Watched })
 	for _, report := range reports {
 		all.Truncated = all.Truncated || report.Truncated

@@ -23,6 +23,7 @@ func (k *Sampler) listGroups(ctx context.Context, g, prev *Groups) error {
 	if prev == nil {
 		prev = &Groups{}
 	}
+
 	responded, failed := k.addListedGroups(ctx, g, prev)
 	if len(responded) == 0 {
 		return errors.Join(failed, ctx.Err())
@@ -32,10 +33,13 @@ func (k *Sampler) listGroups(ctx context.Context, g, prev *Groups) error {
 		// The coordinator may have finished loading after it responded to ListGroups.
 		responded, failed = k.addListedGroups(ctx, g, prev)
 	}
+
 	g.leaders = k.offsetsLeaders(ctx)
 	g.Incomplete = failed != nil ||
 		slices.ContainsFunc(g.leaders, func(id int32) bool { return !slices.Contains(responded, id) }) ||
 		(prev.Incomplete && !slices.Equal(g.leaders, prev.leaders)) // a new leader may not know of its election yet
+
+		// Unless it is denied, a missing group keeps its previous state if its coordinator is unavailable or some broker has not responded.
 	for name, err := range missing {
 		k.Denials.Record(GroupDenial(name), g.At, err)
 		if err == nil {
@@ -51,6 +55,7 @@ func (k *Sampler) listGroups(ctx context.Context, g, prev *Groups) error {
 			g.Groups[name] = &kept
 		}
 	}
+
 	g.completeAt = g.At
 	if g.Incomplete {
 		g.completeAt = prev.completeAt
@@ -82,15 +87,19 @@ func (k *Sampler) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 			}
 			continue
 		}
+
 		responded = append(responded, shard.Meta.NodeID)
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
+			// The groups of redrives are omitted, unless LoadGroups was given their names.
 			redrive := strings.HasPrefix(l.Group, records.RedriveGroupPrefix) &&
 				(l.ProtocolType == "" || l.ProtocolType == records.RedriveProtocolType)
 			if redrive && !slices.Contains(g.requested, l.Group) {
 				continue
 			}
+
 			s := &Group{Name: l.Group, Kind: strings.ToLower(l.GroupType), State: l.GroupState,
 				ProtocolType: l.ProtocolType, Coordinator: shard.Meta.NodeID}
+			// The details stay as they were, unless this poll describes the group.
 			if was := prev.Get(l.Group); was != nil {
 				s.Commits, s.At = was.Commits, was.At
 				s.Progress, s.asked, s.membersHidden = was.Progress, was.asked, was.membersHidden
@@ -112,6 +121,7 @@ func (k *Sampler) missingGroups(g, prev *Groups) []string {
 		_, names = k.Store.Names()
 	}
 	names = append(names, prev.Names...)
+
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		return g.Groups[name] != nil || k.Denials.Recent(GroupDenial(name), g.At) != nil
@@ -124,6 +134,7 @@ func (k *Sampler) checkCoordinators(ctx context.Context, names []string) map[str
 	ctx, cancel := context.WithTimeout(ctx, coordinatorCheckTimeout)
 	defer cancel()
 	fetched := k.Admin.FetchManyOffsets(ctx, names...)
+
 	errs := make(map[string]error, len(names))
 	for _, name := range names {
 		switch r, ok := fetched[name]; {
@@ -146,12 +157,14 @@ func (k *Sampler) offsetsLeaders(ctx context.Context) []int32 {
 	if m == nil {
 		m = k.Meta.Fresh(ctx, k.Now, LiveAge)
 	}
+
 	if m == nil || m.Topics[topic] == nil {
 		m = k.Collecting().Meta.Newest.Load()
 	}
 	if m == nil || m.Topics[topic] == nil {
 		return nil
 	}
+
 	var leaders []int32
 	for _, p := range m.Topics[topic].Partitions {
 		leaders = append(leaders, p.Leader)

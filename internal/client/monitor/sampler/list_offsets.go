@@ -18,6 +18,8 @@ func (k *Sampler) ListOffsets(
 	ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64,
 ) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	found := make(map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, len(want))
+
+	// A lookup by timestamp may wait for the object store, so it has its own client. Negative values, such as AtEnd, are not times.
 	remaining, client := want, k.Client
 	for _, timestamp := range want {
 		if timestamp >= 0 {
@@ -25,6 +27,7 @@ func (k *Sampler) ListOffsets(
 			break
 		}
 	}
+
 	if m := k.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions && client == k.Client {
 		remaining = k.listOffsetsAtLeaders(ctx, m, isolation, want, found)
 	}
@@ -33,6 +36,7 @@ func (k *Sampler) ListOffsets(
 			addListedOffsets(found, shard)
 		}
 	}
+
 	for p := range want {
 		if _, ok := found[p]; !ok {
 			found[p] = clusterinfo.ListedOffset{Offset: -1, Timestamp: -1, Err: kerr.UnknownTopicOrPartition}
@@ -64,6 +68,7 @@ func (k *Sampler) listOffsetsAtLeaders(
 		}
 		byLeader[leader][p] = timestamp
 	}
+
 	shards := make(chan kgo.ResponseShard, len(byLeader))
 	for leader, part := range byLeader {
 		go func() {
@@ -75,6 +80,7 @@ func (k *Sampler) listOffsetsAtLeaders(
 	for range byLeader {
 		addListedOffsets(found, <-shards)
 	}
+
 	for p, l := range found {
 		if errors.Is(l.Err, kerr.NotLeaderForPartition) {
 			remaining[p] = want[p]
@@ -87,6 +93,7 @@ func newListOffsetsRequest(isolation int8, want map[clusterinfo.TopicPartition]i
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.IsolationLevel = isolation
 	req.TimeoutMillis = int32(readPatience.Milliseconds())
+
 	index := make(map[string]int, len(want))
 	for p, timestamp := range want {
 		i, ok := index[p.Topic]
@@ -102,6 +109,7 @@ func newListOffsetsRequest(isolation int8, want map[clusterinfo.TopicPartition]i
 	return req
 }
 
+// addListedOffsets adds one broker's results to found or, if its request failed, the error for each partition in it.
 func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, shard kgo.ResponseShard) {
 	if shard.Err != nil {
 		for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
@@ -127,8 +135,10 @@ func (k *Sampler) TopicBounds(ctx context.Context, topic string, partitions []in
 		at := clusterinfo.TopicPartition{Topic: topic, Partition: p}
 		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
+
 	first := k.ListOffsets(ctx, isolation, starts)
 	last := k.ListOffsets(ctx, isolation, ends)
+
 	all := map[int32]clusterinfo.Bounds{}
 	for _, p := range partitions {
 		s, e := first[clusterinfo.TopicPartition{Topic: topic, Partition: p}], last[clusterinfo.TopicPartition{Topic: topic, Partition: p}]

@@ -51,6 +51,7 @@ func (k *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 	if prev != nil && len(prev.Sizes) == 0 && k.Denials.Recent(key, k.Now()) != nil {
 		return prev, nil
 	}
+
 	d := &LogDirs{
 		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
 	}
@@ -68,12 +69,14 @@ func (k *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 		}
 		d.Brokers[shard.Meta.NodeID] = b
 	}
+
 	if len(d.Sizes) == 0 && failed != nil {
 		return nil, failed
 	}
 	return d, nil
 }
 
+// addBroker adds the sizes of a broker's replicas to d.Sizes, except for future logs, and returns its log directories.
 func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []LogDir {
 	var dirs []LogDir
 	for _, r := range resp.Dirs {
@@ -91,6 +94,7 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 				d.Sizes[l.TopicPartition][broker] = ReplicaSize{p.Size, p.OffsetLag}
 			}
 		}
+
 		slices.SortFunc(dir.Logs, func(a, b ReplicaLog) int {
 			if a.Bytes != b.Bytes {
 				return cmp.Compare(b.Bytes, a.Bytes)
@@ -102,6 +106,7 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 	return dirs
 }
 
+// largest returns the size in bytes of the largest replica, or -1 if there is none.
 func largest(sizes map[int32]ReplicaSize) int64 {
 	limit := int64(-1)
 	for _, s := range sizes {

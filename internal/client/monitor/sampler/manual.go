@@ -16,11 +16,11 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/budget"
 )
 
-// manualReadMemory is the budget for decoded records of a cluster that has a process to itself. A scan needs more than 32 MiB
+// manualReadMemory is the budget for decoded records of a sampler that has a process to itself. A scan needs more than 32 MiB
 // only if many partitions have large records, because it holds at least one record of each.
 const manualReadMemory = 2 << 30
 
-// OpenManual returns a cluster for a command, which needs a few exact answers instead of samples of everything. It must not be
+// OpenManual returns a sampler for a command, which needs a few exact answers instead of samples of everything. It must not be
 // started or used concurrently. Its snapshots are those of the latest calls to LoadTopics, LoadEnds and LoadGroups, except that
 // AwaitRefresh repeats LoadTopics.
 func OpenManual(o Options, now func() time.Time) (*Sampler, error) {
@@ -29,6 +29,7 @@ func OpenManual(o Options, now func() time.Time) (*Sampler, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	k.Meta = &Poller[clusterinfo.Metadata]{manual: true, timeout: k.Meta.timeout}
 	k.Ends = &Poller[Ends]{manual: true}
 	k.Groups = &Poller[Groups]{manual: true}
@@ -40,6 +41,7 @@ func (k *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo
 	k.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 		return k.fetchTopics(ctx, names...)
 	}
+
 	m, err := k.fetchTopics(ctx, names...)
 	if err == nil {
 		k.Meta.Newest.Store(m)
@@ -56,6 +58,7 @@ func (k *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinf
 	if err != nil {
 		return nil, err
 	}
+
 	m := k.newMetadata(resp, nil)
 	for _, t := range m.Topics {
 		if failure.Denied(t.Problem) {
@@ -73,6 +76,7 @@ func (k *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 	if _, err := k.LoadTopics(ctx, topics...); err != nil {
 		return nil, err
 	}
+
 	e, err := k.fetchEnds(ctx, nil)
 	k.Ends.Newest.Store(e)
 	return e, err
@@ -81,11 +85,12 @@ func (k *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 // LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
 // in full is nil, whose methods report everything as unknown. unanswered is set unless the cluster only hides the sizes.
 func (k *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
-	e, _ := k.fetchEnds(ctx, nil)
+	e, _ := k.fetchEnds(ctx, nil) // nil on error
 	d, err := k.fetchLogDirs(ctx, nil)
 	if err != nil {
 		return e, nil, true
 	}
+
 	for _, b := range d.Brokers {
 		if b.Err != nil {
 			d, unanswered = nil, unanswered || !failure.Hidden(b.Err)
@@ -100,15 +105,18 @@ func (k *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 	if _, err := k.LoadTopics(ctx); err != nil {
 		return nil, err
 	}
+
 	g := &Groups{At: k.Now(), Groups: map[string]*Group{}, requested: names}
 	if err := k.listGroups(ctx, g, nil); err != nil {
 		return nil, err
 	}
+
 	if len(names) > 0 {
 		k.explainUnlisted(ctx, g, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return g.Groups[name] != nil }))
 		maps.DeleteFunc(g.Groups, func(name string, _ *Group) bool { return !slices.Contains(names, name) })
 	}
 	g.Names = slices.Sorted(maps.Keys(g.Groups))
+
 	listed := slices.DeleteFunc(slices.Clone(g.Names), func(name string) bool { return g.Groups[name].unlisted })
 	for round := range slices.Chunk(listed, groupsPerRound) {
 		k.describeGroups(ctx, g, nil, round)
@@ -121,6 +129,7 @@ func (k *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 			k.describeGroups(ctx, g, nil, failed)
 		}
 	}
+
 	k.Groups.Newest.Store(g)
 	return g, nil
 }
@@ -133,8 +142,10 @@ func (k *Sampler) explainUnlisted(ctx context.Context, g *Groups, names []string
 	if m, err := k.fetchTopics(ctx, "__consumer_offsets"); err == nil && len(m.Topics) == 0 {
 		return // there are no groups, and asking for a coordinator would create the topic
 	}
+
 	fetched := k.Admin.FetchManyOffsets(ctx, names...)
 	_, failed := k.addListedGroups(ctx, g, nil) // a coordinator may have finished loading in the meantime
+
 	for _, name := range names {
 		err := fetched[name].Err
 		if err == nil || errors.Is(err, kerr.GroupIDNotFound) {

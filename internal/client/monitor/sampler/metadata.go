@@ -18,17 +18,20 @@ func (k *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata)
 	if err != nil {
 		return nil, err
 	}
+
 	resp := response.(*kmsg.MetadataResponse)
 	m := k.newMetadata(resp, prev)
 	m.Controller = k.activeController(ctx, resp)
 	return m, nil
 }
 
+// newMetadata converts a response, omitting the topics that do not exist. prev may be nil.
 func (k *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
 	m := &clusterinfo.Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
 		m.ClusterID = *resp.ClusterID
 	}
+
 	for _, t := range resp.Topics {
 		if t.Topic == nil || t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			continue
@@ -37,6 +40,7 @@ func (k *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Met
 	}
 	slices.Sort(m.Names)
 	slices.Sort(m.Degraded)
+
 	addBrokers(m, resp, prev, k.Probes.Newest.Load())
 	return m
 }
@@ -86,6 +90,7 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 			}
 		}
 	}
+
 	var others []clusterinfo.Broker
 	switch {
 	case probe != nil && probe.Registered != nil && m.At.Sub(probe.At) <= maxProbeAge:
@@ -97,6 +102,7 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 		b.Online = false
 		known[b.ID] = b
 	}
+
 	for _, b := range clusterinfo.LiveBrokers(resp) {
 		rack := ""
 		if b.Rack != nil {
@@ -104,6 +110,7 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 		}
 		known[b.NodeID] = clusterinfo.Broker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: rack, Online: true}
 	}
+
 	for _, b := range known {
 		m.Brokers = append(m.Brokers, b)
 	}
@@ -116,6 +123,7 @@ func (k *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Meta
 	if err != nil {
 		return nil, nil, err
 	}
+
 	t, err := m.Topic(name)
 	if err != nil {
 		// The topic may be newer than the cached metadata.

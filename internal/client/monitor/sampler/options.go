@@ -57,7 +57,7 @@ type Options struct {
 	Listeners []Advertised
 	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.
 	LocalBrokers []int32
-	// Reads is the budget shared by all clusters of the console. If it is nil, the cluster gets its own.
+	// Reads is the budget shared by all samplers of the console. If it is nil, the sampler gets its own.
 	Reads *budget.Reads
 	// Dial connects to a broker. If it is nil, the default dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -71,7 +71,7 @@ type Options struct {
 	// CollectAs is the connection that collects the history if users may see only a part of the cluster. Its principal must
 	// be allowed to describe everything. Without it, the history of a user who logs in to the cluster ends with the session.
 	CollectAs *Options
-	// Collector is the cluster opened with CollectAs. If it is nil, this cluster collects its own history.
+	// Collector is the sampler opened with CollectAs. If it is nil, this sampler collects its own history.
 	Collector *Sampler
 	// HostBroker is the ID of the broker that runs in this process, if any.
 	HostBroker *int32

@@ -14,6 +14,7 @@ func (k *Sampler) Outage(names ...health.Name) *health.Finding {
 	if p == nil {
 		return nil
 	}
+
 	o := k.observeBrokers(p, k.Meta.Newest.Load())
 	o.ObjectStores = p.objectStores()
 	report := health.Evaluate(o)

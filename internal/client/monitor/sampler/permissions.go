@@ -54,6 +54,7 @@ func (k *Sampler) TopicOperations(ctx context.Context, names ...string) map[stri
 	if err != nil {
 		return nil
 	}
+
 	found := map[string]Operations{}
 	for _, t := range resp.Topics {
 		if t.Topic != nil && t.ErrorCode == 0 {
@@ -63,12 +64,13 @@ func (k *Sampler) TopicOperations(ctx context.Context, names ...string) map[stri
 	return found
 }
 
+// groupOperations requests the current user's permissions on a group, with the request that describes its type.
 func (k *Sampler) groupOperations(ctx context.Context, name string) Operations {
 	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
 	switch {
-	case g == nil:
+	case g == nil: // the group is not listed
 	case k.Denials.Recent(GroupDenial(name), k.Now()) != nil:
-		return 0
+		return 0 // without DESCRIBE, nothing is allowed
 	case g.Kind == "consumer":
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true

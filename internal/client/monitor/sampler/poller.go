@@ -31,8 +31,8 @@ type Poller[T any] struct {
 	waiting []chan struct{} // closed when the next poll to start has finished
 	err     error           // error of the latest request
 	at      time.Time       // time of the latest result
-	cost    time.Duration
-	polled  time.Time // when the latest request ended
+	cost    time.Duration   // duration of the latest poll
+	polled  time.Time       // when the latest request ended
 }
 
 // A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
@@ -57,6 +57,7 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 	if p.slow == 0 {
 		timer.Stop()
 	}
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -64,11 +65,13 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 		case <-timer.C:
 		case <-p.wake:
 		}
+
 		begun := now()
 		p.poll(ctx, now)
 		if p.slow == 0 {
 			continue
 		}
+
 		pause, limit := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
 		if watched() {
 			pause, limit = max(p.fast, p.floor()), maxWatchedInterval
@@ -81,6 +84,7 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 // idleFactor multiplies minInterval while no page is open.
 const idleFactor = 12
 
+// floor returns the result of minInterval, or 0 if that is not set.
 func (p *Poller[T]) floor() time.Duration {
 	if p.minInterval == nil {
 		return 0
@@ -88,16 +92,20 @@ func (p *Poller[T]) floor() time.Duration {
 	return p.minInterval()
 }
 
+// poll fetches and publishes one result. After most errors, the previous result stays.
 func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
+	// Callers of refresh that arrive from now on wait for the next poll, which starts after their call.
 	p.mu.Lock()
 	waiting := p.waiting
 	p.waiting = nil
 	p.mu.Unlock()
+
 	begun := now()
 	requestCtx, cancel := context.WithTimeout(ctx, p.timeout)
 	prev := p.Newest.Load()
 	response, err := p.fetch(requestCtx, prev)
 	cancel()
+
 	if err == nil {
 		p.Newest.Store(response)
 		if p.onUpdate != nil {
@@ -106,6 +114,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 	} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		p.Newest.Store(nil) // the permission has been revoked
 	}
+
 	p.mu.Lock()
 	p.err, p.polled = err, now()
 	p.cost = now().Sub(begun)
@@ -113,6 +122,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 		p.at = now()
 	}
 	p.mu.Unlock()
+
 	for _, w := range waiting {
 		close(w)
 	}
@@ -131,6 +141,7 @@ func (p *Poller[T]) refresh(ctx context.Context) {
 		}
 		return
 	}
+
 	w := make(chan struct{})
 	p.mu.Lock()
 	p.waiting = append(p.waiting, w)
@@ -149,16 +160,18 @@ const cheapRequest = 50 * time.Millisecond
 const maxErrorAge = 10 * time.Second
 
 // Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
-// nil if no request has succeeded yet.
+// nil if no request has succeeded yet, or none since one failed with CLUSTER_AUTHORIZATION_FAILED.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
 	if p.manual {
 		return p.Newest.Load()
 	}
+
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
 	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil
 	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
 	p.mu.Unlock()
+
 	have := p.Newest.Load()
 	if outdated {
 		have, failing = nil, false // wait as for the first request
@@ -171,6 +184,7 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 		p.pollIfOld(age, maxAge)
 		return nil
 	}
+
 	timeout := 5 * cheapRequest
 	if have == nil {
 		timeout = 5 * time.Second

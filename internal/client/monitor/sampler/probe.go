@@ -53,10 +53,12 @@ func (k *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err er
 			return nil, err
 		}
 	}
+
 	p, err := k.probeAll(ctx, prev, func(e *endpoint) { e.probe(ctx, k) })
 	if err != nil {
 		return nil, err
 	}
+
 	if p.hasNewTimeout(prev) {
 		// The other responses are as old as the timeout. By now an election would be complete, and the
 		// controller knows whether the unresponsive broker is still in contact with it.
@@ -66,12 +68,15 @@ func (k *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err er
 			}
 		})
 	}
+
 	p.newEpoch = p.source != nil && (prev.source == nil || prev.source.quorum.LeaderEpoch != p.source.quorum.LeaderEpoch)
 	if p.source != nil && !p.source.noController {
 		p.lastQuorum = p.At
 		k.avoidIsolatedBrokers(p)
 	}
+
 	p.ClientErrors = prev.ClientErrors
+	// Client errors are normally sampled at the slow interval, but with each probe while a broker does not respond.
 	outage := slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.id != unknownBroker && !e.responds() })
 	if outage || p.At.Sub(p.ClientErrors.At) >= slowProbeInterval {
 		p.ClientErrors = k.fetchClientErrors(ctx, p)
@@ -79,6 +84,7 @@ func (k *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err er
 	return p, ctx.Err()
 }
 
+// hasNewTimeout reports whether an endpoint has timed out that was responding, or not yet known, in the previous probe.
 func (p *Probe) hasNewTimeout(prev *Probe) bool {
 	for address, e := range p.endpoints {
 		if was := prev.endpoints[address]; isTimeout(e.err) && (was == nil || was.responds()) {
@@ -99,11 +105,13 @@ func (k *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 			targets[b.Address()] = b.ID
 		}
 	}
+
 	addresses := slices.Sorted(maps.Keys(targets))
 	handles, err := k.prober.Connect(k.ClientOptions, addresses)
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Probe{Registered: prev.Registered, lastQuorum: prev.lastQuorum, endpoints: map[string]*endpoint{}}
 	for i, address := range addresses {
 		e := &endpoint{}
@@ -113,6 +121,7 @@ func (k *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		e.id, e.address, e.broker = targets[address], address, handles[i]
 		p.endpoints[address] = e
 	}
+
 	p.each(k, check)
 	return p, ctx.Err()
 }
@@ -124,6 +133,7 @@ func (p *Probe) each(k *Sampler, check func(*endpoint)) {
 		probes.Go(func() { check(e) })
 	}
 	probes.Wait()
+
 	p.At, p.source = k.Now(), nil
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && (p.source == nil || e.isBetterSource(p.source)) {
@@ -132,6 +142,7 @@ func (p *Probe) each(k *Sampler, check func(*endpoint)) {
 	}
 }
 
+// hasUnprobed reports whether a broker has an address that this probe has not contacted.
 func (p *Probe) hasUnprobed(m *clusterinfo.Metadata) bool {
 	return slices.ContainsFunc(p.brokers(m), func(b clusterinfo.Broker) bool { return b.Host != "" && p.endpoints[b.Address()] == nil })
 }
@@ -173,11 +184,13 @@ func (p *Probe) quorum() health.Sample[health.Quorum] {
 	if e == nil {
 		return s
 	}
+
 	s.At, s.Denied = p.At, e.describeDenied
 	s.Hidden, s.Value.LastKnown = e.quorumHidden, e.voters
 	if !s.Hidden && !e.noController && !e.describeDenied {
 		s.Value.Leader = e.controller
 	}
+
 	for _, v := range e.quorum.CurrentVoters {
 		voter := health.Voter{ID: v.ReplicaID}
 		if now := e.leaderClock(); now > 0 && !p.undecided(v) { // older brokers report no timestamps (KIP-836)
@@ -199,6 +212,7 @@ func (p *Probe) lastFetch(id int32) time.Time {
 	if p.source == nil {
 		return time.Time{}
 	}
+
 	q, now := p.source.quorum, p.source.leaderClock()
 	for _, r := range slices.Concat(q.CurrentVoters, q.Observers) {
 		if r.ReplicaID == id && r.LastFetchTimestamp > 0 && now > 0 {
@@ -213,7 +227,7 @@ func (p *Probe) observe(b clusterinfo.Broker) health.Broker {
 	o := health.Broker{ID: b.ID, Fenced: !b.Online}
 	e := p.endpoints[b.Address()]
 	switch {
-	case e == nil || e.forbidden() || (!b.Online && e.id != b.ID):
+	case e == nil || e.forbidden() || (!b.Online && e.id != b.ID): // the probe shows nothing about this broker
 	case e.err != nil:
 		o.Failure = classify(e.address, e.err)
 		o.SeenByController = b.Online && p.lastFetch(b.ID).Sub(e.failingSince) > fetchSlack
@@ -235,6 +249,7 @@ func (p *Probe) conclusive(m *clusterinfo.Metadata) bool {
 			return false
 		}
 	}
+
 	if slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.store != nil && e.testingStore }) {
 		return false
 	}
@@ -307,11 +322,12 @@ func (e *endpoint) leaderClock() int64 {
 	return 0
 }
 
-// attempt calls request with a timeout. If retry is set, it repeats a failed call once.
+// attempt calls request with a timeout. If retry is set, it repeats a failed attempt once, with a new timeout.
 func attempt(ctx context.Context, retry bool, request func(context.Context) error) error {
 	const margin = 100 * time.Millisecond // lets the client's timeout expire first
 	requestCtx, cancel := context.WithTimeout(ctx, probeTimeout+margin)
 	defer cancel()
+
 	err := request(requestCtx)
 	if kgo.IsRetryableBrokerErr(err) && !isTimeout(err) {
 		err = request(requestCtx) // the connection was closed, for example by an earlier timeout

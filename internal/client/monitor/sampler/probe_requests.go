@@ -28,7 +28,7 @@ import (
 // slowProbeInterval is how often the log directories and the certificate of a broker are checked.
 const slowProbeInterval = 3 * time.Second
 
-// ping checks whether the broker responds.
+// ping checks whether the broker responds. It clears the state of the quorum, which checkController sets again.
 func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
 	started := k.Now()
 	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
@@ -36,9 +36,12 @@ func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
 		e.failingSince = time.Time{}
 		return
 	}
+
 	if e.failingSince.IsZero() {
 		e.failingSince = started
 	}
+
+	// The details are discarded, so that they are requested again after the outage.
 	e.reserve = nil
 	e.dirs = nil
 	e.dirsAt = time.Time{}
@@ -50,16 +53,19 @@ func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
 // probe updates e, which holds the previous result, by contacting the broker.
 func (e *endpoint) probe(ctx context.Context, k *Sampler) {
 	started, hadController := k.Now(), !e.noController
-	e.ping(ctx, k, e.responds())
+	e.ping(ctx, k, e.responds()) // only an endpoint that has not failed yet gets a retry
 	if !e.responds() {
 		return
 	}
+
 	if !e.plaintext && started.Sub(e.tlsAt) >= slowProbeInterval {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, k) }) // repeated by the next probe
 	}
+
 	if e.describeDenied {
 		return
 	}
+
 	if e.id != unknownBroker && started.Sub(e.dirsAt) >= slowProbeInterval {
 		_ = attempt(ctx, false, func(ctx context.Context) error { // the last sample expires
 			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
@@ -72,10 +78,13 @@ func (e *endpoint) probe(ctx context.Context, k *Sampler) {
 			return err
 		})
 	}
+
+	// A broker without object storage is asked once a minute. One that is still testing its store is asked by each probe.
 	age := started.Sub(e.storeAt)
 	if e.id != unknownBroker && (age >= time.Minute || (e.store != nil && (age >= slowProbeInterval || e.testingStore))) {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, k) }) // the last sample expires
 	}
+
 	e.checkController(ctx, k, hadController)
 }
 
@@ -84,6 +93,7 @@ func (e *endpoint) checkController(ctx context.Context, k *Sampler, retry bool) 
 	err := k.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
 		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) })
 	})
+
 	e.quorumHidden = false
 	switch {
 	case err == nil:
@@ -104,6 +114,7 @@ func (e *endpoint) describeQuorum(ctx context.Context, k *Sampler) error {
 	if err != nil {
 		return err
 	}
+
 	e.quorum, e.quorumAt, e.controller = q, sent, q.LeaderID
 	e.voters = nil
 	for _, n := range resp.Nodes {
@@ -127,12 +138,14 @@ func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
 	if err != nil {
 		return err
 	}
+
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
 	if m := k.Meta.Newest.Load(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
 		return fmt.Errorf("it belongs to cluster %s", resp.ClusterID)
 	}
+
 	e.controller, e.live, e.registered = resp.ControllerID, nil, nil
 	for _, n := range resp.Brokers {
 		broker := clusterinfo.Broker{ID: n.NodeID, Host: n.Host, Port: n.Port, Online: !n.IsFenced}
@@ -142,10 +155,11 @@ func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
 		if broker.Online {
 			e.live = append(e.live, broker)
 		}
-		if resp.Version >= 2 {
+		if resp.Version >= 2 { // earlier versions cannot list fenced brokers
 			e.registered = append(e.registered, broker)
 		}
 	}
+
 	if req.IncludeClusterAuthorizedOperations {
 		operations := resp.ClusterAuthorizedOperations
 		reported := operations >= 0
@@ -165,6 +179,7 @@ func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bo
 	if err != nil {
 		return nil, err
 	}
+
 	resp := &kmsg.DescribeClusterResponse{ControllerID: m.ControllerID, ClusterAuthorizedOperations: m.AuthorizedOperations}
 	if m.ClusterID != nil {
 		resp.ClusterID = *m.ClusterID
@@ -182,8 +197,9 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 			return err
 		}
 	}
+
 	req := kmsg.NewPtrDescribeLogDirsRequest()
-	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would mean all partitions
 	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
 	if err == nil && resp.ErrorCode == 0 && len(resp.Dirs) == 0 {
 		// The broker either hides its directories, or lists only those of the requested partitions.
@@ -198,6 +214,7 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
+
 	e.dirs, e.dirsAt = nil, k.Now()
 	for _, d := range resp.Dirs {
 		dir := health.LogDir{Broker: e.id, Path: wording.Clip(d.Dir, 500), Offline: d.ErrorCode != 0, Total: d.TotalBytes, Usable: d.UsableBytes}
@@ -219,6 +236,7 @@ func (e *endpoint) readStorageStatus(ctx context.Context, k *Sampler) error {
 	} else if err != nil {
 		return err
 	}
+
 	backups, restore := &adminapi.BackupStatus{}, &adminapi.RestoreStatus{}
 	err = callIfSupported(ctx, e.broker, adminapi.RestoreStatusOperation, restore) // a restored cluster need not have a store
 	if err == nil && status.ReportsBackups(e.id) {
@@ -227,6 +245,7 @@ func (e *endpoint) readStorageStatus(ctx context.Context, k *Sampler) error {
 	if err != nil {
 		return err
 	}
+
 	e.store, e.storeAt = nil, k.Now()
 	e.testingStore = status.Testing
 	o := status.Observe(e.id, e.storeAt)
@@ -261,7 +280,8 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	reserve := int64(-1)
+
+	reserve := int64(-1) // selects the default
 	for _, r := range resp.Resources {
 		for _, c := range r.Configs {
 			if c.Name == key && c.Value != nil {
@@ -280,6 +300,7 @@ func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
 	if !ok {
 		panic("BUG: the Kafka client has no dialer")
 	}
+
 	conn, err := dial(ctx, "tcp", e.address)
 	if err != nil {
 		if at := expiredAt(err); !at.IsZero() {
@@ -288,10 +309,13 @@ func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
 		return err
 	}
 	defer conn.Close()
+
 	secure, ok := conn.(*tls.Conn)
 	if e.plaintext = !ok; e.plaintext {
 		return nil
 	}
+
+	// The chain expires with the first of its certificates.
 	e.notAfter, e.tlsAt = time.Time{}, k.Now()
 	for _, c := range secure.ConnectionState().PeerCertificates {
 		if e.notAfter.IsZero() || c.NotAfter.Before(e.notAfter) {
@@ -349,6 +373,7 @@ func (k *Sampler) ClientErrors(maxAge time.Duration) ClientErrors {
 	return ClientErrors{}
 }
 
+// fetchClientErrors collects the recent client errors of the responding nodes. It returns the zero value if that fails.
 func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors {
 	brokers := map[int32]kmsg.Requestor{}
 	for _, b := range p.brokers(k.Meta.Newest.Load()) {
@@ -357,6 +382,7 @@ func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors 
 			brokers[b.ID] = e.broker
 		}
 	}
+
 	controller := p.quorum().Value.Leader
 	query := adminapi.ClientErrorsQuery{AllErrors: true, OnlyRecent: true, Controller: controller >= 0 && brokers[controller] == nil}
 	collector := adminapi.ClientErrorCollector{Query: query, Timeout: probeTimeout}
@@ -364,6 +390,7 @@ func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors 
 	if err != nil {
 		return ClientErrors{}
 	}
+
 	summary, clients := ClientErrors{At: p.At}, map[[3]string]bool{}
 	for _, d := range all {
 		if !d.Failing() {
@@ -375,6 +402,7 @@ func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors 
 			summary.rejections = append(summary.rejections, r)
 		}
 	}
+
 	if len(clients) > 0 || len(collector.Missing) == 0 {
 		summary.Failing = new(len(clients))
 	}

@@ -104,19 +104,23 @@ func (k *Sampler) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 		s.measure(was, e)
 		sampled = append(sampled, s)
 	}
+
 	if k.Collector != nil { // which has been watching for longer than this user has been logged in
 		for _, s := range sampled {
 			s.Progress.Report = s.confirm(cmp.Or(k.Collector.Groups.Newest.Load().Get(s.Name), &Group{}).Progress.Report)
 		}
 		return
 	}
+
 	k.addLimits(ctx, slices.DeleteFunc(slices.Clone(sampled), func(s *Group) bool { return len(s.Progress.backlogs) == 0 }))
+
 	blocked := map[[2]string]bool{} // by group and partition
 	for _, b := range cmp.Or(k.Blocked.Newest.Load(), &BlockedGroups{}).Groups {
 		for _, p := range b.Partitions {
 			blocked[[2]string{b.Group, p}] = true
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // later polls read the rest
 	defer cancel()
 	for _, s := range sampled {
@@ -147,6 +151,7 @@ func (s *Group) subscription() map[string]bool {
 	if s.State != "Stable" {
 		return topics
 	}
+
 	for _, m := range s.Members {
 		for _, topic := range m.Subscribed {
 			topics[topic] = true
@@ -166,22 +171,27 @@ func (s *Group) measure(was *Group, e *Ends) {
 		b, tracked := was.Progress.backlogs[p]
 		before, known := was.Commits[p]
 		ends := e.Get(p.Topic, p.Partition)
+		// Offsets in a topic that the members no longer subscribe to are not a backlog.
 		if ends.End < 0 || (len(subscribed) > 0 && !subscribed[p.Topic]) {
 			continue
 		}
+
 		if !was.At.IsZero() && (!known || c.Offset != before.Offset) {
 			now.committed, now.active = s.At, s.At
 		}
+
 		if c.Queue == nil && (before.paced() || b.paced) {
 			now.backlogs[p] = backlog{paced: true} // without the leader's counts, delayed records would seem to be waiting
 			continue
 		}
+
 		done, end := c.progress(ends.End)
 		id := e.meta.Topics[p.Topic].ID
 		continues := known && (!tracked || (b.topicID == id && c.Offset >= before.Offset && end >= b.end && b.paced == c.paced()))
 		if continues {
 			growth += max(0, end-done) - (b.end - b.done)
 		}
+
 		if !continues || !tracked { // which includes a reset of the offset, a truncation and a recreated topic
 			b = backlog{topicID: id, paced: c.paced(), moved: s.At, done: done, next: done}
 		}
@@ -192,11 +202,13 @@ func (s *Group) measure(was *Group, e *Ends) {
 			now.backlogs[p] = b.advance(s.At, ends.Start, done, end)
 		}
 	}
+
 	if len(now.backlogs) == 0 {
 		now.growth, now.rebalances = nil, nil
 	} else {
 		now.growth = now.growth.add(s.At, now.growth.last()+growth)
 	}
+
 	if s.MemberCount() != 0 {
 		now.active = s.At
 		if s.hasNewMember(was) {
@@ -205,6 +217,7 @@ func (s *Group) measure(was *Group, e *Ends) {
 	}
 }
 
+// hasNewMember reports whether the group has a member that its previous state lacks.
 func (s *Group) hasNewMember(was *Group) bool {
 	ids := map[string]bool{}
 	for _, m := range was.Members {
@@ -237,11 +250,13 @@ func (s *Group) report(firstRecord recordFinder) {
 	now := &s.Progress
 	recent := func(t time.Time) bool { return s.At.Sub(t) < now.window() }
 	now.growth = now.growth.since(s.At.Add(-now.window()))
+
 	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: s.MemberCount(), Committing: recent(now.committed),
 		Abandoned: s.At.Sub(cmp.Or(now.active, now.firstSeen)) >= abandonedAfter}
 	if s.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
 		r.Limit = -1
 	}
+
 	for p := range now.backlogs {
 		if w, ok := s.waitIn(p, firstRecord); ok {
 			r.Waits = append(r.Waits, w)
@@ -250,6 +265,7 @@ func (s *Group) report(firstRecord recordFinder) {
 	slices.SortFunc(r.Waits, func(a, b health.Wait) int {
 		return cmp.Or(cmp.Compare(b.Duration, a.Duration), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
+
 	if len(r.Waits) > 0 {
 		r.Growth = now.growth.last() - now.growth[0].value
 		// The lag of the healthy partitions rises and falls, which must not pass for progress while the old records stay where they are.
@@ -262,6 +278,7 @@ func (s *Group) report(firstRecord recordFinder) {
 		}
 		r.Clients = s.clients()
 	}
+
 	now.Report = r
 }
 
@@ -278,6 +295,7 @@ func (s *Group) clients() (all []string) {
 func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (health.Wait, bool) {
 	b, window := s.Progress.backlogs[p], s.Progress.window()
 	old := func(t time.Time) bool { return s.At.Sub(t) >= min(minWait, window) }
+
 	if !b.confirmed && len(b.ends) > 0 && old(b.ends[0].at) {
 		var err error
 		b.next, b.confirmed, err = firstRecord(p, b.next, b.end)
@@ -287,6 +305,7 @@ func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (
 		}
 		s.Progress.backlogs[p] = b
 	}
+
 	ends := b.ends
 	if !b.confirmed && len(ends) > 1 {
 		ends = ends[1:] // what came first may be only markers
@@ -294,6 +313,7 @@ func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (
 	if len(ends) == 0 || !old(ends[0].at) {
 		return health.Wait{}, false
 	}
+
 	w := health.Wait{Topic: p.Topic, Partition: p.Partition, Offset: b.next, Committed: s.Commits[p].Offset, End: b.end,
 		Since: ends[0].at, Duration: s.At.Sub(ends[0].at), Unconfirmed: !b.confirmed && len(b.ends) == 1}
 	if b.paced {

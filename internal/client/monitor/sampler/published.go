@@ -22,11 +22,13 @@ func (k *Sampler) fetchPublished(ctx context.Context, _ *Published) (*Published,
 	if err != nil {
 		return nil, err
 	}
+
 	all := Published{}
 	for _, b := range m.Brokers {
 		if !b.Online || !IsUnqualified(b.Host) {
 			continue
 		}
+
 		id, values := strconv.Itoa(int(b.ID)), map[string]string{}
 		names := []string{"advertised.listeners", "listener.security.protocol.map"}
 		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, names) // the user may lack the permission
@@ -35,6 +37,7 @@ func (k *Sampler) fetchPublished(ctx context.Context, _ *Published) (*Published,
 				values[entry.Name] = *entry.Value
 			}
 		}
+
 		if address := publishedAddress(b.Address(), values[names[0]], values[names[1]]); address != "" {
 			all[b.ID] = address
 		}
@@ -49,6 +52,7 @@ func publishedAddress(inner, advertised, protocolMap string) string {
 		name, protocol, _ := strings.Cut(pair, ":")
 		protocols[name] = protocol
 	}
+
 	var wanted string
 	outer := map[string]string{} // by protocol
 	for _, listener := range config.SplitList(advertised) {

@@ -18,6 +18,7 @@ func (k *Sampler) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumRespo
 	return describeQuorum(ctx, k.RequestAny)
 }
 
+// describeQuorum sends DescribeQuorum for the metadata log, and returns the response and its only partition.
 func describeQuorum(
 	ctx context.Context, send connpool.Optional,
 ) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
@@ -27,6 +28,7 @@ func describeQuorum(
 	t.Topic = metadataTopic
 	t.Partitions = append(t.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req.Topics = append(req.Topics, t)
+
 	resp, err := req.RequestWith(ctx, send)
 	if err != nil {
 		return nil, none, err
@@ -34,6 +36,7 @@ func describeQuorum(
 	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, none, err
 	}
+
 	p := resp.Topics[0].Partitions[0] // send rejects an empty response
 	return resp, p, failure.OfBroker(p.ErrorCode, p.ErrorMessage)
 }
@@ -44,10 +47,12 @@ func (k *Sampler) activeController(ctx context.Context, m *kmsg.MetadataResponse
 	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}
+
 	key := DenialKey{Request: "DescribeQuorum"}
 	if k.Denials.Recent(key, k.Now()) != nil {
 		return -1
 	}
+
 	const timeout = 2 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

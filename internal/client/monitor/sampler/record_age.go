@@ -31,6 +31,7 @@ func (k *Sampler) RecordAges(
 	found := map[clusterinfo.TopicPartition]jsontype.Millis{}
 	now := k.Now().UnixMilli()
 	byTopic := map[string][]rangeread.Position{}
+
 	k.timestampCache.mu.Lock()
 	if len(k.timestampCache.known) > maxAges {
 		k.timestampCache.known = nil
@@ -43,10 +44,12 @@ func (k *Sampler) RecordAges(
 		byTopic[p.Topic] = append(byTopic[p.Topic], rangeread.Position{Partition: p.Partition, Offset: offset})
 	}
 	k.timestampCache.mu.Unlock()
+
 	m := k.Meta.Newest.Load()
 	if m == nil || len(byTopic) == 0 {
 		return found
 	}
+
 	const timeout = time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -55,8 +58,9 @@ func (k *Sampler) RecordAges(
 		if t == nil {
 			continue
 		}
+
 		f := k.Reader(t, 1)
-		f.Control = true
+		f.Control = true // the record at a committed offset may be a transaction marker
 		for number, got := range f.Poll(requestCtx, positions) {
 			if got.Err != nil || len(got.Records) == 0 {
 				continue

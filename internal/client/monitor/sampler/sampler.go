@@ -65,7 +65,7 @@ type Sampler struct {
 // watchTime is how long a cluster is polled at the fast rate after Touch.
 const watchTime = 15 * time.Second
 
-// Open creates the clients of a cluster. It sends no requests before Start.
+// Open creates a sampler and its clients. It sends no requests before Start.
 func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Sampler, error) {
 	if o.Reads == nil {
 		o.Reads = budget.NewReads(budget.DefaultReadMemory)
@@ -74,9 +74,11 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	if err != nil {
 		return nil, err
 	}
+
 	k := &Sampler{Options: o, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
 		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
-	k.Store = k.Collecting().Store
+	k.Store = k.Collecting().Store // the new store, unless there is a Collector
+
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
@@ -88,19 +90,23 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)
 	k.Published = newPoller(10*time.Second, unwatchedInterval, k.fetchPublished)
 	k.grants = newPoller(time.Second, 0, k.fetchGrants)
+
 	if o.Collector == nil {
 		k.Meta.slow = idleMetadataInterval
 	}
 	k.Meta.minInterval = k.scaledInterval(800*time.Microsecond, 8*time.Second)
 	k.Ends.minInterval = k.scaledInterval(time.Millisecond, 10*time.Second)
 	k.LogDirs.minInterval = k.scaledInterval(5*time.Millisecond, time.Minute)
+
 	k.MaxTransactionMs.Store(defaultMaxTxnMs)
+
 	k.Meta.onUpdate = k.onMetadata
 	k.Ends.onUpdate = func(_, _ *Ends) { k.Changes.Add(1) }
 	k.Groups.onUpdate = k.onGroups
 	k.LogDirs.onUpdate = func(_, _ *LogDirs) { k.Changes.Add(1) }
 	k.Transactions.onUpdate = func(_, _ *Transactions) { k.Changes.Add(1) }
 	k.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { k.Changes.Add(1) }
+
 	k.openHealth()
 	k.ctx, k.stop = context.WithCancel(ctx)
 	return k, nil
@@ -126,11 +132,12 @@ func (k *Sampler) partitionCount() int {
 // unwatchedInterval is the polling interval while no page is open. The collector refreshes its pollers more often.
 const unwatchedInterval = time.Minute
 
-// Start starts the pollers and, unless the cluster has a Collector, history collection.
+// Start starts the pollers and, unless the sampler has a Collector, history collection.
 func (k *Sampler) Start() {
 	if k.Collector == nil {
 		k.startCollector()
 	}
+
 	k.running.Go(func() { k.awaitVersion(k.ctx) })
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){
@@ -155,7 +162,7 @@ func (k *Sampler) Close() {
 func (k *Sampler) Touch() {
 	k.Collecting().touchCharts()
 	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
-	if was < k.Now().UnixNano() {
+	if was < k.Now().UnixNano() { // nobody was watching, so the next polls may be far off
 		k.Meta.PollNow()
 		k.Ends.PollNow()
 		k.Groups.PollNow()

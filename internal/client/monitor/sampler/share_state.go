@@ -26,6 +26,7 @@ func (k *Sampler) Returned(
 	if err != nil {
 		return nil, err
 	}
+
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	const shareCoordinator = 2
 	find.CoordinatorType = shareCoordinator
@@ -40,10 +41,12 @@ func (k *Sampler) Returned(
 	if len(named) == 0 {
 		return nil, nil
 	}
+
 	found, err := find.RequestWith(ctx, k.Client)
 	if err != nil {
 		return nil, err
 	}
+
 	byNode := map[int32][]clusterinfo.TopicPartition{}
 	for _, c := range found.Coordinators {
 		if err := kerr.ErrorForCode(c.ErrorCode); err != nil {
@@ -51,6 +54,7 @@ func (k *Sampler) Returned(
 		}
 		byNode[c.NodeID] = append(byNode[c.NodeID], named[c.Key])
 	}
+
 	all := map[clusterinfo.TopicPartition]int64{}
 	for node, list := range byNode {
 		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
@@ -83,6 +87,7 @@ func (k *Sampler) readShareState(
 	if err != nil {
 		return err
 	}
+
 	read := kmsg.NewPtrReadShareGroupStateRequest()
 	read.GroupID = group
 	for _, t := range known.Topics {
@@ -102,6 +107,7 @@ func (k *Sampler) readShareState(
 	if err != nil {
 		return err
 	}
+
 	for _, t := range states.Topics {
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
@@ -113,6 +119,7 @@ func (k *Sampler) readShareState(
 	return nil
 }
 
+// countReturned counts the records that are available again after at least one delivery.
 func countReturned(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBatch) (n int64) {
 	for _, b := range batches {
 		if b.DeliveryState == deliveryAvailable && b.DeliveryCount > 0 {
@@ -138,6 +145,7 @@ func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
 	if m == nil {
 		return
 	}
+
 	byLeader := map[int32][]adminapi.Queue{}
 	for _, name := range names {
 		if g.Groups[name].err != nil {
@@ -153,6 +161,7 @@ func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
 			byLeader[leader] = append(byLeader[leader], q)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -163,8 +172,9 @@ func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
 				query := adminapi.QueueQuery{Queues: queues}
 				got, err := adminapi.Call[adminapi.QueueStatuses](ctx, k.Client.Broker(int(leader)), adminapi.QueueStatusOperation, query)
 				if err != nil || len(got.Statuses) != len(queues) {
-					return
+					return // the remaining commits keep a nil Queue
 				}
+
 				mu.Lock()
 				for i, q := range queues {
 					commits, p := g.Groups[q.Group].Commits, clusterinfo.TopicPartition{Topic: q.Topic, Partition: q.Partition}
@@ -188,7 +198,8 @@ func (c Commit) completed() int64 {
 	return c.Offset
 }
 
-// paced is also false while the leader does not report, so completed is comparable only between commits that agree on it.
+// paced reports whether the group has a backoff or a delay. It is also false while the leader does not report, so completed is
+// comparable only between commits that agree on it.
 func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
 // progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff or a delay are left

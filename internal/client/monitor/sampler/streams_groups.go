@@ -59,6 +59,7 @@ func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []stri
 		id := g.Groups[name].Coordinator
 		byCoordinator[id] = append(byCoordinator[id], name)
 	}
+
 	meta := k.Meta.Newest.Load()
 	var requests sync.WaitGroup
 	for id, names := range byCoordinator {
@@ -72,6 +73,7 @@ func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []stri
 					described[resp.Groups[i].Group] = &resp.Groups[i]
 				}
 			}
+
 			for _, name := range names {
 				if d := described[name]; d != nil {
 					g.Groups[name].setStreams(d, meta)
@@ -93,10 +95,12 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clus
 		}
 		return
 	}
+
 	s.State, s.Epoch, s.Topology = d.State, new(d.Epoch), newTopology(d.Topology)
 	if d.AssignorName != nil {
 		s.Assignor = *d.AssignorName
 	}
+
 	inputs := map[string][]string{}
 	for _, sub := range s.Topology.Subtopologies {
 		inputs[sub.ID] = sub.Inputs()
@@ -113,6 +117,7 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clus
 		slices.SortFunc(all, clusterinfo.ComparePartitions)
 		return all
 	}
+
 	s.Members = make([]Member, 0, len(d.Members))
 	for _, m := range d.Members {
 		details := &StreamsMember{
@@ -130,6 +135,7 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clus
 		}
 		s.Members = append(s.Members, member)
 	}
+
 	slices.SortFunc(s.Members, func(a, b Member) int { return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.ID, b.ID)) })
 }
 
@@ -137,6 +143,7 @@ func newTopology(d *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
 	if d == nil {
 		return &Topology{}
 	}
+
 	names := func(topics []kmsg.TopicInfo) (all []string) {
 		for _, t := range topics {
 			all = append(all, t.Topic)
@@ -144,6 +151,7 @@ func newTopology(d *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
 		slices.Sort(all)
 		return all
 	}
+
 	t := &Topology{Epoch: d.Epoch}
 	for _, s := range d.Subtopologies {
 		t.Subtopologies = append(t.Subtopologies, Subtopology{
@@ -151,6 +159,7 @@ func newTopology(d *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
 			RepartitionSinks: slices.Sorted(slices.Values(s.RepartitionSinkTopics)), Changelogs: names(s.StateChangelogTopics),
 		})
 	}
+
 	// Kafka Streams numbers subtopologies, so a shorter ID comes first.
 	slices.SortFunc(t.Subtopologies, func(a, b Subtopology) int { return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID)) })
 	return t
@@ -176,6 +185,7 @@ func restoreLags(positions, ends []kmsg.TaskOffset) map[Task]int64 {
 			endOf[Task{o.SubtopologyID, o.Partition}] = o.Offset
 		}
 	}
+
 	for _, o := range positions {
 		task := Task{o.SubtopologyID, o.Partition}
 		if end, ok := endOf[task]; ok && known(o) {

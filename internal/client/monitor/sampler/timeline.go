@@ -22,6 +22,7 @@ func (t timeline) add(at time.Time, value int64) timeline {
 	if len(t) <= maxPoints {
 		return t
 	}
+
 	gap := func(i int) time.Duration { return t[i+1].at.Sub(t[i-1].at) }
 	drop := 2
 	for i := drop; i < len(t)-1; i++ {

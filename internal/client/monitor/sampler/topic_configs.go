@@ -50,10 +50,12 @@ func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) 
 	if len(missing) == 0 {
 		return found
 	}
+
 	select {
 	case p.requests <- missing:
 	default: // the queue is full
 	}
+
 	wait := time.NewTimer(topicConfigWait)
 	defer wait.Stop()
 	select {
@@ -65,6 +67,8 @@ func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) 
 	return found
 }
 
+// cached returns the cached configs, the topics to request, and a channel that the next update closes. An expired entry is both
+// returned and listed as missing.
 func (p *TopicConfigs) cached(now time.Time, topics []string) (found map[string]TopicConfig, missing []string, updated chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,9 +92,11 @@ func (p *TopicConfigs) Invalidate(topic string) {
 	delete(p.known, topic)
 }
 
+// store adds configs to the cache, and wakes the callers of Get that are waiting.
 func (p *TopicConfigs) store(all map[string]TopicConfig) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if len(p.known) > maxTopicConfigs {
 		clear(p.known)
 	}
@@ -111,6 +117,7 @@ func (k *Sampler) runTopicConfigs(ctx context.Context) {
 	}
 }
 
+// fetchTopicConfigs requests the configs of topics, and caches those that it receives, even after an error.
 func (k *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 	requestCtx, cancel := context.WithTimeout(ctx, topicConfigTimeout)
 	defer cancel()
@@ -119,6 +126,7 @@ func (k *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 	if err != nil {
 		k.Log.Debug("Failed to describe topic configs", "err", err)
 	}
+
 	fetched := map[string]TopicConfig{}
 	for topic, configs := range all {
 		p := TopicConfig{until: k.Now().Add(topicConfigAge)}
@@ -131,12 +139,13 @@ func (k *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 				p.RetentionMs = *c.Value
 			case c.Name == minISRKey:
 				p.MinISR, _ = strconv.Atoi(*c.Value) // 0 if invalid
-			default:
+			default: // cleanupPolicyKey
 				p.Cleanup = *c.Value
 			}
 		}
 		fetched[topic] = p
 	}
+
 	k.TopicConfigs.store(fetched)
 	k.Changes.Add(1)
 }

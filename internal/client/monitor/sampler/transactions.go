@@ -84,6 +84,7 @@ func (k *Sampler) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 		t.Missing = err
 		k.DescribeTransactions(ctx, known)
 	}
+
 	e := k.Ends.Fresh(ctx, k.Now, LiveAge)
 	if e == nil {
 		return nil, errors.Join(k.Ends.Problem(), context.DeadlineExceeded)
@@ -93,6 +94,7 @@ func (k *Sampler) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 		t.combine(known, prev, k.findOpenProducers(ctx, t.stableOffsets), k.coordinatorsOnline())
 		k.findHangingIDs(ctx, t)
 	}
+
 	slices.SortFunc(t.Open, func(a, b *Transaction) int { return cmp.Compare(a.Producer, b.Producer) })
 	return t, nil
 }
@@ -113,6 +115,7 @@ func (k *Sampler) coordinatorsOnline() bool {
 func (k *Sampler) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
 	req := kmsg.NewPtrListTransactionsRequest()
 	req.StateFilters, req.ProducerIDFilters = states, producers
+
 	var found []*Transaction
 	var failed error
 	for _, shard := range k.Client.RequestSharded(ctx, req) {
@@ -142,6 +145,7 @@ func (k *Sampler) DescribeTransactions(ctx context.Context, all []*Transaction) 
 	for _, s := range all {
 		byBroker[s.Coordinator] = append(byBroker[s.Coordinator], s)
 	}
+
 	var pending sync.WaitGroup
 	for broker, list := range byBroker {
 		pending.Go(func() {
@@ -160,20 +164,24 @@ func (k *Sampler) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 		req.TransactionalIDs = append(req.TransactionalIDs, s.ID)
 		byID[s.ID] = s
 	}
+
 	resp, err := k.Client.Broker(int(broker)).RetriableRequest(ctx, req)
 	if err != nil {
 		return
 	}
+
 	for _, d := range resp.(*kmsg.DescribeTransactionsResponse).TransactionStates {
 		s := byID[d.TransactionalID]
 		if s == nil || d.ErrorCode != 0 {
 			continue
 		}
+
 		s.State = d.State
 		s.Producer = d.ProducerID
 		s.Epoch = int32(d.ProducerEpoch)
 		s.TimeoutMs = d.TimeoutMillis
 		s.Began = d.StartTimestamp
+
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
 				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p},
@@ -196,6 +204,7 @@ func (k *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinf
 			}
 		}
 	}
+
 	const readCommitted = 1
 	stableOffsets := map[clusterinfo.TopicPartition]int64{}
 	for p, l := range k.ListOffsets(ctx, readCommitted, query) {
@@ -221,6 +230,7 @@ func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 		}
 	}
 	slices.SortFunc(partitions, clusterinfo.ComparePartitions)
+
 	var open []openProducer
 	for part := range slices.Chunk(partitions, maxDescribed) {
 		req := kmsg.NewPtrDescribeProducersRequest()
@@ -233,6 +243,7 @@ func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 			last := &req.Topics[len(req.Topics)-1]
 			last.Partitions = append(last.Partitions, p.Partition)
 		}
+
 		for _, shard := range k.Client.RequestSharded(ctx, req) {
 			if shard.Err == nil {
 				open = k.appendOpen(open, shard.Resp.(*kmsg.DescribeProducersResponse))
@@ -242,6 +253,7 @@ func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 	return open
 }
 
+// appendOpen appends the producers in a response that have an open transaction. It also records the topics that were denied.
 func (k *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
@@ -270,6 +282,7 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 			byProducer[s.Producer] = s
 		}
 	}
+
 	var unknown []openProducer
 	for _, o := range open {
 		s := byProducer[o.Producer]
@@ -280,6 +293,8 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 	if !allKnown || t.Missing != nil {
 		unknown = nil
 	}
+
+	// The time at which each was first seen is carried from poll to poll. It is listed once it has been unknown for hangingAfter.
 	for _, o := range unknown {
 		since := t.At
 		if prev != nil {
@@ -291,6 +306,7 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 		if t.At.Sub(since) < hangingAfter {
 			continue
 		}
+
 		s := byProducer[o.Producer]
 		if s == nil {
 			s = &Transaction{Coordinator: -1, Producer: o.Producer, Epoch: o.Epoch, Began: o.last}
@@ -300,6 +316,7 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 			TopicPartition: o.TopicPartition, From: o.From, Hanging: &o.HangingTransaction, Last: o.last,
 		})
 	}
+
 	for _, s := range byProducer {
 		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
 			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
@@ -336,12 +353,14 @@ func (k *Sampler) findHangingIDs(ctx context.Context, t *Transactions) {
 	if len(withoutID) == 0 {
 		return
 	}
+
 	found, _ := k.listTransactions(ctx, slices.Sorted(maps.Keys(withoutID))) // on error, the page shows only the producer ID
 	for _, f := range found {
 		if s := withoutID[f.Producer]; s != nil {
 			s.ID, s.State, s.Coordinator = f.ID, f.State, f.Coordinator
 		}
 	}
+
 	hidden := k.mayHideIDs(ctx)
 	for _, s := range withoutID {
 		if hidden && s.ID == "" {
@@ -412,6 +431,7 @@ func (t *Transactions) WithIdle(ids *TransactionalIDs) []*Transaction {
 	for _, s := range t.Open {
 		open[s.ID] = true
 	}
+
 	all := slices.Clone(t.Open)
 	for _, s := range ids.all {
 		if !open[s.ID] {
@@ -426,12 +446,13 @@ func (k *Sampler) WithDetails(ctx context.Context, rows []*Transaction) []*Trans
 	full := slices.Clone(rows)
 	var query []*Transaction
 	for i, s := range rows {
-		if s.Epoch < 0 && s.Coordinator >= 0 {
+		if s.Epoch < 0 && s.Coordinator >= 0 { // listed by a coordinator, but not described
 			own := *s
 			full[i] = &own
 			query = append(query, &own)
 		}
 	}
+
 	const timeout = 2 * time.Second
 	pending, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -452,6 +473,7 @@ func (k *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transac
 				"the transaction coordinators.",
 		}
 	}
+
 	k.DescribeTransactions(ctx, found)
 	slices.SortFunc(found, func(a, b *Transaction) int { return cmp.Compare(b.Epoch, a.Epoch) })
 	return found[0], nil

@@ -47,6 +47,7 @@ func (k *Sampler) readBrokerConfigs(ctx context.Context, broker int32) {
 	if err != nil {
 		return // keep the defaults, for example without DESCRIBE_CONFIGS
 	}
+
 	for _, c := range all[id] {
 		if c.Value == nil {
 			continue
@@ -72,15 +73,19 @@ func (k *Sampler) detectVersion(ctx context.Context) {
 	const timeout = 3 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	brokers, err := k.Admin.ApiVersions(requestCtx)
 	if err != nil {
 		k.Log.Debug("Failed to detect the cluster's version", "err", err)
 		return
 	}
+
+	// The first broker that responds stands for the cluster.
 	for _, b := range brokers {
 		if b.Err != nil {
 			continue
 		}
+
 		k.readBrokerConfigs(requestCtx, b.NodeID)
 		k.ListsTransactions.Store(supports(b.Raw(), kmsg.ListTransactions))
 		// Only a client with this name is told about the Admin API.
@@ -89,6 +94,7 @@ func (k *Sampler) detectVersion(ctx context.Context) {
 		if err != nil {
 			continue
 		}
+
 		k.isBrolga.Store(supports(apis, kmsg.Key(wire.APIKeyAdmin)))
 		guess := guessRelease(b.Raw())
 		if k.isBrolga.Load() {
@@ -107,10 +113,12 @@ func guessRelease(apis *kmsg.ApiVersionsResponse) string {
 	if strings.HasPrefix(guess, "v") {
 		return guess
 	}
+
 	releases := kversion.VersionStrings() // newest first
 	if newer := "at least " + releases[0]; strings.HasSuffix(guess, newer) {
 		return newer
 	}
+
 	for i, name := range releases[:len(releases)-1] {
 		previous, found := kversion.FromString(releases[i+1]), false
 		kversion.FromString(name).EachMaxKeyVersion(func(key, version int16) {

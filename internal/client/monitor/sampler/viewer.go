@@ -13,13 +13,14 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// Viewer returns the current permissions of this cluster's principal, for filtering reads of k.Store. A permission that
+// Viewer returns the current permissions of this sampler's principal, for filtering reads of k.Store. A permission that
 // cannot be determined is treated as denied.
 func (k *Sampler) Viewer(ctx context.Context) *history.Viewer {
 	if k.Unrestricted {
 		all := func(string) bool { return true }
 		return &history.Viewer{Topic: all, Group: all, Everything: true, Describe: true, DescribeConfigs: true, Alter: true}
 	}
+
 	var v *history.Viewer
 	if k.Allows != nil {
 		cluster := func(op auth.Operation) bool { return k.Allows(op, auth.Cluster, auth.ClusterName) }
@@ -31,6 +32,8 @@ func (k *Sampler) Viewer(ctx context.Context) *history.Viewer {
 	} else {
 		v = k.remoteViewer(ctx)
 	}
+
+	// Without a Collector, this principal has collected the history itself, so it needs no DESCRIBE on the cluster.
 	v.Everything = (v.Describe || k.Collector == nil) && k.seesAllNames(v)
 	return v
 }
@@ -44,6 +47,7 @@ func (k *Sampler) seesAllNames(v *history.Viewer) bool {
 	if !all(topics, v.Topic) || !all(groups, v.Group) {
 		return false
 	}
+
 	if k.Collector == nil {
 		return true
 	}
@@ -73,6 +77,8 @@ const maxGrantAge = 10 * time.Second
 func (k *Sampler) remoteViewer(ctx context.Context) *history.Viewer {
 	m, g := k.Meta.Fresh(ctx, k.Now, LiveAge), k.Groups.Fresh(ctx, k.Now, LiveAge)
 	p := k.grants.Fresh(ctx, k.Now, k.grants.Interval())
+
+	// While the metadata cannot be fetched, the last known grants apply, however old they are.
 	if k.Meta.Problem() == nil {
 		expired := func() bool { return p == nil || k.Now().Sub(p.at) > maxGrantAge }
 		if topics, groups := k.unconfirmedNames(); expired() || !hasKeys(p.topics, topics) || !hasKeys(p.groups, groups) {
@@ -83,9 +89,11 @@ func (k *Sampler) remoteViewer(ctx context.Context) *history.Viewer {
 			p = nil
 		}
 	}
+
 	if p == nil {
 		p = &grants{}
 	}
+
 	cluster := func(op auth.Operation) bool { return p.clusterOps&(1<<op) != 0 }
 	return &history.Viewer{
 		Topic: func(name string) bool { return (m != nil && m.Topics[name] != nil) || p.topics[name].allowed },
@@ -121,9 +129,11 @@ func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 	if prev == nil {
 		prev = &grants{}
 	}
+
 	p := &grants{at: k.Now(), topics: map[string]grant{}, groups: map[string]grant{}}
 	req := newBrokerListRequest()
 	find := kmsg.NewPtrFindCoordinatorRequest()
+	// due reports whether a name must be checked, and gives it an entry in the new map: a recent denial, or one that allows nothing yet.
 	due := func(name string, before, now map[string]grant) bool {
 		if denied := before[name].deniedAt; p.at.Sub(denied) < DeniedPause {
 			now[name] = before[name]
@@ -138,6 +148,7 @@ func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		}
 		return grant{allowed: true}
 	}
+
 	topics, groups := k.unconfirmedNames()
 	for _, name := range topics {
 		if due(name, prev.topics, p.topics) {
@@ -145,6 +156,7 @@ func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		}
 	}
 	find.CoordinatorKeys = slices.DeleteFunc(groups, func(name string) bool { return !due(name, prev.groups, p.groups) })
+
 	resp, err := k.RequestAny(ctx, req)
 	if err != nil {
 		return nil, err
@@ -154,6 +166,7 @@ func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 			p.topics[*t.Topic] = result(t.ErrorCode == kerr.TopicAuthorizationFailed.Code)
 		}
 	}
+
 	if len(find.CoordinatorKeys) > 0 {
 		// The client returns an error if any coordinator is unavailable, but the response is still valid.
 		for _, shard := range k.Client.RequestSharded(ctx, find) {
@@ -169,6 +182,7 @@ func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 			}
 		}
 	}
+
 	p.clusterOps = k.clusterOperations(ctx)
 	return p, nil
 }
@@ -184,7 +198,7 @@ func (k *Sampler) clusterOperations(ctx context.Context) int32 {
 		}
 	}
 	if k.Collector == nil {
-		return math.MaxInt32
+		return math.MaxInt32 // all operations
 	}
 	return 0
 }
