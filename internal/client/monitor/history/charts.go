@@ -107,9 +107,9 @@ func (s *Store) AddSample(sample Sample) {
 	defer s.mu.Unlock()
 
 	c := &s.charts
-	p := point{since: millis(sample.Since), at: millis(sample.At), known: sample.Known, brokers: sample.Brokers}
+	added := point{since: millis(sample.Since), at: millis(sample.At), known: sample.Known, brokers: sample.Brokers}
 	if sample.Since.IsZero() {
-		p.since = p.at
+		added.since = added.at
 	}
 
 	var topics, groups []namedRow
@@ -122,7 +122,7 @@ func (s *Store) AddSample(sample Sample) {
 		})
 	}
 
-	c.add(p, topics, groups)
+	c.add(added, topics, groups)
 	s.notify()
 }
 
@@ -270,7 +270,7 @@ func merge(points []point) point {
 		return last
 	}
 
-	m := point{since: points[0].since, at: last.at, known: last.known, brokers: BrokerValues{ProduceMs: Unknown, FetchMs: Unknown}}
+	merged := point{since: points[0].since, at: last.at, known: last.known, brokers: BrokerValues{ProduceMs: Unknown, FetchMs: Unknown}}
 	topics, groups := map[seriesID]row{}, map[seriesID]row{}
 	for _, r := range last.groups {
 		groups[r.id] = row{id: r.id, members: r.members, value: r.value}
@@ -278,16 +278,16 @@ func merge(points []point) point {
 
 	// Each point is weighted by its duration. Groups that are not in the last point are omitted.
 	for _, p := range points {
-		weight := float32(p.at-p.since) / float32(m.at-m.since)
+		weight := float32(p.at-p.since) / float32(merged.at-merged.since)
 		add := func(total, value float32) float32 {
 			if value < 0 {
 				return Unknown
 			}
 			return sum(total, value*weight)
 		}
-		m.brokers = BrokerValues{
-			add(m.brokers.BytesIn, p.brokers.BytesIn), add(m.brokers.BytesOut, p.brokers.BytesOut),
-			max(m.brokers.ProduceMs, p.brokers.ProduceMs), max(m.brokers.FetchMs, p.brokers.FetchMs),
+		merged.brokers = BrokerValues{
+			add(merged.brokers.BytesIn, p.brokers.BytesIn), add(merged.brokers.BytesOut, p.brokers.BytesOut),
+			max(merged.brokers.ProduceMs, p.brokers.ProduceMs), max(merged.brokers.FetchMs, p.brokers.FetchMs),
 		}
 		for _, r := range p.topics {
 			t := topics[r.id]
@@ -301,6 +301,6 @@ func merge(points []point) point {
 		}
 	}
 
-	m.topics, m.groups = limitRows(slices.Collect(maps.Values(topics))), limitRows(slices.Collect(maps.Values(groups)))
-	return m
+	merged.topics, merged.groups = limitRows(slices.Collect(maps.Values(topics))), limitRows(slices.Collect(maps.Values(groups)))
+	return merged
 }

@@ -43,18 +43,18 @@ func (v *Viewer) seesSeries(key seriesKey) bool {
 
 // Cluster returns the charts of a cluster for the period before now. They are totals of the topics and groups that the
 // viewer may describe. The brokers' byte rates cannot be split by topic, so they require permission for everything.
-func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterHistory {
+func (s *Store) Cluster(viewer *Viewer, now time.Time, period time.Duration) ClusterHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	visible := make([]bool, len(s.charts.series))
 	for id, series := range s.charts.series {
-		visible[id] = v.seesSeries(series.key) && series.key.Group != adminapi.TableGroup
+		visible[id] = viewer.seesSeries(series.key) && series.key.Group != adminapi.TableGroup
 	}
 
 	total := func(rows []row) (rate, value float64) {
 		for _, r := range rows {
-			if r.id == 0 && !v.Everything {
+			if r.id == 0 && !viewer.Everything {
 				return Unknown, Unknown // the unnamed rest may include the viewer's topics
 			}
 			if r.id == 0 || visible[r.id] {
@@ -64,21 +64,21 @@ func (s *Store) Cluster(v *Viewer, now time.Time, period time.Duration) ClusterH
 		return rate, value
 	}
 
-	var h ClusterHistory
+	var result ClusterHistory
 	s.charts.walk(now, period, func(p *point) {
 		records, growth := total(p.topics)
 		committed, lag := total(p.groups)
-		h.Times = append(h.Times, p.at)
-		appendValue(&h.RecordsIn, records, p.known.Records)
-		appendValue(&h.LogGrowth, growth, p.known.Growth && v.Describe)
-		appendValue(&h.RecordsOut, committed, p.known.Groups && p.since < p.at)
-		appendValue(&h.Lag, lag, p.known.Groups)
-		appendValue(&h.BytesIn, float64(p.brokers.BytesIn), v.DescribeConfigs && v.Everything)
-		appendValue(&h.BytesOut, float64(p.brokers.BytesOut), v.DescribeConfigs && v.Everything)
-		appendValue(&h.ProduceMs, float64(p.brokers.ProduceMs), v.DescribeConfigs)
-		appendValue(&h.FetchMs, float64(p.brokers.FetchMs), v.DescribeConfigs)
+		result.Times = append(result.Times, p.at)
+		appendValue(&result.RecordsIn, records, p.known.Records)
+		appendValue(&result.LogGrowth, growth, p.known.Growth && viewer.Describe)
+		appendValue(&result.RecordsOut, committed, p.known.Groups && p.since < p.at)
+		appendValue(&result.Lag, lag, p.known.Groups)
+		appendValue(&result.BytesIn, float64(p.brokers.BytesIn), viewer.DescribeConfigs && viewer.Everything)
+		appendValue(&result.BytesOut, float64(p.brokers.BytesOut), viewer.DescribeConfigs && viewer.Everything)
+		appendValue(&result.ProduceMs, float64(p.brokers.ProduceMs), viewer.DescribeConfigs)
+		appendValue(&result.FetchMs, float64(p.brokers.FetchMs), viewer.DescribeConfigs)
 	})
-	return h
+	return result
 }
 
 // appendValue appends a value, rounded to three decimals, or Unknown if it is negative or known is false.
@@ -91,7 +91,7 @@ func appendValue(line *[]float64, value float64, known bool) {
 
 // Groups returns the charts of some groups for the period before now, counting only the topics that the viewer may
 // describe. A chart begins with the group's first sample; groups without samples are omitted.
-func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...string) map[string]GroupHistory {
+func (s *Store) Groups(viewer *Viewer, now time.Time, period time.Duration, names ...string) map[string]GroupHistory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -108,7 +108,7 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 
 	byID := make([]*chart, len(s.charts.series))
 	for id, series := range s.charts.series {
-		if c := byName[series.key.Group]; c != nil && series.key.Group != "" && v.seesSeries(series.key) {
+		if c := byName[series.key.Group]; c != nil && series.key.Group != "" && viewer.seesSeries(series.key) {
 			byID[id] = c
 		}
 	}

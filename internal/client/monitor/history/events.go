@@ -150,43 +150,43 @@ func (b *Batch) add(e *event) {
 }
 
 // AddBatch stores the events of a batch.
-func (s *Store) AddBatch(b *Batch) {
-	if len(b.events) == 0 && len(b.effects) == 0 {
+func (s *Store) AddBatch(batch *Batch) {
+	if len(batch.events) == 0 && len(batch.effects) == 0 {
 		return
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	l, now := &s.events, millis(b.At)
-	for _, e := range b.events {
+	log, now := &s.events, millis(batch.At)
+	for _, e := range batch.events {
 		e.At = now
 		switch {
 		case e.Cause == nil:
 		case e.Cause.Change == MembersChanged:
-			l.mergeRebalance(e)
+			log.mergeRebalance(e)
 		case e.Cause.Change == BrokerOffline || e.Cause.Change == BrokerUnresponsive:
-			if l.mergeOutage(e) {
+			if log.mergeOutage(e) {
 				continue
 			}
 		case e.Group != "":
-			e.Author = l.takeAuthor(subject{e.Cause.Change, e.Group}, now)
+			e.Author = log.takeAuthor(subject{e.Cause.Change, e.Group}, now)
 		}
-		l.add(e)
+		log.add(e)
 	}
 
 	found := map[eventKey]*event{}
-	for _, e := range b.effects {
-		l.eventOf(e, now, found).append(e)
+	for _, e := range batch.effects {
+		log.eventOf(e, now, found).append(e)
 	}
 
-	if b.omitted > 0 {
-		l.add(&event{Restricted: true, Event: Event{
-			At: now, Kind: EventGroup, Status: LevelInfo, Sentence: fmt.Sprintf("%d more changes were not recorded.", b.omitted),
+	if batch.omitted > 0 {
+		log.add(&event{Restricted: true, Event: Event{
+			At: now, Kind: EventGroup, Status: LevelInfo, Sentence: fmt.Sprintf("%d more changes were not recorded.", batch.omitted),
 		}})
 	}
 
-	l.trim(now)
+	log.trim(now)
 	s.notify()
 }
 
@@ -207,7 +207,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	l, now := &s.events, millis(at)
+	log, now := &s.events, millis(at)
 	unobserved := map[string]bool{}
 	for _, name := range names {
 		unobserved[name] = true
@@ -215,7 +215,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 
 	// The collector may have observed the change already. An event gets the author only if all its subjects are among the names.
 	superseded := map[string]bool{} // by a later event, so the earlier one was another change
-	for _, e := range slices.Backward(l.all) {
+	for _, e := range slices.Backward(log.all) {
 		if e.At < now-attributionWindow {
 			break
 		}
@@ -242,13 +242,13 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 	}
 
 	// The remaining names wait for their events; see takeAuthor.
-	maps.DeleteFunc(l.pending, func(_ subject, a attribution) bool { return a.at < now-attributionWindow })
-	if l.pending == nil {
-		l.pending = map[subject]attribution{}
+	maps.DeleteFunc(log.pending, func(_ subject, a attribution) bool { return a.at < now-attributionWindow })
+	if log.pending == nil {
+		log.pending = map[subject]attribution{}
 	}
 	for name := range unobserved {
-		if len(l.pending) < maxEventTopics && len(name) <= maxNameBytes {
-			l.pending[subject{change, name}] = attribution{author, now}
+		if len(log.pending) < maxEventTopics && len(name) <= maxNameBytes {
+			log.pending[subject{change, name}] = attribution{author, now}
 		}
 	}
 
@@ -371,20 +371,20 @@ type eventKey struct {
 }
 
 // eventOf returns the event that an effect belongs to, and creates it if necessary. found caches the lookups of a batch.
-func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*event) *event {
-	similar := eventKey{cause: cause{e.Change, e.From}}
+func (l *eventLog) eventOf(effect Effect, now jsontype.Millis, found map[eventKey]*event) *event {
+	similar := eventKey{cause: cause{effect.Change, effect.From}}
 	var author *Author
 	var causes []cause
 	// The possible causes are in order of preference: a broker's outage or return, and then earlier changes of the same type.
-	switch e.Change {
+	switch effect.Change {
 	case LeaderChanged, ControllerChanged:
-		causes = []cause{{BrokerOffline, e.From}, {BrokerOnline, e.To}, similar.cause}
+		causes = []cause{{BrokerOffline, effect.From}, {BrokerOnline, effect.To}, similar.cause}
 	case LeaderLost, ISRShrunk:
-		causes = []cause{{BrokerOffline, e.From}, similar.cause}
+		causes = []cause{{BrokerOffline, effect.From}, similar.cause}
 	case ISRExpanded:
-		causes = []cause{{BrokerOnline, e.To}, similar.cause}
+		causes = []cause{{BrokerOnline, effect.To}, similar.cause}
 	default: // topic changes are merged only within a batch, and only if they have the same author
-		if author = l.takeAuthor(subject{e.Change, e.Topic}, now); author != nil {
+		if author = l.takeAuthor(subject{effect.Change, effect.Topic}, now); author != nil {
 			similar.attributed, similar.author = true, *author
 		}
 	}
@@ -401,7 +401,7 @@ func (l *eventLog) eventOf(e Effect, now jsontype.Millis, found map[eventKey]*ev
 
 	if found[similar] == nil {
 		found[similar] = &event{
-			Event: Event{At: now, Kind: e.Change.eventKind(), Status: LevelInfo}, Cause: &cause{e.Change, e.From}, Author: author,
+			Event: Event{At: now, Kind: effect.Change.eventKind(), Status: LevelInfo}, Cause: &cause{effect.Change, effect.From}, Author: author,
 		}
 		l.add(found[similar])
 	}

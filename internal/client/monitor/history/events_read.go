@@ -8,10 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
-// Events returns up to q.Limit events that match a query, newest first, as the viewer may see them.
-func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
+// Events returns up to query.Limit events that match a query, newest first, as the viewer may see them.
+func (s *Store) Events(viewer *Viewer, now time.Time, query EventQuery) EventPage {
 	var page EventPage
-	if q.Topic != "" && (q.Topic == quorumSubject || !v.Topic(q.Topic)) {
+	if query.Topic != "" && (query.Topic == quorumSubject || !viewer.Topic(query.Topic)) {
 		return page
 	}
 
@@ -20,16 +20,16 @@ func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
 
 	oldest := millis(now.Add(-Retention))
 	for _, e := range slices.Backward(s.events.all) {
-		if e.At < oldest || (q.Before > 0 && e.ID >= q.Before) || (q.Kind != "" && e.Kind != q.Kind) ||
-			(q.Topic != "" && e.Topic != q.Topic && e.Counts[q.Topic] == nil) || (q.Group != "" && e.Group != q.Group) {
+		if e.At < oldest || (query.Before > 0 && e.ID >= query.Before) || (query.Kind != "" && e.Kind != query.Kind) ||
+			(query.Topic != "" && e.Topic != query.Topic && e.Counts[query.Topic] == nil) || (query.Group != "" && e.Group != query.Group) {
 			continue
 		}
 
-		shown, ok := e.render(v)
+		shown, ok := e.render(viewer)
 		if !ok {
 			continue
 		}
-		if len(page.Events) == q.Limit {
+		if len(page.Events) == query.Limit {
 			page.More = true
 			break
 		}
@@ -50,11 +50,11 @@ func (v *Viewer) seesSubject(topic string) bool {
 }
 
 // render returns the part of an event that a viewer may see, or false if there is none.
-func (e *event) render(v *Viewer) (Event, bool) {
-	if (e.Topic != "" && !v.Topic(e.Topic)) || (e.Group != "" && !v.Group(e.Group)) || (e.Restricted && !v.Everything) {
+func (e *event) render(viewer *Viewer) (Event, bool) {
+	if (e.Topic != "" && !viewer.Topic(e.Topic)) || (e.Group != "" && !viewer.Group(e.Group)) || (e.Restricted && !viewer.Everything) {
 		return Event{}, false
 	}
-	if e.Kind == EventController && !v.Describe {
+	if e.Kind == EventController && !viewer.Describe {
 		return Event{}, false
 	}
 
@@ -62,7 +62,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	// Only the author and administrators see who made a change. A change that AddChange has stored is hidden from all others.
 	switch {
 	case e.Author == nil:
-	case *e.Author == v.Author || (v.Alter && v.Everything):
+	case *e.Author == viewer.Author || (viewer.Alter && viewer.Everything):
 		shown.User = e.Author.User
 	case e.Kind == EventChange:
 		return Event{}, false
@@ -75,7 +75,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	var sum counts
 	total := 0
 	for topic, c := range e.Counts {
-		if v.seesSubject(topic) {
+		if viewer.seesSubject(topic) {
 			for change, n := range c {
 				sum[change] += n
 				total += int(n)
@@ -85,7 +85,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 
 	shown.Details = nil
 	for _, d := range e.Details {
-		if v.seesSubject(d.Topic) {
+		if viewer.seesSubject(d.Topic) {
 			d.Topic = strings.TrimPrefix(d.Topic, quorumSubject)
 			shown.Details = append(shown.Details, d)
 		}

@@ -64,11 +64,11 @@ func (s *Store) takeChanges(everything bool) *changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	c := &changes{rewrite: s.rewrite, series: slices.Clone(s.charts.series)}
+	taken := &changes{rewrite: s.rewrite, series: slices.Clone(s.charts.series)}
 	if everything {
-		c.header, c.points = &header{formatVersion, s.clusterID}, slices.Concat(s.charts.merged, s.charts.recent)
+		taken.header, taken.points = &header{formatVersion, s.clusterID}, slices.Concat(s.charts.merged, s.charts.recent)
 	} else {
-		c.removed, c.points = s.events.removed, slices.Clone(s.charts.recent[len(s.charts.recent)-s.charts.unsaved:])
+		taken.removed, taken.points = s.events.removed, slices.Clone(s.charts.recent[len(s.charts.recent)-s.charts.unsaved:])
 	}
 
 	// The events are copied, because they are encoded after the lock has been released, and may change meanwhile.
@@ -82,12 +82,12 @@ func (s *Store) takeChanges(everything bool) *changes {
 				value := *n
 				copied.Counts[topic] = &value
 			}
-			c.events = append(c.events, &copied)
+			taken.events = append(taken.events, &copied)
 		}
 	}
 
 	s.rewrite, s.charts.unsaved, s.events.removed = false, 0, nil
-	return c
+	return taken
 }
 
 // encoder remembers the series that a file defines.

@@ -34,24 +34,24 @@ var errNotSampled = errors.New("groups and offsets have not been sampled yet")
 
 // fetchBlockedGroups requests transactions only if the last stable offset of a partition with unread
 // records has stopped advancing. It sends no requests if all active groups are caught up.
-func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
-	awaitCondition(ctx, awaitLimit, func() bool { return k.Groups.sampled(k.Now(), staleAfter) && k.Ends.sampled(k.Now(), staleAfter) })
-	g, e := k.Groups.Newest.Load(), k.Ends.Newest.Load()
-	if g == nil || e == nil {
+func (s *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
+	awaitCondition(ctx, awaitLimit, func() bool { return s.Groups.sampled(s.Now(), staleAfter) && s.Ends.sampled(s.Now(), staleAfter) })
+	groups, ends := s.Groups.Newest.Load(), s.Ends.Newest.Load()
+	if groups == nil || ends == nil {
 		return nil, errNotSampled
 	}
 
-	b := &BlockedGroups{At: k.Now(), stable: map[clusterinfo.TopicPartition]stableOffset{}}
+	blocked := &BlockedGroups{At: s.Now(), stable: map[clusterinfo.TopicPartition]stableOffset{}}
 	if prev == nil {
 		prev = &BlockedGroups{}
 	}
 
 	// While a partition's end offset equals its previous last stable offset, no transaction is open below the end, so it needs no request.
 	want := map[clusterinfo.TopicPartition]int64{}
-	for _, s := range g.Groups {
-		for _, p := range s.unread(e) {
-			if was, ok := prev.stable[p]; ok && was.offset == e.Get(p.Topic, p.Partition).End {
-				b.stable[p] = was
+	for _, group := range groups.Groups {
+		for _, p := range group.unread(ends) {
+			if was, ok := prev.stable[p]; ok && was.offset == ends.Get(p.Topic, p.Partition).End {
+				blocked.stable[p] = was
 			} else {
 				want[p] = clusterinfo.AtEnd
 			}
@@ -60,87 +60,87 @@ func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 
 	const readCommitted = 1
 	held := map[clusterinfo.TopicPartition]BlockingTransaction{}
-	for p, l := range k.ListOffsets(ctx, readCommitted, want) {
-		end := e.Get(p.Topic, p.Partition).End
+	for p, listed := range s.ListOffsets(ctx, readCommitted, want) {
+		end := ends.Get(p.Topic, p.Partition).End
 		was, known := prev.stable[p]
 		switch {
-		case l.Err != nil:
+		case listed.Err != nil:
 			if known {
-				b.stable[p] = was // a leader change must not reset the age
+				blocked.stable[p] = was // a leader change must not reset the age
 			}
-			b.undecided = true
+			blocked.undecided = true
 			continue
-		case l.Offset >= end:
-			b.stable[p] = stableOffset{offset: l.Offset}
-		case was.offset == l.Offset && !was.since.IsZero():
-			b.stable[p] = was
+		case listed.Offset >= end:
+			blocked.stable[p] = stableOffset{offset: listed.Offset}
+		case was.offset == listed.Offset && !was.since.IsZero():
+			blocked.stable[p] = was
 		default:
-			b.stable[p] = stableOffset{l.Offset, b.At}
+			blocked.stable[p] = stableOffset{listed.Offset, blocked.At}
 		}
 
 		// A last stable offset that has advanced since the previous poll blocks nobody yet.
-		if l.Offset < end && (!known || was.offset == l.Offset) {
-			held[p] = BlockingTransaction{TopicPartition: p, Stable: l.Offset, End: end, OpenMs: -1}
+		if listed.Offset < end && (!known || was.offset == listed.Offset) {
+			held[p] = BlockingTransaction{TopicPartition: p, Stable: listed.Offset, End: end, OpenMs: -1}
 		}
 	}
 
 	if len(held) > 0 {
-		k.addBlockedGroups(ctx, b, g, held)
+		s.addBlockedGroups(ctx, blocked, groups, held)
 	}
-	return b, nil
+	return blocked, nil
 }
 
 // unread returns the assigned partitions that may have records that the group has not read. It may list a partition more than once.
-func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
+func (g *Group) unread(allEnds *Ends) []clusterinfo.TopicPartition {
 	var all []clusterinfo.TopicPartition
-	if s.MemberCount() < 0 {
-		all = slices.Collect(maps.Keys(s.Commits)) // the assignment is hidden
+	if g.MemberCount() < 0 {
+		all = slices.Collect(maps.Keys(g.Commits)) // the assignment is hidden
 	}
-	for _, m := range s.Members {
+	for _, m := range g.Members {
 		all = append(all, m.Assigned...)
 	}
 	return slices.DeleteFunc(all, func(p clusterinfo.TopicPartition) bool {
-		ends := e.Get(p.Topic, p.Partition)
-		return ends.Err != nil || s.Commits[p].Offset >= ends.End
+		ends := allEnds.Get(p.Topic, p.Partition)
+		return ends.Err != nil || g.Commits[p].Offset >= ends.End
 	})
 }
 
 // addBlockedGroups adds the groups that have waited too long in the held partitions, and fills in the transactions that hold them.
-func (k *Sampler) addBlockedGroups(
-	ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction,
+func (s *Sampler) addBlockedGroups(
+	ctx context.Context, blocked *BlockedGroups, groups *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction,
 ) {
-	if t := k.LatestTransactions(ctx); t != nil {
+	if t := s.LatestTransactions(ctx); t != nil {
 		for _, open := range t.Open {
 			for _, p := range open.Partitions {
-				if h, ok := held[p.TopicPartition]; ok && p.From == h.Stable && open.Began >= 0 {
-					h.Transaction, h.OpenMs = open, t.At.UnixMilli()-open.Began
-					held[p.TopicPartition] = h
+				if blocking, ok := held[p.TopicPartition]; ok && p.From == blocking.Stable && open.Began >= 0 {
+					blocking.Transaction, blocking.OpenMs = open, t.At.UnixMilli()-open.Began
+					held[p.TopicPartition] = blocking
 				}
 			}
 		}
 	}
 
 	partitions := slices.SortedFunc(maps.Keys(held), clusterinfo.ComparePartitions)
-	for _, s := range k.readersOf(ctx, g, partitions) {
-		first, limit := len(b.Groups), s.Progress.limit
+	for _, group := range s.readersOf(ctx, groups, partitions) {
+		first, limit := len(blocked.Groups), group.Progress.limit
 		for _, p := range partitions {
-			h := held[p]
-			t, open := h.Transaction, max(time.Duration(h.OpenMs)*time.Millisecond, b.At.Sub(b.stable[p].since))
+			blocking := held[p]
+			t, open := blocking.Transaction, max(time.Duration(blocking.OpenMs)*time.Millisecond, blocked.At.Sub(blocked.stable[p].since))
 
 			// For a transaction that ACLs may hide, OpenMs counts from its last record. It is not hanging while its producer writes.
-			mayHang := t != nil && t.Hanging() && (!t.MayBeHidden || h.OpenMs >= blockingAfter.Milliseconds())
+			mayHang := t != nil && t.Hanging() && (!t.MayBeHidden || blocking.OpenMs >= blockingAfter.Milliseconds())
 			due := mayHang || (limit >= 0 && open > limit)
 			startKnown := t != nil && !t.MayBeHidden
-			if (!due && startKnown) || !k.isWaiting(ctx, s, h) {
+			if (!due && startKnown) || !s.isWaiting(ctx, group, blocking) {
 				continue
 			}
 			if !due {
-				b.undecided = b.undecided || open < blockingAfter
-				b.hidden = b.hidden || open >= blockingAfter
+				blocked.undecided = blocked.undecided || open < blockingAfter
+				blocked.hidden = blocked.hidden || open >= blockingAfter
 				continue
 			}
 
-			found := health.BlockedGroup{Group: s.Name, Producer: -1}
+			found := health.BlockedGroup{Group: group.Name, Producer: -1}
 			if t != nil {
 				found.Producer = t.Producer
 				found.TransactionalID = t.ID
@@ -149,35 +149,35 @@ func (k *Sampler) addBlockedGroups(
 			}
 
 			// A group has one entry for each producer that blocks it.
-			i := slices.IndexFunc(b.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
+			i := slices.IndexFunc(blocked.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
 			if i < 0 {
-				i, b.Groups = len(b.Groups)-first, append(b.Groups, found)
+				i, blocked.Groups = len(blocked.Groups)-first, append(blocked.Groups, found)
 			}
-			b.Groups[first+i].Partitions = append(b.Groups[first+i].Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
+			blocked.Groups[first+i].Partitions = append(blocked.Groups[first+i].Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 		}
 	}
 
-	slices.SortStableFunc(b.Groups, func(x, y health.BlockedGroup) int { return cmp.Compare(y.Open, x.Open) })
+	slices.SortStableFunc(blocked.Groups, func(x, y health.BlockedGroup) int { return cmp.Compare(y.Open, x.Open) })
 }
 
 // readersOf returns copies of the groups that may read one of the partitions, with their current limits.
-func (k *Sampler) readersOf(ctx context.Context, g *Groups, partitions []clusterinfo.TopicPartition) (readers []*Group) {
-	for _, name := range g.Names {
-		s := g.Groups[name]
-		topics := s.Topics()
+func (s *Sampler) readersOf(ctx context.Context, groups *Groups, partitions []clusterinfo.TopicPartition) (readers []*Group) {
+	for _, name := range groups.Names {
+		group := groups.Groups[name]
+		topics := group.Topics()
 		if slices.ContainsFunc(partitions, func(p clusterinfo.TopicPartition) bool { return slices.Contains(topics, p.Topic) }) {
-			readers = append(readers, new(*s))
+			readers = append(readers, new(*group))
 		}
 	}
 
-	if k.version.Load() == nil { // which addLimits needs
-		k.detectVersion(ctx)
+	if s.version.Load() == nil { // which addLimits needs
+		s.detectVersion(ctx)
 	}
-	k.addLimits(ctx, readers)
+	s.addLimits(ctx, readers)
 	return readers
 }
 
 // isAssigned reports whether a partition is assigned to a member.
-func (s *Group) isAssigned(p clusterinfo.TopicPartition) bool {
-	return slices.ContainsFunc(s.Members, func(m Member) bool { return slices.Contains(m.Assigned, p) })
+func (g *Group) isAssigned(p clusterinfo.TopicPartition) bool {
+	return slices.ContainsFunc(g.Members, func(m Member) bool { return slices.Contains(m.Assigned, p) })
 }

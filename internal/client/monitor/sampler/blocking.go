@@ -26,23 +26,23 @@ type BlockingTransaction struct {
 
 // BlockingTransactions returns the transactions that have blocked a partition for a while. Without ListTransactions, their ages are
 // unknown, so it returns every partition that has an open transaction.
-func (k *Sampler) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
+func (s *Sampler) BlockingTransactions(transactions *Transactions, ends *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
 	all := map[clusterinfo.TopicPartition]BlockingTransaction{}
-	if t.TooOld {
-		for p, stable := range t.stableOffsets {
-			all[p] = BlockingTransaction{p, stable, e.Get(p.Topic, p.Partition).End, nil, -1}
+	if transactions.TooOld {
+		for p, stable := range transactions.stableOffsets {
+			all[p] = BlockingTransaction{p, stable, ends.Get(p.Topic, p.Partition).End, nil, -1}
 		}
 		return all
 	}
 
-	for _, s := range t.Open {
-		ms := t.At.UnixMilli() - s.Began
-		if s.Began < 0 || (ms < blockingAfter.Milliseconds() && !s.Hanging()) {
+	for _, txn := range transactions.Open {
+		openMs := transactions.At.UnixMilli() - txn.Began
+		if txn.Began < 0 || (openMs < blockingAfter.Milliseconds() && !txn.Hanging()) {
 			continue
 		}
-		for _, p := range s.Partitions {
-			if stable, ok := t.stableOffsets[p.TopicPartition]; ok && p.From >= 0 && p.From <= stable {
-				all[p.TopicPartition] = BlockingTransaction{p.TopicPartition, stable, e.Get(p.Topic, p.Partition).End, s, ms}
+		for _, p := range txn.Partitions {
+			if stable, ok := transactions.stableOffsets[p.TopicPartition]; ok && p.From >= 0 && p.From <= stable {
+				all[p.TopicPartition] = BlockingTransaction{p.TopicPartition, stable, ends.Get(p.Topic, p.Partition).End, txn, openMs}
 			}
 		}
 	}
@@ -54,25 +54,25 @@ const minReadRate = 0.5
 
 // isWaiting reports whether a group has consumed everything before a blocking transaction. A group that is past the
 // last stable offset uses read_uncommitted and is not blocked.
-func (k *Sampler) isWaiting(ctx context.Context, s *Group, h BlockingTransaction) bool {
-	c, ok := s.Commits[h.TopicPartition]
+func (s *Sampler) isWaiting(ctx context.Context, group *Group, blocking BlockingTransaction) bool {
+	commit, ok := group.Commits[blocking.TopicPartition]
 	switch {
 	case !ok:
-		return h.Stable == 0 && s.isAssigned(h.TopicPartition) // there is nothing to commit yet
-	case s.MemberCount() == 0 || c.Offset > h.Stable || c.Offset >= h.End:
+		return blocking.Stable == 0 && group.isAssigned(blocking.TopicPartition) // there is nothing to commit yet
+	case group.MemberCount() == 0 || commit.Offset > blocking.Stable || commit.Offset >= blocking.End:
 		return false
-	case c.Offset == h.Stable:
+	case commit.Offset == blocking.Stable:
 		return true
-	case c.Out > minReadRate:
+	case commit.Out > minReadRate:
 		return false
 	}
 
 	// The offsets between the commit and the transaction may hold nothing that the group would receive.
 	const maxRangeLength = 1000 // a longer range is assumed to contain records
-	if h.Stable-c.Offset > maxRangeLength {
+	if blocking.Stable-commit.Offset > maxRangeLength {
 		return false
 	}
-	_, found, err := k.firstRecord(ctx, h.TopicPartition, c.Offset, h.Stable)
+	_, found, err := s.firstRecord(ctx, blocking.TopicPartition, commit.Offset, blocking.Stable)
 	return err == nil && !found
 }
 
@@ -93,45 +93,45 @@ const maxRanges = 5000
 // firstRecord returns the offset of the first record in [from, to) that a read_committed consumer would receive. Transaction markers,
 // aborted records and records that compaction has removed occupy offsets too. If it finds none, or fails, it returns how far it has read.
 // If from is past the last stable offset, which only a read_uncommitted consumer can reach, it reads as that consumer does.
-func (k *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
-	m := k.Meta.Newest.Load()
-	if m == nil || m.Topics[p.Topic] == nil {
+func (s *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
+	meta := s.Meta.Newest.Load()
+	if meta == nil || meta.Topics[p.Topic] == nil {
 		return from, false, kerr.UnknownTopicOrPartition
 	}
 
-	at, denial := offsetRange{p, m.Topics[p.Topic].ID, from, to}, DenialKey{"Fetch", p.Topic}
-	k.firstRecords.mu.Lock()
-	offset, known := k.firstRecords.offsets[at]
-	k.firstRecords.mu.Unlock()
+	key, denial := offsetRange{p, meta.Topics[p.Topic].ID, from, to}, DenialKey{"Fetch", p.Topic}
+	s.firstRecords.mu.Lock()
+	offset, known := s.firstRecords.offsets[key]
+	s.firstRecords.mu.Unlock()
 	if known {
 		return offset, offset < to, nil
 	}
 
-	if err := cmp.Or(ctx.Err(), k.Denials.Recent(denial, k.Now())); err != nil {
+	if err := cmp.Or(ctx.Err(), s.Denials.Recent(denial, s.Now())); err != nil {
 		return from, false, err
 	}
 
-	f := k.Reader(m.Topics[p.Topic], 16<<10)
-	f.Committed = true
+	reader := s.Reader(meta.Topics[p.Topic], 16<<10)
+	reader.Committed = true
 	for offset = from; offset < to && !found; {
-		got := f.Poll(ctx, []rangeread.Position{{Partition: p.Partition, Offset: offset}})[p.Partition]
+		fetched := reader.Poll(ctx, []rangeread.Position{{Partition: p.Partition, Offset: offset}})[p.Partition]
 		switch {
-		case got.Err != nil:
-			k.Denials.Record(denial, k.Now(), got.Err)
-			return offset, false, got.Err
-		case len(got.Records) > 0:
-			offset, found = got.Records[0].Offset, true
-		case got.PastEnd && f.Committed:
-			f.Committed = false
-		case got.Next <= offset:
+		case fetched.Err != nil:
+			s.Denials.Record(denial, s.Now(), fetched.Err)
+			return offset, false, fetched.Err
+		case len(fetched.Records) > 0:
+			offset, found = fetched.Records[0].Offset, true
+		case fetched.PastEnd && reader.Committed:
+			reader.Committed = false
+		case fetched.Next <= offset:
 			return offset, false, nil // the last stable offset, which will advance
 		default:
-			offset = got.Next
+			offset = fetched.Next
 		}
 	}
 
 	offset = min(offset, to)
-	k.firstRecords.put(at, offset)
+	s.firstRecords.put(key, offset)
 	return offset, offset < to, nil
 }
 

@@ -61,77 +61,77 @@ const scrapeTimeout = 3 * time.Second
 var errNoMetrics = errors.New("broker metrics are unavailable")
 
 // fetchBrokerMetrics scrapes the metrics of all online brokers.
-func (k *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
-	m := k.Meta.Newest.Load()
+func (s *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
+	meta := s.Meta.Newest.Load()
 	// The broker chooses the metrics address, so a user-added cluster could direct the console to any host and port.
-	if m == nil || k.Source == SourceAdded {
+	if meta == nil || s.Source == SourceAdded {
 		return nil, errNoMetrics
 	}
 
-	v := &BrokerMetrics{At: k.Now(), Brokers: map[int32]Samples{}, Charts: k.metrics.allUntil.Load() <= k.Now().UnixNano()}
+	result := &BrokerMetrics{At: s.Now(), Brokers: map[int32]Samples{}, Charts: s.metrics.allUntil.Load() <= s.Now().UnixNano()}
 	var mu sync.Mutex
-	var all sync.WaitGroup
-	for _, b := range m.Brokers {
-		if !b.Online {
+	var scrapes sync.WaitGroup
+	for _, broker := range meta.Brokers {
+		if !broker.Online {
 			continue
 		}
-		all.Go(func() {
-			address, err := k.metricsURL(ctx, b)
+		scrapes.Go(func() {
+			address, err := s.metricsURL(ctx, broker)
 			if err != nil || address == "" {
 				return
 			}
 
-			if v.Charts {
+			if result.Charts {
 				address += "?" + chartMetrics
 			}
-			samples, err := k.metrics.read(ctx, address)
+			samples, err := s.metrics.read(ctx, address)
 			if err != nil {
-				k.Log.Debug("Failed to read broker metrics", "broker", b.ID, "err", err)
+				s.Log.Debug("Failed to read broker metrics", "broker", broker.ID, "err", err)
 				return
 			}
 
 			mu.Lock()
 			defer mu.Unlock()
-			v.Brokers[b.ID] = samples
+			result.Brokers[broker.ID] = samples
 		})
 	}
-	all.Wait()
+	scrapes.Wait()
 
-	v.Missing = len(v.Brokers) < m.Online()
-	if len(v.Brokers) == 0 {
+	result.Missing = len(result.Brokers) < meta.Online()
+	if len(result.Brokers) == 0 {
 		return nil, errNoMetrics
 	}
-	return v, nil
+	return result, nil
 }
 
 // metricsURL returns the URL of a broker's metrics according to its metrics.listener, or "" if it has none.
-func (k *Sampler) metricsURL(ctx context.Context, b clusterinfo.Broker) (string, error) {
-	s := k.metrics
-	s.mu.Lock()
-	address, known := s.urls[b.ID]
-	s.mu.Unlock()
+func (s *Sampler) metricsURL(ctx context.Context, broker clusterinfo.Broker) (string, error) {
+	source := s.metrics
+	source.mu.Lock()
+	address, known := source.urls[broker.ID]
+	source.mu.Unlock()
 	if known {
 		return address, nil
 	}
 
 	const key = "metrics.listener"
-	id := strconv.Itoa(int(b.ID))
-	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{key})
+	id := strconv.Itoa(int(broker.ID))
+	configs, err := s.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{key})
 	if err != nil {
 		return "", err
 	}
-	for _, c := range all[id] {
+	for _, c := range configs[id] {
 		if c.Name == key && c.Value != nil {
-			address = metricsAddress(*c.Value, b.Host, slices.Contains(k.LocalBrokers, b.ID))
+			address = metricsAddress(*c.Value, broker.Host, slices.Contains(s.LocalBrokers, broker.ID))
 			if address == "" && *c.Value != web.Off {
 				return "", nil // not cached, because the charts ask the operator to change it
 			}
 		}
 	}
 
-	s.mu.Lock()
-	s.urls[b.ID] = address
-	s.mu.Unlock()
+	source.mu.Lock()
+	source.urls[broker.ID] = address
+	source.mu.Unlock()
 	return address, nil
 }
 
@@ -196,14 +196,14 @@ func parseSamples(r io.Reader) (Samples, error) {
 }
 
 // AllBrokerMetrics returns the full set of broker metrics, or nil if they are unavailable.
-func (k *Sampler) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
-	k.metrics.allUntil.Store(k.Now().Add(watchTime).UnixNano())
-	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
+func (s *Sampler) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
+	s.metrics.allUntil.Store(s.Now().Add(watchTime).UnixNano())
+	if m := s.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m
 	}
 
-	k.AwaitRefresh(ctx, k.BrokerMetrics)
-	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
+	s.AwaitRefresh(ctx, s.BrokerMetrics)
+	if m := s.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m
 	}
 	return nil // the refresh failed
@@ -221,41 +221,41 @@ const (
 var chartMetrics = url.Values{"name[]": {bytesIn, bytesOut, requestTotalTime, requestLocalTime}}.Encode()
 
 // chartValues returns the chart values since an earlier response. Both responses may be nil.
-func (v *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues {
-	if v == nil {
-		v = &BrokerMetrics{Missing: true}
+func (m *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues {
+	if m == nil {
+		m = &BrokerMetrics{Missing: true}
 	}
 	const p99 = `",quantile="0.99"}`
 	return history.BrokerValues{
-		BytesIn: float32(v.rate(earlier, bytesIn)), BytesOut: float32(v.rate(earlier, bytesOut)),
-		ProduceMs: float32(v.largest(requestTotalTime + `{request="Produce` + p99)),
-		FetchMs:   float32(v.largest(requestLocalTime + `{request="Fetch` + p99)),
+		BytesIn: float32(m.rate(earlier, bytesIn)), BytesOut: float32(m.rate(earlier, bytesOut)),
+		ProduceMs: float32(m.largest(requestTotalTime + `{request="Produce` + p99)),
+		FetchMs:   float32(m.largest(requestLocalTime + `{request="Fetch` + p99)),
 	}
 }
 
 // rate returns the per-second increase of a counter, summed over all brokers. It is unknown if a broker is missing,
 // because a partial sum would be mistaken for the total.
-func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
-	if was == nil || v.Missing || was.Missing || !v.At.After(was.At) {
+func (m *BrokerMetrics) rate(earlier *BrokerMetrics, name string) float64 {
+	if earlier == nil || m.Missing || earlier.Missing || !m.At.After(earlier.At) {
 		return history.Unknown
 	}
 
 	sum := 0.0
-	for id, samples := range v.Brokers {
-		if before, known := was.Brokers[id][name]; known {
+	for id, samples := range m.Brokers {
+		if before, known := earlier.Brokers[id][name]; known {
 			sum += max(0, samples[name]-before) // a restart resets the counter
 		}
 	}
-	return sum / v.At.Sub(was.At).Seconds()
+	return sum / m.At.Sub(earlier.At).Seconds()
 }
 
 // largest returns the maximum of a metric over all brokers.
-func (v *BrokerMetrics) largest(name string) float64 {
-	limit := float64(history.Unknown)
-	for _, samples := range v.Brokers {
-		if n, known := samples[name]; known && n > limit { // false for NaN, which means no recent observations
-			limit = n
+func (m *BrokerMetrics) largest(name string) float64 {
+	highest := float64(history.Unknown)
+	for _, samples := range m.Brokers {
+		if n, known := samples[name]; known && n > highest { // false for NaN, which means no recent observations
+			highest = n
 		}
 	}
-	return limit
+	return highest
 }

@@ -23,7 +23,7 @@ const (
 
 // watchBrokers records outages until ctx is canceled, and triggers a metadata refresh as soon as a broker is fenced or
 // unfenced. It requests no topics, so its cost does not depend on their number.
-func (k *Sampler) watchBrokers(ctx context.Context) {
+func (s *Sampler) watchBrokers(ctx context.Context) {
 	tick := time.NewTicker(brokerCheckInterval)
 	defer tick.Stop()
 	clusterFailures, brokerFailures := 0, map[int32]int{}
@@ -35,8 +35,8 @@ func (k *Sampler) watchBrokers(ctx context.Context) {
 		case <-tick.C:
 		}
 
-		resp, err := k.RequestAny(ctx, newBrokerListRequest())
-		m, batch := k.Meta.Newest.Load(), &history.Batch{}
+		resp, err := s.RequestAny(ctx, newBrokerListRequest())
+		meta, batch := s.Meta.Newest.Load(), &history.Batch{}
 		switch {
 		case err == nil:
 			if clusterFailures >= outageFailures {
@@ -44,11 +44,11 @@ func (k *Sampler) watchBrokers(ctx context.Context) {
 			}
 			clusterFailures = 0
 			online := resp.(*kmsg.MetadataResponse).Brokers
-			if m == nil || k.Meta.Problem() != nil || !sameOnlineBrokers(m, online) {
-				k.Meta.PollNow()
+			if meta == nil || s.Meta.Problem() != nil || !sameOnlineBrokers(meta, online) {
+				s.Meta.PollNow()
 			}
-			brokerFailures = addOutageEvents(batch, brokerFailures, k.pingBrokers(ctx, online))
-		case m != nil: // a cluster that has never been reached has no outage
+			brokerFailures = addOutageEvents(batch, brokerFailures, s.pingBrokers(ctx, online))
+		case meta != nil: // a cluster that has never been reached has no outage
 			if clusterFailures++; clusterFailures == outageFailures {
 				batch.Add(history.Event{Kind: history.EventBroker, Status: history.LevelBad,
 					Sentence: "The cluster is unreachable: no broker responds."})
@@ -58,8 +58,8 @@ func (k *Sampler) watchBrokers(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		batch.At = k.Now()
-		k.Store.AddBatch(batch)
+		batch.At = s.Now()
+		s.Store.AddBatch(batch)
 	}
 }
 
@@ -77,7 +77,7 @@ func sameOnlineBrokers(m *clusterinfo.Metadata, online []kmsg.MetadataResponseBr
 }
 
 // pingBrokers reports which brokers respond. Without a controller quorum, the metadata still lists failed brokers as online.
-func (k *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataResponseBroker) map[int32]bool {
+func (s *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataResponseBroker) map[int32]bool {
 	if len(brokers) == 1 {
 		return map[int32]bool{brokers[0].NodeID: true} // it has just returned the list
 	}
@@ -89,7 +89,7 @@ func (k *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataRespon
 	var pending sync.WaitGroup
 	for _, b := range brokers {
 		pending.Go(func() {
-			_, err := k.Client.Broker(int(b.NodeID)).RetriableRequest(ctx, newBrokerListRequest())
+			_, err := s.Client.Broker(int(b.NodeID)).RetriableRequest(ctx, newBrokerListRequest())
 			mu.Lock()
 			defer mu.Unlock()
 			responds[b.NodeID] = err == nil
@@ -104,20 +104,20 @@ func (k *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataRespon
 func addOutageEvents(batch *history.Batch, failures map[int32]int, responds map[int32]bool) map[int32]int {
 	updated := make(map[int32]int, len(responds))
 	for id, ok := range responds {
-		n, known := failures[id]
-		e := history.Event{Kind: history.EventBroker, Broker: &id}
+		count, known := failures[id]
+		event := history.Event{Kind: history.EventBroker, Broker: &id}
 		switch {
 		case ok:
 			updated[id] = 0
-			if n >= outageFailures {
-				e.Status, e.Sentence = history.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
-				batch.AddBroker(history.BrokerOnline, e)
+			if count >= outageFailures {
+				event.Status, event.Sentence = history.LevelGood, fmt.Sprintf("Broker %d is responding again.", id)
+				batch.AddBroker(history.BrokerOnline, event)
 			}
 		case known: // it has responded before
-			updated[id] = n + 1
-			if n+1 == outageFailures {
-				e.Status, e.Sentence = history.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
-				batch.AddBroker(history.BrokerUnresponsive, e)
+			updated[id] = count + 1
+			if count+1 == outageFailures {
+				event.Status, event.Sentence = history.LevelBad, fmt.Sprintf("Broker %d is down or unreachable.", id)
+				batch.AddBroker(history.BrokerUnresponsive, event)
 			}
 		}
 	}

@@ -26,28 +26,28 @@ const (
 	historyCloseTimeout = time.Second
 )
 
-// Collecting returns the sampler that fills k.Store: the Collector, or k itself if it has none.
-func (k *Sampler) Collecting() *Sampler {
-	if k.Collector != nil {
-		return k.Collector
+// Collecting returns the sampler that fills s.Store: the Collector, or s itself if it has none.
+func (s *Sampler) Collecting() *Sampler {
+	if s.Collector != nil {
+		return s.Collector
 	}
-	return k
+	return s
 }
 
 // startCollector loads the history and starts adding to it.
-func (k *Sampler) startCollector() {
-	if k.HistoryFile != "" {
-		file := k.Store.Open(k.HistoryFile, k.Now(), k.Log)
-		k.addRestartEvent()
+func (s *Sampler) startCollector() {
+	if s.HistoryFile != "" {
+		file := s.Store.Open(s.HistoryFile, s.Now(), s.Log)
+		s.addRestartEvent()
 
 		// Close waits for the second goroutine, not for the writer, which a hung disk could block.
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			file.Run(k.ctx)
+			file.Run(s.ctx)
 		}()
-		k.running.Go(func() {
-			<-k.ctx.Done()
+		s.running.Go(func() {
+			<-s.ctx.Done()
 			select {
 			case <-done:
 			case <-time.After(historyCloseTimeout):
@@ -55,46 +55,46 @@ func (k *Sampler) startCollector() {
 		})
 	}
 
-	k.running.Go(func() { k.runSamples(k.ctx) })
-	k.running.Go(func() { k.watchBrokers(k.ctx) })
+	s.running.Go(func() { s.runSamples(s.ctx) })
+	s.running.Go(func() { s.watchBrokers(s.ctx) })
 }
 
 // addRestartEvent explains the gap since the last run. A node cannot observe its own failure in any other way.
-func (k *Sampler) addRestartEvent() {
-	last := k.Store.LastSample()
+func (s *Sampler) addRestartEvent() {
+	last := s.Store.LastSample()
 	if last.IsZero() {
 		return
 	}
 
-	e, who := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: k.HostBroker}, "The console"
-	if k.HostBroker != nil {
-		e.Status, who = history.LevelWarning, fmt.Sprintf("Broker %d", *k.HostBroker)
+	e, who := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: s.HostBroker}, "The console"
+	if s.HostBroker != nil {
+		e.Status, who = history.LevelWarning, fmt.Sprintf("Broker %d", *s.HostBroker)
 	}
-	e.Sentence = fmt.Sprintf("%s restarted; the history has a gap of %s.", who, max(time.Second, k.Now().Sub(last).Round(time.Second)))
+	e.Sentence = fmt.Sprintf("%s restarted; the history has a gap of %s.", who, max(time.Second, s.Now().Sub(last).Round(time.Second)))
 
-	b := &history.Batch{At: k.Now()}
+	b := &history.Batch{At: s.Now()}
 	b.Add(e)
-	k.Store.AddBatch(b)
+	s.Store.AddBatch(b)
 }
 
 // touchCharts shortens the interval between samples while a page is open.
-func (k *Sampler) touchCharts() {
-	now := k.Now()
-	if k.chartsWatchedUntil.Swap(now.Add(watchTime).UnixNano()) < now.UnixNano() {
-		sched.Notify(k.sampleNow)
+func (s *Sampler) touchCharts() {
+	now := s.Now()
+	if s.chartsWatchedUntil.Swap(now.Add(watchTime).UnixNano()) < now.UnixNano() {
+		sched.Notify(s.sampleNow)
 	}
 }
 
-func (k *Sampler) sampleInterval() time.Duration {
-	scaled := time.Duration(k.partitionCount()) * samplePerPartition
-	if k.chartsWatchedUntil.Load() > k.Now().UnixNano() {
+func (s *Sampler) sampleInterval() time.Duration {
+	scaled := time.Duration(s.partitionCount()) * samplePerPartition
+	if s.chartsWatchedUntil.Load() > s.Now().UnixNano() {
 		return min(max(watchedSampleInterval, scaled), maxSampleInterval)
 	}
 	return min(max(idleSampleInterval, 2*scaled), maxSampleInterval)
 }
 
 // runSamples adds samples to the charts until ctx ends.
-func (k *Sampler) runSamples(ctx context.Context) {
+func (s *Sampler) runSamples(ctx context.Context) {
 	timer := time.NewTimer(startDelay)
 	defer timer.Stop()
 	var previous snapshot
@@ -102,9 +102,9 @@ func (k *Sampler) runSamples(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.sampleNow:
+		case <-s.sampleNow:
 			const minSpacing = time.Second // a rate over a shorter time is mostly noise
-			timer.Reset(max(0, minSpacing-k.Now().Sub(previous.at)))
+			timer.Reset(max(0, minSpacing-s.Now().Sub(previous.at)))
 			continue
 		case due := <-timer.C:
 			if time.Since(due) > watchedSampleInterval {
@@ -112,22 +112,22 @@ func (k *Sampler) runSamples(ctx context.Context) {
 			}
 		}
 
-		current := k.takeSnapshot(ctx)
+		current := s.takeSnapshot(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		k.Store.AddSample(current.sampleSince(previous))
+		s.Store.AddSample(current.sampleSince(previous))
 		previous = current
 
 		// These pollers have no interval of their own while nobody is watching.
-		k.Blocked.PollNow()
-		k.connectors.PollNow()
-		k.recordIncidents(ctx)
+		s.Blocked.PollNow()
+		s.connectors.PollNow()
+		s.recordIncidents(ctx)
 
 		if current.ends == nil {
 			timer.Reset(watchedSampleInterval)
 		} else {
-			timer.Reset(k.sampleInterval())
+			timer.Reset(s.sampleInterval())
 		}
 	}
 }
@@ -142,29 +142,29 @@ type snapshot struct {
 }
 
 // takeSnapshot requests the end offsets after the committed offsets, so that lag is never computed from an older end offset.
-func (k *Sampler) takeSnapshot(ctx context.Context) snapshot {
-	begun := k.Now()
-	awaitRefresh(ctx, sampleTimeout, k.Meta, k.Groups)
-	awaitRefresh(ctx, sampleTimeout, k.Ends, k.LogDirs, k.BrokerMetrics)
+func (s *Sampler) takeSnapshot(ctx context.Context) snapshot {
+	begun := s.Now()
+	awaitRefresh(ctx, sampleTimeout, s.Meta, s.Groups)
+	awaitRefresh(ctx, sampleTimeout, s.Ends, s.LogDirs, s.BrokerMetrics)
 
 	// A poller keeps its previous result if a request fails, which must not count as a new sample.
-	s := snapshot{at: k.Now()}
-	if m := k.Meta.Newest.Load(); m == nil || m.At.Before(begun) {
-		return s
+	current := snapshot{at: s.Now()}
+	if m := s.Meta.Newest.Load(); m == nil || m.At.Before(begun) {
+		return current
 	}
-	if e := k.Ends.Newest.Load(); e != nil && !e.at.Before(begun) {
-		s.ends = e
+	if e := s.Ends.Newest.Load(); e != nil && !e.at.Before(begun) {
+		current.ends = e
 	}
-	if g := k.Groups.Newest.Load(); g != nil && !g.At.Before(begun) {
-		s.groups = g
+	if g := s.Groups.Newest.Load(); g != nil && !g.At.Before(begun) {
+		current.groups = g
 	}
-	if d := k.LogDirs.Newest.Load(); d != nil && !d.at.Before(begun) {
-		s.dirs = d
+	if d := s.LogDirs.Newest.Load(); d != nil && !d.at.Before(begun) {
+		current.dirs = d
 	}
-	if m := k.BrokerMetrics.Newest.Load(); m != nil && !m.At.Before(begun) {
-		s.metrics = m
+	if m := s.BrokerMetrics.Newest.Load(); m != nil && !m.At.Before(begun) {
+		current.metrics = m
 	}
-	return s
+	return current
 }
 
 // sampleSince computes the values of the charts. Like the totals on the overview, they exclude internal topics.
@@ -186,13 +186,13 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 	}
 
 	for _, name := range s.ends.meta.Names {
-		t := s.ends.meta.Topics[name]
-		if !records || t.IsInternal() {
+		topic := s.ends.meta.Topics[name]
+		if !records || topic.IsInternal() {
 			continue
 		}
-		values := history.TopicValues{Topic: name, Records: s.ends.recordRate(previous.ends, t)}
+		values := history.TopicValues{Topic: name, Records: s.ends.recordRate(previous.ends, topic)}
 		if sample.Known.Growth {
-			values.Growth = s.dirs.growthRate(previous.dirs, t, previous.ends.meta)
+			values.Growth = s.dirs.growthRate(previous.dirs, topic, previous.ends.meta)
 		}
 		if values.Records != 0 || values.Growth != 0 {
 			sample.Topics = append(sample.Topics, values)
@@ -201,11 +201,11 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 
 	if s.groups != nil {
 		for _, name := range s.groups.Names {
-			g := s.groups.Groups[name]
-			if (g.At.IsZero() && g.err == nil) || (g.unavailable() && len(g.Commits) == 0) {
+			group := s.groups.Groups[name]
+			if (group.At.IsZero() && group.err == nil) || (group.unavailable() && len(group.Commits) == 0) {
 				sample.Known.Groups = false // its offsets have not been fetched
 			}
-			sample.Groups = append(sample.Groups, g.chartValues(previous.groups.Get(name), s.ends)...)
+			sample.Groups = append(sample.Groups, group.chartValues(previous.groups.Get(name), s.ends)...)
 		}
 	}
 	return sample
@@ -218,15 +218,15 @@ func isNew(m *clusterinfo.Metadata, t *clusterinfo.Topic, partition int) bool {
 }
 
 // recordRate returns the records appended to a topic per second since an earlier response, or history.Unknown.
-func (e *Ends) recordRate(earlier *Ends, t *clusterinfo.Topic) float64 {
+func (e *Ends) recordRate(earlier *Ends, topic *clusterinfo.Topic) float64 {
 	appended := int64(0)
-	for i, p := range t.Partitions {
-		now, was := e.Get(t.Name, int32(i)), earlier.Get(t.Name, int32(i))
+	for i, p := range topic.Partitions {
+		now, was := e.Get(topic.Name, int32(i)), earlier.Get(topic.Name, int32(i))
 		switch {
-		case p.Leader < 0 && t.Offline < len(t.Partitions): // it accepts no records, but the other partitions do
+		case p.Leader < 0 && topic.Offline < len(topic.Partitions): // it accepts no records, but the other partitions do
 		case now.Err != nil:
 			return history.Unknown
-		case isNew(earlier.meta, t, i):
+		case isNew(earlier.meta, topic, i):
 			appended += now.End - max(0, now.Start)
 		case was.Err != nil || was.End < 0:
 			return history.Unknown
@@ -238,14 +238,14 @@ func (e *Ends) recordRate(earlier *Ends, t *clusterinfo.Topic) float64 {
 }
 
 // growthRate returns the bytes by which the largest replicas of a topic grew per second, or history.Unknown.
-func (d *LogDirs) growthRate(earlier *LogDirs, t *clusterinfo.Topic, earlierMeta *clusterinfo.Metadata) float64 {
+func (d *LogDirs) growthRate(earlier *LogDirs, topic *clusterinfo.Topic, earlierMeta *clusterinfo.Metadata) float64 {
 	grown := int64(0)
-	for i, p := range t.Partitions {
-		at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(i)}
+	for i, p := range topic.Partitions {
+		at := clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(i)}
 		now, was := d.Largest(at), earlier.Largest(at)
 		switch {
-		case p.Leader < 0 && t.Offline < len(t.Partitions): // it accepts no records, but the other partitions do
-		case isNew(earlierMeta, t, i):
+		case p.Leader < 0 && topic.Offline < len(topic.Partitions): // it accepts no records, but the other partitions do
+		case isNew(earlierMeta, topic, i):
 			grown += max(0, now)
 		case now < 0 || was < 0:
 			return history.Unknown
@@ -257,24 +257,24 @@ func (d *LogDirs) growthRate(earlier *LogDirs, t *clusterinfo.Topic, earlierMeta
 }
 
 // chartValues returns a group's lag and commit rate in each topic. earlier may be nil.
-func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
+func (g *Group) chartValues(earlier *Group, allEnds *Ends) []history.GroupValues {
 	byTopic := map[string]history.GroupValues{}
-	for p, c := range s.Commits {
-		if e.meta.Topics[p.Topic] == nil {
+	for p, commit := range g.Commits {
+		if allEnds.meta.Topics[p.Topic] == nil {
 			continue // the topic was deleted
 		}
-		v, ends := byTopic[p.Topic], e.Get(p.Topic, p.Partition)
-		v.Group, v.Topic, v.Members = s.Name, p.Topic, s.MemberCount()
+		total, ends := byTopic[p.Topic], allEnds.Get(p.Topic, p.Partition)
+		total.Group, total.Topic, total.Members = g.Name, p.Topic, g.MemberCount()
 
 		// Once the lag in one partition is unknown, so is the topic's.
-		lag, ok := c.Lag(ends)
-		if !ok || ends.Err != nil || s.err != nil || v.Lag < 0 {
-			v.Lag, v.Committed = history.Unknown, history.Unknown
+		lag, ok := commit.Lag(ends)
+		if !ok || ends.Err != nil || g.err != nil || total.Lag < 0 {
+			total.Lag, total.Committed = history.Unknown, history.Unknown
 		} else {
-			v.Lag += float64(lag)
-			v.Committed += s.commitRate(earlier, p)
+			total.Lag += float64(lag)
+			total.Committed += g.commitRate(earlier, p)
 		}
-		byTopic[p.Topic] = v
+		byTopic[p.Topic] = total
 	}
 
 	values := make([]history.GroupValues, 0, len(byTopic))
@@ -286,11 +286,11 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 
 // commitRate returns the records per second that the group has completed in a partition since an earlier state, which may be nil. If
 // the two are not comparable, it returns the moving average.
-func (s *Group) commitRate(earlier *Group, p clusterinfo.TopicPartition) float64 {
-	if earlier != nil && s.At.After(earlier.At) {
-		if was, ok := earlier.Commits[p]; ok && was.paced() == s.Commits[p].paced() {
-			return float64(max(0, s.Commits[p].completed()-was.completed())) / s.At.Sub(earlier.At).Seconds()
+func (g *Group) commitRate(earlier *Group, p clusterinfo.TopicPartition) float64 {
+	if earlier != nil && g.At.After(earlier.At) {
+		if was, ok := earlier.Commits[p]; ok && was.paced() == g.Commits[p].paced() {
+			return float64(max(0, g.Commits[p].completed()-was.completed())) / g.At.Sub(earlier.At).Seconds()
 		}
 	}
-	return s.Commits[p].Out
+	return g.Commits[p].Out
 }

@@ -11,7 +11,7 @@ import (
 // DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
 // with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
 // recently denied. If there are several resources, those that fail are omitted, and a denial is returned only if none has succeeded.
-func (k *Sampler) DescribeConfigs(
+func (s *Sampler) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
@@ -20,7 +20,7 @@ func (k *Sampler) DescribeConfigs(
 
 	var denied error
 	for _, name := range resources {
-		if err := k.Denials.Recent(key(name), k.Now()); err != nil && len(names) > 0 {
+		if err := s.Denials.Recent(key(name), s.Now()); err != nil && len(names) > 0 {
 			denied = err
 			continue
 		}
@@ -34,16 +34,16 @@ func (k *Sampler) DescribeConfigs(
 		return all, denied
 	}
 
-	for _, shard := range k.RequestOptional(ctx, req) {
+	for _, shard := range s.RequestOptional(ctx, req) {
 		if shard.Err != nil {
 			for _, r := range req.Resources {
-				k.Denials.Record(key(r.ResourceName), k.Now(), shard.Err)
+				s.Denials.Record(key(r.ResourceName), s.Now(), shard.Err)
 			}
 			return all, shard.Err
 		}
 		for _, r := range shard.Resp.(*kmsg.DescribeConfigsResponse).Resources {
 			if err := failure.OfBroker(r.ErrorCode, r.ErrorMessage); err != nil {
-				k.Denials.Record(key(r.ResourceName), k.Now(), err)
+				s.Denials.Record(key(r.ResourceName), s.Now(), err)
 				if len(resources) == 1 {
 					return nil, err
 				}

@@ -69,11 +69,11 @@ func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 }
 
 // unlessDenied calls request and records its error, or returns the error of a recent denial.
-func (k *Sampler) unlessDenied(key DenialKey, request func() error) error {
-	err := k.Denials.Recent(key, k.Now())
+func (s *Sampler) unlessDenied(key DenialKey, request func() error) error {
+	err := s.Denials.Recent(key, s.Now())
 	if err == nil {
 		err = request()
-		k.Denials.Record(key, k.Now(), err)
+		s.Denials.Record(key, s.Now(), err)
 	}
 	return err
 }

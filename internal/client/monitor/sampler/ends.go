@@ -39,76 +39,76 @@ const (
 )
 
 // fetchEnds requests the offsets of all partitions from their leaders.
-func (k *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
-	m := k.Meta.Fresh(ctx, k.Now, 2*time.Second)
-	if m == nil {
-		return nil, errors.Join(k.Meta.Problem(), context.DeadlineExceeded)
+func (s *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
+	meta := s.Meta.Fresh(ctx, s.Now, 2*time.Second)
+	if meta == nil {
+		return nil, errors.Join(s.Meta.Problem(), context.DeadlineExceeded)
 	}
 
 	ends, starts := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
-	now := k.Now()
-	allStarts := k.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*k.Ends.floor())
-	for _, t := range m.Topics {
-		for p, meta := range t.Partitions {
-			if meta.Leader < 0 {
+	now := s.Now()
+	allStarts := s.startOffsetsChanged.Swap(false) || prev == nil || now.Sub(prev.startsAt) > max(startsAge, startsIntervals*s.Ends.floor())
+	for _, topic := range meta.Topics {
+		for p, partition := range topic.Partitions {
+			if partition.Leader < 0 {
 				continue
 			}
-			ends[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtEnd
-			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || isNew(prev.meta, t, p) {
-				starts[clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}] = clusterinfo.AtStart
+			ends[clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}] = clusterinfo.AtEnd
+			if allStarts || prev.Get(topic.Name, int32(p)).Start < 0 || isNew(prev.meta, topic, p) {
+				starts[clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}] = clusterinfo.AtStart
 			}
 		}
 	}
 
-	first := k.ListOffsets(ctx, 0, starts)
-	last := k.ListOffsets(ctx, 0, ends)
+	listedStarts := s.ListOffsets(ctx, 0, starts)
+	listedEnds := s.ListOffsets(ctx, 0, ends)
 
-	e := &Ends{at: now, startsAt: now, meta: m, Topics: make(map[string][]PartitionEnds, len(m.Topics))}
+	next := &Ends{at: now, startsAt: now, meta: meta, Topics: make(map[string][]PartitionEnds, len(meta.Topics))}
 	if !allStarts {
-		e.startsAt = prev.startsAt
+		next.startsAt = prev.startsAt
 	}
-	for _, t := range m.Topics {
-		list := make([]PartitionEnds, len(t.Partitions))
+	for _, topic := range meta.Topics {
+		list := make([]PartitionEnds, len(topic.Partitions))
 		for p := range list {
-			at := clusterinfo.TopicPartition{Topic: t.Name, Partition: int32(p)}
-			was := prev.Get(t.Name, int32(p))
-			if prev != nil && isNew(prev.meta, t, p) {
+			at := clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}
+			was := prev.Get(topic.Name, int32(p))
+			if prev != nil && isNew(prev.meta, topic, p) {
 				was = PartitionEnds{Start: -1, End: -1}
-				if start, ok := first[at]; ok && start.Err == nil {
+				if start, ok := listedStarts[at]; ok && start.Err == nil {
 					was.End = start.Offset // all its records were appended since the previous response
 				}
 			}
 
-			if list[p] = nextEnds(was, first, last, at, prev.age(now)); list[p].Err == nil {
+			if list[p] = nextEnds(was, listedStarts, listedEnds, at, prev.age(now)); list[p].Err == nil {
 				list[p].At = now
 			} else {
-				e.failed = true
+				next.failed = true
 			}
 		}
-		e.Topics[t.Name] = list
+		next.Topics[topic.Name] = list
 	}
-	return e, nil
+	return next, nil
 }
 
 // nextEnds returns a partition's offsets and rate, updated from the ListOffsets results.
 func nextEnds(
-	was PartitionEnds, first, last map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
+	was PartitionEnds, starts, ends map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
 	at clusterinfo.TopicPartition, elapsed time.Duration,
 ) PartitionEnds {
 	now := was
-	if s, ok := first[at]; ok && s.Err == nil {
-		now.Start = s.Offset
+	if start, ok := starts[at]; ok && start.Err == nil {
+		now.Start = start.Offset
 	}
 
-	l, ok := last[at]
+	end, ok := ends[at]
 	switch {
 	case !ok: // it was not requested, because it has no leader
 		now.Err = kerr.LeaderNotAvailable
-	case l.Err != nil:
-		now.Err = l.Err
+	case end.Err != nil:
+		now.Err = end.Err
 	default:
-		now.Err, now.End = nil, l.Offset
-		now.In = smoothRate(was.In, was.End, l.Offset, elapsed)
+		now.Err, now.End = nil, end.Offset
+		now.In = smoothRate(was.In, was.End, end.Offset, elapsed)
 	}
 	return now
 }
@@ -166,4 +166,4 @@ func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bo
 }
 
 // RefreshStarts makes the next poll request all start offsets. Call it after deleting records.
-func (k *Sampler) RefreshStarts() { k.startOffsetsChanged.Store(true) }
+func (s *Sampler) RefreshStarts() { s.startOffsetsChanged.Store(true) }

@@ -25,11 +25,11 @@ func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int
 // checkEvents replays metadata responses and compares the resulting events, newest first.
 func checkEvents(t *testing.T, responses []*clusterinfo.Metadata, want ...string) []history.Event {
 	t.Helper()
-	k := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
+	s := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
 	for i, m := range responses[1:] {
-		k.onMetadata(responses[i], m)
+		s.onMetadata(responses[i], m)
 	}
-	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(2000, 0), history.EventQuery{Limit: 100}).Events
+	events := s.Store.Events(s.Viewer(t.Context()), time.Unix(2000, 0), history.EventQuery{Limit: 100}).Events
 	var got []string
 	for _, e := range events {
 		got = append(got, e.Sentence)
@@ -104,14 +104,14 @@ func TestControllerOutage(t *testing.T) {
 
 // Without a quorum, nothing fences a failed broker, so only its silence shows the outage.
 func TestUnresponsiveBroker(t *testing.T) {
-	k := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
+	s := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
 	var failures map[int32]int
 	for _, responds := range []bool{true, false, true, false, false, false, true} {
 		b := &history.Batch{At: time.Unix(1000, 0)}
 		failures = addOutageEvents(b, failures, map[int32]bool{1: true, 2: responds, 3: false})
-		k.Store.AddBatch(b)
+		s.Store.AddBatch(b)
 	}
-	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(1000, 0), history.EventQuery{Limit: 9}).Events
+	events := s.Store.Events(s.Viewer(t.Context()), time.Unix(1000, 0), history.EventQuery{Limit: 9}).Events
 	if len(events) != 2 {
 		t.Fatalf("got events %+v, want 2", events)
 	}

@@ -16,17 +16,17 @@ const maxExportAge = 3 * maxSampleInterval
 
 // Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample. A lag
 // is -1 if it is unknown or outdated in any partition.
-func (k *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
-	g, e, now := k.Groups.Newest.Load(), k.Ends.Newest.Load(), k.Now()
-	if g == nil || e == nil || !k.Groups.sampled(now, maxExportAge) || !k.Ends.sampled(now, maxExportAge) {
+func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
+	groups, allEnds, now := s.Groups.Newest.Load(), s.Ends.Newest.Load(), s.Now()
+	if groups == nil || allEnds == nil || !s.Groups.sampled(now, maxExportAge) || !s.Ends.sampled(now, maxExportAge) {
 		return nil, false
 	}
 
-	for _, name := range g.Names {
-		s, lags := g.Groups[name], map[string]int64{}
-		current := s.err == nil && now.Sub(s.At) <= idleGroupInterval+maxExportAge
-		for p, c := range s.Commits {
-			ends := e.Get(p.Topic, p.Partition)
+	for _, name := range groups.Names {
+		group, lags := groups.Groups[name], map[string]int64{}
+		current := group.err == nil && now.Sub(group.At) <= idleGroupInterval+maxExportAge
+		for p, c := range group.Commits {
+			ends := allEnds.Get(p.Topic, p.Partition)
 			if lag, known := c.Lag(ends); known && ends.Err == nil && current && lags[p.Topic] >= 0 {
 				lags[p.Topic] += lag
 			} else {
@@ -35,18 +35,18 @@ func (k *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 		}
 
 		for _, topic := range slices.Sorted(maps.Keys(lags)) {
-			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: s.Wait(topic)})
+			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: group.Wait(topic)})
 		}
 	}
 	return all, true
 }
 
 // Findings returns the findings of the collector's latest sample. It omits those that could not be determined.
-func (k *Sampler) Findings() (all []metrics.Finding) {
-	o := &k.onsets
+func (s *Sampler) Findings() (all []metrics.Finding) {
+	o := &s.onsets
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if k.Now().Sub(o.reportedAt) > maxExportAge {
+	if s.Now().Sub(o.reportedAt) > maxExportAge {
 		return nil
 	}
 
@@ -58,9 +58,9 @@ func (k *Sampler) Findings() (all []metrics.Finding) {
 
 // IsLagExporter reports whether a broker is the one that exports the lag of groups, so that a sum over all nodes counts each group once.
 // That is the broker that has been watching the longest, because it knows the waits best, and a restart of another changes nothing.
-func (k *Sampler) IsLagExporter(broker int32) bool {
-	m := k.Meta.Newest.Load()
-	if m == nil {
+func (s *Sampler) IsLagExporter(broker int32) bool {
+	meta := s.Meta.Newest.Load()
+	if meta == nil {
 		return false
 	}
 
@@ -69,16 +69,16 @@ func (k *Sampler) IsLagExporter(broker int32) bool {
 		sinceMs int64
 	}
 
-	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(s.ctx, probeTimeout)
 	defer cancel()
 
-	candidates := make([]candidate, len(m.Brokers))
+	candidates := make([]candidate, len(meta.Brokers))
 	var requests sync.WaitGroup
-	for i, b := range m.Brokers {
+	for i, b := range meta.Brokers {
 		if b.Online {
 			requests.Go(func() {
 				var export adminapi.LagExport
-				_ = callIfSupported(ctx, k.Client.Broker(int(b.ID)), adminapi.LagExportOperation, &export) // a failed broker is replaced
+				_ = callIfSupported(ctx, s.Client.Broker(int(b.ID)), adminapi.LagExportOperation, &export) // a failed broker is replaced
 				candidates[i] = candidate{b.ID, export.SinceMs}
 			})
 		}

@@ -16,13 +16,13 @@ import (
 const readPatience = 7 * time.Second
 
 // Reader returns a reader of a topic that stays within the console's memory budget. maxBytes applies to each partition.
-func (k *Sampler) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader {
+func (s *Sampler) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader {
 	memory := int64(t.PartitionMemory())
 	return &rangeread.Reader{
-		Topic: &topicLeaders{k, t}, Name: t.Name, ID: t.ID,
-		MaxBytes: min(maxBytes, int32(memory)), MaxWait: 100 * time.Millisecond, Patience: readPatience, Slots: k.Reads.Fetches,
+		Topic: &topicLeaders{s, t}, Name: t.Name, ID: t.ID,
+		MaxBytes: min(maxBytes, int32(memory)), MaxWait: 100 * time.Millisecond, Patience: readPatience, Slots: s.Reads.Fetches,
 		Decode: func(o kgo.ProcessFetchPartitionOpts, p *kmsg.FetchResponseTopicPartition) (kgo.FetchPartition, int64) {
-			return k.Reads.DecodeRecords(o, p, min(4*int64(maxBytes), memory))
+			return s.Reads.DecodeRecords(o, p, min(4*int64(maxBytes), memory))
 		},
 	}
 }

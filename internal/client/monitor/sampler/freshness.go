@@ -38,11 +38,11 @@ type Freshness struct {
 }
 
 // Freshness returns the current freshness of the cluster's samples.
-func (k *Sampler) Freshness() *Freshness {
-	f := &Freshness{k: k, now: k.Now(), meta: k.Meta.Newest.Load(), ends: k.Ends.Newest.Load(), endsAt: k.Ends.SampledAt()}
-	if p := k.Probes.Newest.Load(); p != nil && f.now.Sub(p.At) <= maxProbeAge {
+func (s *Sampler) Freshness() *Freshness {
+	f := &Freshness{k: s, now: s.Now(), meta: s.Meta.Newest.Load(), ends: s.Ends.Newest.Load(), endsAt: s.Ends.SampledAt()}
+	if probe := s.Probes.Newest.Load(); probe != nil && f.now.Sub(probe.At) <= maxProbeAge {
 		f.silent = map[int32]time.Time{}
-		for _, e := range p.endpoints {
+		for _, e := range probe.endpoints {
 			if e.err != nil && e.id != unknownBroker {
 				f.silent[e.id] = e.failingSince
 			}

@@ -23,23 +23,23 @@ func LagLimit(ms int64) time.Duration {
 
 // addLimits refreshes the limits of groups. A group keeps its previous limit if the request fails or is denied,
 // or if the broker does not know the config. DESCRIBE on a group suffices only if the request names no other key.
-func (k *Sampler) addLimits(ctx context.Context, groups []*Group) {
-	if !k.isBrolga.Load() {
+func (s *Sampler) addLimits(ctx context.Context, groups []*Group) {
+	if !s.isBrolga.Load() {
 		return // Apache Kafka 3 logs an error for each request for group configs
 	}
 
 	var names []string
 	due := map[string]*GroupProgress{}
-	for _, s := range groups {
-		if s.At.Sub(s.Progress.limitAt) >= maxLimitAge {
-			s.Progress.limitAt = s.At
-			names, due[s.Name] = append(names, s.Name), &s.Progress
+	for _, group := range groups {
+		if group.At.Sub(group.Progress.limitAt) >= maxLimitAge {
+			group.Progress.limitAt = group.At
+			names, due[group.Name] = append(names, group.Name), &group.Progress
 		}
 	}
 
 	for round := range slices.Chunk(names, groupsPerRound) {
 		// On error, the previous limits stay.
-		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, round, []string{LagWarningKey})
+		configs, _ := s.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, round, []string{LagWarningKey})
 		for _, name := range round {
 			for _, c := range configs[name] {
 				if c.Name != LagWarningKey || c.Value == nil {

@@ -53,40 +53,40 @@ func (v *viewedGroups) recent(now time.Time) map[string]time.Time {
 }
 
 // isActive reports whether a group has members, had some when it was last described, or has recently committed without any.
-func (s *Group) isActive() bool {
-	committing := !s.At.IsZero() && s.At.Sub(s.Progress.committed) < idleGroupInterval
-	return (s.State != "Empty" && s.State != "Dead") || len(s.Members) > 0 || committing
+func (g *Group) isActive() bool {
+	committing := !g.At.IsZero() && g.At.Sub(g.Progress.committed) < idleGroupInterval
+	return (g.State != "Empty" && g.State != "Dead") || len(g.Members) > 0 || committing
 }
 
 // dueGroups returns the groups that a poll should describe, the most urgent first.
-func (k *Sampler) dueGroups(g *Groups) []string {
+func (s *Sampler) dueGroups(groups *Groups) []string {
 	const viewed, active, idle, notDue = 0, 1, 2, 3
 	type candidate struct {
 		*Group
 		priority int
 	}
 
-	shown := k.viewedGroups.recent(g.At)
+	shown := s.viewedGroups.recent(groups.At)
 	var candidates []candidate
 	due := 0
-	for _, name := range g.Names {
-		s := g.Groups[name]
+	for _, name := range groups.Names {
+		group := groups.Groups[name]
 		// DESCRIBE on the cluster lists all groups, including those that the user cannot describe.
-		if err := k.Denials.Recent(GroupDenial(name), g.At); err != nil {
-			s.err = err
+		if err := s.Denials.Recent(GroupDenial(name), groups.At); err != nil {
+			group.err = err
 			continue
 		}
-		if s.unlisted {
+		if group.unlisted {
 			continue
 		}
 
-		_, s.viewed = shown[name]
-		s.skipped = true // until describeGroups reaches it
+		_, group.viewed = shown[name]
+		group.skipped = true // until describeGroups reaches it
 		priority := notDue
-		switch age := g.At.Sub(s.asked); {
-		case s.viewed:
+		switch age := groups.At.Sub(group.asked); {
+		case group.viewed:
 			priority = viewed
-		case s.isActive() && age >= activeGroupInterval:
+		case group.isActive() && age >= activeGroupInterval:
 			priority = active
 		case age >= idleGroupInterval:
 			priority = idle
@@ -94,7 +94,7 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 		if priority != notDue {
 			due++
 		}
-		candidates = append(candidates, candidate{s, priority})
+		candidates = append(candidates, candidate{group, priority})
 	}
 
 	slices.SortStableFunc(candidates, func(a, b candidate) int {
@@ -109,47 +109,47 @@ func (k *Sampler) dueGroups(g *Groups) []string {
 	return names
 }
 
-// describeGroups fills in the members and offsets of at most groupsPerRound groups of g. prev may be nil.
-func (k *Sampler) describeGroups(ctx context.Context, g, prev *Groups, names []string) {
-	k.addMembers(ctx, g, names)
-	k.addCommits(ctx, g, prev, names)
+// describeGroups fills in the members and offsets of at most groupsPerRound groups of a new snapshot. prev may be nil.
+func (s *Sampler) describeGroups(ctx context.Context, groups, prev *Groups, names []string) {
+	s.addMembers(ctx, groups, names)
+	s.addCommits(ctx, groups, prev, names)
 
 	for _, name := range names {
-		s := g.Groups[name]
-		s.asked, s.skipped = g.At, false
-		if s.membersHidden = errors.Is(s.err, kerr.TopicAuthorizationFailed); s.membersHidden {
-			s.Members = nil
-			if s.Kind != KindStreams { // for those, the error explains the missing topology
-				s.err = nil
+		group := groups.Groups[name]
+		group.asked, group.skipped = groups.At, false
+		if group.membersHidden = errors.Is(group.err, kerr.TopicAuthorizationFailed); group.membersHidden {
+			group.Members = nil
+			if group.Kind != KindStreams { // for those, the error explains the missing topology
+				group.err = nil
 			}
 			continue // its offsets can still be polled
 		}
-		k.Denials.Record(GroupDenial(name), g.At, s.err)
+		s.Denials.Record(GroupDenial(name), groups.At, group.err)
 	}
 }
 
-// CurrentGroups returns those of the named groups that are in g. Any that its poll has skipped are described now, and the next polls
-// include all of them.
-func (k *Sampler) CurrentGroups(ctx context.Context, g *Groups, names ...string) *Groups {
-	current := &Groups{At: k.Now(), Groups: map[string]*Group{}}
+// CurrentGroups returns those of the named groups that are in a snapshot. Any that its poll has skipped are described now, and the
+// next polls include all of them.
+func (s *Sampler) CurrentGroups(ctx context.Context, groups *Groups, names ...string) *Groups {
+	current := &Groups{At: s.Now(), Groups: map[string]*Group{}}
 	var skipped []string
 	for _, name := range names {
-		s := g.Get(name)
-		if s == nil || current.Groups[name] != nil {
+		group := groups.Get(name)
+		if group == nil || current.Groups[name] != nil {
 			continue
 		}
-		k.viewedGroups.add(name, current.At)
-		if s.skipped {
-			s = new(*s) // g is immutable
+		s.viewedGroups.add(name, current.At)
+		if group.skipped {
+			group = new(*group) // the snapshot is immutable
 			skipped = append(skipped, name)
 		}
-		current.Groups[name] = s
+		current.Groups[name] = group
 		current.Names = append(current.Names, name)
 	}
 	slices.Sort(current.Names)
 
 	for round := range slices.Chunk(skipped, groupsPerRound) {
-		k.describeGroups(ctx, current, g, round)
+		s.describeGroups(ctx, current, groups, round)
 	}
 	return current
 }

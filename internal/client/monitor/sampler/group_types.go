@@ -14,31 +14,31 @@ import (
 )
 
 // addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
-func (k *Sampler) addShareMembers(ctx context.Context, g *Groups, names []string) {
-	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
+func (s *Sampler) addShareMembers(ctx context.Context, groups *Groups, names []string) {
+	for _, shard := range s.Client.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
 		if shard.Err != nil {
 			for _, name := range shard.Req.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
-				g.Groups[name].err = shard.Err
+				groups.Groups[name].err = shard.Err
 			}
 			continue
 		}
 		for _, d := range shard.Resp.(*kmsg.ShareGroupDescribeResponse).Groups {
 			if slices.Contains(names, d.GroupID) {
-				g.Groups[d.GroupID].setShare(d)
+				groups.Groups[d.GroupID].setShare(d)
 			}
 		}
 	}
 }
 
 // setShare stores the description of a share group.
-func (s *Group) setShare(d kmsg.ShareGroupDescribeResponseGroup) {
-	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
+func (g *Group) setShare(described kmsg.ShareGroupDescribeResponseGroup) {
+	if g.err = kerr.ErrorForCode(described.ErrorCode); g.err != nil {
 		return
 	}
 
-	s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
-	s.Members = make([]Member, 0, len(d.Members))
-	for _, m := range d.Members {
+	g.State, g.Assignor, g.Epoch = described.GroupState, described.Assignor, &described.GroupEpoch
+	g.Members = make([]Member, 0, len(described.Members))
+	for _, m := range described.Members {
 		member := Member{
 			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
 			Assigned: sortedPartitions(m.Assignment.TopicPartitions),
@@ -46,9 +46,9 @@ func (s *Group) setShare(d kmsg.ShareGroupDescribeResponseGroup) {
 		if m.RackID != nil {
 			member.Rack = *m.RackID
 		}
-		s.Members = append(s.Members, member)
+		g.Members = append(g.Members, member)
 	}
-	slices.SortFunc(s.Members, compareMembers)
+	slices.SortFunc(g.Members, compareMembers)
 }
 
 func compareMembers(a, b Member) int {
@@ -58,20 +58,20 @@ func compareMembers(a, b Member) int {
 
 // addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
 // complete.
-func (k *Sampler) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
-	now := k.Now()
-	described, err := k.Admin.DescribeShareGroupOffsets(ctx, names...)
+func (s *Sampler) addShareOffsets(ctx context.Context, groups, prev *Groups, names []string) {
+	now := s.Now()
+	described, err := s.Admin.DescribeShareGroupOffsets(ctx, names...)
 	var fetched []string
 	for _, name := range names {
-		s := g.Groups[name]
+		group := groups.Groups[name]
 		d, ok := described[name]
 		if !ok || d.Err != nil {
-			s.setError(errors.Join(err, d.Err))
+			group.setError(errors.Join(err, d.Err))
 			continue
 		}
 
 		fetched = append(fetched, name)
-		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
+		group.Commits, group.At = map[clusterinfo.TopicPartition]Commit{}, now
 		d.Offsets.Each(func(o kadm.ShareOffset) {
 			if o.Err != nil || o.StartOffset < 0 {
 				return
@@ -80,14 +80,14 @@ func (k *Sampler) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 			if o.Lag >= 0 {
 				commit.ShareLag = &o.Lag
 			}
-			s.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
+			group.Commits[clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = commit
 		})
 	}
 
 	// The rates come last, because they depend on the status of the queues.
-	k.addQueues(ctx, g, fetched)
+	s.addQueues(ctx, groups, fetched)
 	for _, name := range fetched {
-		commits := g.Groups[name].Commits
+		commits := groups.Groups[name].Commits
 		for p, c := range commits {
 			commits[p] = c.withRate(prev.Get(name), p, now)
 		}
@@ -115,7 +115,7 @@ type Waiting struct {
 
 // WaitsFor returns the partitions that are in a member's target assignment but not yet in its current assignment
 // (KIP-848).
-func (s *Group) WaitsFor(m Member) []Waiting {
+func (g *Group) WaitsFor(m Member) []Waiting {
 	var all []Waiting
 	for _, p := range m.Target {
 		if slices.Contains(m.Assigned, p) {
@@ -123,7 +123,7 @@ func (s *Group) WaitsFor(m Member) []Waiting {
 		}
 
 		w := Waiting{TopicPartition: p}
-		for _, other := range s.Members {
+		for _, other := range g.Members {
 			if slices.Contains(other.Assigned, p) {
 				w.Holder = other.ID
 			}

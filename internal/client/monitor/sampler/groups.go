@@ -54,18 +54,18 @@ type Group struct {
 }
 
 // Problem returns the error of the latest request for the group, or nil.
-func (s *Group) Problem() error { return s.err }
+func (g *Group) Problem() error { return g.err }
 
 // MemberCount returns the number of members, or -1 if they are hidden.
-func (s *Group) MemberCount() int {
-	if s.membersHidden && s.State != "Empty" {
+func (g *Group) MemberCount() int {
+	if g.membersHidden && g.State != "Empty" {
 		return -1
 	}
-	return len(s.Members)
+	return len(g.Members)
 }
 
 // unavailable reports whether the latest request for the group failed for a reason other than authorization.
-func (s *Group) unavailable() bool { return s.err != nil && !failure.Denied(s.err) }
+func (g *Group) unavailable() bool { return g.err != nil && !failure.Denied(g.err) }
 
 // Member is a member of a group with its assigned partitions.
 type Member struct {
@@ -89,35 +89,35 @@ type Commit struct {
 }
 
 // fetchGroups lists all groups and describes those that are due.
-func (k *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
-	g := &Groups{At: k.Now(), Groups: map[string]*Group{}}
-	if err := k.listGroups(ctx, g, prev); err != nil {
+func (s *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
+	groups := &Groups{At: s.Now(), Groups: map[string]*Group{}}
+	if err := s.listGroups(ctx, groups, prev); err != nil {
 		return nil, err
 	}
-	g.Names = slices.Sorted(maps.Keys(g.Groups))
+	groups.Names = slices.Sorted(maps.Keys(groups.Groups))
 
 	// trackProgress needs end offsets that were sampled before the commits.
-	ends := k.Ends.Newest.Load()
-	for round := range slices.Chunk(k.dueGroups(g), groupsPerRound) {
-		k.describeGroups(ctx, g, prev, round)
-		if k.Now().Sub(g.At) > groupPollTime {
+	ends := s.Ends.Newest.Load()
+	for round := range slices.Chunk(s.dueGroups(groups), groupsPerRound) {
+		s.describeGroups(ctx, groups, prev, round)
+		if s.Now().Sub(groups.At) > groupPollTime {
 			break
 		}
 	}
 
-	k.trackProgress(ctx, g, prev, ends)
-	return g, nil
+	s.trackProgress(ctx, groups, prev, ends)
+	return groups, nil
 }
 
 // addMembers fills in the members of the named groups.
-func (k *Sampler) addMembers(ctx context.Context, g *Groups, names []string) {
-	var classic, modern, share, streams []string
+func (s *Sampler) addMembers(ctx context.Context, groups *Groups, names []string) {
+	var classic, consumer, share, streams []string
 	for _, name := range names {
-		switch g.Groups[name].Kind {
+		switch groups.Groups[name].Kind {
 		case "", "classic":
 			classic = append(classic, name)
 		case "consumer":
-			modern = append(modern, name)
+			consumer = append(consumer, name)
 		case "share":
 			share = append(share, name)
 		case "streams":
@@ -126,21 +126,21 @@ func (k *Sampler) addMembers(ctx context.Context, g *Groups, names []string) {
 	}
 
 	if len(streams) > 0 {
-		k.addStreamsMembers(ctx, g, streams)
+		s.addStreamsMembers(ctx, groups, streams)
 	}
 	if len(share) > 0 {
-		k.addShareMembers(ctx, g, share)
+		s.addShareMembers(ctx, groups, share)
 	}
 	if len(classic) > 0 {
-		described, err := k.Admin.DescribeGroups(ctx, classic...)
-		meta := k.Meta.Fresh(ctx, k.Now, time.Hour)
+		described, err := s.Admin.DescribeGroups(ctx, classic...)
+		meta := s.Meta.Fresh(ctx, s.Now, time.Hour)
 		for _, name := range classic {
 			d, ok := described[name]
-			g.Groups[name].setClassic(meta, d, ok, err)
+			groups.Groups[name].setClassic(meta, d, ok, err)
 		}
 	}
-	if len(modern) > 0 {
-		k.addConsumerMembers(ctx, g, modern)
+	if len(consumer) > 0 {
+		s.addConsumerMembers(ctx, groups, consumer)
 	}
 }
 
@@ -171,23 +171,23 @@ func (f *assignmentFilter) keeps(topic string, partition int32) bool {
 }
 
 // setClassic stores the description of a classic group. ok is false if the response lacks the group, and err is the request's error.
-func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok bool, err error) {
-	if !ok || d.Err != nil {
-		s.err = errors.Join(err, d.Err)
+func (g *Group) setClassic(meta *clusterinfo.Metadata, described kadm.DescribedGroup, ok bool, err error) {
+	if !ok || described.Err != nil {
+		g.err = errors.Join(err, described.Err)
 		return
 	}
 
-	s.State, s.Assignor, s.ProtocolType = d.State, d.Protocol, d.ProtocolType
+	g.State, g.Assignor, g.ProtocolType = described.State, described.Protocol, described.ProtocolType
 	filter := assignmentFilter{meta: meta}
-	s.Members = make([]Member, 0, len(d.Members))
-	for _, m := range d.Members {
+	g.Members = make([]Member, 0, len(described.Members))
+	for _, m := range described.Members {
 		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 		if m.InstanceID != nil {
 			member.Instance = *m.InstanceID
 		}
 
-		if a, ok := m.Assigned.AsConsumer(); ok {
-			for _, t := range a.Topics {
+		if assignment, ok := m.Assigned.AsConsumer(); ok {
+			for _, t := range assignment.Topics {
 				for _, p := range t.Partitions {
 					if filter.keeps(t.Topic, p) {
 						member.Assigned = append(member.Assigned, clusterinfo.TopicPartition{Topic: t.Topic, Partition: p})
@@ -197,42 +197,42 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 		}
 
 		// The clones here and below release the memory of the entries that have been removed.
-		if j, ok := m.Join.AsConsumer(); ok {
-			topics := slices.Compact(slices.Sorted(slices.Values(j.Topics)))
+		if subscription, ok := m.Join.AsConsumer(); ok {
+			topics := slices.Compact(slices.Sorted(slices.Values(subscription.Topics)))
 			member.Subscribed = slices.Clone(slices.DeleteFunc(topics, func(topic string) bool { return meta == nil || meta.Topics[topic] == nil }))
 		}
 
 		slices.SortFunc(member.Assigned, clusterinfo.ComparePartitions)
 		member.Assigned = slices.Clone(slices.Compact(member.Assigned))
-		s.Members = append(s.Members, member)
+		g.Members = append(g.Members, member)
 	}
 }
 
 // addConsumerMembers does not use kadm, which fails the whole request if one group reads a hidden topic.
-func (k *Sampler) addConsumerMembers(ctx context.Context, g *Groups, names []string) {
-	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
+func (s *Sampler) addConsumerMembers(ctx context.Context, groups *Groups, names []string) {
+	for _, shard := range s.Client.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
 		if shard.Err != nil {
 			for _, name := range shard.Req.(*kmsg.ConsumerGroupDescribeRequest).Groups {
-				g.Groups[name].err = shard.Err
+				groups.Groups[name].err = shard.Err
 			}
 			continue
 		}
 		for _, d := range shard.Resp.(*kmsg.ConsumerGroupDescribeResponse).Groups {
 			if slices.Contains(names, d.Group) {
-				g.Groups[d.Group].setConsumer(d)
+				groups.Groups[d.Group].setConsumer(d)
 			}
 		}
 	}
 }
 
-func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
-	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
+func (g *Group) setConsumer(described kmsg.ConsumerGroupDescribeResponseGroup) {
+	if g.err = kerr.ErrorForCode(described.ErrorCode); g.err != nil {
 		return
 	}
 
-	s.State, s.Assignor, s.Epoch = d.State, d.AssignorName, &d.Epoch
-	s.Members = make([]Member, 0, len(d.Members))
-	for _, m := range d.Members {
+	g.State, g.Assignor, g.Epoch = described.State, described.AssignorName, &described.Epoch
+	g.Members = make([]Member, 0, len(described.Members))
+	for _, m := range described.Members {
 		member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 		if m.InstanceID != nil {
 			member.Instance = *m.InstanceID
@@ -246,60 +246,60 @@ func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
 		if m.SubscribedTopicRegex != nil && *m.SubscribedTopicRegex != "" {
 			member.Subscribed = append(slices.Clone(member.Subscribed), *m.SubscribedTopicRegex)
 		}
-		s.Members = append(s.Members, member)
+		g.Members = append(g.Members, member)
 	}
-	slices.SortFunc(s.Members, compareMembers)
+	slices.SortFunc(g.Members, compareMembers)
 }
 
 // addCommits fills in the committed offsets and commit rates of the named groups.
-func (k *Sampler) addCommits(ctx context.Context, g, prev *Groups, names []string) {
-	var query, share []string
+func (s *Sampler) addCommits(ctx context.Context, groups, prev *Groups, names []string) {
+	var others, share []string
 	for _, name := range names {
-		if g.Groups[name].Kind == "share" {
+		if groups.Groups[name].Kind == "share" {
 			share = append(share, name)
 		} else {
-			query = append(query, name)
+			others = append(others, name)
 		}
 	}
 
 	if len(share) > 0 {
-		k.addShareOffsets(ctx, g, prev, share)
+		s.addShareOffsets(ctx, groups, prev, share)
 	}
-	if len(query) == 0 {
+	if len(others) == 0 {
 		return
 	}
 
-	now := k.Now()
-	for name, r := range k.Admin.FetchManyOffsets(ctx, query...) {
-		s := g.Groups[name]
-		if s == nil {
+	now := s.Now()
+	for name, result := range s.Admin.FetchManyOffsets(ctx, others...) {
+		group := groups.Groups[name]
+		if group == nil {
 			continue
 		}
-		if r.Err != nil {
-			s.setError(r.Err)
+		if result.Err != nil {
+			group.setError(result.Err)
 			continue
 		}
 
 		was := prev.Get(name)
-		s.Commits, s.At = map[clusterinfo.TopicPartition]Commit{}, now
-		r.Fetched.Each(func(o kadm.OffsetResponse) {
+		group.Commits, group.At = map[clusterinfo.TopicPartition]Commit{}, now
+		result.Fetched.Each(func(o kadm.OffsetResponse) {
 			if o.Err != nil || o.At < 0 {
 				return
 			}
 			at := clusterinfo.TopicPartition{Topic: o.Topic, Partition: o.Partition}
-			s.Commits[at] = Commit{Offset: o.At, Metadata: o.Metadata}.withRate(was, at, now)
+			group.Commits[at] = Commit{Offset: o.At, Metadata: o.Metadata}.withRate(was, at, now)
 		})
 	}
 }
 
 // setError records a failure to fetch a group's offsets. An authorization failure also discards the cached data.
-func (s *Group) setError(err error) {
-	s.err = err
+func (g *Group) setError(err error) {
+	g.err = err
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
-		s.Members = nil
-		s.Topology = nil
-		s.Commits = nil
-		s.At = time.Time{}
+		g.Members = nil
+		g.Topology = nil
+		g.Commits = nil
+		g.At = time.Time{}
 	}
 }
 
@@ -331,8 +331,8 @@ func (g *Groups) Readers(topic string) int {
 	if g == nil {
 		return 0
 	}
-	for _, s := range g.Groups {
-		for _, m := range s.Members {
+	for _, group := range g.Groups {
+		for _, m := range group.Members {
 			if slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic }) {
 				n++
 			}
@@ -342,12 +342,12 @@ func (g *Groups) Readers(topic string) int {
 }
 
 // Topics returns the sorted names of the topics in which the group has committed offsets or assigned partitions.
-func (s *Group) Topics() []string {
+func (g *Group) Topics() []string {
 	set := map[string]bool{}
-	for p := range s.Commits {
+	for p := range g.Commits {
 		set[p.Topic] = true
 	}
-	for _, m := range s.Members {
+	for _, m := range g.Members {
 		for _, p := range m.Assigned {
 			set[p.Topic] = true
 		}
@@ -357,18 +357,18 @@ func (s *Group) Topics() []string {
 
 // Lag returns the group's lag in one topic, or in all topics if topic is empty. It returns -1 if there are no committed
 // offsets.
-func (s *Group) Lag(e *Ends, topic string) int64 {
-	sum, any := int64(0), false
-	for p, c := range s.Commits {
+func (g *Group) Lag(ends *Ends, topic string) int64 {
+	sum, hasCommits := int64(0), false
+	for p, c := range g.Commits {
 		if topic != "" && p.Topic != topic {
 			continue
 		}
-		any = true
-		if l, ok := c.Lag(e.Get(p.Topic, p.Partition)); ok {
-			sum += l
+		hasCommits = true
+		if lag, ok := c.Lag(ends.Get(p.Topic, p.Partition)); ok {
+			sum += lag
 		}
 	}
-	if !any {
+	if !hasCommits {
 		return -1
 	}
 	return sum
@@ -387,9 +387,9 @@ func (c Commit) Lag(e PartitionEnds) (int64, bool) {
 }
 
 // Out returns the group's commit rate in records per second.
-func (s *Group) Out() float64 {
+func (g *Group) Out() float64 {
 	sum := 0.0
-	for _, c := range s.Commits {
+	for _, c := range g.Commits {
 		sum += c.Out
 	}
 	return sum

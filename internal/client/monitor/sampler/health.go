@@ -41,32 +41,32 @@ type healthSamplers struct {
 	awaitUntil time.Time // on the real clock
 }
 
-func (k *Sampler) openHealth() {
-	k.Probes = newPoller(time.Second, 0, k.fetchProbe)
-	k.Probes.onUpdate = k.onProbe
-	k.onsets.first, k.onsets.announced = map[health.Name]time.Time{}, map[string]time.Time{}
-	k.Blocked = newPoller(time.Second, 0, k.fetchBlockedGroups)
-	k.connectors = newPoller(2*time.Second, 0, k.fetchConnectors)
+func (s *Sampler) openHealth() {
+	s.Probes = newPoller(time.Second, 0, s.fetchProbe)
+	s.Probes.onUpdate = s.onProbe
+	s.onsets.first, s.onsets.announced = map[health.Name]time.Time{}, map[string]time.Time{}
+	s.Blocked = newPoller(time.Second, 0, s.fetchBlockedGroups)
+	s.connectors = newPoller(2*time.Second, 0, s.fetchConnectors)
 }
 
-func (k *Sampler) startHealth() {
-	k.StartProbes()
-	k.running.Go(func() { k.Blocked.runWhileWatched(k.ctx, k.Now, k.watched) })
-	if len(k.Connect) > 0 {
-		k.running.Go(func() { k.connectors.runWhileWatched(k.ctx, k.Now, k.watched) })
+func (s *Sampler) startHealth() {
+	s.StartProbes()
+	s.running.Go(func() { s.Blocked.runWhileWatched(s.ctx, s.Now, s.watched) })
+	if len(s.Connect) > 0 {
+		s.running.Go(func() { s.connectors.runWhileWatched(s.ctx, s.Now, s.watched) })
 	}
 }
 
-func (k *Sampler) wakeHealth() {
-	k.Probes.PollNow()
-	k.Blocked.PollNow()
-	k.connectors.PollNow()
+func (s *Sampler) wakeHealth() {
+	s.Probes.PollNow()
+	s.Blocked.PollNow()
+	s.connectors.PollNow()
 }
 
 // onProbe refreshes the metadata as soon as the probe sees a change of the brokers.
-func (k *Sampler) onProbe(prev, now *Probe) {
+func (s *Sampler) onProbe(prev, now *Probe) {
 	if prev != nil && !slices.Equal(prev.Registered, now.Registered) {
-		k.Meta.PollNow()
+		s.Meta.PollNow()
 	}
 }
 
@@ -113,112 +113,112 @@ func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) 
 }
 
 // Observe calls AwaitSamples and returns the input of the health model.
-func (k *Sampler) Observe(ctx context.Context) health.Observations {
-	k.AwaitSamples(ctx)
-	return k.observations(ctx)
+func (s *Sampler) Observe(ctx context.Context) health.Observations {
+	s.AwaitSamples(ctx)
+	return s.observations(ctx)
 }
 
 // AwaitSamples waits up to awaitLimit for new samples on its first call and after a period without viewers.
 // Otherwise it returns immediately.
-func (k *Sampler) AwaitSamples(ctx context.Context) {
-	if k.Meta.manual {
+func (s *Sampler) AwaitSamples(ctx context.Context) {
+	if s.Meta.manual {
 		return
 	}
 
 	// Callers share one deadline. Once it has passed, nobody waits for another awaitLimit, even if the probes are still old.
-	k.awaitMu.Lock()
-	idle := k.awaitUntil.IsZero() || !k.Probes.sampled(k.Now(), awaitLimit)
-	if idle && time.Since(k.awaitUntil) > awaitLimit {
-		k.awaitUntil = time.Now().Add(awaitLimit)
+	s.awaitMu.Lock()
+	idle := s.awaitUntil.IsZero() || !s.Probes.sampled(s.Now(), awaitLimit)
+	if idle && time.Since(s.awaitUntil) > awaitLimit {
+		s.awaitUntil = time.Now().Add(awaitLimit)
 	}
-	limit := time.Until(k.awaitUntil)
-	k.awaitMu.Unlock()
+	limit := time.Until(s.awaitUntil)
+	s.awaitMu.Unlock()
 
-	k.Touch() // after the check, because a fast probe would hide that the other samples are old
-	awaitCondition(ctx, limit, k.hasRecentSamples)
+	s.Touch() // after the check, because a fast probe would hide that the other samples are old
+	awaitCondition(ctx, limit, s.hasRecentSamples)
 }
 
 // hasRecentSamples reports whether waiting any longer would be pointless.
-func (k *Sampler) hasRecentSamples() bool {
-	now, p := k.Now(), k.Probes.Newest.Load()
+func (s *Sampler) hasRecentSamples() bool {
+	now, probe := s.Now(), s.Probes.Newest.Load()
 	switch {
-	case p == nil || !k.Probes.sampled(now, awaitLimit): // the first probe may have finished since p was loaded
+	case probe == nil || !s.Probes.sampled(now, awaitLimit): // the first probe may have finished since the Load above
 		return false
-	case p.source == nil:
+	case probe.source == nil:
 		return true
-	case !k.Meta.sampled(now, awaitLimit):
+	case !s.Meta.sampled(now, awaitLimit):
 		return false
-	case slices.ContainsFunc(p.observeAll(k.Meta.Newest.Load()), func(b health.Broker) bool { return b.Failure != nil && !b.Fenced }):
+	case slices.ContainsFunc(probe.observeAll(s.Meta.Newest.Load()), func(b health.Broker) bool { return b.Failure != nil && !b.Fenced }):
 		return true // other requests are waiting for that broker
 	}
-	return k.Ends.sampled(now, awaitLimit) && k.Groups.sampled(now, awaitLimit) && k.Blocked.sampled(now, awaitLimit) &&
-		(len(k.Connect) == 0 || k.connectors.sampled(now, awaitLimit))
+	return s.Ends.sampled(now, awaitLimit) && s.Groups.sampled(now, awaitLimit) && s.Blocked.sampled(now, awaitLimit) &&
+		(len(s.Connect) == 0 || s.connectors.sampled(now, awaitLimit))
 }
 
 // Diagnose observes the cluster with a sampler that has not been started, until the result is conclusive, usually for at most eight
 // seconds. That is too short to measure the waits of groups, so it asks the brokers about them.
-func (k *Sampler) Diagnose(ctx context.Context) health.Observations {
+func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 
-	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
-	for _, run := range []func(context.Context, func() time.Time, func() bool){k.Meta.run, k.Ends.run, k.Groups.run, k.Transactions.run} {
-		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
+	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
+	for _, run := range []func(context.Context, func() time.Time, func() bool){s.Meta.run, s.Ends.run, s.Groups.run, s.Transactions.run} {
+		s.running.Go(func() { run(s.ctx, s.Now, s.watched) })
 	}
-	k.startHealth()
-	k.Touch()
+	s.startHealth()
+	s.Touch()
 
 	awaitCondition(ctx, limit, func() bool {
-		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load())
+		return s.hasRecentSamples() && s.Probes.Newest.Load().conclusive(s.Meta.Newest.Load())
 	})
-	k.resampleWithoutDeadSeeds(ctx)
+	s.resampleWithoutDeadSeeds(ctx)
 	awaitCondition(ctx, blockingAfter+3*time.Second, func() bool { // the age of a hidden transaction has to be observed
-		b := k.Blocked.Newest.Load()
+		b := s.Blocked.Newest.Load()
 		return b == nil || !b.undecided
 	})
 
-	if health.Evaluate(k.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
-		k.AwaitRefresh(ctx, k.Meta) // the metadata may have come from the isolated broker
+	if health.Evaluate(s.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
+		s.AwaitRefresh(ctx, s.Meta) // the metadata may have come from the isolated broker
 	}
 
-	if m := k.Meta.Newest.Load(); m != nil && len(underReplicatedTopics(m)) > 0 {
+	if m := s.Meta.Newest.Load(); m != nil && len(underReplicatedTopics(m)) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		k.fetchTopicConfigs(ctx, underReplicatedTopics(m)) // for the min.insync.replicas that partitionStates reports
+		s.fetchTopicConfigs(ctx, underReplicatedTopics(m)) // for the min.insync.replicas that partitionStates reports
 	}
 
-	o := k.observations(ctx)
-	if b := k.Blocked.Newest.Load(); b != nil && b.undecided && len(o.Blocked.Value) == 0 {
-		o.Blocked.Hidden = true
+	observed := s.observations(ctx)
+	if b := s.Blocked.Newest.Load(); b != nil && b.undecided && len(observed.Blocked.Value) == 0 {
+		observed.Blocked.Hidden = true
 	}
 
-	reported := k.ReportedWaits(ctx, k.Groups.Newest.Load())
-	o.GroupsUnwatched, o.GroupsTruncated = reported.Unwatched, reported.Truncated
-	o.Groups.Value = slices.SortedFunc(maps.Values(reported.Groups), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
-	return o
+	reported := s.ReportedWaits(ctx, s.Groups.Newest.Load())
+	observed.GroupsUnwatched, observed.GroupsTruncated = reported.Unwatched, reported.Truncated
+	observed.Groups.Value = slices.SortedFunc(maps.Values(reported.Groups), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
+	return observed
 }
 
 // resampleWithoutDeadSeeds repeats the first samples if a bootstrap address belongs to no running broker. The client sends some of its
 // lookups there, which leaves gaps that no finding explains.
-func (k *Sampler) resampleWithoutDeadSeeds(ctx context.Context) {
+func (s *Sampler) resampleWithoutDeadSeeds(ctx context.Context) {
 	dead := func(e *endpoint) bool { return e.id == unknownBroker && !e.responds() }
-	p := k.Probes.Newest.Load()
+	p := s.Probes.Newest.Load()
 	if p == nil || p.source == nil || p.source.noController || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
 		return
 	}
 
-	_ = k.Client.UpdateSeedBrokers(p.source.address) // valid, because it has responded
-	k.AwaitRefresh(ctx, k.Ends, k.Groups)
-	k.AwaitRefresh(ctx, k.Blocked)
+	_ = s.Client.UpdateSeedBrokers(p.source.address) // valid, because it has responded
+	s.AwaitRefresh(ctx, s.Ends, s.Groups)
+	s.AwaitRefresh(ctx, s.Blocked)
 }
 
 // ObserveBrokers returns only the latest samples of the brokers and the quorum. Its cost does not depend
 // on the number of partitions.
-func (k *Sampler) ObserveBrokers() health.Observations {
-	return k.observeBrokers(k.Probes.Newest.Load(), k.Meta.Newest.Load())
+func (s *Sampler) ObserveBrokers() health.Observations {
+	return s.observeBrokers(s.Probes.Newest.Load(), s.Meta.Newest.Load())
 }
 
-func (k *Sampler) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Observations {
-	o := health.Observations{Now: k.Now()}
+func (s *Sampler) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Observations {
+	o := health.Observations{Now: s.Now()}
 	o.Brokers.MaxAge = maxProbeAge
 	if p != nil {
 		o.Brokers.At, o.Brokers.Value = p.At, health.Brokers{Probed: true, List: p.observeAll(m), Unreachable: p.unreachable()}
@@ -228,55 +228,55 @@ func (k *Sampler) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Obser
 }
 
 // observations returns the latest samples.
-func (k *Sampler) observations(ctx context.Context) health.Observations {
-	m, p := k.Meta.Newest.Load(), k.Probes.Newest.Load()
-	o := k.observeBrokers(p, m)
-	if p != nil {
-		o.LogDirs, o.ObjectStores, o.Certificates = p.logDirs(), p.objectStores(), p.certificates()
-		status := p.replicaStatus() // LogDirs reports if it is outdated
-		o.Replicas, o.Mirrors = health.Current(status.Problems, o.Now), health.Current(status.Mirrors, o.Now)
-		o.Memory, o.Queues = health.Current(status.Memory, o.Now), health.Current(status.Queues, o.Now)
-		o.Tables = health.Current(status.Tables, o.Now)
-		countLeaders(o.Brokers.Value.List, m)
+func (s *Sampler) observations(ctx context.Context) health.Observations {
+	meta, probe := s.Meta.Newest.Load(), s.Probes.Newest.Load()
+	observed := s.observeBrokers(probe, meta)
+	if probe != nil {
+		observed.LogDirs, observed.ObjectStores, observed.Certificates = probe.logDirs(), probe.objectStores(), probe.certificates()
+		status := probe.replicaStatus() // LogDirs reports if it is outdated
+		observed.Replicas, observed.Mirrors = health.Current(status.Problems, observed.Now), health.Current(status.Mirrors, observed.Now)
+		observed.Memory, observed.Queues = health.Current(status.Memory, observed.Now), health.Current(status.Queues, observed.Now)
+		observed.Tables = health.Current(status.Tables, observed.Now)
+		countLeaders(observed.Brokers.Value.List, meta)
 	}
 
-	o.Partitions.MaxAge = maxSampleAge
-	if m != nil {
-		o.Partitions.At, o.Partitions.Value = k.Meta.SampledAt(), k.partitionStates(ctx, m)
+	observed.Partitions.MaxAge = maxSampleAge
+	if meta != nil {
+		observed.Partitions.At, observed.Partitions.Value = s.Meta.SampledAt(), s.partitionStates(ctx, meta)
 	}
 
-	k.observeClients(&o, maxSampleAge)
-	return o
+	s.observeClients(&observed, maxSampleAge)
+	return observed
 }
 
 // ObserveClients adds the latest samples of groups and connectors to o. It sends no requests, and
 // allows for the long intervals of a cluster without viewers.
-func (k *Sampler) ObserveClients(o *health.Observations) { k.observeClients(o, 3*maxSampleInterval) }
+func (s *Sampler) ObserveClients(o *health.Observations) { s.observeClients(o, 3*maxSampleInterval) }
 
-func (k *Sampler) observeClients(o *health.Observations, maxAge time.Duration) {
-	o.Groups.MaxAge, o.Blocked.MaxAge = maxAge, maxAge
-	if g := k.Groups.Newest.Load(); g != nil {
-		o.Groups.At = slices.MinFunc([]time.Time{k.Groups.SampledAt(), k.Ends.SampledAt()}, time.Time.Compare)
+func (s *Sampler) observeClients(observed *health.Observations, maxAge time.Duration) {
+	observed.Groups.MaxAge, observed.Blocked.MaxAge = maxAge, maxAge
+	if g := s.Groups.Newest.Load(); g != nil {
+		observed.Groups.At = slices.MinFunc([]time.Time{s.Groups.SampledAt(), s.Ends.SampledAt()}, time.Time.Compare)
 		for _, name := range g.Names {
 			if report := g.Groups[name].Progress.Report; len(report.Waits) > 0 {
-				o.Groups.Value = append(o.Groups.Value, report)
+				observed.Groups.Value = append(observed.Groups.Value, report)
 			}
 		}
 	}
 
-	if b := k.Blocked.Newest.Load(); b != nil {
-		o.Blocked.At, o.Blocked.Value = b.At, b.Groups
-		o.Blocked.Hidden = b.hidden && len(b.Groups) == 0
+	if b := s.Blocked.Newest.Load(); b != nil {
+		observed.Blocked.At, observed.Blocked.Value = b.At, b.Groups
+		observed.Blocked.Hidden = b.hidden && len(b.Groups) == 0
 	}
 
-	if e := k.ClientErrors(maxAge); e.Failing != nil {
-		o.Rejections = health.Current(e.rejections, o.Now)
+	if e := s.ClientErrors(maxAge); e.Failing != nil {
+		observed.Rejections = health.Current(e.rejections, observed.Now)
 	}
 
-	if len(k.Connect) > 0 {
-		o.Connect = health.Sample[[]health.ConnectCluster]{At: k.connectors.SampledAt(), MaxAge: maxAge}
-		if c := k.connectors.Newest.Load(); c != nil {
-			o.Connect.Value = *c
+	if len(s.Connect) > 0 {
+		observed.Connect = health.Sample[[]health.ConnectCluster]{At: s.connectors.SampledAt(), MaxAge: maxAge}
+		if c := s.connectors.Newest.Load(); c != nil {
+			observed.Connect.Value = *c
 		}
 	}
 }
@@ -291,9 +291,9 @@ func (p *Probe) observeAll(m *clusterinfo.Metadata) []health.Broker {
 }
 
 // BrokerState returns the state of a broker. Without a current probe, it is based on the metadata alone.
-func (k *Sampler) BrokerState(b clusterinfo.Broker) health.BrokerState {
-	p := k.Probes.Newest.Load()
-	if p == nil || k.Now().Sub(p.At) > maxProbeAge {
+func (s *Sampler) BrokerState(b clusterinfo.Broker) health.BrokerState {
+	p := s.Probes.Newest.Load()
+	if p == nil || s.Now().Sub(p.At) > maxProbeAge {
 		p = &Probe{}
 	}
 	return p.observe(b).State(p.quorum().Value.Leader >= 0)
@@ -301,10 +301,10 @@ func (k *Sampler) BrokerState(b clusterinfo.Broker) health.BrokerState {
 
 // RespondingBootstrap returns a bootstrap server that responded to the latest probe, preferably one
 // that is in contact with the active controller. It returns "" if there is none.
-func (k *Sampler) RespondingBootstrap() string {
+func (s *Sampler) RespondingBootstrap() string {
 	var best *endpoint
-	if p := k.Probes.Newest.Load(); p != nil {
-		for _, address := range k.Bootstrap {
+	if p := s.Probes.Newest.Load(); p != nil {
+		for _, address := range s.Bootstrap {
 			if e := p.endpoints[address]; e.responds() && (best == nil || (best.noController && !e.noController)) {
 				best = e
 			}
@@ -317,10 +317,10 @@ func (k *Sampler) RespondingBootstrap() string {
 }
 
 // OnlineBrokers returns the number of brokers whose BrokerState is online.
-func (k *Sampler) OnlineBrokers(m *clusterinfo.Metadata) int {
+func (s *Sampler) OnlineBrokers(m *clusterinfo.Metadata) int {
 	n := 0
 	for _, b := range m.Brokers {
-		if k.BrokerState(b) == health.StateOnline {
+		if s.BrokerState(b) == health.StateOnline {
 			n++
 		}
 	}
@@ -328,8 +328,8 @@ func (k *Sampler) OnlineBrokers(m *clusterinfo.Metadata) int {
 }
 
 // ActiveController returns the node ID of the active controller, or -1 if there is none or it is unknown.
-func (k *Sampler) ActiveController(m *clusterinfo.Metadata) int32 {
-	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
+func (s *Sampler) ActiveController(m *clusterinfo.Metadata) int32 {
+	if p := s.Probes.Newest.Load(); p != nil && s.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}
 	return m.Controller
@@ -362,17 +362,18 @@ func (p *Probe) unreachable() *health.Failure {
 
 // logDirs returns the log directories of the responding brokers, with the time of the oldest response.
 func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
-	s := health.Sample[[]health.LogDir]{At: p.At, MaxAge: maxProbeAge + slowProbeInterval, Denied: p.source != nil && p.source.describeDenied}
+	sample := health.Sample[[]health.LogDir]{At: p.At, MaxAge: maxProbeAge + slowProbeInterval,
+		Denied: p.source != nil && p.source.describeDenied}
 	for _, e := range p.sortedEndpoints() {
 		if e.id != unknownBroker && e.responds() && !e.describeDenied {
-			s.Value = append(s.Value, e.dirs...)
-			s.At = slices.MinFunc([]time.Time{s.At, e.dirsAt}, time.Time.Compare)
-			s.Hidden = s.Hidden || e.dirsHidden
+			sample.Value = append(sample.Value, e.dirs...)
+			sample.At = slices.MinFunc([]time.Time{sample.At, e.dirsAt}, time.Time.Compare)
+			sample.Hidden = sample.Hidden || e.dirsHidden
 		}
 	}
 
-	s.Hidden = s.Hidden && len(s.Value) == 0 // one broker must not hide the failed disk of another
-	return s
+	sample.Hidden = sample.Hidden && len(sample.Value) == 0 // one broker must not hide the failed disk of another
+	return sample
 }
 
 // replicaStatus combines the latest reports of the responding brokers.
@@ -391,16 +392,16 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 }
 
 // objectStores returns the state of object storage on the responding brokers, with the time of the oldest response.
-func (p *Probe) objectStores() (s health.Sample[[]health.ObjectStore]) {
+func (p *Probe) objectStores() (sample health.Sample[[]health.ObjectStore]) {
 	for _, e := range p.sortedEndpoints() {
 		if e.store != nil && e.responds() && !e.describeDenied {
-			s.Value = append(s.Value, *e.store)
-			if s.At.IsZero() || e.storeAt.Before(s.At) {
-				s.At, s.MaxAge = e.storeAt, maxProbeAge+slowProbeInterval
+			sample.Value = append(sample.Value, *e.store)
+			if sample.At.IsZero() || e.storeAt.Before(sample.At) {
+				sample.At, sample.MaxAge = e.storeAt, maxProbeAge+slowProbeInterval
 			}
 		}
 	}
-	return s
+	return sample
 }
 
 func (p *Probe) sortedEndpoints() []*endpoint {
@@ -412,15 +413,15 @@ func (p *Probe) sortedEndpoints() []*endpoint {
 // certificates returns the certificates that the brokers present. For users who can read the
 // configuration, it adds those of the brokers' other listeners and of their authorities.
 func (p *Probe) certificates() health.Sample[[]health.Certificate] {
-	s := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge, Value: p.replicaStatus().Certificates}
+	sample := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge, Value: p.replicaStatus().Certificates}
 	for _, e := range p.sortedEndpoints() {
 		// A bootstrap address is usually another name for a broker.
-		listed := slices.ContainsFunc(s.Value, func(c health.Certificate) bool { return c.Broker == e.id && c.NotAfter.Equal(e.notAfter) })
+		listed := slices.ContainsFunc(sample.Value, func(c health.Certificate) bool { return c.Broker == e.id && c.NotAfter.Equal(e.notAfter) })
 		if !e.notAfter.IsZero() && !listed && (e.id != unknownBroker || p.source == nil || p.source == e) {
-			s.Value = append(s.Value, health.Certificate{Broker: e.id, Listener: wording.Clip(e.address, 300), NotAfter: e.notAfter})
+			sample.Value = append(sample.Value, health.Certificate{Broker: e.id, Listener: wording.Clip(e.address, 300), NotAfter: e.notAfter})
 		}
 	}
-	return s
+	return sample
 }
 
 // underReplicatedTopics returns up to maxMinISRTopics topics that have an under-replicated partition.
@@ -435,15 +436,15 @@ func underReplicatedTopics(m *clusterinfo.Metadata) []string {
 }
 
 // partitionStates returns the offline and under-replicated partitions, and the number of partitions outside of internal topics.
-func (k *Sampler) partitionStates(ctx context.Context, m *clusterinfo.Metadata) health.Partitions {
-	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
-	configs := k.TopicConfigs.Get(ctx, k.Now(), underReplicatedTopics(m))
-	for _, name := range m.Degraded {
-		for number, p := range m.Topics[name].Partitions {
+func (s *Sampler) partitionStates(ctx context.Context, meta *clusterinfo.Metadata) health.Partitions {
+	states := health.Partitions{Total: meta.Partitions - meta.InternalPartitions}
+	configs := s.TopicConfigs.Get(ctx, s.Now(), underReplicatedTopics(meta))
+	for _, name := range meta.Degraded {
+		for number, p := range meta.Topics[name].Partitions {
 			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
 				states.Degraded = append(states.Degraded, health.Partition{
 					Topic: name, Number: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, MinISR: configs[name].MinISR,
-					Internal: m.Topics[name].IsInternal()})
+					Internal: meta.Topics[name].IsInternal()})
 			}
 		}
 	}
@@ -454,12 +455,12 @@ type connectorStates = []health.ConnectCluster
 
 // fetchConnectors requests the status of all connectors. Kafka Connect has no authorization, so the caller
 // of Observe must check whether the user may see the result.
-func (k *Sampler) fetchConnectors(ctx context.Context, _ *connectorStates) (*connectorStates, error) {
+func (s *Sampler) fetchConnectors(ctx context.Context, _ *connectorStates) (*connectorStates, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
 	defer cancel()
-	states := make(connectorStates, len(k.Connect))
+	states := make(connectorStates, len(s.Connect))
 	var requests sync.WaitGroup
-	for i, cluster := range k.Connect {
+	for i, cluster := range s.Connect {
 		requests.Go(func() {
 			states[i].Name = cluster.Name
 			all, err := cluster.List(ctx)

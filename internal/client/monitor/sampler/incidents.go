@@ -26,45 +26,45 @@ type onsets struct {
 const quietPeriod = 5 * time.Minute
 
 // Since returns when a current finding began or, if its observations do not show that, when the console first saw it.
-func (k *Sampler) Since(f health.Finding) time.Time {
+func (s *Sampler) Since(f health.Finding) time.Time {
 	if !f.Since.IsZero() {
 		return f.Since
 	}
 
-	o := &k.Collecting().onsets
+	o := &s.Collecting().onsets
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.first[f.Name].IsZero() {
-		o.first[f.Name] = k.Now()
+		o.first[f.Name] = s.Now()
 	}
 	return o.first[f.Name]
 }
 
 // recordIncidents notes the start of each finding, whether or not a page is open, and adds events for the problems of groups.
-func (k *Sampler) recordIncidents(ctx context.Context) {
-	k.AwaitRefresh(ctx, k.Probes)
-	observed := k.observations(ctx)
+func (s *Sampler) recordIncidents(ctx context.Context) {
+	s.AwaitRefresh(ctx, s.Probes)
+	observed := s.observations(ctx)
 	report := health.Evaluate(observed)
 
 	for _, f := range report.Findings {
-		k.Since(f) // records the time if the finding is new and has no start time
+		s.Since(f) // records the time if the finding is new and has no start time
 	}
 
-	o, batch := &k.onsets, &history.Batch{At: observed.Now}
-	defer k.Store.AddBatch(batch) // runs last, after the mutex has been released
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	state, batch := &s.onsets, &history.Batch{At: observed.Now}
+	defer s.Store.AddBatch(batch) // runs last, after the mutex has been released
+	state.mu.Lock()
+	defer state.mu.Unlock()
 
-	o.report, o.reportedAt = report, observed.Now
-	maps.DeleteFunc(o.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
-	maps.DeleteFunc(o.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
+	state.report, state.reportedAt = report, observed.Now
+	maps.DeleteFunc(state.first, func(name health.Name, _ time.Time) bool { return report.Find(name) == nil })
+	maps.DeleteFunc(state.announced, func(_ string, at time.Time) bool { return batch.At.Sub(at) > quietPeriod })
 
 	announce := func(problem health.Name, group, topic, sentence string) {
 		subject := string(problem) + " " + group
-		if o.announced[subject].IsZero() {
+		if state.announced[subject].IsZero() {
 			batch.Add(history.Event{Kind: history.EventGroup, Status: history.LevelWarning, Group: group, Topic: topic, Sentence: sentence})
 		}
-		o.announced[subject] = batch.At
+		state.announced[subject] = batch.At
 	}
 	for _, b := range observed.Blocked.Value {
 		announce(health.GroupBlocked, b.Group, "", "Group "+b.Group+" is "+health.BlockedPhrase+".")
@@ -87,27 +87,27 @@ type ReportedWaits struct {
 	Truncated bool                    // more groups are late than a broker reports
 }
 
-// ReportedWaits returns the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
+// ReportedWaits returns the waits of the given groups that the brokers' built-in consoles have measured. A command uses them,
 // because it does not run for long enough to measure any. Brokers that have no console or do not respond in time contribute none.
-func (k *Sampler) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
+func (s *Sampler) ReportedWaits(ctx context.Context, groups *Groups) ReportedWaits {
 	all := ReportedWaits{Groups: map[string]health.Group{}}
-	m := k.Meta.Newest.Load()
-	if m == nil || g == nil || len(g.Groups) == 0 {
+	meta := s.Meta.Newest.Load()
+	if meta == nil || groups == nil || len(groups.Groups) == 0 {
 		return all
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	reports := make([]adminapi.GroupWaits, len(m.Brokers))
+	reports := make([]adminapi.GroupWaits, len(meta.Brokers))
 	var query adminapi.GroupWaitsQuery
-	if len(g.Names) == 1 {
-		query.Group = g.Names[0]
+	if len(groups.Names) == 1 {
+		query.Group = groups.Names[0]
 	}
 	var requests sync.WaitGroup
-	for i, b := range m.Brokers {
-		if k.BrokerState(b) == health.StateOnline {
+	for i, b := range meta.Brokers {
+		if s.BrokerState(b) == health.StateOnline {
 			requests.Go(func() {
-				report, err := adminapi.Call[adminapi.GroupWaits](ctx, k.Client.Broker(int(b.ID)), adminapi.GroupWaitsOperation, query)
+				report, err := adminapi.Call[adminapi.GroupWaits](ctx, s.Client.Broker(int(b.ID)), adminapi.GroupWaitsOperation, query)
 				if err == nil {
 					reports[i] = *report
 				}
@@ -120,14 +120,14 @@ func (k *Sampler) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
 	for _, report := range reports {
 		all.Truncated = all.Truncated || report.Truncated
 		for _, found := range report.Groups {
-			s := g.Get(found.Name)
-			if s == nil {
+			group := groups.Get(found.Name)
+			if group == nil {
 				continue
 			}
 			// A broker that has restarted has been watching for less time than the others.
-			found, best := s.confirm(found), all.Groups[s.Name].Waits
+			found, best := group.confirm(found), all.Groups[group.Name].Waits
 			if len(found.Waits) > 0 && (len(best) == 0 || found.Waits[0].Duration > best[0].Duration) {
-				all.Groups[s.Name] = found
+				all.Groups[group.Name] = found
 			}
 		}
 	}

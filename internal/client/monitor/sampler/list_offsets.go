@@ -14,22 +14,22 @@ import (
 
 // ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
 // requested partition, with Err set if the lookup failed.
-func (k *Sampler) ListOffsets(
+func (s *Sampler) ListOffsets(
 	ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64,
 ) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	found := make(map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, len(want))
 
 	// A lookup by timestamp may wait for the object store, so it has its own client. Negative values, such as AtEnd, are not times.
-	remaining, client := want, k.Client
+	remaining, client := want, s.Client
 	for _, timestamp := range want {
 		if timestamp >= 0 {
-			client = k.SearchClient()
+			client = s.SearchClient()
 			break
 		}
 	}
 
-	if m := k.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions && client == k.Client {
-		remaining = k.listOffsetsAtLeaders(ctx, m, isolation, want, found)
+	if m := s.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions && client == s.Client {
+		remaining = s.listOffsetsAtLeaders(ctx, m, isolation, want, found)
 	}
 	if len(remaining) > 0 {
 		for _, shard := range client.RequestSharded(ctx, newListOffsetsRequest(isolation, remaining)) {
@@ -49,22 +49,22 @@ func (k *Sampler) ListOffsets(
 // metadata of all requested topics first, which costs more than the request itself.
 const maxRoutedPartitions = 500
 
-// listOffsetsAtLeaders sends requests to the leaders in m and adds the results to found. It returns the part of want for
-// which m is out of date.
-func (k *Sampler) listOffsetsAtLeaders(
-	ctx context.Context, m *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64,
+// listOffsetsAtLeaders sends requests to the leaders in meta and adds the results to found. It returns the part of want for
+// which meta is out of date.
+func (s *Sampler) listOffsetsAtLeaders(
+	ctx context.Context, meta *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64,
 	found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
 ) map[clusterinfo.TopicPartition]int64 {
 	byLeader, remaining := map[int32]map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for p, timestamp := range want {
-		t := m.Topics[p.Topic]
+		t := meta.Topics[p.Topic]
 		if t == nil || p.Partition < 0 || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
 			remaining[p] = timestamp
 			continue
 		}
 		leader := t.Partitions[p.Partition].Leader
 		if byLeader[leader] == nil {
-			byLeader[leader] = make(map[clusterinfo.TopicPartition]int64, len(want)/max(1, m.Online()))
+			byLeader[leader] = make(map[clusterinfo.TopicPartition]int64, len(want)/max(1, meta.Online()))
 		}
 		byLeader[leader][p] = timestamp
 	}
@@ -73,7 +73,7 @@ func (k *Sampler) listOffsetsAtLeaders(
 	for leader, part := range byLeader {
 		go func() {
 			shard := kgo.ResponseShard{Req: newListOffsetsRequest(isolation, part)}
-			shard.Resp, shard.Err = k.Client.Broker(int(leader)).RetriableRequest(ctx, shard.Req)
+			shard.Resp, shard.Err = s.Client.Broker(int(leader)).RetriableRequest(ctx, shard.Req)
 			shards <- shard
 		}()
 	}
@@ -129,26 +129,26 @@ func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOff
 }
 
 // TopicBounds requests the bounds of the given partitions. With read_committed, the end is the last stable offset.
-func (k *Sampler) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
+func (s *Sampler) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
 	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
 		at := clusterinfo.TopicPartition{Topic: topic, Partition: p}
 		starts[at], ends[at] = clusterinfo.AtStart, clusterinfo.AtEnd
 	}
 
-	first := k.ListOffsets(ctx, isolation, starts)
-	last := k.ListOffsets(ctx, isolation, ends)
+	first := s.ListOffsets(ctx, isolation, starts)
+	last := s.ListOffsets(ctx, isolation, ends)
 
 	all := map[int32]clusterinfo.Bounds{}
 	for _, p := range partitions {
-		s, e := first[clusterinfo.TopicPartition{Topic: topic, Partition: p}], last[clusterinfo.TopicPartition{Topic: topic, Partition: p}]
-		if s.Err != nil {
-			return nil, failure.OfPartition(topic, p, s.Err)
+		start, end := first[clusterinfo.TopicPartition{Topic: topic, Partition: p}], last[clusterinfo.TopicPartition{Topic: topic, Partition: p}]
+		if start.Err != nil {
+			return nil, failure.OfPartition(topic, p, start.Err)
 		}
-		if e.Err != nil {
-			return nil, failure.OfPartition(topic, p, e.Err)
+		if end.Err != nil {
+			return nil, failure.OfPartition(topic, p, end.Err)
 		}
-		all[p] = clusterinfo.Bounds{Start: s.Offset, End: e.Offset}
+		all[p] = clusterinfo.Bounds{Start: start.Offset, End: end.Offset}
 	}
 	return all, nil
 }

@@ -20,12 +20,12 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer fake.Close()
-	k, err := Open(t.Context(), "fake", Options{Bootstrap: fake.ListenAddrs()}, slog.New(slog.DiscardHandler), time.Now)
+	s, err := Open(t.Context(), "fake", Options{Bootstrap: fake.ListenAddrs()}, slog.New(slog.DiscardHandler), time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer k.Close()
-	producer, release, err := k.Producers.Acquire(records.ProducerOptions{})
+	defer s.Close()
+	producer, release, err := s.Producers.Acquire(records.ProducerOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,11 +33,11 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Partition: 7}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	m, err := k.FetchMetadata(t.Context(), nil)
+	m, err := s.FetchMetadata(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	k.Meta.Newest.Store(m)
+	s.Meta.Newest.Store(m)
 	if err := fake.MoveTopicPartition("t", 7, (m.Topics["t"].Partitions[7].Leader+1)%3); err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestListOffsetsOfManyPartitions(t *testing.T) {
 	for p := range int32(partitions) {
 		want[clusterinfo.TopicPartition{Topic: "t", Partition: p}] = clusterinfo.AtEnd
 	}
-	found, sum := k.ListOffsets(t.Context(), 0, want), int64(0)
+	found, sum := s.ListOffsets(t.Context(), 0, want), int64(0)
 	for p := range want {
 		if l := found[p]; (l.Err != nil) != (p.Topic == "missing") {
 			t.Errorf("%v: got error %v", p, l.Err)

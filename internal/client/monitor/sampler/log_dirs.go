@@ -46,52 +46,52 @@ type ReplicaLog struct {
 type ReplicaSize struct{ Bytes, Lag int64 }
 
 // fetchLogDirs requests the log directories of all brokers.
-func (k *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
-	key, m := DenialKey{Request: "DescribeLogDirs"}, k.Meta.Newest.Load()
-	if prev != nil && len(prev.Sizes) == 0 && k.Denials.Recent(key, k.Now()) != nil {
+func (s *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
+	key, meta := DenialKey{Request: "DescribeLogDirs"}, s.Meta.Newest.Load()
+	if prev != nil && len(prev.Sizes) == 0 && s.Denials.Recent(key, s.Now()) != nil {
 		return prev, nil
 	}
 
-	d := &LogDirs{
-		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
+	dirs := &LogDirs{
+		at: s.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
 	}
 	var failed error
-	for _, shard := range k.RequestOptional(ctx, kmsg.NewPtrDescribeLogDirsRequest()) {
-		b := BrokerDirs{Err: shard.Err}
+	for _, shard := range s.RequestOptional(ctx, kmsg.NewPtrDescribeLogDirsRequest()) {
+		broker := BrokerDirs{Err: shard.Err}
 		if shard.Err == nil {
 			resp := shard.Resp.(*kmsg.DescribeLogDirsResponse)
-			b = BrokerDirs{Err: kerr.ErrorForCode(resp.ErrorCode), Dirs: d.addBroker(shard.Meta.NodeID, resp)}
+			broker = BrokerDirs{Err: kerr.ErrorForCode(resp.ErrorCode), Dirs: dirs.addBroker(shard.Meta.NodeID, resp)}
 		} else if !failure.Hidden(shard.Err) {
 			failed = shard.Err
 		}
-		if failure.Denied(b.Err) || (m != nil && m.Partitions > 0) { // without partitions, an empty response proves nothing
-			k.Denials.Record(key, k.Now(), b.Err)
+		if failure.Denied(broker.Err) || (meta != nil && meta.Partitions > 0) { // without partitions, an empty response proves nothing
+			s.Denials.Record(key, s.Now(), broker.Err)
 		}
-		d.Brokers[shard.Meta.NodeID] = b
+		dirs.Brokers[shard.Meta.NodeID] = broker
 	}
 
-	if len(d.Sizes) == 0 && failed != nil {
+	if len(dirs.Sizes) == 0 && failed != nil {
 		return nil, failed
 	}
-	return d, nil
+	return dirs, nil
 }
 
 // addBroker adds the sizes of a broker's replicas to d.Sizes, except for future logs, and returns its log directories.
 func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []LogDir {
 	var dirs []LogDir
-	for _, r := range resp.Dirs {
-		dir := LogDir{Path: r.Dir, Err: kerr.ErrorForCode(r.ErrorCode), Free: r.UsableBytes, Total: r.TotalBytes}
-		for _, t := range r.Topics {
+	for _, described := range resp.Dirs {
+		dir := LogDir{Path: described.Dir, Err: kerr.ErrorForCode(described.ErrorCode), Free: described.UsableBytes, Total: described.TotalBytes}
+		for _, t := range described.Topics {
 			for _, p := range t.Partitions {
-				l := ReplicaLog{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
-				dir.Logs = append(dir.Logs, l)
-				if l.Future {
+				replica := ReplicaLog{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
+				dir.Logs = append(dir.Logs, replica)
+				if replica.Future {
 					continue
 				}
-				if d.Sizes[l.TopicPartition] == nil {
-					d.Sizes[l.TopicPartition] = map[int32]ReplicaSize{}
+				if d.Sizes[replica.TopicPartition] == nil {
+					d.Sizes[replica.TopicPartition] = map[int32]ReplicaSize{}
 				}
-				d.Sizes[l.TopicPartition][broker] = ReplicaSize{p.Size, p.OffsetLag}
+				d.Sizes[replica.TopicPartition][broker] = ReplicaSize{p.Size, p.OffsetLag}
 			}
 		}
 
@@ -108,11 +108,11 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 
 // largest returns the size in bytes of the largest replica, or -1 if there is none.
 func largest(sizes map[int32]ReplicaSize) int64 {
-	limit := int64(-1)
+	highest := int64(-1)
 	for _, s := range sizes {
-		limit = max(limit, s.Bytes)
+		highest = max(highest, s.Bytes)
 	}
-	return limit
+	return highest
 }
 
 // Largest returns the size in bytes of a partition's largest replica, or -1 if it is unknown.

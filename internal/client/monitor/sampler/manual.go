@@ -23,43 +23,43 @@ const manualReadMemory = 2 << 30
 // OpenManual returns a sampler for a command, which needs a few exact answers instead of samples of everything. It must not be
 // started or used concurrently. Its snapshots are those of the latest calls to LoadTopics, LoadEnds and LoadGroups, except that
 // AwaitRefresh repeats LoadTopics.
-func OpenManual(o Options, now func() time.Time) (*Sampler, error) {
-	o.Reads = budget.NewReads(manualReadMemory)
-	k, err := Open(context.Background(), "", o, slog.New(slog.DiscardHandler), now)
+func OpenManual(opts Options, now func() time.Time) (*Sampler, error) {
+	opts.Reads = budget.NewReads(manualReadMemory)
+	s, err := Open(context.Background(), "", opts, slog.New(slog.DiscardHandler), now)
 	if err != nil {
 		return nil, err
 	}
 
-	k.Meta = &Poller[clusterinfo.Metadata]{manual: true, timeout: k.Meta.timeout}
-	k.Ends = &Poller[Ends]{manual: true}
-	k.Groups = &Poller[Groups]{manual: true}
-	return k, nil
+	s.Meta = &Poller[clusterinfo.Metadata]{manual: true, timeout: s.Meta.timeout}
+	s.Ends = &Poller[Ends]{manual: true}
+	s.Groups = &Poller[Groups]{manual: true}
+	return s, nil
 }
 
 // LoadTopics requests the metadata of the named topics, or of all topics if there are no names. It never creates a topic.
-func (k *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
-	k.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
-		return k.fetchTopics(ctx, names...)
+func (s *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
+	s.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+		return s.fetchTopics(ctx, names...)
 	}
 
-	m, err := k.fetchTopics(ctx, names...)
+	m, err := s.fetchTopics(ctx, names...)
 	if err == nil {
-		k.Meta.Newest.Store(m)
+		s.Meta.Newest.Store(m)
 	}
 	return m, err
 }
 
-func (k *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
+func (s *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	for _, name := range names {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
-	resp, err := req.RequestWith(ctx, k.Client)
+	resp, err := req.RequestWith(ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
 
-	m := k.newMetadata(resp, nil)
+	m := s.newMetadata(resp, nil)
 	for _, t := range m.Topics {
 		if failure.Denied(t.Problem) {
 			t.Problem = failure.NeedOnTopic("DESCRIBE", t.Name)
@@ -69,90 +69,90 @@ func (k *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinf
 }
 
 // LoadEnds requests the metadata and the offsets of the named topics. Without names, it returns nil.
-func (k *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error) {
+func (s *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	if _, err := k.LoadTopics(ctx, topics...); err != nil {
+	if _, err := s.LoadTopics(ctx, topics...); err != nil {
 		return nil, err
 	}
 
-	e, err := k.fetchEnds(ctx, nil)
-	k.Ends.Newest.Store(e)
+	e, err := s.fetchEnds(ctx, nil)
+	s.Ends.Newest.Store(e)
 	return e, err
 }
 
 // LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
 // in full is nil, whose methods report everything as unknown. unanswered is set unless the cluster only hides the sizes.
-func (k *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
-	e, _ := k.fetchEnds(ctx, nil) // nil on error
-	d, err := k.fetchLogDirs(ctx, nil)
+func (s *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
+	ends, _ := s.fetchEnds(ctx, nil) // nil on error
+	dirs, err := s.fetchLogDirs(ctx, nil)
 	if err != nil {
-		return e, nil, true
+		return ends, nil, true
 	}
 
-	for _, b := range d.Brokers {
+	for _, b := range dirs.Brokers {
 		if b.Err != nil {
-			d, unanswered = nil, unanswered || !failure.Hidden(b.Err)
+			dirs, unanswered = nil, unanswered || !failure.Hidden(b.Err)
 		}
 	}
-	return e, d, unanswered
+	return ends, dirs, unanswered
 }
 
 // LoadGroups requests the metadata of all topics, and the members and offsets of the named groups or, without names, of all
 // groups. A named group is missing from the result only if it does not exist; otherwise its Problem says why it is unknown.
-func (k *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, error) {
-	if _, err := k.LoadTopics(ctx); err != nil {
+func (s *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, error) {
+	if _, err := s.LoadTopics(ctx); err != nil {
 		return nil, err
 	}
 
-	g := &Groups{At: k.Now(), Groups: map[string]*Group{}, requested: names}
-	if err := k.listGroups(ctx, g, nil); err != nil {
+	groups := &Groups{At: s.Now(), Groups: map[string]*Group{}, requested: names}
+	if err := s.listGroups(ctx, groups, nil); err != nil {
 		return nil, err
 	}
 
 	if len(names) > 0 {
-		k.explainUnlisted(ctx, g, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return g.Groups[name] != nil }))
-		maps.DeleteFunc(g.Groups, func(name string, _ *Group) bool { return !slices.Contains(names, name) })
+		s.explainUnlisted(ctx, groups, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return groups.Groups[name] != nil }))
+		maps.DeleteFunc(groups.Groups, func(name string, _ *Group) bool { return !slices.Contains(names, name) })
 	}
-	g.Names = slices.Sorted(maps.Keys(g.Groups))
+	groups.Names = slices.Sorted(maps.Keys(groups.Groups))
 
-	listed := slices.DeleteFunc(slices.Clone(g.Names), func(name string) bool { return g.Groups[name].unlisted })
+	listed := slices.DeleteFunc(slices.Clone(groups.Names), func(name string) bool { return groups.Groups[name].unlisted })
 	for round := range slices.Chunk(listed, groupsPerRound) {
-		k.describeGroups(ctx, g, nil, round)
+		s.describeGroups(ctx, groups, nil, round)
 		// The client library asks any broker for the coordinators, and does not try another one if that one is unreachable.
-		failed := slices.DeleteFunc(round, func(name string) bool { return !g.Groups[name].unavailable() })
-		if len(g.Unanswered) > 0 && len(failed) > 0 {
+		failed := slices.DeleteFunc(round, func(name string) bool { return !groups.Groups[name].unavailable() })
+		if len(groups.Unanswered) > 0 && len(failed) > 0 {
 			for _, name := range failed {
-				g.Groups[name].err = nil
+				groups.Groups[name].err = nil
 			}
-			k.describeGroups(ctx, g, nil, failed)
+			s.describeGroups(ctx, groups, nil, failed)
 		}
 	}
 
-	k.Groups.Newest.Store(g)
-	return g, nil
+	s.Groups.Newest.Store(groups)
+	return groups, nil
 }
 
-// explainUnlisted adds those of the groups to g that may exist although no broker has listed them.
-func (k *Sampler) explainUnlisted(ctx context.Context, g *Groups, names []string) {
+// explainUnlisted adds to groups those of the named ones that may exist although no broker has listed them.
+func (s *Sampler) explainUnlisted(ctx context.Context, groups *Groups, names []string) {
 	if len(names) == 0 {
 		return
 	}
-	if m, err := k.fetchTopics(ctx, "__consumer_offsets"); err == nil && len(m.Topics) == 0 {
+	if m, err := s.fetchTopics(ctx, "__consumer_offsets"); err == nil && len(m.Topics) == 0 {
 		return // there are no groups, and asking for a coordinator would create the topic
 	}
 
-	fetched := k.Admin.FetchManyOffsets(ctx, names...)
-	_, failed := k.addListedGroups(ctx, g, nil) // a coordinator may have finished loading in the meantime
+	fetched := s.Admin.FetchManyOffsets(ctx, names...)
+	_, failed := s.addListedGroups(ctx, groups, nil) // a coordinator may have finished loading in the meantime
 
 	for _, name := range names {
 		err := fetched[name].Err
 		if err == nil || errors.Is(err, kerr.GroupIDNotFound) {
 			err = failed
 		}
-		if err != nil && g.Groups[name] == nil {
-			g.Groups[name] = &Group{Name: name, err: err, unlisted: true}
+		if err != nil && groups.Groups[name] == nil {
+			groups.Groups[name] = &Group{Name: name, err: err, unlisted: true}
 		}
 	}
 }

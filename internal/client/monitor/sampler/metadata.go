@@ -11,38 +11,38 @@ import (
 )
 
 // FetchMetadata requests the metadata of all topics from any broker.
-func (k *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+func (s *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
-	response, err := k.RequestAny(ctx, req)
+	response, err := s.RequestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 
 	resp := response.(*kmsg.MetadataResponse)
-	m := k.newMetadata(resp, prev)
-	m.Controller = k.activeController(ctx, resp)
+	m := s.newMetadata(resp, prev)
+	m.Controller = s.activeController(ctx, resp)
 	return m, nil
 }
 
 // newMetadata converts a response, omitting the topics that do not exist. prev may be nil.
-func (k *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
-	m := &clusterinfo.Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
+func (s *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
+	meta := &clusterinfo.Metadata{At: s.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
-		m.ClusterID = *resp.ClusterID
+		meta.ClusterID = *resp.ClusterID
 	}
 
 	for _, t := range resp.Topics {
 		if t.Topic == nil || t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			continue
 		}
-		addTopic(m, newTopic(t))
+		addTopic(meta, newTopic(t))
 	}
-	slices.Sort(m.Names)
-	slices.Sort(m.Degraded)
+	slices.Sort(meta.Names)
+	slices.Sort(meta.Degraded)
 
-	addBrokers(m, resp, prev, k.Probes.Newest.Load())
-	return m
+	addBrokers(meta, resp, prev, s.Probes.Newest.Load())
+	return meta
 }
 
 func newTopic(t kmsg.MetadataResponseTopic) *clusterinfo.Topic {
@@ -81,9 +81,9 @@ func addTopic(m *clusterinfo.Metadata, t *clusterinfo.Topic) {
 
 // addBrokers adds the brokers in the response as online. Brokers that still host replicas or are still registered are
 // added as offline. If the registrations are unknown, the brokers that were seen before are added instead.
-func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *Probe) {
+func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata, probe *Probe) {
 	known := map[int32]clusterinfo.Broker{}
-	for _, t := range m.Topics {
+	for _, t := range meta.Topics {
 		for _, p := range t.Partitions {
 			for _, id := range p.Replicas {
 				known[id] = clusterinfo.Broker{ID: id}
@@ -93,9 +93,9 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 
 	var others []clusterinfo.Broker
 	switch {
-	case probe != nil && probe.Registered != nil && m.At.Sub(probe.At) <= maxProbeAge:
+	case probe != nil && probe.Registered != nil && meta.At.Sub(probe.At) <= maxProbeAge:
 		others = probe.Registered
-	case prev != nil && prev.ClusterID == m.ClusterID:
+	case prev != nil && prev.ClusterID == meta.ClusterID:
 		others = prev.Brokers
 	}
 	for _, b := range others {
@@ -112,30 +112,30 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 	}
 
 	for _, b := range known {
-		m.Brokers = append(m.Brokers, b)
+		meta.Brokers = append(meta.Brokers, b)
 	}
-	slices.SortFunc(m.Brokers, func(a, b clusterinfo.Broker) int { return int(a.ID - b.ID) })
+	slices.SortFunc(meta.Brokers, func(a, b clusterinfo.Broker) int { return int(a.ID - b.ID) })
 }
 
 // FindTopic returns a topic and the metadata in which it was found.
-func (k *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
-	m, err := k.Metadata(ctx)
+func (s *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
+	meta, err := s.Metadata(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	t, err := m.Topic(name)
+	topic, err := meta.Topic(name)
 	if err != nil {
 		// The topic may be newer than the cached metadata.
-		if m = k.RefreshMetadata(ctx); m != nil {
-			t, err = m.Topic(name)
+		if meta = s.RefreshMetadata(ctx); meta != nil {
+			topic, err = meta.Topic(name)
 		}
 	}
-	return m, t, err
+	return meta, topic, err
 }
 
 // RefreshMetadata requests the metadata again, and returns the newest snapshot, or nil if there is none.
-func (k *Sampler) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
-	k.AwaitRefresh(ctx, k.Meta)
-	return k.Meta.Newest.Load()
+func (s *Sampler) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
+	s.AwaitRefresh(ctx, s.Meta)
+	return s.Meta.Newest.Load()
 }

@@ -25,32 +25,32 @@ func (o Operations) Denies(op auth.Operation) bool { return o != UnknownOperatio
 
 // AuthorizedOperations requests the current user's permissions on the cluster, a topic or a group.
 // The result is not cached, and is UnknownOperations if the request fails.
-func (k *Sampler) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
+func (s *Sampler) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
 	switch kind {
 	case auth.Cluster:
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.IncludeClusterAuthorizedOperations = true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && resp.ErrorCode == 0 {
+		if resp, err := req.RequestWith(ctx, s.Client); err == nil && resp.ErrorCode == 0 {
 			return Operations(resp.ClusterAuthorizedOperations)
 		}
 	case auth.Topic:
-		if found, ok := k.TopicOperations(ctx, name)[name]; ok {
+		if found, ok := s.TopicOperations(ctx, name)[name]; ok {
 			return found
 		}
 	case auth.Group:
-		return k.groupOperations(ctx, name)
+		return s.groupOperations(ctx, name)
 	}
 	return UnknownOperations
 }
 
 // TopicOperations returns the current user's permissions on those of the topics that it can describe.
-func (k *Sampler) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
+func (s *Sampler) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
 	req := kmsg.NewPtrMetadataRequest()
 	req.IncludeTopicAuthorizedOperations = true
 	for _, name := range names {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
-	resp, err := req.RequestWith(ctx, k.Client)
+	resp, err := req.RequestWith(ctx, s.Client)
 	if err != nil {
 		return nil
 	}
@@ -65,34 +65,34 @@ func (k *Sampler) TopicOperations(ctx context.Context, names ...string) map[stri
 }
 
 // groupOperations requests the current user's permissions on a group, with the request that describes its type.
-func (k *Sampler) groupOperations(ctx context.Context, name string) Operations {
-	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
+func (s *Sampler) groupOperations(ctx context.Context, name string) Operations {
+	group := s.Groups.Fresh(ctx, s.Now, s.Groups.Interval()).Get(name)
 	switch {
-	case g == nil: // the group is not listed
-	case k.Denials.Recent(GroupDenial(name), k.Now()) != nil:
+	case group == nil: // the group is not listed
+	case s.Denials.Recent(GroupDenial(name), s.Now()) != nil:
 		return 0 // without DESCRIBE, nothing is allowed
-	case g.Kind == "consumer":
+	case group.Kind == "consumer":
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+		if resp, err := req.RequestWith(ctx, s.Client); err == nil && len(resp.Groups) == 1 {
 			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
 		}
-	case g.Kind == KindStreams:
+	case group.Kind == KindStreams:
 		req := kmsg.NewPtrStreamsGroupDescribeRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client.Broker(int(g.Coordinator))); err == nil && len(resp.Groups) == 1 {
+		if resp, err := req.RequestWith(ctx, s.Client.Broker(int(group.Coordinator))); err == nil && len(resp.Groups) == 1 {
 			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
 		}
-	case g.Kind == KindShare:
+	case group.Kind == KindShare:
 		req := kmsg.NewPtrShareGroupDescribeRequest()
 		req.GroupIDs, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+		if resp, err := req.RequestWith(ctx, s.Client); err == nil && len(resp.Groups) == 1 {
 			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
 		}
 	default:
 		req := kmsg.NewPtrDescribeGroupsRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
-		if resp, err := req.RequestWith(ctx, k.Client); err == nil && len(resp.Groups) == 1 {
+		if resp, err := req.RequestWith(ctx, s.Client); err == nil && len(resp.Groups) == 1 {
 			return describedOperations(resp.Groups[0].ErrorCode, resp.Groups[0].AuthorizedOperations)
 		}
 	}
@@ -112,8 +112,8 @@ func describedOperations(errorCode int16, authorized int32) Operations {
 // CheckTopic fails if the brokers report that the user lacks a permission on a topic. It lets a dry run
 // report the missing ACL, and keeps a producer from failing in InitProducerId with a misleading error
 // about the cluster.
-func (k *Sampler) CheckTopic(ctx context.Context, op auth.Operation, topic string) error {
-	if k.AuthorizedOperations(ctx, auth.Topic, topic).Denies(op) {
+func (s *Sampler) CheckTopic(ctx context.Context, op auth.Operation, topic string) error {
+	if s.AuthorizedOperations(ctx, auth.Topic, topic).Denies(op) {
 		return failure.NeedOnTopic(op.String(), topic)
 	}
 	return nil

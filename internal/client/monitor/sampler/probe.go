@@ -45,43 +45,43 @@ const unknownBroker = -1
 const probeTimeout = connpool.DirectTimeout
 
 // fetchProbe contacts all brokers and bootstrap servers.
-func (k *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
+func (s *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
 	if prev == nil {
 		// Discover the brokers first, so that the timeouts of all of them overlap.
-		prev, err = k.probeAll(ctx, &Probe{}, func(e *endpoint) { e.ping(ctx, k, false) })
+		prev, err = s.probeAll(ctx, &Probe{}, func(e *endpoint) { e.ping(ctx, s, false) })
 		if err != nil {
 			return nil, err
 		}
 	}
 
-	p, err := k.probeAll(ctx, prev, func(e *endpoint) { e.probe(ctx, k) })
+	probe, err := s.probeAll(ctx, prev, func(e *endpoint) { e.probe(ctx, s) })
 	if err != nil {
 		return nil, err
 	}
 
-	if p.hasNewTimeout(prev) {
+	if probe.hasNewTimeout(prev) {
 		// The other responses are as old as the timeout. By now an election would be complete, and the
 		// controller knows whether the unresponsive broker is still in contact with it.
-		p.each(k, func(e *endpoint) {
+		probe.each(s, func(e *endpoint) {
 			if e.responds() && e.leaderClock() > 0 {
-				e.checkController(ctx, k, false)
+				e.checkController(ctx, s, false)
 			}
 		})
 	}
 
-	p.newEpoch = p.source != nil && (prev.source == nil || prev.source.quorum.LeaderEpoch != p.source.quorum.LeaderEpoch)
-	if p.source != nil && !p.source.noController {
-		p.lastQuorum = p.At
-		k.avoidIsolatedBrokers(p)
+	probe.newEpoch = probe.source != nil && (prev.source == nil || prev.source.quorum.LeaderEpoch != probe.source.quorum.LeaderEpoch)
+	if probe.source != nil && !probe.source.noController {
+		probe.lastQuorum = probe.At
+		s.avoidIsolatedBrokers(probe)
 	}
 
-	p.ClientErrors = prev.ClientErrors
+	probe.ClientErrors = prev.ClientErrors
 	// Client errors are normally sampled at the slow interval, but with each probe while a broker does not respond.
-	outage := slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.id != unknownBroker && !e.responds() })
-	if outage || p.At.Sub(p.ClientErrors.At) >= slowProbeInterval {
-		p.ClientErrors = k.fetchClientErrors(ctx, p)
+	outage := slices.ContainsFunc(probe.sortedEndpoints(), func(e *endpoint) bool { return e.id != unknownBroker && !e.responds() })
+	if outage || probe.At.Sub(probe.ClientErrors.At) >= slowProbeInterval {
+		probe.ClientErrors = s.fetchClientErrors(ctx, probe)
 	}
-	return p, ctx.Err()
+	return probe, ctx.Err()
 }
 
 // hasNewTimeout reports whether an endpoint has timed out that was responding, or not yet known, in the previous probe.
@@ -95,46 +95,46 @@ func (p *Probe) hasNewTimeout(prev *Probe) bool {
 }
 
 // probeAll concurrently calls check with a copy of the previous result of each address.
-func (k *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoint)) (*Probe, error) {
+func (s *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoint)) (*Probe, error) {
 	targets := map[string]int32{}
-	for _, address := range k.Bootstrap {
+	for _, address := range s.Bootstrap {
 		targets[address] = unknownBroker
 	}
-	for _, b := range prev.brokers(k.Meta.Newest.Load()) {
+	for _, b := range prev.brokers(s.Meta.Newest.Load()) {
 		if b.Host != "" && (b.Online || targets[b.Address()] <= 0) {
 			targets[b.Address()] = b.ID
 		}
 	}
 
 	addresses := slices.Sorted(maps.Keys(targets))
-	handles, err := k.prober.Connect(k.ClientOptions, addresses)
+	handles, err := s.prober.Connect(s.ClientOptions, addresses)
 	if err != nil {
 		return nil, err
 	}
 
-	p := &Probe{Registered: prev.Registered, lastQuorum: prev.lastQuorum, endpoints: map[string]*endpoint{}}
+	probe := &Probe{Registered: prev.Registered, lastQuorum: prev.lastQuorum, endpoints: map[string]*endpoint{}}
 	for i, address := range addresses {
 		e := &endpoint{}
 		if was := prev.endpoints[address]; was != nil {
 			*e = *was
 		}
 		e.id, e.address, e.broker = targets[address], address, handles[i]
-		p.endpoints[address] = e
+		probe.endpoints[address] = e
 	}
 
-	p.each(k, check)
-	return p, ctx.Err()
+	probe.each(s, check)
+	return probe, ctx.Err()
 }
 
 // each calls check for all endpoints concurrently, and then selects the source.
-func (p *Probe) each(k *Sampler, check func(*endpoint)) {
+func (p *Probe) each(s *Sampler, check func(*endpoint)) {
 	var probes sync.WaitGroup
 	for _, e := range p.endpoints {
 		probes.Go(func() { check(e) })
 	}
 	probes.Wait()
 
-	p.At, p.source = k.Now(), nil
+	p.At, p.source = s.Now(), nil
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && (p.source == nil || e.isBetterSource(p.source)) {
 			p.source, p.Registered = e, e.registered
@@ -168,10 +168,10 @@ func (p *Probe) brokers(m *clusterinfo.Metadata) []clusterinfo.Broker {
 
 // avoidIsolatedBrokers directs RequestAny to a broker that is in contact with the active controller
 // while some are not. A broker that is cut off keeps serving outdated metadata.
-func (k *Sampler) avoidIsolatedBrokers(p *Probe) {
+func (s *Sampler) avoidIsolatedBrokers(p *Probe) {
 	for _, e := range p.endpoints {
 		if p.source.id != unknownBroker && (e.noController || e.err != nil) {
-			k.Prefer(p.source.id)
+			s.Prefer(p.source.id)
 			return
 		}
 	}
@@ -179,26 +179,26 @@ func (k *Sampler) avoidIsolatedBrokers(p *Probe) {
 
 // quorum returns the state of the controller quorum.
 func (p *Probe) quorum() health.Sample[health.Quorum] {
-	s := health.Sample[health.Quorum]{Value: health.Quorum{Leader: -1}, MaxAge: maxProbeAge}
-	e := p.source
-	if e == nil {
-		return s
+	sample := health.Sample[health.Quorum]{Value: health.Quorum{Leader: -1}, MaxAge: maxProbeAge}
+	source := p.source
+	if source == nil {
+		return sample
 	}
 
-	s.At, s.Denied = p.At, e.describeDenied
-	s.Hidden, s.Value.LastKnown = e.quorumHidden, e.voters
-	if !s.Hidden && !e.noController && !e.describeDenied {
-		s.Value.Leader = e.controller
+	sample.At, sample.Denied = p.At, source.describeDenied
+	sample.Hidden, sample.Value.LastKnown = source.quorumHidden, source.voters
+	if !sample.Hidden && !source.noController && !source.describeDenied {
+		sample.Value.Leader = source.controller
 	}
 
-	for _, v := range e.quorum.CurrentVoters {
+	for _, v := range source.quorum.CurrentVoters {
 		voter := health.Voter{ID: v.ReplicaID}
-		if now := e.leaderClock(); now > 0 && !p.undecided(v) { // older brokers report no timestamps (KIP-836)
+		if now := source.leaderClock(); now > 0 && !p.undecided(v) { // older brokers report no timestamps (KIP-836)
 			voter = health.NewVoter(v.ReplicaID, v.LastCaughtUpTimestamp, now)
 		}
-		s.Value.Voters = append(s.Value.Voters, voter)
+		sample.Value.Voters = append(sample.Value.Voters, voter)
 	}
-	return s
+	return sample
 }
 
 // undecided reports whether a voter has not caught up with a leader that may only just have been elected.
@@ -223,18 +223,18 @@ func (p *Probe) lastFetch(id int32) time.Time {
 }
 
 // observe combines the metadata of a broker with the result of its probe.
-func (p *Probe) observe(b clusterinfo.Broker) health.Broker {
-	o := health.Broker{ID: b.ID, Fenced: !b.Online}
-	e := p.endpoints[b.Address()]
+func (p *Probe) observe(broker clusterinfo.Broker) health.Broker {
+	observed := health.Broker{ID: broker.ID, Fenced: !broker.Online}
+	e := p.endpoints[broker.Address()]
 	switch {
-	case e == nil || e.forbidden() || (!b.Online && e.id != b.ID): // the probe shows nothing about this broker
+	case e == nil || e.forbidden() || (!broker.Online && e.id != broker.ID): // the probe shows nothing about this broker
 	case e.err != nil:
-		o.Failure = classify(e.address, e.err)
-		o.SeenByController = b.Online && p.lastFetch(b.ID).Sub(e.failingSince) > fetchSlack
+		observed.Failure = classify(e.address, e.err)
+		observed.SeenByController = broker.Online && p.lastFetch(broker.ID).Sub(e.failingSince) > fetchSlack
 	default:
-		o.Responds, o.NoController = true, e.noController
+		observed.Responds, observed.NoController = true, e.noController
 	}
-	return o
+	return observed
 }
 
 // fetchSlack is how long after a broker stopped responding it must have fetched metadata to count as running.
@@ -242,10 +242,11 @@ const fetchSlack = 500 * time.Millisecond
 
 // conclusive reports whether the state of every broker has settled. Distinguishing a broker that is down from one that
 // is only unreachable from the console can take several probes.
-func (p *Probe) conclusive(m *clusterinfo.Metadata) bool {
-	for _, b := range p.brokers(m) {
-		o, fetched := p.observe(b), p.lastFetch(b.ID)
-		if o.Failure != nil && b.Online && !o.SeenByController && !fetched.IsZero() && p.source.quorumAt.Sub(fetched) < probeTimeout {
+func (p *Probe) conclusive(meta *clusterinfo.Metadata) bool {
+	for _, b := range p.brokers(meta) {
+		observed, fetched := p.observe(b), p.lastFetch(b.ID)
+		if observed.Failure != nil && b.Online && !observed.SeenByController && !fetched.IsZero() &&
+			p.source.quorumAt.Sub(fetched) < probeTimeout {
 			return false
 		}
 	}
@@ -253,7 +254,7 @@ func (p *Probe) conclusive(m *clusterinfo.Metadata) bool {
 	if slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.store != nil && e.testingStore }) {
 		return false
 	}
-	return !p.hasUnprobed(m) && (p.source == nil || !slices.ContainsFunc(p.source.quorum.CurrentVoters, p.undecided))
+	return !p.hasUnprobed(meta) && (p.source == nil || !slices.ContainsFunc(p.source.quorum.CurrentVoters, p.undecided))
 }
 
 // endpoint is the result of probing one address. It is immutable once its probe has returned.

@@ -29,10 +29,10 @@ import (
 const slowProbeInterval = 3 * time.Second
 
 // ping checks whether the broker responds. It clears the state of the quorum, which checkController sets again.
-func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
-	started := k.Now()
+func (e *endpoint) ping(ctx context.Context, s *Sampler, retry bool) {
+	started := s.Now()
 	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
-	if e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, k) }); e.err == nil {
+	if e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, s) }); e.err == nil {
 		e.failingSince = time.Time{}
 		return
 	}
@@ -51,15 +51,15 @@ func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
 }
 
 // probe updates e, which holds the previous result, by contacting the broker.
-func (e *endpoint) probe(ctx context.Context, k *Sampler) {
-	started, hadController := k.Now(), !e.noController
-	e.ping(ctx, k, e.responds()) // only an endpoint that has not failed yet gets a retry
+func (e *endpoint) probe(ctx context.Context, s *Sampler) {
+	started, hadController := s.Now(), !e.noController
+	e.ping(ctx, s, e.responds()) // only an endpoint that has not failed yet gets a retry
 	if !e.responds() {
 		return
 	}
 
 	if !e.plaintext && started.Sub(e.tlsAt) >= slowProbeInterval {
-		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, k) }) // repeated by the next probe
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readCertificate(ctx, s) }) // repeated by the next probe
 	}
 
 	if e.describeDenied {
@@ -71,9 +71,9 @@ func (e *endpoint) probe(ctx context.Context, k *Sampler) {
 			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
 				return err
 			}
-			err := k.unlessDenied(DenialKey{"DescribeLogDirs", e.address}, func() error { return e.describeLogDirs(ctx, k) })
+			err := s.unlessDenied(DenialKey{"DescribeLogDirs", e.address}, func() error { return e.describeLogDirs(ctx, s) })
 			if e.dirsHidden = failure.Hidden(err); e.dirsHidden {
-				e.dirs, e.dirsAt = nil, k.Now()
+				e.dirs, e.dirsAt = nil, s.Now()
 			}
 			return err
 		})
@@ -82,16 +82,16 @@ func (e *endpoint) probe(ctx context.Context, k *Sampler) {
 	// A broker without object storage is asked once a minute. One that is still testing its store is asked by each probe.
 	age := started.Sub(e.storeAt)
 	if e.id != unknownBroker && (age >= time.Minute || (e.store != nil && (age >= slowProbeInterval || e.testingStore))) {
-		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, k) }) // the last sample expires
+		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, s) }) // the last sample expires
 	}
 
-	e.checkController(ctx, k, hadController)
+	e.checkController(ctx, s, hadController)
 }
 
 // checkController determines whether the broker can reach an active controller.
-func (e *endpoint) checkController(ctx context.Context, k *Sampler, retry bool) {
-	err := k.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
-		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) })
+func (e *endpoint) checkController(ctx context.Context, s *Sampler, retry bool) {
+	err := s.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
+		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, s) })
 	})
 
 	e.quorumHidden = false
@@ -102,20 +102,20 @@ func (e *endpoint) checkController(ctx context.Context, k *Sampler, retry bool) 
 	case failure.Hidden(err):
 		e.quorumHidden = true
 	default:
-		e.ping(ctx, k, false) // the broker itself may have failed in the meantime
+		e.ping(ctx, s, false) // the broker itself may have failed in the meantime
 		e.noController = e.responds()
 	}
 }
 
 // describeQuorum sends a request that the broker has to forward to the active controller.
-func (e *endpoint) describeQuorum(ctx context.Context, k *Sampler) error {
-	sent := k.Now()
-	resp, q, err := describeQuorum(ctx, e.broker.Request)
+func (e *endpoint) describeQuorum(ctx context.Context, s *Sampler) error {
+	sent := s.Now()
+	resp, quorum, err := describeQuorum(ctx, e.broker.Request)
 	if err != nil {
 		return err
 	}
 
-	e.quorum, e.quorumAt, e.controller = q, sent, q.LeaderID
+	e.quorum, e.quorumAt, e.controller = quorum, sent, quorum.LeaderID
 	e.voters = nil
 	for _, n := range resp.Nodes {
 		if len(n.Listeners) > 0 {
@@ -127,10 +127,10 @@ func (e *endpoint) describeQuorum(ctx context.Context, k *Sampler) error {
 
 // describeCluster checks that the broker responds, and reads its list of brokers and the user's
 // permissions, so that the probe sends no requests that would be denied and logged.
-func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
+func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	// Without DESCRIBE, even the request for the permissions is logged as denied.
-	req.IncludeFencedBrokers, req.IncludeClusterAuthorizedOperations = true, !k.Now().Before(e.deniedUntil)
+	req.IncludeFencedBrokers, req.IncludeClusterAuthorizedOperations = true, !s.Now().Before(e.deniedUntil)
 	resp, err := req.RequestWith(ctx, e.broker)
 	if err != nil && failure.Unsupported(err) {
 		resp, err = describeClusterByMetadata(ctx, e.broker, req.IncludeClusterAuthorizedOperations)
@@ -142,7 +142,7 @@ func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return err
 	}
-	if m := k.Meta.Newest.Load(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
+	if m := s.Meta.Newest.Load(); m != nil && m.ClusterID != "" && resp.ClusterID != m.ClusterID {
 		return fmt.Errorf("it belongs to cluster %s", resp.ClusterID)
 	}
 
@@ -165,7 +165,7 @@ func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
 		reported := operations >= 0
 		e.describeDenied, e.configsDenied = reported && operations&(1<<auth.Describe) == 0, reported && operations&(1<<auth.DescribeConfigs) == 0
 		if e.describeDenied {
-			e.deniedUntil = k.Now().Add(DeniedPause)
+			e.deniedUntil = s.Now().Add(DeniedPause)
 		}
 	}
 	return nil
@@ -191,7 +191,7 @@ func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bo
 }
 
 // describeLogDirs reads the state of the log directories without the sizes of their logs.
-func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
+func (e *endpoint) describeLogDirs(ctx context.Context, s *Sampler) error {
 	if e.reserve == nil && !e.configsDenied {
 		if err := e.readReserve(ctx); err != nil {
 			return err
@@ -203,8 +203,8 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
 	if err == nil && resp.ErrorCode == 0 && len(resp.Dirs) == 0 {
 		// The broker either hides its directories, or lists only those of the requested partitions.
-		awaitCondition(ctx, probeTimeout/2, func() bool { return k.Meta.Newest.Load() != nil })
-		if m := k.Meta.Newest.Load(); m != nil && m.Partitions > 0 {
+		awaitCondition(ctx, probeTimeout/2, func() bool { return s.Meta.Newest.Load() != nil })
+		if m := s.Meta.Newest.Load(); m != nil && m.Partitions > 0 {
 			resp, err = kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, connpool.Optional(e.broker.Request))
 		}
 	}
@@ -215,7 +215,7 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 		return err
 	}
 
-	e.dirs, e.dirsAt = nil, k.Now()
+	e.dirs, e.dirsAt = nil, s.Now()
 	for _, d := range resp.Dirs {
 		dir := health.LogDir{Broker: e.id, Path: wording.Clip(d.Dir, 500), Offline: d.ErrorCode != 0, Total: d.TotalBytes, Usable: d.UsableBytes}
 		dir.Reserve = diskspace.DefaultReserve(d.TotalBytes)
@@ -228,10 +228,10 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 }
 
 // readStorageStatus reads the state of tiered storage, backups and restores, which Apache Kafka does not report.
-func (e *endpoint) readStorageStatus(ctx context.Context, k *Sampler) error {
+func (e *endpoint) readStorageStatus(ctx context.Context, s *Sampler) error {
 	status, err := adminapi.Call[adminapi.StorageStatus](ctx, e.broker, adminapi.StorageStatusOperation, nil)
 	if adminapi.IsUnsupported(err) {
-		e.store, e.storeAt = nil, k.Now()
+		e.store, e.storeAt = nil, s.Now()
 		return nil
 	} else if err != nil {
 		return err
@@ -246,12 +246,12 @@ func (e *endpoint) readStorageStatus(ctx context.Context, k *Sampler) error {
 		return err
 	}
 
-	e.store, e.storeAt = nil, k.Now()
+	e.store, e.storeAt = nil, s.Now()
 	e.testingStore = status.Testing
-	o := status.Observe(e.id, e.storeAt)
-	o.Backups, o.Restore = backups.Observe(restore, e.storeAt), restore.Observe()
-	if status.InUse() || o.Backups != nil || o.Restore != (health.Restore{}) {
-		e.store = &o
+	store := status.Observe(e.id, e.storeAt)
+	store.Backups, store.Restore = backups.Observe(restore, e.storeAt), restore.Observe()
+	if status.InUse() || store.Backups != nil || store.Restore != (health.Restore{}) {
+		e.store = &store
 	}
 	return nil
 }
@@ -295,8 +295,8 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 
 // readCertificate opens a new connection, because established ones outlive both the expiry and the
 // replacement of a certificate.
-func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
-	dial, ok := k.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
+func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
+	dial, ok := s.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
 	if !ok {
 		panic("BUG: the Kafka client has no dialer")
 	}
@@ -304,7 +304,7 @@ func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
 	conn, err := dial(ctx, "tcp", e.address)
 	if err != nil {
 		if at := expiredAt(err); !at.IsZero() {
-			e.notAfter, e.tlsAt = at, k.Now()
+			e.notAfter, e.tlsAt = at, s.Now()
 		}
 		return err
 	}
@@ -316,7 +316,7 @@ func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
 	}
 
 	// The chain expires with the first of its certificates.
-	e.notAfter, e.tlsAt = time.Time{}, k.Now()
+	e.notAfter, e.tlsAt = time.Time{}, s.Now()
 	for _, c := range secure.ConnectionState().PeerCertificates {
 		if e.notAfter.IsZero() || c.NotAfter.Before(e.notAfter) {
 			e.notAfter = c.NotAfter
@@ -337,23 +337,23 @@ func expiredAt(err error) time.Time {
 
 // classify converts the error of a probe.
 func classify(address string, err error) *health.Failure {
-	f := &health.Failure{Address: wording.Clip(address, 300)}
+	classified := &health.Failure{Address: wording.Clip(address, 300)}
 	var lookup *net.DNSError
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		f.Kind = health.FailedRefused
+		classified.Kind = health.FailedRefused
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		f.Kind = health.FailedReset
+		classified.Kind = health.FailedReset
 	case errors.As(err, &lookup):
-		f.Kind = health.FailedLookup
+		classified.Kind = health.FailedLookup
 	case !expiredAt(err).IsZero():
-		f.Kind = health.FailedCertificate
+		classified.Kind = health.FailedCertificate
 	case isTimeout(err):
-		f.Kind = health.FailedTimeout
+		classified.Kind = health.FailedTimeout
 	default:
-		f.Detail = wording.Clip(err.Error(), 200)
+		classified.Detail = wording.Clip(err.Error(), 200)
 	}
-	return f
+	return classified
 }
 
 // ClientErrors summarizes the clients that have failed repeatedly within the last minute.
@@ -366,24 +366,24 @@ type ClientErrors struct {
 }
 
 // ClientErrors returns the latest summary, or the zero value if that is older than maxAge.
-func (k *Sampler) ClientErrors(maxAge time.Duration) ClientErrors {
-	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.ClientErrors.At) <= maxAge {
+func (s *Sampler) ClientErrors(maxAge time.Duration) ClientErrors {
+	if p := s.Probes.Newest.Load(); p != nil && s.Now().Sub(p.ClientErrors.At) <= maxAge {
 		return p.ClientErrors
 	}
 	return ClientErrors{}
 }
 
 // fetchClientErrors collects the recent client errors of the responding nodes. It returns the zero value if that fails.
-func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors {
+func (s *Sampler) fetchClientErrors(ctx context.Context, probe *Probe) ClientErrors {
 	brokers := map[int32]kmsg.Requestor{}
-	for _, b := range p.brokers(k.Meta.Newest.Load()) {
+	for _, b := range probe.brokers(s.Meta.Newest.Load()) {
 		brokers[b.ID] = nil
-		if e := p.endpoints[b.Address()]; e != nil && e.responds() && !e.describeDenied {
+		if e := probe.endpoints[b.Address()]; e != nil && e.responds() && !e.describeDenied {
 			brokers[b.ID] = e.broker
 		}
 	}
 
-	controller := p.quorum().Value.Leader
+	controller := probe.quorum().Value.Leader
 	query := adminapi.ClientErrorsQuery{AllErrors: true, OnlyRecent: true, Controller: controller >= 0 && brokers[controller] == nil}
 	collector := adminapi.ClientErrorCollector{Query: query, Timeout: probeTimeout}
 	all, err := collector.Collect(ctx, brokers)
@@ -391,14 +391,14 @@ func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors 
 		return ClientErrors{}
 	}
 
-	summary, clients := ClientErrors{At: p.At}, map[[3]string]bool{}
-	for _, d := range all {
-		if !d.Failing() {
+	summary, clients := ClientErrors{At: probe.At}, map[[3]string]bool{}
+	for _, entry := range all {
+		if !entry.Failing() {
 			continue
 		}
-		clients[[3]string{d.Principal, d.Host, d.ClientID}] = true
-		if d.Request == "Produce" && d.ResourceType == int8(auth.Topic) {
-			r := health.Rejection{Topic: d.ResourceName, ClientID: d.ClientID, Host: d.Host, Error: d.Error, Advice: d.Advice}
+		clients[[3]string{entry.Principal, entry.Host, entry.ClientID}] = true
+		if entry.Request == "Produce" && entry.ResourceType == int8(auth.Topic) {
+			r := health.Rejection{Topic: entry.ResourceName, ClientID: entry.ClientID, Host: entry.Host, Error: entry.Error, Advice: entry.Advice}
 			summary.rejections = append(summary.rejections, r)
 		}
 	}

@@ -27,9 +27,9 @@ func TestVoterIsNotReportedByTheFirstProbeOfAnEpoch(t *testing.T) {
 
 // The first probe can finish between reading its result and reading its time.
 func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
-	k := &Sampler{Now: time.Now}
-	k.Probes = &Poller[Probe]{at: time.Now()}
-	if k.hasRecentSamples() {
+	s := &Sampler{Now: time.Now}
+	s.Probes = &Poller[Probe]{at: time.Now()}
+	if s.hasRecentSamples() {
 		t.Error("a missing probe counts as a recent sample")
 	}
 }

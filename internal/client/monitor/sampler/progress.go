@@ -60,8 +60,8 @@ type backlog struct {
 
 // Wait returns how long the oldest uncommitted record of a topic, or of all topics if topic is empty, had waited at the latest sample.
 // It is 0 if no record has waited for more than a few seconds, or if the backlog may be only transaction markers.
-func (s *Group) Wait(topic string) time.Duration {
-	for _, w := range s.Progress.Report.Waits {
+func (g *Group) Wait(topic string) time.Duration {
+	for _, w := range g.Progress.Report.Waits {
 		if !w.Unconfirmed && (topic == "" || w.Topic == topic) {
 			return w.Duration
 		}
@@ -70,11 +70,11 @@ func (s *Group) Wait(topic string) time.Duration {
 }
 
 // Trend returns the direction of the group's total lag over the last half of its limit. It is steady if no record of the topic waits.
-func (s *Group) Trend(topic string) Trend {
-	switch growth := s.Progress.Report.Growth; {
-	case len(s.Commits) == 0:
+func (g *Group) Trend(topic string) Trend {
+	switch growth := g.Progress.Report.Growth; {
+	case len(g.Commits) == 0:
 		return TrendUnknown
-	case s.Wait(topic) == 0 || growth == 0:
+	case g.Wait(topic) == 0 || growth == 0:
 		return TrendSteady
 	case growth > 0:
 		return TrendGrowing
@@ -90,32 +90,32 @@ func (p *GroupProgress) window() time.Duration {
 	return p.limit / 2
 }
 
-// trackProgress updates the progress of the groups that a poll has described. e must have been sampled before their offsets.
-func (k *Sampler) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
+// trackProgress updates the progress of the groups that a poll has described. ends must have been sampled before their offsets.
+func (s *Sampler) trackProgress(ctx context.Context, groups, prev *Groups, ends *Ends) {
 	var sampled []*Group
-	for name, s := range g.Groups {
+	for name, group := range groups.Groups {
 		was := cmp.Or(prev.Get(name), &Group{})
-		if !s.At.After(was.At) {
+		if !group.At.After(was.At) {
 			continue // listGroups has carried the progress over
 		}
 		if was.Progress.firstSeen.IsZero() {
-			s.Progress = GroupProgress{firstSeen: s.At, limit: cmp.Or(k.LagWarning, DefaultLagWarning)}
+			group.Progress = GroupProgress{firstSeen: group.At, limit: cmp.Or(s.LagWarning, DefaultLagWarning)}
 		}
-		s.measure(was, e)
-		sampled = append(sampled, s)
+		group.measure(was, ends)
+		sampled = append(sampled, group)
 	}
 
-	if k.Collector != nil { // which has been watching for longer than this user has been logged in
-		for _, s := range sampled {
-			s.Progress.Report = s.confirm(cmp.Or(k.Collector.Groups.Newest.Load().Get(s.Name), &Group{}).Progress.Report)
+	if s.Collector != nil { // which has been watching for longer than this user has been logged in
+		for _, group := range sampled {
+			group.Progress.Report = group.confirm(cmp.Or(s.Collector.Groups.Newest.Load().Get(group.Name), &Group{}).Progress.Report)
 		}
 		return
 	}
 
-	k.addLimits(ctx, slices.DeleteFunc(slices.Clone(sampled), func(s *Group) bool { return len(s.Progress.backlogs) == 0 }))
+	s.addLimits(ctx, slices.DeleteFunc(slices.Clone(sampled), func(group *Group) bool { return len(group.Progress.backlogs) == 0 }))
 
 	blocked := map[[2]string]bool{} // by group and partition
-	for _, b := range cmp.Or(k.Blocked.Newest.Load(), &BlockedGroups{}).Groups {
+	for _, b := range cmp.Or(s.Blocked.Newest.Load(), &BlockedGroups{}).Groups {
 		for _, p := range b.Partitions {
 			blocked[[2]string{b.Group, p}] = true
 		}
@@ -123,22 +123,22 @@ func (k *Sampler) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // later polls read the rest
 	defer cancel()
-	for _, s := range sampled {
-		s.report(func(p clusterinfo.TopicPartition, from, to int64) (int64, bool, error) {
-			if blocked[[2]string{s.Name, fmt.Sprintf("%s-%d", p.Topic, p.Partition)}] {
+	for _, group := range sampled {
+		group.report(func(p clusterinfo.TopicPartition, from, to int64) (int64, bool, error) {
+			if blocked[[2]string{group.Name, fmt.Sprintf("%s-%d", p.Topic, p.Partition)}] {
 				return from, false, nil // known without the permission to read
 			}
-			return k.firstRecord(ctx, p, from, to)
+			return s.firstRecord(ctx, p, from, to)
 		})
 	}
 }
 
 // confirm returns those of another observer's waits which this one may see, and which its own offsets do not refute.
 // The members are its own, which are more recent.
-func (s *Group) confirm(found health.Group) health.Group {
-	found.Members, found.Clients = s.MemberCount(), s.clients()
+func (g *Group) confirm(found health.Group) health.Group {
+	found.Members, found.Clients = g.MemberCount(), g.clients()
 	found.Waits = slices.DeleteFunc(slices.Clone(found.Waits), func(w health.Wait) bool {
-		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
+		c, visible := g.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
 		return !visible || c.Offset >= w.End || (w.Stopped > 0 && c.Offset > w.Committed)
 	})
 	return found
@@ -146,13 +146,13 @@ func (s *Group) confirm(found health.Group) health.Group {
 
 // subscription returns the topics that the members subscribe to. It is empty if there are no members, or during a rebalance, when
 // they may not be known.
-func (s *Group) subscription() map[string]bool {
+func (g *Group) subscription() map[string]bool {
 	topics := map[string]bool{}
-	if s.State != "Stable" {
+	if g.State != "Stable" {
 		return topics
 	}
 
-	for _, m := range s.Members {
+	for _, m := range g.Members {
 		for _, topic := range m.Subscribed {
 			topics[topic] = true
 		}
@@ -163,67 +163,68 @@ func (s *Group) subscription() map[string]bool {
 	return topics
 }
 
-// measure advances s.Progress, which must be that of was, to the current sample.
-func (s *Group) measure(was *Group, e *Ends) {
-	now, subscribed, growth := &s.Progress, s.subscription(), int64(0)
-	now.backlogs = map[clusterinfo.TopicPartition]backlog{}
-	for p, c := range s.Commits {
-		b, tracked := was.Progress.backlogs[p]
+// measure advances g.Progress, which must be that of was, to the current sample.
+func (g *Group) measure(was *Group, allEnds *Ends) {
+	progress, subscribed, growth := &g.Progress, g.subscription(), int64(0)
+	progress.backlogs = map[clusterinfo.TopicPartition]backlog{}
+	for p, commit := range g.Commits {
+		pending, tracked := was.Progress.backlogs[p]
 		before, known := was.Commits[p]
-		ends := e.Get(p.Topic, p.Partition)
+		ends := allEnds.Get(p.Topic, p.Partition)
 		// Offsets in a topic that the members no longer subscribe to are not a backlog.
 		if ends.End < 0 || (len(subscribed) > 0 && !subscribed[p.Topic]) {
 			continue
 		}
 
-		if !was.At.IsZero() && (!known || c.Offset != before.Offset) {
-			now.committed, now.active = s.At, s.At
+		if !was.At.IsZero() && (!known || commit.Offset != before.Offset) {
+			progress.committed, progress.active = g.At, g.At
 		}
 
-		if c.Queue == nil && (before.paced() || b.paced) {
-			now.backlogs[p] = backlog{paced: true} // without the leader's counts, delayed records would seem to be waiting
+		if commit.Queue == nil && (before.paced() || pending.paced) {
+			progress.backlogs[p] = backlog{paced: true} // without the leader's counts, delayed records would seem to be waiting
 			continue
 		}
 
-		done, end := c.progress(ends.End)
-		id := e.meta.Topics[p.Topic].ID
-		continues := known && (!tracked || (b.topicID == id && c.Offset >= before.Offset && end >= b.end && b.paced == c.paced()))
+		done, end := commit.progress(ends.End)
+		id := allEnds.meta.Topics[p.Topic].ID
+		continues := known &&
+			(!tracked || (pending.topicID == id && commit.Offset >= before.Offset && end >= pending.end && pending.paced == commit.paced()))
 		if continues {
-			growth += max(0, end-done) - (b.end - b.done)
+			growth += max(0, end-done) - (pending.end - pending.done)
 		}
 
 		if !continues || !tracked { // which includes a reset of the offset, a truncation and a recreated topic
-			b = backlog{topicID: id, paced: c.paced(), moved: s.At, done: done, next: done}
+			pending = backlog{topicID: id, paced: commit.paced(), moved: g.At, done: done, next: done}
 		}
-		if done > b.done && len(b.ends) > 0 && s.At.Sub(b.ends[0].at) >= now.window() {
-			now.workedOff = s.At
+		if done > pending.done && len(pending.ends) > 0 && g.At.Sub(pending.ends[0].at) >= progress.window() {
+			progress.workedOff = g.At
 		}
 		if end > done {
-			now.backlogs[p] = b.advance(s.At, ends.Start, done, end)
+			progress.backlogs[p] = pending.advance(g.At, ends.Start, done, end)
 		}
 	}
 
-	if len(now.backlogs) == 0 {
-		now.growth, now.rebalances = nil, nil
+	if len(progress.backlogs) == 0 {
+		progress.growth, progress.rebalances = nil, nil
 	} else {
-		now.growth = now.growth.add(s.At, now.growth.last()+growth)
+		progress.growth = progress.growth.add(g.At, progress.growth.last()+growth)
 	}
 
-	if s.MemberCount() != 0 {
-		now.active = s.At
-		if s.hasNewMember(was) {
-			now.rebalances = now.rebalances.add(s.At, 0)
+	if g.MemberCount() != 0 {
+		progress.active = g.At
+		if g.hasNewMember(was) {
+			progress.rebalances = progress.rebalances.add(g.At, 0)
 		}
 	}
 }
 
 // hasNewMember reports whether the group has a member that its previous state lacks.
-func (s *Group) hasNewMember(was *Group) bool {
+func (g *Group) hasNewMember(was *Group) bool {
 	ids := map[string]bool{}
 	for _, m := range was.Members {
 		ids[cmp.Or(m.Instance, m.ID)] = true // a static member restarts without a rebalance
 	}
-	return slices.ContainsFunc(s.Members, func(m Member) bool { return !ids[cmp.Or(m.Instance, m.ID)] })
+	return slices.ContainsFunc(g.Members, func(m Member) bool { return !ids[cmp.Or(m.Instance, m.ID)] })
 }
 
 // advance returns the backlog after another sample. start is the log start offset.
@@ -245,85 +246,85 @@ func (b backlog) advance(at time.Time, start, done, end int64) backlog {
 // recordFinder is Sampler.firstRecord.
 type recordFinder func(p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, err error)
 
-// report sets s.Progress.Report from the measurements.
-func (s *Group) report(firstRecord recordFinder) {
-	now := &s.Progress
-	recent := func(t time.Time) bool { return s.At.Sub(t) < now.window() }
-	now.growth = now.growth.since(s.At.Add(-now.window()))
+// report sets g.Progress.Report from the measurements.
+func (g *Group) report(firstRecord recordFinder) {
+	progress := &g.Progress
+	recent := func(t time.Time) bool { return g.At.Sub(t) < progress.window() }
+	progress.growth = progress.growth.since(g.At.Add(-progress.window()))
 
-	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: s.MemberCount(), Committing: recent(now.committed),
-		Abandoned: s.At.Sub(cmp.Or(now.active, now.firstSeen)) >= abandonedAfter}
-	if s.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
-		r.Limit = -1
+	report := health.Group{Name: g.Name, Type: g.Kind, Limit: progress.limit, Members: g.MemberCount(), Committing: recent(progress.committed),
+		Abandoned: g.At.Sub(cmp.Or(progress.active, progress.firstSeen)) >= abandonedAfter}
+	if g.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
+		report.Limit = -1
 	}
 
-	for p := range now.backlogs {
-		if w, ok := s.waitIn(p, firstRecord); ok {
-			r.Waits = append(r.Waits, w)
+	for p := range progress.backlogs {
+		if w, ok := g.waitIn(p, firstRecord); ok {
+			report.Waits = append(report.Waits, w)
 		}
 	}
-	slices.SortFunc(r.Waits, func(a, b health.Wait) int {
+	slices.SortFunc(report.Waits, func(a, b health.Wait) int {
 		return cmp.Or(cmp.Compare(b.Duration, a.Duration), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 
-	if len(r.Waits) > 0 {
-		r.Growth = now.growth.last() - now.growth[0].value
+	if len(report.Waits) > 0 {
+		report.Growth = progress.growth.last() - progress.growth[0].value
 		// The lag of the healthy partitions rises and falls, which must not pass for progress while the old records stay where they are.
-		r.CatchingUp = r.Growth < 0 && recent(now.workedOff)
-		for _, rebalance := range now.rebalances {
-			if rebalance.at.After(r.Waits[0].Since) {
-				r.Rebalances++
-				r.Restarting = r.Rebalances > 1 && s.At.Sub(rebalance.at) < maxRestartDelay
+		report.CatchingUp = report.Growth < 0 && recent(progress.workedOff)
+		for _, rebalance := range progress.rebalances {
+			if rebalance.at.After(report.Waits[0].Since) {
+				report.Rebalances++
+				report.Restarting = report.Rebalances > 1 && g.At.Sub(rebalance.at) < maxRestartDelay
 			}
 		}
-		r.Clients = s.clients()
+		report.Clients = g.clients()
 	}
 
-	now.Report = r
+	progress.Report = report
 }
 
 // clients returns the client IDs and hosts of the first few members.
-func (s *Group) clients() (all []string) {
+func (g *Group) clients() (all []string) {
 	const maxClients = 3
-	for _, m := range s.Members[:min(len(s.Members), maxClients)] {
+	for _, m := range g.Members[:min(len(g.Members), maxClients)] {
 		all = append(all, wording.Clip(m.ClientID, 100)+" at "+strings.TrimPrefix(m.Host, "/"))
 	}
 	return all
 }
 
 // waitIn returns the wait in a partition, or false if it is too short to report. It first skips the offsets that hold no record.
-func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (health.Wait, bool) {
-	b, window := s.Progress.backlogs[p], s.Progress.window()
-	old := func(t time.Time) bool { return s.At.Sub(t) >= min(minWait, window) }
+func (g *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (health.Wait, bool) {
+	pending, window := g.Progress.backlogs[p], g.Progress.window()
+	old := func(t time.Time) bool { return g.At.Sub(t) >= min(minWait, window) }
 
-	if !b.confirmed && len(b.ends) > 0 && old(b.ends[0].at) {
+	if !pending.confirmed && len(pending.ends) > 0 && old(pending.ends[0].at) {
 		var err error
-		b.next, b.confirmed, err = firstRecord(p, b.next, b.end)
-		b.ends = b.ends.above(b.next)
-		if err == nil && !b.confirmed {
-			b.ends = nil // any records behind an open transaction start to wait when it ends
+		pending.next, pending.confirmed, err = firstRecord(p, pending.next, pending.end)
+		pending.ends = pending.ends.above(pending.next)
+		if err == nil && !pending.confirmed {
+			pending.ends = nil // any records behind an open transaction start to wait when it ends
 		}
-		s.Progress.backlogs[p] = b
+		g.Progress.backlogs[p] = pending
 	}
 
-	ends := b.ends
-	if !b.confirmed && len(ends) > 1 {
+	ends := pending.ends
+	if !pending.confirmed && len(ends) > 1 {
 		ends = ends[1:] // what came first may be only markers
 	}
 	if len(ends) == 0 || !old(ends[0].at) {
 		return health.Wait{}, false
 	}
 
-	w := health.Wait{Topic: p.Topic, Partition: p.Partition, Offset: b.next, Committed: s.Commits[p].Offset, End: b.end,
-		Since: ends[0].at, Duration: s.At.Sub(ends[0].at), Unconfirmed: !b.confirmed && len(b.ends) == 1}
-	if b.paced {
-		w.Offset = w.Committed
+	wait := health.Wait{Topic: p.Topic, Partition: p.Partition, Offset: pending.next, Committed: g.Commits[p].Offset, End: pending.end,
+		Since: ends[0].at, Duration: g.At.Sub(ends[0].at), Unconfirmed: !pending.confirmed && len(pending.ends) == 1}
+	if pending.paced {
+		wait.Offset = wait.Committed
 	}
-	if s.Kind != KindShare { // which advances automatically to the log start offset
-		w.Deleted = max(0, b.start-w.Committed)
+	if g.Kind != KindShare { // which advances automatically to the log start offset
+		wait.Deleted = max(0, pending.start-wait.Committed)
 	}
-	if still := s.At.Sub(b.moved); still >= min(window, w.Duration/2) && s.Name != adminapi.TableGroup {
-		w.Stopped = still
+	if still := g.At.Sub(pending.moved); still >= min(window, wait.Duration/2) && g.Name != adminapi.TableGroup {
+		wait.Stopped = still
 	}
-	return w, true
+	return wait, true
 }

@@ -388,15 +388,15 @@ func TestGroupThatKeepsUpCostsNoFetch(t *testing.T) {
 // With Apache Kafka, the limit is the observer's own.
 func TestDefaultLimitIsAnOption(t *testing.T) {
 	for option, want := range map[time.Duration]time.Duration{0: DefaultLagWarning, time.Minute: time.Minute, -1: -1} {
-		k, err := Open(t.Context(), "", Options{Bootstrap: []string{"localhost:1"}, LagWarning: option}, slog.New(slog.DiscardHandler), time.Now)
+		s, err := Open(t.Context(), "", Options{Bootstrap: []string{"localhost:1"}, LagWarning: option}, slog.New(slog.DiscardHandler), time.Now)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &Group{At: time.Unix(1, 0)}
-		k.trackProgress(t.Context(), &Groups{Groups: map[string]*Group{"g": s}}, nil, nil)
-		k.Close()
-		if s.Progress.Report.Limit != want {
-			t.Errorf("option %v: got %v", option, s.Progress.Report.Limit)
+		group := &Group{At: time.Unix(1, 0)}
+		s.trackProgress(t.Context(), &Groups{Groups: map[string]*Group{"g": group}}, nil, nil)
+		s.Close()
+		if group.Progress.Report.Limit != want {
+			t.Errorf("option %v: got %v", option, group.Progress.Report.Limit)
 		}
 	}
 }

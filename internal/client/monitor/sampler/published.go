@@ -17,29 +17,29 @@ type Published map[int32]string
 // IsUnqualified reports whether host is a name without a domain, such as that of a container.
 func IsUnqualified(host string) bool { return host != "localhost" && !strings.ContainsAny(host, ".:") }
 
-func (k *Sampler) fetchPublished(ctx context.Context, _ *Published) (*Published, error) {
-	m, err := k.Metadata(ctx)
+func (s *Sampler) fetchPublished(ctx context.Context, _ *Published) (*Published, error) {
+	meta, err := s.Metadata(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	all := Published{}
-	for _, b := range m.Brokers {
-		if !b.Online || !IsUnqualified(b.Host) {
+	for _, broker := range meta.Brokers {
+		if !broker.Online || !IsUnqualified(broker.Host) {
 			continue
 		}
 
-		id, values := strconv.Itoa(int(b.ID)), map[string]string{}
+		id, values := strconv.Itoa(int(broker.ID)), map[string]string{}
 		names := []string{"advertised.listeners", "listener.security.protocol.map"}
-		configs, _ := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, names) // the user may lack the permission
+		configs, _ := s.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, names) // the user may lack the permission
 		for _, entry := range configs[id] {
 			if entry.Value != nil {
 				values[entry.Name] = *entry.Value
 			}
 		}
 
-		if address := publishedAddress(b.Address(), values[names[0]], values[names[1]]); address != "" {
-			all[b.ID] = address
+		if address := publishedAddress(broker.Address(), values[names[0]], values[names[1]]); address != "" {
+			all[broker.ID] = address
 		}
 	}
 	return &all, nil

@@ -14,8 +14,8 @@ import (
 const metadataTopic = "__cluster_metadata"
 
 // DescribeQuorum requests the state of the metadata quorum.
-func (k *Sampler) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
-	return describeQuorum(ctx, k.RequestAny)
+func (s *Sampler) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
+	return describeQuorum(ctx, s.RequestAny)
 }
 
 // describeQuorum sends DescribeQuorum for the metadata log, and returns the response and its only partition.
@@ -43,26 +43,26 @@ func describeQuorum(
 
 // activeController returns the leader of the quorum, or -1 if there is none or it is unknown. The
 // controller in the metadata is only correct with ZooKeeper; otherwise it is a random broker (KIP-590).
-func (k *Sampler) activeController(ctx context.Context, m *kmsg.MetadataResponse) int32 {
-	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
+func (s *Sampler) activeController(ctx context.Context, meta *kmsg.MetadataResponse) int32 {
+	if p := s.Probes.Newest.Load(); p != nil && s.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}
 
 	key := DenialKey{Request: "DescribeQuorum"}
-	if k.Denials.Recent(key, k.Now()) != nil {
+	if s.Denials.Recent(key, s.Now()) != nil {
 		return -1
 	}
 
 	const timeout = 2 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, p, err := k.DescribeQuorum(requestCtx)
+	_, p, err := s.DescribeQuorum(requestCtx)
 	switch {
 	case err == nil:
 		return p.LeaderID
 	case failure.Unsupported(err):
-		return m.ControllerID
+		return meta.ControllerID
 	}
-	k.Denials.Record(key, k.Now(), err)
+	s.Denials.Record(key, s.Now(), err)
 	return -1
 }

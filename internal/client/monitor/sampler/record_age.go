@@ -25,28 +25,28 @@ const maxAges = 5000
 
 // RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
 // within a second.
-func (k *Sampler) RecordAges(
+func (s *Sampler) RecordAges(
 	ctx context.Context, want map[clusterinfo.TopicPartition]int64,
 ) map[clusterinfo.TopicPartition]jsontype.Millis {
 	found := map[clusterinfo.TopicPartition]jsontype.Millis{}
-	now := k.Now().UnixMilli()
+	now := s.Now().UnixMilli()
 	byTopic := map[string][]rangeread.Position{}
 
-	k.timestampCache.mu.Lock()
-	if len(k.timestampCache.known) > maxAges {
-		k.timestampCache.known = nil
+	s.timestampCache.mu.Lock()
+	if len(s.timestampCache.known) > maxAges {
+		s.timestampCache.known = nil
 	}
 	for p, offset := range want {
-		if at, ok := k.timestampCache.known[recordPosition{p, offset}]; ok {
+		if at, ok := s.timestampCache.known[recordPosition{p, offset}]; ok {
 			found[p] = jsontype.Millis(max(0, now-at))
 			continue
 		}
 		byTopic[p.Topic] = append(byTopic[p.Topic], rangeread.Position{Partition: p.Partition, Offset: offset})
 	}
-	k.timestampCache.mu.Unlock()
+	s.timestampCache.mu.Unlock()
 
-	m := k.Meta.Newest.Load()
-	if m == nil || len(byTopic) == 0 {
+	meta := s.Meta.Newest.Load()
+	if meta == nil || len(byTopic) == 0 {
 		return found
 	}
 
@@ -54,31 +54,31 @@ func (k *Sampler) RecordAges(
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for topic, positions := range byTopic {
-		t := m.Topics[topic]
+		t := meta.Topics[topic]
 		if t == nil {
 			continue
 		}
 
-		f := k.Reader(t, 1)
-		f.Control = true // the record at a committed offset may be a transaction marker
-		for number, got := range f.Poll(requestCtx, positions) {
-			if got.Err != nil || len(got.Records) == 0 {
+		reader := s.Reader(t, 1)
+		reader.Control = true // the record at a committed offset may be a transaction marker
+		for number, fetched := range reader.Poll(requestCtx, positions) {
+			if fetched.Err != nil || len(fetched.Records) == 0 {
 				continue
 			}
-			at := got.Records[0].Timestamp.UnixMilli()
+			at := fetched.Records[0].Timestamp.UnixMilli()
 			p := clusterinfo.TopicPartition{Topic: topic, Partition: number}
 			found[p] = jsontype.Millis(max(0, now-at))
-			k.timestampCache.put(recordPosition{p, want[p]}, at)
+			s.timestampCache.put(recordPosition{p, want[p]}, at)
 		}
 	}
 	return found
 }
 
-func (a *timestampCache) put(p recordPosition, at int64) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.known == nil {
-		a.known = map[recordPosition]int64{}
+func (c *timestampCache) put(p recordPosition, at int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.known == nil {
+		c.known = map[recordPosition]int64{}
 	}
-	a.known[p] = at
+	c.known[p] = at
 }

@@ -66,64 +66,64 @@ type Sampler struct {
 const watchTime = 15 * time.Second
 
 // Open creates a sampler and its clients. It sends no requests before Start.
-func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Sampler, error) {
-	if o.Reads == nil {
-		o.Reads = budget.NewReads(budget.DefaultReadMemory)
+func Open(ctx context.Context, id string, opts Options, log *slog.Logger, now func() time.Time) (*Sampler, error) {
+	if opts.Reads == nil {
+		opts.Reads = budget.NewReads(budget.DefaultReadMemory)
 	}
-	pool, err := connpool.Open(o.Connection(), now)
+	pool, err := connpool.Open(opts.Connection(), now)
 	if err != nil {
 		return nil, err
 	}
 
-	k := &Sampler{Options: o, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
+	s := &Sampler{Options: opts, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(opts.Name, 100)), Now: now,
 		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
-	k.Store = k.Collecting().Store // the new store, unless there is a Collector
+	s.Store = s.Collecting().Store // the new store, unless there is a Collector
 
-	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
-	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
-	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
-	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
-	k.metrics = newMetricsSource(pool.DialTLS)
-	k.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, k.fetchBrokerMetrics)
-	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
-	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
-	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)
-	k.Published = newPoller(10*time.Second, unwatchedInterval, k.fetchPublished)
-	k.grants = newPoller(time.Second, 0, k.fetchGrants)
+	s.Meta = newPoller(time.Second, unwatchedInterval, s.FetchMetadata)
+	s.Ends = newPoller(time.Second, unwatchedInterval, s.fetchEnds)
+	s.Groups = newPoller(time.Second, unwatchedInterval, s.fetchGroups)
+	s.LogDirs = newPoller(5*time.Second, time.Minute, s.fetchLogDirs)
+	s.metrics = newMetricsSource(pool.DialTLS)
+	s.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, s.fetchBrokerMetrics)
+	s.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { s.Changes.Add(1) }
+	s.Transactions = newPoller(time.Second, 0, s.fetchTransactions)
+	s.TransactionalIDs = newPoller(2*time.Second, 0, s.fetchTransactionalIDs)
+	s.Published = newPoller(10*time.Second, unwatchedInterval, s.fetchPublished)
+	s.grants = newPoller(time.Second, 0, s.fetchGrants)
 
-	if o.Collector == nil {
-		k.Meta.slow = idleMetadataInterval
+	if opts.Collector == nil {
+		s.Meta.slow = idleMetadataInterval
 	}
-	k.Meta.minInterval = k.scaledInterval(800*time.Microsecond, 8*time.Second)
-	k.Ends.minInterval = k.scaledInterval(time.Millisecond, 10*time.Second)
-	k.LogDirs.minInterval = k.scaledInterval(5*time.Millisecond, time.Minute)
+	s.Meta.minInterval = s.scaledInterval(800*time.Microsecond, 8*time.Second)
+	s.Ends.minInterval = s.scaledInterval(time.Millisecond, 10*time.Second)
+	s.LogDirs.minInterval = s.scaledInterval(5*time.Millisecond, time.Minute)
 
-	k.MaxTransactionMs.Store(defaultMaxTxnMs)
+	s.MaxTransactionMs.Store(defaultMaxTxnMs)
 
-	k.Meta.onUpdate = k.onMetadata
-	k.Ends.onUpdate = func(_, _ *Ends) { k.Changes.Add(1) }
-	k.Groups.onUpdate = k.onGroups
-	k.LogDirs.onUpdate = func(_, _ *LogDirs) { k.Changes.Add(1) }
-	k.Transactions.onUpdate = func(_, _ *Transactions) { k.Changes.Add(1) }
-	k.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { k.Changes.Add(1) }
+	s.Meta.onUpdate = s.onMetadata
+	s.Ends.onUpdate = func(_, _ *Ends) { s.Changes.Add(1) }
+	s.Groups.onUpdate = s.onGroups
+	s.LogDirs.onUpdate = func(_, _ *LogDirs) { s.Changes.Add(1) }
+	s.Transactions.onUpdate = func(_, _ *Transactions) { s.Changes.Add(1) }
+	s.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { s.Changes.Add(1) }
 
-	k.openHealth()
-	k.ctx, k.stop = context.WithCancel(ctx)
-	return k, nil
+	s.openHealth()
+	s.ctx, s.stop = context.WithCancel(ctx)
+	return s, nil
 }
 
 // scaledInterval returns a function that computes a polling interval proportional to the number of partitions, up to
 // limit.
-func (k *Sampler) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
-	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
+func (s *Sampler) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
+	return func() time.Duration { return min(time.Duration(s.partitionCount())*perPartition, limit) }
 }
 
 // MinInterval returns the shortest interval at which work for all partitions should be repeated. It is negligible for
 // small clusters.
-func (k *Sampler) MinInterval() time.Duration { return k.Meta.floor() }
+func (s *Sampler) MinInterval() time.Duration { return s.Meta.floor() }
 
-func (k *Sampler) partitionCount() int {
-	if m := k.Meta.Newest.Load(); m != nil {
+func (s *Sampler) partitionCount() int {
+	if m := s.Meta.Newest.Load(); m != nil {
 		return m.Partitions
 	}
 	return 0
@@ -133,49 +133,49 @@ func (k *Sampler) partitionCount() int {
 const unwatchedInterval = time.Minute
 
 // Start starts the pollers and, unless the sampler has a Collector, history collection.
-func (k *Sampler) Start() {
-	if k.Collector == nil {
-		k.startCollector()
+func (s *Sampler) Start() {
+	if s.Collector == nil {
+		s.startCollector()
 	}
 
-	k.running.Go(func() { k.awaitVersion(k.ctx) })
-	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
+	s.running.Go(func() { s.awaitVersion(s.ctx) })
+	s.running.Go(func() { s.runTopicConfigs(s.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){
-		k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run,
-		k.grants.run, k.Published.run,
+		s.Meta.run, s.Ends.run, s.Groups.run, s.LogDirs.run, s.BrokerMetrics.run, s.Transactions.run, s.TransactionalIDs.run,
+		s.grants.run, s.Published.run,
 	} {
-		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
+		s.running.Go(func() { run(s.ctx, s.Now, s.watched) })
 	}
-	k.running.Go(func() { k.Producers.Run(k.ctx) })
-	k.startHealth()
+	s.running.Go(func() { s.Producers.Run(s.ctx) })
+	s.startHealth()
 }
 
 // Close stops polling and closes the connections.
-func (k *Sampler) Close() {
-	k.stop()
-	k.Pool.Close() // interrupts requests to unresponsive brokers
-	k.running.Wait()
-	k.metrics.http.CloseIdleConnections()
+func (s *Sampler) Close() {
+	s.stop()
+	s.Pool.Close() // interrupts requests to unresponsive brokers
+	s.running.Wait()
+	s.metrics.http.CloseIdleConnections()
 }
 
 // Touch switches the pollers to the fast rate for watchTime. Every request for the cluster calls it.
-func (k *Sampler) Touch() {
-	k.Collecting().touchCharts()
-	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
-	if was < k.Now().UnixNano() { // nobody was watching, so the next polls may be far off
-		k.Meta.PollNow()
-		k.Ends.PollNow()
-		k.Groups.PollNow()
-		k.LogDirs.PollNow()
-		k.BrokerMetrics.PollNow()
-		k.wakeHealth()
+func (s *Sampler) Touch() {
+	s.Collecting().touchCharts()
+	was := s.watchedUntil.Swap(s.Now().Add(watchTime).UnixNano())
+	if was < s.Now().UnixNano() { // nobody was watching, so the next polls may be far off
+		s.Meta.PollNow()
+		s.Ends.PollNow()
+		s.Groups.PollNow()
+		s.LogDirs.PollNow()
+		s.BrokerMetrics.PollNow()
+		s.wakeHealth()
 	}
 }
 
-func (k *Sampler) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNano() }
+func (s *Sampler) watched() bool { return s.watchedUntil.Load() > s.Now().UnixNano() }
 
 // AwaitRefresh makes the given pollers send a new request, and waits up to three seconds for the responses.
-func (k *Sampler) AwaitRefresh(ctx context.Context, parts ...refresher) {
+func (s *Sampler) AwaitRefresh(ctx context.Context, parts ...refresher) {
 	awaitRefresh(ctx, 3*time.Second, parts...)
 }
 
@@ -192,24 +192,24 @@ func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher
 type refresher interface{ refresh(context.Context) }
 
 // Status returns the connection status of the cluster and, if it is offline, the reason.
-func (k *Sampler) Status() (ClusterStatus, string) {
-	err := k.Meta.Problem()
+func (s *Sampler) Status() (ClusterStatus, string) {
+	err := s.Meta.Problem()
 	switch {
 	case err != nil:
 		f, _ := failure.Explain(err)
 		return StatusOffline, f.Message
-	case k.Meta.Newest.Load() == nil:
+	case s.Meta.Newest.Load() == nil:
 		return StatusConnecting, ""
 	}
 	return StatusOnline, ""
 }
 
 // Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.
-func (k *Sampler) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
-	if m := k.Meta.Fresh(ctx, k.Now, time.Second); m != nil {
+func (s *Sampler) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
+	if m := s.Meta.Fresh(ctx, s.Now, time.Second); m != nil {
 		return m, nil
 	}
-	if err := k.Meta.Problem(); err != nil {
+	if err := s.Meta.Problem(); err != nil {
 		return nil, err
 	}
 	return nil, context.DeadlineExceeded

@@ -19,10 +19,10 @@ const deliveryAvailable = 0
 
 // Returned counts the released records of a group's share partitions that await redelivery, according to the share coordinators. It
 // requires CLUSTER_ACTION on the cluster.
-func (k *Sampler) Returned(
+func (s *Sampler) Returned(
 	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
 ) (map[clusterinfo.TopicPartition]int64, error) {
-	m, err := k.Metadata(ctx)
+	meta, err := s.Metadata(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (k *Sampler) Returned(
 	find.CoordinatorType = shareCoordinator
 	named := map[string]clusterinfo.TopicPartition{}
 	for _, p := range partitions {
-		if t := m.Topics[p.Topic]; t != nil {
+		if t := meta.Topics[p.Topic]; t != nil {
 			key := group + ":" + wire.UUID(t.ID).String() + ":" + strconv.Itoa(int(p.Partition))
 			named[key] = p
 			find.CoordinatorKeys = append(find.CoordinatorKeys, key)
@@ -42,7 +42,7 @@ func (k *Sampler) Returned(
 		return nil, nil
 	}
 
-	found, err := find.RequestWith(ctx, k.Client)
+	found, err := find.RequestWith(ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (k *Sampler) Returned(
 
 	all := map[clusterinfo.TopicPartition]int64{}
 	for node, list := range byNode {
-		if err := k.readShareState(ctx, m, node, group, list, all); err != nil {
+		if err := s.readShareState(ctx, meta, node, group, list, all); err != nil {
 			return nil, err
 		}
 	}
@@ -66,20 +66,20 @@ func (k *Sampler) Returned(
 
 // readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
 // newer epoch would update the coordinator's state.
-func (k *Sampler) readShareState(
-	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
+func (s *Sampler) readShareState(
+	ctx context.Context, meta *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
 	all map[clusterinfo.TopicPartition]int64,
 ) error {
-	broker := k.Client.Broker(int(node))
+	broker := s.Client.Broker(int(node))
 	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()
 	summary.GroupID = group
 	names := map[[16]byte]string{}
 	for _, p := range partitions {
 		t := kmsg.NewReadShareGroupStateSummaryRequestTopic()
-		t.TopicID = m.Topics[p.Topic].ID
+		t.TopicID = meta.Topics[p.Topic].ID
 		names[t.TopicID] = p.Topic
 		part := kmsg.NewReadShareGroupStateSummaryRequestTopicPartition()
-		part.Partition, part.LeaderEpoch = p.Partition, m.Topics[p.Topic].Partitions[p.Partition].Epoch
+		part.Partition, part.LeaderEpoch = p.Partition, meta.Topics[p.Topic].Partitions[p.Partition].Epoch
 		t.Partitions = append(t.Partitions, part)
 		summary.Topics = append(summary.Topics, t)
 	}
@@ -130,8 +130,8 @@ func countReturned(batches []kmsg.ReadShareGroupStateResponseTopicPartitionState
 }
 
 // Dropping reports whether a share group has the finding queue_records_dropped in a topic, or in any topic if topic is empty.
-func (s *Group) Dropping(topic string) bool {
-	for p, c := range s.Commits {
+func (g *Group) Dropping(topic string) bool {
+	for p, c := range g.Commits {
 		if c.Queue != nil && c.Queue.Dropping && (topic == "" || p.Topic == topic) {
 			return true
 		}
@@ -140,19 +140,19 @@ func (s *Group) Dropping(topic string) bool {
 }
 
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
-func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
-	m := k.Meta.Newest.Load()
-	if m == nil {
+func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string) {
+	meta := s.Meta.Newest.Load()
+	if meta == nil {
 		return
 	}
 
 	byLeader := map[int32][]adminapi.Queue{}
 	for _, name := range names {
-		if g.Groups[name].err != nil {
+		if groups.Groups[name].err != nil {
 			continue // its commits belong to an earlier snapshot
 		}
-		for p, c := range g.Groups[name].Commits {
-			t := m.Topics[p.Topic]
+		for p, c := range groups.Groups[name].Commits {
+			t := meta.Topics[p.Topic]
 			if t == nil || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
 				continue
 			}
@@ -170,16 +170,16 @@ func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
 		requests.Go(func() {
 			for queues := range slices.Chunk(all, adminapi.MaxQueues) {
 				query := adminapi.QueueQuery{Queues: queues}
-				got, err := adminapi.Call[adminapi.QueueStatuses](ctx, k.Client.Broker(int(leader)), adminapi.QueueStatusOperation, query)
-				if err != nil || len(got.Statuses) != len(queues) {
+				resp, err := adminapi.Call[adminapi.QueueStatuses](ctx, s.Client.Broker(int(leader)), adminapi.QueueStatusOperation, query)
+				if err != nil || len(resp.Statuses) != len(queues) {
 					return // the remaining commits keep a nil Queue
 				}
 
 				mu.Lock()
 				for i, q := range queues {
-					commits, p := g.Groups[q.Group].Commits, clusterinfo.TopicPartition{Topic: q.Topic, Partition: q.Partition}
+					commits, p := groups.Groups[q.Group].Commits, clusterinfo.TopicPartition{Topic: q.Topic, Partition: q.Partition}
 					c := commits[p]
-					c.Queue = got.Statuses[i]
+					c.Queue = resp.Statuses[i]
 					commits[p] = c
 				}
 				mu.Unlock()

@@ -53,20 +53,20 @@ type StreamsMember struct {
 
 // addStreamsMembers fills in the members and topologies of streams groups. The client library does not route
 // StreamsGroupDescribe, so each request goes to the broker that listed the groups.
-func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []string) {
+func (s *Sampler) addStreamsMembers(ctx context.Context, groups *Groups, names []string) {
 	byCoordinator := map[int32][]string{}
 	for _, name := range names {
-		id := g.Groups[name].Coordinator
+		id := groups.Groups[name].Coordinator
 		byCoordinator[id] = append(byCoordinator[id], name)
 	}
 
-	meta := k.Meta.Newest.Load()
+	meta := s.Meta.Newest.Load()
 	var requests sync.WaitGroup
 	for id, names := range byCoordinator {
 		requests.Go(func() {
 			req := kmsg.NewPtrStreamsGroupDescribeRequest()
 			req.Groups = names
-			resp, err := req.RequestWith(ctx, k.Client.Broker(int(id)))
+			resp, err := req.RequestWith(ctx, s.Client.Broker(int(id)))
 			described := map[string]*kmsg.StreamsGroupDescribeResponseGroup{}
 			if err == nil {
 				for i := range resp.Groups {
@@ -76,9 +76,9 @@ func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []stri
 
 			for _, name := range names {
 				if d := described[name]; d != nil {
-					g.Groups[name].setStreams(d, meta)
+					groups.Groups[name].setStreams(d, meta)
 				} else {
-					g.Groups[name].err = errors.Join(err, kerr.CoordinatorNotAvailable)
+					groups.Groups[name].err = errors.Join(err, kerr.CoordinatorNotAvailable)
 				}
 			}
 		})
@@ -88,21 +88,21 @@ func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []stri
 
 // setStreams stores the description of a streams group. A member's assigned partitions are the inputs of its active
 // tasks, so lag and health are computed as for any other group. meta may be nil.
-func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clusterinfo.Metadata) {
-	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
-		if failure.Denied(s.err) {
-			s.Members, s.Topology = nil, nil
+func (g *Group) setStreams(described *kmsg.StreamsGroupDescribeResponseGroup, meta *clusterinfo.Metadata) {
+	if g.err = kerr.ErrorForCode(described.ErrorCode); g.err != nil {
+		if failure.Denied(g.err) {
+			g.Members, g.Topology = nil, nil
 		}
 		return
 	}
 
-	s.State, s.Epoch, s.Topology = d.State, new(d.Epoch), newTopology(d.Topology)
-	if d.AssignorName != nil {
-		s.Assignor = *d.AssignorName
+	g.State, g.Epoch, g.Topology = described.State, new(described.Epoch), newTopology(described.Topology)
+	if described.AssignorName != nil {
+		g.Assignor = *described.AssignorName
 	}
 
 	inputs := map[string][]string{}
-	for _, sub := range s.Topology.Subtopologies {
+	for _, sub := range g.Topology.Subtopologies {
 		inputs[sub.ID] = sub.Inputs()
 	}
 	partitions := func(tasks []Task) (all []clusterinfo.TopicPartition) {
@@ -118,8 +118,8 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clus
 		return all
 	}
 
-	s.Members = make([]Member, 0, len(d.Members))
-	for _, m := range d.Members {
+	g.Members = make([]Member, 0, len(described.Members))
+	for _, m := range described.Members {
 		details := &StreamsMember{
 			Process: m.ProcessID, Active: tasksOf(m.Assignment.ActiveTasks), Standby: tasksOf(m.Assignment.StandbyTasks),
 			Warmup: tasksOf(m.Assignment.WarmupTasks), TargetActive: tasksOf(m.TargetAssignment.ActiveTasks),
@@ -133,14 +133,14 @@ func (s *Group) setStreams(d *kmsg.StreamsGroupDescribeResponseGroup, meta *clus
 		if m.RackID != nil {
 			member.Rack = *m.RackID
 		}
-		s.Members = append(s.Members, member)
+		g.Members = append(g.Members, member)
 	}
 
-	slices.SortFunc(s.Members, func(a, b Member) int { return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(g.Members, func(a, b Member) int { return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.ID, b.ID)) })
 }
 
-func newTopology(d *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
-	if d == nil {
+func newTopology(described *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
+	if described == nil {
 		return &Topology{}
 	}
 
@@ -152,8 +152,8 @@ func newTopology(d *kmsg.StreamsGroupDescribeResponseGroupTopology) *Topology {
 		return all
 	}
 
-	t := &Topology{Epoch: d.Epoch}
-	for _, s := range d.Subtopologies {
+	t := &Topology{Epoch: described.Epoch}
+	for _, s := range described.Subtopologies {
 		t.Subtopologies = append(t.Subtopologies, Subtopology{
 			ID: s.SubtopologyID, Sources: slices.Sorted(slices.Values(s.SourceTopics)), RepartitionSources: names(s.RepartitionSourceTopics),
 			RepartitionSinks: slices.Sorted(slices.Values(s.RepartitionSinkTopics)), Changelogs: names(s.StateChangelogTopics),

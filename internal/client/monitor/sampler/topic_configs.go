@@ -45,14 +45,14 @@ func newTopicConfigs() *TopicConfigs {
 }
 
 // Get returns the cached configs of the given topics, waiting up to topicConfigWait for missing ones.
-func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) map[string]TopicConfig {
-	found, missing, updated := p.cached(now, topics)
+func (c *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) map[string]TopicConfig {
+	found, missing, updated := c.cached(now, topics)
 	if len(missing) == 0 {
 		return found
 	}
 
 	select {
-	case p.requests <- missing:
+	case c.requests <- missing:
 	default: // the queue is full
 	}
 
@@ -60,7 +60,7 @@ func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) 
 	defer wait.Stop()
 	select {
 	case <-updated:
-		found, _, _ = p.cached(now, topics)
+		found, _, _ = c.cached(now, topics)
 	case <-wait.C:
 	case <-ctx.Done():
 	}
@@ -69,12 +69,12 @@ func (p *TopicConfigs) Get(ctx context.Context, now time.Time, topics []string) 
 
 // cached returns the cached configs, the topics to request, and a channel that the next update closes. An expired entry is both
 // returned and listed as missing.
-func (p *TopicConfigs) cached(now time.Time, topics []string) (found map[string]TopicConfig, missing []string, updated chan struct{}) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (c *TopicConfigs) cached(now time.Time, topics []string) (found map[string]TopicConfig, missing []string, updated chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	found = map[string]TopicConfig{}
 	for _, topic := range topics {
-		if known, ok := p.known[topic]; ok {
+		if known, ok := c.known[topic]; ok {
 			found[topic] = known
 			if now.Before(known.until) {
 				continue
@@ -82,70 +82,70 @@ func (p *TopicConfigs) cached(now time.Time, topics []string) (found map[string]
 		}
 		missing = append(missing, topic)
 	}
-	return found, missing, p.updated
+	return found, missing, c.updated
 }
 
 // Invalidate removes a topic from the cache. Call it after changing the topic's configs.
-func (p *TopicConfigs) Invalidate(topic string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.known, topic)
+func (c *TopicConfigs) Invalidate(topic string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.known, topic)
 }
 
 // store adds configs to the cache, and wakes the callers of Get that are waiting.
-func (p *TopicConfigs) store(all map[string]TopicConfig) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (c *TopicConfigs) store(all map[string]TopicConfig) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	if len(p.known) > maxTopicConfigs {
-		clear(p.known)
+	if len(c.known) > maxTopicConfigs {
+		clear(c.known)
 	}
-	maps.Copy(p.known, all)
-	close(p.updated)
-	p.updated = make(chan struct{})
+	maps.Copy(c.known, all)
+	close(c.updated)
+	c.updated = make(chan struct{})
 }
 
 // runTopicConfigs serves the requests that Get queues, until ctx is canceled.
-func (k *Sampler) runTopicConfigs(ctx context.Context) {
+func (s *Sampler) runTopicConfigs(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case topics := <-k.TopicConfigs.requests:
-			k.fetchTopicConfigs(ctx, topics)
+		case topics := <-s.TopicConfigs.requests:
+			s.fetchTopicConfigs(ctx, topics)
 		}
 	}
 }
 
 // fetchTopicConfigs requests the configs of topics, and caches those that it receives, even after an error.
-func (k *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
+func (s *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 	requestCtx, cancel := context.WithTimeout(ctx, topicConfigTimeout)
 	defer cancel()
 	keys := []string{cleanupPolicyKey, minISRKey, tieredKey, retentionKey}
-	all, err := k.DescribeConfigs(requestCtx, kmsg.ConfigResourceTypeTopic, topics, keys)
+	all, err := s.DescribeConfigs(requestCtx, kmsg.ConfigResourceTypeTopic, topics, keys)
 	if err != nil {
-		k.Log.Debug("Failed to describe topic configs", "err", err)
+		s.Log.Debug("Failed to describe topic configs", "err", err)
 	}
 
 	fetched := map[string]TopicConfig{}
 	for topic, configs := range all {
-		p := TopicConfig{until: k.Now().Add(topicConfigAge)}
-		for _, c := range configs {
+		cached := TopicConfig{until: s.Now().Add(topicConfigAge)}
+		for _, entry := range configs {
 			switch {
-			case c.Value == nil:
-			case c.Name == tieredKey:
-				p.Tiered = *c.Value == "true"
-			case c.Name == retentionKey:
-				p.RetentionMs = *c.Value
-			case c.Name == minISRKey:
-				p.MinISR, _ = strconv.Atoi(*c.Value) // 0 if invalid
+			case entry.Value == nil:
+			case entry.Name == tieredKey:
+				cached.Tiered = *entry.Value == "true"
+			case entry.Name == retentionKey:
+				cached.RetentionMs = *entry.Value
+			case entry.Name == minISRKey:
+				cached.MinISR, _ = strconv.Atoi(*entry.Value) // 0 if invalid
 			default: // cleanupPolicyKey
-				p.Cleanup = *c.Value
+				cached.Cleanup = *entry.Value
 			}
 		}
-		fetched[topic] = p
+		fetched[topic] = cached
 	}
 
-	k.TopicConfigs.store(fetched)
-	k.Changes.Add(1)
+	s.TopicConfigs.store(fetched)
+	s.Changes.Add(1)
 }

@@ -70,39 +70,39 @@ const (
 
 // fetchTransactions finds the open transactions, both those known to a coordinator and those that hold back a
 // partition's last stable offset.
-func (k *Sampler) fetchTransactions(ctx context.Context, prev *Transactions) (*Transactions, error) {
-	t := &Transactions{At: k.Now(), hangingSince: map[HangingTransaction]time.Time{}}
+func (s *Sampler) fetchTransactions(ctx context.Context, prev *Transactions) (*Transactions, error) {
+	next := &Transactions{At: s.Now(), hangingSince: map[HangingTransaction]time.Time{}}
 	// Query the coordinators first, so that a transaction that ends between the requests is not mistaken for a hanging
 	// one.
-	known, err := k.listTransactions(ctx, nil, Ongoing, PrepareCommit, PrepareAbort)
+	known, err := s.listTransactions(ctx, nil, Ongoing, PrepareCommit, PrepareAbort)
 	switch {
 	case err != nil && failure.Unsupported(err):
-		t.TooOld = true
+		next.TooOld = true
 	case err != nil && len(known) == 0:
 		return nil, err
 	default:
-		t.Missing = err
-		k.DescribeTransactions(ctx, known)
+		next.Missing = err
+		s.DescribeTransactions(ctx, known)
 	}
 
-	e := k.Ends.Fresh(ctx, k.Now, LiveAge)
-	if e == nil {
-		return nil, errors.Join(k.Ends.Problem(), context.DeadlineExceeded)
+	ends := s.Ends.Fresh(ctx, s.Now, LiveAge)
+	if ends == nil {
+		return nil, errors.Join(s.Ends.Problem(), context.DeadlineExceeded)
 	}
-	t.stableOffsets = k.findStableOffsets(ctx, e)
-	if !t.TooOld {
-		t.combine(known, prev, k.findOpenProducers(ctx, t.stableOffsets), k.coordinatorsOnline())
-		k.findHangingIDs(ctx, t)
+	next.stableOffsets = s.findStableOffsets(ctx, ends)
+	if !next.TooOld {
+		next.combine(known, prev, s.findOpenProducers(ctx, next.stableOffsets), s.coordinatorsOnline())
+		s.findHangingIDs(ctx, next)
 	}
 
-	slices.SortFunc(t.Open, func(a, b *Transaction) int { return cmp.Compare(a.Producer, b.Producer) })
-	return t, nil
+	slices.SortFunc(next.Open, func(a, b *Transaction) int { return cmp.Compare(a.Producer, b.Producer) })
+	return next, nil
 }
 
 // coordinatorsOnline reports whether every partition of __transaction_state has a leader. If not, the list of
 // transactions is incomplete.
-func (k *Sampler) coordinatorsOnline() bool {
-	m := k.Meta.Newest.Load()
+func (s *Sampler) coordinatorsOnline() bool {
+	m := s.Meta.Newest.Load()
 	if m == nil {
 		return false
 	}
@@ -112,13 +112,13 @@ func (k *Sampler) coordinatorsOnline() bool {
 
 // listTransactions lists the transactional IDs of all coordinators, optionally filtered by producer ID and state. If
 // some coordinators fail, it returns the partial results along with an error.
-func (k *Sampler) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
+func (s *Sampler) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
 	req := kmsg.NewPtrListTransactionsRequest()
 	req.StateFilters, req.ProducerIDFilters = states, producers
 
 	var found []*Transaction
 	var failed error
-	for _, shard := range k.Client.RequestSharded(ctx, req) {
+	for _, shard := range s.Client.RequestSharded(ctx, req) {
 		err := shard.Err
 		if err == nil {
 			err = kerr.ErrorForCode(shard.Resp.(*kmsg.ListTransactionsResponse).ErrorCode)
@@ -127,9 +127,9 @@ func (k *Sampler) listTransactions(ctx context.Context, producers []int64, state
 			failed = err
 			continue
 		}
-		for _, s := range shard.Resp.(*kmsg.ListTransactionsResponse).TransactionStates {
-			found = append(found, &Transaction{ID: s.TransactionalID, State: s.TransactionState, Coordinator: shard.Meta.NodeID,
-				Producer: s.ProducerID, Epoch: -1, Began: -1})
+		for _, listed := range shard.Resp.(*kmsg.ListTransactionsResponse).TransactionStates {
+			found = append(found, &Transaction{ID: listed.TransactionalID, State: listed.TransactionState, Coordinator: shard.Meta.NodeID,
+				Producer: listed.ProducerID, Epoch: -1, Began: -1})
 		}
 	}
 	return found, failed
@@ -140,62 +140,62 @@ const maxDescribed = 1000
 
 // DescribeTransactions fills in the details of the given transactions. Those that have expired or moved to another
 // coordinator are left unchanged.
-func (k *Sampler) DescribeTransactions(ctx context.Context, all []*Transaction) {
+func (s *Sampler) DescribeTransactions(ctx context.Context, all []*Transaction) {
 	byBroker := map[int32][]*Transaction{}
-	for _, s := range all {
-		byBroker[s.Coordinator] = append(byBroker[s.Coordinator], s)
+	for _, txn := range all {
+		byBroker[txn.Coordinator] = append(byBroker[txn.Coordinator], txn)
 	}
 
 	var pending sync.WaitGroup
 	for broker, list := range byBroker {
 		pending.Go(func() {
 			for part := range slices.Chunk(list, maxDescribed) {
-				k.describeAtBroker(ctx, broker, part)
+				s.describeAtBroker(ctx, broker, part)
 			}
 		})
 	}
 	pending.Wait()
 }
 
-func (k *Sampler) describeAtBroker(ctx context.Context, broker int32, list []*Transaction) {
+func (s *Sampler) describeAtBroker(ctx context.Context, broker int32, list []*Transaction) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	byID := make(map[string]*Transaction, len(list))
-	for _, s := range list {
-		req.TransactionalIDs = append(req.TransactionalIDs, s.ID)
-		byID[s.ID] = s
+	for _, txn := range list {
+		req.TransactionalIDs = append(req.TransactionalIDs, txn.ID)
+		byID[txn.ID] = txn
 	}
 
-	resp, err := k.Client.Broker(int(broker)).RetriableRequest(ctx, req)
+	resp, err := s.Client.Broker(int(broker)).RetriableRequest(ctx, req)
 	if err != nil {
 		return
 	}
 
-	for _, d := range resp.(*kmsg.DescribeTransactionsResponse).TransactionStates {
-		s := byID[d.TransactionalID]
-		if s == nil || d.ErrorCode != 0 {
+	for _, described := range resp.(*kmsg.DescribeTransactionsResponse).TransactionStates {
+		txn := byID[described.TransactionalID]
+		if txn == nil || described.ErrorCode != 0 {
 			continue
 		}
 
-		s.State = d.State
-		s.Producer = d.ProducerID
-		s.Epoch = int32(d.ProducerEpoch)
-		s.TimeoutMs = d.TimeoutMillis
-		s.Began = d.StartTimestamp
+		txn.State = described.State
+		txn.Producer = described.ProducerID
+		txn.Epoch = int32(described.ProducerEpoch)
+		txn.TimeoutMs = described.TimeoutMillis
+		txn.Began = described.StartTimestamp
 
-		for _, t := range d.Topics {
+		for _, t := range described.Topics {
 			for _, p := range t.Partitions {
-				s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p},
+				txn.Partitions = append(txn.Partitions, TransactionPartition{TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p},
 					From: -1})
 			}
 		}
-		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
+		slices.SortFunc(txn.Partitions, func(a, b TransactionPartition) int {
 			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
 		})
 	}
 }
 
 // findStableOffsets returns the last stable offsets of partitions with open transactions.
-func (k *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinfo.TopicPartition]int64 {
+func (s *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinfo.TopicPartition]int64 {
 	query := map[clusterinfo.TopicPartition]int64{}
 	for topic, list := range e.Topics {
 		for p, ends := range list {
@@ -207,7 +207,7 @@ func (k *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinf
 
 	const readCommitted = 1
 	stableOffsets := map[clusterinfo.TopicPartition]int64{}
-	for p, l := range k.ListOffsets(ctx, readCommitted, query) {
+	for p, l := range s.ListOffsets(ctx, readCommitted, query) {
 		if l.Err == nil && l.Offset < e.Get(p.Topic, p.Partition).End {
 			stableOffsets[p] = l.Offset
 		}
@@ -222,10 +222,10 @@ type openProducer struct {
 }
 
 // findOpenProducers returns the producers that have an open transaction in any of the given partitions.
-func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
+func (s *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
 	partitions := make([]clusterinfo.TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
-		if k.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, k.Now()) == nil {
+		if s.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, s.Now()) == nil {
 			partitions = append(partitions, p)
 		}
 	}
@@ -244,9 +244,9 @@ func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 			last.Partitions = append(last.Partitions, p.Partition)
 		}
 
-		for _, shard := range k.Client.RequestSharded(ctx, req) {
+		for _, shard := range s.Client.RequestSharded(ctx, req) {
 			if shard.Err == nil {
-				open = k.appendOpen(open, shard.Resp.(*kmsg.DescribeProducersResponse))
+				open = s.appendOpen(open, shard.Resp.(*kmsg.DescribeProducersResponse))
 			}
 		}
 	}
@@ -254,16 +254,16 @@ func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clust
 }
 
 // appendOpen appends the producers in a response that have an open transaction. It also records the topics that were denied.
-func (k *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
+func (s *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			k.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, k.Now(), kerr.ErrorForCode(p.ErrorCode))
-			for _, a := range p.ActiveProducers {
-				if a.CurrentTxnStartOffset >= 0 {
+			s.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, s.Now(), kerr.ErrorForCode(p.ErrorCode))
+			for _, producer := range p.ActiveProducers {
+				if producer.CurrentTxnStartOffset >= 0 {
 					open = append(open, openProducer{
-						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, a.ProducerID, a.ProducerEpoch,
-							a.CurrentTxnStartOffset, a.CoordinatorEpoch},
-						a.LastTimestamp,
+						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, producer.ProducerID, producer.ProducerEpoch,
+							producer.CurrentTxnStartOffset, producer.CoordinatorEpoch},
+						producer.LastTimestamp,
 					})
 				}
 			}
@@ -276,18 +276,18 @@ func (k *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 // unknown to the coordinators is hanging, provided that all coordinators responded (allKnown).
 func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []openProducer, allKnown bool) {
 	byProducer := make(map[int64]*Transaction, len(known))
-	for _, s := range known {
+	for _, txn := range known {
 		// A previous coordinator may also have listed it.
-		if was := byProducer[s.Producer]; s.Open() && (was == nil || was.Epoch < 0) {
-			byProducer[s.Producer] = s
+		if was := byProducer[txn.Producer]; txn.Open() && (was == nil || was.Epoch < 0) {
+			byProducer[txn.Producer] = txn
 		}
 	}
 
 	var unknown []openProducer
-	for _, o := range open {
-		s := byProducer[o.Producer]
-		if s == nil || !s.setStart(o) {
-			unknown = append(unknown, o)
+	for _, producer := range open {
+		txn := byProducer[producer.Producer]
+		if txn == nil || !txn.setStart(producer) {
+			unknown = append(unknown, producer)
 		}
 	}
 	if !allKnown || t.Missing != nil {
@@ -295,84 +295,84 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 	}
 
 	// The time at which each was first seen is carried from poll to poll. It is listed once it has been unknown for hangingAfter.
-	for _, o := range unknown {
+	for _, producer := range unknown {
 		since := t.At
 		if prev != nil {
-			if was, ok := prev.hangingSince[o.HangingTransaction]; ok {
+			if was, ok := prev.hangingSince[producer.HangingTransaction]; ok {
 				since = was
 			}
 		}
-		t.hangingSince[o.HangingTransaction] = since
+		t.hangingSince[producer.HangingTransaction] = since
 		if t.At.Sub(since) < hangingAfter {
 			continue
 		}
 
-		s := byProducer[o.Producer]
-		if s == nil {
-			s = &Transaction{Coordinator: -1, Producer: o.Producer, Epoch: o.Epoch, Began: o.last}
-			byProducer[o.Producer] = s
+		txn := byProducer[producer.Producer]
+		if txn == nil {
+			txn = &Transaction{Coordinator: -1, Producer: producer.Producer, Epoch: producer.Epoch, Began: producer.last}
+			byProducer[producer.Producer] = txn
 		}
-		s.Partitions = append(s.Partitions, TransactionPartition{
-			TopicPartition: o.TopicPartition, From: o.From, Hanging: &o.HangingTransaction, Last: o.last,
+		txn.Partitions = append(txn.Partitions, TransactionPartition{
+			TopicPartition: producer.TopicPartition, From: producer.From, Hanging: &producer.HangingTransaction, Last: producer.last,
 		})
 	}
 
-	for _, s := range byProducer {
-		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int {
+	for _, txn := range byProducer {
+		slices.SortFunc(txn.Partitions, func(a, b TransactionPartition) int {
 			return clusterinfo.ComparePartitions(a.TopicPartition, b.TopicPartition)
 		})
-		t.Open = append(t.Open, s)
+		t.Open = append(t.Open, txn)
 	}
 }
 
 // Open reports whether the transaction has not completed yet.
-func (s *Transaction) Open() bool {
-	return s.State == Ongoing || s.State == PrepareCommit || s.State == PrepareAbort
+func (t *Transaction) Open() bool {
+	return t.State == Ongoing || t.State == PrepareCommit || t.State == PrepareAbort
 }
 
 // setStart records where a transaction starts in a partition. It returns false if the
 // transaction does not include the partition.
-func (s *Transaction) setStart(o openProducer) bool {
-	at, ok := slices.BinarySearchFunc(s.Partitions, o.TopicPartition, func(p TransactionPartition, at clusterinfo.TopicPartition) int {
+func (t *Transaction) setStart(producer openProducer) bool {
+	at, ok := slices.BinarySearchFunc(t.Partitions, producer.TopicPartition, func(p TransactionPartition, at clusterinfo.TopicPartition) int {
 		return clusterinfo.ComparePartitions(p.TopicPartition, at)
 	})
 	if ok {
-		s.Partitions[at].From = o.From
+		t.Partitions[at].From = producer.From
 	}
 	return ok
 }
 
 // findHangingIDs looks up the transactional IDs of producers with hanging transactions.
-func (k *Sampler) findHangingIDs(ctx context.Context, t *Transactions) {
+func (s *Sampler) findHangingIDs(ctx context.Context, transactions *Transactions) {
 	withoutID := map[int64]*Transaction{}
-	for _, s := range t.Open {
-		if s.Coordinator < 0 {
-			withoutID[s.Producer] = s
+	for _, txn := range transactions.Open {
+		if txn.Coordinator < 0 {
+			withoutID[txn.Producer] = txn
 		}
 	}
 	if len(withoutID) == 0 {
 		return
 	}
 
-	found, _ := k.listTransactions(ctx, slices.Sorted(maps.Keys(withoutID))) // on error, the page shows only the producer ID
-	for _, f := range found {
-		if s := withoutID[f.Producer]; s != nil {
-			s.ID, s.State, s.Coordinator = f.ID, f.State, f.Coordinator
+	found, _ := s.listTransactions(ctx, slices.Sorted(maps.Keys(withoutID))) // on error, the page shows only the producer ID
+	for _, listed := range found {
+		if txn := withoutID[listed.Producer]; txn != nil {
+			txn.ID, txn.State, txn.Coordinator = listed.ID, listed.State, listed.Coordinator
 		}
 	}
 
-	hidden := k.mayHideIDs(ctx)
-	for _, s := range withoutID {
-		if hidden && s.ID == "" {
-			s.State, s.MayBeHidden = Ongoing, true
+	hidden := s.mayHideIDs(ctx)
+	for _, txn := range withoutID {
+		if hidden && txn.ID == "" {
+			txn.State, txn.MayBeHidden = Ongoing, true
 		}
 	}
 }
 
 // mayHideIDs is false only if the cluster is known to have no authorizer.
-func (k *Sampler) mayHideIDs(ctx context.Context) bool {
-	err := k.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
-		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(k.RequestAny))
+func (s *Sampler) mayHideIDs(ctx context.Context) bool {
+	err := s.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
+		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(s.RequestAny))
 		if secured {
 			return kerr.ClusterAuthorizationFailed // pauses the requests, which the broker may log as denied
 		}
@@ -382,13 +382,13 @@ func (k *Sampler) mayHideIDs(ctx context.Context) bool {
 }
 
 // Hanging reports whether the transaction is open in a partition but not listed by its coordinator. See also MayBeHidden.
-func (s *Transaction) Hanging() bool {
-	return slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
+func (t *Transaction) Hanging() bool {
+	return slices.ContainsFunc(t.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
 }
 
 // Get returns the open transaction of a producer, or nil.
 func (t *Transactions) Get(producer int64) *Transaction {
-	at, ok := slices.BinarySearchFunc(t.Open, producer, func(s *Transaction, p int64) int { return cmp.Compare(s.Producer, p) })
+	at, ok := slices.BinarySearchFunc(t.Open, producer, func(txn *Transaction, p int64) int { return cmp.Compare(txn.Producer, p) })
 	if !ok {
 		return nil
 	}
@@ -401,8 +401,8 @@ type TransactionalIDs struct {
 	Missing error
 }
 
-func (k *Sampler) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs) (*TransactionalIDs, error) {
-	found, err := k.listTransactions(ctx, nil)
+func (s *Sampler) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs) (*TransactionalIDs, error) {
+	found, err := s.listTransactions(ctx, nil)
 	if err != nil && len(found) == 0 {
 		return nil, err
 	}
@@ -415,11 +415,11 @@ func (k *Sampler) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs
 const maxTransactionsAge = 15 * time.Second
 
 // LatestTransactions returns the open transactions, or nil if no recent snapshot is available.
-func (k *Sampler) LatestTransactions(ctx context.Context) *Transactions {
-	if t := k.Transactions.Newest.Load(); t != nil && k.Now().Sub(t.At) > maxTransactionsAge && k.Transactions.Problem() == nil {
-		k.AwaitRefresh(ctx, k.Transactions)
+func (s *Sampler) LatestTransactions(ctx context.Context) *Transactions {
+	if t := s.Transactions.Newest.Load(); t != nil && s.Now().Sub(t.At) > maxTransactionsAge && s.Transactions.Problem() == nil {
+		s.AwaitRefresh(ctx, s.Transactions)
 	}
-	if t := k.Transactions.Fresh(ctx, k.Now, k.Transactions.Interval()); t != nil && k.Now().Sub(t.At) <= maxTransactionsAge {
+	if t := s.Transactions.Fresh(ctx, s.Now, s.Transactions.Interval()); t != nil && s.Now().Sub(t.At) <= maxTransactionsAge {
 		return t
 	}
 	return nil
@@ -428,26 +428,26 @@ func (k *Sampler) LatestTransactions(ctx context.Context) *Transactions {
 // WithIdle returns the open transactions, followed by the transactional IDs that have none.
 func (t *Transactions) WithIdle(ids *TransactionalIDs) []*Transaction {
 	open := make(map[string]bool, len(t.Open))
-	for _, s := range t.Open {
-		open[s.ID] = true
+	for _, txn := range t.Open {
+		open[txn.ID] = true
 	}
 
 	all := slices.Clone(t.Open)
-	for _, s := range ids.all {
-		if !open[s.ID] {
-			all = append(all, s)
+	for _, txn := range ids.all {
+		if !open[txn.ID] {
+			all = append(all, txn)
 		}
 	}
 	return all
 }
 
 // WithDetails returns a copy of rows in which the transactional IDs without an open transaction are described.
-func (k *Sampler) WithDetails(ctx context.Context, rows []*Transaction) []*Transaction {
+func (s *Sampler) WithDetails(ctx context.Context, rows []*Transaction) []*Transaction {
 	full := slices.Clone(rows)
 	var query []*Transaction
-	for i, s := range rows {
-		if s.Epoch < 0 && s.Coordinator >= 0 { // listed by a coordinator, but not described
-			own := *s
+	for i, txn := range rows {
+		if txn.Epoch < 0 && txn.Coordinator >= 0 { // listed by a coordinator, but not described
+			own := *txn
 			full[i] = &own
 			query = append(query, &own)
 		}
@@ -456,13 +456,13 @@ func (k *Sampler) WithDetails(ctx context.Context, rows []*Transaction) []*Trans
 	const timeout = 2 * time.Second
 	pending, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	k.DescribeTransactions(pending, query)
+	s.DescribeTransactions(pending, query)
 	return full
 }
 
 // LastTransaction returns the most recent transaction of a producer that has no open transaction.
-func (k *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transaction, error) {
-	found, err := k.listTransactions(ctx, []int64{producer})
+func (s *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transaction, error) {
+	found, err := s.listTransactions(ctx, []int64{producer})
 	if len(found) == 0 {
 		if err != nil {
 			return nil, err
@@ -474,7 +474,7 @@ func (k *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transac
 		}
 	}
 
-	k.DescribeTransactions(ctx, found)
+	s.DescribeTransactions(ctx, found)
 	slices.SortFunc(found, func(a, b *Transaction) int { return cmp.Compare(b.Epoch, a.Epoch) })
 	return found[0], nil
 }

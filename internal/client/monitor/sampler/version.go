@@ -16,22 +16,22 @@ import (
 
 // VersionGuess returns the configured version or else the Kafka release that matches the brokers' API versions. It
 // returns "" until that is known.
-func (k *Sampler) VersionGuess() string {
-	if k.Version != "" {
-		return k.Version
+func (s *Sampler) VersionGuess() string {
+	if s.Version != "" {
+		return s.Version
 	}
-	if v := k.version.Load(); v != nil {
+	if v := s.version.Load(); v != nil {
 		return *v
 	}
 	return ""
 }
 
 // awaitVersion retries version detection until it succeeds or ctx is canceled.
-func (k *Sampler) awaitVersion(ctx context.Context) {
+func (s *Sampler) awaitVersion(ctx context.Context) {
 	const pause = 2 * time.Second
-	for k.version.Load() == nil {
-		if k.Meta.Newest.Load() != nil {
-			k.detectVersion(ctx)
+	for s.version.Load() == nil {
+		if s.Meta.Newest.Load() != nil {
+			s.detectVersion(ctx)
 		}
 		if sched.Sleep(ctx, pause) != nil {
 			return
@@ -40,10 +40,10 @@ func (k *Sampler) awaitVersion(ctx context.Context) {
 }
 
 // readBrokerConfigs reads delete.topic.enable and transaction.max.timeout.ms from a broker.
-func (k *Sampler) readBrokerConfigs(ctx context.Context, broker int32) {
+func (s *Sampler) readBrokerConfigs(ctx context.Context, broker int32) {
 	const deletion, maxTimeout = "delete.topic.enable", "transaction.max.timeout.ms"
 	id := strconv.Itoa(int(broker))
-	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{deletion, maxTimeout})
+	all, err := s.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{deletion, maxTimeout})
 	if err != nil {
 		return // keep the defaults, for example without DESCRIBE_CONFIGS
 	}
@@ -54,10 +54,10 @@ func (k *Sampler) readBrokerConfigs(ctx context.Context, broker int32) {
 		}
 		switch c.Name {
 		case deletion:
-			k.NoDeletion.Store(*c.Value == "false")
+			s.NoDeletion.Store(*c.Value == "false")
 		case maxTimeout:
 			if ms, err := strconv.ParseInt(*c.Value, 10, 64); err == nil && ms > 0 {
-				k.MaxTransactionMs.Store(ms)
+				s.MaxTransactionMs.Store(ms)
 			}
 		}
 	}
@@ -69,38 +69,38 @@ func supports(apis *kmsg.ApiVersionsResponse, key kmsg.Key) bool {
 }
 
 // detectVersion infers the Kafka release from the supported API versions.
-func (k *Sampler) detectVersion(ctx context.Context) {
+func (s *Sampler) detectVersion(ctx context.Context) {
 	const timeout = 3 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	brokers, err := k.Admin.ApiVersions(requestCtx)
+	brokers, err := s.Admin.ApiVersions(requestCtx)
 	if err != nil {
-		k.Log.Debug("Failed to detect the cluster's version", "err", err)
+		s.Log.Debug("Failed to detect the cluster's version", "err", err)
 		return
 	}
 
 	// The first broker that responds stands for the cluster.
-	for _, b := range brokers {
-		if b.Err != nil {
+	for _, broker := range brokers {
+		if broker.Err != nil {
 			continue
 		}
 
-		k.readBrokerConfigs(requestCtx, b.NodeID)
-		k.ListsTransactions.Store(supports(b.Raw(), kmsg.ListTransactions))
+		s.readBrokerConfigs(requestCtx, broker.NodeID)
+		s.ListsTransactions.Store(supports(broker.Raw(), kmsg.ListTransactions))
 		// Only a client with this name is told about the Admin API.
 		req := &kmsg.ApiVersionsRequest{ClientSoftwareName: wire.AdminSoftwareName, ClientSoftwareVersion: "1"}
-		apis, err := req.RequestWith(requestCtx, k.Client.Broker(int(b.NodeID)))
+		apis, err := req.RequestWith(requestCtx, s.Client.Broker(int(broker.NodeID)))
 		if err != nil {
 			continue
 		}
 
-		k.isBrolga.Store(supports(apis, kmsg.Key(wire.APIKeyAdmin)))
-		guess := guessRelease(b.Raw())
-		if k.isBrolga.Load() {
+		s.isBrolga.Store(supports(apis, kmsg.Key(wire.APIKeyAdmin)))
+		guess := guessRelease(broker.Raw())
+		if s.isBrolga.Load() {
 			guess = "brolga, compatible with Kafka " + strings.TrimPrefix(guess, "v")
 		}
-		k.version.Store(&guess)
+		s.version.Store(&guess)
 		return
 	}
 }
