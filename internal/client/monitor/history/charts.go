@@ -117,9 +117,8 @@ func (s *Store) AddSample(sample Sample) {
 		topics = append(topics, namedRow{seriesKey{Topic: t.Topic}, row{rate: float32(t.Records), value: float32(t.Growth)}})
 	}
 	for _, g := range sample.Groups {
-		groups = append(groups, namedRow{
-			seriesKey{g.Topic, g.Group}, row{members: uint16(min(g.Members, math.MaxUint16)), rate: float32(g.Committed), value: float32(g.Lag)},
-		})
+		members := uint16(min(g.Members, math.MaxUint16)) // -1 wraps around to math.MaxUint16
+		groups = append(groups, namedRow{seriesKey{g.Topic, g.Group}, row{members: members, rate: float32(g.Committed), value: float32(g.Lag)}})
 	}
 
 	c.add(added, topics, groups)
@@ -223,12 +222,14 @@ func (c *charts) idOf(key seriesKey, now jsontype.Millis) seriesID {
 	case len(c.free) > 0:
 		id, c.free = c.free[0], c.free[1:]
 	case len(c.series) <= maxSeries:
-		id, c.series = seriesID(len(c.series)), append(c.series, series{})
+		id = seriesID(len(c.series))
+		c.series = append(c.series, series{})
 	default:
 		return 0
 	}
 
-	c.ids[key], c.series[id] = id, series{key, max(now, c.series[id].lastSeen)}
+	c.ids[key] = id
+	c.series[id] = series{key: key, lastSeen: max(now, c.series[id].lastSeen)}
 	return id
 }
 
@@ -245,8 +246,9 @@ func (c *charts) compact(now jsontype.Millis) {
 		c.recent = slices.Delete(c.recent, 0, n)
 	}
 
+	oldest := now - jsontype.Millis(Retention.Milliseconds())
 	n := 0
-	for n < len(c.merged) && (c.merged[n].at < now-jsontype.Millis(Retention.Milliseconds()) || len(c.merged)-n > maxMergedPoints) {
+	for n < len(c.merged) && (c.merged[n].at < oldest || len(c.merged)-n > maxMergedPoints) {
 		n++
 	}
 	if n == 0 {
@@ -258,7 +260,8 @@ func (c *charts) compact(now jsontype.Millis) {
 	for key, id := range c.ids {
 		if c.series[id].lastSeen <= expired {
 			delete(c.ids, key)
-			c.series[id], c.free = series{}, append(c.free, id)
+			c.series[id] = series{}
+			c.free = append(c.free, id)
 		}
 	}
 }
@@ -286,8 +289,10 @@ func merge(points []point) point {
 			return sum(total, value*weight)
 		}
 		merged.brokers = BrokerValues{
-			add(merged.brokers.BytesIn, p.brokers.BytesIn), add(merged.brokers.BytesOut, p.brokers.BytesOut),
-			max(merged.brokers.ProduceMs, p.brokers.ProduceMs), max(merged.brokers.FetchMs, p.brokers.FetchMs),
+			BytesIn:   add(merged.brokers.BytesIn, p.brokers.BytesIn),
+			BytesOut:  add(merged.brokers.BytesOut, p.brokers.BytesOut),
+			ProduceMs: max(merged.brokers.ProduceMs, p.brokers.ProduceMs),
+			FetchMs:   max(merged.brokers.FetchMs, p.brokers.FetchMs),
 		}
 		for _, r := range p.topics {
 			t := topics[r.id]
@@ -301,6 +306,7 @@ func merge(points []point) point {
 		}
 	}
 
-	merged.topics, merged.groups = limitRows(slices.Collect(maps.Values(topics))), limitRows(slices.Collect(maps.Values(groups)))
+	merged.topics = limitRows(slices.Collect(maps.Values(topics)))
+	merged.groups = limitRows(slices.Collect(maps.Values(groups)))
 	return merged
 }

@@ -213,13 +213,18 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 		unobserved[name] = true
 	}
 
+	kind := EventTopic
+	if change == GroupDeleted {
+		kind = EventGroup
+	}
+
 	// The collector may have observed the change already. An event gets the author only if all its subjects are among the names.
 	superseded := map[string]bool{} // by a later event, so the earlier one was another change
 	for _, e := range slices.Backward(log.all) {
 		if e.At < now-attributionWindow {
 			break
 		}
-		if e.Cause == nil || (e.Kind == EventGroup) != (change == GroupDeleted) || (e.Kind != EventGroup && e.Kind != EventTopic) {
+		if e.Cause == nil || e.Kind != kind {
 			continue
 		}
 
@@ -302,7 +307,9 @@ func (l *eventLog) trim(now jsontype.Millis) {
 		l.all = slices.DeleteFunc(l.all, func(e *event) bool {
 			left--
 			routine := e.Kind == EventGroup || e.Kind == EventTopic || e.Kind == EventChange
-			if (n <= maxEvents && weight <= maxEventWeight) || (routineOnly && (!routine || left < keepNewest)) {
+			withinLimits := n <= maxEvents && weight <= maxEventWeight
+			spared := routineOnly && (!routine || left < keepNewest)
+			if withinLimits || spared {
 				return false
 			}
 			n, weight = n-1, weight-e.weight()

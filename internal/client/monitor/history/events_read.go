@@ -20,8 +20,11 @@ func (s *Store) Events(viewer *Viewer, now time.Time, query EventQuery) EventPag
 
 	oldest := millis(now.Add(-Retention))
 	for _, e := range slices.Backward(s.events.all) {
-		if e.At < oldest || (query.Before > 0 && e.ID >= query.Before) || (query.Kind != "" && e.Kind != query.Kind) ||
-			(query.Topic != "" && e.Topic != query.Topic && e.Counts[query.Topic] == nil) || (query.Group != "" && e.Group != query.Group) {
+		inRange := e.At >= oldest && (query.Before <= 0 || e.ID < query.Before)
+		kindMatches := query.Kind == "" || e.Kind == query.Kind
+		topicMatches := query.Topic == "" || e.Topic == query.Topic || e.Counts[query.Topic] != nil
+		groupMatches := query.Group == "" || e.Group == query.Group
+		if !inRange || !kindMatches || !topicMatches || !groupMatches {
 			continue
 		}
 

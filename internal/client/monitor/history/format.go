@@ -66,9 +66,11 @@ func (s *Store) takeChanges(everything bool) *changes {
 
 	taken := &changes{rewrite: s.rewrite, series: slices.Clone(s.charts.series)}
 	if everything {
-		taken.header, taken.points = &header{formatVersion, s.clusterID}, slices.Concat(s.charts.merged, s.charts.recent)
+		taken.header = &header{Version: formatVersion, ClusterID: s.clusterID}
+		taken.points = slices.Concat(s.charts.merged, s.charts.recent)
 	} else {
-		taken.removed, taken.points = s.events.removed, slices.Clone(s.charts.recent[len(s.charts.recent)-s.charts.unsaved:])
+		taken.removed = s.events.removed
+		taken.points = slices.Clone(s.charts.recent[len(s.charts.recent)-s.charts.unsaved:])
 	}
 
 	// The events are copied, because they are encoded after the lock has been released, and may change meanwhile.
@@ -168,7 +170,8 @@ func (s *Store) decode(r io.Reader, now time.Time) (damaged int, err error) {
 			s.clusterID = rec.Header.ClusterID
 		case rec.Point != nil && rec.Point.At >= millis(now.Add(-Retention)):
 			p := rec.Point
-			s.charts.add(point{since: p.Since, at: p.At, known: p.Known, brokers: p.Brokers}, decodeRows(p.Topics, keys), decodeRows(p.Groups, keys))
+			topics, groups := decodeRows(p.Topics, keys), decodeRows(p.Groups, keys)
+			s.charts.add(point{since: p.Since, at: p.At, known: p.Known, brokers: p.Brokers}, topics, groups)
 		case rec.Event != nil:
 			events[rec.Event.ID] = rec.Event
 		}
@@ -194,8 +197,10 @@ func parseRecord(line []byte) (record, bool) {
 		return record{}, false
 	}
 
-	if (r.Point != nil && (r.Point.Since < 0 || r.Point.Since > r.Point.At)) ||
-		(r.Event != nil && slices.Contains(slices.Collect(maps.Values(r.Event.Counts)), nil)) {
+	if r.Point != nil && (r.Point.Since < 0 || r.Point.Since > r.Point.At) {
+		return record{}, false
+	}
+	if r.Event != nil && slices.Contains(slices.Collect(maps.Values(r.Event.Counts)), nil) {
 		return record{}, false
 	}
 	return r, true

@@ -58,7 +58,6 @@ func (s *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 		}
 	}
 
-	const readCommitted = 1
 	held := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	for p, listed := range s.ListOffsets(ctx, readCommitted, want) {
 		end := ends.Get(p.Topic, p.Partition).End
@@ -75,7 +74,7 @@ func (s *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 		case was.offset == listed.Offset && !was.since.IsZero():
 			blocked.stable[p] = was
 		default:
-			blocked.stable[p] = stableOffset{listed.Offset, blocked.At}
+			blocked.stable[p] = stableOffset{offset: listed.Offset, since: blocked.At}
 		}
 
 		// A last stable offset that has advanced since the previous poll blocks nobody yet.
@@ -125,12 +124,13 @@ func (s *Sampler) addBlockedGroups(
 		first, limit := len(blocked.Groups), group.Progress.limit
 		for _, p := range partitions {
 			blocking := held[p]
-			t, open := blocking.Transaction, max(time.Duration(blocking.OpenMs)*time.Millisecond, blocked.At.Sub(blocked.stable[p].since))
+			txn := blocking.Transaction
+			open := max(time.Duration(blocking.OpenMs)*time.Millisecond, blocked.At.Sub(blocked.stable[p].since))
 
 			// For a transaction that ACLs may hide, OpenMs counts from its last record. It is not hanging while its producer writes.
-			mayHang := t != nil && t.Hanging() && (!t.MayBeHidden || blocking.OpenMs >= blockingAfter.Milliseconds())
+			mayHang := txn != nil && txn.Hanging() && (!txn.MayBeHidden || blocking.OpenMs >= blockingAfter.Milliseconds())
 			due := mayHang || (limit >= 0 && open > limit)
-			startKnown := t != nil && !t.MayBeHidden
+			startKnown := txn != nil && !txn.MayBeHidden
 			if (!due && startKnown) || !s.isWaiting(ctx, group, blocking) {
 				continue
 			}
@@ -141,19 +141,21 @@ func (s *Sampler) addBlockedGroups(
 			}
 
 			found := health.BlockedGroup{Group: group.Name, Producer: -1}
-			if t != nil {
-				found.Producer = t.Producer
-				found.TransactionalID = t.ID
+			if txn != nil {
+				found.Producer = txn.Producer
+				found.TransactionalID = txn.ID
 				found.Open = open
-				found.Hanging = t.Hanging() && !t.MayBeHidden
+				found.Hanging = txn.Hanging() && !txn.MayBeHidden
 			}
 
 			// A group has one entry for each producer that blocks it.
 			i := slices.IndexFunc(blocked.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
 			if i < 0 {
-				i, blocked.Groups = len(blocked.Groups)-first, append(blocked.Groups, found)
+				i = len(blocked.Groups) - first
+				blocked.Groups = append(blocked.Groups, found)
 			}
-			blocked.Groups[first+i].Partitions = append(blocked.Groups[first+i].Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
+			entry := &blocked.Groups[first+i]
+			entry.Partitions = append(entry.Partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 		}
 	}
 

@@ -30,7 +30,7 @@ func (s *Sampler) BlockingTransactions(transactions *Transactions, ends *Ends) m
 	all := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	if transactions.TooOld {
 		for p, stable := range transactions.stableOffsets {
-			all[p] = BlockingTransaction{p, stable, ends.Get(p.Topic, p.Partition).End, nil, -1}
+			all[p] = BlockingTransaction{TopicPartition: p, Stable: stable, End: ends.Get(p.Topic, p.Partition).End, OpenMs: -1}
 		}
 		return all
 	}
@@ -42,7 +42,10 @@ func (s *Sampler) BlockingTransactions(transactions *Transactions, ends *Ends) m
 		}
 		for _, p := range txn.Partitions {
 			if stable, ok := transactions.stableOffsets[p.TopicPartition]; ok && p.From >= 0 && p.From <= stable {
-				all[p.TopicPartition] = BlockingTransaction{p.TopicPartition, stable, ends.Get(p.Topic, p.Partition).End, txn, openMs}
+				all[p.TopicPartition] = BlockingTransaction{
+					TopicPartition: p.TopicPartition, Stable: stable, End: ends.Get(p.Topic, p.Partition).End,
+					Transaction: txn, OpenMs: openMs,
+				}
 			}
 		}
 	}
@@ -88,7 +91,7 @@ type offsetRange struct {
 	from, to int64
 }
 
-const maxRanges = 5000
+const maxCachedRanges = 5000
 
 // firstRecord returns the offset of the first record in [from, to) that a read_committed consumer would receive. Transaction markers,
 // aborted records and records that compaction has removed occupy offsets too. If it finds none, or fails, it returns how far it has read.
@@ -99,7 +102,7 @@ func (s *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 		return from, false, kerr.UnknownTopicOrPartition
 	}
 
-	key, denial := offsetRange{p, meta.Topics[p.Topic].ID, from, to}, DenialKey{"Fetch", p.Topic}
+	key := offsetRange{p, meta.Topics[p.Topic].ID, from, to}
 	s.firstRecords.mu.Lock()
 	offset, known := s.firstRecords.offsets[key]
 	s.firstRecords.mu.Unlock()
@@ -107,6 +110,7 @@ func (s *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 		return offset, offset < to, nil
 	}
 
+	denial := DenialKey{"Fetch", p.Topic}
 	if err := cmp.Or(ctx.Err(), s.Denials.Recent(denial, s.Now())); err != nil {
 		return from, false, err
 	}
@@ -139,7 +143,7 @@ func (s *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition,
 func (r *firstRecords) put(at offsetRange, offset int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.offsets == nil || len(r.offsets) >= maxRanges {
+	if r.offsets == nil || len(r.offsets) >= maxCachedRanges {
 		r.offsets = map[offsetRange]int64{}
 	}
 	r.offsets[at] = offset

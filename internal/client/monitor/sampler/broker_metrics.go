@@ -47,12 +47,20 @@ type metricsSource struct {
 }
 
 func newMetricsSource(dialTLS connpool.DialFunc) *metricsSource {
-	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: scrapeTimeout,
-		Transport: web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: scrapeTimeout}).DialContext, DialTLSContext: dialTLS, IdleConnTimeout: 2 * time.Minute,
-			MaxIdleConnsPerHost: 1,
-		}},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
+	transport := &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: scrapeTimeout}).DialContext,
+		DialTLSContext:      dialTLS,
+		IdleConnTimeout:     2 * time.Minute,
+		MaxIdleConnsPerHost: 1,
+	}
+	return &metricsSource{
+		urls: map[int32]string{},
+		http: http.Client{
+			Timeout:       scrapeTimeout,
+			Transport:     web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: transport},
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
+	}
 }
 
 const scrapeTimeout = 3 * time.Second

@@ -66,7 +66,8 @@ func (s *Sampler) addRestartEvent() {
 		return
 	}
 
-	e, who := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: s.HostBroker}, "The console"
+	e := history.Event{Kind: history.EventBroker, Status: history.LevelInfo, Broker: s.HostBroker}
+	who := "The console"
 	if s.HostBroker != nil {
 		e.Status, who = history.LevelWarning, fmt.Sprintf("Broker %d", *s.HostBroker)
 	}
@@ -179,15 +180,16 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 		return sample
 	}
 
-	records := previous.ends != nil && s.ends.at.After(previous.ends.at)
+	hasRates := previous.ends != nil && s.ends.at.After(previous.ends.at)
 	sample.Known = history.Known{
-		Records: records, Groups: s.groups != nil && !s.groups.Incomplete,
-		Growth: records && s.dirs != nil && previous.dirs != nil && s.dirs.at.After(previous.dirs.at),
+		Records: hasRates,
+		Groups:  s.groups != nil && !s.groups.Incomplete,
+		Growth:  hasRates && s.dirs != nil && previous.dirs != nil && s.dirs.at.After(previous.dirs.at),
 	}
 
 	for _, name := range s.ends.meta.Names {
 		topic := s.ends.meta.Topics[name]
-		if !records || topic.IsInternal() {
+		if !hasRates || topic.IsInternal() {
 			continue
 		}
 		values := history.TopicValues{Topic: name, Records: s.ends.recordRate(previous.ends, topic)}

@@ -53,15 +53,16 @@ func (s *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 			if partition.Leader < 0 {
 				continue
 			}
-			ends[clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}] = clusterinfo.AtEnd
+			at := clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}
+			ends[at] = clusterinfo.AtEnd
 			if allStarts || prev.Get(topic.Name, int32(p)).Start < 0 || isNew(prev.meta, topic, p) {
-				starts[clusterinfo.TopicPartition{Topic: topic.Name, Partition: int32(p)}] = clusterinfo.AtStart
+				starts[at] = clusterinfo.AtStart
 			}
 		}
 	}
 
-	listedStarts := s.ListOffsets(ctx, 0, starts)
-	listedEnds := s.ListOffsets(ctx, 0, ends)
+	listedStarts := s.ListOffsets(ctx, readUncommitted, starts)
+	listedEnds := s.ListOffsets(ctx, readUncommitted, ends)
 
 	next := &Ends{at: now, startsAt: now, meta: meta, Topics: make(map[string][]PartitionEnds, len(meta.Topics))}
 	if !allStarts {
@@ -79,7 +80,8 @@ func (s *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 				}
 			}
 
-			if list[p] = nextEnds(was, listedStarts, listedEnds, at, prev.age(now)); list[p].Err == nil {
+			list[p] = nextEnds(was, listedStarts, listedEnds, at, prev.age(now))
+			if list[p].Err == nil {
 				list[p].At = now
 			} else {
 				next.failed = true

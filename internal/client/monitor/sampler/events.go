@@ -151,8 +151,12 @@ func (s *Sampler) onGroups(was, now *Groups) {
 
 	for _, name := range now.Names {
 		group, before := now.Groups[name], was.Get(name)
-		if before != nil && len(group.Members) != len(before.Members) && !before.At.IsZero() && !group.At.IsZero() &&
-			!before.membersHidden && !group.membersHidden {
+		if before == nil {
+			continue
+		}
+		bothDescribed := !before.At.IsZero() && !group.At.IsZero()
+		hidden := before.membersHidden || group.membersHidden
+		if bothDescribed && !hidden && len(group.Members) != len(before.Members) {
 			batch.AddGroup(history.MembersChanged, name,
 				fmt.Sprintf("Group %s has %s (previously %d).", name, wording.Count(len(group.Members), "member"), len(before.Members)))
 		}

@@ -23,11 +23,13 @@ func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 	}
 
 	for _, name := range groups.Names {
-		group, lags := groups.Groups[name], map[string]int64{}
+		group := groups.Groups[name]
+		lags := map[string]int64{}
 		current := group.err == nil && now.Sub(group.At) <= idleGroupInterval+maxExportAge
 		for p, c := range group.Commits {
 			ends := allEnds.Get(p.Topic, p.Partition)
-			if lag, known := c.Lag(ends); known && ends.Err == nil && current && lags[p.Topic] >= 0 {
+			lag, known := c.Lag(ends)
+			if known && ends.Err == nil && current && lags[p.Topic] >= 0 {
 				lags[p.Topic] += lag
 			} else {
 				lags[p.Topic] = -1 // the sum of the other partitions would look like an improvement

@@ -29,8 +29,8 @@ func (s *Sampler) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader
 
 // topicLeaders locates partitions with the sampler's metadata.
 type topicLeaders struct {
-	k     *Sampler
-	topic *clusterinfo.Topic
+	sampler *Sampler
+	topic   *clusterinfo.Topic
 }
 
 // Leader implements rangeread.Topic.
@@ -42,11 +42,11 @@ func (t *topicLeaders) Leader(partition int32) int32 {
 }
 
 // Broker implements rangeread.Topic.
-func (t *topicLeaders) Broker(id int32) kmsg.Requestor { return t.k.Broker(id) }
+func (t *topicLeaders) Broker(id int32) kmsg.Requestor { return t.sampler.Broker(id) }
 
 // Refresh implements rangeread.Topic.
 func (t *topicLeaders) Refresh(ctx context.Context) error {
-	m := t.k.RefreshMetadata(ctx)
+	m := t.sampler.RefreshMetadata(ctx)
 	if m == nil {
 		return nil
 	}

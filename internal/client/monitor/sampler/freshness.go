@@ -29,17 +29,17 @@ func (s Staleness) With(other Staleness) Staleness {
 // Freshness determines which samples no longer describe the cluster, because they are old, their
 // latest request failed or their broker does not respond. It is a snapshot for one response.
 type Freshness struct {
-	k      *Sampler
-	now    time.Time
-	meta   *clusterinfo.Metadata
-	ends   *Ends
-	endsAt time.Time
-	silent map[int32]time.Time // brokers that do not respond, and since when
+	sampler *Sampler
+	now     time.Time
+	meta    *clusterinfo.Metadata
+	ends    *Ends
+	endsAt  time.Time
+	silent  map[int32]time.Time // brokers that do not respond, and since when
 }
 
 // Freshness returns the current freshness of the cluster's samples.
 func (s *Sampler) Freshness() *Freshness {
-	f := &Freshness{k: s, now: s.Now(), meta: s.Meta.Newest.Load(), ends: s.Ends.Newest.Load(), endsAt: s.Ends.SampledAt()}
+	f := &Freshness{sampler: s, now: s.Now(), meta: s.Meta.Newest.Load(), ends: s.Ends.Newest.Load(), endsAt: s.Ends.SampledAt()}
 	if probe := s.Probes.Newest.Load(); probe != nil && f.now.Sub(probe.At) <= maxProbeAge {
 		f.silent = map[int32]time.Time{}
 		for _, e := range probe.endpoints {
@@ -74,8 +74,8 @@ func (f *Freshness) Interrupted() bool {
 // Metadata returns the staleness of the leaders, ISRs and broker registrations. Without an active
 // controller, brokers keep serving the last state.
 func (f *Freshness) Metadata(r health.Report) Staleness {
-	s := f.age(f.k.Meta.SampledAt())
-	if p := f.k.Probes.Newest.Load(); p != nil && (r.Find(health.NoQuorum) != nil || r.Find(health.ClusterUnreachable) != nil) {
+	s := f.age(f.sampler.Meta.SampledAt())
+	if p := f.sampler.Probes.Newest.Load(); p != nil && (r.Find(health.NoQuorum) != nil || r.Find(health.ClusterUnreachable) != nil) {
 		s = s.With(Staleness{true, p.lastQuorum})
 	}
 	return s
@@ -136,15 +136,18 @@ func (f *Freshness) End(p clusterinfo.TopicPartition) Staleness {
 
 // GroupList returns the staleness of the list of groups. An incomplete list is stale.
 func (f *Freshness) GroupList() Staleness {
-	if g := f.k.Groups.Newest.Load(); g != nil && g.Incomplete {
+	if g := f.sampler.Groups.Newest.Load(); g != nil && g.Incomplete {
 		return Staleness{true, g.completeAt}
 	}
-	return f.age(f.k.Groups.SampledAt())
+	return f.age(f.sampler.Groups.SampledAt())
 }
 
 // Commits returns the staleness of a group's state, members and committed offsets.
 func (f *Freshness) Commits(g *Group) Staleness {
-	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale || (g.skipped && f.age(g.At).Stale) {
+	if g.unavailable() || f.broker(g.Coordinator).Stale {
+		return Staleness{true, g.At}
+	}
+	if f.age(f.sampler.Groups.SampledAt()).Stale || (g.skipped && f.age(g.At).Stale) {
 		return Staleness{true, g.At}
 	}
 	return Staleness{}
@@ -161,7 +164,7 @@ func (f *Freshness) Lag(g *Group) Staleness {
 
 // Sizes returns the staleness of the log sizes of a broker.
 func (f *Freshness) Sizes(broker int32) Staleness {
-	if at := f.k.LogDirs.SampledAt(); f.now.Sub(at) > maxSampleAge+f.k.LogDirs.Interval() {
+	if at := f.sampler.LogDirs.SampledAt(); f.now.Sub(at) > maxSampleAge+f.sampler.LogDirs.Interval() {
 		return Staleness{true, at}
 	}
 	return f.broker(broker)

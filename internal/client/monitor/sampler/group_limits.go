@@ -33,7 +33,8 @@ func (s *Sampler) addLimits(ctx context.Context, groups []*Group) {
 	for _, group := range groups {
 		if group.At.Sub(group.Progress.limitAt) >= maxLimitAge {
 			group.Progress.limitAt = group.At
-			names, due[group.Name] = append(names, group.Name), &group.Progress
+			names = append(names, group.Name)
+			due[group.Name] = &group.Progress
 		}
 	}
 

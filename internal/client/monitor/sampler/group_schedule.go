@@ -83,7 +83,7 @@ func (s *Sampler) dueGroups(groups *Groups) []string {
 		_, group.viewed = shown[name]
 		group.skipped = true // until describeGroups reaches it
 		priority := notDue
-		switch age := groups.At.Sub(group.asked); {
+		switch age := groups.At.Sub(group.attemptedAt); {
 		case group.viewed:
 			priority = viewed
 		case group.isActive() && age >= activeGroupInterval:
@@ -98,7 +98,7 @@ func (s *Sampler) dueGroups(groups *Groups) []string {
 	}
 
 	slices.SortStableFunc(candidates, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.priority, b.priority), a.asked.Compare(b.asked))
+		return cmp.Or(cmp.Compare(a.priority, b.priority), a.attemptedAt.Compare(b.attemptedAt))
 	})
 
 	// Groups that are not due yet fill up the first round.
@@ -116,8 +116,9 @@ func (s *Sampler) describeGroups(ctx context.Context, groups, prev *Groups, name
 
 	for _, name := range names {
 		group := groups.Groups[name]
-		group.asked, group.skipped = groups.At, false
-		if group.membersHidden = errors.Is(group.err, kerr.TopicAuthorizationFailed); group.membersHidden {
+		group.attemptedAt, group.skipped = groups.At, false
+		group.membersHidden = errors.Is(group.err, kerr.TopicAuthorizationFailed)
+		if group.membersHidden {
 			group.Members = nil
 			if group.Kind != KindStreams { // for those, the error explains the missing topology
 				group.err = nil

@@ -50,7 +50,7 @@ type Group struct {
 	unlisted      bool      // carried over from the previous snapshot
 	skipped       bool      // listed, but not described in this poll
 	viewed        bool      // a page has recently shown it
-	asked         time.Time // of the latest poll that tried to describe it
+	attemptedAt   time.Time // of the latest poll that tried to describe it
 }
 
 // Problem returns the error of the latest request for the group, or nil.
@@ -118,9 +118,9 @@ func (s *Sampler) addMembers(ctx context.Context, groups *Groups, names []string
 			classic = append(classic, name)
 		case "consumer":
 			consumer = append(consumer, name)
-		case "share":
+		case KindShare:
 			share = append(share, name)
-		case "streams":
+		case KindStreams:
 			streams = append(streams, name)
 		}
 	}
@@ -199,7 +199,8 @@ func (g *Group) setClassic(meta *clusterinfo.Metadata, described kadm.DescribedG
 		// The clones here and below release the memory of the entries that have been removed.
 		if subscription, ok := m.Join.AsConsumer(); ok {
 			topics := slices.Compact(slices.Sorted(slices.Values(subscription.Topics)))
-			member.Subscribed = slices.Clone(slices.DeleteFunc(topics, func(topic string) bool { return meta == nil || meta.Topics[topic] == nil }))
+			topics = slices.DeleteFunc(topics, func(topic string) bool { return meta == nil || meta.Topics[topic] == nil })
+			member.Subscribed = slices.Clone(topics)
 		}
 
 		slices.SortFunc(member.Assigned, clusterinfo.ComparePartitions)
@@ -241,7 +242,8 @@ func (g *Group) setConsumer(described kmsg.ConsumerGroupDescribeResponseGroup) {
 			member.Rack = *m.RackID
 		}
 
-		member.Assigned, member.Target = sortedPartitions(m.Assignment.TopicPartitions), sortedPartitions(m.TargetAssignment.TopicPartitions)
+		member.Assigned = sortedPartitions(m.Assignment.TopicPartitions)
+		member.Target = sortedPartitions(m.TargetAssignment.TopicPartitions)
 		member.Epoch, member.Subscribed = &m.MemberEpoch, m.SubscribedTopics
 		if m.SubscribedTopicRegex != nil && *m.SubscribedTopicRegex != "" {
 			member.Subscribed = append(slices.Clone(member.Subscribed), *m.SubscribedTopicRegex)
@@ -255,7 +257,7 @@ func (g *Group) setConsumer(described kmsg.ConsumerGroupDescribeResponseGroup) {
 func (s *Sampler) addCommits(ctx context.Context, groups, prev *Groups, names []string) {
 	var others, share []string
 	for _, name := range names {
-		if groups.Groups[name].Kind == "share" {
+		if groups.Groups[name].Kind == KindShare {
 			share = append(share, name)
 		} else {
 			others = append(others, name)
@@ -327,10 +329,11 @@ func (g *Groups) Get(name string) *Group {
 
 // Readers returns the number of group members that are assigned a partition of the topic.
 func (g *Groups) Readers(topic string) int {
-	n := 0
 	if g == nil {
 		return 0
 	}
+
+	n := 0
 	for _, group := range g.Groups {
 		for _, m := range group.Members {
 			if slices.ContainsFunc(m.Assigned, func(p clusterinfo.TopicPartition) bool { return p.Topic == topic }) {

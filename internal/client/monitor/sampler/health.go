@@ -28,8 +28,8 @@ const (
 	maxMinISRTopics = 200
 )
 
-// healthSamplers are the pollers that exist only for the health model.
-type healthSamplers struct {
+// healthPollers are the pollers that exist only for the health model.
+type healthPollers struct {
 	Probes  *Poller[Probe]
 	Blocked *Poller[BlockedGroups]
 
@@ -221,7 +221,8 @@ func (s *Sampler) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Obser
 	o := health.Observations{Now: s.Now()}
 	o.Brokers.MaxAge = maxProbeAge
 	if p != nil {
-		o.Brokers.At, o.Brokers.Value = p.At, health.Brokers{Probed: true, List: p.observeAll(m), Unreachable: p.unreachable()}
+		o.Brokers.At = p.At
+		o.Brokers.Value = health.Brokers{Probed: true, List: p.observeAll(m), Unreachable: p.unreachable()}
 		o.Quorum = p.quorum()
 	}
 	return o
@@ -232,10 +233,15 @@ func (s *Sampler) observations(ctx context.Context) health.Observations {
 	meta, probe := s.Meta.Newest.Load(), s.Probes.Newest.Load()
 	observed := s.observeBrokers(probe, meta)
 	if probe != nil {
-		observed.LogDirs, observed.ObjectStores, observed.Certificates = probe.logDirs(), probe.objectStores(), probe.certificates()
+		observed.LogDirs = probe.logDirs()
+		observed.ObjectStores = probe.objectStores()
+		observed.Certificates = probe.certificates()
+
 		status := probe.replicaStatus() // LogDirs reports if it is outdated
-		observed.Replicas, observed.Mirrors = health.Current(status.Problems, observed.Now), health.Current(status.Mirrors, observed.Now)
-		observed.Memory, observed.Queues = health.Current(status.Memory, observed.Now), health.Current(status.Queues, observed.Now)
+		observed.Replicas = health.Current(status.Problems, observed.Now)
+		observed.Mirrors = health.Current(status.Mirrors, observed.Now)
+		observed.Memory = health.Current(status.Memory, observed.Now)
+		observed.Queues = health.Current(status.Queues, observed.Now)
 		observed.Tables = health.Current(status.Tables, observed.Now)
 		countLeaders(observed.Brokers.Value.List, meta)
 	}
@@ -415,9 +421,10 @@ func (p *Probe) sortedEndpoints() []*endpoint {
 func (p *Probe) certificates() health.Sample[[]health.Certificate] {
 	sample := health.Sample[[]health.Certificate]{At: p.At, MaxAge: maxProbeAge, Value: p.replicaStatus().Certificates}
 	for _, e := range p.sortedEndpoints() {
-		// A bootstrap address is usually another name for a broker.
 		listed := slices.ContainsFunc(sample.Value, func(c health.Certificate) bool { return c.Broker == e.id && c.NotAfter.Equal(e.notAfter) })
-		if !e.notAfter.IsZero() && !listed && (e.id != unknownBroker || p.source == nil || p.source == e) {
+		// A bootstrap address is usually another name for a broker.
+		mayBeAlias := e.id == unknownBroker && p.source != nil && p.source != e
+		if !e.notAfter.IsZero() && !listed && !mayBeAlias {
 			sample.Value = append(sample.Value, health.Certificate{Broker: e.id, Listener: wording.Clip(e.address, 300), NotAfter: e.notAfter})
 		}
 	}

@@ -50,8 +50,9 @@ func (s *Sampler) recordIncidents(ctx context.Context) {
 		s.Since(f) // records the time if the finding is new and has no start time
 	}
 
-	state, batch := &s.onsets, &history.Batch{At: observed.Now}
+	batch := &history.Batch{At: observed.Now}
 	defer s.Store.AddBatch(batch) // runs last, after the mutex has been released
+	state := &s.onsets
 	state.mu.Lock()
 	defer state.mu.Unlock()
 

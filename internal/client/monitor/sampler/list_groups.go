@@ -35,11 +35,12 @@ func (s *Sampler) listGroups(ctx context.Context, groups, prev *Groups) error {
 	}
 
 	groups.leaders = s.offsetsLeaders(ctx)
-	groups.Incomplete = failed != nil ||
-		slices.ContainsFunc(groups.leaders, func(id int32) bool { return !slices.Contains(responded, id) }) ||
-		(prev.Incomplete && !slices.Equal(groups.leaders, prev.leaders)) // a new leader may not know of its election yet
+	leaderMissing := slices.ContainsFunc(groups.leaders, func(id int32) bool { return !slices.Contains(responded, id) })
+	// A new leader may not know of its election yet.
+	failingOver := prev.Incomplete && !slices.Equal(groups.leaders, prev.leaders)
+	groups.Incomplete = failed != nil || leaderMissing || failingOver
 
-		// Unless it is denied, a missing group keeps its previous state if its coordinator is unavailable or some broker has not responded.
+	// Unless it is denied, a missing group keeps its previous state if its coordinator is unavailable or some broker has not responded.
 	for name, err := range missing {
 		s.Denials.Record(GroupDenial(name), groups.At, err)
 		if err == nil {
@@ -102,8 +103,8 @@ func (s *Sampler) addListedGroups(ctx context.Context, groups, prev *Groups) (re
 			// The details stay as they were, unless this poll describes the group.
 			if was := prev.Get(listed.Group); was != nil {
 				group.Commits, group.At = was.Commits, was.At
-				group.Progress, group.asked, group.membersHidden = was.Progress, was.asked, was.membersHidden
-				if (was.Kind == "streams") == (group.Kind == "streams") { // only an empty group can change to or from this type
+				group.Progress, group.attemptedAt, group.membersHidden = was.Progress, was.attemptedAt, was.membersHidden
+				if (was.Kind == KindStreams) == (group.Kind == KindStreams) { // only an empty group can change to or from this type
 					group.Members, group.Topology, group.Assignor = was.Members, was.Topology, was.Assignor
 				}
 			}

@@ -12,6 +12,12 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
+// The isolation levels of a ListOffsets request.
+const (
+	readUncommitted = 0
+	readCommitted   = 1
+)
+
 // ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
 // requested partition, with Err set if the lookup failed.
 func (s *Sampler) ListOffsets(
@@ -141,7 +147,8 @@ func (s *Sampler) TopicBounds(ctx context.Context, topic string, partitions []in
 
 	all := map[int32]clusterinfo.Bounds{}
 	for _, p := range partitions {
-		start, end := first[clusterinfo.TopicPartition{Topic: topic, Partition: p}], last[clusterinfo.TopicPartition{Topic: topic, Partition: p}]
+		at := clusterinfo.TopicPartition{Topic: topic, Partition: p}
+		start, end := first[at], last[at]
 		if start.Err != nil {
 			return nil, failure.OfPartition(topic, p, start.Err)
 		}

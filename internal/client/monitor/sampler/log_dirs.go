@@ -47,7 +47,8 @@ type ReplicaSize struct{ Bytes, Lag int64 }
 
 // fetchLogDirs requests the log directories of all brokers.
 func (s *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
-	key, meta := DenialKey{Request: "DescribeLogDirs"}, s.Meta.Newest.Load()
+	key := DenialKey{Request: "DescribeLogDirs"}
+	meta := s.Meta.Newest.Load()
 	if prev != nil && len(prev.Sizes) == 0 && s.Denials.Recent(key, s.Now()) != nil {
 		return prev, nil
 	}
@@ -83,7 +84,10 @@ func (d *LogDirs) addBroker(broker int32, resp *kmsg.DescribeLogDirsResponse) []
 		dir := LogDir{Path: described.Dir, Err: kerr.ErrorForCode(described.ErrorCode), Free: described.UsableBytes, Total: described.TotalBytes}
 		for _, t := range described.Topics {
 			for _, p := range t.Partitions {
-				replica := ReplicaLog{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.OffsetLag, p.IsFuture}
+				replica := ReplicaLog{
+					TopicPartition: clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition},
+					Bytes:          p.Size, Lag: p.OffsetLag, Future: p.IsFuture,
+				}
 				dir.Logs = append(dir.Logs, replica)
 				if replica.Future {
 					continue

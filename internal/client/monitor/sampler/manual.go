@@ -93,7 +93,8 @@ func (s *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswere
 
 	for _, b := range dirs.Brokers {
 		if b.Err != nil {
-			dirs, unanswered = nil, unanswered || !failure.Hidden(b.Err)
+			dirs = nil
+			unanswered = unanswered || !failure.Hidden(b.Err)
 		}
 	}
 	return ends, dirs, unanswered
@@ -112,7 +113,8 @@ func (s *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 	}
 
 	if len(names) > 0 {
-		s.explainUnlisted(ctx, groups, slices.DeleteFunc(slices.Clone(names), func(name string) bool { return groups.Groups[name] != nil }))
+		unlisted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return groups.Groups[name] != nil })
+		s.explainUnlisted(ctx, groups, unlisted)
 		maps.DeleteFunc(groups.Groups, func(name string, _ *Group) bool { return !slices.Contains(names, name) })
 	}
 	groups.Names = slices.Sorted(maps.Keys(groups.Groups))

@@ -27,12 +27,12 @@ type Poller[T any] struct {
 	Newest atomic.Pointer[T]
 	wake   chan struct{}
 
-	mu      sync.Mutex
-	waiting []chan struct{} // closed when the next poll to start has finished
-	err     error           // error of the latest request
-	at      time.Time       // time of the latest result
-	cost    time.Duration   // duration of the latest poll
-	polled  time.Time       // when the latest request ended
+	mu           sync.Mutex
+	waiting      []chan struct{} // closed when the next poll to start has finished
+	err          error           // error of the latest request
+	at           time.Time       // time of the latest result
+	lastDuration time.Duration   // of the latest poll
+	polled       time.Time       // when the latest request ended
 }
 
 // A poller waits costFactor times the duration of its last request before sending the next. While a page is open, that
@@ -72,12 +72,14 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 			continue
 		}
 
-		pause, limit := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
+		pause := max(p.slow, min(idleFactor*p.floor(), time.Minute))
+		maxBackoff := time.Minute
 		if watched() {
-			pause, limit = max(p.fast, p.floor()), maxWatchedInterval
+			pause = max(p.fast, p.floor())
+			maxBackoff = maxWatchedInterval
 		}
 		cost := now().Sub(begun)
-		timer.Reset(max(pause, min(cost*costFactor, limit)))
+		timer.Reset(max(pause, min(cost*costFactor, maxBackoff)))
 	}
 }
 
@@ -117,7 +119,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 
 	p.mu.Lock()
 	p.err, p.polled = err, now()
-	p.cost = now().Sub(begun)
+	p.lastDuration = now().Sub(begun)
 	if err == nil {
 		p.at = now()
 	}
@@ -168,7 +170,7 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 
 	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
-	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil
+	age, cost, failing := now().Sub(p.at), p.lastDuration, p.err != nil
 	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
 	p.mu.Unlock()
 
@@ -199,7 +201,7 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 func (p *Poller[T]) Interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return max(p.fast, p.floor(), min(p.cost*costFactor, maxWatchedInterval))
+	return max(p.fast, p.floor(), min(p.lastDuration*costFactor, maxWatchedInterval))
 }
 
 func (p *Poller[T]) pollIfOld(age, maxAge time.Duration) {

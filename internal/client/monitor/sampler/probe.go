@@ -62,7 +62,7 @@ func (s *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err er
 	if probe.hasNewTimeout(prev) {
 		// The other responses are as old as the timeout. By now an election would be complete, and the
 		// controller knows whether the unresponsive broker is still in contact with it.
-		probe.each(s, func(e *endpoint) {
+		probe.checkEndpoints(s, func(e *endpoint) {
 			if e.responds() && e.leaderClock() > 0 {
 				e.checkController(ctx, s, false)
 			}
@@ -122,12 +122,12 @@ func (s *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		probe.endpoints[address] = e
 	}
 
-	probe.each(s, check)
+	probe.checkEndpoints(s, check)
 	return probe, ctx.Err()
 }
 
-// each calls check for all endpoints concurrently, and then selects the source.
-func (p *Probe) each(s *Sampler, check func(*endpoint)) {
+// checkEndpoints calls check for all endpoints concurrently, and then selects the source.
+func (p *Probe) checkEndpoints(s *Sampler, check func(*endpoint)) {
 	var probes sync.WaitGroup
 	for _, e := range p.endpoints {
 		probes.Go(func() { check(e) })
@@ -193,7 +193,7 @@ func (p *Probe) quorum() health.Sample[health.Quorum] {
 
 	for _, v := range source.quorum.CurrentVoters {
 		voter := health.Voter{ID: v.ReplicaID}
-		if now := source.leaderClock(); now > 0 && !p.undecided(v) { // older brokers report no timestamps (KIP-836)
+		if now := source.leaderClock(); now > 0 && !p.mayYetCatchUp(v) { // older brokers report no timestamps (KIP-836)
 			voter = health.NewVoter(v.ReplicaID, v.LastCaughtUpTimestamp, now)
 		}
 		sample.Value.Voters = append(sample.Value.Voters, voter)
@@ -201,8 +201,8 @@ func (p *Probe) quorum() health.Sample[health.Quorum] {
 	return sample
 }
 
-// undecided reports whether a voter has not caught up with a leader that may only just have been elected.
-func (p *Probe) undecided(v kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
+// mayYetCatchUp reports whether a voter has not caught up with a leader that may only just have been elected.
+func (p *Probe) mayYetCatchUp(v kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
 	return p.newEpoch && v.LastCaughtUpTimestamp < 0 && p.source.leaderClock() > 0
 }
 
@@ -245,8 +245,9 @@ const fetchSlack = 500 * time.Millisecond
 func (p *Probe) conclusive(meta *clusterinfo.Metadata) bool {
 	for _, b := range p.brokers(meta) {
 		observed, fetched := p.observe(b), p.lastFetch(b.ID)
-		if observed.Failure != nil && b.Online && !observed.SeenByController && !fetched.IsZero() &&
-			p.source.quorumAt.Sub(fetched) < probeTimeout {
+		seemsDown := observed.Failure != nil && b.Online && !observed.SeenByController
+		// After a recent fetch, it may still turn out to be running. fetched is zero if there is no source.
+		if seemsDown && !fetched.IsZero() && p.source.quorumAt.Sub(fetched) < probeTimeout {
 			return false
 		}
 	}
@@ -254,7 +255,7 @@ func (p *Probe) conclusive(meta *clusterinfo.Metadata) bool {
 	if slices.ContainsFunc(p.sortedEndpoints(), func(e *endpoint) bool { return e.store != nil && e.testingStore }) {
 		return false
 	}
-	return !p.hasUnprobed(meta) && (p.source == nil || !slices.ContainsFunc(p.source.quorum.CurrentVoters, p.undecided))
+	return !p.hasUnprobed(meta) && (p.source == nil || !slices.ContainsFunc(p.source.quorum.CurrentVoters, p.mayYetCatchUp))
 }
 
 // endpoint is the result of probing one address. It is immutable once its probe has returned.

@@ -32,7 +32,8 @@ const slowProbeInterval = 3 * time.Second
 func (e *endpoint) ping(ctx context.Context, s *Sampler, retry bool) {
 	started := s.Now()
 	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
-	if e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, s) }); e.err == nil {
+	e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, s) })
+	if e.err == nil {
 		e.failingSince = time.Time{}
 		return
 	}
@@ -72,7 +73,8 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 				return err
 			}
 			err := s.unlessDenied(DenialKey{"DescribeLogDirs", e.address}, func() error { return e.describeLogDirs(ctx, s) })
-			if e.dirsHidden = failure.Hidden(err); e.dirsHidden {
+			e.dirsHidden = failure.Hidden(err)
+			if e.dirsHidden {
 				e.dirs, e.dirsAt = nil, s.Now()
 			}
 			return err
@@ -81,7 +83,8 @@ func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 
 	// A broker without object storage is asked once a minute. One that is still testing its store is asked by each probe.
 	age := started.Sub(e.storeAt)
-	if e.id != unknownBroker && (age >= time.Minute || (e.store != nil && (age >= slowProbeInterval || e.testingStore))) {
+	storeDue := e.store != nil && (age >= slowProbeInterval || e.testingStore)
+	if e.id != unknownBroker && (storeDue || age >= time.Minute) {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, s) }) // the last sample expires
 	}
 
@@ -129,8 +132,9 @@ func (e *endpoint) describeQuorum(ctx context.Context, s *Sampler) error {
 // permissions, so that the probe sends no requests that would be denied and logged.
 func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
+	req.IncludeFencedBrokers = true
 	// Without DESCRIBE, even the request for the permissions is logged as denied.
-	req.IncludeFencedBrokers, req.IncludeClusterAuthorizedOperations = true, !s.Now().Before(e.deniedUntil)
+	req.IncludeClusterAuthorizedOperations = !s.Now().Before(e.deniedUntil)
 	resp, err := req.RequestWith(ctx, e.broker)
 	if err != nil && failure.Unsupported(err) {
 		resp, err = describeClusterByMetadata(ctx, e.broker, req.IncludeClusterAuthorizedOperations)
@@ -163,7 +167,8 @@ func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 	if req.IncludeClusterAuthorizedOperations {
 		operations := resp.ClusterAuthorizedOperations
 		reported := operations >= 0
-		e.describeDenied, e.configsDenied = reported && operations&(1<<auth.Describe) == 0, reported && operations&(1<<auth.DescribeConfigs) == 0
+		e.describeDenied = reported && operations&(1<<auth.Describe) == 0
+		e.configsDenied = reported && operations&(1<<auth.DescribeConfigs) == 0
 		if e.describeDenied {
 			e.deniedUntil = s.Now().Add(DeniedPause)
 		}
@@ -174,7 +179,8 @@ func (e *endpoint) describeCluster(ctx context.Context, s *Sampler) error {
 // describeClusterByMetadata replaces DescribeCluster for brokers before Kafka 2.8.
 func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bool) (*kmsg.DescribeClusterResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
-	req.Topics, req.IncludeClusterAuthorizedOperations = []kmsg.MetadataRequestTopic{}, operations
+	req.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all topics
+	req.IncludeClusterAuthorizedOperations = operations
 	m, err := req.RequestWith(ctx, b)
 	if err != nil {
 		return nil, err
@@ -311,7 +317,8 @@ func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
 	defer conn.Close()
 
 	secure, ok := conn.(*tls.Conn)
-	if e.plaintext = !ok; e.plaintext {
+	e.plaintext = !ok
+	if e.plaintext {
 		return nil
 	}
 
@@ -391,7 +398,8 @@ func (s *Sampler) fetchClientErrors(ctx context.Context, probe *Probe) ClientErr
 		return ClientErrors{}
 	}
 
-	summary, clients := ClientErrors{At: probe.At}, map[[3]string]bool{}
+	summary := ClientErrors{At: probe.At}
+	clients := map[[3]string]bool{}
 	for _, entry := range all {
 		if !entry.Failing() {
 			continue

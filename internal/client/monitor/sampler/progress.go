@@ -107,12 +107,14 @@ func (s *Sampler) trackProgress(ctx context.Context, groups, prev *Groups, ends 
 
 	if s.Collector != nil { // which has been watching for longer than this user has been logged in
 		for _, group := range sampled {
-			group.Progress.Report = group.confirm(cmp.Or(s.Collector.Groups.Newest.Load().Get(group.Name), &Group{}).Progress.Report)
+			collected := cmp.Or(s.Collector.Groups.Newest.Load().Get(group.Name), &Group{})
+			group.Progress.Report = group.confirm(collected.Progress.Report)
 		}
 		return
 	}
 
-	s.addLimits(ctx, slices.DeleteFunc(slices.Clone(sampled), func(group *Group) bool { return len(group.Progress.backlogs) == 0 }))
+	withBacklog := slices.DeleteFunc(slices.Clone(sampled), func(group *Group) bool { return len(group.Progress.backlogs) == 0 })
+	s.addLimits(ctx, withBacklog)
 
 	blocked := map[[2]string]bool{} // by group and partition
 	for _, b := range cmp.Or(s.Blocked.Newest.Load(), &BlockedGroups{}).Groups {
@@ -165,7 +167,9 @@ func (g *Group) subscription() map[string]bool {
 
 // measure advances g.Progress, which must be that of was, to the current sample.
 func (g *Group) measure(was *Group, allEnds *Ends) {
-	progress, subscribed, growth := &g.Progress, g.subscription(), int64(0)
+	progress := &g.Progress
+	subscribed := g.subscription()
+	growth := int64(0)
 	progress.backlogs = map[clusterinfo.TopicPartition]backlog{}
 	for p, commit := range g.Commits {
 		pending, tracked := was.Progress.backlogs[p]
@@ -187,8 +191,9 @@ func (g *Group) measure(was *Group, allEnds *Ends) {
 
 		done, end := commit.progress(ends.End)
 		id := allEnds.meta.Topics[p.Topic].ID
-		continues := known &&
-			(!tracked || (pending.topicID == id && commit.Offset >= before.Offset && end >= pending.end && pending.paced == commit.paced()))
+		movedBack := commit.Offset < before.Offset || end < pending.end
+		sameBacklog := pending.topicID == id && !movedBack && pending.paced == commit.paced()
+		continues := known && (!tracked || sameBacklog)
 		if continues {
 			growth += max(0, end-done) - (pending.end - pending.done)
 		}
@@ -239,7 +244,8 @@ func (b backlog) advance(at time.Time, start, done, end int64) backlog {
 		b.ends = b.ends.add(at, end)
 	}
 	b.start = start
-	b.done, b.end, b.ends = done, end, b.ends.above(b.next)
+	b.done, b.end = done, end
+	b.ends = b.ends.above(b.next)
 	return b
 }
 
@@ -252,8 +258,11 @@ func (g *Group) report(firstRecord recordFinder) {
 	recent := func(t time.Time) bool { return g.At.Sub(t) < progress.window() }
 	progress.growth = progress.growth.since(g.At.Add(-progress.window()))
 
-	report := health.Group{Name: g.Name, Type: g.Kind, Limit: progress.limit, Members: g.MemberCount(), Committing: recent(progress.committed),
-		Abandoned: g.At.Sub(cmp.Or(progress.active, progress.firstSeen)) >= abandonedAfter}
+	report := health.Group{
+		Name: g.Name, Type: g.Kind, Limit: progress.limit, Members: g.MemberCount(),
+		Committing: recent(progress.committed),
+		Abandoned:  g.At.Sub(cmp.Or(progress.active, progress.firstSeen)) >= abandonedAfter,
+	}
 	if g.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
 		report.Limit = -1
 	}

@@ -21,7 +21,7 @@ type recordPosition struct {
 	offset int64
 }
 
-const maxAges = 5000
+const maxCachedTimestamps = 5000
 
 // RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
 // within a second.
@@ -33,7 +33,7 @@ func (s *Sampler) RecordAges(
 	byTopic := map[string][]rangeread.Position{}
 
 	s.timestampCache.mu.Lock()
-	if len(s.timestampCache.known) > maxAges {
+	if len(s.timestampCache.known) > maxCachedTimestamps {
 		s.timestampCache.known = nil
 	}
 	for p, offset := range want {

@@ -36,7 +36,7 @@ type Sampler struct {
 	Denials          Denials
 	Changes          atomic.Int64 // incremented on every update
 
-	healthSamplers
+	healthPollers
 
 	NoDeletion        atomic.Bool  // delete.topic.enable is false
 	ListsTransactions atomic.Bool  // the brokers support ListTransactions

@@ -205,7 +205,6 @@ func (s *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinf
 		}
 	}
 
-	const readCommitted = 1
 	stableOffsets := map[clusterinfo.TopicPartition]int64{}
 	for p, l := range s.ListOffsets(ctx, readCommitted, query) {
 		if l.Err == nil && l.Offset < e.Get(p.Topic, p.Partition).End {
@@ -260,11 +259,14 @@ func (s *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersRe
 			s.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, s.Now(), kerr.ErrorForCode(p.ErrorCode))
 			for _, producer := range p.ActiveProducers {
 				if producer.CurrentTxnStartOffset >= 0 {
-					open = append(open, openProducer{
-						HangingTransaction{clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}, producer.ProducerID, producer.ProducerEpoch,
-							producer.CurrentTxnStartOffset, producer.CoordinatorEpoch},
-						producer.LastTimestamp,
-					})
+					txn := HangingTransaction{
+						TopicPartition:   clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition},
+						Producer:         producer.ProducerID,
+						Epoch:            producer.ProducerEpoch,
+						From:             producer.CurrentTxnStartOffset,
+						CoordinatorEpoch: producer.CoordinatorEpoch,
+					}
+					open = append(open, openProducer{HangingTransaction: txn, last: producer.LastTimestamp})
 				}
 			}
 		}
@@ -469,8 +471,8 @@ func (s *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transac
 		}
 		return nil, &failure.Error{
 			Status: 404, Code: kerr.TransactionalIDNotFound.Message,
-			Message: "Producer ID " + strconv.FormatInt(producer, 10) + " has no open transaction and is unknown to " +
-				"the transaction coordinators.",
+			Message: "Producer ID " + strconv.FormatInt(producer, 10) +
+				" has no open transaction and is unknown to the transaction coordinators.",
 		}
 	}
 

@@ -81,8 +81,8 @@ func (s *Sampler) remoteViewer(ctx context.Context) *history.Viewer {
 	// While the metadata cannot be fetched, the last known grants apply, however old they are.
 	if s.Meta.Problem() == nil {
 		expired := func() bool { return granted == nil || s.Now().Sub(granted.at) > maxGrantAge }
-		if topicNames, groupNames := s.unconfirmedNames(); expired() ||
-			!hasKeys(granted.topics, topicNames) || !hasKeys(granted.groups, groupNames) {
+		topicNames, groupNames := s.unconfirmedNames()
+		if expired() || !hasKeys(granted.topics, topicNames) || !hasKeys(granted.groups, groupNames) {
 			s.AwaitRefresh(ctx, s.grants)
 			granted = s.grants.Newest.Load()
 		}
