@@ -165,7 +165,12 @@ func (s *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		return nil, err
 	}
 	for _, t := range resp.(*kmsg.MetadataResponse).Topics {
-		if t.Topic != nil {
+		if t.Topic == nil {
+			continue
+		}
+		// Another error proves no permission: if Kafka fails to handle the request, it returns that error for each topic.
+		switch t.ErrorCode {
+		case 0, kerr.UnknownTopicOrPartition.Code, kerr.InvalidTopicException.Code, kerr.TopicAuthorizationFailed.Code:
 			next.topics[*t.Topic] = result(t.ErrorCode == kerr.TopicAuthorizationFailed.Code)
 		}
 	}
