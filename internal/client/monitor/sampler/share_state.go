@@ -18,7 +18,7 @@ import (
 const deliveryAvailable = 0
 
 // Returned counts the released records of a group's share partitions that await redelivery, according to the share coordinators. It
-// requires CLUSTER_ACTION on the cluster.
+// requires CLUSTER_ACTION on the cluster. Partitions that the metadata lacks are omitted.
 func (s *Sampler) Returned(
 	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
 ) (map[clusterinfo.TopicPartition]int64, error) {
@@ -32,7 +32,7 @@ func (s *Sampler) Returned(
 	find.CoordinatorType = shareCoordinator
 	named := map[string]clusterinfo.TopicPartition{}
 	for _, p := range partitions {
-		if t := meta.Topics[p.Topic]; t != nil {
+		if t := meta.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) {
 			key := group + ":" + wire.UUID(t.ID).String() + ":" + strconv.Itoa(int(p.Partition))
 			named[key] = p
 			find.CoordinatorKeys = append(find.CoordinatorKeys, key)
