@@ -101,7 +101,9 @@ func (s *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 		targets[address] = unknownBroker
 	}
 	for _, b := range prev.brokers(s.Meta.Newest.Load()) {
-		if b.Host != "" && (b.Online || targets[b.Address()] <= 0) {
+		// An offline broker does not take an address from another broker.
+		id, known := targets[b.Address()]
+		if b.Host != "" && (b.Online || !known || id == unknownBroker) {
 			targets[b.Address()] = b.ID
 		}
 	}

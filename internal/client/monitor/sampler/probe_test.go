@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
@@ -31,5 +32,20 @@ func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
 	s.Probes = &Poller[Probe]{at: time.Now()}
 	if s.hasRecentSamples() {
 		t.Error("a missing probe counts as a recent sample")
+	}
+}
+
+func TestOfflineBrokerDoesNotTakeTheAddressOfBrokerZero(t *testing.T) {
+	f := newGroupFixture(t)
+	online := clusterinfo.Broker{ID: 0, Host: "localhost", Port: 1, Online: true}
+	offline := clusterinfo.Broker{ID: 1, Host: "localhost", Port: 1}
+	f.Meta.Newest.Store(&clusterinfo.Metadata{Brokers: []clusterinfo.Broker{online, offline}})
+
+	probe, err := f.probeAll(t.Context(), &Probe{}, func(*endpoint) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if id := probe.endpoints[online.Address()].id; id != online.ID {
+		t.Errorf("the address is attributed to broker %d", id)
 	}
 }
