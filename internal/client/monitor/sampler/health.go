@@ -125,7 +125,7 @@ func (s *Sampler) AwaitSamples(ctx context.Context) {
 		return
 	}
 
-	// Callers share one deadline. Once it has passed, nobody waits for another awaitLimit, even if the probes are still old.
+	// Callers share one deadline. A new one is set no sooner than awaitLimit after it, even if the probes are still old.
 	s.awaitMu.Lock()
 	idle := s.awaitUntil.IsZero() || !s.Probes.sampled(s.Now(), awaitLimit)
 	if idle && time.Since(s.awaitUntil) > awaitLimit {

@@ -70,7 +70,7 @@ func (s *Sampler) groupOperations(ctx context.Context, name string) Operations {
 	switch {
 	case group == nil: // the group is not listed
 	case s.Denials.Recent(GroupDenial(name), s.Now()) != nil:
-		return 0 // without DESCRIBE, nothing is allowed
+		return 0 // a request for the group was denied recently
 	case group.Kind == "consumer":
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true
