@@ -151,7 +151,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** Parses key=value lines, skipping blank lines and # comments. */
+/** Parses one key=value pair per line. Unlike Java's properties format, it has no escapes, continuation lines or other separators. */
 function parseProperties(text: string): Record<string, string> {
   const lines = text
     .split("\n")

@@ -14,14 +14,18 @@ import { hostLabel, principal, resourceNames, resources } from "./resources.ts";
 /** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
 export function AccessCheck({ topic }: { topic?: string }) {
   const [query, set] = useQuery();
+
   const resource = topic ? "TOPIC" : ((query.get("resource") ?? "TOPIC") as ACLResource);
   const choices = resources[resource]?.operations ?? [];
   const requested = query.get("operation") as ACLOperation | null;
+  // The URL may name an operation that does not apply to the resource.
   const operation = requested && choices.includes(requested) ? requested : (choices[0] ?? "READ");
+
   const name = topic ?? query.get("name") ?? "";
   const user = query.get("user") ?? "";
   const groups = query.get("groups") ?? "";
   const host = query.get("host") ?? "";
+
   return (
     <>
       <div className="fields" role="group" aria-label="Access check" style={{ maxWidth: 1024 }}>
@@ -59,6 +63,7 @@ export function AccessCheck({ topic }: { topic?: string }) {
   );
 }
 
+/** An input that reports its text trimmed. It keeps its own copy, so that spaces can be typed, and value only sets the initial one. */
 function TextField({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
   const [text, setText] = useState(value);
   return (
@@ -94,6 +99,7 @@ function AccessResults({
   const { id } = useCluster();
   const query = { resource, name, operation, principal: user, groups, host };
   const access = useLoad(JSON.stringify([id, query]), (signal) => get<Access>(api(id, "/access"), query, signal));
+
   return (
     <Show of={access}>
       {(a) => (

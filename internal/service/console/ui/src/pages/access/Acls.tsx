@@ -23,8 +23,10 @@ export function Acls() {
   const [adding, setAdding] = useState(false);
   const [preset, setPreset] = useState(false);
   const [removing, setRemoving] = useState<ACL>();
+
   const filter = { q: query.get("q") ?? "", resource: query.get("resource") ?? "", limit: limits.pageSize };
   const page = useLoad(JSON.stringify([id, filter]), (signal) => get<ACLPage>(api(id, "/acls"), filter, signal));
+
   return (
     <>
       <div className="row">
@@ -146,8 +148,10 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
     operation: "READ",
     permission: "ALLOW",
   });
+
   const change = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
   const ready = acl.principal && (acl.name || acl.resource === "CLUSTER");
+
   return (
     <ChangeDialog
       title="Add ACL"

@@ -39,6 +39,7 @@ export default function ClientErrorsPage() {
 export function OwnClientErrors(of: { topic: string } | { group: string }) {
   const list = useDenials("/client-errors", { ...of, hideConsole: true }).data;
   if (!list?.denials.length) return null;
+
   return (
     <details open={list.denials.some((d) => d.failing)} className={css.own}>
       <summary>Recent client errors ({count(list.matched)})</summary>
@@ -58,8 +59,10 @@ export function Denials({ label = "Denials", path = "/denials" }) {
   const [query, set] = useQuery();
   const [fix, setFix] = useState<Fix>();
   const [preset, setPreset] = useState<Partial<PresetForm>>();
+
   const filter = { q: useDebounced(query.get("q") ?? ""), hideConsole: query.has("hideConsole") };
   const list = useDenials(path, filter);
+
   if (list.error?.code === "UNSUPPORTED_VERSION") {
     return (
       <Note level="info">
@@ -67,6 +70,7 @@ export function Denials({ label = "Denials", path = "/denials" }) {
       </Note>
     );
   }
+
   return (
     <>
       <div className="row">
@@ -120,6 +124,7 @@ export function Denials({ label = "Denials", path = "/denials" }) {
 function DenialTable({ label, list, onFix }: { label: string; list: DenialList; onFix?: (fix: Fix) => void }) {
   const { denied } = useCluster();
   const { zone } = useSettings();
+
   return (
     <PlainTable
       label={label}
@@ -178,6 +183,7 @@ function presetFor(d: Denial): Partial<PresetForm> | undefined {
     "TRANSACTIONAL_ID DESCRIBE": { transactionalId: d.name },
     "TRANSACTIONAL_ID WRITE": { transactionalId: d.name },
   };
+
   // The client chose the name. A separator or padding in it would change what the preset grants.
   return /[\s,]/.test(d.name) ? undefined : forms[`${d.resource} ${d.operation}`];
 }
@@ -189,10 +195,12 @@ interface AddMissingProps {
   onPreset: (form: Partial<PresetForm>) => void;
 }
 
+/** Offers to add the ACL that a denied request lacks, or to continue with a preset instead. */
 function AddMissing({ denial: d, onClose, onDone, onPreset }: AddMissingProps) {
   const { id } = useCluster();
   const [onlyHost, setOnlyHost] = useState(false);
   const preset = presetFor(d);
+
   return (
     <ChangeDialog
       title="Add the missing ACL"

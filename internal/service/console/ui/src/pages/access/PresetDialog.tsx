@@ -24,6 +24,7 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
   const { id } = useCluster();
   const [form, setForm] = useState({ ...empty, ...initial });
   const change = (patch: Partial<PresetForm>) => setForm({ ...form, ...patch });
+
   const [producer, consumer] = [form.role !== "consumer", form.role !== "producer"];
   const body: ACLPreset = {
     producer,
@@ -36,6 +37,7 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
     ...(producer ? { transactionalId: form.transactionalId, idempotent: form.idempotent } : {}),
   };
   const ready = body.principal && body.topics.length > 0 && (!consumer || form.group);
+
   return (
     <ChangeDialog<ACLPresetResult>
       title="Allow a producer or consumer"
@@ -52,6 +54,7 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
             <input className="input" autoComplete="off" value={form[name]} onChange={(e) => change({ [name]: e.target.value })} />
           </Field>
         );
+
         return (
           <>
             <div className="fields">

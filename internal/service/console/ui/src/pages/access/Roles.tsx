@@ -29,9 +29,11 @@ export function Roles() {
   const [removing, setRemoving] = useState<Membership>();
   const [search, setSearch] = useState("");
   const roles = useLoad(`roles/${id}`, (signal) => get<RoleList>(api(id, "/roles"), {}, signal));
+
   const rows = (roles.data?.roles ?? [])
     .flatMap(memberships)
     .filter((m) => `${m.role.name} ${m.member ?? ""}`.toLowerCase().includes(search.trim().toLowerCase()));
+
   return (
     <>
       <Show of={roles}>
@@ -127,6 +129,7 @@ function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole
   const [name, setName] = useState("");
   const [text, setText] = useState("");
   const member = principal(text.trim());
+
   return (
     <ChangeDialog
       title="Add a member to a role"
@@ -162,6 +165,7 @@ function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole
   );
 }
 
+/** Removes a member from a role or, without a member, deletes the role. */
 function RemoveDialog({ role, member, onClose, onDone }: DialogProps & Membership) {
   const { id } = useCluster();
   return (

@@ -18,9 +18,11 @@ export function Users() {
   const [editing, setEditing] = useState<string>(); // "" creates a new user
   const [deleting, setDeleting] = useState<string>();
   const users = useLoad(`users/${id}`, (signal) => get<UserList>(api(id, "/users"), {}, signal));
+
   const mechanisms = users.data?.mechanisms;
   const unavailable =
     denied("cluster", "ALTER") ?? (mechanisms?.length === 0 ? "No SCRAM mechanism is enabled on the brokers." : undefined);
+
   return (
     <>
       <div className="row">
@@ -106,6 +108,7 @@ const columns = (denied: string | undefined, change: (name: string) => void, rem
 ];
 
 interface PasswordProps {
+  /** The user whose password changes, or "" to create a user. */
   user: string;
   mechanisms: ScramMechanism[];
   onClose: () => void;
@@ -117,6 +120,7 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
   const [name, setName] = useState(user);
   const [mechanism, setMechanism] = useState(mechanisms[0]);
   const [password, setPassword] = useState("");
+
   return (
     <ChangeDialog
       title={user ? `Change password for ${user}` : "Create user"}

@@ -21,6 +21,7 @@ export default function BackupsPage() {
   const { id, denied } = useCluster();
   const loaded = useLoad(`backups/${id}`, (signal) => get<Backups>(api(id, "/backups"), {}, signal), 3000);
   const [creating, setCreating] = useState(false);
+
   const state = loaded.data;
   const create = state?.url && (
     <button
@@ -32,6 +33,7 @@ export default function BackupsPage() {
       Back up now…
     </button>
   );
+
   return (
     <Page title="Backups" actions={create}>
       <Show of={loaded}>{(backups) => <Content state={backups} onChanged={loaded.reload} />}</Show>
@@ -42,13 +44,16 @@ export default function BackupsPage() {
 
 function Content({ state: s, onChanged }: { state: Backups; onChanged: () => void }) {
   const [selected, select] = useState<string>();
+
   if (s.unsupported)
     return (
       <Empty title="Backups are not available" guide="operate/backup">
         This cluster runs Apache Kafka or an earlier release of brolga.
       </Empty>
     );
+
   const restore = <RestoreProgress restore={s.restore} onChanged={onChanged} />;
+  // A lazy copy takes no backups, so there is nothing else to show.
   if (s.restore.lazy) return restore;
   if (!s.url && s.backups.length === 0)
     return (
@@ -63,6 +68,7 @@ function Content({ state: s, onChanged }: { state: Backups; onChanged: () => voi
         </Empty>
       </>
     );
+
   const backup = s.backups.find((b) => b.name === selected);
   return (
     <>
@@ -113,6 +119,7 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
   const { zone } = useSettings();
   const [shown, setShown] = useState(pageSize);
   const reason = deniedByBrokers(denied("cluster", "ALTER"));
+
   return (
     <>
       <PlainTable

@@ -13,12 +13,15 @@ import css from "../brokers/ReassignmentList.module.css";
 export function Job({ job }: { job: BackupJob }) {
   const title = job.name ? `Backup ${job.name}` : "A backup";
   const started = ago(job.started, Date.now());
+
+  // The server lists a finished job only if it failed.
   if (job.done)
     return (
       <Note level="bad">
         {title}, started {started}, has failed: {job.error}
       </Note>
     );
+
   const percent = Math.floor((100 * job.partitionsDone) / Math.max(job.partitions, 1));
   return (
     <Section title={`${title} is in progress`}>
@@ -43,10 +46,12 @@ export function RestoreProgress({ restore: r, onChanged }: { restore: Restore; o
   const { id, denied } = useCluster();
   const [finishing, setFinishing] = useState(false);
   if (!r.source && r.partitions === 0 && r.suspendedTopics === 0) return null;
+
   const facts: [string, string][] = [
     ["Download", r.partitions > 0 ? `${bytes(r.downloadBytes)} left, in ${plural(r.partitions, "partition")}` : "complete"],
   ];
   if (r.source) facts.push([`Copy from ${r.source}`, `${bytes(r.copyBytes)} left`]);
+
   return (
     <Section
       title="Restore"

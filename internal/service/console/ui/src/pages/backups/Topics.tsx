@@ -31,8 +31,10 @@ export function Topics({ backup, onClose, onRestored }: Props) {
   const { id, denied } = useCluster();
   const loaded = useLoad(`backup-topics/${id}/${backup}`, (signal) => get<BackupTopics>(api(id, "/backups/topics"), { backup }, signal));
   const [restoring, setRestoring] = useState<BackupTopic>();
+
   const title = backup ? `Topics in backup ${backup}` : "Deleted topics";
   const reason = deniedByBrokers(denied("cluster", "ALTER"));
+
   return (
     <Section
       title={title}
@@ -63,8 +65,11 @@ export function Topics({ backup, onClose, onRestored }: Props) {
 function TopicTable({ label, topics, onRestore }: { label: string; topics: BackupTopic[]; onRestore: (topic: BackupTopic) => void }) {
   const { denied } = useCluster();
   const [search, setSearch] = useState("");
+
   const matching = topics.filter((t) => t.name.toLowerCase().includes(search.toLowerCase()));
+  // A topic that was deleted and created again can be listed under several IDs.
   const reused = (t: BackupTopic) => topics.some((other) => other.name === t.name && other.id !== t.id);
+
   return (
     <>
       {(topics.length > 10 || search) && <Search label="Search topics" value={search} onChange={(q) => setSearch(q.trim())} />}
@@ -116,6 +121,7 @@ function RestoreDialog({ topic, onClose, onDone }: { topic: BackupTopic; onClose
   const [as, setAs] = useState(topic.deleted ? topic.name : `${topic.name}-restored`);
   const [withOffsets, setWithOffsets] = useState(false);
   const body: RestoreTopic = { backup: topic.backup.name, topic: topic.name, as, withOffsets };
+
   return (
     <ChangeDialog<RestorePlan>
       title={`Restore ${topic.name}`}

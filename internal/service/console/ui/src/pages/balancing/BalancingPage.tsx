@@ -24,8 +24,10 @@ export default function BalancingPage() {
   const { id, denied } = useCluster();
   const loaded = useLoad(`balancing/${id}`, (signal) => get<Balancing>(api(id, "/balancing"), {}, signal), 2000);
   const [operation, setOperation] = useState<Operation>();
+
   const state = loaded.data?.unsupported ? undefined : loaded.data;
   const running = state?.job?.state === "running";
+
   const button = ({ kind, broker }: Operation) => {
     const busy = running && (kind === "rebalance" || kind === "decommission") ? "Another operation is running." : undefined;
     return (
@@ -40,6 +42,7 @@ export default function BalancingPage() {
       </button>
     );
   };
+
   return (
     <Page title="Balancing" actions={state && button({ kind: "rebalance" })}>
       <Show of={loaded}>

@@ -28,10 +28,14 @@ export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: (
   const { id, denied } = useCluster();
   const [open, setOpen] = useState<"throttle" | "cancel">();
   const [limit, setLimit] = useState("");
+
   const finished = job.moved + job.skipped;
+  // If there are no bytes to copy, progress is measured in partitions.
   const done = Number(job.bytes) > 0 ? Number(job.copied) / Number(job.bytes) : finished / Math.max(job.partitions, 1);
   const waiting = Number(job.remainingMs) < 0;
+
   const body: ChangeBalancing = open === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: parseThrottle(limit) };
+
   return (
     <Section
       title={`Running: ${job.title}`}

@@ -27,6 +27,8 @@ export interface Operation {
 function usePlan(cluster: string, query: BalancingQuery): { plan?: BalancingPlan; error?: ApiError; again: () => void } {
   const [attempt, setAttempt] = useState(0);
   const [state, setState] = useState<{ key: string; plan?: BalancingPlan; error?: ApiError }>();
+
+  // The effect reads the query from key, because the query object is new in every render. With attempt, the same query is planned again.
   const key = JSON.stringify([query, attempt]);
   useEffect(() => {
     const stop = new AbortController();
@@ -41,6 +43,7 @@ function usePlan(cluster: string, query: BalancingQuery): { plan?: BalancingPlan
       stop.abort();
     };
   }, [cluster, key]);
+
   return { ...(state?.key === key ? state : {}), again: () => setAttempt(attempt + 1) };
 }
 
@@ -56,9 +59,12 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
   const { id } = useCluster();
   const [limit, setLimit] = useState("");
   const [force, setForce] = useState(false);
+
   const query: BalancingQuery = { kind, brokers: broker === undefined ? [] : [broker], throttle: parseThrottle(limit), force };
   const { plan, error, again } = usePlan(id, query);
+  // A plan has no ID if there is nothing to do.
   const body: StartBalancing | undefined = plan?.id ? { plan: plan.id, query } : undefined;
+
   return (
     <ChangeDialog
       title={broker === undefined ? "Rebalance the cluster" : `${actionNames[kind]}: broker ${broker}`}

@@ -27,6 +27,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
   const { id } = useCluster();
   const live = useLive<Broker>({ kind: "broker", cluster: id, broker });
   const b = live.data;
+
   return (
     <Page
       title={`Broker ${broker}`}
@@ -71,6 +72,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
 function Health({ broker: b }: { broker: Broker }) {
   const { verdict } = useLiveness();
   const findings = verdict?.findings.filter((f) => f.affects.some((a) => a.kind === "broker" && a.name === String(b.id))) ?? [];
+
   return (
     <>
       {findings.length > 0 ? (
@@ -106,6 +108,7 @@ function LogDirs({ broker: b }: { broker: Broker }) {
         The broker must be online, and you need DESCRIBE on the cluster. Hosted clusters often hide their log directories.
       </Empty>
     );
+
   return (
     <>
       {b.logDirList.map((d) => (
@@ -151,11 +154,13 @@ function Partitions({ broker }: { broker: number }) {
   const { id } = useCluster();
   const [query, set] = useQuery();
   const params = { q: query.get("q") ?? "", role: query.get("role") ?? "", offset: Number(query.get("skip")) || 0, limit: pageSize };
+
   const loaded = useLoad(
     JSON.stringify([id, broker, params]),
     (signal) => get<BrokerPartitions>(api(id, `/brokers/${broker}/partitions`), params, signal),
     5000,
   );
+
   return (
     <div className="stack">
       <div className="row">

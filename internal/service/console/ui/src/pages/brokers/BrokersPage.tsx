@@ -25,6 +25,7 @@ export default function BrokersPage() {
   const { id, denied } = useCluster();
   const [reassigning, setReassigning] = useState(false);
   const live = useLive<BrokerList>({ kind: "brokers", cluster: id });
+
   return (
     <Page
       title="Brokers"
@@ -96,6 +97,7 @@ function QuorumSection() {
   const { id } = useCluster();
   const loaded = useLoad(`quorum/${id}`, (signal) => get<Quorum>(api(id, "/quorum"), {}, signal), 5000);
   const now = Date.now();
+
   return (
     <Section
       title="Metadata quorum"

@@ -16,6 +16,7 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
   const path = api(id, `/brokers/${b.id}/metrics`);
   const loaded = useLoad(path, (signal) => get<BrokerMetrics>(path, {}, signal), 5000);
   const perSecond = useRates(loaded.data);
+
   return (
     <Show of={loaded}>
       {(m) =>
@@ -51,6 +52,8 @@ function useRates(now: BrokerMetrics | undefined): (name: string) => number | un
     values: new Map(),
     rates: new Map(),
   });
+
+  // Setting state during a render makes React render again at once, so a new sample is not shown with the previous rates.
   if (now?.known && now.asOf !== seen.asOf) {
     const { asOf, values } = seen;
     const rates = new Map<string, number>();
@@ -59,24 +62,30 @@ function useRates(now: BrokerMetrics | undefined): (name: string) => number | un
       const before = values.get(v.name);
       if (before !== undefined && /_(total|count|sum)(\{|$)/.test(v.name)) rates.set(v.name, Math.max(0, v.value - before) / seconds);
     }
+
     setSeen({ asOf: now.asOf, values: new Map(now.values.map((v) => [v.name, v.value])), rates });
   }
+
   return (name) => seen.rates.get(name);
 }
 
+/** Formats a latency in milliseconds. */
 const ms = (n: number | undefined) =>
   n === undefined || n >= 10_000 ? duration(n) : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`;
 
 function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (name: string) => number | undefined }) {
   const [q, setQ] = useState("");
+
   const value = (name: string) => m.values.find((v) => v.name === name)?.value;
   const flow = (name: string) => {
     const n = perSecond(name);
     return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${bytes(n)}/s`;
   };
   const cpu = perSecond("process_cpu_seconds_total");
+
   const words = q.toLowerCase().split(/\s+/).filter(Boolean);
   const shown = m.values.filter((v) => words.every((w) => v.name.toLowerCase().includes(w)));
+
   const columns: Column<Metric>[] = [
     {
       id: "name",
@@ -99,6 +108,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
     },
     { id: "rate", title: "Per second", width: "112px", num: true, value: (v) => perSecond(v.name), cell: (v) => rate(perSecond(v.name)) },
   ];
+
   return (
     <>
       <Facts

@@ -21,17 +21,22 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const [limit, setLimit] = useState("");
   const [plan, setPlan] = useState<Plan>();
   const [error, setError] = useState<ApiError>();
+
   const topics = text.split(/[\s,]+/).filter(Boolean);
   const query = {
     topics,
     brokers: brokers.filter((b) => b.online && !excluded.has(b.id)).map((b) => b.id),
     replicationFactor: Number(factor) || undefined,
   };
+
+  // The effect reads the query from key, because the query object is new in every render.
   const key = topics.length > 0 ? JSON.stringify(query) : "";
   useEffect(() => {
+    // The plan of the previous query must not be submitted while the next one loads.
     setPlan(undefined);
     setError(undefined);
     if (!key) return;
+
     const stop = new AbortController();
     const timer = setTimeout(() => {
       post<Plan>(api(id, "/reassignments/plan"), JSON.parse(key), {}, stop.signal).then(
@@ -44,10 +49,12 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
       stop.abort();
     };
   }, [id, key]);
+
   const body: Reassign | undefined = plan && {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),
     throttle: parseThrottle(limit),
   };
+
   return (
     <ChangeDialog<Reassigned>
       title="Reassign partitions"

@@ -17,6 +17,7 @@ export function ReassignmentList() {
   const live = useLive<Reassignments>({ kind: "reassignments", cluster: id });
   const [canceling, setCanceling] = useState<Move>();
   const moves = live.data?.moves ?? [];
+
   return (
     <Section title="Reassignments in progress">
       <ThrottleNote reassigning={moves.length > 0} />

@@ -31,8 +31,10 @@ export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
   const [open, setOpen] = useState<"change" | "remove">();
   const [limit, setLimit] = useState("");
+
   const t = loaded.data;
   if (!t || t.brokers.length === 0) return null;
+
   const change = open === "remove" ? "0" : parseThrottle(limit);
   return (
     <>

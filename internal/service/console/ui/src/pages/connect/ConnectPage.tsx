@@ -15,6 +15,7 @@ import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { ConnectorEditor } from "./ConnectorEditor.tsx";
 import css from "./Connect.module.css";
 
+/** A change to a connector that the user has yet to confirm. The first word of title becomes the label of the button. */
 interface PendingAction {
   connect: string;
   connector: string;
@@ -42,10 +43,13 @@ export default function ConnectPage() {
   const [pending, setPending] = useState<PendingAction>();
   const [edit, setEdit] = useState<Edit>();
   const loaded = useLoad(`connectors/${id}`, (signal) => get<ConnectClusters>(api(id, "/connectors"), {}, signal), 3000);
+
+  // The URL names the connector whose details are open.
   const [connect, connector] = [query.get("connect"), query.get("connector")];
   const cluster = loaded.data?.clusters.find((c) => c.name === connect);
   const open = cluster?.connectors.find((c) => c.name === connector);
   const close = () => set({ connect: null, connector: null });
+
   return (
     <Page title="Connect">
       <Show of={loaded}>
@@ -102,6 +106,7 @@ export default function ConnectPage() {
   );
 }
 
+/** What each action does, for its confirmation. */
 const effects: Record<ConnectorChange["action"], string> = {
   restart: "It will restart from its committed offsets. Some records may be written twice.",
   restartFailed: "Only the failed connector and tasks will be restarted. Running tasks are not affected.",
@@ -122,11 +127,14 @@ function Connectors({
   onEdit: (edit: Edit) => void;
 }) {
   const { readOnly } = useCluster();
+
+  // The item for the title "Restart failed tasks of" is "Restart failed tasks…".
   const menuItem = (connector: string, title: string, body: ConnectorChange) => ({
     name: `${title.replace(/ of$/, "")}…`,
     disabled: readOnly,
     run: () => onAction({ connect: c.name, connector, title: `${title} ${connector}`, body }),
   });
+
   return (
     <Section
       title={c.name}
@@ -232,6 +240,7 @@ function Details({
   const config = useLoad(`connector/${id}/${c.name}/${k.name}`, (signal) =>
     get<ConnectorConfig>(api(id, `/connectors/${seg(c.name)}/${seg(k.name)}`), {}, signal),
   );
+
   return (
     <Dialog title={k.name} onClose={onClose} wide>
       {k.trace && (

@@ -30,6 +30,7 @@ export function ConnectorEditor(p: Props) {
       ? await get<ConnectorConfig>(api(id, `/connectors/${seg(p.connect)}/${seg(p.connector)}`), {}, signal)
       : { config: {}, secrets: [] },
   }));
+
   return (
     <Dialog title={p.connector ? `Edit ${p.connector}` : `Create a connector on ${p.connect}`} onClose={p.onClose} wide>
       <Show of={loaded}>{(data) => <Editor {...p} {...data} />}</Show>
@@ -47,11 +48,14 @@ interface Validation {
 function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props & { plugins: ConnectorPlugin[]; stored: ConnectorConfig }) {
   const { id } = useCluster();
   const [config, setConfig] = useState<Config>(stored.config);
+  // The text of the JSON editor, or undefined while the form is shown. If it does not parse, config keeps the last value that did.
   const [json, setJson] = useState<{ text: string; error?: string }>();
   const [validation, setValidation] = useState<Validation>();
   const [error, setError] = useState<ApiError>();
   const [busy, setBusy] = useState(false);
+  // Counts the calls of run, so that a call can tell that it has been superseded.
   const latest = useRef(0);
+
   const path = api(id, `/connectors/${seg(connect)}`);
   const send = (of: Config, dryRun: boolean) =>
     connector
@@ -59,14 +63,17 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
       : request<ConnectorResult>("POST", path, { dryRun }, { name: of.name ?? "", config: of });
 
   // Validation runs only on request: a plug-in may log in to an external system, and must not do so with half-typed values.
+  // Each mode starts with a dry run. "describe" is for the plug-in's fields, and "save" goes on to apply a valid configuration.
   const run = async (of: Config, mode: "describe" | "validate" | "save") => {
     const turn = ++latest.current;
     setBusy(true);
     setError(undefined);
+
     try {
       const result = await send(of, true);
       if (turn !== latest.current) return;
       setValidation({ of, result, quiet: mode === "describe" && !connector });
+
       if (mode !== "save" || result.errors > 0) return;
       const done = await send(of, false);
       toast(done.warnings.length > 0 ? "warning" : "good", [done.message, ...done.warnings].join(" "), done.command);
@@ -78,6 +85,9 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
       if (turn === latest.current) setBusy(false);
     }
   };
+
+  // The fields of an existing connector are loaded once, on mount. Unmounting supersedes the call in progress, so that a save whose
+  // validation is still running goes no further.
   useEffect(() => {
     if (connector) void run(stored.config, "describe");
     return () => void latest.current++;
@@ -90,6 +100,7 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
     setValidation(undefined);
     void run(next, "describe");
   };
+
   const editJson = (text: string) => {
     try {
       setConfig(parseConfig(text));
@@ -98,10 +109,13 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
       setJson({ text, error: (problem as Error).message });
     }
   };
+
   const showForm = () => {
     setJson(undefined);
+    // The plug-in may have been changed in the JSON, and the form needs its fields.
     if (plugin && validation?.of[classKey] !== plugin) void run(config, "describe");
   };
+
   const submit = (e: FormEvent) => {
     e.preventDefault();
     void run(config, "save");
@@ -110,9 +124,12 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
   const fields = (validation?.result.fields ?? []).map((f) => (validation?.quiet ? { ...f, errors: [] } : f));
   const invalid = fields.filter((f) => f.errors.length > 0);
   const errorOf = (name: string) => invalid.find((f) => f.name === name)?.errors.join(" ");
+  // Every edit replaces the config object, so the outcome is shown only until the next edit.
   const current = validation?.of === config && !validation.quiet && !error ? validation.result : undefined;
+
   const classes = new Map(plugins.map((p) => [p.class, `${p.class.split(".").at(-1)} (${p.type})`]));
   const blocked = busy || !plugin || json?.error !== undefined;
+
   return (
     <form className="stack" onSubmit={submit}>
       <div className="choices" role="group" aria-label="Editor">

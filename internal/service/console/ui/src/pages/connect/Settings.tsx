@@ -11,6 +11,7 @@ interface Props {
   onChange: (config: Config) => void;
 }
 
+/** Returns a field for a setting that the worker's validation does not describe. */
 const undeclared = (name: string): ConnectorField => ({ name, type: "", required: false, secret: false, options: [], errors: [] });
 
 /** A connector's settings. At first it shows those that are set, required, important or invalid. */
@@ -19,8 +20,10 @@ export function Settings({ config, stored, fields, onChange }: Props) {
   const [all, setAll] = useState(false);
   // A setting stays visible after its value has been cleared.
   const [touched, setTouched] = useState<string[]>([]);
+
   const declared = new Map(fields.map((f) => [f.name, f]));
   const names = [...new Set([...declared.keys(), ...Object.keys(stored.config), ...touched, ...Object.keys(config)])];
+
   const query = search.trim();
   const essential = (f: ConnectorField) =>
     f.required || f.importance === "HIGH" || f.errors.length > 0 || Object.hasOwn(config, f.name) || touched.includes(f.name);
@@ -28,10 +31,12 @@ export function Settings({ config, stored, fields, onChange }: Props) {
     .filter((name) => name !== "name" && name !== classKey)
     .map((name) => declared.get(name) ?? undeclared(name))
     .filter((f) => (query ? f.name.toLowerCase().includes(query.toLowerCase()) : all || essential(f)));
+
   const set = (name: string, value: string | undefined) => {
     if (!touched.includes(name)) setTouched([...touched, name]);
     onChange(withValue(config, name, value));
   };
+
   return (
     <>
       <div className="row">
@@ -42,6 +47,7 @@ export function Settings({ config, stored, fields, onChange }: Props) {
           aria-label="Find or add a setting"
           value={search}
           onChange={(e) => setSearch(e.target.value)}
+          // Enter would submit the editor's form.
           onKeyDown={(e) => e.key === "Enter" && e.preventDefault()}
         />
         <button type="button" className="btn" disabled={!query || names.includes(query)} onClick={() => setTouched([...touched, query])}>
@@ -74,20 +80,25 @@ interface SettingProps {
 
 function Setting({ field: f, value, placeholder, onChange }: SettingProps) {
   const list = useId();
+
   const kept = placeholder !== undefined && value === placeholder;
   const options = f.type === "BOOLEAN" ? ["true", "false"] : f.options;
+
   const control = {
     className: "input",
     spellCheck: false,
     value: kept ? "" : (value ?? ""),
     placeholder: kept ? "Unchanged" : placeholder !== undefined ? "Will be removed" : f.default,
+    // Clearing the input restores a stored secret, and removes any other setting.
     onChange: (e: { target: { value: string } }) => onChange(e.target.value || placeholder),
   };
   const secret = f.secret || placeholder !== undefined;
+
   return (
     <>
       <Field
         label={f.required ? `${f.name} (required)` : f.name}
+        // A plug-in's documentation can contain HTML tags.
         hint={f.doc?.replace(/<\/?[a-z]+\s*\/?>/g, " ")}
         error={f.errors.join(" ")}
         aside={

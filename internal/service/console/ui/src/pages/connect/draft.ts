@@ -23,11 +23,13 @@ export function changes(before: Config, after: Config): { set: Config; remove: s
  */
 export function parseConfig(text: string): Config {
   const isObject = (v: unknown): v is Record<string, unknown> => typeof v === "object" && v !== null && !Array.isArray(v);
+
   // Quoting the numbers first keeps large ones exact.
   const quoted = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (token) => (token.startsWith('"') ? token : `"${token}"`));
   JSON.parse(text); // reports syntax errors at their original positions
   const parsed: unknown = JSON.parse(quoted);
   if (!isObject(parsed)) throw new Error("Enter a JSON object.");
+
   const flat = isObject(parsed.config) ? { ...parsed.config, ...(parsed.name === undefined ? {} : { name: parsed.name }) } : parsed;
   return Object.fromEntries(
     Object.entries(flat).map(([key, value]) => {

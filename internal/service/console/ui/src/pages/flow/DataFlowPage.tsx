@@ -19,19 +19,24 @@ const limit = 20;
 export default function DataFlowPage() {
   const { showInternal } = useSettings();
   const [query, set] = useQuery();
+
   const q = useDebounced(query.get("q") ?? "");
   const sort = (query.get("sort") ?? "active") as DataFlowSort;
   const offset = Number(query.get("offset")) || 0;
   const phone = usePhone();
   const view = query.get("view") ?? (phone ? "list" : "graph");
   const graph = view === "graph";
+
   const loaded = useDataFlow({ ...(graph ? { graph } : { q, sort, offset, limit }), internal: showInternal });
+
   // The previous result stays while a new query loads, so that the page does not flicker.
   const [previous, setPrevious] = useState<{ graph: boolean; flow?: DataFlow }>({ graph });
   const shown = loaded.data || loaded.error || previous.graph !== graph ? loaded.data : previous.flow;
   if (previous.graph !== graph || previous.flow !== shown) setPrevious({ graph, flow: shown });
+
   const matched = shown?.matched ?? 0;
   const search = (text: string) => set({ q: text, offset: null, node: null }, true);
+
   return (
     <Page title="Data flow" aside={shown && <span className="muted">{plural(matched, "topic") + (graph ? " in use" : "")}</span>}>
       <div className="row">
@@ -59,6 +64,7 @@ export default function DataFlowPage() {
       <Show of={{ ...loaded, data: shown }}>
         {(flow) => (
           <>
+            {/* Without topics, Flows shows only its notes about missing data. */}
             <Flows flow={graph ? { ...flow, topics: [] } : flow} rows={4} hideConsole />
             <Suspense fallback={<p className="muted">Loading…</p>}>{graph && matched > 0 && <FlowGraph flow={flow} search={q} />}</Suspense>
             {matched === 0 && (

@@ -10,6 +10,7 @@ import type { Edge, Node } from "./graph.ts";
 const height = 48;
 const labelWidth = 44;
 const maxCharacters = 28;
+/** Estimates the width of a node from the length of its name. */
 const widthOf = (node: Node) => Math.max(132, 48 + 7.5 * Math.min(node.name.length, maxCharacters));
 /** The diagram shrinks to this scale to fit the page, and then scrolls. */
 const minScale = 0.72;
@@ -18,6 +19,7 @@ function layOut(nodes: Node[], edges: Edge[]) {
   const graph = new Graph({ multigraph: true }).setGraph({ rankdir: "LR", nodesep: 20, ranksep: 48, marginx: 16, marginy: 24 });
   for (const node of nodes) graph.setNode(node.id, { width: widthOf(node), height });
   for (const edge of edges) graph.setEdge(edge.from.id, edge.to.id, { width: labelWidth, height: 20, labelpos: "c" }, edge.id);
+
   layout(graph);
   return graph;
 }
@@ -31,6 +33,7 @@ function curve(points: { x: number; y: number }[]): string {
   return segments.join("");
 }
 
+/** Scrolls an element into view. As a ref, it runs when a node becomes the selected one. */
 const reveal = (element: Element | null) => void element?.scrollIntoView({ block: "nearest", inline: "nearest" });
 
 interface Props {
@@ -49,10 +52,13 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
   const byId = <T extends { id: string }>(all: T[]) => [...all].sort((a, b) => a.id.localeCompare(b.id));
   const shape = JSON.stringify(byId([...nodes, ...edges]).map((part) => part.id));
   const graph = useMemo(() => layOut(byId(nodes), byId(edges)), [shape]);
+
   const { width: fullWidth = 0, height: fullHeight = 0 } = graph.graph();
   const size = { minWidth: fullWidth * minScale, maxWidth: fullWidth, minHeight: fullHeight * minScale };
   const faded = (...ends: Node[]) => related && ends.some((node) => !related.has(node));
+  // The order of the links in the document is their tab order.
   const inReadingOrder = nodes.map((node) => ({ node, at: graph.node(node.id) })).sort((a, b) => a.at.x - b.at.x || a.at.y - b.at.y);
+
   return (
     <section className={css.canvas} aria-label="Data flow graph">
       <svg viewBox={`0 0 ${fullWidth} ${fullHeight}`} style={size} role="group">
@@ -61,15 +67,18 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
         </marker>
         {edges.map(({ id, from, to, link, problem }) => {
           const { x, y, points } = graph.edge(from.id, to.id, id);
+
           const [start, end] = [graph.node(from.id), graph.node(to.id)];
           const side = Math.sign(end.x - start.x); // an edge that closes a cycle runs from right to left
           const ends = [
             { x: start.x + (side * start.width) / 2, y: start.y },
             { x: end.x - (side * end.width) / 2, y: end.y },
           ];
+
           // The edge is level below its label, so that it does not cross the text.
           const level = [-side, side].map((direction) => ({ x: x + (direction * labelWidth) / 2, y }));
           const bends = points.slice(1, -1).flatMap((p: { x: number }) => (p.x === x ? level : [p]));
+
           return (
             <g key={id} className={css.edge} data-level={problem?.level} data-idle={link.records === 0} data-faded={faded(from, to)}>
               <path d={curve([ends[0], ...bends, ends[1]])} markerEnd="url(#flow-arrow)" />

@@ -14,14 +14,18 @@ import { buildGraph, defaultClientIds, lineage, matches, type Node, reach, visib
 export default function FlowGraph({ flow, search }: { flow: DataFlow; search: string }) {
   const { id } = useCluster();
   const [query] = useQuery();
+
   const all = buildGraph(flow, useLiveness().verdict?.findings ?? []);
   const selected = all.find((node) => node.id === query.get("node"));
   const hrefOf = (node?: Node) =>
     `${to.cluster(id, "data-flow")}?${new URLSearchParams({ ...Object.fromEntries(query), node: node?.id ?? "" })}`;
+
   const found = all.filter((node) => matches(node, search));
   const related = selected && new Set(lineage(selected));
+  // Nodes with problems come first, so that they are the last to be left out.
   let part = visiblePart(found.sort((a, b) => Math.sign(b.problems.length) - Math.sign(a.problems.length)));
   if (selected && lineage(selected).some((node) => !part.nodes.includes(node))) part = visiblePart([selected]);
+
   const omittedGroups = flow.topics.reduce((sum, t) => sum + t.omittedGroups, 0);
   const omissions = [
     part.nodes.length < all.length &&
@@ -30,6 +34,7 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
     omittedGroups > 0 && `Some topics have too many groups: only their own pages list the other ${count(omittedGroups)}.`,
   ];
   const unnamed = defaultClientIds(part.edges);
+
   return (
     <>
       {unnamed.length > 0 && (
@@ -53,6 +58,7 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
 
 function Selection({ node, hrefOf }: { node: Node; hrefOf: (node?: Node) => string }) {
   const { id } = useCluster();
+
   const list = <T,>(items: Iterable<T>, show: (item: T) => React.ReactNode) => {
     const unique = [...new Set(items)];
     const listed = unique.slice(0, 20).map((item, i) => <span key={i}>{show(item)}</span>);
@@ -64,8 +70,10 @@ function Selection({ node, hrefOf }: { node: Node; hrefOf: (node?: Node) => stri
     );
   };
   const link = (other: Node) => <Link href={hrefOf(other)}>{other.name}</Link>;
+
   const groups = node.edges.flatMap((e) => e.link.group ?? []);
   const clients = node.edges.flatMap((e) => e.link.clientIds);
+
   return (
     <section className={css.selection} aria-label="Selection">
       <div className="row">

@@ -29,6 +29,7 @@ export function useDataFlow(query: DataFlowQuery): Loaded<DataFlow> {
 /** Says what is missing, and shows each topic between its producers and consumers. Lists are collapsed to the given number of rows. */
 export function Flows({ flow, rows, hideConsole }: { flow: DataFlow; rows: number; hideConsole?: boolean }) {
   const listed = (t: TopicFlow) => ({ ...t, consumers: t.consumers.filter((c) => !(hideConsole && c.console)) });
+
   return (
     <div className={css.flows}>
       {flow.unsupported && (
@@ -71,12 +72,16 @@ export function Flows({ flow, rows, hideConsole }: { flow: DataFlow; rows: numbe
 const isActive = (c: FlowClient) => (c.rate?.bytes ?? 0) > 0 && !c.console;
 const keyOf = (c: FlowClient) => JSON.stringify([c.clientId, c.principal, c.host, c.library, c.combined]);
 
+/** Shows a topic between its producers and consumers. partial is set if some consumers may be unknown. */
 function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; partial: boolean }) {
   const { id } = useCluster();
+
   const t = f.topic;
   const written = f.producers.length > 0 ? f.written : undefined;
   const reading = f.consumers.some(isActive) || f.groups.some((g) => g.committed > 0 || g.clients.some(isActive));
+  // In a topic that is compacted or has transaction markers, a consumer can pass more offsets than records.
   const exact = t.exact || t.records === "0";
+
   return (
     <section className={css.flow} aria-label={`Data flow of ${t.name}`}>
       <List
@@ -129,6 +134,7 @@ interface ListProps {
 function List({ label, items, rows, omitted = 0, empty }: ListProps) {
   const [shown, setShown] = useState(rows);
   if (items.length === 0) return empty && <p className={css.none}>{empty}</p>;
+
   return (
     <ul className={css.list} aria-label={label}>
       {items.slice(0, shown)}
@@ -147,12 +153,14 @@ function List({ label, items, rows, omitted = 0, empty }: ListProps) {
 
 function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exact: boolean }) {
   const { id } = useCluster();
+
   const measured = g.clients.every((c) => c.rate && !c.shared);
   const about = [
     g.type === "share" || g.type === "streams" ? `${g.type} group` : "",
     g.clients.length === 0 && g.state === "Empty" ? "no members" : g.state === "Stable" ? "" : g.state,
     (!measured || (g.clients.length === 0 && g.committed > 0)) && `commits ${rate(g.committed, " records")}`,
   ].filter(Boolean);
+
   return (
     <li className={css.group}>
       <div className={css.line}>
@@ -184,12 +192,15 @@ function Client({ client: c, exact, partitions }: { client: FlowClient; exact: b
   const idle = Number(c.idleMs) > idleMs;
   const user = c.principal !== "User:ANONYMOUS" && c.principal;
   const volume = `${bytes(Math.round(c.rate?.bytes ?? 0))}/s`;
+
   if (c.console)
     return <li className={css.aside}>{[c.clientId, c.library, user, c.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}</li>;
+
   const alone = partitions !== undefined && !c.combined;
   const coverage =
     alone && c.lag !== undefined && c.lagPartitions !== partitions && `lag of ${c.lagPartitions} of ${partitions} partitions`;
   const about = [c.library ?? (c.rate && !c.combined && "unknown library"), user, c.host, (c.members ?? 0) > 1 && `${c.members} members`];
+
   return (
     <li className={`${css.client} ${css.line}`} data-idle={idle}>
       <div>

@@ -55,10 +55,12 @@ function linkProblem(link: FlowLink): Problem | undefined {
   return link.rereading ? { level: "warning", brief: "may be re-reading", sentence: rereading } : undefined;
 }
 
+/** Returns a new node for the application of a link or, if it has none, for its only client. */
 function application(link: FlowLink): Node {
   const node = { kind: "application" as const, problems: [], edges: [] };
   const c = link.client;
   if (!c) return { ...node, id: `app:${link.application}`, name: link.application, detail: "application" };
+
   const id = ["client", link.topic, link.writes, c.clientId, c.host, c.principal, c.library, c.combined].join(":");
   return { ...node, id, name: c.combined ? "Other clients" : c.clientId || "No client ID", detail: c.host ?? "combined" };
 }
@@ -66,6 +68,7 @@ function application(link: FlowLink): Node {
 /** Connects the topics and applications, and marks their problems. */
 export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: Finding[]): Node[] {
   const nodes = new Map<string, Node>();
+
   for (const { topic: t, written } of flow.topics) {
     const problems = problemsOf(findings, "topic", t.name);
     if (t.offline > 0) problems.unshift({ level: "bad", brief: `${plural(t.offline, "partition")} offline` });
@@ -73,18 +76,23 @@ export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: F
     const id = `topic:${t.name}`;
     nodes.set(id, { id, name: t.name, kind: "topic", detail: written?.records ? "topic" : `topic, ${rate(t.in)}`, problems, edges: [] });
   }
+
   for (const link of flow.links) {
     const created = application(link);
     const app = nodes.get(created.id) ?? created;
     const topic = nodes.get(`topic:${link.topic}`)!;
+
     const [from, to] = link.writes ? [app, topic] : [topic, app];
     const edge = { id: [from.id, to.id, link.group].join(" "), from, to, link, problem: linkProblem(link) };
+
     nodes.set(app.id, app);
     app.edges.push(edge);
     topic.edges.push(edge);
+
     for (const problem of [...problemsOf(findings, "group", link.group), ...(edge.problem ? [edge.problem] : [])])
       if (!app.problems.some((p) => p.brief === problem.brief)) app.problems.push(problem);
   }
+
   for (const node of nodes.values()) node.problems.sort((a, b) => Number(b.level === "bad") - Number(a.level === "bad"));
   return [...nodes.values()];
 }
@@ -96,6 +104,7 @@ export const defaultClientIds = (edges: Edge[]) =>
 /** Returns the nodes that records come from or go to, nearest first, with their distances. The start itself is left out. */
 export function reach(start: Node, towards: "from" | "to"): Map<Node, number> {
   const distances = new Map([[start, 0]]);
+  // The search is breadth-first: a Map's iterator also visits the entries that are added during the loop.
   for (const [node, distance] of distances)
     for (const edge of node.edges) if (!distances.has(edge[towards])) distances.set(edge[towards], distance + 1);
   distances.delete(start);
@@ -118,6 +127,7 @@ export function matches(node: Node, text: string): boolean {
 export function visiblePart(starts: Node[]): { nodes: Node[]; edges: Edge[] } {
   const shown = new Set<Node>();
   const edges = new Set<Edge>();
+
   for (const start of starts) {
     for (const node of lineage(start)) {
       const added = node.edges.filter((e) => !edges.has(e) && shown.has(e.from === node ? e.to : e.from));

@@ -10,6 +10,7 @@ export function DeleteOffsetsDialog({ group: g, onClose }: { group: Group; onClo
   const { id } = useCluster();
   const topics = [...new Set(g.offsets.map((o) => o.topic))];
   const [topic, setTopic] = useState(topics[0] ?? "");
+
   return (
     <ChangeDialog<DeletedOffsets>
       title={`Delete offsets of ${g.name}`}

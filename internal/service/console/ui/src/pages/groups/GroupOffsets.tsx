@@ -11,6 +11,8 @@ import { Name } from "../../parts/Name.tsx";
 /** Lists a group's committed offsets by partition. */
 export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: GroupOffset) => void }) {
   const { id } = useCluster();
+
+  // The number of members is negative if they are hidden from the user.
   const noOwner = group.members < 0 ? "hidden" : "unassigned";
   const consumer = (o: GroupOffset) => {
     if (o.problem || o.late) return o.problem ?? `late: ${o.clientId ?? noOwner}`;
@@ -95,6 +97,7 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
         ),
     },
   ];
+
   return (
     <DataTable
       label="Offsets by partition"

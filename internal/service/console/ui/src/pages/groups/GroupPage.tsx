@@ -33,13 +33,18 @@ export default function GroupPage({ group }: { group: string }) {
   const { id, denied } = useCluster();
   const [, navigate] = useLocation();
   const [open, setOpen] = useState<"reset" | "offsets" | "delete">();
+  // The result of the last reset or skip, which can be undone.
   const [moved, setMoved] = useState<ResetResult>();
   const live = useLive<Group>({ kind: "group", cluster: id, group });
   const [query, setQuery] = useQuery();
+
+  // The dialogs for skipping and for the wait limit are opened by the URL, so that they can be linked to.
   const skip = live.data?.offsets.find((o) => `${o.topic}:${o.partition}` === query.get("skip"));
   const close = () => setOpen(undefined);
+
   if (live.error?.code === "GROUP_ID_NOT_FOUND")
     return <NotFound title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
+
   return (
     <Page
       title={group}

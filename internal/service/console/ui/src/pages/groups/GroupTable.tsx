@@ -27,6 +27,7 @@ interface Props {
 /** A table of groups. */
 export function GroupTable({ selected, onSelect, ...table }: Props) {
   const { id } = useCluster();
+
   const all = columns(id).filter((c) => c.id !== "history" || onSelect); // only the list of all groups has the history
   if (selected && onSelect) {
     all.unshift({
@@ -39,6 +40,7 @@ export function GroupTable({ selected, onSelect, ...table }: Props) {
       ),
     });
   }
+
   return (
     <DataTable
       label="Consumer groups"

@@ -23,11 +23,13 @@ export default function GroupsPage() {
   const [query, set] = useQuery();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [deleting, setDeleting] = useState<string[]>();
+
   const toggle = (name: string) => {
     const next = new Set(selected);
     if (!next.delete(name)) next.add(name);
     setSelected(next);
   };
+
   const selectAll = async () => {
     const names: string[] = [];
     while (names.length < maxBulkDelete) {
@@ -37,6 +39,7 @@ export default function GroupsPage() {
     }
     setSelected(new Set(names.slice(0, maxBulkDelete)));
   };
+
   const filter = {
     q: query.get("q") ?? "",
     state: query.get("state") ?? "",
@@ -47,8 +50,10 @@ export default function GroupsPage() {
   const view = useWindow();
   const live = useLive<GroupPage>({ kind: "groups", cluster: id, groups: { ...filter, offset: view.offset, limit: view.limit } });
   const row = useWindowRows(key, view.offset, live.data?.groups);
+  // Scrolling starts a new subscription, which has no data at first. The table must keep its length meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const states = [...new Set([...(live.data?.states ?? []), "late", ...(filter.state ? [filter.state] : [])])];
+
   return (
     <Page
       title="Consumer groups"

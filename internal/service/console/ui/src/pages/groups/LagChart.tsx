@@ -12,14 +12,17 @@ import { TimeChart } from "../../parts/TimeChart.tsx";
 export function LagChart({ group: g }: { group: Group }) {
   const { id } = useCluster();
   const [hours, setHours] = useState(1);
+
   const day = useLoad(
     `lag/${id}/${g.name}/${hours}`,
     async (signal) =>
       hours === 1 ? undefined : get<GroupHistory>(api(id, `/groups/${seg(g.name)}/history`), { minutes: hours * 60 }, signal),
     hours === 1 ? undefined : 60_000,
   );
+
   const lag = day.data?.lag ?? g.history;
   const series = useMemo(() => [{ name: "Lag", values: withGaps(lag.values) }], [lag]);
+
   return (
     <Section
       title="Lag over time"

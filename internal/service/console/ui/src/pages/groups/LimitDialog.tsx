@@ -12,6 +12,7 @@ export function LimitDialog({ group, onClose }: { group: string; onClose: () => 
   const { id } = useCluster();
   const [limit, setLimit] = useState("1 hour");
   const body = limit.trim() ? { set: { [key]: parseAmount(limit, "ms") } } : { unset: [key] };
+
   return (
     <ChangeDialog
       title={`Set the wait limit of ${group}`}

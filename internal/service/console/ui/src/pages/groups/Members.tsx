@@ -8,8 +8,10 @@ import { Status } from "../../parts/Status.tsx";
 export function Members({ group: g }: { group: Group }) {
   if (g.members < 0) return <p className="muted">The members are hidden, because they read a topic that you may not describe.</p>;
   if (g.memberList.length === 0) return null;
+
   const pending = g.memberList.some((m) => m.waitsFor.length > 0);
   const epochs = g.epoch !== undefined;
+
   return (
     <>
       {g.type === "consumer" && (

@@ -48,12 +48,14 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
   const [topic, setTopic] = useState(preset);
   const [partitions, setPartitions] = useState("");
   const [value, setValue] = useState("");
+
   const reset = resetOf(to, value);
   const list = partitions
     .split(/[\s,]+/)
     .filter(Boolean)
     .map(Number);
   const body: Reset | undefined = group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: list }] : [] };
+
   return (
     <ChangeDialog<ResetResult>
       title={g ? `Reset offsets of ${g.name}` : "Set group offsets"}
@@ -160,6 +162,7 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
     case "group":
       return text ? { to, fromGroup: text } : undefined;
     case "plan": {
+      // Lines of another form, such as a header, are left out.
       const offsets = text
         .split("\n")
         .map((l) => l.split(",").map((f) => f.trim()))
@@ -176,6 +179,7 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
 function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
   const r = dryRun.result;
   if (!r) return null;
+
   return (
     <>
       {r.blocked && <Note level="warning">{r.blocked}</Note>}

@@ -16,13 +16,17 @@ const checkIntervalMs = 300_000; // brokers log each request for configs that th
 /** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, dead-lettered and dropped records. */
 export function ShareQueue({ group: g }: { group: Group }) {
   const { id } = useCluster();
+
   const path = api(id, `/groups/${seg(g.name)}/queue`);
   const q = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs).data;
+  // The dead-letter topic is checked in a separate, rarer request. Its name is in the key, so that a new one is checked at once.
   const warning = useLoad(`${path}/${q?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs).data
     ?.warning;
+
   const at = new Map(q?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const of = (o: GroupOffset) => at.get(`${o.topic}/${o.partition}`);
   const estimate = (o: GroupOffset, state: "ready" | "waiting") => (of(o)?.estimated ? "~" : "") + count(of(o)?.[state]);
+
   const columns: Column<GroupOffset>[] = [
     {
       id: "topic",
@@ -81,6 +85,7 @@ export function ShareQueue({ group: g }: { group: Group }) {
         ),
     },
   ];
+
   return (
     <Section
       title="Queue"

@@ -24,6 +24,7 @@ export function SkipDialog({ group, at: { topic, partition, committed }, onClose
   const [through, setThrough] = useState("");
   const [deadLetterTopic, setDeadLetterTopic] = useState("");
   const body: Reset = { to: "skip", skip: { topic, partition, from, through: through || undefined, deadLetterTopic } };
+
   return (
     <ChangeDialog<ResetResult>
       title={`Skip records of ${topic}-${partition}`}

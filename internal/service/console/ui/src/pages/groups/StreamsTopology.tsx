@@ -26,6 +26,7 @@ export function StreamsTopology({ group }: { group: string }) {
   const [filter, setFilter] = useState("");
   const path = api(id, `/groups/${seg(group)}/topology`);
   const loaded = useLoad(path, (signal) => get<Topology>(path, {}, signal), intervalMs);
+
   return (
     <Section
       title="Topology"
@@ -47,8 +48,11 @@ function summary(t: Topology): string {
 function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
   const names = useMemo(() => topology.members.map(memberName), [topology]);
   const { subtopologies, rows } = useMemo(() => matching(topology, filter), [topology, filter]);
+
   if (topology.subtopologies.length === 0) return <p className="muted">The coordinator has not reported a topology for this group.</p>;
   if (subtopologies.length === 0) return <p className="muted">No topic, task or member matches the filter.</p>;
+
+  // Tasks refer to members by their index in topology.members, which is also their index in names.
   const owner = (t: StreamsTask) => (t.owner === null ? undefined : topology.members[t.owner]);
   const columns: Column<TaskRow>[] = [
     {
@@ -93,6 +97,7 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
       cell: (r) => <Sampled staleSince={topology.staleSince}>{count(r.task.lag)}</Sampled>,
     },
   ];
+
   return (
     <>
       {topology.staleSince !== undefined && (
@@ -131,8 +136,10 @@ function standbys(task: StreamsTask, names: string[]): string {
 /** Returns the tasks that match a lowercase filter by topic, ID or member, and their subtopologies. */
 function matching(topology: Topology, filter: string): { subtopologies: Subtopology[]; rows: TaskRow[] } {
   const members = topology.members.map((m) => [m.clientId, memberName(m), m.host].some((text) => text.toLowerCase().includes(filter)));
+
   const subtopologies: Subtopology[] = [];
   const rows: TaskRow[] = [];
+
   for (const subtopology of topology.subtopologies) {
     const all = !filter || [...subtopology.inputs, ...subtopology.changelogs].some((t) => t.name.toLowerCase().includes(filter));
     const tasks = subtopology.tasks.filter(

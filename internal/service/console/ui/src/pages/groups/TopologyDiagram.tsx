@@ -17,6 +17,7 @@ export function TopologyDiagram({ subtopologies, names }: { subtopologies: Subto
   const layout = useMemo(() => layOut(subtopologies), [subtopologies]);
   const arrow = useId();
   const marker = `url(#${arrow})`;
+
   return (
     <section className={css.scroll} aria-label="Topology diagram" tabIndex={0}>
       <svg
@@ -77,7 +78,9 @@ function SubtopologyNode({ row, names }: { row: Row; names: string[] }) {
   const s = row.subtopology;
   const hidden = s.taskCount - row.tasks.length;
   const summary = plural(s.taskCount, "task") + (s.lag === null ? "" : `, lag ${count(s.lag)}`);
+  // The baseline of a task's line. Line -1 holds the column headings.
   const line = (i: number) => size.boxHead + i * size.taskHeight + 12;
+
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: g is not interactive
     <g role="img" aria-label={describe(row, summary, names)} transform={`translate(${row.x} ${row.y})`}>

@@ -10,8 +10,10 @@ import { Note } from "../../parts/Status.tsx";
 export function UndoReset({ group, result, onGone }: { group: string; result: ResetResult; onGone: () => void }) {
   const { id } = useCluster();
   const [confirming, setConfirming] = useState(false);
+
   const body: Reset = { to: "plan", offsets: result.undo };
   if (result.undo.length === 0) return null;
+
   return (
     <>
       <Note level="info">

@@ -53,14 +53,18 @@ export interface Layout {
 export function inFlowOrder(subtopologies: Subtopology[]): Subtopology[] {
   const readers = new Map(subtopologies.flatMap((s) => s.inputs.map((t) => [t.name, s] as const)));
   const next = (s: Subtopology) => s.writes.flatMap((topic) => readers.get(topic) ?? []).filter((reader) => reader !== s);
+
   const writersLeft = new Map<Subtopology, number>();
   for (const reader of subtopologies.flatMap(next)) writersLeft.set(reader, (writersLeft.get(reader) ?? 0) + 1);
+
   const ordered = new Set<Subtopology>();
+  // A reader is placed once all of its writers are. That never happens in a cycle, so the rest are tried as roots afterwards.
   for (const root of [...subtopologies.filter((s) => !writersLeft.has(s)), ...subtopologies]) {
     const stack = [root];
     for (let s = stack.pop(); s; s = stack.pop()) {
       if (ordered.has(s)) continue;
       ordered.add(s);
+      // Reversed, so that the first reader is popped first.
       for (const reader of next(s).reverse()) {
         const left = (writersLeft.get(reader) ?? 0) - 1;
         writersLeft.set(reader, left);
@@ -74,6 +78,7 @@ export function inFlowOrder(subtopologies: Subtopology[]): Subtopology[] {
 /** Returns the tasks to draw. If there are too many, it prefers those without an owner, and then those with the most lag. */
 export function tasksToDraw(s: Subtopology): StreamsTask[] {
   if (s.tasks.length === s.taskCount && s.taskCount <= maxLines) return s.tasks;
+  // One line is left for the number of tasks that are not drawn.
   return [...s.tasks]
     .sort((a, b) => Number(b.owner === null) - Number(a.owner === null) || Number(b.lag ?? 0) - Number(a.lag ?? 0))
     .slice(0, maxLines - 1)
@@ -87,10 +92,12 @@ export function tasksToDraw(s: Subtopology): StreamsTask[] {
 export function layOut(subtopologies: Subtopology[]): Layout {
   const ordered = inFlowOrder(subtopologies);
   const { links, lanes } = assignLanes(ordered);
+
   const left = size.margin + (lanes > 0 ? lanes * size.lane + 12 : 0);
   const x = left + size.topicWidth + size.columnGap;
   const right = x + size.boxWidth + size.columnGap;
   const step = size.topicHeight + size.topicGap;
+
   let bottom = size.margin;
   const rows = ordered.map((subtopology): Row => {
     const y = bottom;
@@ -99,6 +106,7 @@ export function layOut(subtopologies: Subtopology[]): Layout {
     const topics = Math.max(subtopology.inputs.length, subtopology.changelogs.length);
     const height = Math.max(size.boxHead + lines * size.taskHeight + 6, topics * step - size.topicGap);
     bottom += height + size.rowGap;
+
     const column = (list: TopologyTopic[], at: number) => list.map((topic, i) => ({ topic, x: at, y: y + i * step }));
     return {
       subtopology,
@@ -110,10 +118,13 @@ export function layOut(subtopologies: Subtopology[]): Layout {
       changelogs: column(subtopology.changelogs, right),
     };
   });
+
   const edges = links.flatMap(({ from, to, input, lane }) => {
     const writer = rows[from];
     const target = rows[to]?.inputs[input];
     if (!writer || !target) return [];
+
+    // An edge drops into the gap below its writer and runs left. It enters its topic from above, or from the left through its lane.
     const turn = `M${x + 24} ${writer.y + writer.height}v${size.rowGap / 2 - 4}`;
     const path =
       lane === undefined
@@ -121,6 +132,7 @@ export function layOut(subtopologies: Subtopology[]): Layout {
         : `${turn}H${left - 12 - (lane + 1) * size.lane + size.lane / 2}V${target.y + size.topicHeight / 2}H${left}`;
     return { key: `${from}/${to}/${input}`, path };
   });
+
   const hasChangelogs = ordered.some((s) => s.changelogs.length > 0);
   return { width: (hasChangelogs ? right + size.topicWidth : x + size.boxWidth) + size.margin, height: bottom - size.margin, rows, edges };
 }
@@ -133,6 +145,7 @@ interface Link {
   lane?: number;
 }
 
+/** Returns the repartition edges, and how many lanes they need. Edges share a lane if they do not overlap, or if lanes run out. */
 function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
   const targets = new Map(ordered.flatMap((s, to) => s.inputs.map((t, input) => [t.name, { to, input }] as const)));
   const links = ordered.flatMap((s, from) =>
@@ -141,6 +154,7 @@ function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
       return target ? [{ from, ...target }] : [];
     }),
   );
+
   // An edge leaves its row at the bottom, which is halfway to the next row.
   const top = (l: Link) => Math.min(l.from + 0.5, l.to);
   const busyUntil: number[] = [];
@@ -149,6 +163,7 @@ function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
     link.lane = free >= 0 ? free : Math.min(busyUntil.length, maxLanes - 1);
     busyUntil[link.lane] = Math.max(busyUntil[link.lane] ?? 0, link.from + 0.5, link.to);
   }
+
   return { links, lanes: busyUntil.length };
 }
 

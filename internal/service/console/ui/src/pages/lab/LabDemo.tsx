@@ -31,6 +31,7 @@ function Row({ part: p }: { part: DemoPart }) {
   const phone = usePhone();
   const { busy, act } = useLabAction(`/lab/demo/${p.name}`);
   const label = actionLabel(p);
+
   return (
     <tr>
       <td>

@@ -42,6 +42,7 @@ export default function LabPage() {
   const { readOnly } = useCluster();
   const [command, setCommand] = useState("");
   const overview = useLive<Overview>({ kind: "overview", cluster: id }).data;
+
   return (
     <Page title="Lab">
       <Note level="info">
@@ -101,6 +102,7 @@ interface RowProps {
 function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
   const { busy, act } = useLabAction(`/lab/brokers/${b.id}`, onDone);
   const tile = tileOf(b, overview);
+
   return (
     <tr>
       <td>Broker {b.id}</td>

@@ -20,9 +20,11 @@ export function LabTopic() {
     cluster: id,
     topics: { q: "", internal: true, sort: "name", desc: false, health: "", offset: 0, limit: maxTopics },
   }).data;
+
   const replicated = (all?.topics ?? []).filter((t) => t.replicationFactor > 1);
   const requested = query.get("topic");
   const shown = replicated.find((t) => t.name === requested) ?? replicated.find((t) => !t.internal) ?? replicated[0];
+
   if (!all) return <div role="status">Loading…</div>;
   if (!shown) {
     return (
@@ -34,6 +36,7 @@ export function LabTopic() {
       </Empty>
     );
   }
+
   return (
     <Section
       title="Replica placement"

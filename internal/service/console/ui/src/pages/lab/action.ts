@@ -6,6 +6,7 @@ import { toast } from "../../lib/toast.ts";
 /** Returns a function that controls a broker or a part of the demo, and reports the result in a toast. */
 export function useLabAction(path: string, onDone?: (command: string) => void) {
   const [busy, setBusy] = useState(false);
+
   const act = async (action: LabVerb) => {
     setBusy(true);
     try {
@@ -18,5 +19,6 @@ export function useLabAction(path: string, onDone?: (command: string) => void) {
     }
     setBusy(false);
   };
+
   return { busy, act };
 }

@@ -20,16 +20,19 @@ export default function LearnPage() {
   const requested = { topic: query.get("topic") || "mytopic", group: query.get("group") || "Pizza", key: query.get("key") || "my key" };
   const live = useLive<LearnFacts>({ kind: "learn", cluster: id, learn: requested });
   const flags = useConnectionFlags();
+
   const names: Names = { cluster: id, lab, ...requested };
   const facts = live.data;
   const seen = useProgress(names, facts, steps);
   const done = (s: Step) => seen.has(s.id);
   const firstOpen = steps.find((s) => !done(s)) ?? steps[0]!;
+
   // A completed step stays open until the user continues, so that its explanation can be read.
   const [pinned, setPinned] = useState<Step>();
   if (facts && !pinned) setPinned(firstOpen);
   const current = steps.find((s) => s.id === query.get("step")) ?? pinned ?? firstOpen;
   const next = steps[steps.indexOf(current) + 1];
+
   return (
     <Page
       title="Learn"
@@ -91,6 +94,7 @@ export default function LearnPage() {
 /** Lets the user change the topic, group and key that the tutorial uses. */
 function CustomNames({ names, set }: { names: Names; set: (patch: Record<string, string>) => void }) {
   const [draft, setDraft] = useState({ topic: names.topic, group: names.group, key: names.key });
+
   return (
     <details>
       <summary>Use different names</summary>

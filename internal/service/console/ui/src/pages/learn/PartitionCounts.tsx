@@ -5,6 +5,7 @@ import css from "./Learn.module.css";
 /** Shows the number of tutorial records in each partition. */
 export function PartitionCounts({ facts, of }: { facts: LearnFacts; of: "keyless" | "withKey" | "records" }) {
   if (facts.perPartition.length === 0) return null;
+
   const max = Math.max(1, ...facts.perPartition.map((p) => Number(p[of])));
   return (
     <div className={css.bars}>

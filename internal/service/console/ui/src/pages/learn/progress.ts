@@ -19,6 +19,7 @@ export function useProgress(
     for (const s of steps) if (s.done(facts, seen)) completed.add(s.id);
   }
 
+  // completed is a new set in every render, so the effect has no dependency list.
   useEffect(() => {
     if (!facts) return;
     try {
@@ -28,6 +29,7 @@ export function useProgress(
       // Storage is unavailable; only the currently completed steps are shown.
     }
   });
+
   return completed;
 }
 

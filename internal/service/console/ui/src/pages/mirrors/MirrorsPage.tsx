@@ -21,6 +21,7 @@ export default function MirrorsPage() {
   const loaded = useLoad(`mirrors/${id}`, (signal) => get<Mirrors>(api(id, "/mirrors"), {}, signal), 3000);
   // After a failed refresh, an earlier lag of zero must not look current.
   const current = loaded.error ? { ...loaded, data: undefined } : loaded;
+
   return (
     <Page title="Mirrors">
       <Show of={current}>{(state) => <Content state={state} />}</Show>
@@ -30,6 +31,7 @@ export default function MirrorsPage() {
 
 function Content({ state }: { state: Mirrors }) {
   const flags = useConnectionFlags();
+
   if (state.unsupported)
     return (
       <Empty title="Mirroring is not available" guide="operate/mirroring">
@@ -46,9 +48,11 @@ function Content({ state }: { state: Mirrors }) {
         <CommandLine text={`brolga mirror assess old.properties${flags}`} />
       </Empty>
     );
+
   return state.mirrors.map((m) => <MirrorSection key={m.name} mirror={m} />);
 }
 
+// A topic is STOPPED once it is no longer mirrored, and is then writable.
 const levels: Record<string, Level> = { MIRRORING: "info", FAILED: "bad", STOPPED: "none" };
 
 const State = ({ state }: { state: string }) => <Status level={levels[state] ?? "warning"}>{state.toLowerCase()}</Status>;
@@ -68,14 +72,18 @@ const rank = (t: MirrorTopic) => [t.state === "FAILED", t.problems.length > 0, t
 
 function MirrorSection({ mirror: m }: { mirror: Mirror }) {
   const [shown, setShown] = useState(pageSize);
+
   const brief = (lines: string[]) => lines.map((line) => (m.error ? line.replace(m.error, "see the error above") : line));
   const topics = m.topics.map((t) => ({ ...t, problems: brief(t.problems) })).sort((a, b) => rank(a) - rank(b));
   const remaining = topics.filter((t) => t.state !== "STOPPED").length;
   const ready = topics.filter((t) => t.ready).length;
+
+  // A problem that several topics have is shown once, above the table. Each group repeats its text once per topic.
   const shared = groupBy(
     topics.flatMap((t) => [...new Set(t.problems)]),
     String,
   ).filter((same) => same.length > 1);
+
   const facts: [string, string][] = [["Source cluster", m.sourceClusterId]];
   if (remaining > 0)
     facts.push(
@@ -84,6 +92,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
       ["Throttle", m.throttle === "0" ? "none" : `${bytes(m.throttle)}/s`],
       ["Ready to promote", `${count(ready)} of ${plural(remaining, "topic")}`],
     );
+
   return (
     <Section title={m.name} aside={<State state={m.state} />}>
       {m.error && <Note level="bad">The brokers keep retrying: {m.error}</Note>}

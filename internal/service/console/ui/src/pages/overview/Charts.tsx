@@ -21,11 +21,13 @@ export default function Charts({ minutes, markers }: Props) {
   const { id } = useCluster();
   const paused = usePaused();
   const intervalMs = minutes <= 60 ? 5000 : 60_000;
+
   const loaded = useLoad(
     `history/${id}/${minutes}`,
     (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
     paused ? undefined : intervalMs,
   );
+
   return <Show of={loaded}>{(h) => <ChartGrid history={h} markers={markers} />}</Show>;
 }
 
@@ -34,6 +36,8 @@ function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: 
     const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
     // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
     const averaged = (name: string, values: number[]) => ({ name, values: smooth(h.times, withGaps(values), 30_000) });
+
+    // The traffic in bytes is known only if all brokers expose their metrics.
     const measured = h.bytesIn.some((v) => v >= 0);
     return {
       records: [averaged("produced", h.recordsIn), averaged("committed by groups", h.recordsOut)],
@@ -42,9 +46,12 @@ function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: 
       latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
     };
   }, [h]);
+
   const hasLatency = [...h.produceMs, ...h.fetchMs].some((v) => v >= 0); // an empty chart shows the problem itself
+
   const unlabeled = markers.map((m) => ({ ...m, label: "" })); // the first chart names them for all
   const common = { times: h.times, height: 148, markers: unlabeled, empty: "No data for this period." };
+
   return (
     <div className={css.charts}>
       <TimeChart

@@ -13,6 +13,7 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
   const { id } = useCluster();
   const loaded = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal));
   const [selected, setSelected] = useState("host");
+
   return (
     <Section
       title={firstRun ? "Welcome. Connect your first client" : "Connect a client"}

@@ -8,6 +8,7 @@ import css from "./Overview.module.css";
 export function EventList({ events }: { events: Event[] }) {
   const { zone } = useSettings();
   if (events.length === 0) return <p className="muted">No events in the last 24 hours.</p>;
+
   return (
     <ol className={css.events}>
       {events.map((e) => (

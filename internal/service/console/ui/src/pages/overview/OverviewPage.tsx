@@ -30,7 +30,9 @@ export function OverviewPage() {
   const { id } = useCluster();
   const live = useLive<Overview>({ kind: "overview", cluster: id });
   const [connect, setConnect] = useState(false);
+
   const firstRun = live.data?.firstRun ?? false;
+
   return (
     <Page
       title="Overview"
@@ -74,10 +76,13 @@ export function OverviewPage() {
 function Health({ overview: o }: { overview: Overview }) {
   const health = displayedHealth(useLiveness()) ?? o.verdict;
   const { findings } = o.verdict;
+
+  // health has findings only if it is the cluster's verdict. Otherwise its sentence says why the verdict is not current.
   const headline =
     findings.length > 0 && "findings" in health
       ? `${plural(causes(findings).length, "problem needs", "problems need")} attention`
       : health.sentence;
+
   return (
     <div className={css.verdict}>
       <p>
@@ -88,6 +93,7 @@ function Health({ overview: o }: { overview: Overview }) {
   );
 }
 
+/** The time ranges of the charts, in minutes, with their labels. */
 const ranges: [number, string][] = [
   [15, "15 min"],
   [60, "1 h"],
@@ -98,6 +104,7 @@ const ranges: [number, string][] = [
 function Activity({ overview: o }: { overview: Overview }) {
   const [query, set] = useQuery();
   const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? 15;
+
   return (
     <Section
       title="Activity"
@@ -129,6 +136,7 @@ function Activity({ overview: o }: { overview: Overview }) {
 function Counts({ overview: o }: { overview: Overview }) {
   const { id } = useCluster();
   const failing = <Link href={to.cluster(id, "client-errors")}>{o.failingClients}</Link>;
+
   return (
     <Facts
       facts={[
@@ -238,9 +246,11 @@ function Lagging({ overview: o }: { overview: Overview }) {
   );
 }
 
+/** Lists the topics that receive the most records, or invites the user to create the first topic. */
 function Busiest({ overview: o }: { overview: Overview }) {
   const { id } = useCluster();
   const busy = o.topTopics.filter((t) => t.in > 0);
+
   if (o.topics === 0)
     return (
       <Empty title="No topics yet" guide="tutorials/first-steps">
@@ -251,6 +261,7 @@ function Busiest({ overview: o }: { overview: Overview }) {
       </Empty>
     );
   if (busy.length === 0) return null;
+
   return (
     <Section title="Busiest topics">
       <PlainTable

@@ -31,9 +31,12 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
   const [texts, setTexts] = useState<Partial<Record<QuotaKey, string>>>(() =>
     Object.fromEntries((quota?.values ?? []).map((v) => [v.key, formatAmount(String(v.value), unitOf(v.key)) ?? String(v.value)])),
   );
+
   const parts = scopes[scope] ?? [];
   const entity: QuotaEntity = quota?.entity ?? Object.fromEntries(parts.map((part) => [part, names[part]]));
+
   const fields = quotaKeys
+    // The connection rate is the only quota of an IP address, and applies to no other entity.
     .filter((key) => (key === "connection_creation_rate") === (typeof entity.ip === "string"))
     .map((key) => {
       const text = texts[key]?.trim() ?? "";
@@ -41,6 +44,7 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
       const invalid = value !== undefined && !(Number.isFinite(value) && value > 0);
       return { key, value, invalid, before: quota?.values.find((v) => v.key === key)?.value };
     });
+
   const changed = fields.filter((f) => f.value !== f.before);
   const body: QuotaChange = {
     entity,
@@ -48,6 +52,7 @@ export function QuotaDialog({ quota, onClose, onDone }: { quota?: Quota; onClose
     remove: changed.filter((f) => f.value === undefined).map((f) => f.key),
   };
   const complete = changed.length > 0 && !fields.some((f) => f.invalid);
+
   return (
     <ChangeDialog
       title={quota ? `Edit quotas of ${describeEntity(quota.entity)}` : "Add quota"}

@@ -18,9 +18,11 @@ import { describeEntity, formatQuota, quotaKeys, quotaKinds } from "./quotas.ts"
 export default function QuotasPage() {
   const { id, denied } = useCluster();
   const list = useLoad(`quotas/${id}`, (signal) => get<QuotaList>(api(id, "/quotas"), {}, signal), 5000);
+  // The open editor. Without a quota, it adds one.
   const [editing, setEditing] = useState<{ quota?: Quota }>();
   const [deleting, setDeleting] = useState<Quota>();
   const unavailable = denied("cluster", "ALTER_CONFIGS");
+
   return (
     <Page
       title="Quotas"
@@ -120,6 +122,7 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
 function Usage() {
   const { id } = useCluster();
   const usage = useLoad(`quota-usage/${id}`, (signal) => get<QuotaUsage>(api(id, "/quotas/usage"), {}, signal), 5000);
+
   return (
     <Section title="Usage" aside="Averages over the quota window. Each broker enforces quotas separately.">
       <Show of={usage}>

@@ -18,6 +18,7 @@ export const isByteRate = (key: QuotaKey) => key.endsWith("_byte_rate");
 export function formatQuota(key: QuotaKey, value: number): string {
   if (value === Number.MAX_VALUE) return "unlimited";
   if (isByteRate(key)) return `${bytes(Math.round(value))}/s`;
+
   const number = value >= 100 ? Math.round(value) : Number(value.toPrecision(3));
   return key === "request_percentage" ? `${number}%` : `${number}/s`;
 }

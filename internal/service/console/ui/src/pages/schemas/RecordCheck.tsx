@@ -26,11 +26,15 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
   const { id } = useCluster();
   const [chosen, setChosen] = useState<{ topic?: string; part?: PayloadPart }>({});
   const [records, setRecords] = useState(1000);
+  // The check that was started for key. It is still running if it has neither a result nor an error.
   const [outcome, setOutcome] = useState<{ key: string; result?: SchemaCheckResult; error?: ApiError }>();
   const running = useRef<AbortController>(undefined);
+
   const [topic, part] = [chosen.topic ?? defaults.topic ?? "", chosen.part ?? defaults.part ?? "value"];
   const body: SchemaCheck = { ...schema, part, records };
   const key = JSON.stringify([topic, body]);
+
+  // The effect is only a cleanup: it abandons the check when an input changes or the component unmounts.
   useEffect(
     () => () => {
       running.current?.abort();
@@ -38,6 +42,7 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
     },
     [key],
   );
+
   const run = () => {
     const stop = new AbortController();
     running.current = stop;
@@ -47,9 +52,11 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
       (e: unknown) => stop.signal.aborted || setOutcome({ key, error: ApiError.of(e) }),
     );
   };
+
   const current = outcome?.key === key ? outcome : undefined;
   const busy = current !== undefined && !current.result && !current.error;
   const ready = topic !== "" && schema.schema.trim() !== "" && !busy;
+
   return (
     <div className="stack">
       <div
@@ -105,6 +112,7 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
       <Link href={href}>{text}</Link>
     );
   const nulls = r.null > 0 && ` ${plural(r.null, `${part} is`, `${part}s are`)} null.`;
+
   return (
     <div className="stack" role="status">
       {r.checked === 0 ? (

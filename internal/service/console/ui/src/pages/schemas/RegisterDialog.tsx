@@ -37,10 +37,13 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
   const [text, setText] = useState(template ? formatted(template.schema) : "");
   const [references, setReferences] = useState(template?.references ?? []);
   const [normalize, setNormalize] = useState(false);
+
   const subject = given.subject ?? name.trim();
   const schema: SchemaText = { type, schema: text, references: references.filter((r) => r.name || r.subject) };
   const body: NewSchema = { ...schema, normalize };
+  // A subject that has a serializer's default name tells which topic and part to check.
   const named = /^(.+)-(key|value)$/.exec(subject);
+
   return (
     <ChangeDialog<Registered>
       title={template ? `New version of ${subject}` : given.subject ? `Register ${subject}` : "Register schema"}

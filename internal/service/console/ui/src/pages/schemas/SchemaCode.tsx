@@ -12,6 +12,7 @@ const token =
 
 function highlighted(line: string): ReactNode {
   if (line.length > 1000) return line;
+
   const parts: ReactNode[] = [];
   let from = 0;
   for (const m of line.matchAll(token)) {
@@ -24,6 +25,7 @@ function highlighted(line: string): ReactNode {
     );
     from = m.index + m[0].length;
   }
+
   return [...parts, line.slice(from)];
 }
 
@@ -53,6 +55,7 @@ export function SchemaCode({ text, label }: { text: string; label: string }) {
 export function SchemaDiff({ before, after }: { before: string; after: string }) {
   const all = useMemo(() => diffLines(before, after), [before, after]);
   if (!all.some(isChanged)) return <p className="muted">The schemas and their references are identical.</p>;
+
   const shown = collapse(all, 8);
   return (
     <>

@@ -26,12 +26,14 @@ export default function SchemasPage() {
   const { id } = useCluster();
   const [query, set] = useQuery();
   const [open, setOpen] = useState<"register" | "compatibility">();
+
   const q = useDebounced(query.get("q") ?? "");
   const filter = { q, deleted: query.get("deleted") === "1", offset: Math.max(0, Number(query.get("offset")) || 0), limit: pageSize };
   const loaded = useLoad(JSON.stringify([id, filter]), (signal) => get<SubjectPage>(api(id, "/subjects"), filter, signal));
   const last = useRetained(loaded.data, Boolean(loaded.data || loaded.error)); // stays visible while the next search loads
   const registry = last?.registry;
   const restriction = useRestriction(registry);
+
   if (registry && !registry.configured) {
     return (
       <Page title="Schemas">
@@ -39,6 +41,7 @@ export default function SchemasPage() {
       </Page>
     );
   }
+
   return (
     <Page
       title="Schemas"

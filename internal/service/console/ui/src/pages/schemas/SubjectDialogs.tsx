@@ -21,9 +21,11 @@ export function CompatibilityDialog({ subject, current, global, onClose, onDone 
   const { id } = useCluster();
   const initial = current ?? (subject ? undefined : "BACKWARD");
   const [level, setLevel] = useState(initial);
+
   const path = subject ? `${subjectPath(id, subject)}/config` : api(id, "/schema-registry/config");
   const body: CompatibilityChange = { compatibility: level };
   const effective = level ?? global;
+
   return (
     <ChangeDialog
       title={subject ? `Compatibility of ${subject}` : "Default compatibility"}
@@ -66,8 +68,10 @@ interface DeleteProps {
 export function DeleteDialog({ subject, version, deleted, onClose, onDone }: DeleteProps) {
   const { id } = useCluster();
   const [permanent, setPermanent] = useState(deleted);
+
   const body: SubjectDeletion = { version, permanent };
   const what = version ? "this version" : "this subject";
+
   return (
     <ChangeDialog
       title={version ? `Delete version ${version} of ${subject}` : `Delete ${subject}`}

@@ -23,6 +23,7 @@ export function SubjectInput({ value, onChange, ...input }: Props) {
   const found = useLoad(`subject-names/${id}/${q}`, (signal) =>
     get<SubjectPage>(api(id, "/subjects"), { q, namesOnly: true, limit: 20 }, signal),
   ).data;
+
   return (
     <>
       <input

@@ -25,8 +25,10 @@ import { Deleted, Level, RegistryNotice } from "./SubjectTable.tsx";
 export default function SubjectPage({ subject, tab }: { subject: string; tab: string }) {
   const { id } = useCluster();
   const loaded = useLoad(subjectPath(id, subject), (signal) => get<Subject>(subjectPath(id, subject), {}, signal));
+
   const crumbs = <Link href={to.cluster(id, "schemas")}>Schemas</Link>;
   if (loaded.data && !loaded.error) return <Loaded subject={loaded.data} tab={tab} crumbs={crumbs} reload={loaded.reload} />;
+
   return (
     <Page title={subject} crumbs={crumbs}>
       {loaded.error?.code === "NOT_FOUND" ? (
@@ -44,10 +46,13 @@ function Loaded({ subject: s, tab, crumbs, reload }: { subject: Subject; tab: st
   const [, navigate] = useLocation();
   const [open, setOpen] = useState<"register" | "compatibility" | "version" | "subject">();
   const restriction = useRestriction(s.registry);
+
   const selected = s.history.find((v) => String(v.version) === query.get("version")) ?? s.history.find((v) => v.version === s.latest)!;
   const version = useVersion(s.name, selected.version);
   const close = () => setOpen(undefined);
+  // The tabs keep a version that the URL names. Otherwise they follow the latest one.
   const pinned = query.has("version") ? selected.version : undefined;
+
   return (
     <Page
       title={s.name}
@@ -136,6 +141,7 @@ function Loaded({ subject: s, tab, crumbs, reload }: { subject: Subject; tab: st
 
 function VersionSelect(p: { label: string; subject: Subject; value: number; onChange: (version: string) => void }) {
   const note = (v: SubjectVersion) => (v.deleted ? " (soft-deleted)" : v.version === p.subject.latest ? " (latest)" : "");
+
   return (
     <select className="input" aria-label={p.label} value={p.value} onChange={(e) => p.onChange(e.target.value)}>
       {[...p.subject.history].reverse().map((v) => (
@@ -155,6 +161,7 @@ function Version({ version: v }: { version: SchemaVersion }) {
       {ref.subject} v{ref.version}
     </Link>
   );
+
   return (
     <div className={css.split}>
       <div className="stack">
@@ -228,6 +235,7 @@ function Compare({ subject: s, after }: { subject: Subject; after: SubjectVersio
   const [query, set] = useQuery();
   const before = s.history.find((v) => String(v.version) === query.get("from")) ?? s.history[Math.max(0, s.history.indexOf(after) - 1)]!;
   const [a, b] = [useVersion(s.name, before.version), useVersion(s.name, after.version)];
+
   if (s.history.length < 2) return <Empty title="Nothing to compare">This subject has only one version.</Empty>;
   return (
     <>

@@ -22,6 +22,7 @@ export default function StoragePage() {
 
 function Content({ storage: s }: { storage: Storage }) {
   const incomplete = s.brokers.some((b) => b.unreachable);
+
   if (s.unsupported)
     return (
       <Empty title="Tiered storage is not reported" guide="operate/tiered-storage">
@@ -34,6 +35,7 @@ function Content({ storage: s }: { storage: Storage }) {
         Set <code>storage.url</code> on every broker to keep older records in S3, Azure or a directory instead of on the brokers' disks.
       </Empty>
     );
+
   return (
     <>
       {incomplete && (
@@ -58,6 +60,7 @@ function Content({ storage: s }: { storage: Storage }) {
       <Section title="Object store" aside={s.collected && `Garbage collected ${ago(Number(s.collected), Date.now())}`}>
         <PlainTable
           label="Object store"
+          // Brokers with the same store and the same kind of error share a row.
           rows={groupBy(s.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable]))}
           columns={[
             { title: "Broker", value: ([b]) => b.id },

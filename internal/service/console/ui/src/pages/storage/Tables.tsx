@@ -38,6 +38,7 @@ function Omitted({ total }: { total: number }) {
 export function TopicTable({ topics }: { topics: StorageTopic[] }) {
   const { id } = useCluster();
   const largest = [...topics].sort((a, b) => Number(b.sizes.remoteBytes) - Number(a.sizes.remoteBytes));
+
   return (
     <>
       <PlainTable
@@ -69,15 +70,18 @@ const range = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? "n
 
 /** Lists where the records of each replica are stored. */
 export function ReplicaTable({ label, replicas }: { label: string; replicas: StorageReplica[] }) {
+  // Up to three errors that several replicas have are shown once, above the table. The rows refer to them by number.
   const errors = groupBy(
     replicas.filter((r) => r.problem),
     (r) => errorKind(r.problem),
   );
   const shared = errors.filter((same) => same.length > 1).slice(0, 3);
+
   const problemOf = (r: StorageReplica) => {
     const i = shared.findIndex((same) => same.includes(r));
     return i < 0 ? r.problem : `error ${i + 1}`;
   };
+
   return (
     <>
       {shared.map((same, i) => (
@@ -131,6 +135,7 @@ export function TopicStorage({ topic }: { topic: string }) {
   const { id } = useCluster();
   const loaded = useLoad(`storage/${id}/${topic}`, (signal) => get<Storage>(api(id, "/storage"), { topic }, signal), 3000);
   const replicas = loaded.data?.replicas.filter((r) => r.leader || r.problem) ?? [];
+
   return (
     replicas.length > 0 && (
       <Section title="Tiered storage">

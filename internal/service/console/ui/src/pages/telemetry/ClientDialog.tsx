@@ -13,12 +13,14 @@ import { Facts } from "../../parts/Plain.tsx";
 export function ClientDialog({ client, onClose }: { client: TelemetryClient; onClose: () => void }) {
   const { id } = useCluster();
   const [search, setSearch] = useState("");
+
   const { broker, principal, address, instanceId } = client;
   const loaded = useLoad(
     `telemetry/${id}/${broker}/${instanceId}`,
     (signal) => get<ClientSeries>(api(id, "/telemetry/series"), { broker, principal, address, instanceId }, signal),
     3000,
   );
+
   return (
     <Dialog title={`Metrics of ${client.clientId || instanceId}`} onClose={onClose} wide>
       <Facts

@@ -18,6 +18,7 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
   const { id, denied } = useCluster();
   const [editing, setEditing] = useState<MetricsSubscription>();
   const [deleting, setDeleting] = useState<string>();
+
   const guard = disabledBy(denied("cluster", "ALTER_CONFIGS"));
   const { subscriptions } = telemetry;
   const create = (
@@ -25,6 +26,7 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
       Create subscription
     </button>
   );
+
   return (
     <Section title="Subscriptions" end={create}>
       {subscriptions.length === 0 ? (
@@ -93,6 +95,7 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
 }
 
 interface DialogProps {
+  /** The subscription to edit, or the initial values of a new one, which has no name. */
   from: MetricsSubscription;
   /** The names of the existing subscriptions. */
   taken: string[];
@@ -112,9 +115,12 @@ function SubscriptionDialog({ from, taken, onClose, onDone }: DialogProps) {
   const [metrics, setMetrics] = useState(from.metrics.join(", "));
   const [match, setMatch] = useState(from.match.join(", "));
   const [intervalMs, setIntervalMs] = useState(String(from.intervalMs));
+
+  // Creating and editing are the same request, so the server would overwrite a subscription of the same name.
   const exists = !from.name && taken.includes(name);
   const body: MetricsSubscription = { name, metrics: entries(metrics), match: entries(match), intervalMs: Number(intervalMs) };
   const complete = name && !exists && /^\d{1,9}$/.test(intervalMs);
+
   return (
     <ChangeDialog
       title={from.name ? `Edit ${from.name}` : "Create subscription"}

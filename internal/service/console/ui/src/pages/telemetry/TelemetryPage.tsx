@@ -18,8 +18,10 @@ export default function TelemetryPage() {
   const { id } = useCluster();
   const [search, setSearch] = useState("");
   const [selected, setSelected] = useState<TelemetryClient>();
+
   // The search is not part of the key, so that the page and its search field stay visible while it reloads.
   const loaded = useLoad(`telemetry/${id}`, (signal) => get<Telemetry>(api(id, "/telemetry"), { q: search }, signal), 3000);
+
   return (
     <Page title="Client metrics">
       <Show of={loaded}>

@@ -10,12 +10,14 @@ import { nameOf } from "./transactionState.ts";
 export function AbortDialog({ transaction: t, onClose }: { transaction: Transaction; onClose: () => void }) {
   const { id } = useCluster();
   const hanging = t.partitionList.filter((p) => p.hanging).length;
+
   return (
     <ChangeDialog<AbortedTransaction>
       title={`Abort transaction ${t.id || `of producer ${t.producerId}`}`}
       action="Abort"
       danger
       onClose={onClose}
+      // The epoch and start time identify the transaction that was shown, because the producer may have begun another since.
       change={{ method: "POST", path: api(id, `/transactions/${seg(t.producerId)}/abort`), body: { epoch: t.epoch, began: t.began } }}
     >
       {(dryRun) => (

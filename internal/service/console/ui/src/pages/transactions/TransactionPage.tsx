@@ -18,8 +18,10 @@ import { isOpen, nameOf, openFor } from "./transactionState.ts";
 /** The page of a producer's transaction: its partitions and the groups that it blocks. */
 export default function TransactionPage({ producer }: { producer: string }) {
   const { id, readOnly } = useCluster();
+  // A copy from when the dialog opened, so that live updates do not change which transaction it aborts.
   const [aborting, setAborting] = useState<Transaction>();
   const live = useLive<Transaction>({ kind: "transaction", cluster: id, producer });
+
   const t = live.data;
   const crumbs = <Link href={to.cluster(id, "transactions")}>Transactions</Link>;
   if (live.error?.code === "TRANSACTIONAL_ID_NOT_FOUND") {
@@ -31,6 +33,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
       </Page>
     );
   }
+
   return (
     <Page
       title={t ? nameOf(t) : `Producer ${producer}`}

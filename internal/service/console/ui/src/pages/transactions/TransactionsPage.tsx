@@ -22,6 +22,7 @@ export default function TransactionsPage() {
   const { id, readOnly } = useCluster();
   const [query, set] = useQuery();
   const [aborting, setAborting] = useState<Transaction>();
+
   const filter = {
     q: query.get("q") ?? "",
     all: query.get("all") === "1",
@@ -29,6 +30,7 @@ export default function TransactionsPage() {
     sort: (query.get("sort") ?? "age") as TransactionSort,
     desc: query.get("sort") ? query.get("desc") === "1" : true,
   };
+
   const key = JSON.stringify([id, filter]);
   const view = useWindow();
   const live = useLive<TransactionPage>({
@@ -37,8 +39,10 @@ export default function TransactionsPage() {
     transactions: { ...filter, offset: view.offset, limit: view.limit },
   });
   const row = useWindowRows(key, view.offset, live.data?.transactions);
+  // Scrolling starts a new subscription, which has no data at first. The table must keep its length meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const narrow = filter.q || filter.topic;
+
   return (
     <Page
       title="Transactions"
@@ -151,6 +155,7 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
 
 function PartitionList({ transaction: t }: { transaction: Transaction }) {
   if (t.partitions === 0) return "–";
+
   const all = t.partitionList.map((p) => `${p.topic}-${p.partition}`);
   const few = all.slice(0, 3);
   const more = t.partitions - few.length;
