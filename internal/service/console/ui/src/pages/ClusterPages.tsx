@@ -29,7 +29,7 @@ const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
 const DocsPage = lazy(() => import("./docs/DocsPage.tsx"));
 const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
-/** Routes to the pages of a cluster. The page of a topic, group or other resource has a key, so that another one starts with new state. */
+/** Routes to the pages of a cluster. The page of one item has that item as its key, so that no state carries over to the next. */
 export function ClusterPages() {
   return (
     <Suspense fallback={null}>

@@ -98,37 +98,42 @@ function AccessResults({
 }) {
   const { id } = useCluster();
   const query = { resource, name, operation, principal: user, groups, host };
-  const access = useLoad(JSON.stringify([id, query]), (signal) => get<Access>(api(id, "/access"), query, signal));
+  const loaded = useLoad(JSON.stringify([id, query]), (signal) => get<Access>(api(id, "/access"), query, signal));
 
   return (
-    <Show of={access}>
-      {(a) => (
+    <Show of={loaded}>
+      {(access) => (
         <>
-          {!a.complete && (
+          {!access.complete && (
             <Note level="warning">
               This cluster does not expose super.users or allow.everyone.if.no.acl.found. These settings may grant more access than is shown
               here.
             </Note>
           )}
-          {a.dependsOnGroups && !groups && (
+          {access.dependsOnGroups && !groups && (
             <Note level="warning">
               Access also depends on the groups in a user's token. Enter a principal and its groups to include them.
             </Note>
           )}
           <DataTable
             label="Authorization results"
-            columns={columns(a.complete)}
-            total={a.verdicts.length}
-            row={(i) => a.verdicts[i]}
+            columns={columns(access.complete)}
+            total={access.verdicts.length}
+            row={(i) => access.verdicts[i]}
             rowKey={(v) => `${v.principal} ${v.host}`}
             minWidth={820}
           />
           {resource === "TOPIC" && operation === "READ" && <p className="muted">A consumer also needs READ on its group.</p>}
-          <Command text={a.command} />
+          <Command text={access.command} />
         </>
       )}
     </Show>
   );
+}
+
+function Result({ verdict, complete }: { verdict: AccessVerdict; complete: boolean }) {
+  if (verdict.allowed) return <Status level="good">allowed</Status>;
+  return complete ? <Status level="bad">denied</Status> : <Status level="warning">denied unless super user</Status>;
 }
 
 const principalLabel = (v: AccessVerdict) => (v.principal === "User:*" ? "All other users" : v.principal);
@@ -154,14 +159,7 @@ const columns = (complete: boolean): Column<AccessVerdict>[] => [
     title: "Result",
     width: complete ? "100px" : "210px",
     value: (v) => (v.allowed ? "allowed" : "denied"),
-    cell: (v) =>
-      v.allowed ? (
-        <Status level="good">allowed</Status>
-      ) : complete ? (
-        <Status level="bad">denied</Status>
-      ) : (
-        <Status level="warning">denied unless super user</Status>
-      ),
+    cell: (v) => <Result verdict={v} complete={complete} />,
   },
   {
     id: "why",

@@ -21,11 +21,11 @@ export function Acls() {
   const { id, denied, limits } = useCluster();
   const [query, set] = useQuery();
   const [adding, setAdding] = useState(false);
-  const [preset, setPreset] = useState(false);
+  const [addingPreset, setAddingPreset] = useState(false);
   const [removing, setRemoving] = useState<ACL>();
 
   const filter = { q: query.get("q") ?? "", resource: query.get("resource") ?? "", limit: limits.pageSize };
-  const page = useLoad(JSON.stringify([id, filter]), (signal) => get<ACLPage>(api(id, "/acls"), filter, signal));
+  const loaded = useLoad(JSON.stringify([id, filter]), (signal) => get<ACLPage>(api(id, "/acls"), filter, signal));
 
   return (
     <>
@@ -42,23 +42,23 @@ export function Acls() {
         <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
           Add ACL
         </button>
-        <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setPreset(true)}>
+        <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAddingPreset(true)}>
           Allow a producer or consumer…
         </button>
       </div>
-      <Show of={page}>
-        {(p) => (
+      <Show of={loaded}>
+        {(page) => (
           <>
             <DataTable
               label="ACLs"
-              partial={p.matched > p.acls.length}
+              partial={page.matched > page.acls.length}
               columns={columns(denied("cluster", "ALTER"), setRemoving)}
-              total={p.acls.length}
-              row={(i) => p.acls[i]}
+              total={page.acls.length}
+              row={(i) => page.acls[i]}
               rowKey={(a) => JSON.stringify(a)}
               minWidth={900}
               empty={
-                p.total > 0 ? (
+                page.total > 0 ? (
                   "No matching ACLs."
                 ) : (
                   <Empty title="No ACLs are defined" guide="operate/security">
@@ -67,24 +67,24 @@ export function Acls() {
                 )
               }
             />
-            {p.matched > p.acls.length && (
+            {page.matched > page.acls.length && (
               <p className="muted">
-                Showing {count(p.acls.length)} of {count(p.matched)} ACLs. Refine the search to see others.
+                Showing {count(page.acls.length)} of {count(page.matched)} ACLs. Refine the search to see others.
               </p>
             )}
-            <Command text={p.command} />
+            <Command text={page.command} />
           </>
         )}
       </Show>
-      {adding && <AddAcl onClose={() => setAdding(false)} onDone={page.reload} />}
-      {preset && <PresetDialog onClose={() => setPreset(false)} onDone={page.reload} />}
+      {adding && <AddAcl onClose={() => setAdding(false)} onDone={loaded.reload} />}
+      {addingPreset && <PresetDialog onClose={() => setAddingPreset(false)} onDone={loaded.reload} />}
       {removing && (
         <ChangeDialog
           title="Remove ACL"
           action="Remove"
           danger
           onClose={() => setRemoving(undefined)}
-          onDone={page.reload}
+          onDone={loaded.reload}
           change={{ method: "POST", path: api(id, "/acls/remove"), body: removing }}
         >
           {(dryRun) => <p>{dryRun.result?.message} This ACL will be removed immediately.</p>}
@@ -123,13 +123,13 @@ const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<A
     id: "remove",
     title: "",
     width: "90px",
-    cell: (a) => (
+    cell: (acl) => (
       <button
         type="button"
         className="btn small"
         {...disabledBy(denied)}
-        aria-label={`Remove ${a.permission} ${a.operation} for ${a.principal} on ${target(a)}`}
-        onClick={() => remove(a)}
+        aria-label={`Remove ${acl.permission} ${acl.operation} for ${acl.principal} on ${target(acl)}`}
+        onClick={() => remove(acl)}
       >
         Remove…
       </button>
@@ -149,7 +149,10 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
     permission: "ALLOW",
   });
 
-  const change = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
+  const update = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
+  // The operation and pattern type that were selected may not apply to the new resource.
+  const selectResource = (resource: ACLResource) => update({ resource, operation: resources[resource].operations[0], pattern: "LITERAL" });
+
   const ready = acl.principal && (acl.name || acl.resource === "CLUSTER");
 
   return (
@@ -169,7 +172,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               data-first
               autoComplete="off"
               value={acl.principal}
-              onChange={(e) => change({ principal: e.target.value.trim() })}
+              onChange={(e) => update({ principal: e.target.value.trim() })}
             />
           </Field>
           <div className="fields">
@@ -177,31 +180,21 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
               <select
                 className="input"
                 value={acl.permission}
-                onChange={(e) => change({ permission: e.target.value as ACL["permission"] })}
+                onChange={(e) => update({ permission: e.target.value as ACL["permission"] })}
               >
                 <option value="ALLOW">Allow</option>
                 <option value="DENY">Deny</option>
               </select>
             </Field>
             <Field label="Operation">
-              <select className="input" value={acl.operation} onChange={(e) => change({ operation: e.target.value as ACLOperation })}>
+              <select className="input" value={acl.operation} onChange={(e) => update({ operation: e.target.value as ACLOperation })}>
                 {["ALL", ...resources[acl.resource].operations].map((o) => (
                   <option key={o}>{o}</option>
                 ))}
               </select>
             </Field>
             <Field label="Resource">
-              <select
-                className="input"
-                value={acl.resource}
-                onChange={(e) =>
-                  change({
-                    resource: e.target.value as ACLResource,
-                    operation: resources[e.target.value as ACLResource].operations[0],
-                    pattern: "LITERAL",
-                  })
-                }
-              >
+              <select className="input" value={acl.resource} onChange={(e) => selectResource(e.target.value as ACLResource)}>
                 {resourceNames.map((r) => (
                   <option key={r} value={r}>
                     {resources[r].name}
@@ -213,10 +206,10 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
           {acl.resource !== "CLUSTER" && (
             <div className="fields">
               <Field label="Name" hint="Use * to match all names" error={fieldError(dryRun, "name")}>
-                <input className="input" autoComplete="off" value={acl.name} onChange={(e) => change({ name: e.target.value })} />
+                <input className="input" autoComplete="off" value={acl.name} onChange={(e) => update({ name: e.target.value })} />
               </Field>
               <Field label="Pattern type">
-                <select className="input" value={acl.pattern} onChange={(e) => change({ pattern: e.target.value as ACL["pattern"] })}>
+                <select className="input" value={acl.pattern} onChange={(e) => update({ pattern: e.target.value as ACL["pattern"] })}>
                   <option value="LITERAL">Literal</option>
                   <option value="PREFIXED">Prefixed</option>
                 </select>
@@ -228,7 +221,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
             hint="An IP address or a CIDR range such as 10.0.0.0/8. Leave empty for any host"
             error={fieldError(dryRun, "host")}
           >
-            <input className="input" autoComplete="off" value={acl.host} onChange={(e) => change({ host: e.target.value.trim() })} />
+            <input className="input" autoComplete="off" value={acl.host} onChange={(e) => update({ host: e.target.value.trim() })} />
           </Field>
         </>
       )}

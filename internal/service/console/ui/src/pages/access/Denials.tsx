@@ -24,7 +24,10 @@ const refreshMs = 5000;
 /** A denial with the ACL to add or remove. */
 type Fix = Denial & { acl: ACL };
 
-const resourceOf = ({ resource: r, name }: Denial) => r && (r === "CLUSTER" ? "the cluster" : `${resources[r].name.toLowerCase()} ${name}`);
+function resourceOf({ resource, name }: Denial): string | undefined {
+  if (!resource) return resource;
+  return resource === "CLUSTER" ? "the cluster" : `${resources[resource].name.toLowerCase()} ${name}`;
+}
 
 /** The page of the recent errors that the owners of clients must fix. */
 export default function ClientErrorsPage() {
@@ -61,12 +64,12 @@ export function Denials({ label = "Denials", path = "/denials" }) {
   const [preset, setPreset] = useState<Partial<PresetForm>>();
 
   const filter = { q: useDebounced(query.get("q") ?? ""), hideConsole: query.has("hideConsole") };
-  const list = useDenials(path, filter);
+  const loaded = useDenials(path, filter);
 
-  if (list.error?.code === "UNSUPPORTED_VERSION") {
+  if (loaded.error?.code === "UNSUPPORTED_VERSION") {
     return (
       <Note level="info">
-        {list.error.message} {list.error.hint}
+        {loaded.error.message} {loaded.error.hint}
       </Note>
     );
   }
@@ -77,31 +80,31 @@ export function Denials({ label = "Denials", path = "/denials" }) {
         <Search label="Search by client, resource or error" hint="Search" value={query.get("q") ?? ""} onChange={(q) => set({ q }, true)} />
         <Check label="Hide console requests" checked={filter.hideConsole} onChange={(on) => set({ hideConsole: on ? "1" : null })} />
       </div>
-      <Show of={list}>
-        {(l) => (
+      <Show of={loaded}>
+        {(list) => (
           <>
-            {l.warnings.map((w) => (
+            {list.warnings.map((w) => (
               <Note key={w} level="warning">
                 {w}
               </Note>
             ))}
-            {l.denials.length > 0 ? (
-              <DenialTable label={label} list={l} onFix={setFix} />
+            {list.denials.length > 0 ? (
+              <DenialTable label={label} list={list} onFix={setFix} />
             ) : (
-              <Empty title={`No ${l.total > 0 ? "matching" : "recent"} ${label.toLowerCase()}`} guide="reference/client-errors">
+              <Empty title={`No ${list.total > 0 ? "matching" : "recent"} ${label.toLowerCase()}`} guide="reference/client-errors">
                 Each node remembers the requests that it rejected in the last 24 hours, until it restarts.
               </Empty>
             )}
-            {l.matched > l.denials.length && (
+            {list.matched > list.denials.length && (
               <p className="muted">
-                Showing the newest {count(l.denials.length)} of {count(l.matched)} entries. Refine the search to see others.
+                Showing the newest {count(list.denials.length)} of {count(list.matched)} entries. Refine the search to see others.
               </p>
             )}
           </>
         )}
       </Show>
       {fix?.status === "missingAcl" && (
-        <AddMissing denial={fix} onClose={() => setFix(undefined)} onDone={list.reload} onPreset={setPreset} />
+        <AddMissing denial={fix} onClose={() => setFix(undefined)} onDone={loaded.reload} onPreset={setPreset} />
       )}
       {fix?.status === "denyAcl" && (
         <ChangeDialog
@@ -109,14 +112,14 @@ export function Denials({ label = "Denials", path = "/denials" }) {
           action="Remove"
           danger
           onClose={() => setFix(undefined)}
-          onDone={list.reload}
+          onDone={loaded.reload}
           change={{ method: "POST", path: api(id, "/acls/remove"), body: fix.acl }}
         >
           <p>{fix.sentence}</p>
           <p>Removing this ACL affects every request that it matches. The request will also need an ACL that allows it.</p>
         </ChangeDialog>
       )}
-      {preset && <PresetDialog initial={preset} onClose={() => setPreset(undefined)} onDone={list.reload} />}
+      {preset && <PresetDialog initial={preset} onClose={() => setPreset(undefined)} onDone={loaded.reload} />}
     </>
   );
 }
@@ -139,30 +142,47 @@ function DenialTable({ label, list, onFix }: { label: string; list: DenialList; 
         { title: "" },
       ]}
     >
-      {({ acl, ...d }) => (
-        <tr key={JSON.stringify([d.principal, d.host, d.resource, d.name, d.operation, d.clientId, d.error, d.first])} className={css.row}>
-          <td className="nowrap" title={`From ${time(d.first, zone)} to ${time(d.last, zone)}`}>
-            {ago(Number(d.last), Number(list.asOf))}
-            <div>{d.failing && <Status level="warning">Failing</Status>}</div>
+      {({ acl, ...denial }) => (
+        <tr
+          key={JSON.stringify([
+            denial.principal,
+            denial.host,
+            denial.resource,
+            denial.name,
+            denial.operation,
+            denial.clientId,
+            denial.error,
+            denial.first,
+          ])}
+          className={css.row}
+        >
+          <td className="nowrap" title={`From ${time(denial.first, zone)} to ${time(denial.last, zone)}`}>
+            {ago(Number(denial.last), Number(list.asOf))}
+            <div>{denial.failing && <Status level="warning">Failing</Status>}</div>
           </td>
           <td className={css.text}>
-            {d.clientId}
-            <div className="muted">{`${d.principal} from ${d.host}`}</div>
+            {denial.clientId}
+            <div className="muted">{`${denial.principal} from ${denial.host}`}</div>
           </td>
           <td className={css.text}>
-            <div className="nowrap">{d.error}</div>
-            {d.operation ? `${d.operation} on ${resourceOf(d)}` : resourceOf(d)}
-            <div className="muted">{[d.printedAs, d.request && `${d.request} request`].filter(Boolean).join(" · ")}</div>
+            <div className="nowrap">{denial.error}</div>
+            {denial.operation ? `${denial.operation} on ${resourceOf(denial)}` : resourceOf(denial)}
+            <div className="muted">{[denial.printedAs, denial.request && `${denial.request} request`].filter(Boolean).join(" · ")}</div>
           </td>
-          <td className="num">{count(d.count)}</td>
+          <td className="num">{count(denial.count)}</td>
           <td className={css.text}>
-            <Cause status={d.status} />
-            {d.status !== "allowed" && <div>{d.sentence}</div>}
+            <Cause status={denial.status} />
+            {denial.status !== "allowed" && <div>{denial.sentence}</div>}
           </td>
           <td className="num">
-            {onFix && acl && d.status !== "allowed" && (
-              <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => onFix({ ...d, acl })}>
-                {d.status === "missingAcl" ? "Add ACL…" : "Remove ACL…"}
+            {onFix && acl && denial.status !== "allowed" && (
+              <button
+                type="button"
+                className="btn small"
+                {...disabledBy(denied("cluster", "ALTER"))}
+                onClick={() => onFix({ ...denial, acl })}
+              >
+                {denial.status === "missingAcl" ? "Add ACL…" : "Remove ACL…"}
               </button>
             )}
           </td>
@@ -173,19 +193,19 @@ function DenialTable({ label, list, onFix }: { label: string; list: DenialList; 
 }
 
 /** Returns the preset that covers a denial, if it is one that a producer or consumer typically meets. */
-function presetFor(d: Denial): Partial<PresetForm> | undefined {
+function presetFor(denial: Denial): Partial<PresetForm> | undefined {
   const forms: Record<string, Partial<PresetForm>> = {
-    "TOPIC DESCRIBE": { topics: d.name },
-    "TOPIC WRITE": { topics: d.name },
-    "TOPIC READ": { role: "consumer", topics: d.name },
-    "GROUP DESCRIBE": { role: "consumer", group: d.name },
-    "GROUP READ": { role: "consumer", group: d.name },
-    "TRANSACTIONAL_ID DESCRIBE": { transactionalId: d.name },
-    "TRANSACTIONAL_ID WRITE": { transactionalId: d.name },
+    "TOPIC DESCRIBE": { topics: denial.name },
+    "TOPIC WRITE": { topics: denial.name },
+    "TOPIC READ": { role: "consumer", topics: denial.name },
+    "GROUP DESCRIBE": { role: "consumer", group: denial.name },
+    "GROUP READ": { role: "consumer", group: denial.name },
+    "TRANSACTIONAL_ID DESCRIBE": { transactionalId: denial.name },
+    "TRANSACTIONAL_ID WRITE": { transactionalId: denial.name },
   };
 
   // The client chose the name. A separator or padding in it would change what the preset grants.
-  return /[\s,]/.test(d.name) ? undefined : forms[`${d.resource} ${d.operation}`];
+  return /[\s,]/.test(denial.name) ? undefined : forms[`${denial.resource} ${denial.operation}`];
 }
 
 interface AddMissingProps {
@@ -196,10 +216,10 @@ interface AddMissingProps {
 }
 
 /** Offers to add the ACL that a denied request lacks, or to continue with a preset instead. */
-function AddMissing({ denial: d, onClose, onDone, onPreset }: AddMissingProps) {
+function AddMissing({ denial, onClose, onDone, onPreset }: AddMissingProps) {
   const { id } = useCluster();
   const [onlyHost, setOnlyHost] = useState(false);
-  const preset = presetFor(d);
+  const preset = presetFor(denial);
 
   return (
     <ChangeDialog
@@ -207,15 +227,15 @@ function AddMissing({ denial: d, onClose, onDone, onPreset }: AddMissingProps) {
       action="Add"
       onClose={onClose}
       onDone={onDone}
-      change={{ method: "POST", path: api(id, "/acls"), body: { ...d.acl, host: onlyHost ? d.host : "*" } }}
+      change={{ method: "POST", path: api(id, "/acls"), body: { ...denial.acl, host: onlyHost ? denial.host : "*" } }}
     >
       {(dryRun) => (
         <>
           <p className={css.text}>
-            <strong>{dryRun.result?.message ?? d.sentence}</strong>
+            <strong>{dryRun.result?.message ?? denial.sentence}</strong>
           </p>
           <p>Add this ACL only if the client should have this access. Any client can cause a denial.</p>
-          <Check label={`Only from host ${d.host}`} checked={onlyHost} onChange={setOnlyHost} />
+          <Check label={`Only from host ${denial.host}`} checked={onlyHost} onChange={setOnlyHost} />
           {preset && (
             <div className="row">
               <span className="muted grow">Producers and consumers need several ACLs.</span>
@@ -224,7 +244,7 @@ function AddMissing({ denial: d, onClose, onDone, onPreset }: AddMissingProps) {
                 className="btn small"
                 onClick={() => {
                   onClose();
-                  onPreset({ ...preset, principal: d.principal, host: onlyHost ? d.host : "" });
+                  onPreset({ ...preset, principal: denial.principal, host: onlyHost ? denial.host : "" });
                 }}
               >
                 Use a preset…

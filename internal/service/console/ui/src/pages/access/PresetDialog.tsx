@@ -6,7 +6,7 @@ import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { principal, resources } from "./resources.ts";
 
-const empty = {
+const emptyForm = {
   role: "producer",
   principal: "",
   topics: "",
@@ -17,15 +17,16 @@ const empty = {
   host: "",
 };
 
-export type PresetForm = typeof empty;
+export type PresetForm = typeof emptyForm;
 
 /** Adds the ACLs of kafka-acls --producer and --consumer, with a preview. */
 export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<PresetForm>; onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
-  const [form, setForm] = useState({ ...empty, ...initial });
-  const change = (patch: Partial<PresetForm>) => setForm({ ...form, ...patch });
+  const [form, setForm] = useState({ ...emptyForm, ...initial });
+  const update = (patch: Partial<PresetForm>) => setForm({ ...form, ...patch });
 
-  const [producer, consumer] = [form.role !== "consumer", form.role !== "producer"];
+  const producer = form.role !== "consumer";
+  const consumer = form.role !== "producer";
   const body: ACLPreset = {
     producer,
     consumer,
@@ -49,41 +50,41 @@ export function PresetDialog({ initial, onClose, onDone }: { initial?: Partial<P
       change={ready ? { method: "POST", path: api(id, "/acls/preset"), body } : undefined}
     >
       {(dryRun) => {
-        const text = (name: "principal" | "topics" | "group" | "transactionalId" | "host", label: string, hint: string) => (
+        const textField = (name: "principal" | "topics" | "group" | "transactionalId" | "host", label: string, hint: string) => (
           <Field label={label} hint={hint} error={fieldError(dryRun, name)}>
-            <input className="input" autoComplete="off" value={form[name]} onChange={(e) => change({ [name]: e.target.value })} />
+            <input className="input" autoComplete="off" value={form[name]} onChange={(e) => update({ [name]: e.target.value })} />
           </Field>
         );
 
         return (
           <>
             <div className="fields">
-              {text("principal", "Principal", "A user name, or * for all users")}
+              {textField("principal", "Principal", "A user name, or * for all users")}
               <Field label="Preset">
-                <select className="input" value={form.role} onChange={(e) => change({ role: e.target.value })}>
+                <select className="input" value={form.role} onChange={(e) => update({ role: e.target.value })}>
                   <option value="producer">Producer</option>
                   <option value="consumer">Consumer</option>
                   <option value="both">Producer and consumer</option>
                 </select>
               </Field>
               <Field label="Pattern type" hint="Applies to all names below">
-                <select className="input" value={form.pattern} onChange={(e) => change({ pattern: e.target.value as ACLPattern })}>
+                <select className="input" value={form.pattern} onChange={(e) => update({ pattern: e.target.value as ACLPattern })}>
                   <option value="LITERAL">Literal</option>
                   <option value="PREFIXED">Prefixed</option>
                 </select>
               </Field>
-              {text("host", "Host", "Leave empty for any host")}
+              {textField("host", "Host", "Leave empty for any host")}
             </div>
             <div className="fields">
-              {text("topics", "Topics", "Separate names with commas")}
-              {consumer && text("group", "Group", "The consumer's group.id")}
-              {producer && text("transactionalId", "Transactional ID", "Only for a producer that uses transactions")}
+              {textField("topics", "Topics", "Separate names with commas")}
+              {consumer && textField("group", "Group", "The consumer's group.id")}
+              {producer && textField("transactionalId", "Transactional ID", "Only for a producer that uses transactions")}
             </div>
             {producer && (
               <Check
                 label="Allow IDEMPOTENT_WRITE on the cluster (needed only before Kafka 2.8)"
                 checked={form.idempotent}
-                onChange={(idempotent) => change({ idempotent })}
+                onChange={(idempotent) => update({ idempotent })}
               />
             )}
             {dryRun.result && (

@@ -37,7 +37,7 @@ export function Roles() {
   return (
     <>
       <Show of={roles}>
-        {(l) => (
+        {(list) => (
           <>
             <div className="row">
               <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
@@ -63,7 +63,7 @@ export function Roles() {
                 )
               }
             />
-            <Command text={l.command} />
+            <Command text={list.command} />
           </>
         )}
       </Show>
@@ -93,15 +93,15 @@ const columns = (denied: string | undefined, remove: (m: Membership) => void): C
     id: "actions",
     title: "",
     width: "230px",
-    cell: (m) =>
-      m.member && (
+    cell: (membership) =>
+      membership.member && (
         <span className="row">
           <button
             type="button"
             className="btn small"
             {...disabledBy(denied)}
-            aria-label={`Remove ${m.member} from ${m.role.name}`}
-            onClick={() => remove(m)}
+            aria-label={`Remove ${membership.member} from ${membership.role.name}`}
+            onClick={() => remove(membership)}
           >
             Remove…
           </button>
@@ -109,8 +109,8 @@ const columns = (denied: string | undefined, remove: (m: Membership) => void): C
             type="button"
             className="btn small danger"
             {...disabledBy(denied)}
-            aria-label={`Delete role ${m.role.name}`}
-            onClick={() => remove({ role: m.role })}
+            aria-label={`Delete role ${membership.role.name}`}
+            onClick={() => remove({ role: membership.role })}
           >
             Delete role…
           </button>
@@ -127,8 +127,8 @@ interface DialogProps {
 function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole[] }) {
   const { id } = useCluster();
   const [name, setName] = useState("");
-  const [text, setText] = useState("");
-  const member = principal(text.trim());
+  const [memberText, setMemberText] = useState("");
+  const member = principal(memberText.trim());
 
   return (
     <ChangeDialog
@@ -157,7 +157,7 @@ function AddDialog({ roles, onClose, onDone }: DialogProps & { roles: AccessRole
             ))}
           </datalist>
           <Field label="Member" hint="Such as User:alice or Group:payments" error={fieldError(dryRun, "members")}>
-            <input className="input" autoComplete="off" value={text} onChange={(e) => setText(e.target.value)} />
+            <input className="input" autoComplete="off" value={memberText} onChange={(e) => setMemberText(e.target.value)} />
           </Field>
         </>
       )}

@@ -20,8 +20,8 @@ export function Users() {
   const users = useLoad(`users/${id}`, (signal) => get<UserList>(api(id, "/users"), {}, signal));
 
   const mechanisms = users.data?.mechanisms;
-  const unavailable =
-    denied("cluster", "ALTER") ?? (mechanisms?.length === 0 ? "No SCRAM mechanism is enabled on the brokers." : undefined);
+  const noMechanism = mechanisms?.length === 0 ? "No SCRAM mechanism is enabled on the brokers." : undefined;
+  const unavailable = denied("cluster", "ALTER") ?? noMechanism;
 
   return (
     <>
@@ -32,13 +32,13 @@ export function Users() {
         <span className="muted">SASL/PLAIN users are defined in the broker configuration and are not listed here.</span>
       </div>
       <Show of={users}>
-        {(l) => (
+        {(list) => (
           <>
             <DataTable
               label="Users"
               columns={columns(denied("cluster", "ALTER"), setEditing, setDeleting)}
-              total={l.users.length}
-              row={(i) => l.users[i]}
+              total={list.users.length}
+              row={(i) => list.users[i]}
               rowKey={(u) => u.name}
               minWidth={640}
               empty={
@@ -47,7 +47,7 @@ export function Users() {
                 </Empty>
               }
             />
-            <Command text={l.command} />
+            <Command text={list.command} />
           </>
         )}
       </Show>
@@ -82,14 +82,14 @@ const columns = (denied: string | undefined, change: (name: string) => void, rem
     id: "actions",
     title: "",
     width: "250px",
-    cell: (u) => (
+    cell: (user) => (
       <span className="row">
         <button
           type="button"
           className="btn small"
           {...disabledBy(denied)}
-          aria-label={`Change password for ${u.name}`}
-          onClick={() => change(u.name)}
+          aria-label={`Change password for ${user.name}`}
+          onClick={() => change(user.name)}
         >
           Change password…
         </button>
@@ -97,8 +97,8 @@ const columns = (denied: string | undefined, change: (name: string) => void, rem
           type="button"
           className="btn small danger"
           {...disabledBy(denied)}
-          aria-label={`Delete ${u.name}`}
-          onClick={() => remove(u.name)}
+          aria-label={`Delete ${user.name}`}
+          onClick={() => remove(user.name)}
         >
           Delete…
         </button>

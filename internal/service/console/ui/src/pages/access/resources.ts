@@ -16,9 +16,10 @@ export const resources: Record<ACLResource, { name: string; operations: ACLOpera
 export const resourceNames = Object.keys(resources) as ACLResource[];
 
 /** Returns a short description of an ACL's resource pattern. */
-export function target(a: ACL): string {
-  if (a.resource === "CLUSTER") return "the cluster";
-  return a.pattern === "PREFIXED" ? `${a.name}…` : a.name === "*" ? "all names" : a.name;
+export function target(acl: ACL): string {
+  if (acl.resource === "CLUSTER") return "the cluster";
+  if (acl.pattern === "PREFIXED") return `${acl.name}…`;
+  return acl.name === "*" ? "all names" : acl.name;
 }
 
 /** Adds the "User:" prefix to a bare user name. */

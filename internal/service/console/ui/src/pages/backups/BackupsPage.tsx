@@ -23,7 +23,7 @@ export default function BackupsPage() {
   const [creating, setCreating] = useState(false);
 
   const state = loaded.data;
-  const create = state?.url && (
+  const createButton = state?.url && (
     <button
       type="button"
       className="btn primary"
@@ -35,27 +35,27 @@ export default function BackupsPage() {
   );
 
   return (
-    <Page title="Backups" actions={create}>
+    <Page title="Backups" actions={createButton}>
       <Show of={loaded}>{(backups) => <Content state={backups} onChanged={loaded.reload} />}</Show>
       {creating && <CreateDialog onClose={() => setCreating(false)} onDone={loaded.reload} />}
     </Page>
   );
 }
 
-function Content({ state: s, onChanged }: { state: Backups; onChanged: () => void }) {
-  const [selected, select] = useState<string>();
+function Content({ state, onChanged }: { state: Backups; onChanged: () => void }) {
+  const [selected, setSelected] = useState<string>();
 
-  if (s.unsupported)
+  if (state.unsupported)
     return (
       <Empty title="Backups are not available" guide="operate/backup">
         This cluster runs Apache Kafka or an earlier release of brolga.
       </Empty>
     );
 
-  const restore = <RestoreProgress restore={s.restore} onChanged={onChanged} />;
+  const restore = <RestoreProgress restore={state.restore} onChanged={onChanged} />;
   // A lazy copy takes no backups, so there is nothing else to show.
-  if (s.restore.lazy) return restore;
-  if (!s.url && s.backups.length === 0)
+  if (state.restore.lazy) return restore;
+  if (!state.url && state.backups.length === 0)
     return (
       <>
         {restore}
@@ -69,48 +69,50 @@ function Content({ state: s, onChanged }: { state: Backups; onChanged: () => voi
       </>
     );
 
-  const backup = s.backups.find((b) => b.name === selected);
+  const backup = state.backups.find((b) => b.name === selected);
   return (
     <>
-      {[s.unavailable, ...s.warnings].filter(Boolean).map((text) => (
+      {[state.unavailable, ...state.warnings].filter(Boolean).map((text) => (
         <Note key={text} level="warning">
           {text}
         </Note>
       ))}
       <Facts
         facts={[
-          ["Last good backup", s.lastGood ? ago(s.lastGood, Date.now()) : "none"],
-          ["Schedule", s.intervalMs === "0" ? "off; set backup.interval.ms" : `every ${duration(s.intervalMs)}`],
-          ["Store", s.url || "–"],
+          ["Last good backup", state.lastGood ? ago(state.lastGood, Date.now()) : "none"],
+          ["Schedule", state.intervalMs === "0" ? "off; set backup.interval.ms" : `every ${duration(state.intervalMs)}`],
+          ["Store", state.url || "–"],
         ]}
       />
-      {s.jobs.map((job) => (
+      {state.jobs.map((job) => (
         <Job key={job.id} job={job} />
       ))}
       {restore}
       <Section title="All backups">
-        {s.backups.length > 0 ? (
-          <BackupTable backups={s.backups} selected={backup?.name} onSelect={select} />
+        {state.backups.length > 0 ? (
+          <BackupTable backups={state.backups} selected={backup?.name} onSelect={setSelected} />
         ) : (
           <p className="muted">The cluster has no backups yet.</p>
         )}
       </Section>
-      {s.backups.length > 0 && (
-        <Topics key={backup?.name ?? ""} backup={backup?.name} onClose={() => select(undefined)} onRestored={onChanged} />
+      {state.backups.length > 0 && (
+        <Topics key={backup?.name ?? ""} backup={backup?.name} onClose={() => setSelected(undefined)} onRestored={onChanged} />
       )}
     </>
   );
 }
 
-function stateOf(b: Backup): { level: Level; label: string } {
-  if (b.damaged) return { level: "bad", label: "damaged" };
-  return b.complete ? { level: "good", label: "complete" } : { level: "warning", label: "incomplete" };
+function stateOf(backup: Backup): { level: Level; label: string } {
+  if (backup.damaged) return { level: "bad", label: "damaged" };
+  return backup.complete ? { level: "good", label: "complete" } : { level: "warning", label: "incomplete" };
 }
 
 function State({ backup }: { backup: Backup }) {
   const { level, label } = stateOf(backup);
   return <Status level={level}>{label}</Status>;
 }
+
+const withoutFraction = (timestamp: string) => timestamp.replace(/\.\d+/, "");
 
 const pageSize = 8;
 
@@ -134,23 +136,23 @@ function BackupTable({ backups, selected, onSelect }: { backups: Backup[]; selec
           { title: "Contents", value: sameInEveryRow },
         ]}
       >
-        {(b) => (
-          <tr key={b.name}>
+        {(backup) => (
+          <tr key={backup.name}>
             <td>
-              {b.name} {b.named && <span className="muted">(does not expire)</span>}
+              {backup.name} {backup.named && <span className="muted">(does not expire)</span>}
             </td>
-            <td className="nowrap">{time(b.at, zone).replace(/\.\d+/, "")}</td>
-            <td className="nowrap">{ago(b.at, Date.now())}</td>
+            <td className="nowrap">{withoutFraction(time(backup.at, zone))}</td>
+            <td className="nowrap">{ago(backup.at, Date.now())}</td>
             <td className="wrap">
-              <State backup={b} />
+              <State backup={backup} />
             </td>
             <td>
               <button
                 type="button"
                 className="btn small"
-                aria-pressed={b.name === selected}
+                aria-pressed={backup.name === selected}
                 {...disabledBy(reason)}
-                onClick={() => onSelect(b.name)}
+                onClick={() => onSelect(backup.name)}
               >
                 Show topics
               </button>

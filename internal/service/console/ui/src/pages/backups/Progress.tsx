@@ -42,44 +42,47 @@ export function Job({ job }: { job: BackupJob }) {
 }
 
 /** Shows the restores that are not finished, and lets the user finish them. */
-export function RestoreProgress({ restore: r, onChanged }: { restore: Restore; onChanged: () => void }) {
+export function RestoreProgress({ restore, onChanged }: { restore: Restore; onChanged: () => void }) {
   const { id, denied } = useCluster();
   const [finishing, setFinishing] = useState(false);
-  if (!r.source && r.partitions === 0 && r.suspendedTopics === 0) return null;
+  if (!restore.source && restore.partitions === 0 && restore.suspendedTopics === 0) return null;
 
   const facts: [string, string][] = [
-    ["Download", r.partitions > 0 ? `${bytes(r.downloadBytes)} left, in ${plural(r.partitions, "partition")}` : "complete"],
+    [
+      "Download",
+      restore.partitions > 0 ? `${bytes(restore.downloadBytes)} left, in ${plural(restore.partitions, "partition")}` : "complete",
+    ],
   ];
-  if (r.source) facts.push([`Copy from ${r.source}`, `${bytes(r.copyBytes)} left`]);
+  if (restore.source) facts.push([`Copy from ${restore.source}`, `${bytes(restore.copyBytes)} left`]);
 
   return (
     <Section
       title="Restore"
       end={
-        r.suspendedTopics > 0 && (
+        restore.suspendedTopics > 0 && (
           <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setFinishing(true)}>
             Finish restore…
           </button>
         )
       }
     >
-      {r.lazy ? (
+      {restore.lazy ? (
         <Note level="warning">
-          This cluster is a lazy copy. It reads restored records from <code>{r.source}</code>, works only as long as that backup exists, and
-          takes no backups.
+          This cluster is a lazy copy. It reads restored records from <code>{restore.source}</code>, works only as long as that backup
+          exists, and takes no backups.
         </Note>
       ) : (
         <Facts facts={facts} />
       )}
-      {r.errors.map((error) => (
+      {restore.errors.map((error) => (
         <Note key={error} level="bad">
           {error}
         </Note>
       ))}
-      {r.suspendedTopics > 0 && (
+      {restore.suspendedTopics > 0 && (
         <Note level="warning">
-          Retention is suspended for {plural(r.suspendedTopics, "restored topic")}. No records or committed offsets expire there until you
-          finish the restore.
+          Retention is suspended for {plural(restore.suspendedTopics, "restored topic")}. No records or committed offsets expire there until
+          you finish the restore.
         </Note>
       )}
       {finishing && (
@@ -94,8 +97,8 @@ export function RestoreProgress({ restore: r, onChanged }: { restore: Restore; o
           {(dryRun) => (
             <>
               <p>
-                This resumes retention and offset expiry for {plural(r.suspendedTopics, "restored topic")}. Records and committed offsets
-                that are older than their retention time will be permanently deleted.
+                This resumes retention and offset expiry for {plural(restore.suspendedTopics, "restored topic")}. Records and committed
+                offsets that are older than their retention time will be permanently deleted.
               </p>
               {!dryRun.result && !dryRun.error && <p className="muted">Checking what retention will delete…</p>}
               {dryRun.result?.deletions.map((line) => (

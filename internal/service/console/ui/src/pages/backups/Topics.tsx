@@ -68,7 +68,7 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
 
   const matching = topics.filter((t) => t.name.toLowerCase().includes(search.toLowerCase()));
   // A topic that was deleted and created again can be listed under several IDs.
-  const reused = (t: BackupTopic) => topics.some((other) => other.name === t.name && other.id !== t.id);
+  const nameReused = (t: BackupTopic) => topics.some((other) => other.name === t.name && other.id !== t.id);
 
   return (
     <>
@@ -85,24 +85,24 @@ function TopicTable({ label, topics, onRestore }: { label: string; topics: Backu
           { title: "Actions", value: sameInEveryRow },
         ]}
       >
-        {(t) => (
-          <tr key={`${t.name}/${t.id}`}>
+        {(topic) => (
+          <tr key={`${topic.name}/${topic.id}`}>
             <td>
-              {t.name} {t.deleted && <span className="muted">(deleted)</span>}
-              {reused(t) && <div className="muted">Topic ID {t.id}</div>}
+              {topic.name} {topic.deleted && <span className="muted">(deleted)</span>}
+              {nameReused(topic) && <div className="muted">Topic ID {topic.id}</div>}
             </td>
-            <td className="num">{count(t.partitions)}</td>
-            <td className="num nowrap">{t.excluded ? "excluded" : bytes(t.bytes)}</td>
+            <td className="num">{count(topic.partitions)}</td>
+            <td className="num nowrap">{topic.excluded ? "excluded" : bytes(topic.bytes)}</td>
             <td className="wrap">
-              {t.backup.name}, {ago(t.backup.at, Date.now())}
+              {topic.backup.name}, {ago(topic.backup.at, Date.now())}
             </td>
             <td>
               <button
                 type="button"
                 className="btn small"
-                aria-label={reused(t) ? `Restore ${t.name} from ${t.backup.name}` : `Restore ${t.name}`}
-                {...disabledBy(denied("cluster", "ALTER") ?? (t.excluded ? "backup.exclude.topics left out its records." : undefined))}
-                onClick={() => onRestore(t)}
+                aria-label={nameReused(topic) ? `Restore ${topic.name} from ${topic.backup.name}` : `Restore ${topic.name}`}
+                {...disabledBy(denied("cluster", "ALTER") ?? (topic.excluded ? "backup.exclude.topics left out its records." : undefined))}
+                onClick={() => onRestore(topic)}
               >
                 Restore…
               </button>

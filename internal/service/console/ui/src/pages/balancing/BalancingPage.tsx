@@ -28,8 +28,9 @@ export default function BalancingPage() {
   const state = loaded.data?.unsupported ? undefined : loaded.data;
   const running = state?.job?.state === "running";
 
-  const button = ({ kind, broker }: Operation) => {
-    const busy = running && (kind === "rebalance" || kind === "decommission") ? "Another operation is running." : undefined;
+  const operationButton = ({ kind, broker }: Operation) => {
+    const movesReplicas = kind === "rebalance" || kind === "decommission";
+    const busy = running && movesReplicas ? "Another operation is running." : undefined;
     return (
       <button
         key={kind}
@@ -44,24 +45,24 @@ export default function BalancingPage() {
   };
 
   return (
-    <Page title="Balancing" actions={state && button({ kind: "rebalance" })}>
+    <Page title="Balancing" actions={state && operationButton({ kind: "rebalance" })}>
       <Show of={loaded}>
-        {(b) =>
-          b.unsupported ? (
+        {(balancing) =>
+          balancing.unsupported ? (
             <Empty title="Balancing is not available" guide="operate/balancing">
-              {b.unsupported} Use Reassign partitions on the Brokers page instead.
+              {balancing.unsupported} Use Reassign partitions on the Brokers page instead.
             </Empty>
           ) : (
             <>
               <LoadTable
                 label="Brokers"
-                brokers={b.brokers}
+                brokers={balancing.brokers}
                 actions={(broker) => (
-                  <span className="row">{operations[broker.mode]?.map((kind) => button({ kind, broker: broker.id }))}</span>
+                  <span className="row">{operations[broker.mode]?.map((kind) => operationButton({ kind, broker: broker.id }))}</span>
                 )}
               />
-              {b.job && (running ? <RunningJob job={b.job} onChanged={loaded.reload} /> : <EndedJob job={b.job} />)}
-              <Automatic state={b} />
+              {balancing.job && (running ? <RunningJob job={balancing.job} onChanged={loaded.reload} /> : <EndedJob job={balancing.job} />)}
+              <Automatic state={balancing} />
             </>
           )
         }

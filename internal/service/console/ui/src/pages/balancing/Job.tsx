@@ -26,25 +26,25 @@ export function EndedJob({ job }: { job: BalancingJob }) {
 /** Shows the progress of the running operation, and lets the user throttle or cancel it. */
 export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: () => void }) {
   const { id, denied } = useCluster();
-  const [open, setOpen] = useState<"throttle" | "cancel">();
+  const [dialog, setDialog] = useState<"throttle" | "cancel">();
   const [limit, setLimit] = useState("");
 
   const finished = job.moved + job.skipped;
   // If there are no bytes to copy, progress is measured in partitions.
-  const done = Number(job.bytes) > 0 ? Number(job.copied) / Number(job.bytes) : finished / Math.max(job.partitions, 1);
-  const waiting = Number(job.remainingMs) < 0;
+  const fractionDone = Number(job.bytes) > 0 ? Number(job.copied) / Number(job.bytes) : finished / Math.max(job.partitions, 1);
+  const stalled = Number(job.remainingMs) < 0;
 
-  const body: ChangeBalancing = open === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: parseThrottle(limit) };
+  const body: ChangeBalancing = dialog === "cancel" ? { job: job.id, cancel: true } : { job: job.id, throttle: parseThrottle(limit) };
 
   return (
     <Section
       title={`Running: ${job.title}`}
       end={
         <span className="row">
-          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setOpen("throttle")}>
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setDialog("throttle")}>
             Change throttle…
           </button>
-          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setOpen("cancel")}>
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setDialog("cancel")}>
             Cancel operation…
           </button>
         </span>
@@ -56,30 +56,30 @@ export function RunningJob({ job, onChanged }: { job: BalancingJob; onChanged: (
         aria-label={`Progress of the ${job.title}`}
         aria-valuemin={0}
         aria-valuemax={100}
-        aria-valuenow={Math.floor(done * 100)}
+        aria-valuenow={Math.floor(fractionDone * 100)}
       >
-        <span style={{ width: `${done * 100}%` }} />
+        <span style={{ width: `${fractionDone * 100}%` }} />
       </div>
       <Facts
         facts={[
-          ["Time remaining", waiting ? "unknown" : `about ${duration(job.remainingMs)}`],
+          ["Time remaining", stalled ? "unknown" : `about ${duration(job.remainingMs)}`],
           ["Copied", `${bytes(job.copied)} of ${bytes(job.bytes)}`],
           ["Partitions", `${count(finished)} of ${count(job.partitions)}`],
           ["Throttle", `${bytes(job.throttle)}/s per broker`],
           ["Started", ago(job.started, Date.now())],
         ]}
       />
-      {job.message && <Note level={waiting ? "warning" : "info"}>{job.message}</Note>}
+      {job.message && <Note level={stalled ? "warning" : "info"}>{job.message}</Note>}
       {job.moving.length > 0 && <MoveTable label="Moves in progress" moves={job.moving} total={job.moving.length} progress />}
-      {open && (
+      {dialog && (
         <ChangeDialog
-          title={open === "cancel" ? `Cancel the ${job.title}` : "Change the throttle"}
-          action={open === "cancel" ? "Cancel operation" : "Change"}
+          title={dialog === "cancel" ? `Cancel the ${job.title}` : "Change the throttle"}
+          action={dialog === "cancel" ? "Cancel operation" : "Change"}
           change={body.cancel || body.throttle ? { method: "PATCH", path: api(id, "/balancing"), body } : undefined}
-          onClose={() => setOpen(undefined)}
+          onClose={() => setDialog(undefined)}
           onDone={onChanged}
         >
-          {open === "cancel" ? (
+          {dialog === "cancel" ? (
             <p>Moves in progress are reverted, and completed ones stay.</p>
           ) : (
             <ThrottleField value={limit} onChange={setLimit} hint="Per broker" />

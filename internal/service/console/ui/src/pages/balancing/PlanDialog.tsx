@@ -31,16 +31,16 @@ function usePlan(cluster: string, query: BalancingQuery): { plan?: BalancingPlan
   // The effect reads the query from key, because the query object is new in every render. With attempt, the same query is planned again.
   const key = JSON.stringify([query, attempt]);
   useEffect(() => {
-    const stop = new AbortController();
+    const abort = new AbortController();
     const timer = setTimeout(() => {
-      post<BalancingPlan>(api(cluster, "/balancing/plan"), JSON.parse(key)[0], {}, stop.signal).then(
+      post<BalancingPlan>(api(cluster, "/balancing/plan"), JSON.parse(key)[0], {}, abort.signal).then(
         (plan) => setState({ key, plan }),
-        (e: unknown) => !stop.signal.aborted && setState({ key, error: ApiError.of(e) }),
+        (e: unknown) => !abort.signal.aborted && setState({ key, error: ApiError.of(e) }),
       );
     }, 300);
     return () => {
       clearTimeout(timer);
-      stop.abort();
+      abort.abort();
     };
   }, [cluster, key]);
 
@@ -61,7 +61,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
   const [force, setForce] = useState(false);
 
   const query: BalancingQuery = { kind, brokers: broker === undefined ? [] : [broker], throttle: parseThrottle(limit), force };
-  const { plan, error, again } = usePlan(id, query);
+  const { plan, error, again: planAgain } = usePlan(id, query);
   // A plan has no ID if there is nothing to do.
   const body: StartBalancing | undefined = plan?.id ? { plan: plan.id, query } : undefined;
 
@@ -75,7 +75,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
       onClose={onClose}
       onDone={onDone}
     >
-      {(start) => (
+      {(dryRun) => (
         <>
           {(kind === "rebalance" || kind === "decommission") && (
             <ThrottleField value={limit} onChange={setLimit} hint={`Per broker. Leave empty for ${bytes(defaultThrottle)}/s`} />
@@ -89,9 +89,9 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
             <Check label="Proceed even if the quorum or min.insync.replicas would be lost" checked={force} onChange={setForce} />
           )}
           {plan ? <PlanDetails plan={plan} /> : !error && <p role="status">Planning…</p>}
-          {(error || start.error) && (
+          {(error || dryRun.error) && (
             <p>
-              <button type="button" className="btn small" onClick={again}>
+              <button type="button" className="btn small" onClick={planAgain}>
                 Plan again
               </button>
             </p>

@@ -6,15 +6,17 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
 /** Formats a value, followed by its planned value if that differs. */
-const change = (before: string, after: string | undefined) => (after === undefined || after === before ? before : `${before} → ${after}`);
+const beforeAndAfter = (before: string, after: string | undefined) =>
+  after === undefined || after === before ? before : `${before} → ${after}`;
 
-function stateLabel(b: BalancingBroker): string {
-  if (b.online) return b.mode || "in service";
-  return b.mode ? `down, ${b.mode}` : "down";
+function stateLabel(broker: BalancingBroker): string {
+  if (broker.online) return broker.mode || "in service";
+  return broker.mode ? `down, ${broker.mode}` : "down";
 }
 
-function State({ broker: b }: { broker: BalancingBroker }) {
-  return <Status level={b.mode ? "info" : b.online ? "good" : "bad"}>{stateLabel(b)}</Status>;
+function State({ broker }: { broker: BalancingBroker }) {
+  if (broker.mode) return <Status level="info">{stateLabel(broker)}</Status>;
+  return <Status level={broker.online ? "good" : "bad"}>{stateLabel(broker)}</Status>;
 }
 
 interface LoadProps {
@@ -39,17 +41,17 @@ export function LoadTable({ label, brokers, actions }: LoadProps) {
         actions !== undefined && { title: "" },
       ]}
     >
-      {(b) => (
-        <tr key={b.id}>
-          <td className="nowrap">Broker {b.id}</td>
+      {(broker) => (
+        <tr key={broker.id}>
+          <td className="nowrap">Broker {broker.id}</td>
           <td>
-            <State broker={b} />
+            <State broker={broker} />
           </td>
-          <td>{b.rack || "–"}</td>
-          <td className="num nowrap">{change(count(b.load.replicas), b.after && count(b.after.replicas))}</td>
-          <td className="num nowrap">{change(count(b.load.leaders), b.after && count(b.after.leaders))}</td>
-          <td className="num nowrap">{change(bytes(b.load.bytes), b.after && bytes(b.after.bytes))}</td>
-          {actions && <td className="num nowrap">{actions(b)}</td>}
+          <td>{broker.rack || "–"}</td>
+          <td className="num nowrap">{beforeAndAfter(count(broker.load.replicas), broker.after && count(broker.after.replicas))}</td>
+          <td className="num nowrap">{beforeAndAfter(count(broker.load.leaders), broker.after && count(broker.after.leaders))}</td>
+          <td className="num nowrap">{beforeAndAfter(bytes(broker.load.bytes), broker.after && bytes(broker.after.bytes))}</td>
+          {actions && <td className="num nowrap">{actions(broker)}</td>}
         </tr>
       )}
     </PlainTable>
@@ -74,14 +76,14 @@ export function MoveTable({ label, moves, total, progress }: { label: string; mo
           { title: progress ? "Copied" : "To copy", num: true, value: (m) => amount(progress ? m.copied : m.bytes) },
         ]}
       >
-        {(m) => (
-          <tr key={`${m.topic}/${m.partition}`}>
+        {(move) => (
+          <tr key={`${move.topic}/${move.partition}`}>
             <td>
-              {m.topic}-{m.partition}
+              {move.topic}-{move.partition}
             </td>
-            <td>{m.from.join(", ")}</td>
-            <td>{m.to.join(", ")}</td>
-            <td className="num nowrap">{progress ? `${bytes(m.copied)} of ${bytes(m.bytes)}` : bytes(m.bytes)}</td>
+            <td>{move.from.join(", ")}</td>
+            <td>{move.to.join(", ")}</td>
+            <td className="num nowrap">{progress ? `${bytes(move.copied)} of ${bytes(move.bytes)}` : bytes(move.bytes)}</td>
           </tr>
         )}
       </PlainTable>

@@ -1,12 +1,12 @@
 import type { BrokerTile } from "../../api/types.ts";
 
 /** Shows a broker's address. For a broker in a container, the one that works on the user's machine comes first. */
-export function Address({ of: b }: { of: BrokerTile }) {
-  const own = `${b.host}:${b.port}`;
-  if (!b.published) return own;
+export function Address({ of: broker }: { of: BrokerTile }) {
+  const own = `${broker.host}:${broker.port}`;
+  if (!broker.published) return own;
   return (
     <>
-      {b.published} <span className="muted">({own} in containers)</span>
+      {broker.published} <span className="muted">({own} in containers)</span>
     </>
   );
 }

@@ -2,7 +2,7 @@ import { lazy, Suspense } from "react";
 import { Link } from "wouter";
 import { get } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
-import type { Broker, BrokerPartitions, ConfigList } from "../../api/types.ts";
+import type { Broker, BrokerPartitions, ConfigList, Finding } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
@@ -26,17 +26,17 @@ const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
 export default function BrokerPage({ broker, tab }: { broker: number; tab: string }) {
   const { id } = useCluster();
   const live = useLive<Broker>({ kind: "broker", cluster: id, broker });
-  const b = live.data;
+  const details = live.data;
 
   return (
     <Page
       title={`Broker ${broker}`}
       crumbs={<Link href={to.cluster(id, "brokers")}>Brokers</Link>}
       aside={
-        b && (
+        details && (
           <span className="row muted">
-            <BrokerStatus state={b.state} pill /> <Address of={b} />
-            {b.controller && " · controller"}
+            <BrokerStatus state={details.state} pill /> <Address of={details} />
+            {details.controller && " · controller"}
           </span>
         )
       }
@@ -56,12 +56,12 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
           { name: "Metrics", to: to.broker(id, broker, "metrics") },
         ]}
       />
-      {tab === "health" && b && <Health broker={b} />}
+      {tab === "health" && details && <Health broker={details} />}
       {tab === "configs" && <Configs broker={broker} />}
-      {tab === "logdirs" && b && <LogDirs broker={b} />}
-      {tab === "metrics" && b && (
+      {tab === "logdirs" && details && <LogDirs broker={details} />}
+      {tab === "metrics" && details && (
         <Suspense fallback={null}>
-          <MetricsTab broker={b} />
+          <MetricsTab broker={details} />
         </Suspense>
       )}
       {tab === "partitions" && <Partitions broker={broker} />}
@@ -69,9 +69,10 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
   );
 }
 
-function Health({ broker: b }: { broker: Broker }) {
+function Health({ broker }: { broker: Broker }) {
   const { verdict } = useLiveness();
-  const findings = verdict?.findings.filter((f) => f.affects.some((a) => a.kind === "broker" && a.name === String(b.id))) ?? [];
+  const affectsBroker = (finding: Finding) => finding.affects.some((a) => a.kind === "broker" && a.name === String(broker.id));
+  const findings = verdict?.findings.filter(affectsBroker) ?? [];
 
   return (
     <>
@@ -82,11 +83,11 @@ function Health({ broker: b }: { broker: Broker }) {
       )}
       <Facts
         facts={[
-          ["Leaders", count(b.leaders)],
-          ["Replicas", count(b.replicas)],
-          ["Out of sync", count(b.outOfSync)],
-          ["Disk usage", bytes(b.bytes)],
-          ["Free space", bytes(b.freeBytes)],
+          ["Leaders", count(broker.leaders)],
+          ["Replicas", count(broker.replicas)],
+          ["Out of sync", count(broker.outOfSync)],
+          ["Disk usage", bytes(broker.bytes)],
+          ["Free space", bytes(broker.freeBytes)],
         ]}
       />
       <HiddenSizes />
@@ -101,8 +102,8 @@ function Configs({ broker }: { broker: number }) {
   return <ConfigTable loaded={loaded} path={path} own={["broker", "cluster", "static"]} />;
 }
 
-function LogDirs({ broker: b }: { broker: Broker }) {
-  if (b.logDirList.length === 0)
+function LogDirs({ broker }: { broker: Broker }) {
+  if (broker.logDirList.length === 0)
     return (
       <Empty title="No log directory data">
         The broker must be online, and you need DESCRIBE on the cluster. Hosted clusters often hide their log directories.
@@ -111,34 +112,34 @@ function LogDirs({ broker: b }: { broker: Broker }) {
 
   return (
     <>
-      {b.logDirList.map((d) => (
+      {broker.logDirList.map((dir) => (
         <Section
-          key={d.path}
-          title={d.path}
+          key={dir.path}
+          title={dir.path}
           aside={
             <span className="muted">
-              {bytes(d.bytes)} in {count(d.replicas)} replicas, {bytes(d.freeBytes)} free of {bytes(d.totalBytes)}
+              {bytes(dir.bytes)} in {count(dir.replicas)} replicas, {bytes(dir.freeBytes)} free of {bytes(dir.totalBytes)}
             </span>
           }
         >
-          {d.problem && <Note level="bad">{d.problem}</Note>}
+          {dir.problem && <Note level="bad">{dir.problem}</Note>}
           <PlainTable
-            label={`Largest replicas in ${d.path}`}
-            rows={d.largest}
+            label={`Largest replicas in ${dir.path}`}
+            rows={dir.largest}
             columns={[
               { title: "Partition", value: (l) => `${l.topic}-${l.partition}` },
               { title: "Size", num: true, value: (l) => amount(l.bytes) },
               { title: "Offset lag", num: true, value: (l) => amount(l.lag) },
             ]}
           >
-            {(l) => (
-              <tr key={`${l.topic}/${l.partition}/${String(l.future)}`}>
+            {(replica) => (
+              <tr key={`${replica.topic}/${replica.partition}/${String(replica.future)}`}>
                 <td>
-                  {l.topic}-{l.partition}
-                  {l.future && <span className="muted">future replica</span>}
+                  {replica.topic}-{replica.partition}
+                  {replica.future && <span className="muted">future replica</span>}
                 </td>
-                <td className="num">{bytes(l.bytes)}</td>
-                <td className="num">{count(l.lag)}</td>
+                <td className="num">{bytes(replica.bytes)}</td>
+                <td className="num">{count(replica.lag)}</td>
               </tr>
             )}
           </PlainTable>
@@ -161,6 +162,11 @@ function Partitions({ broker }: { broker: number }) {
     5000,
   );
 
+  const roleIn = (partition: { leader: number; isr: number[] }) => {
+    if (partition.leader === broker) return "leader";
+    return partition.isr.includes(broker) ? "follower" : "out of sync";
+  };
+
   return (
     <div className="stack">
       <div className="row">
@@ -181,25 +187,23 @@ function Partitions({ broker }: { broker: number }) {
               rows={page.partitions}
               columns={[
                 { title: "Partition", value: (p) => `${p.topic}-${p.partition}` },
-                { title: "Role", value: (p) => (p.leader === broker ? "leader" : p.isr.includes(broker) ? "follower" : "out of sync") },
+                { title: "Role", value: roleIn },
                 { title: "Leader", value: (p) => p.leader },
                 { title: "Replicas", value: (p) => p.replicas.join(", ") },
                 { title: "ISR", value: (p) => p.isr.join(", ") },
               ]}
             >
-              {(p) => (
-                <tr key={`${p.topic}/${p.partition}`}>
+              {(partition) => (
+                <tr key={`${partition.topic}/${partition.partition}`}>
                   <td>
-                    <Link href={to.topic(id, p.topic, "partitions")}>
-                      {p.topic}-{p.partition}
+                    <Link href={to.topic(id, partition.topic, "partitions")}>
+                      {partition.topic}-{partition.partition}
                     </Link>
                   </td>
-                  <td>
-                    {p.leader === broker ? "leader" : p.isr.includes(broker) ? "follower" : <Status level="warning">out of sync</Status>}
-                  </td>
-                  <td>{p.leader}</td>
-                  <td>{p.replicas.join(", ")}</td>
-                  <td>{p.isr.join(", ")}</td>
+                  <td>{roleIn(partition) === "out of sync" ? <Status level="warning">out of sync</Status> : roleIn(partition)}</td>
+                  <td>{partition.leader}</td>
+                  <td>{partition.replicas.join(", ")}</td>
+                  <td>{partition.isr.join(", ")}</td>
                 </tr>
               )}
             </PlainTable>

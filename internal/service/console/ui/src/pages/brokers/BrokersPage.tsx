@@ -69,28 +69,35 @@ export default function BrokersPage() {
   );
 }
 
-function Row({ broker: b }: { broker: BrokerRow }) {
+function Row({ broker }: { broker: BrokerRow }) {
   const { id } = useCluster();
   return (
     <tr>
       <td className="nowrap">
-        <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
-        {b.controller && <span className="muted"> controller</span>}
+        <Link href={to.broker(id, broker.id)}>Broker {broker.id}</Link>
+        {broker.controller && <span className="muted"> controller</span>}
       </td>
-      <td className="wrap">{b.online && b.problem ? <Status level="warning">{b.problem}</Status> : <BrokerStatus state={b.state} />}</td>
+      <td className="wrap">
+        {broker.online && broker.problem ? <Status level="warning">{broker.problem}</Status> : <BrokerStatus state={broker.state} />}
+      </td>
       <td className="mono wrap">
-        <Address of={b} />
+        <Address of={broker} />
       </td>
-      <td>{b.rack || "–"}</td>
-      <td className="num">{count(b.leaders)}</td>
-      <td className="num">{(b.leaderShare * 100).toFixed(1)} %</td>
-      <td className="num">{count(b.replicas)}</td>
-      <td className="num">{b.outOfSync ? <Status level="warning">{count(b.outOfSync)}</Status> : "0"}</td>
-      <td className="num">{bytes(b.bytes)}</td>
-      <td className="num">{bytes(b.freeBytes)}</td>
-      <td className="num">{rate(b.in)}</td>
+      <td>{broker.rack || "–"}</td>
+      <td className="num">{count(broker.leaders)}</td>
+      <td className="num">{(broker.leaderShare * 100).toFixed(1)} %</td>
+      <td className="num">{count(broker.replicas)}</td>
+      <td className="num">{broker.outOfSync ? <Status level="warning">{count(broker.outOfSync)}</Status> : "0"}</td>
+      <td className="num">{bytes(broker.bytes)}</td>
+      <td className="num">{bytes(broker.freeBytes)}</td>
+      <td className="num">{rate(broker.in)}</td>
     </tr>
   );
+}
+
+function roleLabel(node: { role: string; lagging?: boolean }): string {
+  if (node.role === "leader") return "active";
+  return node.lagging ? "follower, down or lagging" : node.role;
 }
 
 function QuorumSection() {
@@ -108,41 +115,41 @@ function QuorumSection() {
       }
     >
       <Show of={loaded}>
-        {(q) => (
+        {(quorum) => (
           <>
             <PlainTable
               label="Metadata quorum"
               rows={[
-                ...q.voters.map((n) => ({ ...n, role: n.id === q.leader ? "leader" : "follower" })),
-                ...q.observers.map((n) => ({ ...n, role: "observer" })),
+                ...quorum.voters.map((n) => ({ ...n, role: n.id === quorum.leader ? "leader" : "follower" })),
+                ...quorum.observers.map((n) => ({ ...n, role: "observer" })),
               ]}
               columns={[
                 { title: "Node", value: (n) => n.id },
-                { title: "Role", value: (n) => (n.role === "leader" ? "active" : n.lagging ? "follower, down or lagging" : n.role) },
+                { title: "Role", value: roleLabel },
                 { title: "Log end offset", num: true, value: (n) => amount(n.logEnd) },
                 { title: "Lag", num: true, value: (n) => amount(n.lag) },
                 { title: "Last fetch", value: (n) => age(n.lastFetch) },
               ]}
             >
-              {(n) => (
-                <tr key={`${n.role}/${n.id}`}>
-                  <td>{n.id}</td>
+              {(node) => (
+                <tr key={`${node.role}/${node.id}`}>
+                  <td>{node.id}</td>
                   <td>
-                    {n.role === "leader" ? (
-                      <Status level="good">active, epoch {q.leaderEpoch}</Status>
-                    ) : n.lagging ? (
+                    {node.role === "leader" ? (
+                      <Status level="good">active, epoch {quorum.leaderEpoch}</Status>
+                    ) : node.lagging ? (
                       <Status level="warning">follower, down or lagging</Status>
                     ) : (
-                      n.role
+                      node.role
                     )}
                   </td>
-                  <td className="num">{count(n.logEnd)}</td>
-                  <td className="num">{count(n.lag)}</td>
-                  <td>{n.lastFetch ? ago(n.lastFetch, now) : "–"}</td>
+                  <td className="num">{count(node.logEnd)}</td>
+                  <td className="num">{count(node.lag)}</td>
+                  <td>{node.lastFetch ? ago(node.lastFetch, now) : "–"}</td>
                 </tr>
               )}
             </PlainTable>
-            <Command text={q.command} />
+            <Command text={quorum.command} />
           </>
         )}
       </Show>

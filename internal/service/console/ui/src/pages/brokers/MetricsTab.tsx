@@ -11,17 +11,17 @@ import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 
 /** Shows a broker's request latencies, and all its metrics with their rates. */
-export default function MetricsTab({ broker: b }: { broker: Broker }) {
+export default function MetricsTab({ broker }: { broker: Broker }) {
   const { id } = useCluster();
-  const path = api(id, `/brokers/${b.id}/metrics`);
+  const path = api(id, `/brokers/${broker.id}/metrics`);
   const loaded = useLoad(path, (signal) => get<BrokerMetrics>(path, {}, signal), 5000);
   const perSecond = useRates(loaded.data);
 
   return (
     <Show of={loaded}>
-      {(m) =>
-        m.known ? (
-          <Known metrics={m} perSecond={perSecond} />
+      {(metrics) =>
+        metrics.known ? (
+          <MetricTables metrics={metrics} perSecond={perSecond} />
         ) : (
           <>
             <Note level="info">
@@ -30,12 +30,12 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
             </Note>
             <Facts
               facts={[
-                ["Records in", rate(b.in, " records")],
-                ["Leaders", count(b.leaders)],
-                ["Replicas", count(b.replicas)],
-                ["Out of sync", count(b.outOfSync)],
-                ["Disk usage", bytes(b.bytes)],
-                ["Free space", bytes(b.freeBytes)],
+                ["Records in", rate(broker.in, " records")],
+                ["Leaders", count(broker.leaders)],
+                ["Replicas", count(broker.replicas)],
+                ["Out of sync", count(broker.outOfSync)],
+                ["Disk usage", bytes(broker.bytes)],
+                ["Free space", bytes(broker.freeBytes)],
               ]}
             />
           </>
@@ -46,45 +46,50 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
 }
 
 /** Returns the per-second rate of each counter between the last two samples. */
-function useRates(now: BrokerMetrics | undefined): (name: string) => number | undefined {
-  const [seen, setSeen] = useState<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
+function useRates(sample: BrokerMetrics | undefined): (name: string) => number | undefined {
+  const [previous, setPrevious] = useState<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
     asOf: 0,
     values: new Map(),
     rates: new Map(),
   });
 
   // Setting state during a render makes React render again at once, so a new sample is not shown with the previous rates.
-  if (now?.known && now.asOf !== seen.asOf) {
-    const { asOf, values } = seen;
+  if (sample?.known && sample.asOf !== previous.asOf) {
+    const { asOf, values } = previous;
     const rates = new Map<string, number>();
-    const seconds = (now.asOf - asOf) / 1000;
-    for (const v of now.values) {
-      const before = values.get(v.name);
-      if (before !== undefined && /_(total|count|sum)(\{|$)/.test(v.name)) rates.set(v.name, Math.max(0, v.value - before) / seconds);
+    const seconds = (sample.asOf - asOf) / 1000;
+    for (const metric of sample.values) {
+      const before = values.get(metric.name);
+      const isCounter = /_(total|count|sum)(\{|$)/.test(metric.name);
+      // A counter falls when the broker restarts.
+      if (before !== undefined && isCounter) rates.set(metric.name, Math.max(0, metric.value - before) / seconds);
     }
 
-    setSeen({ asOf: now.asOf, values: new Map(now.values.map((v) => [v.name, v.value])), rates });
+    setPrevious({ asOf: sample.asOf, values: new Map(sample.values.map((v) => [v.name, v.value])), rates });
   }
 
-  return (name) => seen.rates.get(name);
+  return (name) => previous.rates.get(name);
 }
 
 /** Formats a latency in milliseconds. */
-const ms = (n: number | undefined) =>
-  n === undefined || n >= 10_000 ? duration(n) : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`;
+function latency(ms: number | undefined): string {
+  if (ms === undefined || ms >= 10_000) return duration(ms);
+  if (ms > 0 && ms < 0.1) return "< 0.1 ms";
+  return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
+}
 
-function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (name: string) => number | undefined }) {
-  const [q, setQ] = useState("");
+function MetricTables({ metrics, perSecond }: { metrics: BrokerMetrics; perSecond: (name: string) => number | undefined }) {
+  const [search, setSearch] = useState("");
 
-  const value = (name: string) => m.values.find((v) => v.name === name)?.value;
-  const flow = (name: string) => {
+  const value = (name: string) => metrics.values.find((v) => v.name === name)?.value;
+  const byteRate = (name: string) => {
     const n = perSecond(name);
     return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${bytes(n)}/s`;
   };
   const cpu = perSecond("process_cpu_seconds_total");
 
-  const words = q.toLowerCase().split(/\s+/).filter(Boolean);
-  const shown = m.values.filter((v) => words.every((w) => v.name.toLowerCase().includes(w)));
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  const shown = metrics.values.filter((v) => words.every((w) => v.name.toLowerCase().includes(w)));
 
   const columns: Column<Metric>[] = [
     {
@@ -92,9 +97,9 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       title: "Metric",
       width: "minmax(320px, 4fr)",
       value: (v) => v.name,
-      cell: (v) => (
-        <span className="mono" title={v.name}>
-          {v.name}
+      cell: (metric) => (
+        <span className="mono" title={metric.name}>
+          {metric.name}
         </span>
       ),
     },
@@ -113,10 +118,10 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
     <>
       <Facts
         facts={[
-          ["Bytes in", flow("kafka_server_brokertopicmetrics_bytesin_total")],
-          ["Bytes out", flow("kafka_server_brokertopicmetrics_bytesout_total")],
-          ["Replication in", flow("kafka_server_brokertopicmetrics_replicationbytesin_total")],
-          ["Replication out", flow("kafka_server_brokertopicmetrics_replicationbytesout_total")],
+          ["Bytes in", byteRate("kafka_server_brokertopicmetrics_bytesin_total")],
+          ["Bytes out", byteRate("kafka_server_brokertopicmetrics_bytesout_total")],
+          ["Replication in", byteRate("kafka_server_brokertopicmetrics_replicationbytesin_total")],
+          ["Replication out", byteRate("kafka_server_brokertopicmetrics_replicationbytesout_total")],
           ["CPU", cpu === undefined ? "–" : `${(cpu * 100).toFixed(1)} %`],
           ["Memory", bytes(value("process_resident_memory_bytes"))],
           ["Open files", count(value("process_open_fds"))],
@@ -128,7 +133,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
       >
         <PlainTable
           label="Requests"
-          rows={m.requests.filter((r) => r.count > 0)}
+          rows={metrics.requests.filter((r) => r.count > 0)}
           columns={[
             { title: "API", value: (r) => r.api },
             { title: "Requests", num: true, value: (r) => r.count },
@@ -138,14 +143,14 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
             { title: "Total time", num: true, value: (r) => r.sumMs },
           ]}
         >
-          {(r) => (
-            <tr key={r.api}>
-              <td>{r.api}</td>
-              <td className="num">{count(r.count)}</td>
-              <td className="num">{r.errors > 0 ? <Status level="warning">{count(r.errors)}</Status> : "0"}</td>
-              <td className="num">{ms(r.medianMs)}</td>
-              <td className="num">{ms(r.p99Ms)}</td>
-              <td className="num">{ms(r.sumMs)}</td>
+          {(request) => (
+            <tr key={request.api}>
+              <td>{request.api}</td>
+              <td className="num">{count(request.count)}</td>
+              <td className="num">{request.errors > 0 ? <Status level="warning">{count(request.errors)}</Status> : "0"}</td>
+              <td className="num">{latency(request.medianMs)}</td>
+              <td className="num">{latency(request.p99Ms)}</td>
+              <td className="num">{latency(request.sumMs)}</td>
             </tr>
           )}
         </PlainTable>
@@ -154,12 +159,12 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
         title="All metrics"
         aside={
           <span className="muted">
-            {shown.length === m.values.length ? count(shown.length) : `${count(shown.length)} of ${count(m.values.length)}`}
+            {shown.length === metrics.values.length ? count(shown.length) : `${count(shown.length)} of ${count(metrics.values.length)}`}
           </span>
         }
       >
         <div className="row">
-          <Search label="Search metrics" value={q} onChange={setQ} />
+          <Search label="Search metrics" value={search} onChange={setSearch} />
         </div>
         <DataTable
           label="All metrics"

@@ -15,14 +15,14 @@ import { ThrottleField, parseThrottle } from "./Throttle.tsx";
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
   const brokers = useLive<BrokerList>({ kind: "brokers", cluster: id }).data?.brokers ?? [];
-  const [text, setText] = useState("");
+  const [topicsText, setTopicsText] = useState("");
   const [excluded, setExcluded] = useState<ReadonlySet<number>>(new Set());
   const [factor, setFactor] = useState("");
   const [limit, setLimit] = useState("");
   const [plan, setPlan] = useState<Plan>();
   const [error, setError] = useState<ApiError>();
 
-  const topics = text.split(/[\s,]+/).filter(Boolean);
+  const topics = topicsText.split(/[\s,]+/).filter(Boolean);
   const query = {
     topics,
     brokers: brokers.filter((b) => b.online && !excluded.has(b.id)).map((b) => b.id),
@@ -37,22 +37,29 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
     setError(undefined);
     if (!key) return;
 
-    const stop = new AbortController();
+    const abort = new AbortController();
     const timer = setTimeout(() => {
-      post<Plan>(api(id, "/reassignments/plan"), JSON.parse(key), {}, stop.signal).then(
+      post<Plan>(api(id, "/reassignments/plan"), JSON.parse(key), {}, abort.signal).then(
         setPlan,
-        (e: unknown) => !stop.signal.aborted && setError(ApiError.of(e)),
+        (e: unknown) => !abort.signal.aborted && setError(ApiError.of(e)),
       );
     }, 300);
     return () => {
       clearTimeout(timer);
-      stop.abort();
+      abort.abort();
     };
   }, [id, key]);
 
   const body: Reassign | undefined = plan && {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),
     throttle: parseThrottle(limit),
+  };
+
+  const setIncluded = (brokerId: number, included: boolean) => {
+    const next = new Set(excluded);
+    if (included) next.delete(brokerId);
+    else next.add(brokerId);
+    setExcluded(next);
   };
 
   return (
@@ -64,21 +71,16 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
       change={body && body.partitions.length > 0 ? { method: "POST", path: api(id, "/reassignments"), body } : undefined}
     >
       <Field label="Topics" hint="Topic names, separated by commas or spaces">
-        <input className="input" data-first value={text} onChange={(e) => setText(e.target.value)} />
+        <input className="input" data-first value={topicsText} onChange={(e) => setTopicsText(e.target.value)} />
       </Field>
       <div className="row" role="group" aria-label="Target brokers">
-        {brokers.map((b) => (
+        {brokers.map((broker) => (
           <Check
-            key={b.id}
-            label={`Broker ${b.id}${b.rack ? ` (${b.rack})` : ""}`}
-            checked={b.online && !excluded.has(b.id)}
-            disabled={!b.online}
-            onChange={(on) => {
-              const next = new Set(excluded);
-              if (on) next.delete(b.id);
-              else next.add(b.id);
-              setExcluded(next);
-            }}
+            key={broker.id}
+            label={`Broker ${broker.id}${broker.rack ? ` (${broker.rack})` : ""}`}
+            checked={broker.online && !excluded.has(broker.id)}
+            disabled={!broker.online}
+            onChange={(on) => setIncluded(broker.id, on)}
           />
         ))}
       </div>
@@ -112,13 +114,13 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
                 { title: "After", value: (p) => p.after.join(", ") },
               ]}
             >
-              {(p) => (
-                <tr key={`${p.topic}/${p.partition}`}>
+              {(move) => (
+                <tr key={`${move.topic}/${move.partition}`}>
                   <td>
-                    {p.topic}-{p.partition}
+                    {move.topic}-{move.partition}
                   </td>
-                  <td>{p.before.join(", ")}</td>
-                  <td>{p.after.join(", ")}</td>
+                  <td>{move.before.join(", ")}</td>
+                  <td>{move.after.join(", ")}</td>
                 </tr>
               )}
             </PlainTable>

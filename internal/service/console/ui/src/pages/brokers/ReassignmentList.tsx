@@ -39,31 +39,31 @@ export function ReassignmentList() {
             { title: "" },
           ]}
         >
-          {(m) => (
-            <tr key={`${m.topic}/${m.partition}`}>
+          {(move) => (
+            <tr key={`${move.topic}/${move.partition}`}>
               <td>
-                {m.topic}-{m.partition}
+                {move.topic}-{move.partition}
               </td>
-              <td>{m.replicas.join(", ")}</td>
-              <td>{m.adding.join(", ") || "–"}</td>
-              <td>{m.removing.join(", ") || "–"}</td>
+              <td>{move.replicas.join(", ")}</td>
+              <td>{move.adding.join(", ") || "–"}</td>
+              <td>{move.removing.join(", ") || "–"}</td>
               <td className="nowrap">
-                {bytes(m.copied)} of {bytes(m.bytes)}
+                {bytes(move.copied)} of {bytes(move.bytes)}
               </td>
               <td>
                 <div
                   className={css.bar}
                   role="progressbar"
-                  aria-label={`Reassignment of ${m.topic}-${m.partition}`}
+                  aria-label={`Reassignment of ${move.topic}-${move.partition}`}
                   aria-valuemin={0}
                   aria-valuemax={100}
-                  aria-valuenow={Math.round(m.done * 100)}
+                  aria-valuenow={Math.round(move.done * 100)}
                 >
-                  <span style={{ width: `${m.done * 100}%` }} />
+                  <span style={{ width: `${move.done * 100}%` }} />
                 </div>
               </td>
               <td className="num">
-                <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setCanceling(m)}>
+                <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setCanceling(move)}>
                   Cancel…
                 </button>
               </td>

@@ -29,37 +29,47 @@ export function ThrottleField({ value, onChange, hint }: { value: string; onChan
 export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
   const { id, denied } = useCluster();
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
-  const [open, setOpen] = useState<"change" | "remove">();
+  const [dialog, setDialog] = useState<"change" | "remove">();
   const [limit, setLimit] = useState("");
 
-  const t = loaded.data;
-  if (!t || t.brokers.length === 0) return null;
+  const throttle = loaded.data;
+  if (!throttle || throttle.brokers.length === 0) return null;
 
-  const change = open === "remove" ? "0" : parseThrottle(limit);
+  const newRate = dialog === "remove" ? "0" : parseThrottle(limit);
   return (
     <>
       <Note level={reassigning ? "info" : "warning"}>
         <span className="row">
           {reassigning
-            ? `Reassignment traffic is throttled to ${bytes(t.bytesPerSecond)}/s per broker.`
-            : `No reassignment is in progress, but a throttle of ${bytes(t.bytesPerSecond)}/s is still set. It slows down replicas that are catching up.`}
-          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("change")}>
+            ? `Reassignment traffic is throttled to ${bytes(throttle.bytesPerSecond)}/s per broker.`
+            : `No reassignment is in progress, but a throttle of ${bytes(throttle.bytesPerSecond)}/s is still set. It slows down replicas that are catching up.`}
+          <button
+            type="button"
+            className="btn small"
+            {...disabledBy(denied("cluster", "ALTER_CONFIGS"))}
+            onClick={() => setDialog("change")}
+          >
             Change throttle…
           </button>
-          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("remove")}>
+          <button
+            type="button"
+            className="btn small"
+            {...disabledBy(denied("cluster", "ALTER_CONFIGS"))}
+            onClick={() => setDialog("remove")}
+          >
             Remove throttle…
           </button>
         </span>
       </Note>
-      {open && (
+      {dialog && (
         <ChangeDialog
-          title={open === "remove" ? "Remove reassignment throttle" : "Change reassignment throttle"}
-          action={open === "remove" ? "Remove" : "Change"}
-          change={change ? { method: "POST", path: api(id, "/throttle"), body: { bytesPerSecond: change } } : undefined}
-          onClose={() => setOpen(undefined)}
+          title={dialog === "remove" ? "Remove reassignment throttle" : "Change reassignment throttle"}
+          action={dialog === "remove" ? "Remove" : "Change"}
+          change={newRate ? { method: "POST", path: api(id, "/throttle"), body: { bytesPerSecond: newRate } } : undefined}
+          onClose={() => setDialog(undefined)}
           onDone={loaded.reload}
         >
-          {open === "change" ? (
+          {dialog === "change" ? (
             <ThrottleField value={limit} onChange={setLimit} />
           ) : (
             <p>{reassigning ? "Reassignments in progress will continue at full speed." : "No reassignments are in progress."}</p>

@@ -45,9 +45,10 @@ export default function ConnectPage() {
   const loaded = useLoad(`connectors/${id}`, (signal) => get<ConnectClusters>(api(id, "/connectors"), {}, signal), 3000);
 
   // The URL names the connector whose details are open.
-  const [connect, connector] = [query.get("connect"), query.get("connector")];
-  const cluster = loaded.data?.clusters.find((c) => c.name === connect);
-  const open = cluster?.connectors.find((c) => c.name === connector);
+  const connectName = query.get("connect");
+  const connectorName = query.get("connector");
+  const openCluster = loaded.data?.clusters.find((c) => c.name === connectName);
+  const openConnector = openCluster?.connectors.find((c) => c.name === connectorName);
   const close = () => set({ connect: null, connector: null });
 
   return (
@@ -60,11 +61,11 @@ export default function ConnectPage() {
               <code>console.connect.urls=http://connect:8083</code>, or pass <code>--connect</code> to <code>brolga console</code>.
             </Empty>
           ) : (
-            all.clusters.map((c) => (
+            all.clusters.map((cluster) => (
               <Connectors
-                key={c.name}
-                cluster={c}
-                onOpen={(name) => set({ connect: c.name, connector: name })}
+                key={cluster.name}
+                cluster={cluster}
+                onOpen={(name) => set({ connect: cluster.name, connector: name })}
                 onAction={setPending}
                 onEdit={setEdit}
               />
@@ -72,8 +73,8 @@ export default function ConnectPage() {
           )
         }
       </Show>
-      {cluster && open && !pending && !edit && (
-        <Details cluster={cluster} connector={open} onClose={close} onAction={setPending} onEdit={setEdit} />
+      {openCluster && openConnector && !pending && !edit && (
+        <Details cluster={openCluster} connector={openConnector} onClose={close} onAction={setPending} onEdit={setEdit} />
       )}
       {edit?.kind === "edit" && (
         <ConnectorEditor connect={edit.connect} connector={edit.connector} onClose={() => setEdit(undefined)} onDone={loaded.reload} />
@@ -116,7 +117,7 @@ const effects: Record<ConnectorChange["action"], string> = {
 };
 
 function Connectors({
-  cluster: c,
+  cluster,
   onOpen,
   onAction,
   onEdit,
@@ -132,39 +133,50 @@ function Connectors({
   const menuItem = (connector: string, title: string, body: ConnectorChange) => ({
     name: `${title.replace(/ of$/, "")}…`,
     disabled: readOnly,
-    run: () => onAction({ connect: c.name, connector, title: `${title} ${connector}`, body }),
+    run: () => onAction({ connect: cluster.name, connector, title: `${title} ${connector}`, body }),
   });
+
+  const menuOf = ({ name, state, failed }: Connector) => [
+    ...(failed > 0 ? [menuItem(name, "Restart failed tasks of", { action: "restartFailed" })] : []),
+    menuItem(name, "Restart", { action: "restart" }),
+    state === "RUNNING" || state === "FAILED"
+      ? menuItem(name, "Pause", { action: "pause" })
+      : menuItem(name, "Resume", { action: "resume" }),
+    ...(state === "STOPPED" ? [] : [menuItem(name, "Stop", { action: "stop" })]),
+    { name: "Edit…", disabled: readOnly, run: () => onEdit({ kind: "edit", connect: cluster.name, connector: name }) },
+    { name: "Delete…", danger: true, disabled: readOnly, run: () => onEdit({ kind: "delete", connect: cluster.name, connector: name }) },
+  ];
 
   return (
     <Section
-      title={c.name}
+      title={cluster.name}
       aside={
         <span className="muted">
-          {c.url}
-          {c.version && `, version ${c.version}`}
+          {cluster.url}
+          {cluster.version && `, version ${cluster.version}`}
         </span>
       }
       end={
-        !c.problem && (
+        !cluster.problem && (
           <button
             type="button"
             className="btn primary"
             {...disabledBy(readOnly ? readOnlyReason : undefined)}
-            onClick={() => onEdit({ kind: "edit", connect: c.name })}
+            onClick={() => onEdit({ kind: "edit", connect: cluster.name })}
           >
             Create connector
           </button>
         )
       }
     >
-      {c.problem ? (
-        <Note level="bad">{c.problem}</Note>
-      ) : c.connectors.length === 0 ? (
+      {cluster.problem ? (
+        <Note level="bad">{cluster.problem}</Note>
+      ) : cluster.connectors.length === 0 ? (
         <p className="muted">No connectors.</p>
       ) : (
         <PlainTable
-          label={`Connectors of ${c.name}`}
-          rows={c.connectors}
+          label={`Connectors of ${cluster.name}`}
+          rows={cluster.connectors}
           columns={[
             { title: "Connector", value: (k) => k.name },
             { title: "State", value: (k) => k.state },
@@ -175,45 +187,28 @@ function Connectors({
             { title: "" },
           ]}
         >
-          {(k) => (
-            <tr key={k.name}>
+          {(connector) => (
+            <tr key={connector.name}>
               <td>
-                <button type="button" className={`btn quiet small ${css.name}`} onClick={() => onOpen(k.name)}>
-                  {k.name}
+                <button type="button" className={`btn quiet small ${css.name}`} onClick={() => onOpen(connector.name)}>
+                  {connector.name}
                 </button>
               </td>
               <td>
-                <State state={k.state} />
+                <State state={connector.state} />
               </td>
               <td>
-                {k.failed > 0 ? (
-                  <Status level="bad">{k.failed} failed</Status>
+                {connector.failed > 0 ? (
+                  <Status level="bad">{connector.failed} failed</Status>
                 ) : (
-                  `${k.running} of ${plural(k.tasks.length, "task")} running`
+                  `${connector.running} of ${plural(connector.tasks.length, "task")} running`
                 )}
               </td>
-              <td>{k.type}</td>
-              <td title={k.class}>{k.class.split(".").at(-1)}</td>
-              <td className="wrap">{k.topics || "–"}</td>
+              <td>{connector.type}</td>
+              <td title={connector.class}>{connector.class.split(".").at(-1)}</td>
+              <td className="wrap">{connector.topics || "–"}</td>
               <td className="num">
-                <Menu
-                  label="Actions"
-                  items={[
-                    ...(k.failed > 0 ? [menuItem(k.name, "Restart failed tasks of", { action: "restartFailed" })] : []),
-                    menuItem(k.name, "Restart", { action: "restart" }),
-                    k.state === "RUNNING" || k.state === "FAILED"
-                      ? menuItem(k.name, "Pause", { action: "pause" })
-                      : menuItem(k.name, "Resume", { action: "resume" }),
-                    ...(k.state === "STOPPED" ? [] : [menuItem(k.name, "Stop", { action: "stop" })]),
-                    { name: "Edit…", disabled: readOnly, run: () => onEdit({ kind: "edit", connect: c.name, connector: k.name }) },
-                    {
-                      name: "Delete…",
-                      danger: true,
-                      disabled: readOnly,
-                      run: () => onEdit({ kind: "delete", connect: c.name, connector: k.name }),
-                    },
-                  ]}
-                />
+                <Menu label="Actions" items={menuOf(connector)} />
               </td>
             </tr>
           )}
@@ -224,8 +219,8 @@ function Connectors({
 }
 
 function Details({
-  cluster: c,
-  connector: k,
+  cluster,
+  connector,
   onClose,
   onAction,
   onEdit,
@@ -237,20 +232,20 @@ function Details({
   onEdit: (edit: Edit) => void;
 }) {
   const { id, readOnly } = useCluster();
-  const config = useLoad(`connector/${id}/${c.name}/${k.name}`, (signal) =>
-    get<ConnectorConfig>(api(id, `/connectors/${seg(c.name)}/${seg(k.name)}`), {}, signal),
+  const config = useLoad(`connector/${id}/${cluster.name}/${connector.name}`, (signal) =>
+    get<ConnectorConfig>(api(id, `/connectors/${seg(cluster.name)}/${seg(connector.name)}`), {}, signal),
   );
 
   return (
-    <Dialog title={k.name} onClose={onClose} wide>
-      {k.trace && (
-        <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of ${k.name}`}>
-          {k.trace}
+    <Dialog title={connector.name} onClose={onClose} wide>
+      {connector.trace && (
+        <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of ${connector.name}`}>
+          {connector.trace}
         </pre>
       )}
       <PlainTable
         label="Tasks"
-        rows={k.tasks}
+        rows={connector.tasks}
         columns={[
           { title: "Task", value: (t) => t.id },
           { title: "State", value: (t) => t.state },
@@ -258,13 +253,13 @@ function Details({
           { title: "" },
         ]}
       >
-        {(t) => (
-          <tr key={t.id}>
-            <td>{t.id}</td>
+        {(task) => (
+          <tr key={task.id}>
+            <td>{task.id}</td>
             <td>
-              <State state={t.state} />
+              <State state={task.state} />
             </td>
-            <td className="mono wrap">{t.worker}</td>
+            <td className="mono wrap">{task.worker}</td>
             <td className="num">
               <button
                 type="button"
@@ -272,10 +267,10 @@ function Details({
                 disabled={readOnly}
                 onClick={() =>
                   onAction({
-                    connect: c.name,
-                    connector: k.name,
-                    title: `Restart task ${t.id} of ${k.name}`,
-                    body: { action: "restart", task: t.id },
+                    connect: cluster.name,
+                    connector: connector.name,
+                    title: `Restart task ${task.id} of ${connector.name}`,
+                    body: { action: "restart", task: task.id },
                   })
                 }
               >
@@ -285,21 +280,21 @@ function Details({
           </tr>
         )}
       </PlainTable>
-      {k.tasks
+      {connector.tasks
         .filter((t) => t.trace)
-        .map((t) => (
-          <section key={t.id} className="stack tight">
-            <h3>Stack trace of task {t.id}</h3>
-            <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of task ${t.id}`}>
-              {t.trace}
+        .map((task) => (
+          <section key={task.id} className="stack tight">
+            <h3>Stack trace of task {task.id}</h3>
+            <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of task ${task.id}`}>
+              {task.trace}
             </pre>
           </section>
         ))}
       <Show of={config}>
-        {(v) => (
+        {(stored) => (
           <PlainTable
             label="Config"
-            rows={Object.entries(v.config).sort()}
+            rows={Object.entries(stored.config).sort()}
             columns={[
               { title: "Config", value: ([name]) => name },
               { title: "Value", value: ([, value]) => value },
@@ -319,7 +314,7 @@ function Details({
           type="button"
           className="btn"
           disabled={readOnly}
-          onClick={() => onEdit({ kind: "edit", connect: c.name, connector: k.name })}
+          onClick={() => onEdit({ kind: "edit", connect: cluster.name, connector: connector.name })}
         >
           Edit…
         </button>

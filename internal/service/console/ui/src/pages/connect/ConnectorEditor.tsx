@@ -22,18 +22,18 @@ interface Props {
 }
 
 /** Creates or edits a connector, with a form that is built from the worker's validation or as JSON. */
-export function ConnectorEditor(p: Props) {
+export function ConnectorEditor(props: Props) {
   const { id } = useCluster();
-  const loaded = useLoad(JSON.stringify([id, p.connect, p.connector]), async (signal) => ({
-    plugins: (await get<ConnectorPlugins>(api(id, `/connector-plugins/${seg(p.connect)}`), {}, signal)).plugins,
-    stored: p.connector
-      ? await get<ConnectorConfig>(api(id, `/connectors/${seg(p.connect)}/${seg(p.connector)}`), {}, signal)
+  const loaded = useLoad(JSON.stringify([id, props.connect, props.connector]), async (signal) => ({
+    plugins: (await get<ConnectorPlugins>(api(id, `/connector-plugins/${seg(props.connect)}`), {}, signal)).plugins,
+    stored: props.connector
+      ? await get<ConnectorConfig>(api(id, `/connectors/${seg(props.connect)}/${seg(props.connector)}`), {}, signal)
       : { config: {}, secrets: [] },
   }));
 
   return (
-    <Dialog title={p.connector ? `Edit ${p.connector}` : `Create a connector on ${p.connect}`} onClose={p.onClose} wide>
-      <Show of={loaded}>{(data) => <Editor {...p} {...data} />}</Show>
+    <Dialog title={props.connector ? `Edit ${props.connector}` : `Create a connector on ${props.connect}`} onClose={props.onClose} wide>
+      <Show of={loaded}>{(data) => <Editor {...props} {...data} />}</Show>
     </Dialog>
   );
 }
@@ -54,35 +54,35 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
   const [error, setError] = useState<ApiError>();
   const [busy, setBusy] = useState(false);
   // Counts the calls of run, so that a call can tell that it has been superseded.
-  const latest = useRef(0);
+  const latestTurn = useRef(0);
 
   const path = api(id, `/connectors/${seg(connect)}`);
-  const send = (of: Config, dryRun: boolean) =>
+  const send = (draft: Config, dryRun: boolean) =>
     connector
-      ? request<ConnectorResult>("PATCH", `${path}/${seg(connector)}`, { dryRun }, changes(stored.config, of))
-      : request<ConnectorResult>("POST", path, { dryRun }, { name: of.name ?? "", config: of });
+      ? request<ConnectorResult>("PATCH", `${path}/${seg(connector)}`, { dryRun }, changes(stored.config, draft))
+      : request<ConnectorResult>("POST", path, { dryRun }, { name: draft.name ?? "", config: draft });
 
   // Validation runs only on request: a plug-in may log in to an external system, and must not do so with half-typed values.
   // Each mode starts with a dry run. "describe" is for the plug-in's fields, and "save" goes on to apply a valid configuration.
-  const run = async (of: Config, mode: "describe" | "validate" | "save") => {
-    const turn = ++latest.current;
+  const run = async (draft: Config, mode: "describe" | "validate" | "save") => {
+    const turn = ++latestTurn.current;
     setBusy(true);
     setError(undefined);
 
     try {
-      const result = await send(of, true);
-      if (turn !== latest.current) return;
-      setValidation({ of, result, quiet: mode === "describe" && !connector });
+      const result = await send(draft, true);
+      if (turn !== latestTurn.current) return;
+      setValidation({ of: draft, result, quiet: mode === "describe" && !connector });
 
       if (mode !== "save" || result.errors > 0) return;
-      const done = await send(of, false);
+      const done = await send(draft, false);
       toast(done.warnings.length > 0 ? "warning" : "good", [done.message, ...done.warnings].join(" "), done.command);
       onDone();
       onClose();
     } catch (problem) {
-      if (turn === latest.current) setError(ApiError.of(problem));
+      if (turn === latestTurn.current) setError(ApiError.of(problem));
     } finally {
-      if (turn === latest.current) setBusy(false);
+      if (turn === latestTurn.current) setBusy(false);
     }
   };
 
@@ -90,7 +90,7 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
   // validation is still running goes no further.
   useEffect(() => {
     if (connector) void run(stored.config, "describe");
-    return () => void latest.current++;
+    return () => void latestTurn.current++;
   }, []);
 
   const plugin = config[classKey] ?? "";
@@ -125,10 +125,11 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
   const invalid = fields.filter((f) => f.errors.length > 0);
   const errorOf = (name: string) => invalid.find((f) => f.name === name)?.errors.join(" ");
   // Every edit replaces the config object, so the outcome is shown only until the next edit.
-  const current = validation?.of === config && !validation.quiet && !error ? validation.result : undefined;
+  const outcome = validation?.of === config && !validation.quiet && !error ? validation.result : undefined;
 
-  const classes = new Map(plugins.map((p) => [p.class, `${p.class.split(".").at(-1)} (${p.type})`]));
+  const pluginLabels = new Map(plugins.map((p) => [p.class, `${p.class.split(".").at(-1)} (${p.type})`]));
   const blocked = busy || !plugin || json?.error !== undefined;
+  const saveLabel = connector ? "Save" : "Create";
 
   return (
     <form className="stack" onSubmit={submit}>
@@ -168,8 +169,8 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
             </Field>
             <Field label="Plug-in" error={errorOf(classKey)}>
               <select className="input" title={plugin} value={plugin} onChange={(e) => selectPlugin(e.target.value)}>
-                {!classes.has(plugin) && <option value={plugin}>{plugin || "Select a plug-in"}</option>}
-                {[...classes].map(([name, label]) => (
+                {!pluginLabels.has(plugin) && <option value={plugin}>{plugin || "Select a plug-in"}</option>}
+                {[...pluginLabels].map(([name, label]) => (
                   <option key={name} value={name}>
                     {label}
                   </option>
@@ -190,27 +191,27 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
           The worker rejected {plural(invalid.length, "setting")}
           {json ? ":" : `: ${invalid.map((f) => f.name).join(", ")}.`}
           {json &&
-            invalid.map((f) => (
-              <div key={f.name}>
-                <code>{f.name}</code>: {f.errors.join(" ")}
+            invalid.map((field) => (
+              <div key={field.name}>
+                <code>{field.name}</code>: {field.errors.join(" ")}
               </div>
             ))}
         </Note>
       )}
-      {current?.errors === 0 && (
+      {outcome?.errors === 0 && (
         <div role="status">
           <Note level="good">The configuration is valid.</Note>
         </div>
       )}
-      {current?.warnings.map((w) => (
+      {outcome?.warnings.map((w) => (
         <Note key={w} level="warning">
           {w}
         </Note>
       ))}
       <DialogButtons>
-        {current && (
+        {outcome && (
           <span>
-            <Command text={current.command} />
+            <Command text={outcome.command} />
           </span>
         )}
         <button type="button" className="btn" onClick={onClose}>
@@ -220,7 +221,7 @@ function Editor({ connect, connector, plugins, stored, onClose, onDone }: Props 
           Validate
         </button>
         <button type="submit" className="btn primary" disabled={blocked}>
-          {busy ? "Working…" : connector ? "Save" : "Create"}
+          {busy ? "Working…" : saveLabel}
         </button>
       </DialogButtons>
     </form>

@@ -17,7 +17,7 @@ const undeclared = (name: string): ConnectorField => ({ name, type: "", required
 /** A connector's settings. At first it shows those that are set, required, important or invalid. */
 export function Settings({ config, stored, fields, onChange }: Props) {
   const [search, setSearch] = useState("");
-  const [all, setAll] = useState(false);
+  const [showAll, setShowAll] = useState(false);
   // A setting stays visible after its value has been cleared.
   const [touched, setTouched] = useState<string[]>([]);
 
@@ -30,7 +30,7 @@ export function Settings({ config, stored, fields, onChange }: Props) {
   const shown = names
     .filter((name) => name !== "name" && name !== classKey)
     .map((name) => declared.get(name) ?? undeclared(name))
-    .filter((f) => (query ? f.name.toLowerCase().includes(query.toLowerCase()) : all || essential(f)));
+    .filter((f) => (query ? f.name.toLowerCase().includes(query.toLowerCase()) : showAll || essential(f)));
 
   const set = (name: string, value: string | undefined) => {
     if (!touched.includes(name)) setTouched([...touched, name]);
@@ -53,16 +53,16 @@ export function Settings({ config, stored, fields, onChange }: Props) {
         <button type="button" className="btn" disabled={!query || names.includes(query)} onClick={() => setTouched([...touched, query])}>
           Add setting
         </button>
-        <Check label="Show all" checked={all} onChange={setAll} />
+        <Check label="Show all" checked={showAll} onChange={setShowAll} />
       </div>
       <div className={`stack ${css.settings}`}>
-        {shown.map((f) => (
+        {shown.map((field) => (
           <Setting
-            key={f.name}
-            field={f}
-            value={Object.hasOwn(config, f.name) ? config[f.name] : undefined}
-            placeholder={stored.secrets.includes(f.name) ? stored.config[f.name] : undefined}
-            onChange={(value) => set(f.name, value)}
+            key={field.name}
+            field={field}
+            value={Object.hasOwn(config, field.name) ? config[field.name] : undefined}
+            placeholder={stored.secrets.includes(field.name) ? stored.config[field.name] : undefined}
+            onChange={(value) => set(field.name, value)}
           />
         ))}
       </div>
@@ -78,35 +78,36 @@ interface SettingProps {
   onChange: (value: string | undefined) => void;
 }
 
-function Setting({ field: f, value, placeholder, onChange }: SettingProps) {
-  const list = useId();
+function Setting({ field, value, placeholder, onChange }: SettingProps) {
+  const listId = useId();
 
   const kept = placeholder !== undefined && value === placeholder;
-  const options = f.type === "BOOLEAN" ? ["true", "false"] : f.options;
+  const options = field.type === "BOOLEAN" ? ["true", "false"] : field.options;
 
+  const whenEmpty = placeholder !== undefined ? "Will be removed" : field.default;
   const control = {
     className: "input",
     spellCheck: false,
     value: kept ? "" : (value ?? ""),
-    placeholder: kept ? "Unchanged" : placeholder !== undefined ? "Will be removed" : f.default,
+    placeholder: kept ? "Unchanged" : whenEmpty,
     // Clearing the input restores a stored secret, and removes any other setting.
     onChange: (e: { target: { value: string } }) => onChange(e.target.value || placeholder),
   };
-  const secret = f.secret || placeholder !== undefined;
+  const secret = field.secret || placeholder !== undefined;
 
   return (
     <>
       <Field
-        label={f.required ? `${f.name} (required)` : f.name}
+        label={field.required ? `${field.name} (required)` : field.name}
         // A plug-in's documentation can contain HTML tags.
-        hint={f.doc?.replace(/<\/?[a-z]+\s*\/?>/g, " ")}
-        error={f.errors.join(" ")}
+        hint={field.doc?.replace(/<\/?[a-z]+\s*\/?>/g, " ")}
+        error={field.errors.join(" ")}
         aside={
           placeholder !== undefined && (
             <button
               type="button"
               className="btn quiet small"
-              aria-label={`${kept ? "Remove" : "Keep"} the stored ${f.name}`}
+              aria-label={`${kept ? "Remove" : "Keep"} the stored ${field.name}`}
               onClick={() => onChange(kept ? undefined : placeholder)}
             >
               {kept ? "Remove" : "Keep"}
@@ -121,7 +122,7 @@ function Setting({ field: f, value, placeholder, onChange }: SettingProps) {
             {...control}
             type={secret ? "password" : "text"}
             autoComplete={secret ? "new-password" : "off"}
-            list={options.length > 0 ? list : undefined}
+            list={options.length > 0 ? listId : undefined}
             onPaste={(e) => {
               // An input would drop the line breaks of a PEM key or a query.
               const text = e.clipboardData.getData("text").trim();
@@ -133,7 +134,7 @@ function Setting({ field: f, value, placeholder, onChange }: SettingProps) {
         )}
       </Field>
       {options.length > 0 && (
-        <datalist id={list}>
+        <datalist id={listId}>
           {options.map((o) => (
             <option key={o} value={o} />
           ))}

@@ -13,29 +13,31 @@ import { Flows, useDataFlow } from "./Flows.tsx";
 
 const FlowGraph = lazy(() => import("./FlowGraph.tsx"));
 
-const limit = 20;
+const pageSize = 20;
 
 /** The Data flow page. For the list, search, sorting and paging run on the server. */
 export default function DataFlowPage() {
   const { showInternal } = useSettings();
   const [query, set] = useQuery();
 
-  const q = useDebounced(query.get("q") ?? "");
+  const searchText = useDebounced(query.get("q") ?? "");
   const sort = (query.get("sort") ?? "active") as DataFlowSort;
   const offset = Number(query.get("offset")) || 0;
   const phone = usePhone();
   const view = query.get("view") ?? (phone ? "list" : "graph");
   const graph = view === "graph";
 
-  const loaded = useDataFlow({ ...(graph ? { graph } : { q, sort, offset, limit }), internal: showInternal });
+  const loaded = useDataFlow({ ...(graph ? { graph } : { q: searchText, sort, offset, limit: pageSize }), internal: showInternal });
 
   // The previous result stays while a new query loads, so that the page does not flicker.
   const [previous, setPrevious] = useState<{ graph: boolean; flow?: DataFlow }>({ graph });
-  const shown = loaded.data || loaded.error || previous.graph !== graph ? loaded.data : previous.flow;
-  if (previous.graph !== graph || previous.flow !== shown) setPrevious({ graph, flow: shown });
+  const settled = loaded.data || loaded.error;
+  const viewChanged = previous.graph !== graph; // a result for one view is not shown in the other
+  const shown = settled || viewChanged ? loaded.data : previous.flow;
+  if (viewChanged || previous.flow !== shown) setPrevious({ graph, flow: shown });
 
   const matched = shown?.matched ?? 0;
-  const search = (text: string) => set({ q: text, offset: null, node: null }, true);
+  const onSearch = (text: string) => set({ q: text, offset: null, node: null }, true);
 
   return (
     <Page title="Data flow" aside={shown && <span className="muted">{plural(matched, "topic") + (graph ? " in use" : "")}</span>}>
@@ -47,7 +49,7 @@ export default function DataFlowPage() {
             </button>
           ))}
         </div>
-        <Search label="Search the data flow" value={q} hint="Topic, group or client" onChange={search} />
+        <Search label="Search the data flow" value={searchText} hint="Topic, group or client" onChange={onSearch} />
         <select
           hidden={graph}
           className="input"
@@ -66,9 +68,11 @@ export default function DataFlowPage() {
           <>
             {/* Without topics, Flows shows only its notes about missing data. */}
             <Flows flow={graph ? { ...flow, topics: [] } : flow} rows={4} hideConsole />
-            <Suspense fallback={<p className="muted">Loading…</p>}>{graph && matched > 0 && <FlowGraph flow={flow} search={q} />}</Suspense>
+            <Suspense fallback={<p className="muted">Loading…</p>}>
+              {graph && matched > 0 && <FlowGraph flow={flow} search={searchText} />}
+            </Suspense>
             {matched === 0 && (
-              <Empty title={q ? "No matching topics or clients" : "No traffic yet"} guide="use/console">
+              <Empty title={searchText ? "No matching topics or clients" : "No traffic yet"} guide="use/console">
                 This page shows which applications write and read each topic. Clients appear here as soon as they produce or consume. Give
                 each application its own <code>client.id</code>, so that the graph can connect what it reads to what it writes.
               </Empty>
@@ -76,7 +80,7 @@ export default function DataFlowPage() {
           </>
         )}
       </Show>
-      {!graph && <Pager offset={offset} size={limit} total={matched} onChange={(to) => set({ offset: to })} />}
+      {!graph && <Pager offset={offset} size={pageSize} total={matched} onChange={(to) => set({ offset: to })} />}
     </Page>
   );
 }

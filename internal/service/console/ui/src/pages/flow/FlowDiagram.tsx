@@ -7,7 +7,8 @@ import { shorten } from "../groups/topologyLayout.ts";
 import css from "./Graph.module.css";
 import type { Edge, Node } from "./graph.ts";
 
-const height = 48;
+// Widths and heights are in pixels.
+const nodeHeight = 48;
 const labelWidth = 44;
 const maxCharacters = 28;
 /** Estimates the width of a node from the length of its name. */
@@ -17,7 +18,7 @@ const minScale = 0.72;
 
 function layOut(nodes: Node[], edges: Edge[]) {
   const graph = new Graph({ multigraph: true }).setGraph({ rankdir: "LR", nodesep: 20, ranksep: 48, marginx: 16, marginy: 24 });
-  for (const node of nodes) graph.setNode(node.id, { width: widthOf(node), height });
+  for (const node of nodes) graph.setNode(node.id, { width: widthOf(node), height: nodeHeight });
   for (const edge of edges) graph.setEdge(edge.from.id, edge.to.id, { width: labelWidth, height: 20, labelpos: "c" }, edge.id);
 
   layout(graph);
@@ -26,15 +27,23 @@ function layOut(nodes: Node[], edges: Edge[]) {
 
 /** Joins points with curves that leave and arrive horizontally. */
 function curve(points: { x: number; y: number }[]): string {
-  const segments = points.map((p, i) => {
+  const segments = points.map((point, i) => {
     const before = points[i - 1];
-    return before ? `C${(before.x + p.x) / 2} ${before.y} ${(before.x + p.x) / 2} ${p.y} ${p.x} ${p.y}` : `M${p.x} ${p.y}`;
+    return before
+      ? `C${(before.x + point.x) / 2} ${before.y} ${(before.x + point.x) / 2} ${point.y} ${point.x} ${point.y}`
+      : `M${point.x} ${point.y}`;
   });
   return segments.join("");
 }
 
 /** Scrolls an element into view. As a ref, it runs when a node becomes the selected one. */
 const reveal = (element: Element | null) => void element?.scrollIntoView({ block: "nearest", inline: "nearest" });
+
+function iconOf(node: Node) {
+  const [problem] = node.problems;
+  if (problem) return problem.level === "bad" ? "bad" : "warn";
+  return node.kind === "topic" ? "topics" : "terminal";
+}
 
 interface Props {
   nodes: Node[];
@@ -103,9 +112,9 @@ export function FlowDiagram({ nodes, edges, selected, related, hrefOf }: Props) 
               data-faded={faded(node)}
             >
               <title>{`${node.name}, ${detail}`}</title>
-              <g transform={`translate(${at.x - at.width / 2 + 12} ${at.y - height / 2 + 9})`}>
-                <rect x={-12} y={-9} width={at.width} height={height} />
-                <Icon name={problem ? (problem.level === "bad" ? "bad" : "warn") : node.kind === "topic" ? "topics" : "terminal"} />
+              <g transform={`translate(${at.x - at.width / 2 + 12} ${at.y - nodeHeight / 2 + 9})`}>
+                <rect x={-12} y={-9} width={at.width} height={nodeHeight} />
+                <Icon name={iconOf(node)} />
                 <text x={22} y={13} className={css.name}>
                   {shorten(node.name, maxCharacters)}
                 </text>

@@ -23,7 +23,9 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
   const found = all.filter((node) => matches(node, search));
   const related = selected && new Set(lineage(selected));
   // Nodes with problems come first, so that they are the last to be left out.
-  let part = visiblePart(found.sort((a, b) => Math.sign(b.problems.length) - Math.sign(a.problems.length)));
+  const problemsFirst = found.sort((a, b) => Math.sign(b.problems.length) - Math.sign(a.problems.length));
+  let part = visiblePart(problemsFirst);
+  // The diagram changes for a selection only if it lacks some of that node's lineage.
   if (selected && lineage(selected).some((node) => !part.nodes.includes(node))) part = visiblePart([selected]);
 
   const omittedGroups = flow.topics.reduce((sum, t) => sum + t.omittedGroups, 0);
@@ -56,16 +58,18 @@ export default function FlowGraph({ flow, search }: { flow: DataFlow; search: st
   );
 }
 
+const maxListed = 20;
+
 function Selection({ node, hrefOf }: { node: Node; hrefOf: (node?: Node) => string }) {
   const { id } = useCluster();
 
   const list = <T,>(items: Iterable<T>, show: (item: T) => React.ReactNode) => {
     const unique = [...new Set(items)];
-    const listed = unique.slice(0, 20).map((item, i) => <span key={i}>{show(item)}</span>);
+    const listed = unique.slice(0, maxListed).map((item, i) => <span key={i}>{show(item)}</span>);
     return (
       <div className={css.items}>
         {unique.length === 0 ? "none" : listed}
-        {unique.length > 20 && `and ${count(unique.length - 20)} more`}
+        {unique.length > maxListed && `and ${count(unique.length - maxListed)} more`}
       </div>
     );
   };
@@ -80,9 +84,9 @@ function Selection({ node, hrefOf }: { node: Node; hrefOf: (node?: Node) => stri
         <h2 className="grow">{node.kind === "topic" ? <Link href={to.topic(id, node.name, "flow")}>{node.name}</Link> : node.name}</h2>
         <Link href={hrefOf()}>Clear selection</Link>
       </div>
-      {node.problems.map((p) => (
-        <Note key={p.brief} level={p.level}>
-          {p.sentence ?? p.brief}
+      {node.problems.map((problem) => (
+        <Note key={problem.brief} level={problem.level}>
+          {problem.sentence ?? problem.brief}
         </Note>
       ))}
       <Facts

@@ -73,44 +73,47 @@ const isActive = (c: FlowClient) => (c.rate?.bytes ?? 0) > 0 && !c.console;
 const keyOf = (c: FlowClient) => JSON.stringify([c.clientId, c.principal, c.host, c.library, c.combined]);
 
 /** Shows a topic between its producers and consumers. partial is set if some consumers may be unknown. */
-function Topic({ flow: f, rows, partial }: { flow: TopicFlow; rows: number; partial: boolean }) {
+function Topic({ flow, rows, partial }: { flow: TopicFlow; rows: number; partial: boolean }) {
   const { id } = useCluster();
 
-  const t = f.topic;
-  const written = f.producers.length > 0 ? f.written : undefined;
-  const reading = f.consumers.some(isActive) || f.groups.some((g) => g.committed > 0 || g.clients.some(isActive));
+  const topic = flow.topic;
+  const written = flow.producers.length > 0 ? flow.written : undefined;
+  const writing = written ? written.records > 0 : topic.in > 0 || flow.producers.some(isActive);
+  const reading = flow.consumers.some(isActive) || flow.groups.some((g) => g.committed > 0 || g.clients.some(isActive));
   // In a topic that is compacted or has transaction markers, a consumer can pass more offsets than records.
-  const exact = t.exact || t.records === "0";
+  const exact = topic.exact || topic.records === "0";
 
   return (
-    <section className={css.flow} aria-label={`Data flow of ${t.name}`}>
+    <section className={css.flow} aria-label={`Data flow of ${topic.name}`}>
       <List
         label="Producers"
         rows={rows}
-        empty={whyNoProducers(f)}
-        items={f.producers.map((c) => <Client key={keyOf(c)} client={c} exact />)}
+        empty={whyNoProducers(flow)}
+        items={flow.producers.map((c) => <Client key={keyOf(c)} client={c} exact />)}
       />
-      <div className={css.arrow} data-active={written ? written.records > 0 : t.in > 0 || f.producers.some(isActive)} />
+      <div className={css.arrow} data-active={writing} />
       <div className={css.topic}>
-        <Link href={to.topic(id, t.name, "flow")}>
-          <Name of={t.name} />
+        <Link href={to.topic(id, topic.name, "flow")}>
+          <Name of={topic.name} />
         </Link>
         <div>
-          <Sampled staleSince={t.staleSince}>{written || t.in >= 0 ? rate(written?.records ?? t.in, " records") : "rate unknown"}</Sampled>
+          <Sampled staleSince={topic.staleSince}>
+            {written || topic.in >= 0 ? rate(written?.records ?? topic.in, " records") : "rate unknown"}
+          </Sampled>
           {written && written.bytes > 0 && ` · ${bytes(Math.round(written.bytes))}/s`}
         </div>
-        <div className={css.detail}>{plural(t.partitions, "partition")}</div>
-        {t.offline > 0 && <Status level="bad">{t.offline} offline</Status>}
+        <div className={css.detail}>{plural(topic.partitions, "partition")}</div>
+        {topic.offline > 0 && <Status level="bad">{topic.offline} offline</Status>}
       </div>
       <div className={css.arrow} data-active={reading} />
       <List
         label="Consumers"
         rows={rows}
-        omitted={f.omittedGroups}
+        omitted={flow.omittedGroups}
         empty={partial ? "No known consumers" : "No recent consumers"}
         items={[
-          ...f.groups.map((g) => <Group key={g.name} group={g} rows={rows} exact={exact || g.type === "share"} />),
-          ...f.consumers.map((c, i) => <Client key={keyOf(c) + i} client={c} exact={exact} partitions={t.partitions} />),
+          ...flow.groups.map((g) => <Group key={g.name} group={g} rows={rows} exact={exact || g.type === "share"} />),
+          ...flow.consumers.map((c, i) => <Client key={keyOf(c) + i} client={c} exact={exact} partitions={topic.partitions} />),
         ]}
       />
     </section>
@@ -151,35 +154,43 @@ function List({ label, items, rows, omitted = 0, empty }: ListProps) {
   );
 }
 
-function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exact: boolean }) {
+/** Describes a group's state, unless it is stable. */
+function stateNote(group: FlowGroup): string {
+  if (group.clients.length === 0 && group.state === "Empty") return "no members";
+  return group.state === "Stable" ? "" : group.state;
+}
+
+function Group({ group, rows, exact }: { group: FlowGroup; rows: number; exact: boolean }) {
   const { id } = useCluster();
 
-  const measured = g.clients.every((c) => c.rate && !c.shared);
+  const measured = group.clients.every((c) => c.rate && !c.shared);
+  const commitsWithoutClients = group.clients.length === 0 && group.committed > 0;
   const about = [
-    g.type === "share" || g.type === "streams" ? `${g.type} group` : "",
-    g.clients.length === 0 && g.state === "Empty" ? "no members" : g.state === "Stable" ? "" : g.state,
-    (!measured || (g.clients.length === 0 && g.committed > 0)) && `commits ${rate(g.committed, " records")}`,
+    (group.type === "share" || group.type === "streams") && `${group.type} group`,
+    stateNote(group),
+    // The commit rate stands in for the rates of the members if those are missing or ambiguous.
+    (!measured || commitsWithoutClients) && `commits ${rate(group.committed, " records")}`,
   ].filter(Boolean);
 
   return (
     <li className={css.group}>
       <div className={css.line}>
         <div>
-          <Link href={to.group(id, g.name)} className={css.name}>
-            <Icon name="groups" size={14} /> <Name of={g.name} />
+          <Link href={to.group(id, group.name)} className={css.name}>
+            <Icon name="groups" size={14} /> <Name of={group.name} />
           </Link>
           <div className={css.detail}>{about.join(" · ")}</div>
-          <GroupFinding finding={g.finding} />
+          <GroupFinding finding={group.finding} />
         </div>
         <div className={css.lag}>
-          lag <Sampled staleSince={g.staleSince}>{g.lag === "-1" ? "unknown" : count(g.lag)}</Sampled>
+          lag <Sampled staleSince={group.staleSince}>{group.lag === "-1" ? "unknown" : count(group.lag)}</Sampled>
         </div>
       </div>
       <List
-        label={`Members of ${g.name}`}
+        label={`Members of ${group.name}`}
         rows={rows}
-        omitted={g.omittedClients}
-        items={g.clients.map((c) => <Client key={keyOf(c)} client={c} exact={exact} />)}
+        omitted={group.omittedClients}
+        items={group.clients.map((c) => <Client key={keyOf(c)} client={c} exact={exact} />)}
       />
     </li>
   );
@@ -187,41 +198,51 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
 
 const combinedNames: Record<string, string> = { overflow: "More clients than can be listed", hidden: "Clients of other users" };
 
+function ClientName({ client }: { client: FlowClient }) {
+  if (client.combined) return <em>{combinedNames[client.combined]}</em>;
+  return client.clientId ? <Name of={client.clientId} /> : <em>No client ID</em>;
+}
+
 /** Shows a client. partitions is the size of the topic, and is set only for a consumer without a group. */
-function Client({ client: c, exact, partitions }: { client: FlowClient; exact: boolean; partitions?: number }) {
-  const idle = Number(c.idleMs) > idleMs;
-  const user = c.principal !== "User:ANONYMOUS" && c.principal;
-  const volume = `${bytes(Math.round(c.rate?.bytes ?? 0))}/s`;
+function Client({ client, exact, partitions }: { client: FlowClient; exact: boolean; partitions?: number }) {
+  const idle = Number(client.idleMs) > idleMs;
+  const user = client.principal !== "User:ANONYMOUS" && client.principal;
+  const volume = `${bytes(Math.round(client.rate?.bytes ?? 0))}/s`;
 
-  if (c.console)
-    return <li className={css.aside}>{[c.clientId, c.library, user, c.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}</li>;
+  if (client.console)
+    return (
+      <li className={css.aside}>
+        {[client.clientId, client.library, user, client.host, idle ? "idle" : volume].filter(Boolean).join(" · ")}
+      </li>
+    );
 
-  const alone = partitions !== undefined && !c.combined;
-  const coverage =
-    alone && c.lag !== undefined && c.lagPartitions !== partitions && `lag of ${c.lagPartitions} of ${partitions} partitions`;
-  const about = [c.library ?? (c.rate && !c.combined && "unknown library"), user, c.host, (c.members ?? 0) > 1 && `${c.members} members`];
+  const ungrouped = partitions !== undefined && !client.combined;
+  const lagIsPartial = client.lag !== undefined && client.lagPartitions !== partitions;
+  const coverage = lagIsPartial && `lag of ${client.lagPartitions} of ${partitions} partitions`;
+  const library = client.library ?? (client.rate && !client.combined && "unknown library");
+  const about = [library, user, client.host, (client.members ?? 0) > 1 && `${client.members} members`];
 
   return (
     <li className={`${css.client} ${css.line}`} data-idle={idle}>
       <div>
-        {c.combined ? <em>{combinedNames[c.combined]}</em> : c.clientId ? <Name of={c.clientId} /> : <em>No client ID</em>}
+        <ClientName client={client} />
         <div className={css.detail}>{about.filter(Boolean).join(" · ")}</div>
-        {alone && <div className={css.detail}>no known group{coverage && ` · ${coverage}`}</div>}
-        {c.rereading && <Status level="warning">reads far more than is written</Status>}
-        {c.shared && <div className={css.detail}>Another application on this host uses the same client ID.</div>}
+        {ungrouped && <div className={css.detail}>no known group{coverage && ` · ${coverage}`}</div>}
+        {client.rereading && <Status level="warning">reads far more than is written</Status>}
+        {client.shared && <div className={css.detail}>Another application on this host uses the same client ID.</div>}
       </div>
       <div className="num nowrap">
-        {alone && (
-          <div className={idle || c.lag === undefined ? css.detail : css.lag} title="Records that this consumer has not fetched yet">
-            lag {c.lag === undefined ? "unknown" : count(c.lag)}
+        {ungrouped && (
+          <div className={idle || client.lag === undefined ? css.detail : css.lag} title="Records that this consumer has not fetched yet">
+            lag {client.lag === undefined ? "unknown" : count(client.lag)}
           </div>
         )}
-        {idle && <div className={css.detail}>idle for {duration(Math.round(Number(c.idleMs) / 1000) * 1000)}</div>}
-        {!idle && c.rate && (
+        {idle && <div className={css.detail}>idle for {duration(Math.round(Number(client.idleMs) / 1000) * 1000)}</div>}
+        {!idle && client.rate && (
           <>
             <div title={exact ? "Records per second" : "Offsets per second, which can include compacted records and transaction markers"}>
-              {c.partial ? <span className={css.detail}>partial </span> : !exact && c.rate.records > 0 && "≤ "}
-              {rate(c.rate.records)}
+              {client.partial ? <span className={css.detail}>partial </span> : !exact && client.rate.records > 0 && "≤ "}
+              {rate(client.rate.records)}
             </div>
             <div className={css.detail}>{volume}</div>
           </>

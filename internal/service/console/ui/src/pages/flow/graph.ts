@@ -43,11 +43,13 @@ const labels: Record<string, string> = {
 const rereading = "It fetches over five times what is written: it reads records repeatedly, or catches up without committing offsets.";
 
 function problemsOf(findings: Finding[], kind: "topic" | "group", name?: string): Problem[] {
-  return findings.flatMap((f) => {
-    const concerned = name && (f[kind] === name || f.affects.some((a) => a.kind === kind && a.name === name));
+  return findings.flatMap((finding) => {
+    const concerned = name && (finding[kind] === name || finding.affects.some((a) => a.kind === kind && a.name === name));
     // A finding about a group names its topic, but the topic is not at fault.
-    if (!concerned || (kind === "topic" && f.group) || (f.status !== "warning" && f.status !== "bad")) return [];
-    return { level: f.status, brief: labels[f.code] ?? f.brief ?? f.code, sentence: f.sentence };
+    const aboutItsGroup = kind === "topic" && finding.group;
+    if (!concerned || aboutItsGroup) return [];
+    if (finding.status !== "warning" && finding.status !== "bad") return [];
+    return { level: finding.status, brief: labels[finding.code] ?? finding.brief ?? finding.code, sentence: finding.sentence };
   });
 }
 
@@ -58,23 +60,24 @@ function linkProblem(link: FlowLink): Problem | undefined {
 /** Returns a new node for the application of a link or, if it has none, for its only client. */
 function application(link: FlowLink): Node {
   const node = { kind: "application" as const, problems: [], edges: [] };
-  const c = link.client;
-  if (!c) return { ...node, id: `app:${link.application}`, name: link.application, detail: "application" };
+  const client = link.client;
+  if (!client) return { ...node, id: `app:${link.application}`, name: link.application, detail: "application" };
 
-  const id = ["client", link.topic, link.writes, c.clientId, c.host, c.principal, c.library, c.combined].join(":");
-  return { ...node, id, name: c.combined ? "Other clients" : c.clientId || "No client ID", detail: c.host ?? "combined" };
+  const id = ["client", link.topic, link.writes, client.clientId, client.host, client.principal, client.library, client.combined].join(":");
+  return { ...node, id, name: client.combined ? "Other clients" : client.clientId || "No client ID", detail: client.host ?? "combined" };
 }
 
 /** Connects the topics and applications, and marks their problems. */
 export function buildGraph(flow: Pick<DataFlow, "topics" | "links">, findings: Finding[]): Node[] {
   const nodes = new Map<string, Node>();
 
-  for (const { topic: t, written } of flow.topics) {
-    const problems = problemsOf(findings, "topic", t.name);
-    if (t.offline > 0) problems.unshift({ level: "bad", brief: `${plural(t.offline, "partition")} offline` });
-    else if (t.underReplicated > 0) problems.unshift({ level: "warning", brief: "under-replicated" });
-    const id = `topic:${t.name}`;
-    nodes.set(id, { id, name: t.name, kind: "topic", detail: written?.records ? "topic" : `topic, ${rate(t.in)}`, problems, edges: [] });
+  for (const { topic, written } of flow.topics) {
+    const problems = problemsOf(findings, "topic", topic.name);
+    if (topic.offline > 0) problems.unshift({ level: "bad", brief: `${plural(topic.offline, "partition")} offline` });
+    else if (topic.underReplicated > 0) problems.unshift({ level: "warning", brief: "under-replicated" });
+    const id = `topic:${topic.name}`;
+    const detail = written?.records ? "topic" : `topic, ${rate(topic.in)}`;
+    nodes.set(id, { id, name: topic.name, kind: "topic", detail, problems, edges: [] });
   }
 
   for (const link of flow.links) {

@@ -6,18 +6,18 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 
 /** Deletes a group's committed offsets for one topic. */
-export function DeleteOffsetsDialog({ group: g, onClose }: { group: Group; onClose: () => void }) {
+export function DeleteOffsetsDialog({ group, onClose }: { group: Group; onClose: () => void }) {
   const { id } = useCluster();
-  const topics = [...new Set(g.offsets.map((o) => o.topic))];
+  const topics = [...new Set(group.offsets.map((o) => o.topic))];
   const [topic, setTopic] = useState(topics[0] ?? "");
 
   return (
     <ChangeDialog<DeletedOffsets>
-      title={`Delete offsets of ${g.name}`}
+      title={`Delete offsets of ${group.name}`}
       action="Delete"
       danger
       onClose={onClose}
-      change={topic ? { method: "POST", path: api(id, `/groups/${seg(g.name)}/delete-offsets`), body: { topic } } : undefined}
+      change={topic ? { method: "POST", path: api(id, `/groups/${seg(group.name)}/delete-offsets`), body: { topic } } : undefined}
     >
       <Field label="Topic">
         <select className="input" value={topic} onChange={(e) => setTopic(e.target.value)}>

@@ -14,9 +14,17 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
 
   // The number of members is negative if they are hidden from the user.
   const noOwner = group.members < 0 ? "hidden" : "unassigned";
-  const consumer = (o: GroupOffset) => {
-    if (o.problem || o.late) return o.problem ?? `late: ${o.clientId ?? noOwner}`;
-    return o.clientId ? `${o.clientId} ${memberHost(o.host ?? "")}` : noOwner;
+  const consumer = (offset: GroupOffset) => {
+    if (offset.problem || offset.late) return offset.problem ?? `late: ${offset.clientId ?? noOwner}`;
+    return offset.clientId ? `${offset.clientId} ${memberHost(offset.host ?? "")}` : noOwner;
+  };
+  const consumerCell = (offset: GroupOffset) => {
+    if (!offset.problem && !offset.late) return offset.clientId ? consumer(offset) : <span className="muted">{noOwner}</span>;
+    return (
+      <Status level="warning">
+        <span title={offset.problem}>{consumer(offset)}</span>
+      </Status>
+    );
   };
 
   const columns: Column<GroupOffset>[] = [
@@ -25,9 +33,9 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
       title: "Topic",
       width: "minmax(140px, 2fr)",
       value: (o) => o.topic,
-      cell: (o) => (
-        <Link href={to.topic(id, o.topic)} title={o.topic}>
-          <Name of={o.topic} />
+      cell: (offset) => (
+        <Link href={to.topic(id, offset.topic)} title={offset.topic}>
+          <Name of={offset.topic} />
         </Link>
       ),
     },
@@ -63,24 +71,18 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
       title: "Consumer",
       width: "minmax(120px, 2.3fr)",
       value: consumer,
-      cell: (o) =>
-        o.problem || o.late ? (
-          <Status level="warning">
-            <span title={o.problem}>{consumer(o)}</span>
-          </Status>
-        ) : o.clientId ? (
-          consumer(o)
-        ) : (
-          <span className="muted">{noOwner}</span>
-        ),
+      cell: consumerCell,
     },
     {
       id: "peek",
       title: "",
       width: "44px",
-      cell: (o) =>
-        o.committed !== null && (
-          <Link href={to.record(id, o.topic, o.partition, o.committed)} title="View the next records that the group will consume">
+      cell: (offset) =>
+        offset.committed !== null && (
+          <Link
+            href={to.record(id, offset.topic, offset.partition, offset.committed)}
+            title="View the next records that the group will consume"
+          >
             view
           </Link>
         ),
@@ -89,9 +91,14 @@ export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: Grou
       id: "skip",
       title: "",
       width: "60px",
-      cell: (o) =>
-        o.stopped && (
-          <button type="button" className="btn quiet small" aria-label={`Skip in ${o.topic}-${o.partition}`} onClick={() => onSkip(o)}>
+      cell: (offset) =>
+        offset.stopped && (
+          <button
+            type="button"
+            className="btn quiet small"
+            aria-label={`Skip in ${offset.topic}-${offset.partition}`}
+            onClick={() => onSkip(offset)}
+          >
             Skip…
           </button>
         ),

@@ -29,25 +29,25 @@ import { StreamsTopology } from "./StreamsTopology.tsx";
 import { UndoReset } from "./UndoReset.tsx";
 
 /** The page of a group: lag, diagnosis, members and offsets. */
-export default function GroupPage({ group }: { group: string }) {
+export default function GroupPage({ group: groupId }: { group: string }) {
   const { id, denied } = useCluster();
   const [, navigate] = useLocation();
-  const [open, setOpen] = useState<"reset" | "offsets" | "delete">();
+  const [dialog, setDialog] = useState<"reset" | "offsets" | "delete">();
   // The result of the last reset or skip, which can be undone.
-  const [moved, setMoved] = useState<ResetResult>();
-  const live = useLive<Group>({ kind: "group", cluster: id, group });
+  const [lastReset, setLastReset] = useState<ResetResult>();
+  const live = useLive<Group>({ kind: "group", cluster: id, group: groupId });
   const [query, setQuery] = useQuery();
 
   // The dialogs for skipping and for the wait limit are opened by the URL, so that they can be linked to.
   const skip = live.data?.offsets.find((o) => `${o.topic}:${o.partition}` === query.get("skip"));
-  const close = () => setOpen(undefined);
+  const close = () => setDialog(undefined);
 
   if (live.error?.code === "GROUP_ID_NOT_FOUND")
-    return <NotFound title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
+    return <NotFound title={groupId} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
 
   return (
     <Page
-      title={group}
+      title={groupId}
       crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>}
       aside={
         live.data && (
@@ -63,61 +63,61 @@ export default function GroupPage({ group }: { group: string }) {
       }
       actions={
         <>
-          <button type="button" className="btn" {...disabledBy(denied("group", "READ"))} onClick={() => setOpen("reset")}>
+          <button type="button" className="btn" {...disabledBy(denied("group", "READ"))} onClick={() => setDialog("reset")}>
             Reset offsets…
           </button>
           <Menu
             label="More"
             items={[
               { name: "Set wait limit…", run: () => setQuery({ limit: "1" }), denied: denied("group", "ALTER_CONFIGS") },
-              { name: "Delete offsets…", run: () => setOpen("offsets"), denied: denied("group", "DELETE"), danger: true },
-              { name: "Delete group…", run: () => setOpen("delete"), denied: denied("group", "DELETE"), danger: true },
+              { name: "Delete offsets…", run: () => setDialog("offsets"), denied: denied("group", "DELETE"), danger: true },
+              { name: "Delete group…", run: () => setDialog("delete"), denied: denied("group", "DELETE"), danger: true },
             ]}
           />
         </>
       }
     >
-      {moved && <UndoReset group={group} result={moved} onGone={() => setMoved(undefined)} />}
-      <OwnClientErrors group={group} />
+      {lastReset && <UndoReset group={groupId} result={lastReset} onGone={() => setLastReset(undefined)} />}
+      <OwnClientErrors group={groupId} />
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
-        {(g) => (
+        {(group) => (
           <>
-            <Summary group={g} />
-            {((g.lag !== "0" && g.why[0]?.code !== "behind") || g.why.some((f) => f.status === "warning" || f.status === "bad")) && (
+            <Summary group={group} />
+            {needsDiagnosis(group) && (
               <Section title="Lag diagnosis">
-                <Findings findings={g.why} />
+                <Findings findings={group.why} />
               </Section>
             )}
-            {g.type === "streams" && <StreamsTopology group={g.name} />}
-            <LagChart group={g} />
+            {group.type === "streams" && <StreamsTopology group={group.name} />}
+            <LagChart group={group} />
             <Section
               title="Members"
-              aside={<span className="muted">{g.members === 0 ? "no active members" : g.members > 0 && count(g.members)}</span>}
+              aside={<span className="muted">{group.members === 0 ? "no active members" : group.members > 0 && count(group.members)}</span>}
             >
-              <Members group={g} />
+              <Members group={group} />
             </Section>
-            {g.type === "share" ? (
-              <ShareQueue group={g} />
+            {group.type === "share" ? (
+              <ShareQueue group={group} />
             ) : (
               <Section title="Partitions">
-                <GroupOffsets group={g} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
+                <GroupOffsets group={group} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
               </Section>
             )}
           </>
         )}
       </Show>
-      {open === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setMoved} />}
-      {skip?.committed && <SkipDialog group={group} at={skip} onClose={() => setQuery({ skip: null }, true)} onDone={setMoved} />}
-      {query.get("limit") && <LimitDialog group={group} onClose={() => setQuery({ limit: null }, true)} />}
-      {open === "offsets" && live.data && <DeleteOffsetsDialog group={live.data} onClose={close} />}
-      {open === "delete" && (
+      {dialog === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setLastReset} />}
+      {skip?.committed && <SkipDialog group={groupId} at={skip} onClose={() => setQuery({ skip: null }, true)} onDone={setLastReset} />}
+      {query.get("limit") && <LimitDialog group={groupId} onClose={() => setQuery({ limit: null }, true)} />}
+      {dialog === "offsets" && live.data && <DeleteOffsetsDialog group={live.data} onClose={close} />}
+      {dialog === "delete" && (
         <ChangeDialog
-          title={`Delete ${group}`}
+          title={`Delete ${groupId}`}
           action="Delete"
           danger
-          confirm={group}
+          confirm={groupId}
           onClose={close}
-          change={{ method: "DELETE", path: api(id, `/groups/${seg(group)}`) }}
+          change={{ method: "DELETE", path: api(id, `/groups/${seg(groupId)}`) }}
           onDone={() => setTimeout(() => navigate(to.cluster(id, "groups")))}
         >
           <p>
@@ -130,6 +130,12 @@ export default function GroupPage({ group }: { group: string }) {
   );
 }
 
+/** Returns whether the findings say more than that the group has no lag, or is merely behind. */
+function needsDiagnosis({ lag, why }: Group): boolean {
+  const hasProblem = why.some((f) => f.status === "warning" || f.status === "bad");
+  return hasProblem || (lag !== "0" && why[0]?.code !== "behind");
+}
+
 /** Labels for group types. */
 const kinds: Record<string, string> = {
   classic: "classic protocol",
@@ -138,34 +144,33 @@ const kinds: Record<string, string> = {
   streams: "streams group",
 };
 
-function Summary({ group: g }: { group: Group }) {
+function lagText({ lag, staleSince }: Group): string {
+  if (lag !== "-1") return count(lag);
+  return staleSince === undefined ? "no committed offsets" : "unknown";
+}
+
+function Summary({ group }: { group: Group }) {
   return (
     <Facts
       facts={[
-        [
-          <Term name="lag">Lag</Term>,
-          <Sampled staleSince={g.staleSince}>
-            {g.lag !== "-1" ? count(g.lag) : g.staleSince === undefined ? "no committed offsets" : "unknown"}
-          </Sampled>,
-          "lag",
-        ],
-        [<Term name="timeBehind">Time lag</Term>, duration(g.timeBehind), "behind"],
-        ["Trend", <Trend trend={g.trend} />],
-        ["Produce rate", rate(g.in)],
-        [g.type === "share" ? "Acknowledgement rate" : "Commit rate", rate(g.out)],
+        [<Term name="lag">Lag</Term>, <Sampled staleSince={group.staleSince}>{lagText(group)}</Sampled>, "lag"],
+        [<Term name="timeBehind">Time lag</Term>, duration(group.timeBehind), "behind"],
+        ["Trend", <Trend trend={group.trend} />],
+        ["Produce rate", rate(group.in)],
+        [group.type === "share" ? "Acknowledgement rate" : "Commit rate", rate(group.out)],
       ]}
     />
   );
 }
 
 /** Returns a one-line summary of a group's type, assignor, epoch and coordinator. */
-function about(g: Group): string {
+function about(group: Group): string {
   return [
-    g.finding && `current state ${g.state}`,
-    kinds[g.type] ?? g.type,
-    g.assignor && `assignor ${g.assignor}`,
-    g.epoch !== undefined && `epoch ${g.epoch}`,
-    g.coordinator >= 0 && `coordinator ${g.coordinator}`,
+    group.finding && `current state ${group.state}`,
+    kinds[group.type] ?? group.type,
+    group.assignor && `assignor ${group.assignor}`,
+    group.epoch !== undefined && `epoch ${group.epoch}`,
+    group.coordinator >= 0 && `coordinator ${group.coordinator}`,
   ]
     .filter(Boolean)
     .join(" · ");

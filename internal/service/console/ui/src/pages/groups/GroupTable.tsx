@@ -28,9 +28,9 @@ interface Props {
 export function GroupTable({ selected, onSelect, ...table }: Props) {
   const { id } = useCluster();
 
-  const all = columns(id).filter((c) => c.id !== "history" || onSelect); // only the list of all groups has the history
+  const shownColumns = columns(id).filter((c) => c.id !== "history" || onSelect); // only the list of all groups has the history
   if (selected && onSelect) {
-    all.unshift({
+    shownColumns.unshift({
       id: "select",
       title: "",
       head: <span className="sr">Select</span>,
@@ -44,7 +44,7 @@ export function GroupTable({ selected, onSelect, ...table }: Props) {
   return (
     <DataTable
       label="Consumer groups"
-      columns={all}
+      columns={shownColumns}
       rowKey={(g) => g.name}
       minWidth={960}
       phoneColumns={["select", "name", "lag"]}

@@ -24,22 +24,6 @@ export default function GroupsPage() {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [deleting, setDeleting] = useState<string[]>();
 
-  const toggle = (name: string) => {
-    const next = new Set(selected);
-    if (!next.delete(name)) next.add(name);
-    setSelected(next);
-  };
-
-  const selectAll = async () => {
-    const names: string[] = [];
-    while (names.length < maxBulkDelete) {
-      const page = (await get<GroupPage>(api(id, "/groups"), { ...filter, offset: names.length, limit: limits.pageSize })).groups;
-      if (page.length === 0) break;
-      names.push(...page.map((g) => g.name));
-    }
-    setSelected(new Set(names.slice(0, maxBulkDelete)));
-  };
-
   const filter = {
     q: query.get("q") ?? "",
     state: query.get("state") ?? "",
@@ -53,6 +37,23 @@ export default function GroupsPage() {
   // Scrolling starts a new subscription, which has no data at first. The table must keep its length meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const states = [...new Set([...(live.data?.states ?? []), "late", ...(filter.state ? [filter.state] : [])])];
+
+  const toggle = (name: string) => {
+    const next = new Set(selected);
+    if (!next.delete(name)) next.add(name);
+    setSelected(next);
+  };
+
+  // The table holds only the rows that have been scrolled to, so the names are requested page by page.
+  const selectAll = async () => {
+    const names: string[] = [];
+    while (names.length < maxBulkDelete) {
+      const page = (await get<GroupPage>(api(id, "/groups"), { ...filter, offset: names.length, limit: limits.pageSize })).groups;
+      if (page.length === 0) break;
+      names.push(...page.map((g) => g.name));
+    }
+    setSelected(new Set(names.slice(0, maxBulkDelete)));
+  };
 
   return (
     <Page

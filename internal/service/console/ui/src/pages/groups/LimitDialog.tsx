@@ -5,13 +5,13 @@ import { parseAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 
-const key = "lag.warning.ms";
+const configKey = "lag.warning.ms";
 
 /** Sets how long a record may wait for a group before the group is late. */
 export function LimitDialog({ group, onClose }: { group: string; onClose: () => void }) {
   const { id } = useCluster();
   const [limit, setLimit] = useState("1 hour");
-  const body = limit.trim() ? { set: { [key]: parseAmount(limit, "ms") } } : { unset: [key] };
+  const body = limit.trim() ? { set: { [configKey]: parseAmount(limit, "ms") } } : { unset: [configKey] };
 
   return (
     <ChangeDialog
@@ -25,7 +25,7 @@ export function LimitDialog({ group, onClose }: { group: string; onClose: () => 
       </Field>
       <p>
         The group is late if a record waits longer than this to be committed. Enter -1 for no limit, or nothing for the default. This sets
-        the group config <code>{key}</code>, which Apache Kafka does not have.
+        the group config <code>{configKey}</code>, which Apache Kafka does not have.
       </p>
     </ChangeDialog>
   );

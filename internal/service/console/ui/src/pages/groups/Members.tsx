@@ -5,89 +5,77 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
 /** Lists a group's members with their current assignments and, for KIP-848 groups, their pending partitions. */
-export function Members({ group: g }: { group: Group }) {
-  if (g.members < 0) return <p className="muted">The members are hidden, because they read a topic that you may not describe.</p>;
-  if (g.memberList.length === 0) return null;
+export function Members({ group }: { group: Group }) {
+  if (group.members < 0) return <p className="muted">The members are hidden, because they read a topic that you may not describe.</p>;
+  if (group.memberList.length === 0) return null;
 
-  const pending = g.memberList.some((m) => m.waitsFor.length > 0);
-  const epochs = g.epoch !== undefined;
+  const hasPending = group.memberList.some((m) => m.waitsFor.length > 0);
+  const hasEpochs = group.epoch !== undefined;
 
   return (
     <>
-      {g.type === "consumer" && (
+      {group.type === "consumer" && (
         <p className="muted">
-          {pending
+          {hasPending
             ? "The group is reconciling. Each partition moves to its new member after the current member revokes it."
             : "All members have their target assignment."}
         </p>
       )}
-      {g.type === "share" && (
+      {group.type === "share" && (
         <p className="muted">
           Members share partitions. Each record is delivered to one member, and is redelivered if it is not acknowledged in time.
         </p>
       )}
       <PlainTable
         label="Members"
-        rows={g.memberList}
+        rows={group.memberList}
         columns={[
           { title: "Client ID", value: (m) => m.clientId },
           { title: "Host", wideOnly: true, value: (m) => memberHost(m.host) },
           { title: "Member ID", wideOnly: true, value: (m) => m.id },
-          epochs && { title: "Epoch", wideOnly: true, value: (m) => m.epoch },
+          hasEpochs && { title: "Epoch", wideOnly: true, value: (m) => m.epoch },
           { title: "Assignment", value: (m) => m.assignment.map((a) => `${a.topic}: ${a.partitions.join(", ")}`).join(" ") },
-          pending && { title: "Pending partitions", value: (m) => m.waitsFor.length || undefined },
-          g.type !== "share" && { title: "Lag", num: true, value: (m) => amount(m.lag) },
+          hasPending && { title: "Pending partitions", value: (m) => m.waitsFor.length || undefined },
+          group.type !== "share" && { title: "Lag", num: true, value: (m) => amount(m.lag) },
         ]}
       >
-        {(m) => (
-          <tr key={m.id}>
+        {(member) => (
+          <tr key={member.id}>
             <td>
-              {m.clientId}
-              {m.instanceId && <span className="muted"> static {m.instanceId}</span>}
+              {member.clientId}
+              {member.instanceId && <span className="muted"> static {member.instanceId}</span>}
             </td>
             <td className="mono wide-only">
-              {memberHost(m.host)}
-              {m.rack && <span className="muted"> {m.rack}</span>}
+              {memberHost(member.host)}
+              {member.rack && <span className="muted"> {member.rack}</span>}
             </td>
-            <td className="mono wrap wide-only">{m.id}</td>
-            {epochs && (
+            <td className="mono wrap wide-only">{member.id}</td>
+            {hasEpochs && (
               <td className="wide-only">
-                {m.epoch === g.epoch ? (
-                  <Status level="good">{m.epoch}</Status>
+                {member.epoch === group.epoch ? (
+                  <Status level="good">{member.epoch}</Status>
                 ) : (
                   <Status level="info">
-                    {m.epoch} of {g.epoch}
+                    {member.epoch} of {group.epoch}
                   </Status>
                 )}
               </td>
             )}
             <td className="wrap">
-              {m.partitions > 0 ? (
-                m.assignment.map((a) => (
-                  <div key={a.topic}>
-                    {a.topic}: {a.partitions.join(", ")}
-                  </div>
-                ))
-              ) : m.waitsFor.length > 0 ? (
-                "none yet"
-              ) : g.type === "streams" ? (
-                <span className="muted">no active tasks</span>
-              ) : (
-                <Status level="info">idle: more members than partitions</Status>
-              )}
+              <Assignment member={member} groupType={group.type} />
             </td>
-            {pending && (
+            {hasPending && (
               <td className="wrap">
-                {m.waitsFor.length === 0
+                {member.waitsFor.length === 0
                   ? "–"
-                  : countByOwner(m.waitsFor, g.memberList).map(([owner, n]) => (
+                  : countByOwner(member.waitsFor, group.memberList).map(([owner, n]) => (
                       <div key={owner}>
                         {plural(n, "partition")} from {owner}
                       </div>
                     ))}
               </td>
             )}
-            {g.type !== "share" && <td className="num">{m.lag === "-1" ? "–" : count(m.lag)}</td>}
+            {group.type !== "share" && <td className="num">{member.lag === "-1" ? "–" : count(member.lag)}</td>}
           </tr>
         )}
       </PlainTable>
@@ -95,11 +83,26 @@ export function Members({ group: g }: { group: Group }) {
   );
 }
 
+/** Lists a member's partitions by topic, or says why it has none. */
+function Assignment({ member, groupType }: { member: Member; groupType: Group["type"] }) {
+  if (member.partitions > 0) {
+    return member.assignment.map(({ topic, partitions }) => (
+      <div key={topic}>
+        {topic}: {partitions.join(", ")}
+      </div>
+    ));
+  }
+
+  if (member.waitsFor.length > 0) return "none yet";
+  if (groupType === "streams") return <span className="muted">no active tasks</span>;
+  return <Status level="info">idle: more members than partitions</Status>;
+}
+
 /** Counts a member's pending partitions by their current owner. */
 function countByOwner(pending: Waiting[], members: Member[]): [string, number][] {
   const counts = new Map<string, number>();
-  for (const w of pending) {
-    const owner = members.find((m) => m.id === w.holder);
+  for (const waiting of pending) {
+    const owner = members.find((m) => m.id === waiting.holder);
     const name = owner ? `${owner.clientId} (${memberHost(owner.host)})` : "no owner";
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }

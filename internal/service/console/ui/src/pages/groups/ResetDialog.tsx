@@ -39,27 +39,28 @@ interface Props {
 }
 
 /** Previews and resets a group's committed offsets. */
-export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: Props) {
+export function ResetDialog({ group: existing, topic: initialTopic = "", onClose, onDone }: Props) {
   const { id } = useCluster();
   const [groupId, setGroupId] = useState("");
-  const group = g?.name ?? groupId;
-  const topics = [...new Set(g?.offsets.map((o) => o.topic))];
   const [to, setTo] = useState<ResetTo>("earliest");
-  const [topic, setTopic] = useState(preset);
+  const [topic, setTopic] = useState(initialTopic);
   const [partitions, setPartitions] = useState("");
   const [value, setValue] = useState("");
 
+  const group = existing?.name ?? groupId;
+  const topics = [...new Set(existing?.offsets.map((o) => o.topic))];
   const reset = resetOf(to, value);
-  const list = partitions
+  const partitionList = partitions
     .split(/[\s,]+/)
     .filter(Boolean)
     .map(Number);
-  const body: Reset | undefined = group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: list }] : [] };
+  const body: Reset | undefined =
+    group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: partitionList }] : [] };
 
   return (
     <ChangeDialog<ResetResult>
-      title={g ? `Reset offsets of ${g.name}` : "Set group offsets"}
-      action={g ? "Reset" : "Set"}
+      title={existing ? `Reset offsets of ${existing.name}` : "Set group offsets"}
+      action={existing ? "Reset" : "Set"}
       danger
       wide
       onClose={onClose}
@@ -70,7 +71,7 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
       {(dryRun) => (
         <>
           <div className="fields">
-            {!g && (
+            {!existing && (
               <Field label="Group" hint="The group will be created if it does not exist">
                 <input
                   className="input"
@@ -103,8 +104,8 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
                   setValue("");
                 }}
               >
-                {strategies.map(([w, text]) => (
-                  <option key={w} value={w}>
+                {strategies.map(([strategy, text]) => (
+                  <option key={strategy} value={strategy}>
                     {text}
                   </option>
                 ))}
@@ -176,20 +177,22 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
   }
 }
 
+const signed = (change: string) => (change.startsWith("-") || change === "0" ? count(change) : `+${count(change)}`);
+
 function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
-  const r = dryRun.result;
-  if (!r) return null;
+  const result = dryRun.result;
+  if (!result) return null;
 
   return (
     <>
-      {r.blocked && <Note level="warning">{r.blocked}</Note>}
+      {result.blocked && <Note level="warning">{result.blocked}</Note>}
       <p>
-        {plural(r.reread, "record")} will be consumed again and {count(r.skip)} will be skipped.
+        {plural(result.reread, "record")} will be consumed again and {count(result.skip)} will be skipped.
       </p>
       <PlainTable
         label="Offset changes"
         limit={200}
-        rows={r.partitions}
+        rows={result.partitions}
         columns={[
           { title: "Topic", value: (p) => p.topic },
           { title: "Partition", num: true, value: (p) => p.partition },
@@ -200,15 +203,15 @@ function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
           { title: "Note", value: (p) => p.problem ?? p.note },
         ]}
       >
-        {(p) => (
-          <tr key={`${p.topic}/${p.partition}`}>
-            <td>{p.topic}</td>
-            <td className="num">{p.partition}</td>
-            <td className="num">{count(p.before)}</td>
-            <td className="num">{count(p.after)}</td>
-            <td className="num">{p.change.startsWith("-") || p.change === "0" ? count(p.change) : `+${count(p.change)}`}</td>
-            <td className="num">{count(p.lag)}</td>
-            <td>{p.problem ?? p.note ?? ""}</td>
+        {(partition) => (
+          <tr key={`${partition.topic}/${partition.partition}`}>
+            <td>{partition.topic}</td>
+            <td className="num">{partition.partition}</td>
+            <td className="num">{count(partition.before)}</td>
+            <td className="num">{count(partition.after)}</td>
+            <td className="num">{signed(partition.change)}</td>
+            <td className="num">{count(partition.lag)}</td>
+            <td>{partition.problem ?? partition.note ?? ""}</td>
           </tr>
         )}
       </PlainTable>

@@ -14,18 +14,18 @@ const intervalMs = 3000;
 const checkIntervalMs = 300_000; // brokers log each request for configs that they deny
 
 /** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, dead-lettered and dropped records. */
-export function ShareQueue({ group: g }: { group: Group }) {
+export function ShareQueue({ group }: { group: Group }) {
   const { id } = useCluster();
 
-  const path = api(id, `/groups/${seg(g.name)}/queue`);
-  const q = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs).data;
+  const path = api(id, `/groups/${seg(group.name)}/queue`);
+  const queue = useLoad(`queue/${id}/${group.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs).data;
   // The dead-letter topic is checked in a separate, rarer request. Its name is in the key, so that a new one is checked at once.
-  const warning = useLoad(`${path}/${q?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs).data
-    ?.warning;
+  const checked = useLoad(`${path}/${queue?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs);
+  const warning = checked.data?.warning;
 
-  const at = new Map(q?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
-  const of = (o: GroupOffset) => at.get(`${o.topic}/${o.partition}`);
-  const estimate = (o: GroupOffset, state: "ready" | "waiting") => (of(o)?.estimated ? "~" : "") + count(of(o)?.[state]);
+  const byPartition = new Map(queue?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
+  const queueOf = (o: GroupOffset) => byPartition.get(`${o.topic}/${o.partition}`);
+  const estimate = (o: GroupOffset, state: "ready" | "waiting") => (queueOf(o)?.estimated ? "~" : "") + count(queueOf(o)?.[state]);
 
   const columns: Column<GroupOffset>[] = [
     {
@@ -33,9 +33,9 @@ export function ShareQueue({ group: g }: { group: Group }) {
       title: "Topic",
       width: "minmax(140px, 2fr)",
       value: (o) => o.topic,
-      cell: (o) => (
-        <Link href={to.topic(id, o.topic)} title={o.topic}>
-          <Name of={o.topic} />
+      cell: (offset) => (
+        <Link href={to.topic(id, offset.topic)} title={offset.topic}>
+          <Name of={offset.topic} />
         </Link>
       ),
     },
@@ -49,35 +49,56 @@ export function ShareQueue({ group: g }: { group: Group }) {
       value: (o) => amount(o.end),
       cell: (o) => (o.end === "-1" ? "–" : count(o.end)),
     },
-    { id: "ready", title: "Ready", width: "88px", num: true, value: (o) => amount(of(o)?.ready), cell: (o) => estimate(o, "ready") },
-    { id: "held", title: "In flight", width: "72px", num: true, value: (o) => amount(of(o)?.held), cell: (o) => count(of(o)?.held) },
+    { id: "ready", title: "Ready", width: "88px", num: true, value: (o) => amount(queueOf(o)?.ready), cell: (o) => estimate(o, "ready") },
+    {
+      id: "held",
+      title: "In flight",
+      width: "72px",
+      num: true,
+      value: (o) => amount(queueOf(o)?.held),
+      cell: (o) => count(queueOf(o)?.held),
+    },
     {
       id: "waiting",
       title: "Waiting",
       width: "88px",
       num: true,
-      value: (o) => amount(of(o)?.waiting),
+      value: (o) => amount(queueOf(o)?.waiting),
       cell: (o) => estimate(o, "waiting"),
     },
-    { id: "again", title: "Released", width: "76px", num: true, value: (o) => amount(of(o)?.again), cell: (o) => count(of(o)?.again) },
+    {
+      id: "again",
+      title: "Released",
+      width: "76px",
+      num: true,
+      value: (o) => amount(queueOf(o)?.again),
+      cell: (o) => count(queueOf(o)?.again),
+    },
     {
       id: "deadLettered",
       title: "Dead-lettered",
       width: "108px",
       num: true,
-      value: (o) => amount(of(o)?.deadLettered),
-      cell: (o) => count(of(o)?.deadLettered),
+      value: (o) => amount(queueOf(o)?.deadLettered),
+      cell: (o) => count(queueOf(o)?.deadLettered),
     },
-    { id: "dropped", title: "Dropped", width: "76px", num: true, value: (o) => amount(of(o)?.dropped), cell: (o) => count(of(o)?.dropped) },
+    {
+      id: "dropped",
+      title: "Dropped",
+      width: "76px",
+      num: true,
+      value: (o) => amount(queueOf(o)?.dropped),
+      cell: (o) => count(queueOf(o)?.dropped),
+    },
     { id: "behind", title: "Time lag", width: "96px", num: true, value: (o) => amount(o.timeBehind), cell: (o) => duration(o.timeBehind) },
     {
       id: "peek",
       title: "",
       width: "64px",
-      cell: (o) =>
-        o.committed !== null && (
+      cell: (offset) =>
+        offset.committed !== null && (
           <Link
-            href={`${to.topic(id, o.topic)}?from=offset&offset=${o.committed}&partitions=${o.partition}`}
+            href={`${to.topic(id, offset.topic)}?from=offset&offset=${offset.committed}&partitions=${offset.partition}`}
             title="View the first record that has not been acknowledged"
           >
             view
@@ -89,14 +110,14 @@ export function ShareQueue({ group: g }: { group: Group }) {
   return (
     <Section
       title="Queue"
-      end={q?.deadLetters && <Link href={to.topic(id, q.deadLetters, "dead-letters")}>Dead letters in {q.deadLetters}</Link>}
+      end={queue?.deadLetters && <Link href={to.topic(id, queue.deadLetters, "dead-letters")}>Dead letters in {queue.deadLetters}</Link>}
     >
       {warning && <Note level="warning">{warning}</Note>}
       <DataTable
         label="Queue by partition"
         columns={columns}
-        total={g.offsets.length}
-        row={(i) => g.offsets[i]}
+        total={group.offsets.length}
+        row={(i) => group.offsets[i]}
         rowKey={(o) => `${o.topic}/${o.partition}`}
         minWidth={1116}
         phoneColumns={["topic", "partition", "behind"]}
@@ -107,11 +128,11 @@ export function ShareQueue({ group: g }: { group: Group }) {
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
         records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned. A
         record that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped;
-        each leader counts them since it started. {q?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
-        {q?.partitions.some((p) => p.dropped === null) &&
+        each leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
+        {queue?.partitions.some((p) => p.dropped === null) &&
           "A dash means unknown: most counts require a current brolga broker as the leader."}{" "}
-        {q && !q.deadLetters && "To keep dropped records in future, run brolga group alter GROUP --dead-letter-topic dlq.GROUP."}{" "}
-        {q?.problem}
+        {queue && !queue.deadLetters && "To keep dropped records in future, run brolga group alter GROUP --dead-letter-topic dlq.GROUP."}{" "}
+        {queue?.problem}
       </p>
     </Section>
   );

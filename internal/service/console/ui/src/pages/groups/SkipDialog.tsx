@@ -72,13 +72,13 @@ function Preview({ result }: { result: ResetResult }) {
           { title: "Value", value: (r) => oneLine(r.value) },
         ]}
       >
-        {(r) => (
-          <tr key={r.offset}>
-            <td>{r.offset}</td>
-            <td>{r.skipped ? <Status level="warning">skipped</Status> : <span className="muted">kept</span>}</td>
-            <td className="mono wrap">{oneLine(r.key)}</td>
-            <td className="mono clip" data-preview title={oneLine(r.value)}>
-              {oneLine(r.value)}
+        {(record) => (
+          <tr key={record.offset}>
+            <td>{record.offset}</td>
+            <td>{record.skipped ? <Status level="warning">skipped</Status> : <span className="muted">kept</span>}</td>
+            <td className="mono wrap">{oneLine(record.key)}</td>
+            <td className="mono clip" data-preview title={oneLine(record.value)}>
+              {oneLine(record.value)}
             </td>
           </tr>
         )}

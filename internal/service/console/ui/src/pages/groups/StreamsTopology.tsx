@@ -38,10 +38,10 @@ export function StreamsTopology({ group }: { group: string }) {
   );
 }
 
-function summary(t: Topology): string {
-  const tasks = t.subtopologies.reduce((sum, s) => sum + s.taskCount, 0);
-  const instances = new Set(t.members.map((m) => m.process)).size;
-  const subtopologies = `${count(t.subtopologies.length)} ${t.subtopologies.length === 1 ? "subtopology" : "subtopologies"}`;
+function summary(topology: Topology): string {
+  const tasks = topology.subtopologies.reduce((sum, s) => sum + s.taskCount, 0);
+  const instances = new Set(topology.members.map((m) => m.process)).size;
+  const subtopologies = `${count(topology.subtopologies.length)} ${topology.subtopologies.length === 1 ? "subtopology" : "subtopologies"}`;
   return [subtopologies, plural(tasks, "task"), plural(instances, "instance")].join(" · ");
 }
 
@@ -126,30 +126,31 @@ function Tasks({ topology, filter }: { topology: Topology; filter: string }) {
 
 function standbys(task: StreamsTask, names: string[]): string {
   return task.standbys
-    .map((s) => {
-      const notes = [s.warmup && "warming up", s.lag !== undefined && `lag ${count(s.lag)}`].filter(Boolean).join(", ");
-      return names[s.member] + (notes && ` (${notes})`);
+    .map((standby) => {
+      const notes = [standby.warmup && "warming up", standby.lag !== undefined && `lag ${count(standby.lag)}`].filter(Boolean).join(", ");
+      return names[standby.member] + (notes && ` (${notes})`);
     })
     .join(", ");
 }
 
 /** Returns the tasks that match a lowercase filter by topic, ID or member, and their subtopologies. */
 function matching(topology: Topology, filter: string): { subtopologies: Subtopology[]; rows: TaskRow[] } {
-  const members = topology.members.map((m) => [m.clientId, memberName(m), m.host].some((text) => text.toLowerCase().includes(filter)));
+  const memberMatches = topology.members.map((m) =>
+    [m.clientId, memberName(m), m.host].some((text) => text.toLowerCase().includes(filter)),
+  );
 
   const subtopologies: Subtopology[] = [];
   const rows: TaskRow[] = [];
 
   for (const subtopology of topology.subtopologies) {
-    const all = !filter || [...subtopology.inputs, ...subtopology.changelogs].some((t) => t.name.toLowerCase().includes(filter));
-    const tasks = subtopology.tasks.filter(
-      (t) =>
-        all ||
-        taskId(subtopology, t).startsWith(filter) ||
-        (t.owner !== null && members[t.owner]) ||
-        t.standbys.some((s) => members[s.member]),
-    );
-    if (all || tasks.length > 0) subtopologies.push({ ...subtopology, tasks });
+    const includesAll = !filter || [...subtopology.inputs, ...subtopology.changelogs].some((t) => t.name.toLowerCase().includes(filter));
+    const taskMatches = (task: StreamsTask) =>
+      taskId(subtopology, task).startsWith(filter) ||
+      (task.owner !== null && memberMatches[task.owner]) ||
+      task.standbys.some((s) => memberMatches[s.member]);
+    const tasks = subtopology.tasks.filter((task) => includesAll || taskMatches(task));
+
+    if (includesAll || tasks.length > 0) subtopologies.push({ ...subtopology, tasks });
     for (const task of tasks) rows.push({ subtopology, task });
   }
   return { subtopologies, rows };

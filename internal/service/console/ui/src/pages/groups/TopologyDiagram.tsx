@@ -15,8 +15,8 @@ const minScale = 0.82;
 /** Draws subtopologies with their topics and tasks. names holds the display name of each member. */
 export function TopologyDiagram({ subtopologies, names }: { subtopologies: Subtopology[]; names: string[] }) {
   const layout = useMemo(() => layOut(subtopologies), [subtopologies]);
-  const arrow = useId();
-  const marker = `url(#${arrow})`;
+  const arrowId = useId();
+  const marker = `url(#${arrowId})`;
 
   return (
     <section className={css.scroll} aria-label="Topology diagram" tabIndex={0}>
@@ -27,7 +27,7 @@ export function TopologyDiagram({ subtopologies, names }: { subtopologies: Subto
       >
         <title>Subtopologies in the order in which records flow through them</title>
         <defs>
-          <marker id={arrow} viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+          <marker id={arrowId} viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
             <path d="M0 0L8 4L0 8z" className={css.arrow} />
           </marker>
         </defs>
@@ -36,17 +36,25 @@ export function TopologyDiagram({ subtopologies, names }: { subtopologies: Subto
         ))}
         {layout.rows.map((row) => (
           <g key={row.subtopology.id}>
-            {row.inputs.map((t) => (
-              <g key={t.topic.name}>
-                <TopicNode {...t} />
-                <path d={`M${t.x + size.topicWidth} ${t.y + size.topicHeight / 2}H${row.x}`} className={css.edge} markerEnd={marker} />
+            {row.inputs.map((placed) => (
+              <g key={placed.topic.name}>
+                <TopicNode {...placed} />
+                <path
+                  d={`M${placed.x + size.topicWidth} ${placed.y + size.topicHeight / 2}H${row.x}`}
+                  className={css.edge}
+                  markerEnd={marker}
+                />
               </g>
             ))}
             <SubtopologyNode row={row} names={names} />
-            {row.changelogs.map((t) => (
-              <g key={t.topic.name}>
-                <path d={`M${row.x + size.boxWidth} ${t.y + size.topicHeight / 2}H${t.x}`} className={css.edge} markerEnd={marker} />
-                <TopicNode {...t} />
+            {row.changelogs.map((placed) => (
+              <g key={placed.topic.name}>
+                <path
+                  d={`M${row.x + size.boxWidth} ${placed.y + size.topicHeight / 2}H${placed.x}`}
+                  className={css.edge}
+                  markerEnd={marker}
+                />
+                <TopicNode {...placed} />
               </g>
             ))}
           </g>
@@ -75,24 +83,24 @@ function TopicNode({ topic, x, y }: PlacedTopic) {
 }
 
 function SubtopologyNode({ row, names }: { row: Row; names: string[] }) {
-  const s = row.subtopology;
-  const hidden = s.taskCount - row.tasks.length;
-  const summary = plural(s.taskCount, "task") + (s.lag === null ? "" : `, lag ${count(s.lag)}`);
+  const subtopology = row.subtopology;
+  const hidden = subtopology.taskCount - row.tasks.length;
+  const summary = plural(subtopology.taskCount, "task") + (subtopology.lag === null ? "" : `, lag ${count(subtopology.lag)}`);
   // The baseline of a task's line. Line -1 holds the column headings.
-  const line = (i: number) => size.boxHead + i * size.taskHeight + 12;
+  const lineY = (i: number) => size.boxHead + i * size.taskHeight + 12;
 
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: g is not interactive
     <g role="img" aria-label={describe(row, summary, names)} transform={`translate(${row.x} ${row.y})`}>
       <rect width={size.boxWidth} height={row.height} rx={6} className={css.box} />
       <text x={column.task} y={21} className={css.heading}>
-        Subtopology {shorten(s.id, 24)}
+        Subtopology {shorten(subtopology.id, 24)}
       </text>
       <text x={column.lag} y={21} textAnchor="end" className={css.muted}>
         {summary}
       </text>
       <path d={`M0 31H${size.boxWidth}`} className={css.rule} />
-      <text y={line(-1) + 1} className={css.muted}>
+      <text y={lineY(-1) + 1} className={css.muted}>
         <tspan x={column.task}>Task</tspan>
         <tspan x={column.owner}>Owner</tspan>
         <tspan x={column.standbys}>Standbys</tspan>
@@ -100,21 +108,21 @@ function SubtopologyNode({ row, names }: { row: Row; names: string[] }) {
           Lag
         </tspan>
       </text>
-      {row.tasks.map((t, i) => (
-        <text key={t.partition} y={line(i)} className={css.mono}>
-          <title>{describeTask(s, t, names)}</title>
-          <tspan x={column.task}>{shorten(taskId(s, t), 8)}</tspan>
-          <tspan x={column.owner} className={t.owner === null ? css.unassigned : undefined}>
-            {t.owner === null ? "unassigned" : shorten(names[t.owner] ?? "", 21)}
+      {row.tasks.map((task, i) => (
+        <text key={task.partition} y={lineY(i)} className={css.mono}>
+          <title>{describeTask(subtopology, task, names)}</title>
+          <tspan x={column.task}>{shorten(taskId(subtopology, task), 8)}</tspan>
+          <tspan x={column.owner} className={task.owner === null ? css.unassigned : undefined}>
+            {task.owner === null ? "unassigned" : shorten(names[task.owner] ?? "", 21)}
           </tspan>
-          <tspan x={column.standbys}>{standbysText(t, names)}</tspan>
+          <tspan x={column.standbys}>{standbysText(task, names)}</tspan>
           <tspan x={column.lag} textAnchor="end">
-            {count(t.lag)}
+            {count(task.lag)}
           </tspan>
         </text>
       ))}
-      {(hidden > 0 || s.taskCount === 0) && (
-        <text x={column.task} y={line(row.tasks.length)} className={css.muted}>
+      {(hidden > 0 || subtopology.taskCount === 0) && (
+        <text x={column.task} y={lineY(row.tasks.length)} className={css.muted}>
           {hidden > 0 ? plural(hidden, "more task") : "No tasks until the input topics exist"}
         </text>
       )}
@@ -125,36 +133,32 @@ function SubtopologyNode({ row, names }: { row: Row; names: string[] }) {
 /** Formats a task ID as Kafka Streams does in its logs. */
 export const taskId = (s: Subtopology, t: StreamsTask) => `${s.id}_${t.partition}`;
 
-function standbysText(t: StreamsTask, names: string[]): string {
-  const [first] = t.standbys;
+function standbysText(task: StreamsTask, names: string[]): string {
+  const [first] = task.standbys;
   if (!first) return "–";
-  const more = t.standbys.length > 1 ? ` +${t.standbys.length - 1}` : "";
+  const more = task.standbys.length > 1 ? ` +${task.standbys.length - 1}` : "";
   return shorten(names[first.member] ?? "", 21 - more.length) + more;
 }
 
-function describeTask(s: Subtopology, t: StreamsTask, names: string[]): string {
+function describeTask(subtopology: Subtopology, task: StreamsTask, names: string[]): string {
   return [
-    `Task ${taskId(s, t)}: ${t.owner === null ? "unassigned" : `owner ${names[t.owner]}`}`,
-    ...t.standbys.map((standby) => `standby ${names[standby.member]}`),
-    ...(t.lag === null ? [] : [`lag ${count(t.lag)}`]),
+    `Task ${taskId(subtopology, task)}: ${task.owner === null ? "unassigned" : `owner ${names[task.owner]}`}`,
+    ...task.standbys.map((standby) => `standby ${names[standby.member]}`),
+    ...(task.lag === null ? [] : [`lag ${count(task.lag)}`]),
   ].join(", ");
 }
 
 /** Returns the text alternative of a subtopology's box and edges. */
 function describe(row: Row, summary: string, names: string[]): string {
-  const s = row.subtopology;
+  const subtopology = row.subtopology;
+  const inputs = subtopology.inputs.map((t) => t.name);
+  const changelogs = subtopology.changelogs.map((t) => t.name);
   const list = (verb: string, topics: string[]) => (topics.length > 0 ? [`${verb} ${topics.join(", ")}`] : []);
   return [
-    `Subtopology ${s.id}: ${summary}`,
-    ...list(
-      "Reads",
-      s.inputs.map((t) => t.name),
-    ),
-    ...list("Writes to", s.writes),
-    ...list(
-      "Logs state to",
-      s.changelogs.map((t) => t.name),
-    ),
-    ...row.tasks.map((t) => describeTask(s, t, names)),
+    `Subtopology ${subtopology.id}: ${summary}`,
+    ...list("Reads", inputs),
+    ...list("Writes to", subtopology.writes),
+    ...list("Logs state to", changelogs),
+    ...row.tasks.map((t) => describeTask(subtopology, t, names)),
   ].join(". ");
 }

@@ -52,23 +52,23 @@ export interface Layout {
 /** Orders subtopologies depth-first, so that each one follows the subtopologies that write its inputs. Cycles are allowed. */
 export function inFlowOrder(subtopologies: Subtopology[]): Subtopology[] {
   const readers = new Map(subtopologies.flatMap((s) => s.inputs.map((t) => [t.name, s] as const)));
-  const next = (s: Subtopology) => s.writes.flatMap((topic) => readers.get(topic) ?? []).filter((reader) => reader !== s);
+  const readersOf = (s: Subtopology) => s.writes.flatMap((topic) => readers.get(topic) ?? []).filter((reader) => reader !== s);
 
   const writersLeft = new Map<Subtopology, number>();
-  for (const reader of subtopologies.flatMap(next)) writersLeft.set(reader, (writersLeft.get(reader) ?? 0) + 1);
+  for (const reader of subtopologies.flatMap(readersOf)) writersLeft.set(reader, (writersLeft.get(reader) ?? 0) + 1);
 
   const ordered = new Set<Subtopology>();
   // A reader is placed once all of its writers are. That never happens in a cycle, so the rest are tried as roots afterwards.
   for (const root of [...subtopologies.filter((s) => !writersLeft.has(s)), ...subtopologies]) {
     const stack = [root];
-    for (let s = stack.pop(); s; s = stack.pop()) {
-      if (ordered.has(s)) continue;
-      ordered.add(s);
+    for (let subtopology = stack.pop(); subtopology; subtopology = stack.pop()) {
+      if (ordered.has(subtopology)) continue;
+      ordered.add(subtopology);
       // Reversed, so that the first reader is popped first.
-      for (const reader of next(s).reverse()) {
-        const left = (writersLeft.get(reader) ?? 0) - 1;
-        writersLeft.set(reader, left);
-        if (left === 0) stack.push(reader);
+      for (const reader of readersOf(subtopology).reverse()) {
+        const remaining = (writersLeft.get(reader) ?? 0) - 1;
+        writersLeft.set(reader, remaining);
+        if (remaining === 0) stack.push(reader);
       }
     }
   }
@@ -76,10 +76,10 @@ export function inFlowOrder(subtopologies: Subtopology[]): Subtopology[] {
 }
 
 /** Returns the tasks to draw. If there are too many, it prefers those without an owner, and then those with the most lag. */
-export function tasksToDraw(s: Subtopology): StreamsTask[] {
-  if (s.tasks.length === s.taskCount && s.taskCount <= maxLines) return s.tasks;
+export function tasksToDraw(subtopology: Subtopology): StreamsTask[] {
+  if (subtopology.tasks.length === subtopology.taskCount && subtopology.taskCount <= maxLines) return subtopology.tasks;
   // One line is left for the number of tasks that are not drawn.
-  return [...s.tasks]
+  return [...subtopology.tasks]
     .sort((a, b) => Number(b.owner === null) - Number(a.owner === null) || Number(b.lag ?? 0) - Number(a.lag ?? 0))
     .slice(0, maxLines - 1)
     .sort((a, b) => a.partition - b.partition);
@@ -93,9 +93,9 @@ export function layOut(subtopologies: Subtopology[]): Layout {
   const ordered = inFlowOrder(subtopologies);
   const { links, lanes } = assignLanes(ordered);
 
-  const left = size.margin + (lanes > 0 ? lanes * size.lane + 12 : 0);
-  const x = left + size.topicWidth + size.columnGap;
-  const right = x + size.boxWidth + size.columnGap;
+  const inputsX = size.margin + (lanes > 0 ? lanes * size.lane + 12 : 0);
+  const boxX = inputsX + size.topicWidth + size.columnGap;
+  const changelogsX = boxX + size.boxWidth + size.columnGap;
   const step = size.topicHeight + size.topicGap;
 
   let bottom = size.margin;
@@ -110,12 +110,12 @@ export function layOut(subtopologies: Subtopology[]): Layout {
     const column = (list: TopologyTopic[], at: number) => list.map((topic, i) => ({ topic, x: at, y: y + i * step }));
     return {
       subtopology,
-      x,
+      x: boxX,
       y,
       height,
       tasks,
-      inputs: column(subtopology.inputs, left),
-      changelogs: column(subtopology.changelogs, right),
+      inputs: column(subtopology.inputs, inputsX),
+      changelogs: column(subtopology.changelogs, changelogsX),
     };
   });
 
@@ -125,16 +125,17 @@ export function layOut(subtopologies: Subtopology[]): Layout {
     if (!writer || !target) return [];
 
     // An edge drops into the gap below its writer and runs left. It enters its topic from above, or from the left through its lane.
-    const turn = `M${x + 24} ${writer.y + writer.height}v${size.rowGap / 2 - 4}`;
+    const turn = `M${boxX + 24} ${writer.y + writer.height}v${size.rowGap / 2 - 4}`;
     const path =
       lane === undefined
-        ? `${turn}H${left + size.topicWidth / 2}V${target.y}`
-        : `${turn}H${left - 12 - (lane + 1) * size.lane + size.lane / 2}V${target.y + size.topicHeight / 2}H${left}`;
+        ? `${turn}H${inputsX + size.topicWidth / 2}V${target.y}`
+        : `${turn}H${inputsX - 12 - (lane + 1) * size.lane + size.lane / 2}V${target.y + size.topicHeight / 2}H${inputsX}`;
     return { key: `${from}/${to}/${input}`, path };
   });
 
   const hasChangelogs = ordered.some((s) => s.changelogs.length > 0);
-  return { width: (hasChangelogs ? right + size.topicWidth : x + size.boxWidth) + size.margin, height: bottom - size.margin, rows, edges };
+  const width = (hasChangelogs ? changelogsX + size.topicWidth : boxX + size.boxWidth) + size.margin;
+  return { width, height: bottom - size.margin, rows, edges };
 }
 
 /** A repartition edge between rows. It needs no lane if it leads to the first input of the next row. */
@@ -148,8 +149,8 @@ interface Link {
 /** Returns the repartition edges, and how many lanes they need. Edges share a lane if they do not overlap, or if lanes run out. */
 function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
   const targets = new Map(ordered.flatMap((s, to) => s.inputs.map((t, input) => [t.name, { to, input }] as const)));
-  const links = ordered.flatMap((s, from) =>
-    s.writes.flatMap((topic): Link[] => {
+  const links = ordered.flatMap((subtopology, from) =>
+    subtopology.writes.flatMap((topic): Link[] => {
       const target = targets.get(topic);
       return target ? [{ from, ...target }] : [];
     }),
@@ -157,8 +158,9 @@ function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
 
   // An edge leaves its row at the bottom, which is halfway to the next row.
   const top = (l: Link) => Math.min(l.from + 0.5, l.to);
-  const busyUntil: number[] = [];
-  for (const link of links.filter((l) => l.to !== l.from + 1 || l.input > 0).sort((a, b) => top(a) - top(b))) {
+  const needsLane = (l: Link) => l.to !== l.from + 1 || l.input > 0;
+  const busyUntil: number[] = []; // by lane, the last row that its edges reach
+  for (const link of links.filter(needsLane).sort((a, b) => top(a) - top(b))) {
     const free = busyUntil.findIndex((end) => end < top(link));
     link.lane = free >= 0 ? free : Math.min(busyUntil.length, maxLanes - 1);
     busyUntil[link.lane] = Math.max(busyUntil[link.lane] ?? 0, link.from + 0.5, link.to);
@@ -168,8 +170,11 @@ function assignLanes(ordered: Subtopology[]): { links: Link[]; lanes: number } {
 }
 
 /** Returns a short name for a member. Kafka Streams generates client IDs such as "app-UUID-StreamThread-1-consumer". */
-export function memberName(m: TopologyMember): string {
-  return m.clientId.replace(/([0-9a-f]{8})(-[0-9a-f]{4}){3}-[0-9a-f]{12}/, "$1").replace(/-StreamThread-(\d+)-consumer$/, " #$1") || m.id;
+export function memberName(member: TopologyMember): string {
+  return (
+    member.clientId.replace(/([0-9a-f]{8})(-[0-9a-f]{4}){3}-[0-9a-f]{12}/, "$1").replace(/-StreamThread-(\d+)-consumer$/, " #$1") ||
+    member.id
+  );
 }
 
 /** Shortens a text to at most length characters by removing its middle, because generated names differ at both ends. */

@@ -26,43 +26,46 @@ export function LabDemo({ parts }: { parts: DemoPart[] }) {
   );
 }
 
-function Row({ part: p }: { part: DemoPart }) {
+function Row({ part }: { part: DemoPart }) {
   const { readOnly } = useCluster();
   const phone = usePhone();
-  const { busy, act } = useLabAction(`/lab/demo/${p.name}`);
-  const label = actionLabel(p);
+  const { busy, act } = useLabAction(`/lab/demo/${part.name}`);
+  const label = actionLabel(part);
+
+  // The normal state is that an application runs and an incident does not.
+  const abnormal = part.running === part.incident;
 
   return (
     <tr>
       <td>
-        {p.name}
-        {phone && <p className="muted">{p.description}</p>}
+        {part.name}
+        {phone && <p className="muted">{part.description}</p>}
       </td>
       <td>
-        <Status level={p.running === p.incident ? "warning" : "good"}>{stateLabel(p)}</Status>
+        <Status level={abnormal ? "warning" : "good"}>{stateLabel(part)}</Status>
       </td>
       <td>
         <button
           type="button"
           className="btn small"
           disabled={busy || readOnly}
-          aria-label={`${label} ${p.name}`}
-          onClick={() => void act(p.running ? "stop" : "start")}
+          aria-label={`${label} ${part.name}`}
+          onClick={() => void act(part.running ? "stop" : "start")}
         >
           {label}
         </button>
       </td>
-      <td className="wide-only">{p.description}</td>
+      <td className="wide-only">{part.description}</td>
     </tr>
   );
 }
 
-function stateLabel(p: DemoPart): string {
-  const [on, off] = p.incident ? ["happening", "none"] : ["running", "stopped"];
-  return p.running ? on : off;
+function stateLabel(part: DemoPart): string {
+  const [on, off] = part.incident ? ["happening", "none"] : ["running", "stopped"];
+  return part.running ? on : off;
 }
 
-function actionLabel(p: DemoPart): string {
-  const [start, stop] = p.incident ? ["Cause", "End"] : ["Start", "Stop"];
-  return p.running ? stop : start;
+function actionLabel(part: DemoPart): string {
+  const [start, stop] = part.incident ? ["Cause", "End"] : ["Start", "Stop"];
+  return part.running ? stop : start;
 }

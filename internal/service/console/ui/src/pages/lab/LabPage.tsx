@@ -85,11 +85,11 @@ export default function LabPage() {
 }
 
 /** Shows the command for the last action, or an example if there was none. */
-function EquivalentCommand({ broker, done }: { broker: number; done: string }) {
+function EquivalentCommand({ broker, done: lastCommand }: { broker: number; done: string }) {
   const dryRun = useLoad(`lab/${broker}`, (signal) =>
     post<Done>(`/lab/brokers/${broker}`, { action: "stop" }, { dryRun: true }, signal),
   ).data;
-  return <Command text={done || (dryRun?.command ?? "")} />;
+  return <Command text={lastCommand || (dryRun?.command ?? "")} />;
 }
 
 interface RowProps {
@@ -99,25 +99,25 @@ interface RowProps {
   onDone: (command: string) => void;
 }
 
-function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
-  const { busy, act } = useLabAction(`/lab/brokers/${b.id}`, onDone);
-  const tile = tileOf(b, overview);
+function Row({ broker, overview, readOnly, onDone }: RowProps) {
+  const { busy, act } = useLabAction(`/lab/brokers/${broker.id}`, onDone);
+  const tile = tileOf(broker, overview);
 
   return (
     <tr>
-      <td>Broker {b.id}</td>
+      <td>Broker {broker.id}</td>
       <td>
-        <Status level={levels[b.state]}>{b.state}</Status>
+        <Status level={levels[broker.state]}>{broker.state}</Status>
       </td>
       <td>
         <span className="row">
-          {actions[b.state].map(([verb, name]) => (
+          {actions[broker.state].map(([verb, name]) => (
             <button
               key={verb}
               type="button"
               className="btn small"
               disabled={busy || readOnly}
-              aria-label={`${name} broker ${b.id}`}
+              aria-label={`${name} broker ${broker.id}`}
               onClick={() => void act(verb)}
             >
               {name}
@@ -125,9 +125,9 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
           ))}
         </span>
       </td>
-      <td className="mono wide-only">{b.address}</td>
-      <td className="num wide-only">{b.pid || "–"}</td>
-      <td className="wide-only">{b.since ? ago(b.since, Date.now()) : "–"}</td>
+      <td className="mono wide-only">{broker.address}</td>
+      <td className="num wide-only">{broker.pid || "–"}</td>
+      <td className="wide-only">{broker.since ? ago(broker.since, Date.now()) : "–"}</td>
       <td className="num wide-only">{tile?.leaders ?? "–"}</td>
       <td className="num wide-only">{tile?.outOfSync ?? "–"}</td>
     </tr>

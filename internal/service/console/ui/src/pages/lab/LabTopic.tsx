@@ -48,7 +48,7 @@ export function LabTopic() {
         </select>
       }
     >
-      <Live key={shown.name} name={shown.name} />
+      <LivePlacement key={shown.name} name={shown.name} />
       <p className="muted">
         Each column is a partition. It shows the <Term name="leader">leader</Term>, the <Term name="replica">replicas</Term> in the{" "}
         <Term name="isr">ISR</Term>, and replicas that are out of sync or offline.{" "}
@@ -58,7 +58,7 @@ export function LabTopic() {
   );
 }
 
-function Live({ name }: { name: string }) {
+function LivePlacement({ name }: { name: string }) {
   const { id } = useCluster();
   const topic = useLive<Topic>({ kind: "topic", cluster: id, topic: name }).data;
   return topic ? <Placement partitions={topic.partitionList} /> : <div role="status">Loading…</div>;

@@ -23,14 +23,14 @@ export default function LearnPage() {
 
   const names: Names = { cluster: id, lab, ...requested };
   const facts = live.data;
-  const seen = useProgress(names, facts, steps);
-  const done = (s: Step) => seen.has(s.id);
-  const firstOpen = steps.find((s) => !done(s)) ?? steps[0]!;
+  const completed = useProgress(names, facts, steps);
+  const isDone = (s: Step) => completed.has(s.id);
+  const firstIncomplete = steps.find((s) => !isDone(s)) ?? steps[0]!;
 
   // A completed step stays open until the user continues, so that its explanation can be read.
   const [pinned, setPinned] = useState<Step>();
-  if (facts && !pinned) setPinned(firstOpen);
-  const current = steps.find((s) => s.id === query.get("step")) ?? pinned ?? firstOpen;
+  if (facts && !pinned) setPinned(firstIncomplete);
+  const current = steps.find((s) => s.id === query.get("step")) ?? pinned ?? firstIncomplete;
   const next = steps[steps.indexOf(current) + 1];
 
   return (
@@ -39,7 +39,7 @@ export default function LearnPage() {
       aside={
         facts && (
           <span className="muted">
-            {steps.filter(done).length} of {steps.length} done
+            {steps.filter(isDone).length} of {steps.length} done
           </span>
         )
       }
@@ -50,34 +50,36 @@ export default function LearnPage() {
       </p>
       <div className={css.layout}>
         <ol className={css.steps} aria-label="Steps">
-          {steps.map((s, i) => (
-            <li key={s.id}>
+          {steps.map((step, i) => (
+            <li key={step.id}>
               <button
                 type="button"
-                className={`${css.step} ${s === current ? css.current : ""}`}
-                aria-current={s === current ? "step" : undefined}
-                onClick={() => set({ step: s.id })}
+                className={`${css.step} ${step === current ? css.current : ""}`}
+                aria-current={step === current ? "step" : undefined}
+                onClick={() => set({ step: step.id })}
               >
-                <span className={`${css.mark} ${done(s) ? css.done : ""}`}>{done(s) ? <Icon name="good" size={12} /> : i + 1}</span>
-                {s.title}
-                <span className="sr">{done(s) ? ", done" : ""}</span>
+                <span className={`${css.mark} ${isDone(step) ? css.done : ""}`}>
+                  {isDone(step) ? <Icon name="good" size={12} /> : i + 1}
+                </span>
+                {step.title}
+                <span className="sr">{isDone(step) ? ", done" : ""}</span>
               </button>
             </li>
           ))}
         </ol>
         <Show of={{ ...live, loading: false, reload: () => undefined }}>
-          {(f) => (
+          {(loadedFacts) => (
             <div className="stack">
-              <Section title={current.title} aside={<span role="status">{done(current) && <Status level="good">done</Status>}</span>}>
+              <Section title={current.title} aside={<span role="status">{isDone(current) && <Status level="good">done</Status>}</span>}>
                 <p className={css.text}>{current.instructions(names)}</p>
                 <CommandLine text={current.command(names) + flags} />
               </Section>
               <Section title="Result">
-                <div className={`stack tight ${css.text}`}>{current.explanation(f, names)}</div>
+                <div className={`stack tight ${css.text}`}>{current.explanation(loadedFacts, names)}</div>
               </Section>
               {next && (
                 <div>
-                  <button type="button" className={`btn ${done(current) ? "primary" : ""}`} onClick={() => set({ step: next.id })}>
+                  <button type="button" className={`btn ${isDone(current) ? "primary" : ""}`} onClick={() => set({ step: next.id })}>
                     Next: {next.title}
                   </button>
                 </div>
@@ -105,9 +107,9 @@ function CustomNames({ names, set }: { names: Names; set: (patch: Record<string,
           set(draft);
         }}
       >
-        {(["topic", "group", "key"] as const).map((n) => (
-          <Field key={n} label={n}>
-            <input className="input" value={draft[n]} onChange={(e) => setDraft({ ...draft, [n]: e.target.value })} />
+        {(["topic", "group", "key"] as const).map((field) => (
+          <Field key={field} label={field}>
+            <input className="input" value={draft[field]} onChange={(e) => setDraft({ ...draft, [field]: e.target.value })} />
           </Field>
         ))}
         <button type="submit" className="btn">

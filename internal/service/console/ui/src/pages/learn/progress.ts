@@ -8,22 +8,22 @@ import type { Names } from "./steps.tsx";
  * temporary. Deleting the topic resets the tutorial.
  */
 export function useProgress(
-  n: Names,
+  names: Names,
   facts: LearnFacts | undefined,
   steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[],
 ): ReadonlySet<string> {
-  const key = `brolga.tour.${n.cluster}/${n.topic}/${n.group}/${n.key}`;
-  const completed = facts && !facts.topicExists ? new Set<string>() : read(key);
+  const key = `brolga.tour.${names.cluster}/${names.topic}/${names.group}/${names.key}`;
+  const completed = facts && !facts.topicExists ? new Set<string>() : loadCompleted(key);
   if (facts) {
-    const seen = facts.topicExists && wasRead(n.cluster, n.topic);
-    for (const s of steps) if (s.done(facts, seen)) completed.add(s.id);
+    const topicWasRead = facts.topicExists && wasRead(names.cluster, names.topic);
+    for (const s of steps) if (s.done(facts, topicWasRead)) completed.add(s.id);
   }
 
   // completed is a new set in every render, so the effect has no dependency list.
   useEffect(() => {
     if (!facts) return;
     try {
-      if (!facts.topicExists) localStorage.removeItem(readKey(n.cluster, n.topic));
+      if (!facts.topicExists) localStorage.removeItem(readKey(names.cluster, names.topic));
       localStorage.setItem(key, JSON.stringify([...completed]));
     } catch {
       // Storage is unavailable; only the currently completed steps are shown.
@@ -33,7 +33,7 @@ export function useProgress(
   return completed;
 }
 
-function read(key: string): Set<string> {
+function loadCompleted(key: string): Set<string> {
   try {
     const list: unknown = JSON.parse(localStorage.getItem(key) ?? "[]");
     return new Set(Array.isArray(list) ? list.map(String) : []);

@@ -38,19 +38,19 @@ export const steps: Step[] = [
     id: "create",
     title: "Create a topic",
     done: (f) => f.topicExists && f.partitions > 1,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        Create a <Term name="topic">topic</Term> named <code>{n.topic}</code> with 5 <Term name="partition">partitions</Term>. Either{" "}
-        <Link href={`${to.cluster(n.cluster, "topics")}?create=1`}>open the form</Link> or run:
+        Create a <Term name="topic">topic</Term> named <code>{names.topic}</code> with 5 <Term name="partition">partitions</Term>. Either{" "}
+        <Link href={`${to.cluster(names.cluster, "topics")}?create=1`}>open the form</Link> or run:
       </>
     ),
     command: (n) => `brolga topic create ${quoted(n.topic)} --partitions 5`,
-    explanation: (f, n) =>
-      f.topicExists ? (
+    explanation: (facts, names) =>
+      facts.topicExists ? (
         <>
           <p>
-            <code>{n.topic}</code> has {plural(f.partitions, "partition")} with {plural(f.replicationFactor, "replica")} each.{" "}
-            {f.partitions < 2 && " The next steps need several partitions. Delete the topic and create it again with 5."}
+            <code>{names.topic}</code> has {plural(facts.partitions, "partition")} with {plural(facts.replicationFactor, "replica")} each.{" "}
+            {facts.partitions < 2 && " The next steps need several partitions. Delete the topic and create it again with 5."}
           </p>
           <p>Each partition is a separate log on a broker's disk. A topic is a named set of partitions.</p>
         </>
@@ -62,16 +62,16 @@ export const steps: Step[] = [
     id: "spread",
     title: "Produce without a key",
     done: (f) => BigInt(f.keyless) >= 10n,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        Send 10 records without a <Term name="key">key</Term>. Either {produceLink(n, "produce here")} with Copies set to 10, or run this
-        command and type some lines:
+        Send 10 records without a <Term name="key">key</Term>. Either {produceLink(names, "produce here")} with Copies set to 10, or run
+        this command and type some lines:
       </>
     ),
     command: (n) => `brolga produce ${quoted(n.topic)}`,
-    explanation: (f) => (
+    explanation: (facts) => (
       <>
-        <PartitionCounts facts={f} of="keyless" />
+        <PartitionCounts facts={facts} of="keyless" />
         <p>
           Records without a key are distributed across partitions. The console uses round-robin. The Java client fills a batch for one
           partition before it switches to another, which reduces the number of requests. Its distribution is even over time, but ten records
@@ -84,20 +84,20 @@ export const steps: Step[] = [
     id: "key",
     title: "Produce with a key",
     done: (f) => BigInt(f.withKey) >= 10n,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        Send 10 records with the key <code>{n.key}</code>. Either {produceLink(n, "produce here")} with that key and Copies set to 10, or
-        run this command and type lines such as <code>{n.key}:hello</code>:
+        Send 10 records with the key <code>{names.key}</code>. Either {produceLink(names, "produce here")} with that key and Copies set to
+        10, or run this command and type lines such as <code>{names.key}:hello</code>:
       </>
     ),
     command: (n) => `brolga produce ${quoted(n.topic)} --key-separator :`,
-    explanation: (f, n) => (
+    explanation: (facts, names) => (
       <>
-        <PartitionCounts facts={f} of="withKey" />
-        {f.keyPartitions.length === 1 && <p>All of them are in partition {f.keyPartitions[0]}. This is no coincidence:</p>}
-        <PartitionerSteps math={f.partitioner} />
+        <PartitionCounts facts={facts} of="withKey" />
+        {facts.keyPartitions.length === 1 && <p>All of them are in partition {facts.keyPartitions[0]}. This is no coincidence:</p>}
+        <PartitionerSteps math={facts.partitioner} />
         <p>
-          A key always has the same hash, so all records for <code>{n.key}</code> go to one partition and stay in order. Use a key when
+          A key always has the same hash, so all records for <code>{names.key}</code> go to one partition and stay in order. Use a key when
           order matters per customer, order or device. The trade-off is skew: if half of all records had this key, one partition would
           receive half of the load, regardless of the number of brokers. Changing the partition count also changes the mapping, so new
           records for a key may go to a different partition.
@@ -109,18 +109,19 @@ export const steps: Step[] = [
     id: "read",
     title: "Read from the beginning",
     done: (f, read) => read || f.readers > 0,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        View the <Link href={`${to.topic(n.cluster, n.topic)}?from=oldest`}>records, oldest first</Link>, in the console, or run this
-        command:
+        View the <Link href={`${to.topic(names.cluster, names.topic)}?from=oldest`}>records, oldest first</Link>, in the console, or run
+        this command:
       </>
     ),
     command: (n) => `brolga consume ${quoted(n.topic)}`,
-    explanation: (f) => (
+    explanation: (facts) => (
       <>
         <p>
-          {f.topicExists && `The topic has ${plural(f.records, "record")}. `}Consuming does not remove records: they remain available until{" "}
-          <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within its partition.
+          {facts.topicExists && `The topic has ${plural(facts.records, "record")}. `}Consuming does not remove records: they remain
+          available until <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within
+          its partition.
         </p>
         <p>Stop the consumer with Ctrl-C. It prints the number of records that it processed.</p>
       </>
@@ -130,24 +131,24 @@ export const steps: Step[] = [
     id: "group",
     title: "Read as a group",
     done: (f) => f.groupExists && BigInt(f.groupCommitted) > 0n,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        Start a consumer in the <Term name="group">group</Term> <code>{n.group}</code>, leave it running, and open the group's{" "}
-        <Link href={to.group(n.cluster, n.group)}>page</Link>:
+        Start a consumer in the <Term name="group">group</Term> <code>{names.group}</code>, leave it running, and open the group's{" "}
+        <Link href={to.group(names.cluster, names.group)}>page</Link>:
       </>
     ),
     command: (n) => `brolga consume ${quoted(n.topic)} --group ${quoted(n.group)} --follow`,
-    explanation: (f, n) =>
-      f.groupExists ? (
+    explanation: (facts, names) =>
+      facts.groupExists ? (
         <>
           <p>
-            The group is {f.groupState}, with {plural(f.groupMembers, "member")}. Its committed offsets in <code>{n.topic}</code> add up to{" "}
-            {count(f.groupCommitted)}, which is the number of records that it has processed.
+            The group is {facts.groupState}, with {plural(facts.groupMembers, "member")}. Its committed offsets in{" "}
+            <code>{names.topic}</code> add up to {count(facts.groupCommitted)}, which is the number of records that it has processed.
           </p>
           <p>
             Committed offsets belong to the group, not to a consumer. Run the same command in a second terminal, and the{" "}
-            {plural(f.partitions, "partition")} will be divided between the two consumers. If there are more consumers than partitions, the
-            extra consumers are idle.
+            {plural(facts.partitions, "partition")} will be divided between the two consumers. If there are more consumers than partitions,
+            the extra consumers are idle.
           </p>
         </>
       ) : (
@@ -158,18 +159,19 @@ export const steps: Step[] = [
     id: "lag",
     title: "Build up and drain lag",
     done: (f) => BigInt(f.lagWas) > 0n && f.groupExists && BigInt(f.groupLag) === 0n,
-    instructions: (n) => (
+    instructions: (names) => (
       <>
-        Stop the consumer with Ctrl-C, {produceLink(n, "produce more records")}, and check the{" "}
-        <Link href={to.group(n.cluster, n.group)}>lag</Link>. Then restart the consumer with the same group:
+        Stop the consumer with Ctrl-C, {produceLink(names, "produce more records")}, and check the{" "}
+        <Link href={to.group(names.cluster, names.group)}>lag</Link>. Then restart the consumer with the same group:
       </>
     ),
     command: (n) => `brolga group describe ${quoted(n.group)}`,
-    explanation: (f) => (
+    explanation: (facts) => (
       <>
         <p>
-          <Term name="lag">Lag</Term> {f.groupLag === "-1" ? "is unknown until the group commits offsets." : `is now ${count(f.groupLag)}.`}
-          {BigInt(f.lagWas) > 0n && ` The recent maximum was ${count(f.lagWas)}.`}
+          <Term name="lag">Lag</Term>{" "}
+          {facts.groupLag === "-1" ? "is unknown until the group commits offsets." : `is now ${count(facts.groupLag)}.`}
+          {BigInt(facts.lagWas) > 0n && ` The recent maximum was ${count(facts.lagWas)}.`}
         </p>
         <p>
           While no consumer is running, the log end offsets advance but the committed offsets do not. The difference is the lag. A consumer
@@ -183,32 +185,37 @@ export const steps: Step[] = [
     id: "failover",
     title: "Stop a broker",
     done: (f) => f.brokers > 1 && f.replicationFactor > 1 && f.brokersOffline > 0 && f.underReplicated > 0,
-    instructions: (n) =>
-      n.lab ? (
+    instructions: (names) =>
+      names.lab ? (
         <>
-          Create <code>{n.topic}</code> again with replication factor 3, stop a broker on the{" "}
-          <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link>, and describe the topic:
+          Create <code>{names.topic}</code> again with replication factor 3, stop a broker on the{" "}
+          <Link href={to.cluster(names.cluster, "lab")}>Lab page</Link>, and describe the topic:
         </>
       ) : (
         <>
-          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create <code>{n.topic}</code> again with
+          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create <code>{names.topic}</code> again with
           replication factor 3. Stop a broker, for example with <code>docker stop kafka3</code>, and describe the topic:
         </>
       ),
     command: (n) => `brolga topic describe ${quoted(n.topic)}`,
-    explanation: (f) =>
-      f.brokers + f.brokersOffline < 2 ? (
-        <p>
-          This cluster has {plural(f.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to try
-          this step.
-        </p>
-      ) : f.brokersOffline === 0 || f.underReplicated === 0 || f.replicationFactor < 2 ? (
-        <p>This step completes when a broker is offline and the topic, which needs several replicas, has lost one of them.</p>
-      ) : (
+    explanation: (facts) => {
+      if (facts.brokers + facts.brokersOffline < 2) {
+        return (
+          <p>
+            This cluster has {plural(facts.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to
+            try this step.
+          </p>
+        );
+      }
+      if (facts.brokersOffline === 0 || facts.underReplicated === 0 || facts.replicationFactor < 2) {
+        return <p>This step completes when a broker is offline and the topic, which needs several replicas, has lost one of them.</p>;
+      }
+
+      return (
         <>
           <p>
-            {plural(f.brokers, "broker")} online, {count(f.brokersOffline)} offline. The topic has{" "}
-            {plural(f.underReplicated, "under-replicated partition")}.
+            {plural(facts.brokers, "broker")} online, {count(facts.brokersOffline)} offline. The topic has{" "}
+            {plural(facts.underReplicated, "under-replicated partition")}.
           </p>
           <p>
             The offline broker was removed from the <Term name="isr">ISR</Term>. Where it was the <Term name="leader">leader</Term>, another
@@ -217,6 +224,7 @@ export const steps: Step[] = [
             again.
           </p>
         </>
-      ),
+      );
+    },
   },
 ];

@@ -70,11 +70,12 @@ const pageSize = 50;
 /** Sorts the topics that need attention first. */
 const rank = (t: MirrorTopic) => [t.state === "FAILED", t.problems.length > 0, t.state !== "STOPPED", true].indexOf(true);
 
-function MirrorSection({ mirror: m }: { mirror: Mirror }) {
+function MirrorSection({ mirror }: { mirror: Mirror }) {
   const [shown, setShown] = useState(pageSize);
 
-  const brief = (lines: string[]) => lines.map((line) => (m.error ? line.replace(m.error, "see the error above") : line));
-  const topics = m.topics.map((t) => ({ ...t, problems: brief(t.problems) })).sort((a, b) => rank(a) - rank(b));
+  const withoutMirrorError = (lines: string[]) =>
+    lines.map((line) => (mirror.error ? line.replace(mirror.error, "see the error above") : line));
+  const topics = mirror.topics.map((t) => ({ ...t, problems: withoutMirrorError(t.problems) })).sort((a, b) => rank(a) - rank(b));
   const remaining = topics.filter((t) => t.state !== "STOPPED").length;
   const ready = topics.filter((t) => t.ready).length;
 
@@ -84,18 +85,18 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
     String,
   ).filter((same) => same.length > 1);
 
-  const facts: [string, string][] = [["Source cluster", m.sourceClusterId]];
+  const facts: [string, string][] = [["Source cluster", mirror.sourceClusterId]];
   if (remaining > 0)
     facts.push(
-      ["Lag", lagText(m.lag)],
-      ["Age of group offsets", m.offsetAgeSeconds === null ? "unknown" : seconds(m.offsetAgeSeconds)],
-      ["Throttle", m.throttle === "0" ? "none" : `${bytes(m.throttle)}/s`],
+      ["Lag", lagText(mirror.lag)],
+      ["Age of group offsets", mirror.offsetAgeSeconds === null ? "unknown" : seconds(mirror.offsetAgeSeconds)],
+      ["Throttle", mirror.throttle === "0" ? "none" : `${bytes(mirror.throttle)}/s`],
       ["Ready to promote", `${count(ready)} of ${plural(remaining, "topic")}`],
     );
 
   return (
-    <Section title={m.name} aside={<State state={m.state} />}>
-      {m.error && <Note level="bad">The brokers keep retrying: {m.error}</Note>}
+    <Section title={mirror.name} aside={<State state={mirror.state} />}>
+      {mirror.error && <Note level="bad">The brokers keep retrying: {mirror.error}</Note>}
       {shared.map((same) => (
         <Note key={same[0]} level="warning">
           <details>
@@ -107,16 +108,16 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
         </Note>
       ))}
       <Facts facts={facts} />
-      {m.remarks.length > 0 && (
-        <details open={m.remarks.length <= 3}>
-          <summary>Skipped or delayed ({count(m.remarks.length)})</summary>
-          <Lines lines={brief(m.remarks)} />
+      {mirror.remarks.length > 0 && (
+        <details open={mirror.remarks.length <= 3}>
+          <summary>Skipped or delayed ({count(mirror.remarks.length)})</summary>
+          <Lines lines={withoutMirrorError(mirror.remarks)} />
         </details>
       )}
       {topics.length === 0 ? (
         <p className="muted">No topics have been copied.</p>
       ) : (
-        <Topics name={m.name} topics={topics} limit={shown} shared={shared.map((same) => same[0])} />
+        <Topics name={mirror.name} topics={topics} limit={shown} shared={shared.map((same) => same[0])} />
       )}
       {topics.length > shown && (
         <div>
@@ -128,7 +129,7 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
       {remaining > 0 && ready === remaining && (
         <>
           <p>Once the source's producers have stopped, this command checks again and makes the topics writable:</p>
-          <CommandLine text={m.promoteCommand} />
+          <CommandLine text={mirror.promoteCommand} />
         </>
       )}
     </Section>
@@ -136,6 +137,11 @@ function MirrorSection({ mirror: m }: { mirror: Mirror }) {
 }
 
 const Lines = ({ lines }: { lines: string[] }) => [...new Set(lines)].map((line) => <div key={line}>{line}</div>);
+
+function readinessLabel(topic: MirrorTopic): string {
+  if (topic.state === "STOPPED") return "writable";
+  return topic.ready ? "ready" : "not ready";
+}
 
 function Topics({ name, topics, limit, shared }: { name: string; limit: number; shared: string[]; topics: MirrorTopic[] }) {
   const { id } = useCluster();
@@ -149,24 +155,24 @@ function Topics({ name, topics, limit, shared }: { name: string; limit: number; 
         { title: "Lag", value: (t) => (t.state === "STOPPED" ? undefined : amount(t.lag.records)) },
         { title: "State", value: (t) => t.state },
         { title: "Copied", value: (t) => (t.state === "STOPPED" ? undefined : t.percent) },
-        { title: "Promotion", value: (t) => (t.state === "STOPPED" ? "writable" : t.ready ? "ready" : "not ready") },
+        { title: "Promotion", value: readinessLabel },
       ]}
     >
-      {(t) => (
-        <tr key={t.name}>
+      {(topic) => (
+        <tr key={topic.name}>
           <td>
-            <Link href={to.topic(id, t.name)}>
-              <Name of={t.name} />
+            <Link href={to.topic(id, topic.name)}>
+              <Name of={topic.name} />
             </Link>
           </td>
-          <td className="nowrap">{t.state === "STOPPED" ? "–" : lagText(t.lag)}</td>
+          <td className="nowrap">{topic.state === "STOPPED" ? "–" : lagText(topic.lag)}</td>
           <td>
-            <State state={t.state} />
+            <State state={topic.state} />
           </td>
-          <td>{t.state === "STOPPED" ? "–" : <Progress percent={t.percent} />}</td>
+          <td>{topic.state === "STOPPED" ? "–" : <Progress percent={topic.percent} />}</td>
           <td className="wrap">
-            <Readiness topic={t} />
-            <Lines lines={t.problems.filter((p) => !shared.includes(p))} />
+            <Readiness topic={topic} />
+            <Lines lines={topic.problems.filter((p) => !shared.includes(p))} />
           </td>
         </tr>
       )}
@@ -186,7 +192,7 @@ function Progress({ percent }: { percent: number | null }) {
   );
 }
 
-function Readiness({ topic: t }: { topic: MirrorTopic }) {
-  if (t.state === "STOPPED") return <Status level={t.problems.length > 0 ? "warning" : "good"}>writable</Status>;
-  return t.ready ? <Status level="good">ready</Status> : <Status level="warning">not ready</Status>;
+function Readiness({ topic }: { topic: MirrorTopic }) {
+  if (topic.state === "STOPPED") return <Status level={topic.problems.length > 0 ? "warning" : "good"}>writable</Status>;
+  return topic.ready ? <Status level="good">ready</Status> : <Status level="warning">not ready</Status>;
 }

@@ -28,29 +28,29 @@ export default function Charts({ minutes, markers }: Props) {
     paused ? undefined : intervalMs,
   );
 
-  return <Show of={loaded}>{(h) => <ChartGrid history={h} markers={markers} />}</Show>;
+  return <Show of={loaded}>{(history) => <ChartGrid history={history} markers={markers} />}</Show>;
 }
 
-function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: Marker[] }) {
+function ChartGrid({ history, markers }: { history: ClusterHistory; markers: Marker[] }) {
   const series = useMemo(() => {
     const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
     // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
-    const averaged = (name: string, values: number[]) => ({ name, values: smooth(h.times, withGaps(values), 30_000) });
+    const averaged = (name: string, values: number[]) => ({ name, values: smooth(history.times, withGaps(values), 30_000) });
 
     // The traffic in bytes is known only if all brokers expose their metrics.
-    const measured = h.bytesIn.some((v) => v >= 0);
+    const measured = history.bytesIn.some((v) => v >= 0);
     return {
-      records: [averaged("produced", h.recordsIn), averaged("committed by groups", h.recordsOut)],
-      bytes: measured ? [line("in", h.bytesIn), line("out", h.bytesOut)] : [line("log growth", h.logGrowth)],
-      lag: [line("all groups", h.lag)],
-      latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
+      records: [averaged("produced", history.recordsIn), averaged("committed by groups", history.recordsOut)],
+      bytes: measured ? [line("in", history.bytesIn), line("out", history.bytesOut)] : [line("log growth", history.logGrowth)],
+      lag: [line("all groups", history.lag)],
+      latency: [line("produce (total time)", history.produceMs), line("fetch (local time)", history.fetchMs)],
     };
-  }, [h]);
+  }, [history]);
 
-  const hasLatency = [...h.produceMs, ...h.fetchMs].some((v) => v >= 0); // an empty chart shows the problem itself
+  const hasLatency = [...history.produceMs, ...history.fetchMs].some((v) => v >= 0); // an empty chart shows the problem itself
 
   const unlabeled = markers.map((m) => ({ ...m, label: "" })); // the first chart names them for all
-  const common = { times: h.times, height: 148, markers: unlabeled, empty: "No data for this period." };
+  const common = { times: history.times, height: 148, markers: unlabeled, empty: "No data for this period." };
 
   return (
     <div className={css.charts}>
@@ -70,11 +70,11 @@ function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: 
         series={series.latency}
         format={duration}
         {...common}
-        empty={`No latency data. ${h.latencyProblem ?? "The brokers received no produce or fetch requests."}`}
+        empty={`No latency data. ${history.latencyProblem ?? "The brokers received no produce or fetch requests."}`}
       />
-      {hasLatency && h.latencyProblem && (
+      {hasLatency && history.latencyProblem && (
         <div className={css.chartsNote}>
-          <Note level="info">{h.latencyProblem}</Note>
+          <Note level="info">{history.latencyProblem}</Note>
         </div>
       )}
     </div>

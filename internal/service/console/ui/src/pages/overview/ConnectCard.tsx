@@ -26,30 +26,30 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
       }
     >
       <Show of={loaded}>
-        {(c) => {
-          const snippet = c.snippets.find((s) => s.id === selected) ?? c.snippets[0];
+        {(connect) => {
+          const snippet = connect.snippets.find((s) => s.id === selected) ?? connect.snippets[0];
           return (
             <>
-              <CommandLine text={c.bootstrap} />
-              {c.advertised.map((a) => (
-                <p key={`${a.host}:${a.port}`} className="muted">
-                  Broker {a.broker} advertises{" "}
+              <CommandLine text={connect.bootstrap} />
+              {connect.advertised.map((address) => (
+                <p key={`${address.host}:${address.port}`} className="muted">
+                  Broker {address.broker} advertises{" "}
                   <code>
-                    {a.host}:{a.port}
+                    {address.host}:{address.port}
                   </code>
-                  . {a.note}
+                  . {address.note}
                 </p>
               ))}
               <div className="choices" role="group" aria-label="Client">
-                {c.snippets.map((s) => (
+                {connect.snippets.map((choice) => (
                   <button
-                    key={s.id}
+                    key={choice.id}
                     type="button"
                     className="btn small"
-                    aria-pressed={s.id === snippet?.id}
-                    onClick={() => setSelected(s.id)}
+                    aria-pressed={choice.id === snippet?.id}
+                    onClick={() => setSelected(choice.id)}
                   >
-                    {s.title}
+                    {choice.title}
                   </button>
                 ))}
               </div>

@@ -11,24 +11,24 @@ export function EventList({ events }: { events: Event[] }) {
 
   return (
     <ol className={css.events}>
-      {events.map((e) => (
-        <li key={e.id}>
-          <time dateTime={new Date(e.at).toISOString()} title={time(e.at, zone)}>
-            {recent(e.at, zone)}
+      {events.map((event) => (
+        <li key={event.id}>
+          <time dateTime={new Date(event.at).toISOString()} title={time(event.at, zone)}>
+            {recent(event.at, zone)}
           </time>
-          <Status level={e.status === "info" ? "none" : e.status}>
-            <span className="sr">{e.status}</span>
+          <Status level={event.status === "info" ? "none" : event.status}>
+            <span className="sr">{event.status}</span>
           </Status>
-          {e.details.length === 0 ? (
-            <span>{e.sentence}</span>
+          {event.details.length === 0 ? (
+            <span>{event.sentence}</span>
           ) : (
             <details>
-              <summary>{e.sentence}</summary>
+              <summary>{event.sentence}</summary>
               <ul>
-                {e.details.map((d) => (
+                {event.details.map((d) => (
                   <li key={d.sentence}>{d.sentence}</li>
                 ))}
-                {e.moreDetails && <li>and {e.moreDetails} more</li>}
+                {event.moreDetails && <li>and {event.moreDetails} more</li>}
               </ul>
             </details>
           )}

@@ -29,7 +29,7 @@ const Charts = lazy(() => import("./Charts.tsx")); // loaded separately, so that
 export function OverviewPage() {
   const { id } = useCluster();
   const live = useLive<Overview>({ kind: "overview", cluster: id });
-  const [connect, setConnect] = useState(false);
+  const [showConnect, setShowConnect] = useState(false);
 
   const firstRun = live.data?.firstRun ?? false;
 
@@ -39,30 +39,30 @@ export function OverviewPage() {
       aside={live.data && <span className="muted">{live.data.version}</span>}
       actions={
         !firstRun && (
-          <button type="button" className="btn" aria-expanded={connect} onClick={() => setConnect(!connect)}>
+          <button type="button" className="btn" aria-expanded={showConnect} onClick={() => setShowConnect(!showConnect)}>
             How to connect
           </button>
         )
       }
     >
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
-        {(o) => (
+        {(overview) => (
           <>
-            <Health overview={o} />
-            {(firstRun || connect) && <ConnectCard firstRun={firstRun} />}
-            <Counts overview={o} />
-            <Activity overview={o} />
+            <Health overview={overview} />
+            {(firstRun || showConnect) && <ConnectCard firstRun={firstRun} />}
+            <Counts overview={overview} />
+            <Activity overview={overview} />
             <Section title="Brokers">
-              <Brokers brokers={o.brokers} />
+              <Brokers brokers={overview.brokers} />
               <InternalPartitions />
             </Section>
             <div className={css.columns}>
               <div className="stack">
-                <Lagging overview={o} />
-                <Busiest overview={o} />
+                <Lagging overview={overview} />
+                <Busiest overview={overview} />
               </div>
               <Section title="Recent events">
-                <EventList events={o.events} />
+                <EventList events={overview.events} />
               </Section>
             </div>
           </>
@@ -73,15 +73,13 @@ export function OverviewPage() {
 }
 
 /** The health summary, followed by a card for each finding. */
-function Health({ overview: o }: { overview: Overview }) {
-  const health = displayedHealth(useLiveness()) ?? o.verdict;
-  const { findings } = o.verdict;
+function Health({ overview }: { overview: Overview }) {
+  const health = displayedHealth(useLiveness()) ?? overview.verdict;
+  const { findings } = overview.verdict;
 
   // health has findings only if it is the cluster's verdict. Otherwise its sentence says why the verdict is not current.
-  const headline =
-    findings.length > 0 && "findings" in health
-      ? `${plural(causes(findings).length, "problem needs", "problems need")} attention`
-      : health.sentence;
+  const showsProblems = findings.length > 0 && "findings" in health;
+  const headline = showsProblems ? `${plural(causes(findings).length, "problem needs", "problems need")} attention` : health.sentence;
 
   return (
     <div className={css.verdict}>
@@ -101,22 +99,24 @@ const ranges: [number, string][] = [
   [1440, "24 h"],
 ];
 
-function Activity({ overview: o }: { overview: Overview }) {
+const defaultMinutes = 15;
+
+function Activity({ overview }: { overview: Overview }) {
   const [query, set] = useQuery();
-  const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? 15;
+  const minutes = ranges.find(([m]) => String(m) === query.get("minutes"))?.[0] ?? defaultMinutes;
 
   return (
     <Section
       title="Activity"
       end={
         <div className="choices" role="group" aria-label="Time range">
-          {ranges.map(([m, name]) => (
+          {ranges.map(([range, name]) => (
             <button
-              key={m}
+              key={range}
               type="button"
               className="btn small"
-              aria-pressed={m === minutes}
-              onClick={() => set({ minutes: m === 15 ? null : String(m) }, true)}
+              aria-pressed={range === minutes}
+              onClick={() => set({ minutes: range === defaultMinutes ? null : String(range) }, true)}
             >
               {name}
             </button>
@@ -126,45 +126,47 @@ function Activity({ overview: o }: { overview: Overview }) {
     >
       <div className={css.chartsPlace}>
         <Suspense fallback={null}>
-          <Charts minutes={minutes} markers={markers(o.verdict.findings, o.events)} />
+          <Charts minutes={minutes} markers={markers(overview.verdict.findings, overview.events)} />
         </Suspense>
       </div>
     </Section>
   );
 }
 
-function Counts({ overview: o }: { overview: Overview }) {
+function controllerLabel({ controller, verdict }: Overview): string {
+  if (controller >= 0) return `node ${controller}`;
+  return verdict.findings.some((f) => f.code === "no_quorum") ? "none" : "unknown";
+}
+
+function Counts({ overview }: { overview: Overview }) {
   const { id } = useCluster();
-  const failing = <Link href={to.cluster(id, "client-errors")}>{o.failingClients}</Link>;
+  const failing = <Link href={to.cluster(id, "client-errors")}>{overview.failingClients}</Link>;
+  const records = overview.records === "-1" ? "–" : `${overview.recordsExact ? "" : "≤ "}${count(overview.records)}`;
 
   return (
     <Facts
       facts={[
-        ["Topics", <Link href={to.cluster(id, "topics")}>{count(o.topics)}</Link>],
+        ["Topics", <Link href={to.cluster(id, "topics")}>{count(overview.topics)}</Link>],
         [
           "Partitions",
           <>
-            {count(o.partitions)}
-            {o.internalPartitions > 0 && <span className="muted"> + {count(o.internalPartitions)} internal</span>}
+            {count(overview.partitions)}
+            {overview.internalPartitions > 0 && <span className="muted"> + {count(overview.internalPartitions)} internal</span>}
           </>,
         ],
         [
           "Groups",
           <Link href={to.cluster(id, "groups")}>
-            <Sampled staleSince={o.stale.groups}>{o.groups < 0 ? "–" : count(o.groups)}</Sampled>
+            <Sampled staleSince={overview.stale.groups}>{overview.groups < 0 ? "–" : count(overview.groups)}</Sampled>
           </Link>,
         ],
-        o.failingClients !== undefined && ["Failing clients", o.failingClients ? <Status level="warning">{failing}</Status> : failing],
-        [
-          "Records",
-          <Sampled staleSince={o.stale.records}>{o.records === "-1" ? "–" : `${o.recordsExact ? "" : "≤ "}${count(o.records)}`}</Sampled>,
+        overview.failingClients !== undefined && [
+          "Failing clients",
+          overview.failingClients ? <Status level="warning">{failing}</Status> : failing,
         ],
-        ["Disk usage", <Sampled staleSince={o.bytesIncomplete ? 0 : undefined}>{bytes(o.bytes)}</Sampled>],
-        [
-          <Term name="controller">Controller</Term>,
-          o.controller < 0 ? (o.verdict.findings.some((f) => f.code === "no_quorum") ? "none" : "unknown") : `node ${o.controller}`,
-          "controller",
-        ],
+        ["Records", <Sampled staleSince={overview.stale.records}>{records}</Sampled>],
+        ["Disk usage", <Sampled staleSince={overview.bytesIncomplete ? 0 : undefined}>{bytes(overview.bytes)}</Sampled>],
+        [<Term name="controller">Controller</Term>, controllerLabel(overview), "controller"],
       ]}
     />
   );
@@ -186,36 +188,36 @@ function Brokers({ brokers }: { brokers: BrokerTile[] }) {
         { title: "Disk usage", num: true, value: (b) => amount(b.bytes) },
       ]}
     >
-      {(b) => (
-        <tr key={b.id}>
+      {(broker) => (
+        <tr key={broker.id}>
           <td className="nowrap">
-            <Link href={to.broker(id, b.id)}>Broker {b.id}</Link>
-            {b.controller && <span className="muted"> controller</span>}
+            <Link href={to.broker(id, broker.id)}>Broker {broker.id}</Link>
+            {broker.controller && <span className="muted"> controller</span>}
           </td>
           <td>
-            <BrokerStatus state={b.state} />
+            <BrokerStatus state={broker.state} />
           </td>
           <td className="mono">
-            <Address of={b} />
+            <Address of={broker} />
           </td>
-          <td className="num">{count(b.leaders)}</td>
-          <td className="num">{count(b.replicas)}</td>
-          <td className="num">{b.outOfSync ? <Status level="warning">{count(b.outOfSync)}</Status> : "0"}</td>
-          <td className="num">{bytes(b.bytes)}</td>
+          <td className="num">{count(broker.leaders)}</td>
+          <td className="num">{count(broker.replicas)}</td>
+          <td className="num">{broker.outOfSync ? <Status level="warning">{count(broker.outOfSync)}</Status> : "0"}</td>
+          <td className="num">{bytes(broker.bytes)}</td>
         </tr>
       )}
     </PlainTable>
   );
 }
 
-function Lagging({ overview: o }: { overview: Overview }) {
+function Lagging({ overview }: { overview: Overview }) {
   const { id } = useCluster();
-  if (o.laggingGroups.length === 0) return null;
+  if (overview.laggingGroups.length === 0) return null;
   return (
     <Section title="Groups with lag">
       <PlainTable
         label="Groups with lag"
-        rows={o.laggingGroups}
+        rows={overview.laggingGroups}
         columns={[
           { title: "Group", value: (g) => g.group },
           { title: "State", wideOnly: true, value: (g) => g.finding || g.state },
@@ -224,20 +226,20 @@ function Lagging({ overview: o }: { overview: Overview }) {
           { title: "Trend", wideOnly: true, value: (g) => (g.trend === "unknown" ? undefined : g.trend) },
         ]}
       >
-        {(g) => (
-          <tr key={g.group}>
+        {(group) => (
+          <tr key={group.group}>
             <td>
-              <Link href={to.group(id, g.group)}>
-                <Name of={g.group} />
+              <Link href={to.group(id, group.group)}>
+                <Name of={group.group} />
               </Link>
             </td>
-            <td className="wide-only wrap">{g.finding ? <GroupFinding finding={g.finding} /> : g.state}</td>
+            <td className="wide-only wrap">{group.finding ? <GroupFinding finding={group.finding} /> : group.state}</td>
             <td className="num">
-              <Sampled staleSince={g.staleSince}>{count(g.lag)}</Sampled>
+              <Sampled staleSince={group.staleSince}>{count(group.lag)}</Sampled>
             </td>
-            <td className="num">{duration(g.timeBehind)}</td>
+            <td className="num">{duration(group.timeBehind)}</td>
             <td className="wide-only">
-              <Trend trend={g.trend} />
+              <Trend trend={group.trend} />
             </td>
           </tr>
         )}
@@ -247,11 +249,11 @@ function Lagging({ overview: o }: { overview: Overview }) {
 }
 
 /** Lists the topics that receive the most records, or invites the user to create the first topic. */
-function Busiest({ overview: o }: { overview: Overview }) {
+function Busiest({ overview }: { overview: Overview }) {
   const { id } = useCluster();
-  const busy = o.topTopics.filter((t) => t.in > 0);
+  const busy = overview.topTopics.filter((t) => t.in > 0);
 
-  if (o.topics === 0)
+  if (overview.topics === 0)
     return (
       <Empty title="No topics yet" guide="tutorials/first-steps">
         <p>A topic is a named log that producers write records to and consumers read from.</p>
@@ -272,12 +274,12 @@ function Busiest({ overview: o }: { overview: Overview }) {
           { title: "Records in", num: true, value: (t) => amount(t.in) },
         ]}
       >
-        {(t) => (
-          <tr key={t.topic}>
+        {(topic) => (
+          <tr key={topic.topic}>
             <td>
-              <Link href={to.topic(id, t.topic)}>{t.topic}</Link>
+              <Link href={to.topic(id, topic.topic)}>{topic.topic}</Link>
             </td>
-            <td className="num">{rate(t.in)}</td>
+            <td className="num">{rate(topic.in)}</td>
           </tr>
         )}
       </PlainTable>

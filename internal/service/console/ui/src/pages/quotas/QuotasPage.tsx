@@ -17,7 +17,7 @@ import { describeEntity, formatQuota, quotaKeys, quotaKinds } from "./quotas.ts"
 /** The Quotas page: the configured client quotas, and the clients that use them or are throttled. */
 export default function QuotasPage() {
   const { id, denied } = useCluster();
-  const list = useLoad(`quotas/${id}`, (signal) => get<QuotaList>(api(id, "/quotas"), {}, signal), 5000);
+  const loaded = useLoad(`quotas/${id}`, (signal) => get<QuotaList>(api(id, "/quotas"), {}, signal), 5000);
   // The open editor. Without a quota, it adds one.
   const [editing, setEditing] = useState<{ quota?: Quota }>();
   const [deleting, setDeleting] = useState<Quota>();
@@ -32,15 +32,15 @@ export default function QuotasPage() {
         </button>
       }
     >
-      <Show of={list}>
-        {(l) => (
+      <Show of={loaded}>
+        {(list) => (
           <>
             <Section title="Configured quotas" aside="For each kind of quota, the first matching row applies.">
               <DataTable
                 label="Quotas"
                 columns={quotaColumns(unavailable, (quota) => setEditing({ quota }), setDeleting)}
-                total={l.quotas.length}
-                row={(i) => l.quotas[i]}
+                total={list.quotas.length}
+                row={(i) => list.quotas[i]}
                 rowKey={(q) => JSON.stringify(q.entity)}
                 minWidth={960}
                 height="40vh"
@@ -50,20 +50,20 @@ export default function QuotasPage() {
                   </Empty>
                 }
               />
-              <Command text={l.command} />
+              <Command text={list.command} />
             </Section>
-            {l.quotas.length > 0 && <Usage />}
+            {list.quotas.length > 0 && <Usage />}
           </>
         )}
       </Show>
-      {editing && <QuotaDialog quota={editing.quota} onClose={() => setEditing(undefined)} onDone={list.reload} />}
+      {editing && <QuotaDialog quota={editing.quota} onClose={() => setEditing(undefined)} onDone={loaded.reload} />}
       {deleting && (
         <ChangeDialog
           title={`Delete quotas of ${describeEntity(deleting.entity)}`}
           action="Delete"
           danger
           onClose={() => setDeleting(undefined)}
-          onDone={list.reload}
+          onDone={loaded.reload}
           change={{
             method: "POST",
             path: api(id, "/quotas"),
@@ -85,23 +85,23 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
     width: "80px",
     num: true,
     value: (q: Quota) => q.values.find((v) => v.key === key)?.value,
-    cell: (q: Quota) => {
-      const set = q.values.find((v) => v.key === key);
-      return set ? formatQuota(key, set.value) : "–";
+    cell: (quota: Quota) => {
+      const configured = quota.values.find((v) => v.key === key);
+      return configured ? formatQuota(key, configured.value) : "–";
     },
   })),
   {
     id: "actions",
     title: "",
     width: "80px",
-    cell: (q) => (
+    cell: (quota) => (
       <span className="row">
         <button
           type="button"
           className="btn small"
           {...disabledBy(denied)}
-          aria-label={`Edit quotas of ${describeEntity(q.entity)}`}
-          onClick={() => edit(q)}
+          aria-label={`Edit quotas of ${describeEntity(quota.entity)}`}
+          onClick={() => edit(quota)}
         >
           Edit…
         </button>
@@ -109,8 +109,8 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
           type="button"
           className="btn small danger"
           {...disabledBy(denied)}
-          aria-label={`Delete quotas of ${describeEntity(q.entity)}`}
-          onClick={() => remove(q)}
+          aria-label={`Delete quotas of ${describeEntity(quota.entity)}`}
+          onClick={() => remove(quota)}
         >
           Delete…
         </button>
@@ -121,29 +121,31 @@ const quotaColumns = (denied: string | undefined, edit: (q: Quota) => void, remo
 
 function Usage() {
   const { id } = useCluster();
-  const usage = useLoad(`quota-usage/${id}`, (signal) => get<QuotaUsage>(api(id, "/quotas/usage"), {}, signal), 5000);
+  const loaded = useLoad(`quota-usage/${id}`, (signal) => get<QuotaUsage>(api(id, "/quotas/usage"), {}, signal), 5000);
 
   return (
     <Section title="Usage" aside="Averages over the quota window. Each broker enforces quotas separately.">
-      <Show of={usage}>
-        {(u) =>
-          u.unsupported ? (
+      <Show of={loaded}>
+        {(usage) =>
+          usage.unsupported ? (
             <Note level="info">These brokers do not report quota usage to clients. Apache Kafka exposes it through JMX.</Note>
           ) : (
             <>
-              {u.missing.length > 0 && <Note level="warning">No usage was received from these brokers: {u.missing.join(", ")}.</Note>}
+              {usage.missing.length > 0 && (
+                <Note level="warning">No usage was received from these brokers: {usage.missing.join(", ")}.</Note>
+              )}
               <DataTable
                 label="Quota usage"
                 columns={usageColumns}
-                total={u.clients.length}
-                partial={u.omitted > 0}
-                row={(i) => u.clients[i]}
+                total={usage.clients.length}
+                partial={usage.omitted > 0}
+                row={(i) => usage.clients[i]}
                 rowKey={(c) => JSON.stringify([c.broker, c.key, c.client])}
                 minWidth={960}
                 height="40vh"
                 empty="No client with a quota has been active recently."
               />
-              {u.omitted > 0 && <p className="muted">{count(u.omitted)} more with lower usage are not listed.</p>}
+              {usage.omitted > 0 && <p className="muted">{count(usage.omitted)} more with lower usage are not listed.</p>}
             </>
           )
         }

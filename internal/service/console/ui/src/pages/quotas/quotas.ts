@@ -35,7 +35,8 @@ export function describeEntity(entity: QuotaEntity, blank = "default"): string {
   return entityParts
     .flatMap(([part, noun]) => {
       const name = entity[part];
-      return typeof name === "string" ? [name ? `${noun} ${name}` : `${blank} ${noun}`] : [];
+      if (typeof name !== "string") return [];
+      return [name ? `${noun} ${name}` : `${blank} ${noun}`];
     })
     .join(", ");
 }

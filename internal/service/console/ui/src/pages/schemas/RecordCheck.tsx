@@ -30,7 +30,8 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
   const [outcome, setOutcome] = useState<{ key: string; result?: SchemaCheckResult; error?: ApiError }>();
   const running = useRef<AbortController>(undefined);
 
-  const [topic, part] = [chosen.topic ?? defaults.topic ?? "", chosen.part ?? defaults.part ?? "value"];
+  const topic = chosen.topic ?? defaults.topic ?? "";
+  const part = chosen.part ?? defaults.part ?? "value";
   const body: SchemaCheck = { ...schema, part, records };
   const key = JSON.stringify([topic, body]);
 
@@ -44,12 +45,12 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
   );
 
   const run = () => {
-    const stop = new AbortController();
-    running.current = stop;
+    const abort = new AbortController();
+    running.current = abort;
     setOutcome({ key });
-    post<SchemaCheckResult>(api(id, `/topics/${seg(topic)}/schema-check`), body, {}, stop.signal).then(
-      (result) => stop.signal.aborted || setOutcome({ key, result }),
-      (e: unknown) => stop.signal.aborted || setOutcome({ key, error: ApiError.of(e) }),
+    post<SchemaCheckResult>(api(id, `/topics/${seg(topic)}/schema-check`), body, {}, abort.signal).then(
+      (result) => abort.signal.aborted || setOutcome({ key, result }),
+      (e: unknown) => abort.signal.aborted || setOutcome({ key, error: ApiError.of(e) }),
     );
   };
 
@@ -101,7 +102,26 @@ export function RecordCheck({ schema, newTab, ...defaults }: Props) {
   );
 }
 
-function Result({ topic, part, result: r, newTab }: { topic: string; part: PayloadPart; result: SchemaCheckResult; newTab?: boolean }) {
+function Summary({ part, result }: { part: PayloadPart; result: SchemaCheckResult }) {
+  const { checked, unreadable } = result;
+  if (checked === 0) return <Note level="info">The topic has no records to check.</Note>;
+
+  const nulls = result.null > 0 && ` ${plural(result.null, `${part} is`, `${part}s are`)} null.`;
+  if (unreadable === 0) {
+    return (
+      <Note level="good">
+        This schema can read {checked === 1 ? "the 1 record" : `all ${count(checked)} records`} checked.{nulls}
+      </Note>
+    );
+  }
+  return (
+    <Note level="warning">
+      This schema cannot read {count(unreadable)} of {plural(checked, "record")} checked.{nulls}
+    </Note>
+  );
+}
+
+function Result({ topic, part, result, newTab }: { topic: string; part: PayloadPart; result: SchemaCheckResult; newTab?: boolean }) {
   const { id } = useCluster();
   const link = (href: string, text: string) =>
     newTab ? (
@@ -111,40 +131,29 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
     ) : (
       <Link href={href}>{text}</Link>
     );
-  const nulls = r.null > 0 && ` ${plural(r.null, `${part} is`, `${part}s are`)} null.`;
 
   return (
     <div className="stack" role="status">
-      {r.checked === 0 ? (
-        <Note level="info">The topic has no records to check.</Note>
-      ) : r.unreadable === 0 ? (
-        <Note level="good">
-          This schema can read {r.checked === 1 ? "the 1 record" : `all ${count(r.checked)} records`} checked.{nulls}
-        </Note>
-      ) : (
-        <Note level="warning">
-          This schema cannot read {count(r.unreadable)} of {plural(r.checked, "record")} checked.{nulls}
-        </Note>
-      )}
-      {r.warnings.map((w) => (
+      <Summary part={part} result={result} />
+      {result.warnings.map((w) => (
         <Note key={w} level="warning">
           {w}
         </Note>
       ))}
-      {r.problems.map((p) => (
-        <div key={`${p.schemaId}/${p.reason}`} className={`stack tight ${css.box}`}>
+      {result.problems.map((problem) => (
+        <div key={`${problem.schemaId}/${problem.reason}`} className={`stack tight ${css.box}`}>
           <p className={css.subject}>
             <strong>
-              {plural(p.count, "record")}
-              {p.schemaId && ` with schema ${p.schemaId}`}:
+              {plural(problem.count, "record")}
+              {problem.schemaId && ` with schema ${problem.schemaId}`}:
             </strong>{" "}
-            {p.reason}
+            {problem.reason}
           </p>
-          {p.examples.map((e) => (
-            <div key={messageId(e)} className={css.example}>
-              {link(`${to.topic(id, topic)}?message=${messageId(e)}`, `Partition ${e.partition}, offset ${e.offset}`)}
-              <code className="clip" data-preview title={e.data}>
-                {e.data}
+          {problem.examples.map((example) => (
+            <div key={messageId(example)} className={css.example}>
+              {link(`${to.topic(id, topic)}?message=${messageId(example)}`, `Partition ${example.partition}, offset ${example.offset}`)}
+              <code className="clip" data-preview title={example.data}>
+                {example.data}
               </code>
             </div>
           ))}
@@ -152,16 +161,16 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
       ))}
       <div className="stack tight">
         <strong>Groups that consume {topic}</strong>
-        {r.groups.length === 0 ? (
+        {result.groups.length === 0 ? (
           <p className="muted">No groups found.</p>
         ) : (
           <ul className={css.list}>
-            {r.groups.map((g) => (
-              <li key={g.name}>
-                {link(to.group(id, g.name), g.name)}{" "}
+            {result.groups.map((group) => (
+              <li key={group.name}>
+                {link(to.group(id, group.name), group.name)}{" "}
                 <span className="muted">
-                  {g.members < 0 ? "hidden members" : plural(g.members, "member")}
-                  {g.lag !== "-1" && `, lag ${count(g.lag)}`}
+                  {group.members < 0 ? "hidden members" : plural(group.members, "member")}
+                  {group.lag !== "-1" && `, lag ${count(group.lag)}`}
                 </span>
               </li>
             ))}

@@ -42,11 +42,12 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
   const schema: SchemaText = { type, schema: text, references: references.filter((r) => r.name || r.subject) };
   const body: NewSchema = { ...schema, normalize };
   // A subject that has a serializer's default name tells which topic and part to check.
-  const named = /^(.+)-(key|value)$/.exec(subject);
+  const [, namedTopic, namedPart] = /^(.+)-(key|value)$/.exec(subject) ?? [];
+  const registerTitle = given.subject ? `Register ${subject}` : "Register schema";
 
   return (
     <ChangeDialog<Registered>
-      title={template ? `New version of ${subject}` : given.subject ? `Register ${subject}` : "Register schema"}
+      title={template ? `New version of ${subject}` : registerTitle}
       action="Register"
       wide
       fields={["schema"]}
@@ -103,8 +104,8 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
             <p className="muted">Find out which of a topic's newest records a consumer with this schema could not read.</p>
             <RecordCheck
               schema={schema}
-              topic={given.topic ?? named?.[1]}
-              part={given.part ?? (named?.[2] as PayloadPart | undefined)}
+              topic={given.topic ?? namedTopic}
+              part={given.part ?? (namedPart as PayloadPart | undefined)}
               newTab
             />
           </section>
@@ -114,14 +115,14 @@ export function RegisterDialog({ template, onClose, onDone, ...given }: Props) {
   );
 }
 
-function Verdict({ result: r }: { result: Registered }) {
-  if (!r.blocked) return <Note level={r.existing ? "info" : "good"}>{r.message}</Note>;
+function Verdict({ result }: { result: Registered }) {
+  if (!result.blocked) return <Note level={result.existing ? "info" : "good"}>{result.message}</Note>;
   return (
     <Note level="bad">
-      {r.blocked}
-      {r.reasons.length > 0 && (
+      {result.blocked}
+      {result.reasons.length > 0 && (
         <ul className={css.reasons}>
-          {r.reasons.map((reason, i) => (
+          {result.reasons.map((reason, i) => (
             <li key={i}>{reason}</li>
           ))}
         </ul>
@@ -131,24 +132,29 @@ function Verdict({ result: r }: { result: Registered }) {
 }
 
 function References({ references, onChange }: { references: SchemaReference[]; onChange: (references: SchemaReference[]) => void }) {
-  const put = (i: number, patch: Partial<SchemaReference>) => onChange(references.map((r, j) => (j === i ? { ...r, ...patch } : r)));
-  return references.map((r, i) => (
+  const update = (i: number, patch: Partial<SchemaReference>) => onChange(references.map((r, j) => (j === i ? { ...r, ...patch } : r)));
+  return references.map((reference, i) => (
     <div key={i} className={css.reference} role="group" aria-label={`Reference ${i + 1}`}>
       <input
         className="input"
         aria-label="Reference name"
         placeholder="Type name, import path or URL"
-        value={r.name}
-        onChange={(e) => put(i, { name: e.target.value })}
+        value={reference.name}
+        onChange={(e) => update(i, { name: e.target.value })}
       />
-      <SubjectInput aria-label="Referenced subject" placeholder="Subject" value={r.subject} onChange={(subject) => put(i, { subject })} />
+      <SubjectInput
+        aria-label="Referenced subject"
+        placeholder="Subject"
+        value={reference.subject}
+        onChange={(subject) => update(i, { subject })}
+      />
       <input
         className="input"
         aria-label="Referenced version"
         placeholder="Version"
         inputMode="numeric"
-        value={r.version || ""}
-        onChange={(e) => put(i, { version: Number.parseInt(e.target.value, 10) || 0 })}
+        value={reference.version || ""}
+        onChange={(e) => update(i, { version: Number.parseInt(e.target.value, 10) || 0 })}
       />
       <button
         type="button"

@@ -1,5 +1,5 @@
 import { type ReactNode, useMemo } from "react";
-import { collapse, diffLines, isChanged } from "../../lib/diff.ts";
+import { collapse, type DiffLine, diffLines, isChanged } from "../../lib/diff.ts";
 import { count, plural } from "../../lib/format.ts";
 import css from "./Schemas.module.css";
 
@@ -10,20 +10,26 @@ const maxLines = 5000;
 const token =
   /("(?:[^"\\]|\\.)*"(?=:))|("(?:[^"\\]|\\.)*")|(\/\/.*)|^\s*(?:syntax|edition|package|import|option|message|enum|oneof|service|repeated|optional|required|reserved)\b|(\b(?:\d+|true|false|null)\b)/g;
 
+/** Returns the CSS class for a match of token. Keys and keywords have the same one. */
+function styleOf([, , string, comment, literal]: RegExpMatchArray) {
+  if (string) return css.string;
+  if (comment) return css.comment;
+  return literal ? css.literal : css.name;
+}
+
 function highlighted(line: string): ReactNode {
   if (line.length > 1000) return line;
 
   const parts: ReactNode[] = [];
   let from = 0;
-  for (const m of line.matchAll(token)) {
-    const style = m[2] ? css.string : m[3] ? css.comment : m[4] ? css.literal : css.name;
+  for (const match of line.matchAll(token)) {
     parts.push(
-      line.slice(from, m.index),
-      <span key={m.index} className={style}>
-        {m[0]}
+      line.slice(from, match.index),
+      <span key={match.index} className={styleOf(match)}>
+        {match[0]}
       </span>,
     );
-    from = m.index + m[0].length;
+    from = match.index + match[0].length;
   }
 
   return [...parts, line.slice(from)];
@@ -51,6 +57,29 @@ export function SchemaCode({ text, label }: { text: string; label: string }) {
   );
 }
 
+/** Shows a line of a diff. An added line has no number in the old text, and a removed line has none in the new. */
+function DiffRow({ line }: { line: DiffLine }) {
+  const { style, sign, text } = diffMarkup(line);
+  return (
+    <div className={`${css.line} ${style}`}>
+      <span className={css.number} aria-hidden="true">
+        {line.before}
+      </span>
+      <span className={css.number} aria-hidden="true">
+        {line.after}
+      </span>
+      <span className={css.sign}>{sign}</span>
+      <code>{text}</code>
+    </div>
+  );
+}
+
+function diffMarkup({ before, after, text }: DiffLine) {
+  if (!before) return { style: css.added, sign: "+", text: <ins>{text}</ins> };
+  if (!after) return { style: css.removed, sign: "−", text: <del>{text}</del> };
+  return { style: "", sign: "", text };
+}
+
 /** Shows the differences between two schemas as a unified diff. */
 export function SchemaDiff({ before, after }: { before: string; after: string }) {
   const all = useMemo(() => diffLines(before, after), [before, after]);
@@ -69,16 +98,7 @@ export function SchemaDiff({ before, after }: { before: string; after: string })
               {plural(line, "unchanged line")}
             </div>
           ) : (
-            <div key={i} className={`${css.line} ${!line.before ? css.added : !line.after ? css.removed : ""}`}>
-              <span className={css.number} aria-hidden="true">
-                {line.before}
-              </span>
-              <span className={css.number} aria-hidden="true">
-                {line.after}
-              </span>
-              <span className={css.sign}>{!line.before ? "+" : !line.after ? "−" : ""}</span>
-              <code>{!line.before ? <ins>{line.text}</ins> : !line.after ? <del>{line.text}</del> : line.text}</code>
-            </div>
+            <DiffRow key={i} line={line} />
           ),
         )}
         <Omitted total={shown.length} />

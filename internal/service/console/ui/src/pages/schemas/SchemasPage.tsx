@@ -25,10 +25,15 @@ const pageSize = 50;
 export default function SchemasPage() {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const [open, setOpen] = useState<"register" | "compatibility">();
+  const [dialog, setDialog] = useState<"register" | "compatibility">();
 
-  const q = useDebounced(query.get("q") ?? "");
-  const filter = { q, deleted: query.get("deleted") === "1", offset: Math.max(0, Number(query.get("offset")) || 0), limit: pageSize };
+  const search = useDebounced(query.get("q") ?? "");
+  const filter = {
+    q: search,
+    deleted: query.get("deleted") === "1",
+    offset: Math.max(0, Number(query.get("offset")) || 0),
+    limit: pageSize,
+  };
   const loaded = useLoad(JSON.stringify([id, filter]), (signal) => get<SubjectPage>(api(id, "/subjects"), filter, signal));
   const last = useRetained(loaded.data, Boolean(loaded.data || loaded.error)); // stays visible while the next search loads
   const registry = last?.registry;
@@ -56,10 +61,10 @@ export default function SchemasPage() {
       actions={
         registry && (
           <>
-            <button type="button" className="btn" {...disabledBy(restriction)} onClick={() => setOpen("compatibility")}>
+            <button type="button" className="btn" {...disabledBy(restriction)} onClick={() => setDialog("compatibility")}>
               Default compatibility{registry.compatibility && `: ${registry.compatibility}`}
             </button>
-            <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setOpen("register")}>
+            <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setDialog("register")}>
               Register schema
             </button>
           </>
@@ -74,7 +79,7 @@ export default function SchemasPage() {
         </Note>
       )}
       <div className="row">
-        <Search label="Search subjects by name" value={q} onChange={(q) => set({ q, offset: null }, true)} />
+        <Search label="Search subjects by name" value={search} onChange={(q) => set({ q, offset: null }, true)} />
         <Check label="Show deleted" checked={filter.deleted} onChange={(on) => set({ deleted: on ? "1" : null, offset: null }, true)} />
         <span className="grow" />
         <button type="button" className="btn" onClick={loaded.reload}>
@@ -102,9 +107,9 @@ export default function SchemasPage() {
           )
         }
       </Show>
-      {open === "register" && <RegisterDialog onClose={() => setOpen(undefined)} />}
-      {open === "compatibility" && (
-        <CompatibilityDialog current={registry?.compatibility} onClose={() => setOpen(undefined)} onDone={loaded.reload} />
+      {dialog === "register" && <RegisterDialog onClose={() => setDialog(undefined)} />}
+      {dialog === "compatibility" && (
+        <CompatibilityDialog current={registry?.compatibility} onClose={() => setDialog(undefined)} onDone={loaded.reload} />
       )}
     </Page>
   );

@@ -18,10 +18,10 @@ interface Props {
 /** A subject name input with autocompletion. */
 export function SubjectInput({ value, onChange, ...input }: Props) {
   const { id } = useCluster();
-  const list = useId();
-  const q = useDebounced(value);
-  const found = useLoad(`subject-names/${id}/${q}`, (signal) =>
-    get<SubjectPage>(api(id, "/subjects"), { q, namesOnly: true, limit: 20 }, signal),
+  const listId = useId();
+  const search = useDebounced(value);
+  const found = useLoad(`subject-names/${id}/${search}`, (signal) =>
+    get<SubjectPage>(api(id, "/subjects"), { q: search, namesOnly: true, limit: 20 }, signal),
   ).data;
 
   return (
@@ -29,13 +29,13 @@ export function SubjectInput({ value, onChange, ...input }: Props) {
       <input
         {...input}
         className="input"
-        list={list}
+        list={listId}
         autoComplete="off"
         spellCheck={false}
         value={value}
         onChange={(e) => onChange(e.target.value)}
       />
-      <datalist id={list}>
+      <datalist id={listId}>
         {found?.subjects.map((s) => (
           <option key={s.name} value={s.name} />
         ))}

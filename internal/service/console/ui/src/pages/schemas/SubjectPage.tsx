@@ -27,7 +27,7 @@ export default function SubjectPage({ subject, tab }: { subject: string; tab: st
   const loaded = useLoad(subjectPath(id, subject), (signal) => get<Subject>(subjectPath(id, subject), {}, signal));
 
   const crumbs = <Link href={to.cluster(id, "schemas")}>Schemas</Link>;
-  if (loaded.data && !loaded.error) return <Loaded subject={loaded.data} tab={tab} crumbs={crumbs} reload={loaded.reload} />;
+  if (loaded.data && !loaded.error) return <LoadedSubject subject={loaded.data} tab={tab} crumbs={crumbs} reload={loaded.reload} />;
 
   return (
     <Page title={subject} crumbs={crumbs}>
@@ -40,67 +40,74 @@ export default function SubjectPage({ subject, tab }: { subject: string; tab: st
   );
 }
 
-function Loaded({ subject: s, tab, crumbs, reload }: { subject: Subject; tab: string; crumbs: React.ReactNode; reload: () => void }) {
+function LoadedSubject({ subject, tab, crumbs, reload }: { subject: Subject; tab: string; crumbs: React.ReactNode; reload: () => void }) {
   const { id } = useCluster();
   const [query, set] = useQuery();
   const [, navigate] = useLocation();
-  const [open, setOpen] = useState<"register" | "compatibility" | "version" | "subject">();
-  const restriction = useRestriction(s.registry);
+  const [dialog, setDialog] = useState<"register" | "compatibility" | "version" | "subject">();
+  const restriction = useRestriction(subject.registry);
 
-  const selected = s.history.find((v) => String(v.version) === query.get("version")) ?? s.history.find((v) => v.version === s.latest)!;
-  const version = useVersion(s.name, selected.version);
-  const close = () => setOpen(undefined);
+  const selected =
+    subject.history.find((v) => String(v.version) === query.get("version")) ?? subject.history.find((v) => v.version === subject.latest)!;
+  const version = useVersion(subject.name, selected.version);
   // The tabs keep a version that the URL names. Otherwise they follow the latest one.
   const pinned = query.has("version") ? selected.version : undefined;
 
+  const close = () => setDialog(undefined);
+  const onDeleted = (permanent: boolean) => {
+    const subjectIsGone = permanent && (dialog === "subject" || subject.history.length === 1);
+    if (subjectIsGone) setTimeout(() => navigate(to.cluster(id, "schemas")));
+    else reload();
+  };
+
   return (
     <Page
-      title={s.name}
+      title={subject.name}
       crumbs={crumbs}
       aside={
         <>
-          {s.deleted && <Deleted />}
+          {subject.deleted && <Deleted />}
           <span className="muted">
-            {s.type && typeLabels[s.type]} · {plural(s.versions ?? 0, "version")} · <Level subject={s} />
+            {subject.type && typeLabels[subject.type]} · {plural(subject.versions ?? 0, "version")} · <Level subject={subject} />
           </span>
         </>
       }
       actions={
         <>
-          {s.topic && (
-            <Link className="btn" href={to.topic(id, s.topic)}>
+          {subject.topic && (
+            <Link className="btn" href={to.topic(id, subject.topic)}>
               View topic
             </Link>
           )}
-          <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setOpen("register")}>
+          <button type="button" className="btn primary" {...disabledBy(restriction)} onClick={() => setDialog("register")}>
             New version
           </button>
           <Menu
             label="More"
             items={[
-              { name: "Change compatibility…", run: () => setOpen("compatibility"), denied: restriction },
-              { name: `Delete version ${selected.version}…`, run: () => setOpen("version"), denied: restriction, danger: true },
-              { name: "Delete subject…", run: () => setOpen("subject"), denied: restriction, danger: true },
+              { name: "Change compatibility…", run: () => setDialog("compatibility"), denied: restriction },
+              { name: `Delete version ${selected.version}…`, run: () => setDialog("version"), denied: restriction, danger: true },
+              { name: "Delete subject…", run: () => setDialog("subject"), denied: restriction, danger: true },
             ]}
           />
         </>
       }
     >
-      <RegistryNotice registry={s.registry} />
+      <RegistryNotice registry={subject.registry} />
       <Tabs
         label="Subject tabs"
         tabs={[
-          { name: "Schema", to: to.subject(id, s.name, pinned) },
-          { name: "Compare versions", to: to.subject(id, s.name, pinned, "diff") },
-          { name: "Check records", to: to.subject(id, s.name, pinned, "check") },
+          { name: "Schema", to: to.subject(id, subject.name, pinned) },
+          { name: "Compare versions", to: to.subject(id, subject.name, pinned, "diff") },
+          { name: "Check records", to: to.subject(id, subject.name, pinned, "check") },
         ]}
       />
       {tab === "diff" ? (
-        <Compare subject={s} after={selected} />
+        <Compare subject={subject} after={selected} />
       ) : (
         <>
           <div className="row">
-            <VersionSelect label="Version" subject={s} value={selected.version} onChange={(v) => set({ version: v })} />
+            <VersionSelect label="Version" subject={subject} value={selected.version} onChange={(v) => set({ version: v })} />
             {tab === "check" ? (
               <span className="muted">Find out which of a topic's newest records a consumer with this version could not read.</span>
             ) : (
@@ -108,43 +115,61 @@ function Loaded({ subject: s, tab, crumbs, reload }: { subject: Subject; tab: st
             )}
           </div>
           <Show of={version}>
-            {(v) => v && (tab === "check" ? <RecordCheck schema={textOf(v)} topic={s.topic} part={s.part} /> : <Version version={v} />)}
+            {(v) =>
+              v &&
+              (tab === "check" ? <RecordCheck schema={textOf(v)} topic={subject.topic} part={subject.part} /> : <Version version={v} />)
+            }
           </Show>
         </>
       )}
-      {open === "register" && version.data && (
-        <RegisterDialog subject={s.name} template={version.data} topic={s.topic} part={s.part} onClose={close} onDone={reload} />
-      )}
-      {open === "compatibility" && (
-        <CompatibilityDialog
-          subject={s.name}
-          current={s.inherited ? undefined : s.compatibility}
-          global={s.registry.compatibility}
+      {dialog === "register" && version.data && (
+        <RegisterDialog
+          subject={subject.name}
+          template={version.data}
+          topic={subject.topic}
+          part={subject.part}
           onClose={close}
           onDone={reload}
         />
       )}
-      {(open === "version" || open === "subject") && (
-        <DeleteDialog
-          subject={s.name}
-          version={open === "version" ? selected.version : undefined}
-          deleted={Boolean(open === "version" ? selected.deleted : s.deleted)}
+      {dialog === "compatibility" && (
+        <CompatibilityDialog
+          subject={subject.name}
+          current={subject.inherited ? undefined : subject.compatibility}
+          global={subject.registry.compatibility}
           onClose={close}
-          onDone={(permanent) =>
-            permanent && (open === "subject" || s.history.length === 1) ? setTimeout(() => navigate(to.cluster(id, "schemas"))) : reload()
-          }
+          onDone={reload}
+        />
+      )}
+      {(dialog === "version" || dialog === "subject") && (
+        <DeleteDialog
+          subject={subject.name}
+          version={dialog === "version" ? selected.version : undefined}
+          deleted={Boolean(dialog === "version" ? selected.deleted : subject.deleted)}
+          onClose={close}
+          onDone={onDeleted}
         />
       )}
     </Page>
   );
 }
 
-function VersionSelect(p: { label: string; subject: Subject; value: number; onChange: (version: string) => void }) {
-  const note = (v: SubjectVersion) => (v.deleted ? " (soft-deleted)" : v.version === p.subject.latest ? " (latest)" : "");
+interface VersionSelectProps {
+  label: string;
+  subject: Subject;
+  value: number;
+  onChange: (version: string) => void;
+}
+
+function VersionSelect({ label, subject, value, onChange }: VersionSelectProps) {
+  const note = ({ version, deleted }: SubjectVersion) => {
+    if (deleted) return " (soft-deleted)";
+    return version === subject.latest ? " (latest)" : "";
+  };
 
   return (
-    <select className="input" aria-label={p.label} value={p.value} onChange={(e) => p.onChange(e.target.value)}>
-      {[...p.subject.history].reverse().map((v) => (
+    <select className="input" aria-label={label} value={value} onChange={(e) => onChange(e.target.value)}>
+      {[...subject.history].reverse().map((v) => (
         <option key={v.version} value={v.version}>
           Version {v.version}
           {note(v)}
@@ -154,7 +179,7 @@ function VersionSelect(p: { label: string; subject: Subject; value: number; onCh
   );
 }
 
-function Version({ version: v }: { version: SchemaVersion }) {
+function Version({ version }: { version: SchemaVersion }) {
   const { id } = useCluster();
   const link = (ref: { subject: string; version: number }) => (
     <Link href={to.subject(id, ref.subject, ref.version)}>
@@ -165,37 +190,37 @@ function Version({ version: v }: { version: SchemaVersion }) {
   return (
     <div className={css.split}>
       <div className="stack">
-        <SchemaCode label="Schema text" text={formatted(v.schema)} />
-        {v.metadata && (
+        <SchemaCode label="Schema text" text={formatted(version.schema)} />
+        {version.metadata && (
           <Section title="Metadata">
-            <SchemaCode label="Metadata" text={formatted(v.metadata)} />
+            <SchemaCode label="Metadata" text={formatted(version.metadata)} />
           </Section>
         )}
-        {v.ruleSet && (
+        {version.ruleSet && (
           <Section title="Rule set">
-            <SchemaCode label="Rule set" text={formatted(v.ruleSet)} />
+            <SchemaCode label="Rule set" text={formatted(version.ruleSet)} />
           </Section>
         )}
       </div>
       <div className="stack">
-        {v.problem && <Note level="warning">{v.problem}</Note>}
+        {version.problem && <Note level="warning">{version.problem}</Note>}
         <Section title="Details">
           <dl className={css.about}>
             <dt>Type</dt>
-            <dd>{typeLabels[v.type ?? "AVRO"]}</dd>
+            <dd>{typeLabels[version.type ?? "AVRO"]}</dd>
             <dt>Schema ID</dt>
-            <dd>{v.id}</dd>
-            {v.guid && (
+            <dd>{version.id}</dd>
+            {version.guid && (
               <>
                 <dt>GUID</dt>
-                <dd className="mono">{v.guid}</dd>
+                <dd className="mono">{version.guid}</dd>
               </>
             )}
           </dl>
         </Section>
         <Section title="References">
           <ul className={css.list}>
-            {v.references?.map((ref) => (
+            {version.references?.map((ref) => (
               <li key={ref.name}>
                 {link(ref)}{" "}
                 {ref.name !== ref.subject && (
@@ -205,15 +230,15 @@ function Version({ version: v }: { version: SchemaVersion }) {
                 )}
               </li>
             ))}
-            {!v.references?.length && <li className="muted">None</li>}
+            {!version.references?.length && <li className="muted">None</li>}
           </ul>
         </Section>
         <Section title="Referenced by">
           <ul className={css.list}>
-            {v.referencedBy.map((ref) => (
+            {version.referencedBy.map((ref) => (
               <li key={`${ref.version}/${ref.subject}`}>{link(ref)}</li>
             ))}
-            {v.referencedBy.length === 0 && <li className="muted">None</li>}
+            {version.referencedBy.length === 0 && <li className="muted">None</li>}
           </ul>
         </Section>
       </div>
@@ -222,29 +247,35 @@ function Version({ version: v }: { version: SchemaVersion }) {
 }
 
 /** Returns the text to compare: the schema, followed by everything else that can distinguish two versions. */
-function comparable(v: SchemaVersion): string {
+function comparable(version: SchemaVersion): string {
   return [
-    formatted(v.schema),
-    ...(v.references ?? []).map((r) => `// reference ${r.name}: ${r.subject} v${r.version}`),
-    ...(v.metadata ? ["// metadata", formatted(v.metadata)] : []),
-    ...(v.ruleSet ? ["// rule set", formatted(v.ruleSet)] : []),
+    formatted(version.schema),
+    ...(version.references ?? []).map((r) => `// reference ${r.name}: ${r.subject} v${r.version}`),
+    ...(version.metadata ? ["// metadata", formatted(version.metadata)] : []),
+    ...(version.ruleSet ? ["// rule set", formatted(version.ruleSet)] : []),
   ].join("\n");
 }
 
-function Compare({ subject: s, after }: { subject: Subject; after: SubjectVersion }) {
+function Compare({ subject, after }: { subject: Subject; after: SubjectVersion }) {
   const [query, set] = useQuery();
-  const before = s.history.find((v) => String(v.version) === query.get("from")) ?? s.history[Math.max(0, s.history.indexOf(after) - 1)]!;
-  const [a, b] = [useVersion(s.name, before.version), useVersion(s.name, after.version)];
+  const requested = subject.history.find((v) => String(v.version) === query.get("from"));
+  const before = requested ?? subject.history[Math.max(0, subject.history.indexOf(after) - 1)]!; // by default, the previous version
+  const loadedBefore = useVersion(subject.name, before.version);
+  const loadedAfter = useVersion(subject.name, after.version);
 
-  if (s.history.length < 2) return <Empty title="Nothing to compare">This subject has only one version.</Empty>;
+  if (subject.history.length < 2) return <Empty title="Nothing to compare">This subject has only one version.</Empty>;
   return (
     <>
       <div className="row">
-        <VersionSelect label="Old version" subject={s} value={before.version} onChange={(from) => set({ from })} />
+        <VersionSelect label="Old version" subject={subject} value={before.version} onChange={(from) => set({ from })} />
         to
-        <VersionSelect label="New version" subject={s} value={after.version} onChange={(version) => set({ version })} />
+        <VersionSelect label="New version" subject={subject} value={after.version} onChange={(version) => set({ version })} />
       </div>
-      <Show of={a}>{(x) => <Show of={b}>{(y) => x && y && <SchemaDiff before={comparable(x)} after={comparable(y)} />}</Show>}</Show>
+      <Show of={loadedBefore}>
+        {(older) => (
+          <Show of={loadedAfter}>{(newer) => older && newer && <SchemaDiff before={comparable(older)} after={comparable(newer)} />}</Show>
+        )}
+      </Show>
     </>
   );
 }

@@ -26,35 +26,35 @@ export function SubjectTable({ subjects, partial }: { subjects: SubjectRow[]; pa
         { title: "Topic", value: (s) => s.topic },
       ]}
     >
-      {(s) => (
-        <tr key={s.name}>
+      {(subject) => (
+        <tr key={subject.name}>
           <td>
             <span className="row">
-              <Link className={css.subject} href={to.subject(id, s.name)}>
-                {s.name}
+              <Link className={css.subject} href={to.subject(id, subject.name)}>
+                {subject.name}
               </Link>
-              {s.deleted && <Deleted />}
+              {subject.deleted && <Deleted />}
             </span>
           </td>
-          {s.problem ? (
+          {subject.problem ? (
             <td colSpan={5} className="muted">
-              {s.problem}
+              {subject.problem}
             </td>
           ) : (
             <>
-              <td className="nowrap">{s.type && typeLabels[s.type]}</td>
-              <td className="num">{count(s.versions)}</td>
-              <td className="num">v{s.latest}</td>
-              <td className="num">{s.id}</td>
+              <td className="nowrap">{subject.type && typeLabels[subject.type]}</td>
+              <td className="num">{count(subject.versions)}</td>
+              <td className="num">v{subject.latest}</td>
+              <td className="num">{subject.id}</td>
               <td className="nowrap">
-                <Level subject={s} />
+                <Level subject={subject} />
               </td>
             </>
           )}
           <td className="wrap">
-            {s.topic ? (
-              <Link href={to.topic(id, s.topic)}>
-                <Name of={s.topic} />
+            {subject.topic ? (
+              <Link href={to.topic(id, subject.topic)}>
+                <Name of={subject.topic} />
               </Link>
             ) : (
               <span className="muted">–</span>
@@ -73,12 +73,12 @@ export const Deleted = () => (
 );
 
 /** Shows the effective compatibility level of a subject. */
-export function Level({ subject: s }: { subject: SubjectRow }) {
-  if (!s.compatibility) return <span className="muted">unknown</span>;
+export function Level({ subject }: { subject: SubjectRow }) {
+  if (!subject.compatibility) return <span className="muted">unknown</span>;
   return (
     <>
-      {s.compatibility}
-      {s.inherited && <span className="muted"> (default)</span>}
+      {subject.compatibility}
+      {subject.inherited && <span className="muted"> (default)</span>}
     </>
   );
 }

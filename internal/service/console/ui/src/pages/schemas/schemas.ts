@@ -46,8 +46,8 @@ export function useRestriction(registry: SchemaRegistry | undefined): string | u
 }
 
 /** Describes the schema of a record in a few words, such as "orders-value v2 · ID 7". */
-export function schemaName(s: RecordSchema): string {
-  if (!s.id && !s.guid) return "No schema ID";
-  const id = s.id ? `ID ${s.id}` : `GUID ${s.guid}`;
-  return s.subject ? `${s.subject} v${s.version} · ${id}` : `Schema ${id}`;
+export function schemaName(schema: RecordSchema): string {
+  if (!schema.id && !schema.guid) return "No schema ID";
+  const id = schema.id ? `ID ${schema.id}` : `GUID ${schema.guid}`;
+  return schema.subject ? `${schema.subject} v${schema.version} · ${id}` : `Schema ${id}`;
 }

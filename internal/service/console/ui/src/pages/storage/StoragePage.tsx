@@ -20,16 +20,16 @@ export default function StoragePage() {
   );
 }
 
-function Content({ storage: s }: { storage: Storage }) {
-  const incomplete = s.brokers.some((b) => b.unreachable);
+function Content({ storage }: { storage: Storage }) {
+  const incomplete = storage.brokers.some((b) => b.unreachable);
 
-  if (s.unsupported)
+  if (storage.unsupported)
     return (
       <Empty title="Tiered storage is not reported" guide="operate/tiered-storage">
         This cluster runs Apache Kafka or an earlier release of brolga.
       </Empty>
     );
-  if (!s.inUse && !incomplete)
+  if (!storage.inUse && !incomplete)
     return (
       <Empty title="Tiered storage is not configured" guide="operate/tiered-storage">
         Set <code>storage.url</code> on every broker to keep older records in S3, Azure or a directory instead of on the brokers' disks.
@@ -42,9 +42,9 @@ function Content({ storage: s }: { storage: Storage }) {
         <Note level="warning">Some brokers did not report, so the partitions that they lead are missing from the totals.</Note>
       )}
       <Section title="Topics" aside="Local sizes count one replica">
-        {s.topics.length > 0 ? (
-          <TopicTable topics={s.topics} />
-        ) : incomplete || s.brokers.some((b) => !b.url) ? (
+        {storage.topics.length > 0 ? (
+          <TopicTable topics={storage.topics} />
+        ) : incomplete || storage.brokers.some((b) => !b.url) ? (
           <p className="muted">No broker reports a tiered topic.</p>
         ) : (
           <p className="muted">
@@ -52,30 +52,30 @@ function Content({ storage: s }: { storage: Storage }) {
           </p>
         )}
       </Section>
-      {s.replicas.length > 0 && (
+      {storage.replicas.length > 0 && (
         <Section title="Replicas with problems">
-          <ReplicaTable label="Replicas with problems" replicas={s.replicas} />
+          <ReplicaTable label="Replicas with problems" replicas={storage.replicas} />
         </Section>
       )}
-      <Section title="Object store" aside={s.collected && `Garbage collected ${ago(Number(s.collected), Date.now())}`}>
+      <Section title="Object store" aside={storage.collected && `Garbage collected ${ago(Number(storage.collected), Date.now())}`}>
         <PlainTable
           label="Object store"
           // Brokers with the same store and the same kind of error share a row.
-          rows={groupBy(s.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable]))}
+          rows={groupBy(storage.brokers, (b) => JSON.stringify([b.url, errorKind(b.error), b.unreachable]))}
           columns={[
             { title: "Broker", value: ([b]) => b.id },
             { title: "Store", value: ([b]) => b.url },
             { title: "State", value: ([b]) => (b.unreachable ? undefined : stateOf(b).label) },
           ]}
         >
-          {([b, ...same]) => (
-            <tr key={b.id}>
+          {([broker, ...same]) => (
+            <tr key={broker.id}>
               <td>
-                {same.length > 0 ? "Brokers" : "Broker"} {[b, ...same].map((each) => each.id).join(", ")}
+                {same.length > 0 ? "Brokers" : "Broker"} {[broker, ...same].map((each) => each.id).join(", ")}
               </td>
-              <td className="wrap">{b.url ? <code>{b.url}</code> : "–"}</td>
+              <td className="wrap">{broker.url ? <code>{broker.url}</code> : "–"}</td>
               <td className="wrap">
-                <State broker={b} />
+                <State broker={broker} />
               </td>
             </tr>
           )}
@@ -85,10 +85,10 @@ function Content({ storage: s }: { storage: Storage }) {
   );
 }
 
-function stateOf(b: StorageBroker): { level: Level; label: string } {
-  if (b.unreachable) return { level: "unknown", label: `unknown: ${b.unreachable}` };
-  if (b.error) return { level: "bad", label: b.error };
-  return b.url ? { level: "good", label: "available" } : { level: "warning", label: "storage.url is not set" };
+function stateOf(broker: StorageBroker): { level: Level; label: string } {
+  if (broker.unreachable) return { level: "unknown", label: `unknown: ${broker.unreachable}` };
+  if (broker.error) return { level: "bad", label: broker.error };
+  return broker.url ? { level: "good", label: "available" } : { level: "warning", label: "storage.url is not set" };
 }
 
 function State({ broker }: { broker: StorageBroker }) {

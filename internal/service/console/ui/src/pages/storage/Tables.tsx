@@ -18,12 +18,12 @@ const sizeColumns: PlainColumn<{ sizes: StorageSizes }>[] = [
   { title: "Upload lag", num: true, value: ({ sizes }) => (sizes.lagBytes === "0" ? undefined : amount(sizes.lagBytes)) },
 ];
 
-function SizeCells({ sizes: s }: { sizes: StorageSizes }) {
+function SizeCells({ sizes }: { sizes: StorageSizes }) {
   return (
     <>
-      <td className="num nowrap">{bytes(s.localBytes)}</td>
-      <td className="num nowrap">{bytes(s.remoteBytes)}</td>
-      <td className="num nowrap">{s.lagBytes === "0" ? "none" : `${bytes(s.lagBytes)}, ${duration(s.lagMs)}`}</td>
+      <td className="num nowrap">{bytes(sizes.localBytes)}</td>
+      <td className="num nowrap">{bytes(sizes.remoteBytes)}</td>
+      <td className="num nowrap">{sizes.lagBytes === "0" ? "none" : `${bytes(sizes.lagBytes)}, ${duration(sizes.lagMs)}`}</td>
     </>
   );
 }
@@ -47,13 +47,13 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
         rows={largest}
         columns={[{ title: "Topic", value: (t) => t.name }, { title: "Partitions", num: true, value: (t) => t.partitions }, ...sizeColumns]}
       >
-        {(t) => (
-          <tr key={t.name}>
+        {(topic) => (
+          <tr key={topic.name}>
             <td>
-              <Link href={to.topic(id, t.name, "partitions")}>{t.name}</Link>
+              <Link href={to.topic(id, topic.name, "partitions")}>{topic.name}</Link>
             </td>
-            <td className="num">{count(t.partitions)}</td>
-            <SizeCells sizes={t.sizes} />
+            <td className="num">{count(topic.partitions)}</td>
+            <SizeCells sizes={topic.sizes} />
           </tr>
         )}
       </PlainTable>
@@ -62,7 +62,7 @@ export function TopicTable({ topics }: { topics: StorageTopic[] }) {
   );
 }
 
-/** Returns the sort value of a range of offsets. An empty range has none. */
+/** Returns the value by which a range of offsets is sorted, or undefined if it is empty. */
 const rangeStart = (start: string, end: string) => (BigInt(start) >= BigInt(end) ? undefined : BigInt(start));
 
 /** Formats the offsets from start up to, but excluding, end. */
@@ -77,9 +77,9 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
   );
   const shared = errors.filter((same) => same.length > 1).slice(0, 3);
 
-  const problemOf = (r: StorageReplica) => {
-    const i = shared.findIndex((same) => same.includes(r));
-    return i < 0 ? r.problem : `error ${i + 1}`;
+  const problemOf = (replica: StorageReplica) => {
+    const i = shared.findIndex((same) => same.includes(replica));
+    return i < 0 ? replica.problem : `error ${i + 1}`;
   };
 
   return (
@@ -109,19 +109,21 @@ export function ReplicaTable({ label, replicas }: { label: string; replicas: Sto
           { title: "State", value: (r) => (r.problem ? problemOf(r) : "OK") },
         ]}
       >
-        {(r) => (
-          <tr key={`${r.topic}-${r.partition}/${r.broker}`}>
+        {(replica) => (
+          <tr key={`${replica.topic}-${replica.partition}/${replica.broker}`}>
             <td>
-              {r.topic}-{r.partition}
+              {replica.topic}-{replica.partition}
             </td>
             <td className="nowrap">
-              Broker {r.broker}
-              {r.leader && " (leader)"}
+              Broker {replica.broker}
+              {replica.leader && " (leader)"}
             </td>
-            <td className="num nowrap">{range(r.startOffset, r.remoteEndOffset)}</td>
-            <td className="num nowrap">{range(r.localStartOffset, r.endOffset)}</td>
-            <SizeCells sizes={r.sizes} />
-            <td className="wrap">{r.problem ? <Status level="bad">{problemOf(r)}</Status> : <Status level="good">OK</Status>}</td>
+            <td className="num nowrap">{range(replica.startOffset, replica.remoteEndOffset)}</td>
+            <td className="num nowrap">{range(replica.localStartOffset, replica.endOffset)}</td>
+            <SizeCells sizes={replica.sizes} />
+            <td className="wrap">
+              {replica.problem ? <Status level="bad">{problemOf(replica)}</Status> : <Status level="good">OK</Status>}
+            </td>
           </tr>
         )}
       </PlainTable>

@@ -52,15 +52,15 @@ export function ClientDialog({ client, onClose }: { client: TelemetryClient; onC
   );
 }
 
-const labelText = (s: ClientValue) =>
-  Object.entries(s.labels ?? {})
+const labelText = (series: ClientValue) =>
+  Object.entries(series.labels ?? {})
     .map(([name, value]) => `${name}=${value}`)
     .join(", ");
 
 /** Omits the common prefix, and shows which part of a histogram a series is. */
-function shortName(s: ClientValue): string {
-  const part = /_(count|sum)_total$/.exec(s.name)?.[1];
-  const name = s.metric.replace(/^org\.apache\.kafka\./, "");
+function shortName(series: ClientValue): string {
+  const part = /_(count|sum)_total$/.exec(series.name)?.[1];
+  const name = series.metric.replace(/^org\.apache\.kafka\./, "");
   return part && !name.includes(part) ? `${name} (${part})` : name;
 }
 

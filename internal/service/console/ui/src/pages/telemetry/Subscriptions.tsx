@@ -19,16 +19,16 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
   const [editing, setEditing] = useState<MetricsSubscription>();
   const [deleting, setDeleting] = useState<string>();
 
-  const guard = disabledBy(denied("cluster", "ALTER_CONFIGS"));
+  const permissionProps = disabledBy(denied("cluster", "ALTER_CONFIGS"));
   const { subscriptions } = telemetry;
-  const create = (
-    <button type="button" className="btn primary" {...guard} onClick={() => setEditing(newSubscription)}>
+  const createButton = (
+    <button type="button" className="btn primary" {...permissionProps} onClick={() => setEditing(newSubscription)}>
       Create subscription
     </button>
   );
 
   return (
-    <Section title="Subscriptions" end={create}>
+    <Section title="Subscriptions" end={createButton}>
       {subscriptions.length === 0 ? (
         <p className="muted">No subscriptions. Create one to receive metrics from Java and librdkafka clients.</p>
       ) : (
@@ -43,23 +43,29 @@ export function Subscriptions({ telemetry, onChange }: { telemetry: Telemetry; o
             { title: "Actions", value: sameInEveryRow },
           ]}
         >
-          {(s) => (
-            <tr key={s.name}>
-              <td>{s.name}</td>
-              <td className="wrap">{s.metrics.includes("*") ? "all" : s.metrics.join(", ") || "none"}</td>
-              <td className="wrap">{s.match.join(", ") || "all"}</td>
-              <td>{duration(s.intervalMs)}</td>
+          {(subscription) => (
+            <tr key={subscription.name}>
+              <td>{subscription.name}</td>
+              <td className="wrap">{subscription.metrics.includes("*") ? "all" : subscription.metrics.join(", ") || "none"}</td>
+              <td className="wrap">{subscription.match.join(", ") || "all"}</td>
+              <td>{duration(subscription.intervalMs)}</td>
               <td>
                 <span className="row">
-                  <button type="button" className="btn small" {...guard} aria-label={`Edit ${s.name}`} onClick={() => setEditing(s)}>
+                  <button
+                    type="button"
+                    className="btn small"
+                    {...permissionProps}
+                    aria-label={`Edit ${subscription.name}`}
+                    onClick={() => setEditing(subscription)}
+                  >
                     Edit…
                   </button>
                   <button
                     type="button"
                     className="btn small danger"
-                    {...guard}
-                    aria-label={`Delete ${s.name}`}
-                    onClick={() => setDeleting(s.name)}
+                    {...permissionProps}
+                    aria-label={`Delete ${subscription.name}`}
+                    onClick={() => setDeleting(subscription.name)}
                   >
                     Delete…
                   </button>
@@ -109,22 +115,22 @@ const entries = (text: string) =>
     .map((entry) => entry.trim())
     .filter(Boolean);
 
-function SubscriptionDialog({ from, taken, onClose, onDone }: DialogProps) {
+function SubscriptionDialog({ from: initial, taken, onClose, onDone }: DialogProps) {
   const { id } = useCluster();
-  const [name, setName] = useState(from.name);
-  const [metrics, setMetrics] = useState(from.metrics.join(", "));
-  const [match, setMatch] = useState(from.match.join(", "));
-  const [intervalMs, setIntervalMs] = useState(String(from.intervalMs));
+  const [name, setName] = useState(initial.name);
+  const [metrics, setMetrics] = useState(initial.metrics.join(", "));
+  const [match, setMatch] = useState(initial.match.join(", "));
+  const [intervalMs, setIntervalMs] = useState(String(initial.intervalMs));
 
   // Creating and editing are the same request, so the server would overwrite a subscription of the same name.
-  const exists = !from.name && taken.includes(name);
+  const exists = !initial.name && taken.includes(name);
   const body: MetricsSubscription = { name, metrics: entries(metrics), match: entries(match), intervalMs: Number(intervalMs) };
   const complete = name && !exists && /^\d{1,9}$/.test(intervalMs);
 
   return (
     <ChangeDialog
-      title={from.name ? `Edit ${from.name}` : "Create subscription"}
-      action={from.name ? "Save" : "Create"}
+      title={initial.name ? `Edit ${initial.name}` : "Create subscription"}
+      action={initial.name ? "Save" : "Create"}
       onClose={onClose}
       onDone={onDone}
       fields={["name", "metrics", "match"]}
@@ -132,7 +138,7 @@ function SubscriptionDialog({ from, taken, onClose, onDone }: DialogProps) {
     >
       {(dryRun) => (
         <>
-          {!from.name && (
+          {!initial.name && (
             <Field label="Name" error={exists ? "A subscription with this name exists." : fieldError(dryRun, "name")}>
               <input className="input" data-first autoComplete="off" value={name} onChange={(e) => setName(e.target.value.trim())} />
             </Field>

@@ -25,12 +25,12 @@ export default function TelemetryPage() {
   return (
     <Page title="Client metrics">
       <Show of={loaded}>
-        {(t) => (
+        {(telemetry) => (
           <>
-            <Subscriptions telemetry={t} onChange={loaded.reload} />
+            <Subscriptions telemetry={telemetry} onChange={loaded.reload} />
             <Section title="Clients">
-              {t.unsupported && <Note level="info">{t.unsupported}</Note>}
-              {t.warnings?.map((w) => (
+              {telemetry.unsupported && <Note level="info">{telemetry.unsupported}</Note>}
+              {telemetry.warnings?.map((w) => (
                 <Note key={w} level="warning">
                   {w}
                 </Note>
@@ -44,22 +44,22 @@ export default function TelemetryPage() {
                     loaded.reload();
                   }}
                 />
-                {t.truncated && (
+                {telemetry.truncated && (
                   <span className="muted">Only the clients that pushed most recently are listed. Search to find others.</span>
                 )}
               </div>
               <DataTable
                 label="Clients"
                 columns={columns(setSelected)}
-                total={t.clients.length}
-                partial={t.truncated}
-                row={(i) => t.clients[i]}
+                total={telemetry.clients.length}
+                partial={telemetry.truncated}
+                row={(i) => telemetry.clients[i]}
                 rowKey={(c) => `${c.principal} ${c.address} ${c.instanceId}`}
                 onRow={setSelected}
                 minWidth={960}
                 empty={
                   <Empty title="No client metrics" guide="operate/client-metrics">
-                    {emptyText(t, search)}
+                    {emptyText(telemetry, search)}
                   </Empty>
                 }
               />
@@ -72,15 +72,15 @@ export default function TelemetryPage() {
   );
 }
 
-function emptyText(t: Telemetry, search: string): string {
+function emptyText(telemetry: Telemetry, search: string): string {
   if (search) return "No clients match the search.";
-  if (t.subscriptions.length === 0) return "Clients push metrics only if a subscription requests them.";
+  if (telemetry.subscriptions.length === 0) return "Clients push metrics only if a subscription requests them.";
   return "No clients yet. A running client can take five minutes to notice a subscription, and may need a restart for the first one.";
 }
 
-function lastPush(c: TelemetryClient): string {
-  if (Number(c.pushed) === 0) return "not yet";
-  return `${ago(Number(c.pushed), Date.now())}${c.terminated ? " (closed)" : ""}`;
+function lastPush(client: TelemetryClient): string {
+  if (Number(client.pushed) === 0) return "not yet";
+  return `${ago(Number(client.pushed), Date.now())}${client.terminated ? " (closed)" : ""}`;
 }
 
 const columns = (select: (c: TelemetryClient) => void): Column<TelemetryClient>[] => [
@@ -107,9 +107,9 @@ const columns = (select: (c: TelemetryClient) => void): Column<TelemetryClient>[
     title: "Metrics",
     width: "170px",
     value: (c) => c.series,
-    cell: (c) => (
-      <button type="button" className="btn small" onClick={() => select(c)}>
-        {count(c.series)} series{c.dropped > 0 && `, ${count(c.dropped)} dropped`}
+    cell: (client) => (
+      <button type="button" className="btn small" onClick={() => select(client)}>
+        {count(client.series)} series{client.dropped > 0 && `, ${count(client.dropped)} dropped`}
       </button>
     ),
   },

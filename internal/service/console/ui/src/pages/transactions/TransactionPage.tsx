@@ -22,7 +22,7 @@ export default function TransactionPage({ producer }: { producer: string }) {
   const [aborting, setAborting] = useState<Transaction>();
   const live = useLive<Transaction>({ kind: "transaction", cluster: id, producer });
 
-  const t = live.data;
+  const transaction = live.data;
   const crumbs = <Link href={to.cluster(id, "transactions")}>Transactions</Link>;
   if (live.error?.code === "TRANSACTIONAL_ID_NOT_FOUND") {
     return (
@@ -36,36 +36,41 @@ export default function TransactionPage({ producer }: { producer: string }) {
 
   return (
     <Page
-      title={t ? nameOf(t) : `Producer ${producer}`}
+      title={transaction ? nameOf(transaction) : `Producer ${producer}`}
       crumbs={crumbs}
-      aside={t && <State transaction={t} />}
+      aside={transaction && <State transaction={transaction} />}
       actions={
-        <button type="button" className="btn danger" disabled={readOnly || !t || !isOpen(t)} onClick={() => setAborting(t)}>
+        <button
+          type="button"
+          className="btn danger"
+          disabled={readOnly || !transaction || !isOpen(transaction)}
+          onClick={() => setAborting(transaction)}
+        >
           Abort…
         </button>
       }
     >
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
-        {(now) => (
+        {(current) => (
           <>
-            {now.hanging && (
+            {current.hanging && (
               <Note level="bad">
                 This transaction is hanging: no coordinator will complete it in the marked partitions. <code>read_committed</code> consumers
                 are blocked there until it is aborted.
               </Note>
             )}
-            <Summary transaction={now} />
+            <Summary transaction={current} />
             <Section
               title="Partitions"
-              aside={<span className="muted">{now.partitions === 0 ? "no partitions" : count(now.partitions)}</span>}
+              aside={<span className="muted">{current.partitions === 0 ? "no partitions" : count(current.partitions)}</span>}
             >
-              {now.partitions > 0 && (
+              {current.partitions > 0 && (
                 <DataTable
                   label="Partitions of the transaction"
                   columns={columns(id)}
-                  total={now.partitionList.length}
-                  partial={now.partitions > now.partitionList.length}
-                  row={(i) => now.partitionList[i]}
+                  total={current.partitionList.length}
+                  partial={current.partitions > current.partitionList.length}
+                  row={(i) => current.partitionList[i]}
                   rowKey={(p) => `${p.topic}/${p.partition}`}
                   minWidth={720}
                 />
@@ -79,20 +84,32 @@ export default function TransactionPage({ producer }: { producer: string }) {
   );
 }
 
-function Summary({ transaction: t }: { transaction: Transaction }) {
+function coordinatorLabel({ coordinator, hanging }: Transaction): string {
+  if (coordinator >= 0) return `broker ${coordinator}`;
+  return hanging ? "none" : "hidden or none";
+}
+
+function Summary({ transaction }: { transaction: Transaction }) {
   const { zone } = useSettings();
   return (
     <Facts
       facts={[
-        ["Open for", duration(openFor(t))],
-        [t.hanging || !t.id ? "Last write" : "Start time", time(t.began, zone)],
-        ["Timeout", t.timeoutMs > 0 ? duration(t.timeoutMs) : "–"],
-        ["Producer ID", t.producerId],
-        ["Epoch", t.epoch < 0 ? "–" : t.epoch],
-        ["Coordinator", t.coordinator < 0 ? (t.hanging ? "none" : "hidden or none") : `broker ${t.coordinator}`],
+        ["Open for", duration(openFor(transaction))],
+        [transaction.hanging || !transaction.id ? "Last write" : "Start time", time(transaction.began, zone)],
+        ["Timeout", transaction.timeoutMs > 0 ? duration(transaction.timeoutMs) : "–"],
+        ["Producer ID", transaction.producerId],
+        ["Epoch", transaction.epoch < 0 ? "–" : transaction.epoch],
+        ["Coordinator", coordinatorLabel(transaction)],
       ]}
     />
   );
+}
+
+function BlockedRecords({ partition }: { partition: TransactionPartition }) {
+  const { hanging, holdsUp, waiting, groups } = partition;
+  if (hanging) return <Status level="bad">hanging{holdsUp && `, ${plural(waiting, "record")}`}</Status>;
+  if (!holdsUp) return <span className="muted">none</span>;
+  return <Status level={groups.length > 0 ? "warning" : "info"}>{plural(waiting, "record")}</Status>;
 }
 
 function columns(cluster: string): Column<TransactionPartition>[] {
@@ -102,9 +119,9 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       title: "Topic",
       width: "minmax(140px, 2fr)",
       value: (p) => p.topic,
-      cell: (p) => (
-        <Link href={to.topic(cluster, p.topic)} title={p.topic}>
-          {p.topic}
+      cell: (partition) => (
+        <Link href={to.topic(cluster, partition.topic)} title={partition.topic}>
+          {partition.topic}
         </Link>
       ),
     },
@@ -115,12 +132,15 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       width: "96px",
       num: true,
       value: (p) => amount(p.from),
-      cell: (p) =>
-        p.from === undefined ? (
+      cell: (partition) =>
+        partition.from === undefined ? (
           "–"
         ) : (
-          <Link href={`${to.topic(cluster, p.topic)}?from=offset&offset=${p.from}&partitions=${p.partition}`} title="View the first record">
-            {count(p.from)}
+          <Link
+            href={`${to.topic(cluster, partition.topic)}?from=offset&offset=${partition.from}&partitions=${partition.partition}`}
+            title="View the first record"
+          >
+            {count(partition.from)}
           </Link>
         ),
     },
@@ -129,28 +149,21 @@ function columns(cluster: string): Column<TransactionPartition>[] {
       title: "",
       head: <Term name="readCommitted">Blocked records</Term>,
       width: "minmax(176px, 1fr)",
-      cell: (p) =>
-        p.hanging ? (
-          <Status level="bad">hanging{p.holdsUp && `, ${plural(p.waiting, "record")}`}</Status>
-        ) : p.holdsUp ? (
-          <Status level={p.groups.length > 0 ? "warning" : "info"}>{plural(p.waiting, "record")}</Status>
-        ) : (
-          <span className="muted">none</span>
-        ),
+      cell: (p) => <BlockedRecords partition={p} />,
     },
     {
       id: "groups",
       title: "Blocked groups",
       width: "minmax(160px, 2fr)",
       value: (p) => p.groups.join(", "),
-      cell: (p) =>
-        p.groups.length === 0 ? (
+      cell: (partition) =>
+        partition.groups.length === 0 ? (
           <span className="muted">none</span>
         ) : (
-          p.groups.map((g, i) => (
-            <span key={g}>
+          partition.groups.map((group, i) => (
+            <span key={group}>
               {i > 0 && ", "}
-              <Link href={to.group(cluster, g)}>{g}</Link>
+              <Link href={to.group(cluster, group)}>{group}</Link>
             </span>
           ))
         ),

@@ -7,7 +7,7 @@ import { count, duration } from "../../lib/format.ts";
 import { useRetained } from "../../lib/retained.ts";
 import { useQuery } from "../../lib/url.ts";
 import { useWindow, useWindowRows } from "../../lib/window.ts";
-import { type Column, DataTable } from "../../parts/DataTable.tsx";
+import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
 import { Check, Search } from "../../parts/Field.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
@@ -41,7 +41,12 @@ export default function TransactionsPage() {
   const row = useWindowRows(key, view.offset, live.data?.transactions);
   // Scrolling starts a new subscription, which has no data at first. The table must keep its length meanwhile.
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
-  const narrow = filter.q || filter.topic;
+  const filtered = filter.q || filter.topic;
+
+  const onSort = ({ by, descending }: Sort) => {
+    const isDefault = by === "age" && descending;
+    set(isDefault ? { sort: null, desc: null } : { sort: by, desc: descending ? "1" : null }, true);
+  };
 
   return (
     <Page
@@ -49,7 +54,7 @@ export default function TransactionsPage() {
       aside={
         live.data && (
           <span className="muted">
-            {narrow ? `${count(live.data.matched)} of ` : ""}
+            {filtered ? `${count(live.data.matched)} of ` : ""}
             {count(live.data.total)}
             {filter.all ? "" : " open"}
           </span>
@@ -93,9 +98,7 @@ export default function TransactionsPage() {
           onRange={view.onRange}
           minWidth={940}
           sort={{ by: filter.sort, descending: filter.desc }}
-          onSort={(s) =>
-            set(s.by === "age" && s.descending ? { sort: null, desc: null } : { sort: s.by, desc: s.descending ? "1" : null }, true)
-          }
+          onSort={onSort}
           empty={!live.data ? "Loading…" : "No matching transactions."}
         />
       )}
@@ -111,9 +114,9 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
       title: "Transactional ID",
       width: "minmax(144px, 2fr)",
       sortable: true,
-      cell: (t) => (
-        <Link href={to.transaction(cluster, t.producerId)} title={nameOf(t)}>
-          {nameOf(t)}
+      cell: (transaction) => (
+        <Link href={to.transaction(cluster, transaction.producerId)} title={nameOf(transaction)}>
+          {nameOf(transaction)}
         </Link>
       ),
     },
@@ -132,10 +135,10 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
       title: "Producer",
       width: "minmax(120px, 1fr)",
       sortable: true,
-      cell: (t) => (
+      cell: (transaction) => (
         <>
-          {t.producerId}
-          {t.epoch >= 0 && <span className="muted"> epoch {t.epoch}</span>}
+          {transaction.producerId}
+          {transaction.epoch >= 0 && <span className="muted"> epoch {transaction.epoch}</span>}
         </>
       ),
     },
@@ -143,9 +146,15 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
       id: "abort",
       title: "",
       width: "76px",
-      cell: (t) =>
-        isOpen(t) && (
-          <button type="button" className="btn small danger" disabled={readOnly} onClick={() => abort(t)} aria-label={`Abort ${nameOf(t)}`}>
+      cell: (transaction) =>
+        isOpen(transaction) && (
+          <button
+            type="button"
+            className="btn small danger"
+            disabled={readOnly}
+            onClick={() => abort(transaction)}
+            aria-label={`Abort ${nameOf(transaction)}`}
+          >
             Abort…
           </button>
         ),
@@ -153,12 +162,12 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
   ];
 }
 
-function PartitionList({ transaction: t }: { transaction: Transaction }) {
-  if (t.partitions === 0) return "–";
+function PartitionList({ transaction }: { transaction: Transaction }) {
+  if (transaction.partitions === 0) return "–";
 
-  const all = t.partitionList.map((p) => `${p.topic}-${p.partition}`);
+  const all = transaction.partitionList.map((p) => `${p.topic}-${p.partition}`);
   const few = all.slice(0, 3);
-  const more = t.partitions - few.length;
+  const more = transaction.partitions - few.length;
   return (
     <span title={all.join(", ")}>
       {few.join(", ")}
@@ -167,14 +176,14 @@ function PartitionList({ transaction: t }: { transaction: Transaction }) {
   );
 }
 
-function BlockedGroups({ cluster, transaction: t }: { cluster: string; transaction: Transaction }) {
-  if (t.groups.length === 0) return <span className="muted">{isOpen(t) ? "none" : "–"}</span>;
+function BlockedGroups({ cluster, transaction }: { cluster: string; transaction: Transaction }) {
+  if (transaction.groups.length === 0) return <span className="muted">{isOpen(transaction) ? "none" : "–"}</span>;
   return (
-    <span title={t.groups.join(", ")}>
-      {t.groups.map((g, i) => (
-        <span key={g}>
+    <span title={transaction.groups.join(", ")}>
+      {transaction.groups.map((group, i) => (
+        <span key={group}>
           {i > 0 && ", "}
-          <Link href={to.group(cluster, g)}>{g}</Link>
+          <Link href={to.group(cluster, group)}>{group}</Link>
         </span>
       ))}
     </span>

@@ -5,9 +5,9 @@ import type { Level } from "../../parts/Status.tsx";
 export const nameOf = (t: Transaction): string => t.id || `Producer ${t.producerId}`;
 
 /** The states of a transaction that has not completed. */
-const open = ["Ongoing", "PrepareCommit", "PrepareAbort"];
+const openStates = ["Ongoing", "PrepareCommit", "PrepareAbort"];
 
-export const isOpen = (t: Transaction): boolean => t.hanging || open.includes(t.state);
+export const isOpen = (t: Transaction): boolean => t.hanging || openStates.includes(t.state);
 
 /** Returns how long a transaction has been open, in milliseconds. */
 export const openFor = (t: Transaction): number | undefined =>
@@ -23,7 +23,11 @@ const stateLabels: Record<string, string> = {
 };
 
 /** Returns the label and severity of a transaction's state, and Kafka's name for it. */
-export function stateOf(t: Transaction): { level: Level; label: string; kafka?: string } {
-  if (t.hanging) return { level: "bad", label: "hanging" };
-  return { level: isOpen(t) ? "info" : "none", label: stateLabels[t.state] ?? t.state, kafka: stateLabels[t.state] && t.state };
+export function stateOf(transaction: Transaction): { level: Level; label: string; kafka?: string } {
+  if (transaction.hanging) return { level: "bad", label: "hanging" };
+  return {
+    level: isOpen(transaction) ? "info" : "none",
+    label: stateLabels[transaction.state] ?? transaction.state,
+    kafka: stateLabels[transaction.state] && transaction.state,
+  };
 }
