@@ -8,7 +8,8 @@ import { Section } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import css from "../brokers/ReassignmentList.module.css";
-import { parseThrottle, ThrottleField } from "../brokers/Throttle.tsx";
+import { ThrottleField } from "../brokers/Throttle.tsx";
+import { parseThrottle } from "../brokers/throttleInput.ts";
 import { MoveTable } from "./Tables.tsx";
 
 /** Shows the outcome of an operation that has ended. */

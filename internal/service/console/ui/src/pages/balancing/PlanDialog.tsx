@@ -6,7 +6,8 @@ import { bytes, plural } from "../../lib/format.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
-import { parseThrottle, ThrottleField } from "../brokers/Throttle.tsx";
+import { ThrottleField } from "../brokers/Throttle.tsx";
+import { parseThrottle, throttleError } from "../brokers/throttleInput.ts";
 import { LoadTable, MoveTable } from "./Tables.tsx";
 
 /** The names of the operations, as they appear on buttons. */
@@ -63,7 +64,7 @@ export function PlanDialog({ operation: { kind, broker }, defaultThrottle, onClo
   const query: BalancingQuery = { kind, brokers: broker === undefined ? [] : [broker], throttle: parseThrottle(limit), force };
   const { plan, error, again: planAgain } = usePlan(id, query);
   // A plan has no ID if there is nothing to do.
-  const body: StartBalancing | undefined = plan?.id ? { plan: plan.id, query } : undefined;
+  const body: StartBalancing | undefined = plan?.id && !throttleError(limit) ? { plan: plan.id, query } : undefined;
 
   return (
     <ChangeDialog

@@ -9,7 +9,8 @@ import { CopyButton } from "../../parts/Command.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
-import { ThrottleField, parseThrottle } from "./Throttle.tsx";
+import { ThrottleField } from "./Throttle.tsx";
+import { parseThrottle, throttleError } from "./throttleInput.ts";
 
 /** Previews and executes a plan that distributes topics evenly across brokers. */
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
@@ -54,6 +55,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),
     throttle: parseThrottle(limit),
   };
+  const ready = body && body.partitions.length > 0 && !throttleError(limit);
 
   const setIncluded = (brokerId: number, included: boolean) => {
     const next = new Set(excluded);
@@ -68,7 +70,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
       action="Reassign"
       wide
       onClose={onClose}
-      change={body && body.partitions.length > 0 ? { method: "POST", path: api(id, "/reassignments"), body } : undefined}
+      change={ready ? { method: "POST", path: api(id, "/reassignments"), body } : undefined}
     >
       <Field label="Topics" hint="Topic names, separated by commas or spaces">
         <input className="input" data-first value={topicsText} onChange={(e) => setTopicsText(e.target.value)} />

@@ -8,18 +8,11 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
-
-const mebibyte = 1 << 20;
-
-/** Converts input in MiB/s to bytes per second. Returns undefined for no throttle. */
-export function parseThrottle(mebibytes: string): string | undefined {
-  const n = Number(mebibytes);
-  return n > 0 ? String(Math.max(1, Math.round(n * mebibyte))) : undefined;
-}
+import { parseThrottle, throttleError } from "./throttleInput.ts";
 
 export function ThrottleField({ value, onChange, hint }: { value: string; onChange: (value: string) => void; hint?: string }) {
   return (
-    <Field label="Throttle (MiB/s)" hint={hint ?? "Per broker. Leave empty for no throttle"}>
+    <Field label="Throttle (MiB/s)" hint={hint ?? "Per broker. Leave empty for no throttle"} error={throttleError(value)}>
       <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
     </Field>
   );
