@@ -10,6 +10,7 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
+import { parseOffsetList } from "./offsetList.ts";
 
 const strategies: [ResetTo, string][] = [
   ["earliest", "Earliest offset"],
@@ -133,7 +134,7 @@ function Value({ to, value, error, onChange }: { to: ResetTo; value: string; err
     );
   if (to === "plan")
     return (
-      <Field label="List" error={error} hint={hints.plan}>
+      <Field label="List" error={parseOffsetList(value).error ?? error} hint={hints.plan}>
         <textarea className="input" rows={4} value={value} onChange={(e) => onChange(e.target.value)} />
       </Field>
     );
@@ -163,14 +164,8 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
     case "group":
       return text ? { to, fromGroup: text } : undefined;
     case "plan": {
-      // Lines of another form, such as a header, are left out.
-      const offsets = text
-        .split("\n")
-        .map((l) => l.split(",").map((f) => f.trim()))
-        .filter((f) => f.length === 3 && /^\d+$/.test(f[1]!) && /^-?\d+$/.test(f[2]!));
-      return offsets.length > 0
-        ? { to, offsets: offsets.map(([topic, partition, offset]) => ({ topic: topic!, partition: Number(partition), offset: offset! })) }
-        : undefined;
+      const { offsets } = parseOffsetList(text);
+      return offsets.length > 0 ? { to, offsets } : undefined;
     }
     default:
       return { to };
