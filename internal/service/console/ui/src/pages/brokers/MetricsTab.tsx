@@ -84,7 +84,7 @@ function MetricTables({ metrics, perSecond }: { metrics: BrokerMetrics; perSecon
   const value = (name: string) => metrics.values.find((v) => v.name === name)?.value;
   const byteRate = (name: string) => {
     const n = perSecond(name);
-    return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${bytes(n)}/s`;
+    return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 B/s" : `${bytes(n)}/s`;
   };
   const cpu = perSecond("process_cpu_seconds_total");
 
