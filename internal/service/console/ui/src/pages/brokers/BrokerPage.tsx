@@ -136,7 +136,7 @@ function LogDirs({ broker }: { broker: Broker }) {
               <tr key={`${replica.topic}/${replica.partition}/${String(replica.future)}`}>
                 <td>
                   {replica.topic}-{replica.partition}
-                  {replica.future && <span className="muted">future replica</span>}
+                  {replica.future && <span className="muted"> future replica</span>}
                 </td>
                 <td className="num">{bytes(replica.bytes)}</td>
                 <td className="num">{count(replica.lag)}</td>
