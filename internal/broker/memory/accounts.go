@@ -136,7 +136,8 @@ const (
 	urgentMargin = 9
 	// Requests also leave this fraction of the user's connections and sessions free, so that a busy user can still connect.
 	retainedMargin = 12
-	// Connections and sessions leave at least this fraction of all that the user holds for the other users.
+	// Connections and sessions leave at least this fraction of all that the user holds for the other users. See retain for the
+	// exception for small accounts.
 	lastMargin = 16
 )
 
@@ -332,7 +333,7 @@ const maxOvertaken = 32
 // grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.
 func (s *Accounts) grantLocked() {
 	var next *Account                                    // the account that gets the next overdraft
-	for _, account := range slices.Backward(s.waiting) { // finishLocked may remove a
+	for _, account := range slices.Backward(s.waiting) { // finishLocked may remove account from s.waiting
 		for i := 0; i < min(len(account.waits), maxOvertaken); {
 			if w := account.waits[i]; account.fits(w.bytes, w.margin) {
 				w.meter.add(w.bytes)

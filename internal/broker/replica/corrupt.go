@@ -95,7 +95,7 @@ func (p *Partition) readError(err error) error {
 // verifyIntervalMs is the minimum interval between on-demand verifications of a partition. Consumers and followers are tracked separately.
 const verifyIntervalMs = 1000
 
-// verifyOnDemand verifies the records of a read, at most once per verifyIntervalMs. If the verification fails, it releases them and returns
+// verifyOnDemand verifies the start of a read, at most once per verifyIntervalMs. If that fails, it releases the records and returns
 // false. The caller must then repeat the read, which returns the batches before the corrupt one or an error.
 //
 // Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
@@ -146,7 +146,8 @@ type clientRead struct {
 	ready func()
 }
 
-// read serves a consumer from the local log, or from the remote log if the records are not local or their local copy is corrupt.
+// read serves a consumer from the local log, or from the remote log if the records are not local or their local copy is corrupt. After
+// an accepted loss, it prefers the remote log for all uploaded records.
 func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
 	remote := p.remote.Load()
 	uploaded := remote != nil && query.offset < remote.EndOffset

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// FetchResult is the response for one partition. The offsets are unknownOffset if Err is set.
+// FetchResult is the response for one partition. For a consumer, the offsets are unknownOffset if Err is set.
 type FetchResult struct {
 	Part          *FetchPart
 	Err           error

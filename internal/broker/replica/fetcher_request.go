@@ -54,7 +54,7 @@ func (f *fetcher) buildRequest(nextWork time.Duration) {
 	req.SessionId, req.SessionEpoch = f.session.id, f.session.epoch
 	req.Topics, req.ForgottenTopicsData = req.Topics[:0], req.ForgottenTopicsData[:0]
 
-	// A restarted partition is in both lists. The leader removes the forgotten partitions first, and then adds it again.
+	// A restarted partition may be in both lists. The leader removes the forgotten partitions first, and then adds it again.
 	for _, followed := range f.forget {
 		f.forgetPart(followed)
 	}
@@ -146,7 +146,7 @@ func (f *fetcher) markAllDue() {
 	slices.SortFunc(f.due, func(a, b *followedPartition) int { return comparePartitions(a.p, b.p) })
 }
 
-// comparePartitions orders partitions by topic ID and number, so that a request names each topic once and does not depend
+// comparePartitions orders partitions by topic ID and number, so that a sorted list is grouped by topic and does not depend
 // on map order.
 func comparePartitions(a, b *Partition) int {
 	return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))

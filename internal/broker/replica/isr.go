@@ -172,7 +172,7 @@ func (p *Partition) handleChangeResult(change *isrChange, code wire.ErrorCode) (
 }
 
 // recordChangeResult counts the controller's response to a change, and settles or drops the change accordingly. again is set if the
-// outcome is unknown, and dropped if the change is known not to have been applied.
+// request must be retried, and dropped if the pending change was discarded because the controller has not applied it.
 func (p *Partition) recordChangeResult(change *isrChange, code wire.ErrorCode) (again, dropped bool) {
 	set := p.topic.set
 	p.mu.Lock()

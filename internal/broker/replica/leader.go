@@ -107,7 +107,7 @@ func (p *Partition) stage(b []byte, opts StageOptions, at *Staged) error {
 	at.Epoch, at.MustReplicate = leader.epoch, !alive
 
 	// If an earlier batch of this producer was rejected and has yet to be retried, this one must not overtake it. The log would accept
-	// any first sequence from a producer that it does not know, unless NotFirst is set. See rejected_batches.go.
+	// any first sequence from a producer that it does not know, unless NotFirst or FromZero is set. See rejected_batches.go.
 	check := commitlog.AppendCheck{
 		Origin:   commitlog.Client,
 		Header:   &header,

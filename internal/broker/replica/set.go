@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
-// Logs is the log directory layer of this broker; *logdir.Dirs implements it. Only Apply calls
-// Create and DeleteAll, one at a time.
+// Logs is the log directory layer of this broker; *logdir.Dirs implements it. The calls of Create and DeleteAll are made under
+// Set.applyMu, and so one at a time.
 type Logs interface {
 	// Create returns the log of a replica, creating it if necessary. home is the replica's directory assignment in the
 	// metadata.
@@ -31,7 +31,7 @@ type Logs interface {
 	HighWatermark(tp commitlog.TopicPartition) (int64, bool)
 	// Salvage opens the intact prefix of a log that Create reported as corrupt.
 	Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error)
-	// Report handles an error returned by a log. It is called without locks held.
+	// Report handles an error returned by a log. The caller may hold Set.applyMu.
 	Report(l *commitlog.Log, err error)
 	// SaveStartOffsets persists the start offsets of the logs. It returns ErrStorage on failure.
 	SaveStartOffsets(logs []*commitlog.Log) error

@@ -68,7 +68,7 @@ func (p *Partition) Remote() (metadata.RemoteLog, bool) {
 	return metadata.RemoteLog{}, false
 }
 
-// remoteLog returns the remote log that a pointer refers to, or ErrRemoteStorage if this broker has no store.
+// remoteLog returns the remote log that a pointer refers to, or errNoStore if this broker has no store.
 func (p *Partition) remoteLog(remote *manifestPointer) (remotelog.Log, error) {
 	storage := p.topic.set.opts.Storage
 	if storage == nil {

@@ -3,7 +3,7 @@ package replica
 import "github.com/brolga-io/brolga/internal/model/wire"
 
 // Completer is notified of the outcome of a waiting produce request. It is typically a server connection. Complete is
-// called without any of this package's locks held.
+// called without Partition.mu held, but under Set.applyMu if the role has changed.
 type Completer interface {
 	Complete(ticket uint64, code int16)
 }

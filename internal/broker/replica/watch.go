@@ -6,8 +6,8 @@ import "slices"
 type watcher struct{ moved func() }
 
 // Watch calls moved whenever the high watermark advances, the partition's role changes or a download for Read ends.
-// moved is called on an arbitrary goroutine, without locks held, and must not block. Unwatched partitions incur no
-// overhead.
+// moved is called on an arbitrary goroutine, which may hold Set.applyMu but not Partition.mu, and must not block. Unwatched
+// partitions incur no overhead.
 func (p *Partition) Watch(moved func()) (stop func()) {
 	w := &watcher{moved}
 	p.watch(w)

@@ -75,7 +75,7 @@ func (p *Partition) advance() {
 	notifyWatchers(watchers)
 }
 
-// notifyChangeQueuesLocked notifies the followers' sessions that there is something to fetch.
+// notifyChangeQueuesLocked records the log end offset and notifies the followers' sessions, if that offset has changed.
 func (p *Partition) notifyChangeQueuesLocked() {
 	end := p.log.EndOffset()
 	if end == p.seenEnd {

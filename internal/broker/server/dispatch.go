@@ -14,7 +14,7 @@ var ErrClose = errors.New("connection closed by the handler")
 
 // dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
 // served on its own, after all earlier responses have been written. After an error, which closes the connection, the preceding
-// requests are still committed, and their responses are written or queued. The close does not wait for the queue (see Conn.end).
+// requests are still committed, and their responses are written or queued. The close usually drops the queue (see Conn.end).
 func (c *Conn) dispatch() error {
 	c.nowMs = c.srv.now().UnixMilli()
 	defer c.enterPhase(phaseParked)

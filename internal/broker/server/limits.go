@@ -78,7 +78,7 @@ func countCreation(limiter *ratelimit.Limiter, perSecond int) time.Duration {
 }
 
 // waitForRate pauses while connections exceed max.connection.creation.rate. It returns false
-// if the server stops. limiter is the listener's own, which applies in addition to that of the whole server.
+// if the server stops. limiter is the listener's own. That of the whole server applies too, except on the protected listener.
 func (s *Server) waitForRate(listener string, limiter *ratelimit.Limiter) bool {
 	s.mu.Lock()
 	pause := countCreation(limiter, s.limits.PerListener[listener].MaxCreationRate)
@@ -120,7 +120,8 @@ func (s *Server) admit(c *Conn) string {
 	}
 
 	if maxConns := s.limits.MaxConnections; maxConns > 0 && len(s.open) >= maxConns {
-		s.evictIdleLocked(c.listener) // only the protected listener accepts beyond the limit
+		// The protected listener accepts beyond the limit. So can another one, if its slot was taken while it waited in Accept.
+		s.evictIdleLocked(c.listener)
 	}
 
 	s.open[c] = struct{}{}

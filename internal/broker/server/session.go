@@ -18,8 +18,8 @@ type Security struct {
 	// TLS returns the TLS config for the next connection, so that a certificate can be rotated without reopening the
 	// listener. It is nil for a listener without TLS.
 	TLS func() *tls.Config
-	// CertificatePrincipal returns the principal for the client's certificate. If it is nil, certificates are
-	// ignored. An error closes the connection.
+	// CertificatePrincipal returns the principal for the client's certificate. It is not called with RequiresSASL. If it
+	// is nil, the client stays anonymous. An error closes the connection.
 	CertificatePrincipal func(tls.ConnectionState) (auth.Principal, error)
 	// CertificateChecked, if set, is told of each client that has authenticated with a certificate or failed to. subject is
 	// the name in its certificate, if known, and the principal is empty after a failure.

@@ -45,7 +45,8 @@ func (s *Listeners) openLogins(names []string) error {
 		}
 	}
 
-	// A listener in migrationKey accepts the nodes' credential although they do not use it, which should not outlast the migration.
+	// A listener in migrationKey accepts the nodes' credential even if it is not the inter-broker listener. That should not outlast
+	// the migration.
 	for _, name := range s.cfg.List(migrationKey) {
 		if s.logins[strings.ToUpper(name)] == nil {
 			s.log.Warn(migrationKey + " lists " + name + ", which is not a SASL listener of this node")
@@ -160,7 +161,7 @@ func (s *Listeners) nodeMechanism(name string) string {
 // addEntry adds the users and the node's credential from a JAAS entry. own is true if this node authenticates with the
 // entry, and forNodes if other nodes do. Otherwise, as in Kafka, its username and password are not an account.
 func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
-	// Only the passwords that clients or nodes could log in with are checked.
+	// Only the passwords that this listener would accept are checked.
 	for option, value := range entry.Options {
 		isPlainUser := mechanism == auth.Plain && strings.HasPrefix(option, "user_")
 		isNodePassword := mechanism != auth.Plain && forNodes && (option == "password" || option == "secondPassword")
