@@ -24,7 +24,7 @@ func (g *classicGroup) idle() bool { return g.state == empty && len(g.pendingJoi
 // checkCommit implements groupKind. An accepted commit of a member renews its session.
 func (g *classicGroup) checkCommit(req *commitRequest) wire.ErrorCode {
 	// An admin client, or a consumer that assigns its own partitions, sends no generation. It may commit only while the group is
-	// empty.
+	// empty, or in a transaction, which machine.checkCommit has accepted already.
 	inTxn := req.txn.Kind == shard.InTransaction
 	switch {
 	case req.generation < 0 && g.state == empty:
@@ -49,7 +49,7 @@ func (g *classicGroup) checkCommit(req *commitRequest) wire.ErrorCode {
 }
 
 // retainedSince implements groupKind. Retention starts when the group became empty. It starts at the commit instead if the group
-// never had members, or if it is active but not subscribed to the topic.
+// never had members, or if it is stable and known not to subscribe to the topic. In other cases, an active group's offsets are kept.
 func (g *classicGroup) retainedSince(offset *committedOffset) (sinceMs int64, counts bool) {
 	switch {
 	case g.protocolType == nil: // the group only commits offsets

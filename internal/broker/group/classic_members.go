@@ -32,7 +32,7 @@ type member struct {
 	// isNew is set until the member receives its first generation. Until then it cannot send heartbeats, so its failure
 	// cannot be detected.
 	isNew bool
-	// awaitingSync is set from the start of a generation until the member sends its SyncGroup.
+	// awaitingSync is set from the start of a generation until the member sends its SyncGroup or another rebalance begins.
 	awaitingSync bool
 	// expire is called when the session timer fires.
 	expire shard.Decide

@@ -49,7 +49,7 @@ func (m *member) expired(op *shard.Operation) {
 
 	group.removeMember(op, m)
 	group.afterRemoval(op, "session of member "+m.id+" expired")
-	// afterRemoval does not end an initial rebalance, but an expired session does.
+	// afterRemoval does not end an initial rebalance, but an expired session does if all remaining members have joined.
 	if group.state == preparingRebalance && group.allJoined() {
 		group.completeJoin(op)
 	}

@@ -172,7 +172,9 @@ func (g *consumerGroup) syncClassic(op *shard.Operation, req *syncRequest) {
 		return
 	}
 
-	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked { // the assignment is already outdated
+	// An older epoch means that the assignment is already outdated. The exception is a member that must revoke partitions: it stays in
+	// its epoch until it has done so, and learns which ones from this response.
+	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked {
 		req.reject(op, wire.RebalanceInProgress)
 		return
 	}

@@ -244,7 +244,7 @@ func (c *consumerState) setCurrent(id string, v *wire.ConsumerGroupCurrentMember
 }
 
 // setOwned makes the member the owner of exactly these partitions. It must be called before mem.current is replaced. The
-// partitions of a share group have no owners.
+// partitions of a share group and the standby tasks of a streams group have no owners.
 func (c *consumerState) setOwned(mem *consumerMember, lists ...assignment) {
 	if c.share != nil {
 		return

@@ -54,7 +54,8 @@ func (c *groupChange) refreshTarget(mem *consumerMember) int32 {
 const smallGroupMembers, smallGroupPartitions = 10, 1_000
 
 // assignsImmediately reports whether the target assignment is computed on the loop, so that the response already reflects it.
-// Kafka always does that. Here it is done for a sole member, and for a change to a small group once the interval has passed.
+// Kafka always does that. Here it is done for a sole member, and for a change to a small group once the interval has passed, but
+// not during the initial delay of a streams group.
 func (c *groupChange) assignsImmediately() bool {
 	switch {
 	case c.initialDelayMs() > 0:

@@ -40,7 +40,8 @@ type Options struct {
 	// RestoredEnd returns the offset at which the records from a backup end in a partition of __consumer_offsets, or 0. The
 	// members at that offset are removed when the partition is loaded. It may be nil.
 	RestoredEnd func(partition int32) int64
-	// Expired is called for each member that is removed for lack of heartbeats. It must not block, and may be nil.
+	// Expired is called for each member that is removed for lack of heartbeats, except for a classic member that has not completed
+	// its first join and a static member that has announced its absence. It must not block, and may be nil.
 	Expired func(Expiry)
 	// NewUUID returns 16 random bytes.
 	NewUUID func() wire.UUID

@@ -81,7 +81,8 @@ func newMachine(partition int32, opts *Options) *machine {
 	return m
 }
 
-// reset drops all replicated and soft state. It replaces the maps, because computations in progress still refer to the old ones.
+// reset drops the replicated and soft state of all groups. It replaces the maps, because computations in progress still refer to the
+// old ones.
 func (m *machine) reset() {
 	m.state = *newState()
 	m.groups = map[string]*classicGroup{}

@@ -20,8 +20,8 @@ func newState() *state {
 
 // groupState is the replicated state of one group.
 type groupState struct {
-	// exists is false if the group has only pending offsets, or if it was deleted but offsets remain, which can only happen in a log
-	// that brolga did not write. Such offsets are not visible.
+	// exists is false if the group has only pending offsets, or if it was deleted but offsets remain, which brolga's own records cause only
+	// briefly, while a classic group changes its type. Such offsets are not visible.
 	exists bool
 	// meta is the last GroupMetadata record of a classic group, nil for a group that only commits
 	// offsets (a "simple" group).

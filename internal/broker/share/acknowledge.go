@@ -36,7 +36,8 @@ var (
 )
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may
-// acknowledge it, and only once. Acknowledgements below the start offset are ignored. renewedMs is the deadline of renewed locks.
+// acknowledge it, and only once, apart from renewals. Acknowledgements below the start offset are ignored. renewedMs is the deadline of
+// renewed locks.
 func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs int64, rules policy) error {
 	for _, ack := range acks {
 		if err := r.check(owner, ack, nowMs); err != nil {

@@ -194,7 +194,8 @@ func (p *partition) deadLetterBatch(pending offsetRange, config *GroupConfig, no
 var errClosedWhileReading = errors.New("the share partition was closed")
 
 // readWithRetries returns batches from the source and the offset after them. It retries for as long as the records exist but are
-// unreadable: the object store may be down, or the log may have been closed because another broker is taking over.
+// unreadable: the object store may be down, or the log may have been closed because another broker is taking over. It gives up when the
+// share partition is closed.
 func (p *partition) readWithRetries(offset, end int64) (b []byte, next int64, _ error) {
 	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
 	for {

@@ -289,7 +289,7 @@ func (f *fetchState) leave() {
 // poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
 // to wait for MinBytes.
 func (f *fetchState) poll(last bool) (done bool) {
-	var claims []claim // held until together they reach MinBytes
+	var claims []claim // unless last is set, they are held until together they reach MinBytes
 	bytes, served := 0, false
 	limit := max(f.bytes/max(len(f.session.entries), 1), 1) // split the byte limit evenly among the partitions
 	for _, entry := range f.session.entries {

@@ -17,14 +17,14 @@ type partition struct {
 	epoch  int32
 
 	mu sync.Mutex
-	// records is nil until the state has been read from the coordinator.
+	// records is nil until the state has been read from the coordinator, and again once the partition is closed.
 	records    *records
 	stateEpoch int32
 	stored     storedBounds
 	// closed is the reason why the partition was closed, such as a leader change, a state epoch change or topic
 	// deletion.
 	closed error
-	// verifying is set while the state is being verified with the coordinator.
+	// verifying is set while verifyAndResume runs, and holds back fetches. The periodic verifyAll does not set it.
 	verifying    bool
 	sessions     int
 	stopWatching func() // cancels Source.Watch

@@ -23,7 +23,7 @@ func (m *machine) schedulePruning() {
 	m.Shard.Schedule(pruneTimer{}, m.opts.Config.PruneIntervalMs, m.Decision(nil, func(op *shard.Operation) {
 		m.forgetTopics(op)
 
-		// A deleted state is remembered for at least one full interval.
+		// A deleted state is remembered for at least one full interval, unless the coordinator changes after its tombstone was pruned.
 		maps.DeleteFunc(m.deleted, func(_ stateKey, e deletedState) bool { return e.offset < m.deletedBefore })
 		m.deletedBefore = m.end
 

@@ -59,7 +59,7 @@ func snapshotKey(k stateKey) []byte {
 	return wire.AppendCoordinatorKey(nil, &wire.ShareSnapshotKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition})
 }
 
-// update returns a ShareUpdate record (version 0) with the epochs, start offset and state batches in s.
+// update returns a ShareUpdate record (version 0) with the state batches in s. It has neither the state epoch nor the timestamps.
 func (s *partitionState) update(k stateKey) shard.Record {
 	v := wire.ShareUpdateValue{
 		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
