@@ -10,7 +10,7 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
-import { parseOffsetList } from "./offsetList.ts";
+import { parseOffsetList, parsePartitionList } from "./offsetList.ts";
 
 const strategies: [ResetTo, string][] = [
   ["earliest", "Earliest offset"],
@@ -51,12 +51,10 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
   const group = existing?.name ?? groupId;
   const topics = [...new Set(existing?.offsets.map((o) => o.topic))];
   const reset = resetOf(to, value);
-  const partitionList = partitions
-    .split(/[\s,]+/)
-    .filter(Boolean)
-    .map(Number);
-  const body: Reset | undefined =
-    group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: partitionList }] : [] };
+  // The field for partitions is hidden without a topic.
+  const selected = parsePartitionList(topic ? partitions : "");
+  const scope = topic ? [{ topic, partitions: selected.partitions }] : [];
+  const body: Reset | undefined = group === "" || selected.error ? undefined : reset && { ...reset, scope };
 
   return (
     <ChangeDialog<ResetResult>
@@ -92,7 +90,7 @@ export function ResetDialog({ group: existing, topic: initialTopic = "", onClose
               />
             </Field>
             {topic && (
-              <Field label="Partitions" hint="Leave empty for all partitions">
+              <Field label="Partitions" hint="Leave empty for all partitions" error={selected.error}>
                 <input className="input" placeholder="0, 1, 2" value={partitions} onChange={(e) => setPartitions(e.target.value)} />
               </Field>
             )}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseOffsetList } from "./offsetList.ts";
+import { parseOffsetList, parsePartitionList } from "./offsetList.ts";
 
 test("blank lines and padding are ignored", () => {
   assert.deepEqual(parseOffsetList("\n orders , 1, 42\r\n\n"), { offsets: [{ topic: "orders", partition: 1, offset: "42" }] });
@@ -12,4 +12,10 @@ test("a malformed line rejects the whole list", () => {
     assert.deepEqual(offsets, [], line);
     assert.match(error ?? "", /^Line 3 /, line);
   }
+});
+
+test("a malformed partition number is an error", () => {
+  assert.deepEqual(parsePartitionList(" 0, 2 11"), { partitions: [0, 2, 11] });
+  assert.deepEqual(parsePartitionList(""), { partitions: [] });
+  assert.match(parsePartitionList("0, 1-3").error ?? "", /^1-3 /);
 });

@@ -14,3 +14,11 @@ export function parseOffsetList(text: string): { offsets: NonNullable<Reset["off
   }
   return { offsets };
 }
+
+/** Parses partition numbers that are separated by commas or spaces. If one is malformed, it returns an error and no partitions. */
+export function parsePartitionList(text: string): { partitions: number[]; error?: string } {
+  const words = text.split(/[\s,]+/).filter(Boolean);
+  const malformed = words.find((word) => !/^\d+$/.test(word));
+  if (malformed) return { partitions: [], error: `${malformed} is not a partition number. List them like 0, 1, 2.` };
+  return { partitions: words.map(Number) };
+}
