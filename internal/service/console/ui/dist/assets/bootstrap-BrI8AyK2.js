@@ -1,1 +1,0 @@
-import{i as e}from"./client-Djdv2N2i.js";import{h as t,p as n}from"./Plain-CkkzsP2i.js";import{q as r}from"./index-Bxy1zUCd.js";function i(){let{id:i}=t(),a=r(`connect/${i}`,t=>e(n(i,`/connect`),{},t)).data;return a?` ${a.flags}`:``}var a=e=>/^[\w.:,@%+=/-]+$/.test(e)?e:`'${e.replaceAll(`'`,`'\\''`)}'`;export{i as n,a as t};
