@@ -36,8 +36,8 @@ func (m *machine) nextBatch(op batchedOperation) shard.Result {
 	}
 }
 
-// batchDone schedules the next batch. If leadership was lost, it stops, and the next controller resumes from the
-// committed state.
+// batchDone schedules the next batch, or a retry if the log was overloaded. Any other error ends the operation. If leadership was
+// lost, the next controller resumes from the committed state.
 func (m *machine) batchDone(op batchedOperation, more bool, err error) {
 	switch {
 	case errors.Is(err, shard.ErrOverloaded):

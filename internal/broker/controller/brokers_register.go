@@ -48,6 +48,7 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
 	// shutdown. A broker without a previous registration is assumed to have lost records.
 	intact := old != nil && (req.PreviousBrokerEpoch == old.Epoch || continuesRegistration(req, old))
+	// The replicas in a directory that is gone are removed first, whatever the shutdown was like. removeBroker handles the others.
 	lost := func(p *metadata.Partition) bool { return !d.keepsDirectory(req, p) }
 	kept := func(p *metadata.Partition) bool { return d.keepsDirectory(req, p) && (old != nil || !d.neverLed(p)) }
 	if d.removeWipedReplicas(req.BrokerId, lost) || d.removeBroker(req.BrokerId, intact, kept) {

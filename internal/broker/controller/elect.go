@@ -180,8 +180,8 @@ func (c *partitionChange) elect() (leader int32, unclean bool) {
 		}
 	}
 
-	// No available replica is known to have all acknowledged records. The last leader has them, unless its disk has lost some, so its
-	// return allows an election even if unclean ones are disabled.
+	// No available replica is known to have all acknowledged records. If the ISR and the ELR are both empty, there is no
+	// such replica to wait for, and the return of the last leader allows an election even if unclean ones are disabled.
 	last := c.lastLeader()
 	noneComplete := c.elr && len(c.isr) == 0 && len(c.eligible) == 0
 	lastIsBack := noneComplete && last != metadata.NoLeader && c.acceptable(last)

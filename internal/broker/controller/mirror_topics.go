@@ -44,7 +44,7 @@ func (d *decision) checkMirroredConfigs(a *alteration) *apiError {
 	return nil
 }
 
-// checkSourceTopic validates what the source has reported, removes the configs that are not mirrored from it, and returns the mirror.
+// checkSourceTopic validates what the source has reported, removes from req the configs that are not mirrored, and returns the mirror.
 func (d *decision) checkSourceTopic(broker int32, req *MirrorSourceTopic) (*metadata.Mirror, *apiError) {
 	switch {
 	case len(req.Epochs) == 0 || len(req.Epochs) > maxNewPartitions:

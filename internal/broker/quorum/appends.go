@@ -32,8 +32,8 @@ type binding struct {
 	held   []*raftpb.Message
 }
 
-// runAppends is the append loop, which writes a voter's entries and hard state. It writes all queued tasks with a
-// single sync.
+// runAppends is the append loop, which writes a voter's entries and hard state. All queued entries share one sync of
+// the log.
 func (q *Quorum) runAppends() {
 	defer q.running.Done()
 	for {

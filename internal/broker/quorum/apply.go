@@ -16,7 +16,7 @@ const (
 	cacheBytes = 512 << 10
 )
 
-// applyLocked makes committed entries, which are on disk, visible. It does no I/O: subscribers read the log themselves.
+// applyLocked makes committed entries, which are on disk, visible. It only wakes the subscribers, which read the log themselves.
 func (q *Quorum) applyLocked(msg *raftpb.Message) {
 	for _, entry := range msg.GetEntries() {
 		if entry.GetIndex() != q.applied+1 {

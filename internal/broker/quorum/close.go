@@ -7,8 +7,9 @@ import (
 )
 
 // Close stops this node's participation in the quorum. A leader with followers first stops accepting appends and
-// transfers leadership to the most up-to-date follower, which takes at most one election timeout. The log is then
-// closed cleanly, so that the next start needs no recovery. The caller should close the transport afterwards.
+// transfers leadership to the most up-to-date follower, which takes at most one election timeout. Unless the quorum
+// has failed, the log is then closed cleanly, so that the next start needs no recovery. The caller should close the transport
+// afterwards.
 func (q *Quorum) Close() error {
 	q.mu.Lock()
 	if q.closing {

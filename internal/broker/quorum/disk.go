@@ -11,7 +11,7 @@ import (
 )
 
 // disk writes the metadata log and the hard state. After openDisk returns, it belongs to the append loop, or to an observer's
-// fetch loop. Other goroutines only read the log and call deleteBefore.
+// fetch loop. While that loop runs, other goroutines only read the log, poll watch and call deleteBefore.
 type disk struct {
 	fs    vfs.FS // the same object as watch
 	watch *vfs.Watch

@@ -72,7 +72,7 @@ func (q *Quorum) checkDiskLocked() (tick bool) {
 		return q.diskResponsiveLocked()
 	}
 
-	// A sole voter has nobody to hand over to.
+	// The only member of a quorum has nobody to hand over to.
 	if q.stall.ticks >= q.limitTicks() && !q.aloneLocked() && !q.hasAbandonedLocked() {
 		q.abandonLeadershipLocked()
 	}

@@ -105,7 +105,7 @@ func (q *Quorum) handleReadyLocked(ready raft.Ready) {
 		case raft.LocalAppendThread:
 			q.queueLocked(appendWork{msg: msg, base: firstBase, restore: restore})
 		case raft.LocalApplyThread:
-			q.applyLocked(msg) // needs no I/O, so it has no thread of its own
+			q.applyLocked(msg) // writes nothing, so it has no thread of its own
 		default:
 			// These messages need not wait for the disk. Raft attaches those that must, such as votes and acknowledgments, to
 			// the append task, and handleStoredLocked releases them.

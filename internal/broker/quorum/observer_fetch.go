@@ -63,7 +63,7 @@ func (q *Quorum) applyBatchLocked(header batch.Header, raw []byte) error {
 	return nil
 }
 
-// runFetchLoop fetches the committed log until the quorum is closed.
+// runFetchLoop fetches the committed log until the quorum is closed or a fetch ends with a fatalError.
 func (q *Quorum) runFetchLoop() {
 	defer q.running.Done()
 	backoff := sched.Backoff{Min: q.opts.RetryBackoff, Max: max(maxFetchBackoff, q.opts.RetryBackoff)}

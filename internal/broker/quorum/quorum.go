@@ -45,7 +45,7 @@ type Quorum struct {
 	table        *entryTable
 	members      members  // last applied configuration
 	mode         Mode     // mode of the last applied configuration
-	confHistory  []confAt // oldest first; it reaches back to the start of the table
+	confHistory  []confAt // oldest first; after Open, it begins at the newest snapshot, which may be later than the table does
 	confRecorded bool     // the applied log contains a configuration
 
 	survey          survey

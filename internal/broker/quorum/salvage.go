@@ -42,7 +42,7 @@ func Salvage(fsys vfs.FS, dir string, o Subscriber) (Stored, error) {
 	}
 
 	stored, err = inspect(overlay, dir, o)
-	// The result describes the stand-in, so the facts about the real hard state are filled in here.
+	// The result describes the stand-in, so these fields are corrected from the real files. Rejoining remains false.
 	stored.Damage = damage
 	stored.Term = max(old.Term, mark.term, uint64(stored.LastEpoch))
 	stored.RaftID = old.RaftID

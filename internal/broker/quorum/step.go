@@ -119,7 +119,7 @@ func (q *Quorum) identifyLocked(from origin, msg *raftpb.Message) (known bool, e
 			ErrWrongDirectory, q.members.name(raftID), dir, from.dir)
 	}
 
-	// Nothing is processed until the binding is durable, because a restart would forget it.
+	// The sender's messages are not processed until the binding is durable, because a restart would forget it.
 	if b := q.pendingBindings[raftID]; b != nil {
 		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
 			b.held = append(b.held, msg)

@@ -21,7 +21,7 @@ type Batch struct {
 // Subscriber consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
 // the subscription. It is unrelated to the observers of the quorum, which are nodes without a vote.
 type Subscriber interface {
-	// Snapshot replaces the observer's state with that of a snapshot. The implementation must call read exactly once.
+	// Snapshot replaces the subscriber's state with that of a snapshot. The implementation must call read exactly once.
 	// read calls each with the value of every record, which is only valid during that call.
 	Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error
 	// Batch delivers the next batch, which starts at the end offset of the previous batch or snapshot.
@@ -41,7 +41,7 @@ type subscription struct {
 
 // Subscribe delivers the committed log to observer, starting at offset from. If from is 0 or below the start of the log, it
 // begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
-// subscription ends when the quorum is closed or stop is called; stop waits for any call in progress.
+// subscription ends after an error, when the quorum is closed, or when stop is called; stop waits for any call in progress.
 func (q *Quorum) Subscribe(from int64, observer Subscriber) (stop func()) {
 	sub := &subscription{
 		observer: observer,
