@@ -44,7 +44,7 @@ func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) e
 	target.startOffsets.inherit(source.startOffsets, tp)
 	target.watermarks.inherit(source.watermarks, tp)
 	target.cleaned.inherit(source.cleaned, tp)
-	// Any recovery point in the target belongs to an earlier partition, so this log is verified from its start.
+	// The source's recovery point is not inherited, and any in the target is dropped, so recovery scans this log from its start.
 	delete(target.recoveryPoints, tp)
 
 	name := retiredName(tp, d.cfg.NewID(), deleteSuffix)

@@ -396,7 +396,7 @@ func (d *Dirs) lowerRecoveryPoint(logDir string, offset int64) error {
 	return d.writeRecoveryPoints(p.dir)
 }
 
-// partitionAt returns the partition whose log is in logDir, or nil.
+// partitionAt returns the partition that the last element of logDir names, or nil. It may be in another data directory.
 func (d *Dirs) partitionAt(logDir string) *partition {
 	tp, ok := commitlog.ParseTopicPartition(filepath.Base(logDir))
 	if !ok {

@@ -136,7 +136,8 @@ func (d *Dirs) checkReplaced(dir *dataDir) error {
 	return nil
 }
 
-// checkPresent records a partition as missing if it had records up to offset end in dir, but has no directory.
+// checkPresent records a partition as missing if it had records up to offset end in dir, but has no directory, and no deletion
+// explains that.
 func (d *Dirs) checkPresent(dir *dataDir, tp commitlog.TopicPartition, end int64) {
 	if end <= 0 || d.partitions[tp] != nil || dir.wasRetired(tp) {
 		return
@@ -216,8 +217,8 @@ func (d *Dirs) MarkIncomplete() error {
 	return errors.Join(errs...)
 }
 
-// removeIncarnation removes the incarnation file, so that the next process cannot claim to have all acknowledged records.
-// A missing file is not an error.
+// removeIncarnation removes the incarnation file, so that after a crash, the next process cannot claim to have all acknowledged
+// records. It does not sync the directory. A missing file is not an error.
 func (d *Dirs) removeIncarnation(dir *dataDir) error {
 	err := d.fs.Remove(filepath.Join(dir.path, incarnationName))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -29,8 +29,8 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 }
 
 // DeleteAll is like Delete for several distinct partitions, with a fixed number of syncs per data directory. It skips those that have
-// another topic ID. An error does not stop the others from being deleted; the first one is returned. DeleteAll and MarkStray must not
-// run concurrently for the same partitions.
+// another topic ID. An error does not stop the others from being deleted, unless it takes their data directory offline; the first one
+// is returned. DeleteAll and MarkStray must not run concurrently for the same partitions.
 func (d *Dirs) DeleteAll(deletions []Deletion) (first error) {
 	var tps []commitlog.TopicPartition
 	for _, deletion := range deletions {
@@ -59,7 +59,8 @@ func (d *Dirs) checkDeletion(deletion Deletion) error {
 
 // MarkStray marks the directories of unassigned or damaged partitions as stray, so that the partitions can be created
 // again. A stray directory is never deleted automatically; that is left to the operator. Each call writes a checkpoint,
-// so pass all partitions at once, without repeating any. An error does not stop the others from being marked.
+// so pass all partitions at once, without repeating any. An error does not stop the others from being marked, unless it takes their
+// data directory offline.
 func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 	// The high watermarks go first. After a crash, checkReplaced would take one without a log for lost data.
 	affected := map[*dataDir]bool{}

@@ -73,8 +73,8 @@ func (s *strays) logByTopic() {
 }
 
 // handleStray selects a log for deletion if the committed metadata assigns its partition, with the same topic ID, to other
-// brokers. If the partition is unknown, the log is only renamed, as in Kafka (LogManager.isStrayKraftReplica), because its
-// absence from the metadata proves nothing.
+// brokers, unless the quorum has undergone disaster recovery. If the partition is unknown, the log is only renamed, as in Kafka
+// (LogManager.isStrayKraftReplica), because its absence from the metadata proves nothing.
 func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition) {
 	if info, _ := s.dirs.Describe(tp); errors.Is(info.Err, logdir.ErrDuplicate) {
 		s.handleDuplicate(image, tp)

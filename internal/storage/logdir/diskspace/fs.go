@@ -16,7 +16,7 @@ type guardedFS struct {
 	g *Guard
 }
 
-// do runs an operation on the file name, and retries it for as long as it fails for lack of space; see Guard.retry.
+// do runs an operation on the file name, and passes it to Guard.retry if it fails for lack of space.
 func (s guardedFS) do(name string, op func() error) error {
 	err := op()
 	if err != nil && vfs.IsNoSpace(err) {

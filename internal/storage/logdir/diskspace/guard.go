@@ -350,7 +350,8 @@ func (g *Guard) shrinkBallastLocked(d *guardedDir, bytes int64) bool {
 }
 
 // retry repeats op, which has failed with err, until it no longer fails for lack of space. After Stop, it gives up once the
-// ballast is used up. bytes is how much a write has yet to write, and 0 for other operations.
+// ballast is used up. For a file outside the guarded directories, it returns err at once. bytes is how much a write has yet to
+// write, and 0 for other operations.
 func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
 	dir := g.dirOf(filepath.Clean(name))
 	if dir == nil {

@@ -68,7 +68,8 @@ func mayHaveExpired(e Entry, d *Descriptor) bool {
 		return true
 	}
 
-	// Retention deletes the oldest backups first, and never the newest or a named one.
+	// The backup is too young to have been thinned out, so only backup.retention.ms can explain it. That deletes the oldest backups
+	// first, and never the newest or a named one.
 	known := d.Image.Backups()
 	keptNewer := slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.TimeMs > e.TimeMs })
 	keptOlder := slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.Name == "" && b.TimeMs < e.TimeMs })

@@ -84,7 +84,8 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 	return all, nil
 }
 
-// markReference adds the objects of ref to c.backups, unless an earlier run has. It records damage in ref, and returns other errors.
+// markReference adds the objects of ref to c.backups, unless an earlier run has. It records damage in ref, ignores a hold
+// or an unregistered backup that has been deleted since the listing, and returns other errors.
 func (c *Collector) markReference(ctx context.Context, ref *reference, previous lastReadLogs) error {
 	if owner := c.backups.owners[ref.key]; owner != nil {
 		if owner.damaged { // the descriptor may have been repaired since

@@ -168,7 +168,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 	if c.coordinates(image) {
 		id = image.Storage().ID
 	}
-	// Nothing carries over when this broker becomes the coordinator or ceases to be it, or when the storage ID changes.
+	// Collection starts over when this broker becomes the coordinator or ceases to be it, or when the storage ID changes.
 	if id != c.storageID {
 		c.storageID = id
 		c.renewAt = time.Time{}

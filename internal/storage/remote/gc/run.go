@@ -98,7 +98,8 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		return err
 	}
 
-	// Nothing is deleted if a manifest or a descriptor was unreadable, because the objects that it refers to would pass for garbage.
+	// No data object is deleted if a manifest was unreadable or a descriptor had no intact copy, because the objects that it refers
+	// to would pass for garbage.
 	if err := c.report(ctx, image, reachable); err != nil {
 		return err
 	}

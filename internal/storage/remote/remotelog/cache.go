@@ -271,7 +271,7 @@ func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *it
 		return false
 	}
 
-	// Unread batches get at most half of the capacity. Those that nobody has used for a while make room.
+	// Read-ahead stops when unread batches would exceed half of the capacity. Those that nobody has used for a while make room.
 	it := create(c.hasLocked)
 	for c.bytes[unread]+it.size > c.capacity/2 {
 		stale := front(&c.evictable[unread])

@@ -39,8 +39,8 @@ func (f *footer) from(offset int64) []block {
 func (f *footer) append(dst []byte, id identity) []byte {
 	return appendSection(dst, footerMagic, id, func(e *encoder) {
 		e.int64(f.base)
-
 		e.int64(f.end)
+
 		e.int32(int32(len(f.blocks)))
 		for _, b := range f.blocks {
 			e.int32(b.length)

@@ -74,7 +74,7 @@ func (p *pendingReads) count() int {
 }
 
 // locateInBackground returns the result of the pending read for a query. If there is none yet, it returns ErrPending, and starts
-// the read if necessary.
+// the read if necessary. It returns ErrBusy instead if that would exceed maxPendingReads.
 func (l Log) locateInBackground(query *Query, ready func()) (located, error) {
 	storage, reads := l.storage, &l.storage.reads
 	key := l.readKey(query)
