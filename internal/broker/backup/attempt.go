@@ -22,7 +22,7 @@ type attempt struct {
 	ctx    context.Context
 	job    *job
 	config Config
-	last   bool // the job has no attempt left, so this one continues after a failure and saves what it can
+	last   bool // the job may end with this attempt, so it continues after a failure and saves what it can
 	id     attemptID
 
 	// began is the metadata at the start, and image that of the descriptor.
@@ -38,7 +38,8 @@ type participant struct {
 	id int32
 	// err excludes the broker from further steps.
 	err error
-	// idle is set if the broker led no partition at the start, so its failure matters only if planUploads misses a mark.
+	// idle is set if the broker led no partition at the start, so step ignores its failure. If it has become a leader since,
+	// planUploads or upload notices what is missing.
 	idle bool
 
 	request  []entry  // the entries to send in the next step
@@ -330,7 +331,7 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 }
 
 // planUploads compares the brokers' marks with the descriptor's image, and determines what each broker has to upload. It returns an
-// error if a partition lacks a valid mark.
+// error if a partition lacks a valid mark, unless it is new, or is excluded and has no leader.
 func (a *attempt) planUploads() (first error) {
 	a.exact = make(map[metadata.PartitionID]entry, a.image.PartitionCount())
 	a.eachPartition(func(topic *metadata.Topic, key metadata.PartitionID, partition *metadata.Partition, excluded bool) {
@@ -352,7 +353,7 @@ func (a *attempt) planUploads() (first error) {
 			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs} // it had no records yet
 		case partition.Leader == metadata.NoLeader && excluded:
 			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)} // its last known end offset will do
-		// The remaining cases are partitions without a valid mark.
+		// The remaining partitions cannot be saved up to the checkpoint.
 		case first != nil:
 		case partition.Leader == metadata.NoLeader:
 			first = fmt.Errorf("partition %s-%d has no leader", topic.Name, key.Partition)

@@ -51,8 +51,8 @@ type baseline struct {
 	unsaved    bool // entries has uploads that no backup refers to
 }
 
-// makeAttempts makes attempts until one has registered and published a complete backup, or too many have failed. It returns the error
-// of the last one.
+// makeAttempts makes attempts until one has registered and published a complete backup, too many have failed, another cannot help,
+// or ctx ends. It returns the error of the last one.
 func (m *Manager) makeAttempts(ctx context.Context, backupJob *job) error {
 	for failures, excused := 0, 0; ; {
 		backupJob.clusterChanged = false

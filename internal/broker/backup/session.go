@@ -26,7 +26,7 @@ type session struct {
 	checkpoint *replica.Checkpoint
 	pausedAt   time.Time
 	pauseTimer sched.Timer
-	// requestAt and progressAt are the times of the last request and of the last finished upload.
+	// requestAt and progressAt are the times of the last request, and of the last finished upload or the start of pinning or uploading.
 	requestAt, progressAt time.Time
 	response              message // the entries are set when the uploads are done
 }

@@ -369,7 +369,7 @@ func (c *client) growth(image *metadata.Image, meta *sourceMetadata) map[string]
 		}
 
 		if grown > 0 || firstError(ends[name]) == nil {
-			growth[name] = grown // a topic without an entry has not been checked
+			growth[name] = grown // without an entry, the growth is unknown
 		}
 	}
 	return growth

@@ -104,8 +104,8 @@ func (p *partitionProgress) advance(committed int64) {
 	}
 }
 
-// copyTask is the copying of a partition in one local leader epoch and one source leader epoch, over one connection. Any error ends it,
-// and every task begins with a continuity check.
+// copyTask is the copying of a partition in one local leader epoch and one source leader epoch. Any error ends it. It begins with a
+// continuity check, and repeats that on a new connection.
 type copyTask struct {
 	commitlog.TopicPartition
 	progress *partitionProgress

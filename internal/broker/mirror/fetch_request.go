@@ -61,8 +61,8 @@ func (r *fetchRequest) add(task *copyTask, offset int64, maxBytes int32) {
 	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != task.Topic || r.Topics[n-1].TopicId != task.sourceID {
 		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: task.Topic, TopicId: task.sourceID})
 	}
-	var partition wire.FetchRequestFetchPartition
 
+	var partition wire.FetchRequestFetchPartition
 	partition.SetDefaults()
 	partition.Partition, partition.CurrentLeaderEpoch = task.Partition, task.source.epoch
 	partition.FetchOffset, partition.PartitionMaxBytes = offset, maxBytes

@@ -122,7 +122,7 @@ func (l *link) charge(n int) error {
 
 func (l *link) chargeElements(n int) error { return l.charge(n * elementBytes) }
 
-// useAllowance makes the link use another allowance.
+// useAllowance releases the last response, and charges later ones to a.
 func (l *link) useAllowance(a *allowance) {
 	l.release()
 	l.allowance = a
@@ -184,7 +184,8 @@ func (l *link) close() {
 // maxQuotaDelay limits the throttle time that a source can impose on a mirror.
 const maxQuotaDelay = 5 * time.Minute
 
-// waitForQuota waits for as long as the source's quota demands. If it gives up, it closes the link.
+// waitForQuota waits for the source's throttle time, up to maxQuotaDelay. Any wait releases the last response. It closes
+// the link if the manager stops or the wait is abandoned.
 func (l *link) waitForQuota(throttleMs int32) {
 	for left := min(millis(int64(throttleMs)), maxQuotaDelay); left > 0 && l.usable(); left -= pollInterval {
 		l.release()

@@ -163,7 +163,8 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.PartitionID, copie
 		m.setCopyBytes(func(remaining *int64) { *remaining -= bytes })
 	}
 
-	// needed reports whether the current pointer starts below end, and whether it still exists. A removed pointer never comes back.
+	// needed reports whether the current pointer starts below end, and whether it still exists. If tiering is enabled again after
+	// a removal, the new pointer starts empty, so it needs none of the source's objects.
 	needed := func(end int64) (segment, log bool, err error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()

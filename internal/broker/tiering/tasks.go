@@ -31,7 +31,6 @@ type taskState struct {
 	err      error // the last failure; nil after a success
 }
 
-// queuedTask is queued work for a partition.
 type queuedTask struct {
 	part *partition
 	kind taskKind
@@ -43,7 +42,7 @@ type queuedTask struct {
 	run func(v *partitionView) (*update, error)
 }
 
-// taskPool is a FIFO queue of tasks, and the resources that its running tasks use.
+// taskPool is a queue of tasks, FIFO except for the urgent ones, and the resources that its running tasks use.
 type taskPool struct {
 	queue   []*queuedTask
 	running int
@@ -111,7 +110,7 @@ func (m *Manager) dispatchLocked() {
 
 	for pool := &m.uploads; len(pool.queue) > 0 && pool.running < m.config.Uploads && m.throttled == nil; {
 		bytes := pool.queue[0].bytes
-		if pool.running > 0 && pool.bytes+bytes > uploadMemory { // one upload may always run, whatever its size
+		if pool.running > 0 && pool.bytes+bytes > uploadMemory { // the limit does not apply to a lone upload
 			return
 		}
 		if delay := m.throttle.Delay(); delay > 0 {

@@ -51,8 +51,8 @@ type Result struct {
 }
 
 // Prepare verifies a backup, holds it unless the restore is lazy, and stores the plan in the node's metadata directory. It
-// may be repeated until the node has been started. An error modifies no data, but a late one may leave the metadata directory, its
-// lock file or the plan behind.
+// may be repeated until the node has been started. An error modifies no data, but a late one may leave the hold, the metadata
+// directory, its lock file or the plan behind.
 func Prepare(ctx context.Context, req Request) (Result, error) {
 	cfg, backup := req.Config, req.Backup
 	if err := CheckEmpty(req.FS, cfg); err != nil {
