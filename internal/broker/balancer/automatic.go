@@ -40,8 +40,8 @@ func (b *Balancer) stopped(id int32) bool {
 	return down && b.Sched.Since(since) >= stoppedAfter
 }
 
-// watchDownBrokers updates the timers of the brokers that are down, and unregisters those that are decommissioned. It reports
-// whether a timer is running.
+// watchDownBrokers updates the timers of the brokers that are down, and unregisters the decommissioned ones once they have been
+// down for stoppedAfter. It reports whether a timer is running.
 func (b *Balancer) watchDownBrokers(image *metadata.Image) (watching bool, err error) {
 	timers, settings, modes := &b.timers, b.settings(image), image.BrokerModes()
 	if !timers.settled && len(modes) > 0 { // the previous controller may have been interrupted
@@ -98,8 +98,8 @@ func (b *Balancer) watchDownBrokers(image *metadata.Image) (watching bool, err e
 	})
 }
 
-// startIfDue starts an automatic job if one is due. last is the last job, or nil. It reports whether one will become due
-// without a metadata change.
+// startIfDue starts an automatic job if one is due. last is the last job, or nil. It reports whether dead or new brokers call for
+// one, even if it has to wait.
 func (b *Balancer) startIfDue(image *metadata.Image, last *job) (due bool, err error) {
 	timers, settings := &b.timers, b.settings(image)
 	if !settings.automatic {

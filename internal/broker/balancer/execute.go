@@ -211,7 +211,8 @@ func (s *step) start(next move) bool {
 		return true
 	}
 
-	// A move that only reorders or removes replicas completes at once. Replicas are removed only when all the others are in sync.
+	// A move that only reorders or removes replicas copies nothing, so it completes in the step that starts it. Replicas are removed only
+	// when all the others are in sync.
 	if len(added) == 0 {
 		if lagging := difference(next.to, partition.ISR); len(next.to) < len(next.from) && len(lagging) > 0 {
 			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], topic.Name, next.Partition))
@@ -345,7 +346,7 @@ func (b *Balancer) cancel(id string) error {
 				"in-sync replicas.", wording.Count(kept, "partition"))
 		}
 
-		// The targets of a decommission return to their former modes.
+		// The targets of a decommission return to maintenance if they were in it, and otherwise to service.
 		if current.Kind == adminapi.Decommission {
 			for _, id := range current.Targets {
 				if slices.Contains(current.InMaintenance, id) {

@@ -122,7 +122,7 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	state.mu.Lock()
 	state.switches++
 	switches := state.switches
-	// Before the first image, this process has acknowledged nothing, and what earlier ones wrote has been synced.
+	// Before the first image, this process has acknowledged nothing. With fsync, what earlier ones wrote has been synced by now.
 	state.synced = fsync && firstImage
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
 		state.epoch = b.Epoch

@@ -97,7 +97,7 @@ func (n *Node) restartIfAdded(image *metadata.Image) {
 // quorumFailed stops the node after a fatal quorum error, and adds advice for the operator.
 func (n *Node) quorumFailed(err error) {
 	if errors.Is(err, quorum.ErrNotMember) {
-		n.restartAsObserver() // its ErrRestart comes first, so the error below is dropped
+		n.restartAsObserver() // its ErrRestart reaches Failed before the error below
 	}
 	n.fail(bootstrap.Explain(n.bootstrapOptions(), err))
 }

@@ -169,7 +169,7 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		tables:          tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
 
-	// n.o.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
+	// n.opts.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
 	n.space = diskspace.New(diskspace.Options{
 		FS:           &vfs.RetryFS{FS: n.opts.FS, Waiting: n.logStorageRetry},
 		Space:        n.opts.Space,

@@ -22,7 +22,7 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	opts := n.bootstrapOptions()
 	opts.FS = overlay
 
-	// The import runs first, in the overlay, because bootstrap.Preflight rejects directories on which Kafka was the last to run.
+	// The import runs first, in the overlay, because bootstrap.Preflight rejects Kafka's directories until they are imported.
 	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
 		return err
 	}

@@ -104,8 +104,8 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 	return limits
 }
 
-// Close stops serving clients and then stops the other components. The clean-shutdown file is written last, and only if all
-// logs were synced. That has no time limit, so Close blocks while a disk hangs.
+// Close stops serving clients and then stops the other components. Last, each data directory gets its clean-shutdown file, but only
+// if all its logs were synced. That has no time limit, so Close blocks while a disk hangs.
 //
 // Start also calls Close after any of its steps has failed, so most components may be missing.
 func (n *Node) Close() error {
@@ -152,7 +152,7 @@ func (n *Node) Close() error {
 	}
 
 	if n.unsubscribe != nil {
-		n.stopBroker() // join has set unobserve, so the broker's components may be running
+		n.stopBroker() // join has set unsubscribe, so the broker's components may be running
 	}
 	n.interruptMirrors() // the node may never have started
 	if n.logEnds != nil {
@@ -240,7 +240,7 @@ func (n *Node) stopBroker() {
 	}
 
 	n.unsubscribe()
-	n.durability.syncing.Wait() // after unobserve, because a publisher step starts these syncs
+	n.durability.syncing.Wait() // after unsubscribe, because a publisher step starts these syncs
 
 	if n.mirrors != nil {
 		n.mirrors.Close()

@@ -82,8 +82,8 @@ func (p *planner) cost(b *broker, part int) float64 {
 	return cost
 }
 
-// mostRedundant returns the replica that a partition misses least: one that is draining or lagging, or else the one on the busiest
-// broker of the rack with the most replicas. It returns nil if all are frozen and none is lagging.
+// mostRedundant returns the replica that a partition misses least: one that is draining or lagging, or else, among those on active
+// brokers, the one on the busiest broker of the rack with the most replicas. It returns nil if all are frozen and none is lagging.
 func (p *planner) mostRedundant(part int) (chosen *broker) {
 	for _, i := range p.replicas[part] {
 		switch b := p.brokers[i]; {

@@ -34,8 +34,8 @@ func (o Options) contactOf(results []controller) (result health.Contact) {
 
 		switch {
 		case queried.err != nil:
-			// A controller that fails after the connection was made is at least running.
 			line = queried.err.Error()
+			// A controller that fails after the connection was made is at least running.
 			isSilent := peer.Refused(queried.err) || (errors.As(queried.err, &opErr) && opErr.Op == "dial")
 			peerResponded = peerResponded || !isSilent
 			result.Rejected = result.Rejected || peer.Rejected(queried.err)

@@ -54,7 +54,7 @@ func (v *volume) isCompacted(topic string) bool {
 }
 
 // adoptCompactedLog gives each empty inactive segment a batch without records. It then syncs the log and returns the
-// base offset of the active segment as the new recovery point, unless recoveryPoint is already higher.
+// base offset of the active segment as the new recovery point, unless recoveryPoint is already at least that high.
 func adoptCompactedLog(fsys vfs.FS, dir string, recoveryPoint int64) (int64, error) {
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {

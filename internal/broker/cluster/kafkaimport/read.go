@@ -148,7 +148,7 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 	}
 
 	// Treating corruption as the end of the log would lose the topics that were created after it. An incomplete write has no
-	// intact batch after it, so every later position is searched for one.
+	// intact batch after it, so the later positions are searched for one, up to twice the size of the largest batch.
 	rest := make([]byte, min(size-pos, 2*maxBatchBytes))
 	if err := vfs.ReadFull(file, rest, pos); err != nil {
 		return err

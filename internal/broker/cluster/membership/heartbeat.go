@@ -224,7 +224,7 @@ func (r *Registrar) pause(d time.Duration) bool {
 }
 
 // Run registers and then sends heartbeats, until it is stopped or the controller approves a shutdown. After a fatal error, it calls
-// failed and returns.
+// failed and returns. Being stopped before it has registered counts as one (ErrStopped).
 func (r *Registrar) Run(view metadataView, failed func(error)) {
 	defer close(r.done)
 	epoch, err := r.register()
