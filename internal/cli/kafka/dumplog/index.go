@@ -153,7 +153,7 @@ func lastOffsetAt(segment *segmentFile, position, length int64) (int64, error) {
 }
 
 func (b *storedBatch) lastOffset() (int64, error) {
-	// In the old formats, the offset field of a compressed message already has that of the last inner message.
+	// In the old formats, the offset field of a compressed message holds the offset of the last inner message.
 	if b.magic() < batch.Magic {
 		return int64(binary.BigEndian.Uint64(b.raw)), nil
 	}

@@ -10,7 +10,7 @@ func fixLZ4Header(frame []byte) []byte {
 		return frame
 	}
 
-	// The descriptor follows the magic number. It has two bytes of flags and an optional content size, and then comes its checksum.
+	// The descriptor follows the magic number. It has two bytes and an optional content size, and then comes its checksum.
 	size := 2
 	if frame[magicSize]&hasContentSize != 0 {
 		size += 8

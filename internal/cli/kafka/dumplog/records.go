@@ -34,7 +34,8 @@ func (p *recordPrinter) batchRecords(header *batch.Header, stored *storedBatch) 
 	return nil
 }
 
-// trackOffset records a gap if offset is not consecutive with the previous offset.
+// trackOffset records a gap if offset is not consecutive with the previous offset. The first record of a file also counts as a gap
+// unless its offset is 0.
 func (p *recordPrinter) trackOffset(offset int64) {
 	if offset != p.last+1 {
 		p.gaps.add(p.file, p.last, offset)

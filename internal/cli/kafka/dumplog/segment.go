@@ -85,7 +85,7 @@ func (d *dump) printSegmentTitle(file string) error {
 type recordPrinter struct {
 	*dump
 	file   string
-	last   int64 // offset of the previous record
+	last   int64 // offset of the previous record, or -1
 	reader batch.Reader
 }
 

@@ -170,7 +170,7 @@ type replicaVerifier struct {
 	env                               *process.Env
 	admin                             *adminclient.Client
 	fetchBytes, maxWaitMs, intervalMs int64
-	topicIDs                          map[string][16]byte                    // topic IDs by name
+	topicIDs                          map[string][16]byte                    // by name
 	replicas                          map[int32][]clusterinfo.TopicPartition // by broker
 	offsets                           map[clusterinfo.TopicPartition]int64   // offset up to which the replicas have been compared
 	lastReport                        time.Time

@@ -93,7 +93,7 @@ func parsePartitionRule(rule string) (partitionFilter, error) {
 	return func(topic string, p int32) bool { return names.Matches(topic) && p >= from && p < until }, cmp.Or(err1, err2)
 }
 
-// ruleNumber parses a partition number of a rule. It returns empty if the number is omitted.
+// ruleNumber parses a partition number of a rule. If the number is omitted, it returns the value of the parameter empty.
 func ruleNumber(text string, empty int32) (int32, error) {
 	if text == "" {
 		return empty, nil
