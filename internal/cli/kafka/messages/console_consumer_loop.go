@@ -115,6 +115,11 @@ func (c *consoleConsumer) startPositions(
 ) (map[string]map[int32]kgo.Offset, error) {
 	<-c.opened
 
+	// The library takes only one function that adjusts offsets, so this one replaces the one from groupOptions.
+	if _, err := requireCommitted(ctx, offsets); err != nil {
+		return nil, err
+	}
+
 	var unknown []clusterinfo.TopicPartition
 	for topic, partitions := range offsets {
 		for id, at := range partitions {
@@ -127,7 +132,6 @@ func (c *consoleConsumer) startPositions(
 		}
 	}
 
-	// The policies are compared as a whole, because none has the same offset as latest.
 	var timestamp int64
 	switch {
 	case len(unknown) == 0:
@@ -137,7 +141,7 @@ func (c *consoleConsumer) startPositions(
 	case c.conf.reset == kgo.NewOffset().AtEnd():
 		timestamp = adminclient.LatestOffset
 	default:
-		return offsets, nil // the client library applies the other policies
+		return offsets, nil // the client library applies by_duration
 	}
 
 	admin := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}

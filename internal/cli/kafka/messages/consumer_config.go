@@ -1,7 +1,9 @@
 package messages
 
 import (
+	"context"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // consumerConfig is a set of Java consumer properties, converted to client options and to the
@@ -130,7 +133,33 @@ func groupOptions(props connection.Props) ([]kgo.Opt, error) {
 	if id := props["group.instance.id"]; id != "" {
 		opts = append(opts, kgo.InstanceID(id))
 	}
+	if props["auto.offset.reset"] == "none" {
+		opts = append(opts, kgo.AdjustFetchOffsetsFn(requireCommitted))
+	}
 	return opts, numbers.Err
+}
+
+// requireCommitted rejects an assignment if a partition has no committed offset, for auto.offset.reset=none. The library's
+// NoResetOffset only concerns offsets that are out of range, and would start such a partition at its end. The error reaches the
+// tool with a poll.
+func requireCommitted(_ context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+	var missing []string
+	for topic, partitions := range offsets {
+		for id, at := range partitions {
+			if at == kgo.NoResetOffset() {
+				missing = append(missing, clusterinfo.TopicPartition{Topic: topic, Partition: id}.String())
+			}
+		}
+	}
+	if len(missing) == 0 {
+		return offsets, nil
+	}
+
+	slices.Sort(missing)
+	return nil, &java.Exception{
+		Class: "org.apache.kafka.clients.consumer.NoOffsetForPartitionException",
+		Text:  "Undefined offset with no reset policy for partitions: [" + strings.Join(missing, ", ") + "]",
+	}
 }
 
 // serverAssignor maps the name of a server-side assignor to the library's. Without a name the
