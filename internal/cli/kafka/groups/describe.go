@@ -136,7 +136,7 @@ func consumerGroupMember(described kmsg.ConsumerGroupDescribeResponseGroupMember
 		member.rack = *described.RackID
 	}
 
-	// The type is -1 if it is unknown.
+	// The type is 0 for the classic protocol, 1 for the consumer protocol, and -1 if it is unknown.
 	switch described.MemberType {
 	case 0:
 		member.upgraded = "false"

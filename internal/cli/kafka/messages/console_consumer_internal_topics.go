@@ -86,7 +86,6 @@ func decodeGroupRecord(rawKey, rawValue []byte) (wire.Record, wire.Record, int16
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil, nil, 0, nil
 	}
-
 	if err != nil || rawValue == nil {
 		return key, nil, 0, err
 	}

@@ -108,8 +108,8 @@ func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 		kgo.ConsumeExcludeTopics("^__consumer_offsets$", "^__transaction_state$", "^__share_group_state$")), nil
 }
 
-// startPositions looks up where partitions without a committed offset start, so that this
-// position can be committed before the first record arrives.
+// startPositions records where the assigned partitions start, so that this position can be committed before the first record
+// arrives. For a partition without a committed offset, it does so only with the policies earliest and latest.
 func (c *consoleConsumer) startPositions(
 	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {
@@ -248,7 +248,6 @@ var errCommitDue = errors.New("time to commit")
 
 // poll returns when records arrive, a signal is received, the timeout expires or the next commit is due.
 func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, error) {
-
 	ctx, cancel := context.WithCancelCause(c.env.UntilStopped())
 	defer cancel(nil)
 	watched := make(chan struct{})
@@ -279,18 +278,17 @@ func pollError(fetches kgo.Fetches) error {
 		var lost *kgo.ErrDataLoss
 		var rejected *java.Exception
 		switch {
-
 		case errors.As(fetchErr.Err, &rejected):
 			return rejected
 		case errors.Is(fetchErr.Err, context.Canceled), errors.Is(fetchErr.Err, context.DeadlineExceeded), errors.As(fetchErr.Err, &lost):
-		// The poll was interrupted, or the library has already moved past the lost records.
+			// The poll was interrupted, or the library has already moved past the lost records.
 		case errors.As(fetchErr.Err, &kafkaErr):
 			willRejoin := errors.As(fetchErr.Err, &session) && !endsMembership(kafkaErr)
 			if !kafkaErr.Retriable && !willRejoin {
 				return java.BrokerError(kafkaErr.Code, nil)
 			}
 		case errors.As(fetchErr.Err, &session):
-		// The library rejoins the group.
+			// The library rejoins the group.
 		default:
 			return &java.Exception{
 				Class: "org.apache.kafka.common.KafkaException",

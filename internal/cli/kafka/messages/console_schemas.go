@@ -201,7 +201,7 @@ func plainSerializer(class string) (serializer, error) {
 	}
 	return func(_ *kgo.Record, text []byte) ([]byte, error) {
 		n, err := strconv.ParseInt(string(text), 10, 8*size)
-		return binary.BigEndian.AppendUint64(nil, uint64(n))[8-size:], err // the low size bytes
+		return binary.BigEndian.AppendUint64(nil, uint64(n))[8-size:], err // drops the high bytes
 	}, nil
 }
 

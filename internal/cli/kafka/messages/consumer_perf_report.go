@@ -53,8 +53,8 @@ func (r *consumerPerfReport) record(bytes int, now time.Time) {
 
 const bytesPerMB = 1 << 20
 
-// printWindow prints a line of --show-detailed-stats. The sizes and counts are totals, and the rates are those since the previous
-// line.
+// printWindow prints a line of --show-detailed-stats. The sizes and counts are totals; the rates and times cover the period since
+// the previous line.
 func (r *consumerPerfReport) printWindow(now time.Time, joinMs int64) {
 	elapsedMs := now.UnixMilli() - r.lastReport.UnixMilli()
 	mb := float64(r.bytes-r.lastBytes) / bytesPerMB

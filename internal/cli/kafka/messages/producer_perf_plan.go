@@ -25,7 +25,7 @@ type producerPerfPlan struct {
 	props               connection.Props
 	printMetrics        bool
 	interval            time.Duration
-	transactionDuration time.Duration // duration of a transaction, 0 without transactions
+	transactionDuration time.Duration // 0 without transactions
 	transactionalID     string
 }
 

@@ -50,7 +50,7 @@ type sharePerf struct {
 	consumers     []*sharePerfConsumer
 	consumerStats bool
 	printMetrics  bool
-	totalRecords  atomic.Int64 // total of all consumers
+	totalRecords  atomic.Int64 // of all consumers
 }
 
 // sharePerfConsumer is one of the consumers that share the load.
