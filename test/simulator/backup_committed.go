@@ -190,7 +190,11 @@ func (c *commits) copyFrom(part *replica.Partition) error {
 	l, end := c.of(part.Topic(), key, epoch), part.HighWatermark()
 	if part.Topic() == lossyTopic { // the leader's log up to the start of its epoch defines the partition
 		end = max(end, log.EndOffset())
-		for _, e := range log.Epochs() {
+		epochs, err := log.Epochs()
+		if err != nil {
+			return err
+		}
+		for _, e := range epochs {
 			if e.Epoch == epoch {
 				end = max(part.HighWatermark(), e.StartOffset)
 			}

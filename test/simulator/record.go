@@ -151,7 +151,11 @@ func readReplica(part *replica.Partition, into *history.Replica) error {
 		return err
 	}
 	into.HighWatermark, into.Start = part.HighWatermark(), log.LocalStartOffset()
-	for _, e := range log.Epochs() {
+	epochs, err := log.Epochs()
+	if err != nil {
+		return err
+	}
+	for _, e := range epochs {
 		into.Epochs = append(into.Epochs, history.EpochStart{Epoch: e.Epoch, Start: e.StartOffset})
 	}
 	end := log.EndOffset()

@@ -130,7 +130,15 @@ func TestKIP279FastFailovers(t *testing.T) {
 			if !bytes.Equal(l.bytes(id, "t"), l.bytes(2, "t")) {
 				t.Errorf("logs of brokers %d and 2 differ", id)
 			}
-			if got, want := l.part(id, "t").log.Epochs(), l.part(2, "t").log.Epochs(); !slices.Equal(got, want) {
+			got, err := l.part(id, "t").log.Epochs()
+			if err != nil {
+				t.Fatal(err)
+			}
+			want, err := l.part(2, "t").log.Epochs()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !slices.Equal(got, want) {
 				t.Errorf("epochs of %d: %v, of 2: %v", id, got, want)
 			}
 		}

@@ -249,8 +249,8 @@ func TestFollower(t *testing.T) {
 	if !bytes.Equal(readAll(t, follower, 0, 200), fetched) {
 		t.Error("the copies differ")
 	}
-	if !equalEpochs(leader.Epochs(), follower.Epochs()) {
-		t.Errorf("epochs %v and %v", leader.Epochs(), follower.Epochs())
+	if !equalEpochs(epochsOf(t, leader), epochsOf(t, follower)) {
+		t.Errorf("epochs %v and %v", epochsOf(t, leader), epochsOf(t, follower))
 	}
 	fw.checked(follower)
 	if info := fw.append(follower, 9, produced(1, 0, 33, 3, w.nowMs)); !info.Duplicate {

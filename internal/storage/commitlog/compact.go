@@ -166,8 +166,12 @@ func (p *compactionPass) run() error {
 	}
 	p.txns = newCleanedTxns(aborted)
 
+	epochs, err := p.l.Epochs()
+	if err != nil {
+		return err
+	}
 	p.epochStarts = map[int64]bool{}
-	for i, e := range p.l.Epochs() {
+	for i, e := range epochs {
 		p.epochStarts[e.StartOffset] = i > 0 // the first epoch follows none
 	}
 

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
@@ -511,5 +513,48 @@ func TestMaxTimestampOfAnEmptiedBatch(t *testing.T) {
 	}
 	if found, ok, err := l.OffsetForTime(w.nowMs + 6); err != nil || ok {
 		t.Fatalf("%+v %v", found, err)
+	}
+}
+
+// TestCompactKeepsEpochBoundariesAfterAReadError fails each read of a compaction in turn, and then compacts again.
+func TestCompactKeepsEpochBoundariesAfterAReadError(t *testing.T) {
+	for nth, injected := 1, true; injected; nth++ {
+		w := newCompactEnv(t)
+		l := w.open()
+		for _, epoch := range []int32{1, 1, 2, 2, 2} {
+			w.append(l, epoch, keyed(w.nowMs, put("key", "value")))
+		}
+		w.roll(l)
+		w.must(l.Close(true))
+
+		remaining := 0
+		w.env.FS = vfstest.NewErrorFS(w.mem, func(op vfstest.Op, _ string) error {
+			if op != vfstest.OpRead {
+				return nil
+			}
+			if remaining--; remaining == 0 {
+				return errDisk
+			}
+			return nil
+		})
+		l = w.open(cleanAt(5)) // the epochs are checked when they are first needed
+		w.must(l.Load())
+
+		remaining = nth
+		_, err := tryCompact(l, 0, w.nowMs)
+		injected, remaining = remaining <= 0, 0
+		if errors.Is(err, errDisk) {
+			_, err = tryCompact(l, 0, w.nowMs)
+		}
+		w.must(err)
+
+		var bases []int64
+		w.must(batch.ForEach(readAll(t, l, 0, 1<<20), func(h batch.Header, _ []byte) error {
+			bases = append(bases, h.BaseOffset)
+			return nil
+		}))
+		if want := []int64{1, 2, 4}; !slices.Equal(bases, want) {
+			t.Errorf("after read %d failed, the batches are at %v, want %v", nth, bases, want)
+		}
 	}
 }

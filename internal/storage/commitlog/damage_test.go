@@ -135,7 +135,7 @@ func TestNoFileFaultGivesAWrongResult(t *testing.T) {
 	origin, l := damageLog(t)
 	want, err := committedView(l, 0)
 	origin.must(err)
-	epochs := l.Epochs()
+	epochs := epochsOf(t, l)
 	for _, clean := range []bool{false, true} {
 		if clean {
 			origin.must(l.Close(true))
@@ -177,8 +177,8 @@ func checkFault(w *testEnv, name string, clean bool, want []string, epochs []Epo
 	case err != nil || l.Corrupt():
 		return errors.Join(err, l.Corruption())
 	}
-	if _, end := l.EndOffsetForEpoch(0); end != epochs[1].StartOffset || !slices.Equal(l.Epochs(), epochs) {
-		return fmt.Errorf("epoch 0 ends at %d in %v", end, l.Epochs())
+	if _, end := l.EndOffsetForEpoch(0); end != epochs[1].StartOffset || !slices.Equal(epochsOf(w.t, l), epochs) {
+		return fmt.Errorf("epoch 0 ends at %d in %v", end, epochsOf(w.t, l))
 	}
 	for offset := int64(damageEnd - 1); offset >= 0; offset-- {
 		s, err := l.Read(offset, 1, damageEnd, true)

@@ -151,17 +151,17 @@ type EpochEntry struct {
 	StartOffset int64
 }
 
-// Epochs returns the history of leader epochs.
-func (l *Log) Epochs() []EpochEntry {
+// Epochs returns the history of leader epochs. Damaged batches cause ErrCorrupt only if the checkpoint has to be rebuilt from them.
+func (l *Log) Epochs() ([]EpochEntry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.checkEpochsLocked(0) != nil {
-		return nil
+	if err := l.checkEpochsLocked(0); err != nil {
+		return nil, err
 	}
 
 	out := make([]EpochEntry, len(l.epochs.entries))
 	for i, e := range l.epochs.entries {
 		out[i] = EpochEntry{e.epoch, e.start}
 	}
-	return out
+	return out, nil
 }

@@ -116,3 +116,13 @@ func readAll(t testing.TB, l *Log, offset int64, maxBytes int) []byte {
 
 // crashNothingKept simulates a crash that discards all unsynced data.
 var crashNothingKept vfstest.CrashOptions
+
+// epochsOf returns the leader epochs of a Log or a Pin.
+func epochsOf(t testing.TB, l interface{ Epochs() ([]EpochEntry, error) }) []EpochEntry {
+	t.Helper()
+	epochs, err := l.Epochs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return epochs
+}

@@ -162,7 +162,7 @@ func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
 		epoch := int32(5 + i/3*2)
 		w.append(l, epoch, records(2, 30, w.nowMs))
 	}
-	want := l.Epochs()
+	want := epochsOf(t, l)
 	if len(want) != 4 || want[0].Epoch != 5 {
 		t.Fatal(want)
 	}
@@ -179,7 +179,7 @@ func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
 	} {
 		spoil()
 		l := w.open(cleanAt(24))
-		if got := l.Epochs(); !equalEpochs(got, want) {
+		if got := epochsOf(t, l); !equalEpochs(got, want) {
 			t.Errorf("%s: %v, want %v", name, got, want)
 		}
 		l.Close(false)
@@ -188,14 +188,14 @@ func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
 	if err := l.TruncateTo(7); err != nil {
 		t.Fatal(err)
 	}
-	if got := l.Epochs(); !equalEpochs(got, want[:1]) {
+	if got := epochsOf(t, l); !equalEpochs(got, want[:1]) {
 		t.Errorf("after truncation to %d: %v", l.EndOffset(), got)
 	}
 	if epoch, end := l.EndOffsetForEpoch(5); epoch != 5 || end != 6 {
 		t.Errorf("epoch %d ends at %d", epoch, end)
 	}
 	l = w.open(recoveryPoint(0))
-	if got := l.Epochs(); !equalEpochs(got, want[:1]) {
+	if got := epochsOf(t, l); !equalEpochs(got, want[:1]) {
 		t.Errorf("after restart: %v", got)
 	}
 }

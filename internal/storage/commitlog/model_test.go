@@ -326,7 +326,7 @@ func (mc *machine) invariants(rt *rapid.T) {
 	}
 	for _, b := range mc.m.batches {
 		if b.next > mc.m.start && mc.l.EpochAt(max(b.base, mc.m.start)) != b.epoch {
-			rt.Fatalf("epoch at %d is %d, want %d (%s)", b.base, mc.l.EpochAt(b.base), b.epoch, fmt.Sprint(mc.l.Epochs()))
+			rt.Fatalf("epoch at %d is %d, want %d (%s)", b.base, mc.l.EpochAt(b.base), b.epoch, fmt.Sprint(mc.l.epochs.entries))
 		}
 	}
 	if _, end := mc.l.EndOffsetForEpoch(math.MaxInt32); end != -1 {

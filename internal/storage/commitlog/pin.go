@@ -151,18 +151,23 @@ func (p *Pin) epochsLocked() []EpochEntry {
 }
 
 // Epochs returns the history of leader epochs from Start on.
-func (p *Pin) Epochs() []EpochEntry {
+func (p *Pin) Epochs() ([]EpochEntry, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.checkEpochsLocked(0) != nil {
-		return nil
+	if err := p.checkEpochsLocked(0); err != nil {
+		return nil, err
 	}
-	return p.epochsLocked()
+	return p.epochsLocked(), nil
 }
 
 // EpochAt returns the leader epoch of the record at an offset from Start on, or -1.
 func (p *Pin) EpochAt(offset int64) int32 {
-	for _, e := range slices.Backward(p.Epochs()) {
+	epochs, err := p.Epochs()
+	if err != nil {
+		return -1
+	}
+
+	for _, e := range slices.Backward(epochs) {
 		if e.StartOffset <= offset {
 			return e.Epoch
 		}

@@ -41,7 +41,7 @@ func TestPinKeepsDeletedRecordsAndTheirEpochs(t *testing.T) {
 	if bytes, err := p.Bytes(0, 4, 1<<20); bytes != size || err != nil {
 		t.Errorf("the pin reads %d of %d bytes: %v", bytes, size, err)
 	}
-	if got := p.Epochs(); !slices.Equal(got, []EpochEntry{{1, 0}, {2, 2}}) {
+	if got := epochsOf(t, p); !slices.Equal(got, []EpochEntry{{1, 0}, {2, 2}}) {
 		t.Errorf("the pin's epochs are %v", got)
 	}
 	p.Release()

@@ -389,7 +389,7 @@ func (w *testEnv) logState(l *Log) logState {
 	if f.aborted, err = l.AbortedTxns(0, l.EndOffset()); err != nil {
 		w.t.Fatal(err)
 	}
-	f.epochs = l.Epochs()
+	f.epochs = epochsOf(w.t, l)
 	for ts := w.nowMs; ts < w.nowMs+90; ts += 7 {
 		at, _, err := l.OffsetForTime(ts)
 		if err != nil {

@@ -65,7 +65,7 @@ func TestEpochWithoutBatches(t *testing.T) {
 	if _, err := l.BeginLeading(4); err != nil {
 		t.Fatal(err)
 	}
-	if got := l.Epochs(); !slices.Equal(got, []EpochEntry{{1, 0}, {4, 1}}) {
+	if got := epochsOf(t, l); !slices.Equal(got, []EpochEntry{{1, 0}, {4, 1}}) {
 		t.Errorf("leading: %v", got)
 	}
 	if epoch, end := l.EndOffsetForEpoch(2); epoch != 1 || end != 1 {
@@ -80,7 +80,7 @@ func TestEpochWithoutBatches(t *testing.T) {
 	if err := l.TruncateTo(1); err != nil { // removes only the epoch
 		t.Fatal(err)
 	}
-	if got := l.Epochs(); !slices.Equal(got, []EpochEntry{{1, 0}}) {
+	if got := epochsOf(t, l); !slices.Equal(got, []EpochEntry{{1, 0}}) {
 		t.Errorf("truncated at its end: %v", got)
 	}
 }

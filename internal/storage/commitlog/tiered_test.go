@@ -112,7 +112,7 @@ func (w *testEnv) wantHistory(what string, l *Log) {
 		w.t.Fatalf("%s: the log starts at %d, needs remote state: %v", what, l.StartOffset(), l.NeedsRemoteState())
 	}
 	w.writeHistory(l, historyEnd)
-	if got := l.Epochs(); !slices.Equal(got, historyEpochs) {
+	if got := epochsOf(w.t, l); !slices.Equal(got, historyEpochs) {
 		w.t.Fatalf("%s: epochs are %v", what, got)
 	}
 	if got, err := l.AbortedAfter(16, 2); err != nil || !slices.Equal(got, historyAbort) {
@@ -298,7 +298,7 @@ func TestDetachRemote(t *testing.T) {
 			t.Error("DetachRemote loaded the log")
 		}
 		wantOffsets(t, "detached", l, 12, 12, historyEnd)
-		if got := l.Epochs(); l.Tiered() || got[0] != (EpochEntry{2, 12}) {
+		if got := epochsOf(t, l); l.Tiered() || got[0] != (EpochEntry{2, 12}) {
 			t.Errorf("tiered: %v, epochs: %v", l.Tiered(), got)
 		}
 		wantOffsets(t, "restarted", w.withDisk(w.mem.CrashClone(crashNothingKept)).open(), 12, 12, historyEnd)

@@ -107,8 +107,9 @@ func (w *testEnv) observe(mem *vfstest.Mem) (observation, *commitlog.Log, error)
 	if err == nil {
 		aborted, aerr := l.AbortedTxns(a.start, a.end)
 		producers, perr := l.ActiveProducers()
-		a.aborted, a.producers, a.epochs = fmt.Sprint(aborted), fmt.Sprint(producers), fmt.Sprint(l.Epochs())
-		err = errors.Join(aerr, perr)
+		epochs, eerr := l.Epochs()
+		a.aborted, a.producers, a.epochs = fmt.Sprint(aborted), fmt.Sprint(producers), fmt.Sprint(epochs)
+		err = errors.Join(aerr, perr, eerr)
 	}
 	if err != nil {
 		return a, l, fmt.Errorf("%w: %w", errDetected, err)

@@ -146,11 +146,16 @@ func (r *repairer) findSegments() (err error) {
 		return err
 	}
 
+	local, err := r.localHistory()
+	if err != nil {
+		return err
+	}
+
 	r.start = max(old.StartOffset, r.pointer.StartOffset)
 	// The pointer itself shows only the leader epoch of its last record.
 	last := commitlog.EpochEntry{Epoch: r.pointer.LastEpoch, StartOffset: r.pointer.EndOffset - 1}
 	r.histories = []history{{epochs: []commitlog.EpochEntry{last}, end: r.pointer.EndOffset}}
-	r.localTrusted = r.opts.Local != nil && r.trust(r.localHistory())
+	r.localTrusted = r.opts.Local != nil && r.trust(local)
 	if r.localTrusted {
 		r.start = max(r.start, r.opts.Local.StartOffset()) // the metadata may have missed a deletion
 	}

@@ -37,11 +37,18 @@ func within(ranges []Range, offset int64) bool {
 	return slices.ContainsFunc(ranges, func(r Range) bool { return r.From <= offset && offset < r.To })
 }
 
-func (r *repairer) localHistory() history {
+// localHistory returns the history of the local log. Its epochs are unknown if damage keeps them from being loaded, because a retry
+// would not help, and the repair has other sources.
+func (r *repairer) localHistory() (history, error) {
 	if r.opts.Local == nil {
-		return history{}
+		return history{}, nil
 	}
-	return history{epochs: r.opts.Local.Epochs(), end: r.opts.Local.EndOffset()}
+
+	epochs, err := r.opts.Local.Epochs()
+	if err != nil && !errors.Is(err, commitlog.ErrCorrupt) {
+		return history{}, err
+	}
+	return history{epochs: epochs, end: r.opts.Local.EndOffset()}, nil
 }
 
 // epochsDiffer reports whether two leader epochs are both known, and are not equal.
@@ -116,7 +123,8 @@ func (r *repairer) addDamaged(pointer metadata.RemoteLog, generation int32) (met
 		// If the footer is lost too, only the link shows to which partition the object belongs.
 		follows := !pointer.Empty() && linkIn(damaged.Object) == linkTo(locationOf(pointer.Manifest).Object)
 		ours := damaged.key == r.key || (damaged.key.TopicID.IsZero() && follows)
-		if damaged.Generation < generation || !ours || r.localHistory().end > pointer.EndOffset {
+		localIsAhead := r.opts.Local != nil && r.opts.Local.EndOffset() > pointer.EndOffset
+		if damaged.Generation < generation || !ours || localIsAhead {
 			continue
 		}
 
@@ -181,7 +189,10 @@ func (r *repairer) continues(candidate head) (bool, error) {
 		}
 	}
 
-	local := r.localHistory()
+	local, err := r.localHistory()
+	if err != nil {
+		return false, err
+	}
 	last := min(local.end, candidate.pointer.EndOffset) - 1
 	if epochsDiffer(local.at(last), root.history().at(last)) {
 		// A replica that has not led yet may itself be the one that has diverged, but not in its committed records.

@@ -26,7 +26,7 @@ type Source interface {
 	Sync() error
 	EndOffset() int64
 	RecoveryPoint() int64
-	Epochs() []commitlog.EpochEntry
+	Epochs() ([]commitlog.EpochEntry, error)
 	Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (commitlog.Slice, error)
 	CopyVerified(s *commitlog.Slice, dst []byte, verified func(n int) (more bool, err error)) error
 	ReplayAt(offset int64) (*commitlog.ProducerReplay, error)
@@ -83,11 +83,15 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 		}
 	}
 
+	epochs, err := src.Epochs()
+	if err != nil {
+		return l.pointer, err
+	}
 	object, err := l.storage.newObject(manifest, generation)
 	if err != nil {
 		return l.pointer, err
 	}
-	snapshot, err := b.finish(manifest, src.Epochs(), identity{l.key, object.ID}, generation, l.storage.opts.Now().UnixMilli())
+	snapshot, err := b.finish(manifest, epochs, identity{l.key, object.ID}, generation, l.storage.opts.Now().UnixMilli())
 	if err != nil {
 		return l.pointer, err
 	}
