@@ -216,7 +216,8 @@ func (x *Index) Change(remove, add []ACL) *Index {
 	return &next
 }
 
-// change replaces the rules that have the resource and the principal of an ACL. x must be a copy that is not in use yet.
+// change replaces the rules that are stored under the resource pattern and the principal's name of an ACL; see rulesOf. x must be a
+// copy that is not in use yet.
 func (x *Index) change(acl *ACL, edit func([]rule) []rule) {
 	if !isKnownResourceType(acl.ResourceType) {
 		return

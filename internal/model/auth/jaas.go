@@ -55,7 +55,7 @@ func ParseJAAS(text string) (JAAS, error) {
 //
 //	KafkaServer { …PlainLoginModule required username="a"; };
 //
-// Sections with unsupported modules are skipped, because they belong to other programs.
+// Entries with unsupported modules are skipped, because they belong to other programs. In a KafkaServer section, they are an error.
 func ParseJAASFile(text string) (map[string][]JAAS, error) {
 	scanner := jaasScanner{rest: text}
 	sections := map[string][]JAAS{}
@@ -216,7 +216,8 @@ func isJAASWordByte(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
 }
 
-// quoted parses a quoted string with Java's escape sequences. Without a closing quote, it ends at the end of the line.
+// quoted parses a quoted string with the escape sequences of Java's StreamTokenizer. Without a closing quote, it ends at the end of
+// the line.
 func (t *jaasScanner) quoted(quote byte) jaasToken {
 	var b strings.Builder
 	i := 1

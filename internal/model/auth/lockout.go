@@ -140,7 +140,8 @@ func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lo
 
 	isKnown := len(limiting) < len(keys) // strangers must not delay a user at a known address
 	for {
-		// The attempt waits while too many are in progress, or while the failure of those in progress would reach a limit.
+		// A stranger's attempt waits while too many are in progress. Any attempt waits while the failure of those in progress would reach
+		// the limit of one of its limiting keys.
 		mustWait := l.running >= maxRunningAttempts && !isKnown
 		for _, key := range limiting {
 			if counts := l.byKey[key]; counts != nil {

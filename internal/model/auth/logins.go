@@ -21,7 +21,7 @@ type Logins struct {
 	LifeMs map[string]int64
 }
 
-// WithoutNodeCredential returns a copy of l that accepts only users: those in the metadata and those of PLAIN.
+// WithoutNodeCredential returns a copy of l that accepts only users: those in the metadata, those of PLAIN and those with a token.
 func (l Logins) WithoutNodeCredential() *Logins {
 	l.NodeCredentials = nil
 	return &l

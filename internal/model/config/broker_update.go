@@ -56,7 +56,7 @@ func checkStartupOnly(configs map[string]string) error {
 	return nil
 }
 
-// checkUpdatable rejects read-only keys, and keys that lack a required listener prefix.
+// checkUpdatable rejects keys that have no listener prefix and are read-only or require one.
 func checkUpdatable(configs map[string]string) error {
 	var readOnly, needPrefix []string
 	for _, name := range sortedKeys(configs) {
@@ -244,8 +244,8 @@ var threadPoolKeys = []string{
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
-// checkThreadPools rejects an update that more than doubles or halves a thread pool. s is the configuration after the update, and started
-// the one with which the process started.
+// checkThreadPools rejects an update that more than doubles or halves a thread pool, with an exception for the fetchers. s is the
+// configuration after the update, and started the one with which the process started.
 func (s *Static) checkThreadPools(before, started *Static) error {
 	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
@@ -350,6 +350,7 @@ func (e Effective) validateStored() error {
 				continue
 			}
 
+			// The canonical form also stands in for the given value, so a stored list may have duplicates, unlike one in an update.
 			value, err := def.Parse(value)
 			if err == nil {
 				err = checkDynamicValue(def, value, value)

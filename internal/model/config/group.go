@@ -35,8 +35,9 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 // checkGroupBounds checks that a group config is within the broker's limits.
 func checkGroupBounds(name, value string, broker Lookup) error {
 	for _, bounds := range groupBounds {
+		// groupBounds has the broker's keys, which are those of a group with the prefix "group.".
 		if "group."+name != bounds.prefix+bounds.name {
-			continue // groupBounds has the broker's keys, which have this prefix
+			continue
 		}
 
 		lo, _ := broker(boundName(bounds.prefix, "min.", bounds.name))

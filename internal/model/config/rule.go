@@ -177,5 +177,5 @@ func isDigits(s string) bool {
 	return true
 }
 
-// formatBound formats a bound as Java does, without decimals if there are none.
+// formatBound formats a bound without an exponent, and a whole number without a decimal point.
 func formatBound(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }

@@ -163,8 +163,8 @@ func (p Protocol) uses(key string) bool {
 	return p == SASLPlaintext || p == SASLSSL || key == "principal.builder.class"
 }
 
-// unappliedReason returns why a security key has no effect, or "" if it has one. listener, mechanism and key are the parts of name, and
-// known is false if name is not a broker key.
+// unappliedReason returns why a security key is not applied under this name, or "". It does not cover the keys that NoEffect reports.
+// listener, mechanism and key are the parts of name, and known is false if name is not a broker key.
 func (s *Static) unappliedReason(name string, known bool, listener, mechanism, key string) string {
 	protocol, found := s.protocolOfPrefix(listener)
 	switch {

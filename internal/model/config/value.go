@@ -9,7 +9,8 @@ import (
 )
 
 // Parse checks a value and returns it in canonical form, as DescribeConfigs shows it: trimmed, numbers without a plus
-// sign, booleans in lower case, lists without spaces and duplicates. The error is an *InvalidError.
+// sign, booleans in lower case, lists without spaces and duplicates. Passwords are not trimmed, and lists of throttled replicas keep their
+// duplicates. The error is an *InvalidError.
 //
 // Class names are not checked: the user of the key decides which Java classes it supports.
 func (d Def) Parse(value string) (string, error) {

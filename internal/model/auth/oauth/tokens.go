@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
-// TokensConfig configures Tokens. URL is sasl.oauthbearer.token.endpoint.url; the fields after it
-// are for http and https only.
+// TokensConfig configures Tokens. URL is sasl.oauthbearer.token.endpoint.url. With a file URL, only Client, Refresh and Now
+// are used besides it.
 type TokensConfig struct {
 	URL                           *url.URL // http or https, or a file that contains the token
 	ClientID, ClientSecret, Scope string

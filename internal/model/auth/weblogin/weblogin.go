@@ -105,8 +105,8 @@ func ConnContext(ctx context.Context) context.Context {
 	return context.WithValue(ctx, connKey{}, new(atomic.Pointer[digest]))
 }
 
-// Password checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have already logged in,
-// just as it does not end the console's sessions.
+// Password checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have already logged in
+// with the same credentials, just as it does not end the console's sessions.
 func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login[U], err error) {
 	name, password, ok := req.BasicAuth()
 	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
