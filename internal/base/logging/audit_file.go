@@ -14,8 +14,8 @@ const (
 	// maxQueuedEvents is the maximum number of events waiting to be written. Further events are dropped and counted, so that
 	// clients never wait for this file.
 	maxQueuedEvents = 10_000
-	// Changes are queued up to these higher limits, so that a flood of denials or logins cannot displace them. Other events stop at
-	// half of the bytes.
+	// Events of levelChange are queued up to these higher limits, so that a flood of denials, failed changes or logins cannot displace
+	// them. Other events stop at half of the bytes.
 	maxQueuedWithChanges = 50_000
 	maxQueuedBytes       = 32 << 20
 	// auditBatchBytes is the approximate number of bytes per write.

@@ -35,7 +35,7 @@ func (c Balancer) SetThrottle(ctx context.Context, job string, throttle int64) (
 	return callBalancer[BalanceStatus](ctx, c, BalanceThrottleOperation, JobThrottle{ID: job, Throttle: throttle})
 }
 
-// callBalancer is like Call, but the time for which the client waits for the response depends on the operation, not on ctx.
+// callBalancer is like Call, but extends the client's read timeout according to the operation instead of the deadline of ctx.
 func callBalancer[T any](ctx context.Context, c Balancer, operation string, arguments any) (*T, error) {
 	timeout := PlanTimeout
 	if operation == BalanceStatusOperation {

@@ -20,7 +20,7 @@ type evaluation struct {
 func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
 
 // useSample returns the value of a sample if it is current, and records the findings that are based on it as
-// checked. Otherwise it records why the sample is unavailable.
+// checked. Otherwise it records why the sample is unavailable, unless the observer does not collect it.
 func useSample[T any](e *evaluation, source string, sample Sample[T], findings ...Name) (value T, ok bool) {
 	switch {
 	case sample.Denied || sample.Hidden:

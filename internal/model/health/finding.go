@@ -149,7 +149,7 @@ func (f Finding) Title() string { return capitalize(f.Summary) }
 // Report is the result of an evaluation.
 type Report struct {
 	Findings []Finding // at most one per name, in the order of Names
-	// Summary is one sentence that lists all findings, or describes the cluster if there are none.
+	// Summary lists the findings, except for notices and, during an outage, StatusUnknown. If that leaves none, it describes the cluster.
 	Summary string
 	// Backup is a sentence with the age of the last good backup. It is empty if the cluster does not use backups.
 	Backup string
