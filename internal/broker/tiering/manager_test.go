@@ -86,7 +86,7 @@ func TestPointerUpdatesAreBatched(t *testing.T) {
 		b.create(2100, "")
 		b.pass(10 * time.Millisecond)
 		if got := b.m.currentImage().RemoteLogCount(); got != 2100 {
-			t.Errorf("%d pointers were committed, want 2100", got)
+			t.Fatalf("%d pointers were committed, want 2100", got)
 		}
 		if len(b.requests) > 4 {
 			t.Errorf("got requests of %v updates, want at most 4 requests", b.requests)
@@ -116,6 +116,9 @@ func TestOutageKeepsRecordsAndUploadsResume(t *testing.T) {
 		}
 		if s.BacklogBytes != 3000 {
 			t.Errorf("the backlog is %d bytes, want 3000", s.BacklogBytes)
+		}
+		if len(s.Topics) == 0 {
+			t.Fatal("the status has no topics, want one")
 		}
 		if got := s.Topics[0].LagBytes; got != 3000 {
 			t.Errorf("the topic lags by %d bytes, want 3000", got)
