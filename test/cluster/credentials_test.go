@@ -46,14 +46,16 @@ func securedControllers(t *testing.T, nodes int, ca *authtest.Authority) *fleet.
 }
 
 // wantOutput runs brolga, and checks its exit code and that its output contains each text. It returns the output.
+// A negative code accepts any exit code.
 func wantOutput(t *testing.T, code int, line string, texts ...string) string {
 	t.Helper()
 	r := harness.BrolgaTools().WithEnv("BROLGA_USER_PASSWORD=the-new-password").Run(t, "", "brolga", strings.Fields(line)...)
 	output := r.Stdout + r.Stderr
+	if code >= 0 && r.Code != code {
+		t.Errorf("brolga %s: got exit code %d, want %d:\n%s", line, r.Code, code, output)
+	}
 	for _, text := range texts {
-		if code >= 0 && r.Code != code {
-			t.Errorf("brolga %s: got exit code %d, want %d:\n%s", line, r.Code, code, output)
-		} else if !strings.Contains(output, text) {
+		if !strings.Contains(output, text) {
 			t.Errorf("brolga %s: the output lacks %q:\n%s", line, text, output)
 		}
 	}

@@ -86,7 +86,7 @@ func TestMirroredOffsetsAreNeverRejected(t *testing.T) {
 	withEnv(t, func(o *Options) { o.Stored = budget }, func(w *testEnv) {
 		w.mirror(metadata.Mirroring, metadata.Mirror{Version: 1})
 		if r := w.storeMirrored("g", 1, 1, 10, false); r.err != nil {
-			t.Fatalf("storing the offset: %v", r.err)
+			w.t.Fatalf("storing the offset: %v", r.err)
 		}
 		expectEqual(t, "committed offset", w.committed("g", "t", 0), 10)
 		if used := budget.Used(); used < 100 {

@@ -18,13 +18,13 @@ func TestCommitAndFetchRoundTrip(t *testing.T) {
 				{Name: "t", PartitionIndexes: []int32{0, 1}}, {Name: "nothing", PartitionIndexes: []int32{9}},
 			}})
 			none, got, other := resp.Topics[0].Partitions[0], resp.Topics[0].Partitions[1], resp.Topics[1].Partitions[0]
-			wantCode(t, "fetch", got.ErrorCode, wire.None)
+			wantCode(w.t, "fetch", got.ErrorCode, wire.None)
 			expectEqual(t, "offset", got.CommittedOffset, 42)
 			expectEqual(t, "leader epoch", got.CommittedLeaderEpoch, 7)
 			expectEqual(t, "metadata", *got.Metadata, "m42")
 			for _, p := range []wire.OffsetFetchResponsePartitions{none, other} {
 				what := fmt.Sprintf("partition %d without a commit", p.PartitionIndex)
-				wantCode(t, what, p.ErrorCode, wire.None)
+				wantCode(w.t, what, p.ErrorCode, wire.None)
 				expectEqual(t, "offset of "+what, p.CommittedOffset, -1)
 				expectEqual(t, "leader epoch of "+what, p.CommittedLeaderEpoch, -1)
 				expectEqual(t, "metadata of "+what, *p.Metadata, "")

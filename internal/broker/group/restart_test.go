@@ -25,7 +25,7 @@ func TestGroupSurvivesARestart(t *testing.T) {
 		}
 		d := w.c.DescribeGroups(6, &wire.DescribeGroupsRequest{Groups: []string{"g"}}).Groups[0]
 		if d.GroupState != "Stable" {
-			t.Fatalf("the group is %s, want Stable", d.GroupState)
+			w.t.Fatalf("the group is %s, want Stable", d.GroupState)
 		}
 		expectEqual(t, "client host", d.Members[2].ClientHost, "/127.0.0.1")
 		expectEqual(t, "assignment", string(d.Members[2].MemberAssignment), "c2")

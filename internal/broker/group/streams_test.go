@@ -80,7 +80,7 @@ func TestStreamsGroupConversion(t *testing.T) {
 		w.stableGroup("g", 1)
 		w.restart()
 		expectEqual(t, "offset as a classic group again", w.committed("g", "t", 0), 7)
-		wantCode(t, "describing it as a streams group", w.describeStreams().ErrorCode, wire.GroupIdNotFound)
+		wantCode(w.t, "describing it as a streams group", w.describeStreams().ErrorCode, wire.GroupIdNotFound)
 		expectEqual(t, "state as a classic group again", w.state("g"), "Stable")
 	})
 }
