@@ -60,6 +60,35 @@ func TestLastAcknowledgedBatchIsNeverDropped(t *testing.T) {
 	})
 }
 
+// A recovery warns of a survivor that had not finished copying the log, even if that log is also damaged.
+func TestSalvageOfDamagedLogReportsRejoining(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem := vfstest.NewMem()
+		n := mustOpen(t, aloneOptions(t, mem))
+		n.write(n.role.wait(), "a")
+		n.close()
+		rewrite(t, mem, firstLogName, flipNearEnd)
+		hard, _, err := loadHardState(mem, metadataDir)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, lost := range []bool{false, true} {
+			hard.Lost = lost
+			if err := hard.save(mem, metadataDir); err != nil {
+				t.Fatal(err)
+			}
+			stored, err := Salvage(mem, metadataDir, new(collector))
+			if err != nil || stored.Damage == nil {
+				t.Fatalf("Salvage() = %+v, %v, want a damaged log", stored, err)
+			}
+			if stored.Rejoining != lost {
+				t.Errorf("Rejoining is %t, want %t", stored.Rejoining, lost)
+			}
+		}
+	})
+}
+
 // Whichever file is damaged, a recovery succeeds, keeps what the newest snapshot covers, and announces any loss.
 func TestRecoveryFromEveryDamagedFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -42,10 +42,11 @@ func Salvage(fsys vfs.FS, dir string, o Subscriber) (Stored, error) {
 	}
 
 	stored, err = inspect(overlay, dir, o)
-	// The result describes the stand-in, so these fields are corrected from the real files. Rejoining remains false.
+	// The result describes the stand-in, so these fields are corrected from the real files.
 	stored.Damage = damage
 	stored.Term = max(old.Term, mark.term, uint64(stored.LastEpoch))
 	stored.RaftID = old.RaftID
+	stored.Rejoining = old.Lost
 	stored.HadPeers = len(old.Bindings) > 0
 	stored.LostEndOffset = max(old.SyncedOffset, mark.offset, intact.snapshotEnd, stored.EndOffset)
 	return stored, err
