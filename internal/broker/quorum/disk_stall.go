@@ -72,11 +72,17 @@ func (q *Quorum) checkDiskLocked() (tick bool) {
 		return q.diskResponsiveLocked()
 	}
 
-	// The only member of a quorum has nobody to hand over to.
-	if q.stall.ticks >= q.limitTicks() && !q.aloneLocked() && !q.hasAbandonedLocked() {
+	// A sole voter has nobody to hand over to. No election would end the abandoned term, so it would never lead again.
+	if q.stall.ticks >= q.limitTicks() && !q.soleVoterLocked() && !q.hasAbandonedLocked() {
 		q.abandonLeadershipLocked()
 	}
 	return true
+}
+
+// soleVoterLocked reports whether this node is the only voter. Unlike aloneLocked, it ignores learners and vacant members.
+func (q *Quorum) soleVoterLocked() bool {
+	self := q.members.find(q.opts.RaftID)
+	return self != nil && !self.Learner && q.members.voters() == 1
 }
 
 // diskResponsiveLocked reports whether no disk operation has been pending for an election timeout or longer.

@@ -147,6 +147,54 @@ func TestStalledDisk(t *testing.T) {
 	}
 }
 
+// Learners and vacant members cannot be elected, so a sole voter must still lead when its disk recovers.
+func TestSoleVoterKeepsLeadingAfterStalledDisk(t *testing.T) {
+	for name, vacant := range map[string]bool{"learner": false, "vacant": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, stalls := stallable(t, 1)
+				id := c.ids[0]
+				if vacant {
+					c.stop(id)
+					old, err := Inspect(c.disks[id], metadataDir)
+					if err != nil {
+						t.Fatal(err)
+					}
+					recovery := Recovery{Old: old, Self: testMembers(1)[0], Vacant: testMembers(2)[1:], Records: adder()}
+					if _, err := Recover(c.disks[id], metadataDir, recovery); err != nil {
+						t.Fatal(err)
+					}
+					c.start(id)
+				}
+				leader, epoch := c.leader()
+				leader.write(epoch, "a")
+				if !vacant {
+					c.tune = nil // it would replace the leader's entry in stalls
+					_, learner := c.newcomer(9)
+					if err := runChange(func(done func(error)) { leader.q.AddLearner(learner, done) }); err != nil {
+						t.Fatal(err)
+					}
+				}
+
+				stalls[id].hold(true)
+				_, err := leader.q.Append(epoch, records("b"))
+				time.Sleep(2 * maxStallLimit)
+				stalls[id].hold(false)
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				time.Sleep(time.Minute)
+				if still, _ := leader.role.leads(); still != epoch {
+					t.Fatalf("leads epoch %d after its disk hung in epoch %d", still, epoch)
+				}
+				leader.write(epoch, "c")
+				expect(t, leader.values(), []string{"a", "b", "c"})
+			})
+		})
+	}
+}
+
 // The quorum keeps a leader even if all disks are slow.
 func TestSlowDisksOnAllVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
