@@ -30,8 +30,8 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 		return view.AbortedTransaction{}, err
 	}
 
-	// A real abort must not act on an old snapshot. The epoch and the start time then show whether the open transaction is still the one
-	// that the user saw.
+	// A real abort waits briefly for a new snapshot, and uses the old one if none arrives. The epoch and the start time then show whether
+	// the open transaction is still the one that the user saw.
 	if !c.DryRun {
 		cluster.AwaitRefresh(c, cluster.Transactions)
 	}
@@ -116,8 +116,8 @@ func (k *cluster) explainPendingCompletion(txn *sampler.Transaction) string {
 	return text
 }
 
-// fence sends InitProducerId with the producer ID and epoch of txn, so that it only affects the transaction that was
-// shown to the user. ended is false if the abort has started but some markers have not been written yet.
+// fence sends InitProducerId with the producer ID and epoch of txn, so that the coordinator rejects it if the producer has a
+// newer epoch. Without an error, ended is false if the abort has started but awaitEnd has not seen it complete.
 func (k *cluster) fence(ctx context.Context, txn *sampler.Transaction) (ended bool, err error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &txn.ID, txn.TimeoutMs

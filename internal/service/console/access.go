@@ -145,7 +145,8 @@ func (a *accessCheck) namedPrincipals() (all []auth.Principal) {
 	return all
 }
 
-// decisionsFor returns the decision for a principal, plus one for each address range in which the decision differs.
+// decisionsFor returns the decision for a principal. Unless the query names a host, it adds one for each address range in which the
+// decision differs.
 func (a *accessCheck) decisionsFor(principal auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
 		return []view.AccessVerdict{a.decide(principal, a.host, a.host.String())}

@@ -81,7 +81,7 @@ func callAdmin[T any](ctx context.Context, cluster *cluster, broker int32, opera
 	return result, adminError(err)
 }
 
-// callAnyBroker runs an operation without arguments on the first broker that responds.
+// callAnyBroker runs an operation without arguments on the first broker that responds. It tries at most three.
 func callAnyBroker[T any](
 	ctx context.Context, cluster *cluster, m *clusterinfo.Metadata, operation string,
 ) (result *T, broker int32, err error) {

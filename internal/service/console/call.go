@@ -132,7 +132,7 @@ func (c *call) respondError(err error) {
 	_ = ignoreDisconnect(writeAll(c.w, b))
 }
 
-// explainError is explain for the topic and the group that the request names.
+// explainError is Explain for the topic and the group that the request names.
 func (c *call) explainError(err error) (*failure.Error, failure.Problem) {
 	return c.Explain(err, c.requestedTopic(), c.pathValue("group"))
 }

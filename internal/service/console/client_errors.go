@@ -45,8 +45,8 @@ func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 	return c.collectClientErrors(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: hasController})
 }
 
-// collectClientErrors returns the recent entries of all brokers and of the active controller. It uses the caller's own
-// connections and caches nothing, so the nodes authorize every request.
+// collectClientErrors returns the recent entries of the brokers and, with query.Controller, of the active controller. It uses the
+// caller's own connections and caches nothing, so the nodes authorize every request.
 func (c *call) collectClientErrors(filter view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
 	meta, err := c.cluster.Metadata(c)
 	if err != nil {

@@ -77,7 +77,7 @@ func (apps applications) ofClient(id string) string {
 
 	id = strings.TrimPrefix(id, "producer-") // Java's default ID for a transactional producer continues with the transactional ID
 	stem := clientStem(id)
-	// The longest prefix that ends at a separator is tried first.
+	// The whole ID is tried first, and then ever shorter prefixes that end at a separator.
 	for end := len(id); end > 0; end = strings.LastIndexAny(id[:end], "-_.") {
 		// A mere prefix is weak evidence: it does not lead to an application with a different name.
 		if app, ok := apps[id[:end]]; ok && (end >= len(stem) || app == id[:end]) {

@@ -54,7 +54,7 @@ func (c *call) group() (manage.Group, error) {
 // next record is determined.
 const maxTimedPartitions = 200
 
-// groupOffsets is manage.OffsetRows with the age of the next record in each partition.
+// groupOffsets is manage.OffsetRows with the age of the next record in each partition, for up to maxTimedPartitions that have lag.
 func (c *call) groupOffsets(cluster *cluster, s *sampler.Group, e *sampler.Ends) []manage.GroupOffset {
 	rows := manage.OffsetRows(s, e)
 	want := map[clusterinfo.TopicPartition]int64{}
@@ -136,7 +136,7 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 
 	var result view.Queue
 	var returned map[clusterinfo.TopicPartition]int64
-	// Brokers log every denial, so a request that was recently denied is not repeated.
+	// Brokers log denials, so a request that was recently denied is not repeated.
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
 	if err = cluster.Denials.Recent(key, cluster.Now()); err == nil {
 		returned, err = cluster.Returned(c, group.Name, partitions)

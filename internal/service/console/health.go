@@ -146,7 +146,7 @@ func (k *cluster) findingCommand(finding health.Finding, words, bootstrap []stri
 	return line.String()
 }
 
-// addAffected links a finding to the first of the affected items of one kind, and counts the rest as omitted.
+// addAffected links a finding to up to 20 affected items of one kind, and counts the rest as omitted.
 func addAffected[T any](v *manage.Finding, kind string, all []T) {
 	const limit = 20
 	listed, omitted := firstOf(all, limit)

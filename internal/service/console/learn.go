@@ -166,7 +166,7 @@ func (c *call) addCounts(cluster *cluster, topic *clusterinfo.Topic, sampled *sa
 	return nil
 }
 
-// countMessages counts the topic's newest tourMessages records by partition, and how many of them have no key, a key, or
+// countMessages counts up to tourMessages of the topic's newest records by partition, and how many of them have no key, a key, or
 // the given key.
 func (c *call) countMessages(t *clusterinfo.Topic, key string) ([]view.PartitionTally, error) {
 	plan, err := c.cluster.Records.Plan(c, t.Name, records.MessageQuery{})

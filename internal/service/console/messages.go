@@ -54,6 +54,7 @@ func (c *call) listMessages(query records.MessageQuery) (view.MessagePage, error
 // addCursors adds the cursors of the next and previous page.
 func addCursors(page *view.MessagePage, plan *records.Plan, scan *records.Scan) {
 	if next, left := scan.Cursor(); left {
+		// The next cursor remembers where this page and the earlier ones began, so that it can lead back to them.
 		next.Back = append(append([]map[int32]int64{}, plan.Cursor.Back...), maps.Clone(plan.Cursor.At))
 		if len(next.Back) > records.MaxBack {
 			next.Back = next.Back[1:]

@@ -47,6 +47,8 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) records.Outcome {
 		o.known[r.Partition] = c
 	}
 
+	// A record that the fetch has passed without returning it was aborted. If the fetch stopped short of it, it lies at or beyond the
+	// last stable offset.
 	switch {
 	case c.offsets[r.Offset]:
 		return records.OutcomeCommitted

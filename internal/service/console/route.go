@@ -21,7 +21,7 @@ type routeTable struct {
 	routes []route
 }
 
-// endpoint describes the handler of a route. Only a route with changes set is subject to read-only mode, dry runs and auditing.
+// endpoint describes the handler of a route. Only a route with changes set is subject to read-only mode, dry runs and auditRequest.
 type endpoint struct {
 	form                  spec.Form
 	query, body, response reflect.Type

@@ -152,7 +152,7 @@ func (ch *pushStream) updateSubscriptions(request any) {
 	for _, add := range change.Add {
 		unsubscribe(add.Name)
 		if len(ch.subs) < maxSubs {
-			ch.subs = append(ch.subs, &subscription{Subscription: add, changes: -1}) // -1 forces the first update
+			ch.subs = append(ch.subs, &subscription{Subscription: add, changes: -1}) // -1 equals no value of the change counter
 		}
 	}
 
@@ -246,7 +246,6 @@ func (ch *pushStream) update(sub *subscription) error {
 	}
 
 	now := ch.c.server.now()
-	// Nothing is computed if no change is known and no refresh is due.
 	if cluster == sub.cluster && changes == sub.changes && now.Sub(sub.updated) < refreshEvery {
 		return nil
 	}

@@ -74,7 +74,8 @@ func (c *call) throttle() (view.Throttle, error) {
 	return result, nil
 }
 
-// setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
+// setThrottle throttles the reassignments that are about to start. Unlike kafka-reassign-partitions --throttle, it leaves those
+// in progress out of the lists of throttled replicas that it sets for a topic.
 func (k *cluster) setThrottle(ctx context.Context, meta *clusterinfo.Metadata, in view.Reassign) error {
 	// On the leader's side, all current replicas are throttled. On the follower's side, only the new ones are.
 	leaders, followers := map[string][]string{}, map[string][]string{}

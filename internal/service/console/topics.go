@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
-// listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a
-// request to the cluster.
+// listTopics returns a page of topics from cached data. The cleanup policies of the listed topics, and the check of whether their
+// record counts are exact, may require requests to the cluster.
 func (c *call) listTopics(query view.TopicQuery) (view.TopicPage, error) {
 	cluster := c.cluster
 	meta, err := cluster.Metadata(c)
@@ -92,8 +92,8 @@ func containsAll(text string, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
-	text = strings.ToLower(text)
 
+	text = strings.ToLower(text)
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
 }
 
@@ -194,7 +194,7 @@ func (c *call) newCSV(name string) *csv.Writer {
 	return csv.NewWriter(c.w)
 }
 
-// addPolicies sets the cleanup policy and the retention of each row.
+// addPolicies sets the cleanup policy and the retention of each row, and whether its record count is exact.
 func (k *cluster) addPolicies(ctx context.Context, rows []manage.TopicRow) {
 	names := make([]string, len(rows))
 	for i, r := range rows {

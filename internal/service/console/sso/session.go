@@ -157,7 +157,8 @@ func (s *Session) renew(current tokens) (tokens, error) {
 
 	response, err := s.endpoints.client.TokenSource(p.ctx, &oauth2.Token{RefreshToken: current.refresh}).Token()
 	var problem *oauth2.RetrieveError
-	// invalid_grant means that the provider no longer accepts the refresh token. After any other failure, the refresh is tried again.
+	// invalid_grant means that the provider no longer accepts the refresh token. If the request fails in another way, it is tried again
+	// until the bearer token expires.
 	if errors.As(err, &problem) && problem.ErrorCode == "invalid_grant" {
 		return current, tokenError(err)
 	} else if err != nil {

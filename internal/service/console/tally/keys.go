@@ -95,7 +95,7 @@ type Key struct {
 	Over  int64 // maximum amount by which Count overestimates
 }
 
-// Top returns the n most frequent keys, in the order of the counts that they are certain to have.
+// Top returns up to n keys, in descending order of the counts that they are certain to have.
 func (k *Keys) Top(n int) []Key {
 	sorted := slices.SortedFunc(slices.Values(k.byCount), func(a, b *counter) int {
 		return cmp.Or(cmp.Compare(b.count-b.over, a.count-a.over), cmp.Compare(a.key, b.key))
