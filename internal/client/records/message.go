@@ -88,8 +88,8 @@ func textKind(b []byte) PayloadKind {
 	return KindText
 }
 
-// MessageOf converts a record for display, truncating its key, value and each header to maxBytes. Headers beyond a total
-// size limit are omitted.
+// MessageOf converts a record for display, truncating its key, its value and each header's value to maxBytes. Headers beyond a
+// total size limit are omitted.
 func MessageOf(decoded DecodedRecord, maxBytes int) Message {
 	const logAppendTime = 1
 	record := decoded.Record

@@ -30,7 +30,7 @@ type partitionReader struct {
 	found      []*kgo.Record
 	foundBytes int // size of the records in found
 	readBytes  int // size of all records in the window, whose buffers found retains
-	maxBytes   int // upper limit for foundBytes
+	maxBytes   int // limit for foundBytes, which a single record may exceed
 }
 
 // Initial and maximum window size, in offsets, when reading backward.

@@ -116,8 +116,8 @@ type Header struct {
 	Value Payload `json:"value"`
 }
 
-// Payload is a key, a value or the value of a header. Valid UTF-8 is returned as text,
-// anything else in base64. Long payloads are truncated.
+// Payload is a key, a value or the value of a header. Data that serde.IsText or the string deserializer has accepted is returned
+// as text, anything else in base64. Long payloads are truncated.
 type Payload struct {
 	Null      bool        `json:"null"`
 	Size      int         `json:"size" doc:"Full size in bytes; 0 for null."`

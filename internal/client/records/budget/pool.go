@@ -63,8 +63,8 @@ func (p *Pool) Buffer(size, overhead int64) ([]byte, error) {
 	return b[:0], nil
 }
 
-// acquireCollecting is Acquire, but forces a garbage collection and waits for released buffers before it gives up. It does not do so
-// for more than one user can ever hold.
+// acquireCollecting is Acquire, but forces a garbage collection and waits for released buffers before it gives up. It fails at once
+// if n exceeds the limit for one user.
 func (p *Pool) acquireCollecting(n int64) error {
 	if err := p.Acquire(n); err == nil || n > p.limit {
 		return err

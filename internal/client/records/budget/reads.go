@@ -100,8 +100,8 @@ func (b *Reads) DecodeRecords(
 		return kgo.FetchPartition{Err: err}, e.from
 	}
 
-	// The library's allocations can be charged only now that the records have been counted. grow has not charged a buffer of
-	// ordinary size at all, and an oversized one with limit as its overhead.
+	// The library's allocations can be charged only now that the records have been counted. grow has charged nothing for a
+	// buffer of ordinary size. For an oversized one, it has assumed an overhead of limit.
 	uncharged := int64(cap(e.data)) <= 2*limit
 	undercharged := e.overhead > max(limit, 4<<10)
 	if uncharged || undercharged {

@@ -143,7 +143,8 @@ func (d *Decoder) Decode(record *kgo.Record, key, detect bool) (out Decoded, ok 
 	default:
 		strength = likely
 	}
-	// This decides whether a failure is reported, or the data is left to the detection of other formats.
+	// If data that is probably framed cannot be decoded, that is reported. Other data is left to the detection of other formats.
+	// The exceptions below, for a missing or unavailable registry, depend on Strict.
 	probablyFramed := strength == explicit || (strength == likely && !isUUID(data.Bytes))
 
 	out.Schema = &RecordSchema{ID: int(id.Number), InHeader: data.Header != nil}

@@ -46,7 +46,7 @@ func Deserialize(raw []byte, deserializer string) Part {
 		d = serde.Detector{}
 	}
 
-	// A failure of detection is not reported, because the data may be in no known format.
+	// A failure is not reported if the caller has asked for detection, because the data may be in no known format.
 	switch v, err := d.Deserialize(raw); {
 	case err == nil:
 		p.Value = v

@@ -106,8 +106,8 @@ func Of(headers []kgo.RecordHeader) *Origin {
 	return origin
 }
 
-// parseNumber decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is
-// neither.
+// parseNumber decodes a number written as decimal text or, as Spring does, as size big-endian bytes if size is 4 or 8. It
+// returns -1 if b is neither.
 func parseNumber(b []byte, size int) int64 {
 	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil && n >= 0 {
 		return n

@@ -114,7 +114,8 @@ func relativeName(full, from string) string {
 	return full
 }
 
-// node prints a type that appears in the given namespace. A named type is defined at its first use.
+// node prints a type that appears in the given namespace. A named type is defined at its first use, unless p is shallow, or the
+// type is from a dependency and p does not resolve those.
 func (p *printer) node(typ *node, namespace string) {
 	switch {
 	case typ.kind == "union":

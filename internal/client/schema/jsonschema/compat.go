@@ -104,8 +104,8 @@ func (c *checker) accepts(reader, writer *lib.Schema) bool {
 	return len(c.subschemas(reader, writer)) == 0
 }
 
-// check returns the reasons why the reader may reject those values of the writer that have one of the types. It adds the caching of
-// results and the budget to compare. Its result is meaningless once the budget has run out.
+// check returns the reasons why the reader may reject those values of the writer that have one of the types. It wraps compare,
+// caching the results and charging the budget. Its result is meaningless once the budget has run out.
 func (c *checker) check(reader, writer *shape, types typeSet) []problem {
 	if types &= writer.types; types == 0 || reader.form == everything || !c.budget.Spend(2) {
 		return nil

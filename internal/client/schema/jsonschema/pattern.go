@@ -65,7 +65,7 @@ func (re *pattern) parse() (err error) {
 		return err
 	}
 
-	// Go's syntax cannot express the pattern, so it needs backtracking.
+	// Go has rejected the pattern: it needs backtracking, is in Java's syntax, or is invalid.
 	if err := p.patternBudget.ChargeBacktracking(re.source); errors.Is(err, costmodel.ErrTooComplex) {
 		re.unsupported = err
 		return nil

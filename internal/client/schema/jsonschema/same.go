@@ -86,7 +86,7 @@ func (c *checker) same(a, b *lib.Schema) bool {
 		return false
 	}
 
-	// The search is breadth-first. A difference also makes each pair on the way to it unequal, which parents leads back through.
+	// The search is breadth-first. A difference also makes each pair on the way to it unequal, and parents records that way.
 	parents := map[pair]pair{{a, b}: {}}
 	for queue := []pair{{a, b}}; len(queue) > 0; queue = queue[1:] {
 		current := queue[0]

@@ -251,7 +251,8 @@ func (c *checker) simpleShape(s *lib.Schema) *shape {
 	return result
 }
 
-// exemptEvaluated exempts the properties that the in-place subschemas of s declare from the additional schema of result.
+// exemptEvaluated exempts the properties that the in-place subschemas of s, other than "not", declare from the additional schema
+// of result.
 func (c *checker) exemptEvaluated(result *shape, s *lib.Schema, seen map[*lib.Schema]bool) {
 	for _, next := range inPlace(s) {
 		if !c.budget.Spend(1) || seen[next] || next == s.Not || !c.budget.Spend(len(next.Properties)+len(next.PatternProperties)) {

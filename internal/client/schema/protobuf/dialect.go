@@ -98,7 +98,7 @@ func standardize(text string) string {
 			closing = append(closing, "]")
 		case token == "]" && len(closing) > 0:
 			replacement, closing = closing[len(closing)-1], closing[:len(closing)-1]
-		case token[0] != '-' && !numberPattern().MatchString(token): // leave numbers and signs as they are
+		case token[0] != '-' && !numberPattern().MatchString(token): // a name or a symbol, but not a number or a sign
 			replacement = strings.ReplaceAll(token, "-", hyphenMarker)
 			replacement = digitPattern().ReplaceAllString(replacement, digitMarker+"$0")
 		}

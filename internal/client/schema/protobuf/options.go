@@ -216,7 +216,8 @@ func formatFloat(f float64, bits int) string {
 	return strconv.FormatFloat(f, 'g', -1, bits)
 }
 
-// quote returns s as a string literal. Invalid UTF-8, and control characters without a short escape, become octal escapes.
+// quote returns s as a string literal. It writes octal escapes for invalid UTF-8, for U+FFFD, and for the characters below U+0020 that
+// have no short escape.
 func quote(s string) string {
 	const special, escapes = "\a\b\f\n\r\t\v\\'\"", `abfnrtv\'"`
 	out := []byte{'"'}
