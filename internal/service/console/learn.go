@@ -212,10 +212,10 @@ func explainPartition(key []byte, partitions int32) view.Partitioner {
 	}
 	result.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", records.MurmurSeed, len(key), records.MurmurSeed^uint32(len(key)))
 
-	result.Hash = records.Murmur2(key, func(part []byte, cluster, h uint32) {
+	result.Hash = records.Murmur2(key, func(part []byte, k, h uint32) {
 		s := view.Murmur2Step{What: hex.EncodeToString(part), H: fmt.Sprintf("0x%08x", h)}
 		if len(part) == 4 {
-			s.K = fmt.Sprintf("0x%08x", cluster)
+			s.K = fmt.Sprintf("0x%08x", k)
 		}
 
 		if len(result.Steps) == maxSteps-1 {
