@@ -101,7 +101,7 @@ func (c *call) poll(inst *instance) (any, error) {
 	}
 }
 
-// run responds if there are enough records or the deadline has passed.
+// run responds if there are enough records, if the deadline has passed, or if records must be sent before a problem is reported.
 func (a *pollAttempt) run(deadline time.Time) (done bool, _ error) {
 	inst := a.inst
 	inst.mu.Lock()

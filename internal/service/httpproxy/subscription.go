@@ -150,7 +150,7 @@ func (in *instance) onRevoked(_ context.Context, member *kgo.Client, _ map[strin
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.revoking = true
-	// The wait ends when the client commits or polls, or when the instance leaves the group. Those need in.mu.
+	// The wait ends after commitWait, or when the client commits or polls or the instance leaves the group. in.mu is released for those.
 	waiting := !in.autoCommit
 	for waiting && in.processing && in.member.Load() == member {
 		in.mu.Unlock()

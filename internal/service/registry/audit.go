@@ -93,7 +93,7 @@ func (g *Gate) auditCertificate(r *http.Request, from netip.Addr, user User, err
 	}
 }
 
-// changes reports whether a route can change the registry. A compatibility test is a POST that changes nothing.
+// changes reports whether a route counts as a change. That excludes lookups and compatibility tests, although they use POST.
 func (rt *route) changes() bool {
 	return rt.method != http.MethodGet && rt.freshness == direct && !slices.Contains(rt.path, "compatibility")
 }

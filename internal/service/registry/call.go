@@ -131,8 +131,9 @@ func (c *call) dispatch(rt *route) (result any, err error) {
 	return result, err
 }
 
-// read calls handle after catching up with the topic. If that takes longer than staleAfter, handle is tried on the state in
-// memory, and only its success is accepted. parses says whether handle may parse schemas.
+// read calls handle after catching up with the topic. If that fails or takes longer than staleAfter, and the topic has been loaded and
+// the client accepts stale state, handle is tried on the state in memory. After an error there, read waits for the topic and calls it
+// again. parses says whether handle may parse schemas.
 func (c *call) read(parses bool, handle func() error) error {
 	if inner := handle; parses {
 		handle = func() error { return c.compute(inner) }
@@ -148,7 +149,7 @@ func (c *call) read(parses bool, handle func() error) error {
 			return handle()
 		}
 		if c.log.Loaded() {
-			if err := handle(); err == nil || len(c.undecided) > 0 {
+			if err := handle(); err == nil || len(c.undecided) > 0 { // withPermissions repeats an undecided request
 				return err
 			}
 		}

@@ -50,8 +50,9 @@ func (c *call) isStored(cand *candidate) bool {
 }
 
 // acceptInvalid is called for a candidate that is not valid as a new schema. Other registries accept more, so it returns nil if
-// the schema is being imported or is already stored, as its producers go on registering it after a takeover. It also
-// accepts a new version that only keeps a mistake of the latest one. cand.parsed stays nil if the schema cannot be parsed.
+// the schema is being imported or is already stored, as its producers go on registering it after a takeover. It also accepts a schema
+// that can be parsed leniently, if validateNewSchemas is off or it only keeps a mistake of the latest version. cand.parsed stays nil
+// if the schema cannot be parsed.
 func (c *call) acceptInvalid(cand *candidate, source schema.Source, importing bool, invalid error) error {
 	source.Lenient = true
 	var err error

@@ -56,8 +56,8 @@ func (c *call) getMode() (any, error) {
 			return modeBody{mode}, nil
 		}
 		return nil, fail(codeModeNotFound, "Subject '%s' does not have subject-level mode configured", scope)
-		// A topic that cannot be written to makes the registry read-only, whatever mode is stored.
 	case c.log.Status().ReadOnly != "":
+		// A topic that cannot be written to makes the registry read-only, whatever mode is stored.
 		return modeBody{modeReadOnly}, nil
 	}
 	return modeBody{c.effectiveMode(scope)}, nil

@@ -125,6 +125,7 @@ func (c *call) parseCandidate(req *schemaRequest, cand *candidate, adding, impor
 		return err
 	}
 
+	// The texts differ if the request has none, and so stands for the latest version, which this client need not have written.
 	source.SkipMapEntries = !importing && req.Text == source.Text && c.skipsMapEntries(&cand.content)
 	alreadyParsed := req.parsed != nil && source.Type == req.source.Type && source.Text == req.source.Text &&
 		source.SkipMapEntries == req.source.SkipMapEntries && slices.Equal(source.Dependencies, req.source.Dependencies)

@@ -75,7 +75,7 @@ func (r *rows) startInference(room int) {
 // inferAhead adds the fields of the following records. Each would otherwise end a round, and add a schema that never expires.
 func (r *rows) inferAhead() {
 	for _, record := range r.following {
-		object, _ := jsonrows.Scan(record.Value) // a value that is not a JSON object has no fields to add
+		object, _ := jsonrows.Scan(record.Value) // a value that is not a JSON object, or exceeds a limit, adds no fields
 		if schema, _ := object.Envelope(); !jsonrows.StartsObject(schema) && schemaclient.DataOf(record, false).Header == nil {
 			r.inferred.Row(object)
 		}

@@ -160,7 +160,6 @@ func (m maintenance) magnitude(size int64, cost datafile.Cost) (n int) {
 func (m maintenance) mergeFiles(
 	ctx context.Context, table *iceberg.Table, change *iceberg.Change, group []iceberg.Entry,
 ) (merged iceberg.Entry, replaced []iceberg.Entry, err error) {
-
 	// groupSmallFiles has checked the labels and the schema.
 	label, _ := labelOf(table, group[0])
 	schema, _ := table.SchemaByID(label.schemaID)

@@ -104,7 +104,7 @@ func (j *job) workDue(t *iceberg.Table, topic Topic, now time.Time) dueWork {
 }
 
 // catchPanic turns a panic into an error. A record or a file that trips up a library would otherwise crash each broker that becomes the
-// table's writer. Continuing is safe, because a visit shares no state with the next.
+// table's writer. Continuing is safe, because the next visit loads the table and its progress again.
 func (w *Writer) catchPanic(f func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

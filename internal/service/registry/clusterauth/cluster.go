@@ -48,8 +48,8 @@ type Cluster struct {
 	seed atomic.Int64
 	// responded is set once any query has succeeded.
 	responded atomic.Bool
-	// noAuthorizerAt is the time of the last query if the cluster's last report was that it has no authorizer. It is nil if there
-	// is an authorizer, and before the first report. See uncheckedPolicy.
+	// noAuthorizerAt is when the cluster was last found or assumed to have no authorizer. It is nil if the last report was that there
+	// is one, and before the first report. See uncheckedPolicy.
 	noAuthorizerAt atomic.Pointer[time.Time]
 }
 

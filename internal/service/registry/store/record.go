@@ -28,7 +28,7 @@ const (
 	noopRecord = "NOOP"
 )
 
-// maxDepth limits the nesting of a record's JSON, because the parser is recursive.
+// maxDepth is the nesting of JSON that gjson, which is recursive, may parse without a previous check of the depth.
 const maxDepth = 1000
 
 var errMalformed = errors.New("malformed record")

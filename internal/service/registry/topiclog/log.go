@@ -12,7 +12,7 @@
 // # Concurrency
 //
 // All methods are safe for concurrent use. The StateMachine is changed by one goroutine at a time. There are no
-// connections before the first call, and no goroutine while the topic does not exist.
+// connections before the first call, and no goroutine until the topic has been found.
 package topiclog
 
 import (
@@ -159,7 +159,7 @@ func (l *Log) Close() {
 	l.watcher.Wait()
 }
 
-// Loaded reports whether the topic has been read to its end at least once.
+// Loaded reports whether the topic has been read to its end at least once since the state was last reset.
 func (l *Log) Loaded() bool { return l.loaded.Load() }
 
 func (l *Log) snapshot() view {

@@ -288,7 +288,7 @@ func (c *check) resolve(ctx context.Context, use usage) (reason string, err erro
 		return "", err
 	}
 
-	// The message index selects the record name of a Protobuf schema. Without a valid one, such a schema has no subject.
+	// The message index selects the record name of a Protobuf schema. Without a valid one, a strategy that uses that name yields no subject.
 	message, _, indexErr := schema.MessageIndex([]byte(use.message))
 	subject := ""
 	s, err := c.registry.Lookup(ctx, use.id, func(s *schema.Schema) string {

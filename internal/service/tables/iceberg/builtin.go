@@ -151,7 +151,7 @@ func (b *builtIn) Create(ctx context.Context, name string, schema Schema, proper
 func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 	t, err := b.write(ctx, c.base.name, highest(c.base.versions)+1, c.apply())
 	if errors.Is(err, ErrConflict) {
-		// A conflict with a tombstone or with a successor means that the table was dropped. Commit then removes the files that it wrote.
+		// A conflict with a tombstone or with a successor means that the table was dropped. Commit then removes its remaining files.
 		current, err := b.Load(ctx, c.base.name)
 		if errors.Is(err, ErrDropped) || (err == nil && current.UUID != c.base.UUID) {
 			return nil, ErrDropped

@@ -54,8 +54,8 @@ func (s Schema) Union(fields []column.Field, nextID int) (Schema, Binding, error
 		return s, binding, nil
 	case countColumns(columns) > allowed:
 		return s, nil, fmt.Errorf("the table would have more than %d columns", column.MaxColumns)
-
 	}
+
 	evolved := Schema{Type: "struct", ID: nextID, IdentifierFieldIDs: s.IdentifierFieldIDs, Fields: columns, lastColumnID: e.lastID}
 	return evolved, binding, nil
 }
