@@ -144,7 +144,7 @@ func (c configChange) pruningRisk() string {
 }
 
 // planConfigs plans the cluster-wide defaults in two parts. Those that cannot discard records are set before the topics are changed.
-// The rest follow afterwards, when the topic configs that override them are in place.
+// The rest, and all removals, follow afterwards, when the topic configs that override them are in place.
 func (p *Plan) planConfigs(ctx context.Context) error {
 	admin := p.target.admin()
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, admin)

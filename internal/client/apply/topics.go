@@ -199,6 +199,7 @@ func (p *Plan) planTopicUpdate(ctx context.Context, want, have topic, configs re
 }
 
 // checkReplicationFactor reports a replication factor that differs from the file's as a problem, because a plan does not move replicas.
+// With CreateOnly, or during a reassignment, the difference is only a note.
 func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 	current := fmt.Sprint(have.ReplicationFactor)
 	if have.ReplicationFactor == 0 {

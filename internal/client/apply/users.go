@@ -191,7 +191,7 @@ func (p *Plan) isPasswordOutdated(ctx context.Context, entry user, existing []st
 		return true, nil
 	}
 
-	// A mechanism that the listener does not accept says nothing about the password, so one that it does accept is enough.
+	// A mechanism that the listener does not accept says nothing about the password. The result is errNoSCRAM only if it accepts none.
 	result := errNoSCRAM
 	for _, mechanism := range existing {
 		switch err := p.target.authenticate(ctx, entry, mechanism); {

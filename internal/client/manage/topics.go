@@ -174,7 +174,7 @@ func NewTopicRow(topic *clusterinfo.Topic, ends *sampler.Ends, dirs *sampler.Log
 	return row
 }
 
-// topicNamePattern matches valid topic names (Kafka's class Topic).
+// topicNamePattern matches names that have only the characters that Kafka allows in a topic name.
 var topicNamePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9._-]+$`) })
 
 const maxTopicName = 249

@@ -461,7 +461,6 @@ func (e *event) countsOf(topic string) *counts {
 	return e.Counts[topic]
 }
 
-// append counts an effect, and passes its sentence to addDetail.
 func (e *event) append(effect Effect) {
 	e.saved = false
 	e.countsOf(effect.Topic)[effect.Change]++

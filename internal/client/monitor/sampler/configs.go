@@ -10,7 +10,8 @@ import (
 
 // DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
 // with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
-// recently denied. If there are several resources, those that fail are omitted, and a denial is returned only if none has succeeded.
+// recently denied. If there are several resources, those that the broker rejects are omitted, and a denial is returned only if none
+// has succeeded. The error of a request that fails as a whole is returned with the results so far.
 func (s *Sampler) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {

@@ -80,7 +80,8 @@ type controllerWatch struct {
 // minControllerOutage is how long there must be no active controller before an event is recorded. An election is shorter.
 const minControllerOutage = 4 * time.Second
 
-// addEvents adds an effect if a controller has become active, or an event if there has been none for minControllerOutage.
+// addEvents adds an effect if the active controller has changed or is back after an outage, or an event if there has been none for
+// minControllerOutage. It adds nothing until it has seen a first controller.
 func (w *controllerWatch) addEvents(batch *history.Batch, meta *clusterinfo.Metadata) {
 	switch {
 	case meta.Controller >= 0:

@@ -130,7 +130,7 @@ func (s *Sampler) describeGroups(ctx context.Context, groups, prev *Groups, name
 }
 
 // CurrentGroups returns those of the named groups that are in a snapshot. Any that its poll has skipped are described now, and the
-// next polls include all of them.
+// named groups come first in the next polls, up to maxViewedGroups.
 func (s *Sampler) CurrentGroups(ctx context.Context, groups *Groups, names ...string) *Groups {
 	current := &Groups{At: s.Now(), Groups: map[string]*Group{}}
 	var skipped []string

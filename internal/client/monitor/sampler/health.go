@@ -28,7 +28,7 @@ const (
 	maxMinISRTopics = 200
 )
 
-// healthPollers are the pollers that exist only for the health model.
+// healthPollers holds the pollers and the state that mainly serve the health model.
 type healthPollers struct {
 	Probes  *Poller[Probe]
 	Blocked *Poller[BlockedGroups]

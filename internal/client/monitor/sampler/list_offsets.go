@@ -56,7 +56,7 @@ func (s *Sampler) ListOffsets(
 const maxRoutedPartitions = 500
 
 // listOffsetsAtLeaders sends requests to the leaders in meta and adds the results to found. It returns the part of want for
-// which meta is out of date.
+// which meta has no leader or the wrong one.
 func (s *Sampler) listOffsetsAtLeaders(
 	ctx context.Context, meta *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64,
 	found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,

@@ -82,8 +82,9 @@ func (s *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 	return e, err
 }
 
-// LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
-// in full is nil, whose methods report everything as unknown. unanswered is set unless the cluster only hides the sizes.
+// LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. The offsets can fail for single
+// partitions, whereas the sizes are nil unless all brokers have reported them. The methods of a nil snapshot report everything as unknown.
+// unanswered is set if the sizes are missing, unless the cluster only hides them.
 func (s *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
 	ends, _ := s.fetchEnds(ctx, nil) // nil on error
 	dirs, err := s.fetchLogDirs(ctx, nil)

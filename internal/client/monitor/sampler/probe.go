@@ -326,7 +326,8 @@ func (e *endpoint) leaderClock() int64 {
 	return 0
 }
 
-// attempt calls request with a timeout. If retry is set, it repeats a failed attempt once, with a new timeout.
+// attempt calls request with a timeout, and once more if the connection was closed. If retry is set, it repeats a failed attempt once,
+// with a new timeout, unless the broker denies, withholds or does not support the request.
 func attempt(ctx context.Context, retry bool, request func(context.Context) error) error {
 	const margin = 100 * time.Millisecond // lets the client's timeout expire first
 	requestCtx, cancel := context.WithTimeout(ctx, probeTimeout+margin)

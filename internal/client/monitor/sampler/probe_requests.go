@@ -54,7 +54,7 @@ func (e *endpoint) ping(ctx context.Context, s *Sampler, retry bool) {
 // probe updates e, which holds the previous result, by contacting the broker.
 func (e *endpoint) probe(ctx context.Context, s *Sampler) {
 	started, hadController := s.Now(), !e.noController
-	e.ping(ctx, s, e.responds()) // only an endpoint that has not failed yet gets a retry
+	e.ping(ctx, s, e.responds()) // an endpoint that failed in the previous probe gets no retry
 	if !e.responds() {
 		return
 	}
@@ -322,7 +322,7 @@ func (e *endpoint) readCertificate(ctx context.Context, s *Sampler) error {
 		return nil
 	}
 
-	// The chain expires with the first of its certificates.
+	// The chain expires as soon as any of its certificates does.
 	e.notAfter, e.tlsAt = time.Time{}, s.Now()
 	for _, c := range secure.ConnectionState().PeerCertificates {
 		if e.notAfter.IsZero() || c.NotAfter.Before(e.notAfter) {
