@@ -165,6 +165,7 @@ func (o *aclOptions) patterns(required bool) ([]aclPattern, error) {
 	}
 
 	take(kmsg.ACLResourceTypeTopic, o.topic)
+	// As in Kafka's tool, --cluster is ignored unless the pattern type is literal.
 	if (patternType == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster)) || o.set.Has(o.idempotent) {
 		all = append(all, clusterPattern)
 	}
@@ -300,7 +301,7 @@ func (o *aclOptions) rules() ([]aclRules, error) {
 		case pattern.resourceType == kmsg.ACLResourceTypeGroup && o.set.Has(o.consumer):
 			operations = []aclOperation{aclRead}
 		default:
-			continue // neither role needs an ACL on this resource
+			continue // the given roles need no ACL on this resource
 		}
 
 		entries, err := o.entries(operations...)

@@ -86,7 +86,8 @@ func (t *quorumTool) unregister(id int32) error {
 	})
 }
 
-// repeat calls try until it succeeds, fails with a conclusive error, or the client's timeout expires.
+// repeat calls try until it succeeds, fails with a conclusive error, or the client's timeout expires. It also gives up if it cannot
+// create a client for the active controller.
 func (t *quorumTool) repeat(try func(*adminclient.Client) error) error {
 	deadline := time.Now().Add(t.admin.Timeout)
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)

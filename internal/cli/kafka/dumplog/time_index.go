@@ -140,8 +140,8 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 	}
 }
 
-// largestTimestamp returns the largest record timestamp in the batch. It reads every record instead of trusting the batch header,
-// because the index is checked against the actual timestamps. For the old formats, it returns that of the outer message.
+// largestTimestamp returns the largest record timestamp in the batch. It reads the records, because the index is checked against their
+// actual timestamps. With LogAppendTime, these are all the batch header's. For the old formats, it returns that of the outer message.
 func (b *storedBatch) largestTimestamp() (int64, error) {
 	if b.magic() < batch.Magic {
 		return legacyTimestamp(b.raw), nil

@@ -53,7 +53,7 @@ func (t *streamsGroupsTool) resetOffsets() error {
 }
 
 // resetGroup computes a group's new offsets. With --execute, it commits them and then deletes the selected internal
-// topics. It changes nothing if the group has members.
+// topics, even if there were no offsets to commit. It changes nothing if the group has members.
 func (t *streamsGroupsTool) resetGroup(group string) (map[clusterinfo.TopicPartition]int64, error) {
 	described, err := describeStreamsGroup(t.Client, group, false)
 	exists := err == nil

@@ -224,7 +224,7 @@ func (p *consoleProducer) awaitTopic() error {
 }
 
 // handleFailure handles a record that could not be produced. With --sync the tool exits; otherwise it logs the error and
-// continues.
+// continues. After a signal, it only returns the signal's error.
 func (p *consoleProducer) handleFailure(r *kgo.Record, err error) error {
 	if stopped := p.env.Stopped(); stopped != nil {
 		return stopped

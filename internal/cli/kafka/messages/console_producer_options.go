@@ -184,7 +184,7 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 }
 
 // props returns the producer's properties. An explicit option takes precedence over the properties file, which takes
-// precedence over the option's default.
+// precedence over the option's default. The exception, as in Kafka's tool, is --compression-codec, whose default also overrides the file.
 func (o *producerOptions) props() (connection.Props, error) {
 	props, err := connection.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {

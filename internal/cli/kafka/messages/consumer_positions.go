@@ -66,7 +66,8 @@ func (p *positions) forget(lost map[string][]int32) {
 	}
 }
 
-// commit commits the positions. It only logs errors, because the next commit may succeed.
+// commit commits the positions if any has been set since the last call. It only logs errors, because the next commit may succeed. That
+// commit is not sent until a position is set again.
 func (p *positions) commit(ctx context.Context, cl *kgo.Client, env *process.Env, name string) {
 	offsets := p.takeChanged()
 	if len(offsets) == 0 {

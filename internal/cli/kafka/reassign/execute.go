@@ -179,7 +179,8 @@ func joinReplicas(dirs map[partitionReplica]string) string {
 	return strings.Join(names, ",")
 }
 
-// runCancel cancels the in-progress reassignments that are listed in a file.
+// runCancel cancels the in-progress reassignments that are listed in a file. If the file lists no partitions, it cancels every
+// reassignment in the cluster.
 func (t *reassignTool) runCancel() error {
 	plan, err := t.readPlan()
 	if err != nil {
