@@ -71,7 +71,8 @@ func parseSchema(o *object) *schemaEntry {
 		o.define("the compatibility of subject", entry.Subject)
 	}
 
-	// The order of a subject's versions must not depend on the names of files.
+	// A subject's entries must be in one file, so that the order of its versions does not depend on the names of files. Lines are numbered
+	// across files (see sources), so first is below base if the subject is new, or if it is in an earlier file, which define rejects.
 	if first := o.defined["subject "+entry.Subject]; first < o.source.base {
 		o.define("subject", entry.Subject)
 	}

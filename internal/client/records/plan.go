@@ -248,7 +248,7 @@ func (p *Plan) OffsetsForTime(ctx context.Context, timestamp int64) map[clusteri
 	return p.rw.ListOffsets(ctx, isolationUncommitted, want)
 }
 
-// Scan creates a scan for a plan.
+// Scan returns a scan of the offsets that Cursor has left in the available partitions. It fetches nothing yet.
 func (p *Plan) Scan(budget Budget) *Scan {
 	scan := &Scan{
 		forward: p.Cursor.Forward, filter: p.Filter, budget: budget, now: p.rw.Now,
@@ -271,7 +271,7 @@ func (p *Plan) Scan(budget Budget) *Scan {
 	for _, partition := range slices.Sorted(maps.Keys(p.Cursor.At)) {
 		bounds, ok := p.Bounds[partition]
 		if !ok {
-			continue // the cursor was created for a different set of partitions
+			continue // it is unavailable, or the cursor was created for a different set of partitions
 		}
 
 		// The cursor can come from a user, and the log can have changed since it was created.

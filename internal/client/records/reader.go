@@ -82,6 +82,7 @@ func (rw *ReadWriter) NewReader(ctx context.Context, selection Selection, opts R
 	if err != nil {
 		return nil, err
 	}
+	// Planning needs only the permission to describe the topic, and an empty range is never fetched.
 	if err := rw.CheckTopic(ctx, auth.Read, selection.Topic); err != nil {
 		return nil, err
 	}

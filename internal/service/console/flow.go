@@ -29,7 +29,8 @@ func (t *routeTable) dataFlow() {
 		withQuery((*call).dataFlow))
 }
 
-// dataFlow first asks the brokers which topics are in use, and then for the clients of one page of topics.
+// dataFlow asks the brokers which topics are in use, unless the query names one. It then asks for the clients of one page of topics or,
+// for a graph, of up to maxGraphTopics.
 func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err error) {
 	search := adminapi.FlowSearch{Search: strings.ToLower(strings.TrimSpace(query.Search))}
 	if len(search.Search) > adminapi.MaxFlowSearchBytes {
@@ -131,7 +132,8 @@ func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
 	return sources
 }
 
-// addFlows asks the brokers for the clients of the topics, in batches. It reports whether some traffic has no known user.
+// addFlows asks the brokers for the clients of the topics, in batches. It reports whether a caller who sees only their own clients may
+// be missing some, because a broker has counted traffic without a user.
 func (c *call) addFlows(
 	result *view.DataFlow, builder *flowBuilder, survey *flowSurvey, rows []manage.TopicRow,
 ) (unattributed bool, err error) {

@@ -87,7 +87,7 @@ func (c *call) poll(inst *instance) (any, error) {
 		}
 
 		// An attempt that has not responded drops its records, and the next one reads them again. It follows at once only if this one has
-		// moved a position without finding records.
+		// moved a position without finding records. The wait is limited, because await does not watch missing or failing partitions.
 		timeout := min(time.Until(deadline), c.timing.check)
 		if attempt.problem != nil {
 			timeout = min(timeout, retryDelay)

@@ -87,9 +87,9 @@ func (r *rows) addInferred(record entry, object jsonrows.Object) (err error) {
 	inferred := r.inferred
 	before := len(inferred.Fields)
 	row := inferred.Row(object)
-	if len(inferred.Fields) > before && !r.fixed {
+	if len(inferred.Fields) > before && !r.fixed { // once the round has rows, a new column ends it instead
 		r.inferAhead()
-		row = inferred.Row(object)
+		row = inferred.Row(object) // inferAhead has overwritten the values
 	}
 
 	defer clear(row.Values) // they keep the whole fetch in memory

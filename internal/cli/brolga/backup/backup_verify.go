@@ -67,7 +67,8 @@ func (b *backups) verify(args []string) error {
 	entries = withUnlisted(entries, status, store)
 	if !b.all || len(entries) == 0 {
 		entry, err := store.SelectAmong(b.ctx, ownHistory(entries, status, firstArg(args)), firstArg(args))
-		if err != nil && (b.brokers == nil || entry.Err == nil) { // the cluster must learn of an unreadable backup
+		// An unreadable backup is returned together with the error. It is still verified if there is a cluster, which must learn of it.
+		if err != nil && (b.brokers == nil || entry.Err == nil) {
 			return err
 		}
 		entries = []catalog.Entry{entry}
@@ -82,6 +83,7 @@ func (b *backups) verify(args []string) error {
 	failed, err := b.eachBackup(entries, b.all, func(entry catalog.Entry) (string, error) {
 		label = "Verifying " + entry.ListedName()
 		progress, err := verifier.Verify(b.ctx, entry)
+		// With --all, eachBackup skips a backup that has expired since the listing, so the results omit it too.
 		if expired := b.all && errors.Is(err, catalog.ErrNotFound); !expired {
 			verified = append(verified, newVerifiedBackup(entry, progress, err))
 		}

@@ -300,7 +300,8 @@ func (r *Registry) runLookup(l *lookup, k lookupKey) {
 	}
 }
 
-// usageOf returns the versions that have a schema, as far as the registry reports them.
+// usageOf returns some of the versions that have a schema, which may be soft-deleted. If the registry fails to report them, the result
+// has none and is not cached.
 func (r *Registry) usageOf(ctx context.Context, key lookupKey) usage {
 	r.mu.Lock()
 	result, ok := r.usages[key]
@@ -322,11 +323,12 @@ func (r *Registry) usageOf(ctx context.Context, key lookupKey) usage {
 		}
 	}
 
+	// The subject parameter selects the context of the ID.
 	if r.Get(ctx, fmt.Sprintf("/schemas/ids/%d/versions", result.number), &result.versions, sr.ShowDeleted, sr.Subject(prefix)) != nil {
 		return result
 	}
 
-	// A popular schema has thousands of subjects. Keep the topic's own, or else the first few.
+	// A popular schema has thousands of subjects. Keep key.subject, or else the first few.
 	if i := slices.IndexFunc(result.versions, func(v SubjectVersion) bool { return v.Subject == key.subject }); i >= 0 {
 		result.versions = result.versions[i : i+1]
 	}

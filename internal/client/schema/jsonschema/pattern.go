@@ -73,6 +73,7 @@ func (re *pattern) parse() (err error) {
 		return err
 	}
 
+	// This only checks the syntax. backtrack compiles the pattern again, once it is known how many patterns share backtrackingSlots.
 	p.backtrackers++
 	if _, err = compileBacktracking(re.source, backtrackingSlots); err != nil && !looksLikeJava(re.source) {
 		return err

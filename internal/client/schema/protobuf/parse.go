@@ -139,7 +139,7 @@ type imported struct {
 	paths       int // the number of import paths to the files that this one makes visible, including itself
 }
 
-// load returns an imported file.
+// load compiles an import and its own imports, each only once. It fails if they are cyclic or nested too deeply.
 func (l *loader) load(name string) (*imported, error) {
 	if file, ok := l.loaded[name]; ok {
 		if file == nil {
