@@ -40,7 +40,7 @@ type Cluster struct {
 
 // Start starts a cluster and returns when all of its brokers are ready for clients. The caller must call [Cluster.Close].
 //
-// ctx limits only the start, which also fails after two minutes. If Start fails, it leaves nothing behind.
+// ctx limits only the start, which also fails if a wait for the nodes takes two minutes. If Start fails, it leaves nothing behind.
 func Start(ctx context.Context, opts ...Option) (*Cluster, error) {
 	c := &Cluster{}
 	if err := c.start(ctx, opts); err != nil {
@@ -144,7 +144,7 @@ func (c *Cluster) StopNode(id int) error {
 // While most controllers are stopped, no broker can become ready. StartNode then returns immediately, and the call that
 // restores the majority waits for all started nodes. Stopped nodes can therefore be started one by one, in any order.
 //
-// If ctx ends or two minutes pass first, the node is stopped again and StartNode returns an error.
+// If ctx ends or two minutes pass first, StartNode returns an error, and stops the node again if this call has started it.
 func (c *Cluster) StartNode(ctx context.Context, id int) error {
 	return wrapError(c.nodes.Start(ctx, id))
 }

@@ -71,7 +71,7 @@ func WithConfiguredTopic(name string, partitions int32, configs map[string]strin
 
 // WithMaxReplicationFactor gives n replicas to every topic that asks for more, whether an apply file or a client creates it, so that
 // the definitions of a production cluster work with fewer nodes. As always, min.insync.replicas counts as at most the number of
-// replicas. The default, 0, is no limit.
+// replicas. The limit does not apply to explicit replica assignments. The default, 0, is no limit.
 func WithMaxReplicationFactor(n int) Option { return func(o *options) { o.maxReplicas = n } }
 
 // WithSchemaRegistry starts a schema registry at [Cluster.SchemaRegistryURL], which the brokers also use for schema validation. It

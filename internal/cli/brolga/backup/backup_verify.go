@@ -101,6 +101,7 @@ func (b *backups) verify(args []string) error {
 		return fmt.Sprintf("%s (%s in %s)", text, wording.FormatBytes(progress.Bytes), wording.Count(progress.Objects, "segment")), err
 	})
 
+	// If eachBackup has failed, the flags and the JSON output still cover the backups that it has reached.
 	if err := b.updateFlags(status, verified, verifier.Corrupt()); err != nil {
 		b.env.Errf("Warning: The cluster's damage flags were not updated: %v\n", err)
 	}

@@ -166,7 +166,8 @@ func (s *storage) quickNote() string {
 	return ""
 }
 
-// requireSharedStore returns an error unless the running brokers have the same store. A recent copy of it has the identity too.
+// requireSharedStore returns an error if a broker reports that its store fails checkBrokers. A broker whose request fails is ignored.
+// Checking the store's identity would not be enough, because a recent copy of the store has it too.
 func (s *storage) requireSharedStore() error {
 	for _, r := range s.checkBrokers() {
 		if r.err == nil && r.value.Error != "" {
@@ -387,7 +388,7 @@ func (s *storage) adopt([]string) error {
 	var current, others []brokerResult[adminapi.StoreContents]
 	for _, r := range results {
 		switch {
-		case slices.Contains(s.view.Fenced, r.id): // a fenced broker is ignored, even if it has failed to respond
+		case slices.Contains(s.view.Fenced, r.id): // callBrokers reports an error for a fenced broker, which is no obstacle here
 		case r.err != nil:
 			return fmt.Errorf("Nothing was changed. Broker %d: %w", r.id, r.err)
 		case r.value.Current:

@@ -114,7 +114,7 @@ func (a *assessment) blockOnError(subject string, err error, grant string) {
 	}
 }
 
-// warnOnError reports the failure of a request that only assess needs.
+// warnOnError reports the failure of a request that a mirror does not need.
 func (a *assessment) warnOnError(subject string, err error) {
 	if err != nil {
 		a.add(warning, subject, "Not checked, so the result is unknown. "+err.Error(),

@@ -29,7 +29,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// cluster is a connection to the source or the destination. Its methods use only requests that Kafka 2.4 has.
+// cluster is a connection to the source or the destination. A source may be as old as Kafka 2.4, and then lacks some of the requests.
 type cluster struct {
 	role    string // "source" or "destination"
 	id      string

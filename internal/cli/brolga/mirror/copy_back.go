@@ -96,7 +96,7 @@ func (r *returningTopic) lossText() string {
 		wording.Count(int(r.result.LostOffsets), "offset"))
 }
 
-// confirmLosses asks before an incomplete copy.
+// confirmLosses asks before an incomplete copy. It ignores repartition topics, whose records Kafka Streams deletes after processing them.
 func (t *tool) confirmLosses(topics []*returningTopic) error {
 	topics = where(topics, func(r *returningTopic) bool {
 		return r.result.LostOffsets > 0 && !isRepartitionTopic(r.copy.Topic)

@@ -80,7 +80,8 @@ func (t *tool) verify([]string) error {
 	return run.conclude()
 }
 
-// awaitAgreement repeats a comparison while it finds something that the mirror may still copy, and keeps its last findings.
+// awaitAgreement repeats a comparison for up to --timeout while it finds something that the mirror may still copy, and keeps its last
+// findings.
 func (v *verification) awaitAgreement(compare func(*findings) (pending bool, err error)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), v.timeout)
 	defer cancel()
@@ -255,8 +256,8 @@ func (v *verification) compareRecords() {
 	})
 }
 
-// comparePartition compares the records that both logs have. It returns nil if they are equal and the copy has caught up. A source
-// that has grown beyond a stopped copy is added to the findings instead of being returned.
+// comparePartition compares the records that both logs have. It returns an error if they differ, or if the copy lags, is too long
+// or must stay unverified. A source that has grown beyond a stopped copy is added to the findings instead of being returned.
 func (v *verification) comparePartition(topic *copiedTopic, partition int32) error {
 	source, local := topic.source[partition], topic.local[partition]
 	compare := comparison{

@@ -45,7 +45,7 @@ func (c *comparison) run() error {
 	return c.compareRecords(c.span.stable, committedData)
 }
 
-// compareRecords compares the records up to end, and treats one that only one side has as a difference.
+// compareRecords compares the records up to end, and treats one that only one side has as a difference, unless it has expired.
 func (c *comparison) compareRecords(end int64, visible visibility) error {
 	level := "read_uncommitted"
 	if visible == committedData {

@@ -57,8 +57,8 @@ func cell(d records.Decoded, lacks string) string {
 	return string(orNull(d.Text))
 }
 
-// lackedSubject returns the subject of the topic's keys or values if it exists, but decoded was not written with it, and
-// otherwise "".
+// lackedSubject returns the subject of the topic's keys or values if it exists, but decoded is known not to have been written with it, and
+// otherwise "". It counts such records in s.lacking, and warns about the first for each subject.
 func (s *consumer) lackedSubject(record *kgo.Record, decoded records.Decoded, key bool) string {
 	deserializer := s.selection.ValueDeserializer
 	if key {

@@ -105,8 +105,8 @@ func destinationSchemaWarnings(c action.Call, topic string) []string {
 		"JSON with it, pipe brolga consume --json to brolga produce instead.", topic)}
 }
 
-// mayHaveSchema reports whether a topic has a schema, or whether looking up its subject has failed. It returns false if it would have
-// to ask a registry, but cannot get a client for one.
+// mayHaveSchema reports whether a topic has a schema, or whether the broker or the registry has failed to say. It returns false if it
+// would have to ask a registry, but cannot get a client for one.
 func mayHaveSchema(c action.Call, topic string) bool {
 	if subjects := c.Subjects(topic); subjects != "" {
 		return subjects != adminapi.NoSubjects

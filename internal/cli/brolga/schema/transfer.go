@@ -253,7 +253,7 @@ func (t *tool) equal(a, b schemaclient.Definition) bool {
 }
 
 // importVersions registers versions with their subjects in IMPORT mode, and then applies the archive's settings. Even
-// after a failure, it leaves no subject in IMPORT mode, because that would block its producers.
+// after a failure, it tries to restore each mode that it has changed, because IMPORT mode would block the subject's producers.
 func (t *tool) importVersions(exported archive, missing []schemaclient.Definition) (err error) {
 	modes := map[string]string{} // the mode to restore, by subject
 	defer func() {

@@ -24,7 +24,7 @@ type nodeReport struct {
 }
 
 // runCheck reports who can access the locally configured node or, with --bootstrap-server, each running broker. The
-// exit code is 1 if any endpoint is exposed to other hosts.
+// exit code is 1 if an unprotected endpoint is exposed to other hosts.
 func (a *secureArgs) runCheck(env *process.Env) error {
 	nodes, err := a.nodes(env)
 	if err != nil {

@@ -54,7 +54,7 @@ func locate(c action.Call, topic string) (described manage.TableDescription, set
 		return described, nil, native.Usagef("%s is for the cluster at %s; select it with --bootstrap-server or --profile", file, servers)
 	}
 
-	// A file that names no store only adds to the brokers' settings, as one with credentials does.
+	// A file that names no store (such as one with only credentials) is merged into the brokers' settings, and takes precedence.
 	if own["tables.url"] == "" {
 		settings = map[string]string{}
 		maps.Copy(settings, described.Settings.Configs)
@@ -100,7 +100,8 @@ func identify(settings map[string]string) [3]string {
 	return [3]string{strings.TrimRight(settings["tables.url"], "/"), settings["tables.namespace"], settings["tables.catalog.url"]}
 }
 
-// openWarehouse returns the store of a table, after checking that this process sees the same table as the brokers.
+// openWarehouse returns the store of a table, after checking that this process sees the table that locate has described. The check
+// is skipped if neither can read the table.
 func openWarehouse(c action.Call, topic string) (described manage.TableDescription, _ *tables.Warehouse, _ error) {
 	described, settings, err := locate(c, topic)
 	if err != nil {

@@ -79,7 +79,7 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 	var usage map[string]manage.TopicUsage
 	if c.Wide() {
 		header = append(header, "RECORDS", "SIZE")
-		usage, err = c.Cluster.TopicUsage(names...)
+		usage, err = c.Cluster.TopicUsage(names...) // an error is returned after the list has been printed
 		sized := func(u manage.TopicUsage) bool { return u.Bytes != nil }
 		if err == nil && len(usage) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(usage)), sized) {
 			c.Warn("The sizes are not shown, because the cluster hides them from this user or replicas are out of sync.")
@@ -154,7 +154,7 @@ func topicDescribe(env *process.Env) *cobra.Command {
 }
 
 // describeTopic prints a topic, unless the output is JSON, and returns its details. If only a part of them is unknown, it returns them
-// together with an error.
+// together with an error. Without allConfigs, configs that are denied or unsupported cause only a warning.
 func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	topic, err := c.Cluster.Topic(name)
 	if err != nil {
