@@ -30,7 +30,7 @@ func (t *reassignTool) runExecute() error {
 		return err
 	}
 
-	inProgress, err := reassignments(t.admin, nil)
+	inProgress, err := allReassignments(t.admin)
 	if err != nil {
 		return err
 	}
@@ -179,15 +179,14 @@ func joinReplicas(dirs map[partitionReplica]string) string {
 	return strings.Join(names, ",")
 }
 
-// runCancel cancels the in-progress reassignments that are listed in a file. If the file lists no partitions, it cancels every
-// reassignment in the cluster.
+// runCancel cancels the in-progress reassignments that are listed in a file.
 func (t *reassignTool) runCancel() error {
 	plan, err := t.readPlan()
 	if err != nil {
 		return err
 	}
 
-	inProgress, err := reassignments(t.admin, slices.Clone(plan.partitions))
+	inProgress, err := reassignmentsOf(t.admin, plan.partitions)
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (t *reassignTool) run() error {
 }
 
 func (t *reassignTool) runList() error {
-	current, err := reassignments(t.admin, nil)
+	current, err := allReassignments(t.admin)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (t *reassignTool) runVerify() error {
 		return err
 	}
 
-	inProgress, err := reassignments(t.admin, nil)
+	inProgress, err := allReassignments(t.admin)
 	if err != nil {
 		return err
 	}

@@ -17,22 +17,29 @@ import (
 // reassignment is the state of a partition that is being reassigned.
 type reassignment struct{ replicas, adding, removing []int32 }
 
-// reassignments returns the reassignments in progress for the given partitions. nil means all
-// partitions.
-func reassignments(
+// allReassignments returns the reassignments in progress in the whole cluster.
+func allReassignments(admin *adminclient.Client) (map[clusterinfo.TopicPartition]reassignment, error) {
+	return listReassignments(admin, kmsg.NewPtrListPartitionReassignmentsRequest())
+}
+
+// reassignmentsOf returns the reassignments in progress for the given partitions.
+func reassignmentsOf(
 	admin *adminclient.Client, partitions []clusterinfo.TopicPartition,
 ) (map[clusterinfo.TopicPartition]reassignment, error) {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
-	req.TimeoutMillis = int32(admin.Timeout.Milliseconds())
-	if partitions != nil {
-		req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{}
-	}
+	req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{} // a null list would select all partitions
 	for _, tp := range partitions {
 		t := kmsg.NewListPartitionReassignmentsRequestTopic()
 		t.Topic, t.Partitions = tp.Topic, []int32{tp.Partition}
 		req.Topics = append(req.Topics, t)
 	}
+	return listReassignments(admin, req)
+}
 
+func listReassignments(
+	admin *adminclient.Client, req *kmsg.ListPartitionReassignmentsRequest,
+) (map[clusterinfo.TopicPartition]reassignment, error) {
+	req.TimeoutMillis = int32(admin.Timeout.Milliseconds())
 	resp, err := adminclient.Call[*kmsg.ListPartitionReassignmentsResponse](admin, "listPartitionReassignments", req)
 	if err == nil {
 		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
