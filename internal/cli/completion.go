@@ -59,7 +59,7 @@ func completionCommand(env *process.Env) *cobra.Command {
 
 var (
 	// In every tool's help text, options and subcommands appear at the start of a line.
-	// The submatches are the option and, if it takes a value, the start of the value's placeholder.
+	// The submatches are the option and, if it requires a value, the start of the value's placeholder.
 	helpOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^ *(?:-\w(?: \S+)?, )?(--[a-zA-Z][\w.-]*)( <| [A-Z])?`)
 	})

@@ -12,7 +12,7 @@ type Parser struct {
 	Prog        string // "kafka-storage"
 	Command     string // name of the sub-command, empty for the tool itself
 	About       string
-	Intro       string // printed before a sub-command's usage
+	Intro       string // printed after a sub-command's usage
 	Args        []*Argument
 	Exclusive   []*Argument // mutually exclusive options
 	NeedsOne    bool        // one of Exclusive is required
@@ -35,7 +35,7 @@ type Group struct {
 	NeedsOne     bool
 }
 
-// Argument is an option. The help shows the first of its names.
+// Argument is an option. The usage line shows the first of its names.
 type Argument struct {
 	Names    []string
 	Old      string // name in other Kafka versions, accepted but not shown

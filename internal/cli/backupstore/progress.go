@@ -16,7 +16,7 @@ const slowStore = "still waiting for the object store. Check that it is running 
 type Meter struct {
 	env   *process.Env
 	shown time.Time   // when the state was last reported, or the Meter was created
-	stall *time.Timer // nil unless a transfer is in progress
+	stall *time.Timer // warns that the store is slow; nil until ExpectBytes is first called
 	open  bool        // the terminal's current line shows the progress
 }
 

@@ -141,8 +141,8 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 		return nil, err
 	}
 
-	// The registry and the brokers come from different sources, so they must be checked to belong together.
 	if given != "" {
+		// The registry and the brokers come from different sources, so they must be checked to belong together.
 		registry, err := c.registryOf(ctx, cluster.Cluster, given)
 		if err != nil {
 			return nil, fmt.Errorf("cannot use the schema registry at %s with %s: %w; check SCHEMA_REGISTRY_URL and the properties file, "+

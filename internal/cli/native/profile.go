@@ -95,7 +95,7 @@ func createProfile(c *Call, args []string) error {
 
 // newProfile returns the validated settings of the flags, in a form that works from any directory.
 func (c *Call) newProfile() (connection.Props, error) {
-	props, file, err := c.givenProps(func(string) string { return "" }) // the environment is not saved
+	props, file, err := c.givenProps(func(string) string { return "" }) // the variables for addresses and the properties file are ignored
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (c *Call) newProfile() (connection.Props, error) {
 	}
 	makePathsAbsolute(props, dir)
 
-	// The profile is saved with its references to config providers, except in the addresses. The rest is expanded only to validate it.
+	// The profile is saved with its references to config providers, except in bootstrap.servers. The rest is expanded only to validate it.
 	expanded, err := expand(props)
 	if err != nil {
 		return nil, err

@@ -100,7 +100,7 @@ func (c *Call) Resolve(local bool) error {
 	otherRegistry := props[registryKey] != "" && props[registryKey] != saved[registryKey]
 	usesImplicitProfile := saved != nil && configPath == "" && !hasProfileFlag // the credentials are the current profile's
 	if props[serversKey] == "" && otherRegistry && c.flag("registry") == "" {
-		c.verifyRegistry = true // the brokers are the profile's, but the registry is not
+		c.verifyRegistry = true // the brokers are the profile's or the default, but the registry is not
 	}
 
 	inherit(props, saved, configPath != "")
@@ -118,7 +118,7 @@ func (c *Call) Resolve(local bool) error {
 
 	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: configPath, Props: props}
 	c.registryProps = maps.Clone(props)
-	// The profile's credentials must not be sent to another registry.
+	// The credentials of a profile that was not named with --profile must not be sent to another registry.
 	if usesImplicitProfile && otherRegistry {
 		maps.DeleteFunc(c.registryProps, func(key, _ string) bool { return !c.allowedForAnyRegistry(key) })
 	}
@@ -225,8 +225,8 @@ func (c *Call) givenProps(getenv func(string) string) (props connection.Props, p
 		}
 	}
 
-	// A registry that does not come from --registry is trusted only for the brokers that its source names. A file that was named
-	// by a flag and has no brokers is trusted for any.
+	// A registry from the variable or the file is verified if the brokers are not those that its source names, unless the file was
+	// named by a flag and has no brokers. If no brokers are given so far, Resolve decides.
 	switch {
 	case c.flag("registry") != "", props[serversKey] == "", props[registryKey] == "":
 	case props[registryKey] != fromFile[registryKey]: // it comes from the variable

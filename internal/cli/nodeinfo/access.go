@@ -163,6 +163,7 @@ func (n *NodeAccess) Endpoints() []Endpoint {
 		if key == proxyListener {
 			mode = node.Proxy().Mode
 		}
+		// With single sign-on, the console presents each user's token to the brokers, so it needs a listener that accepts tokens.
 		if key == "console.listener" && n.value("", "console.oidc.issuer.url") != "" {
 			mode = config.ConsoleLocked
 			if access.TokenListener != "" {

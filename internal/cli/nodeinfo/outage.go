@@ -47,7 +47,8 @@ func (a *ConnectionArgs) WatchOutage(env *process.Env, limit time.Duration, run 
 }
 
 // watch calls run and returns its exit code. If run takes longer than watchAfter, await runs beside it, and its finding is printed as a
-// warning. After a failure, watch sets await's second argument and waits for it for a limited time.
+// warning. BrokerLost also starts await after a quicker failure. If the exit code is 1 and await has started, watch sets await's second
+// argument and waits for it for a limited time.
 func (a *ConnectionArgs) watch(
 	env *process.Env, limit time.Duration, await func(context.Context, *atomic.Bool) *health.Finding, run func() int,
 ) (code int) {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A tool exits within two seconds of SIGINT or SIGTERM, whatever the state of the cluster. It has gracePeriod to finish
-// its work. Its requests are then canceled, and after a further closePeriod, Run returns without waiting for it.
+// Unless it runs a server, a tool exits within two seconds of SIGINT or SIGTERM, whatever the state of the cluster. It has gracePeriod
+// to finish its work. Its requests are then canceled, and after a further closePeriod, Run returns without waiting for it.
 const (
 	gracePeriod = time.Second
 	closePeriod = 500 * time.Millisecond

@@ -161,7 +161,7 @@ func (c Call) Execute(question string, step func(dryRun bool) (*Change, error)) 
 		return err
 	}
 
-	// Each warning is printed once, even if both the plan and the outcome have it.
+	// A warning that both the plan and the outcome have is not repeated.
 	outcome.Warnings = slices.DeleteFunc(outcome.Warnings, func(w string) bool { return slices.Contains(plan.Warnings, w) })
 	if needsConfirmation && !c.JSON {
 		outcome.Header = nil // the user has just seen the table and the warnings
