@@ -180,8 +180,8 @@ type scramUser struct {
 	mechanism string
 }
 
-// addLogins adds the users and this node's own credentials to each SASL listener. It returns an error where Bitnami's image would use
-// its default password.
+// addLogins adds the JAAS entries of the SASL listeners, and returns the SCRAM credentials to store. It returns an error where Bitnami's
+// image would use its default password.
 func (b *bitnami) addLogins() ([]scramUser, error) {
 	b.setDefault("sasl.enabled.mechanisms", strings.Join(bitnamiMechanisms, ","))
 	clients, err := b.clients()
@@ -239,7 +239,8 @@ func (b *bitnami) requirePassword(listener, variable string, set bool, mechanism
 		strings.ToUpper(listener), variable, bitnamiConfig)
 }
 
-// storeUsers stores the SCRAM credentials of a broker whose controller replaces ZooKeeper. Other nodes do that when they are formatted.
+// storeUsers stores the SCRAM credentials of a broker whose controller replaces ZooKeeper. KRaft controllers do that when they are
+// formatted.
 func (c *container) storeUsers() error {
 	if c.kind != ZooKeeperBroker {
 		return nil
@@ -287,7 +288,8 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	return users, nil
 }
 
-// addJAASEntries adds a JAAS entry for each mechanism, with this node's own credentials if it has any and, for PLAIN, the accepted users.
+// addJAASEntries adds a JAAS entry for each PLAIN or SCRAM mechanism that has none. It holds this node's own credentials if it has any
+// and, for PLAIN, the accepted users.
 func (b *bitnami) addJAASEntries(prefix string, mechanisms []string, own bitnamiUser, users []bitnamiUser) {
 	if own.password != "" {
 		users = append(slices.Clone(users), own)

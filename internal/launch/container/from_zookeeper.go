@@ -32,7 +32,8 @@ var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCom
 func (t *translation) fromZooKeeper(host containerHost) {
 	detected := len(t.env.matching(zooKeeperVariables)) > 0
 	otherBroker := t.env.matching("ZOOKEEPER_CONNECT$|(KAFKA_)?ADV(ERTISED)?_HOST|HOSTNAME_COMMAND$")
-	// Unless its name has already selected ZooKeeper, a container with any sign of another kind is left alone.
+	// Unless its name has already selected ZooKeeper, a container is left alone if it already has a kind other than Single, or has a
+	// broker's properties or addresses.
 	if t.kindFromName != ZooKeeperReplacement && (t.kind() != Single || configuresBroker(t.env) || len(otherBroker) > 0) {
 		return
 	}

@@ -111,7 +111,7 @@ func (c *container) checkProtections() error {
 	return c.enforce(nodeRules(c.kind))
 }
 
-// enforce returns an error for the first setting that a rule rejects, and logs a warning for each one that a rule ignores.
+// enforce applies the rules in order. It logs the settings that they warn about, and stops with an error at the first one they reject.
 func (c *container) enforce(rules []unappliedRule) error {
 	settings, err := c.settings()
 	for _, rule := range rules {

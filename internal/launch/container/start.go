@@ -410,7 +410,7 @@ func (c *container) format(id string) error {
 	}
 	args := []string{"kafka-storage", "format", "--ignore-formatted", "--cluster-id", id, "-c", c.file}
 	props := c.properties
-	// A controller of a dynamic quorum is formatted as its sole voter.
+	// A controller of a dynamic quorum is formatted as its sole voter, however many bootstrap servers are listed.
 	dynamicQuorum := props["controller.quorum.voters"] == "" && props["controller.quorum.bootstrap.servers"] != ""
 	if dynamicQuorum && isOneOf("controller", c.env["KAFKA_PROCESS_ROLES"]) {
 		args = append(args, "--standalone")

@@ -101,6 +101,7 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 		return err
 	}
 	o.Locked = access.Mode == config.ConsoleLocked
+	// This is a stand-in for the entry of ownCluster, which needs a running node. Its address is a placeholder.
 	if access.Listener != "" && cfg.HasRole(config.RoleBroker) {
 		own := console.ClusterOptions{
 			Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: access.Mechanisms, Bootstrap: []string{"localhost:9092"},

@@ -18,7 +18,7 @@ import (
 // faultyDisk injects faults into file operations. A command has the form "OPERATIONS HOW PART", where HOW is "hang", a
 // delay to add to each operation, or the name of an error that every third operation returns.
 type faultyDisk struct {
-	mu    sync.Mutex // held while a command is executed
+	mu    sync.Mutex // held while a fault is cleared
 	fault atomic.Pointer[diskFault]
 }
 

@@ -49,8 +49,8 @@ type faultServer struct {
 }
 
 // enableFaults gives a node a clock and a file system that are controlled through the socket. If socket is empty, it does
-// nothing. A command is one line: "clock-offset" with a Go duration, or a faultyDisk command. The response is "ok" or an
-// error message.
+// nothing. A command is one line: "clock-offset" with a Go duration, "disk" with a faultyDisk command, or "disk-right". The response
+// is an error message or "ok", which for "disk-right" is followed by the number of affected operations.
 func enableFaults(socket string, opts *node.Options) (func(), error) {
 	if socket == "" {
 		return func() {}, nil

@@ -84,6 +84,7 @@ func (n *instance) serveRegistry() error {
 	} else if err != nil {
 		return err
 	}
+	// If the system chose the port, tools cannot find it in the configuration.
 	chosenURL := ""
 	if strings.HasSuffix(where, ":0") {
 		chosenURL = n.registryURL

@@ -223,6 +223,7 @@ func startRegistry(props config.Properties, log *slog.Logger) (_ *standaloneRegi
 		return nil, nil, err
 	}
 	if auditFile != "" {
+		// Audit events carry a node ID, which is -1 because this service is not a node.
 		if s.audit, err = logging.OpenAuditFile(auditFile, -1, log); err != nil {
 			return nil, nil, fmt.Errorf("Invalid value %s for configuration audit.log.file: %w", auditFile, err)
 		}

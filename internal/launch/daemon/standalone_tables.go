@@ -230,6 +230,7 @@ func (s *tableService) listenStandalone(u unread, o registry.Options, security c
 		return nil
 	}
 	if auditFile != "" {
+		// Audit events carry a node ID, which is -1 because this service is not a node.
 		audit, err := logging.OpenAuditFile(auditFile, -1, o.Log)
 		if err != nil {
 			return fmt.Errorf("Invalid value %s for configuration audit.log.file: %w", auditFile, err)

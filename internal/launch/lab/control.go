@@ -22,7 +22,6 @@ type request struct {
 	Name   string       `json:"name,omitempty"` // a part of the demo, instead of Broker
 }
 
-// response is the result of a request.
 type response struct {
 	Error   string           `json:"error,omitempty"`
 	Brokers []view.LabBroker `json:"brokers"`

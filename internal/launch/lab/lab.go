@@ -161,7 +161,7 @@ func (l *Lab) Close() error {
 			return nil
 		}
 		if err := b.stop(context.Background(), syscall.SIGTERM); err != nil {
-			return b.stop(context.Background(), syscall.SIGKILL) // also if the graceful stop has timed out
+			return b.stop(context.Background(), syscall.SIGKILL) // the graceful stop has failed or timed out
 		}
 		return nil
 	})
