@@ -9,17 +9,17 @@ import (
 // runClass runs kafka-run-class, which older scripts use for tools that had no wrapper script. The package part of the
 // class name is ignored.
 func runClass(env *process.Env, args []string) int {
-	if len(args) == 0 {
-		env.Errln("USAGE: kafka-run-class [-daemon] [-name servicename] [-loggc] classname [opts]")
-		return 1
-	}
-
 	// The script's own options are ignored. Only -name has a value.
 	for len(args) > 1 && strings.HasPrefix(args[0], "-") {
 		if args[0] == "-name" {
 			args = args[1:]
 		}
 		args = args[1:]
+	}
+
+	if len(args) == 0 {
+		env.Errln("USAGE: kafka-run-class [-daemon] [-name servicename] [-loggc] classname [opts]")
+		return 1
 	}
 
 	class := args[0][strings.LastIndexByte(args[0], '.')+1:]

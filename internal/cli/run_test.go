@@ -48,6 +48,18 @@ func TestRunClassKnowsEveryTool(t *testing.T) {
 	}
 }
 
+func TestRunClassWithoutAClassPrintsTheUsage(t *testing.T) {
+	for _, args := range [][]string{nil, {"-name", "broker"}} {
+		env, _, stderr := clitest.Env("")
+		if code := runClass(env, args); code != 1 {
+			t.Errorf("%q: exit code %d, want 1", args, code)
+		}
+		if !strings.HasPrefix(stderr.String(), "USAGE: ") {
+			t.Errorf("%q: printed %q, want the usage", args, stderr)
+		}
+	}
+}
+
 func TestFind(t *testing.T) {
 	for _, name := range []string{"kafka-topics", "kafka-topics.sh", "topics", filepath.Join("/usr/bin", "kafka-topics.sh")} {
 		if tool, ok := find(name); !ok || tool.name != "kafka-topics" {
