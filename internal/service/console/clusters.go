@@ -79,13 +79,17 @@ const maxClusters = 50
 // openClusters opens the configured clusters and those in the state file, without starting to poll them.
 func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 	cs := &clusters{server: s, ctx: ctx, file: s.opts.StateFile}
-	fixed := s.opts.Clusters
+	fixed := slices.Clone(s.opts.Clusters)
+	for i := range fixed {
+		fixed[i].Shared = true
+	}
+
 	saved, err := cs.load()
 	if err != nil {
 		return nil, err
 	}
 
-	for _, opts := range append(slices.Clone(fixed), saved...) {
+	for _, opts := range append(fixed, saved...) {
 		if first := cs.secured(); first != nil && len(opts.Mechanisms) > 0 {
 			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
 				"cluster %s", opts.Name, first.Name)
@@ -150,7 +154,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 		if err != nil {
 			return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 		}
-		o.Owner = c.Owner
+		o.Owner, o.Shared = c.Owner, c.Owner == ""              // the state file omits the owner of a shared cluster
 		o.ReadOnly = o.ReadOnly || cs.server.opts.FixedClusters // it may be a read-only cluster under another name
 		all = append(all, o)
 	}
@@ -333,7 +337,7 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 		return nil, failure.TooMany(fmt.Sprintf("The limit of %d clusters has been reached.", maxClusters))
 	}
 	if slices.ContainsFunc(cs.all, func(cluster *cluster) bool {
-		return cluster.Name == in.Name && (cluster.Owner == owner || cluster.Owner == "")
+		return cluster.Name == in.Name && cluster.VisibleTo(owner)
 	}) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
@@ -342,7 +346,7 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	opts.Owner = owner
+	opts.Owner, opts.Shared = owner, owner == ""
 	cluster, err := cs.open(opts)
 	if err != nil {
 		return nil, err

@@ -43,7 +43,9 @@ type Options struct {
 	Login *connpool.Login
 	// Authorizer holds the authorizer settings, if known. The Kafka protocol does not expose them.
 	Authorizer *auth.Authorizer
-	// Owner is the only user who can see the cluster, or "" if all users can.
+	// Shared lets all users see the cluster. The console sets it for the clusters that it is configured with.
+	Shared bool
+	// Owner is the user who can see a cluster that is not shared.
 	Owner string
 	// Connect lists the Kafka Connect clusters that use this cluster.
 	Connect []connectors.Cluster
@@ -116,3 +118,6 @@ type LocalVisitor interface {
 	// Allows evaluates the current ACLs for the principal and its address. It logs nothing.
 	Allows(op auth.Operation, resource auth.ResourceType, name string) bool
 }
+
+// VisibleTo reports whether a user may see the cluster. One that is neither shared nor owned is visible to nobody.
+func (o *Options) VisibleTo(user string) bool { return o.Shared || (o.Owner != "" && o.Owner == user) }
