@@ -312,25 +312,26 @@ func (op *Operation) NoResponseYet() error {
 func (m *Manager) GroupRow(group *sampler.Group, ends *sampler.Ends) GroupRow {
 	return GroupRow{
 		Name: group.Name, Type: group.Kind, State: group.State, Protocol: group.ProtocolType, Coordinator: group.Coordinator,
-		Members: group.MemberCount(), Topics: len(group.Topics()), Lag: jsontype.Int64(group.Lag(ends, "")), Trend: group.Trend(""),
-		Wait: waitMillis(group.Wait("")), Finding: m.GroupFinding(group, ""),
+		Members: group.MemberCount(), Topics: len(group.Topics()), Lag: jsontype.Int64(group.Lag(ends, sampler.AllTopics)),
+		Trend: group.Trend(sampler.AllTopics), Wait: waitMillis(group.Wait(sampler.AllTopics)),
+		Finding: m.GroupFinding(group, sampler.AllTopics),
 	}
 }
 
-// GroupFinding returns the phrase for a group's warning in one topic, or in all topics if topic is empty.
-func (m *Manager) GroupFinding(group *sampler.Group, topic string) string {
-	name, phrase := group.Progress.Report.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
+// GroupFinding returns the phrase for a group's warning in the selected topics.
+func (m *Manager) GroupFinding(group *sampler.Group, scope sampler.Scope) string {
+	name, phrase := group.Progress.Report.Restrict(scope.Has).Problem()
 	if name != "" && name.Severity() == health.Notice {
 		phrase = ""
 	}
 
-	if group.Kind == sampler.KindShare && group.Dropping(topic) {
+	if group.Kind == sampler.KindShare && group.Dropping(scope) {
 		phrase = cmp.Or(phrase, health.DroppedPhrase)
 	}
 
 	// A transaction names its partitions as topic-partition, and the topic may contain hyphens too.
 	inTopic := func(partition string) bool {
-		return topic == "" || partition[:strings.LastIndexByte(partition, '-')] == topic
+		return scope.All || partition[:strings.LastIndexByte(partition, '-')] == scope.Topic
 	}
 	for _, blocked := range BlockingTransactions(m, group) {
 		if slices.ContainsFunc(blocked.Partitions, inTopic) {

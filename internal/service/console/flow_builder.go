@@ -17,7 +17,7 @@ import (
 // flowBuilder joins the brokers' reports with the groups.
 type flowBuilder struct {
 	groups    *sampler.Groups // may be nil
-	finding   func(s *sampler.Group, topic string) string
+	finding   func(*sampler.Group, sampler.Scope) string
 	ends      *sampler.Ends
 	readers   map[string]*manage.TopicReaders
 	markStale func(*sampler.Group, *manage.GroupRow)
@@ -264,10 +264,11 @@ func (b *flowBuilder) addGroups(topic *view.TopicFlow, consumers map[memberKey][
 
 // group describes a group's progress in a topic, without its clients.
 func (b *flowBuilder) group(group *sampler.Group, topic string) view.FlowGroup {
-	row := manage.GroupRow{Lag: jsontype.Int64(group.Lag(b.ends, topic)), Trend: group.Trend(topic)}
+	scope := sampler.Scope{Topic: topic}
+	row := manage.GroupRow{Lag: jsontype.Int64(group.Lag(b.ends, scope)), Trend: group.Trend(scope)}
 	b.markStale(group, &row)
 	result := view.FlowGroup{Name: group.Name, Type: group.Kind, State: group.State, Lag: row.Lag, StaleSince: row.StaleSince,
-		Trend: row.Trend, Finding: b.finding(group, topic)}
+		Trend: row.Trend, Finding: b.finding(group, scope)}
 
 	for p, commit := range group.Commits {
 		if p.Topic == topic {

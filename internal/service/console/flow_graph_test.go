@@ -144,7 +144,7 @@ func TestAConsumerThatOutpacesItsTopicIsFlagged(t *testing.T) {
 			b.groups.Groups["g"].Commits = map[clusterinfo.TopicPartition]sampler.Commit{{Topic: "t"}: {Out: c.committedPerSecond}}
 			b.readers = map[string]*manage.TopicReaders{"t": {Names: []string{"g"}}}
 			b.markStale = func(*sampler.Group, *manage.GroupRow) {}
-			b.finding = func(*sampler.Group, string) string { return "" }
+			b.finding = func(*sampler.Group, sampler.Scope) string { return "" }
 		}
 		topic := b.topic(manage.TopicRow{Name: "t", In: 25}, 10)
 		if links := applicationsOf(b.groups).links(&topic); len(links) != 1 || links[0].Rereading != c.want {

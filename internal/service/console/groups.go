@@ -83,7 +83,7 @@ func (c *call) topicGroups(query view.GroupQuery) (view.GroupPage, error) {
 
 	for i, row := range rows {
 		if row.Lag >= 0 {
-			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), groups.Get(row.Name)).Lag(ends, topic.Name))
+			rows[i].Lag = jsontype.Int64(cmp.Or(shown.Get(row.Name), groups.Get(row.Name)).Lag(ends, sampler.Scope{Topic: topic.Name}))
 		}
 	}
 
@@ -107,7 +107,7 @@ func (k *cluster) groupRows(groups *sampler.Groups, ends *sampler.Ends, query vi
 		}
 
 		topics := group.Topics()
-		late := query.State == "late" && strings.HasPrefix(k.GroupFinding(group, ""), "late")
+		late := query.State == "late" && strings.HasPrefix(k.GroupFinding(group, sampler.AllTopics), "late")
 		inState := query.State == "" || strings.EqualFold(query.State, group.State) || late
 		ofType := query.Type == "" || query.Type == group.Kind
 		usesTopic := query.Topic == "" || slices.Contains(topics, query.Topic)

@@ -23,7 +23,9 @@ func explainLag(
 ) []manage.Finding {
 	all := lagReasons(cluster, group, blocked, page)
 
-	topics := slices.DeleteFunc(group.Topics(), func(topic string) bool { return page.Lag > 0 && group.Lag(ends, topic) <= 0 })
+	topics := slices.DeleteFunc(group.Topics(), func(topic string) bool {
+		return page.Lag > 0 && group.Lag(ends, sampler.Scope{Topic: topic}) <= 0
+	})
 	for i := range all {
 		line := cluster.BrolgaCommand("group", "describe").On(group.Name)
 		if all[i].Code == "open_transaction" {
@@ -62,7 +64,7 @@ func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.Blocked
 		all = append(all, manage.Finding{Status: level, Code: code, Group: group.Name, Fix: fix, Sentence: fmt.Sprintf(sentence, args...)})
 	}
 
-	if group.Dropping("") {
+	if group.Dropping(sampler.AllTopics) {
 		add(history.LevelWarning, string(health.QueueRecordsDropped), "See the overview for the cause.", "The group recently dropped records.")
 	}
 	if offline := offlinePartitions(cluster, group); len(offline) > 0 {

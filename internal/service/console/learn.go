@@ -98,7 +98,7 @@ func (c *call) learnFacts(query view.LearnQuery) (view.LearnFacts, error) {
 	groups := cluster.Groups.Fresh(c, cluster.Now, sampler.LiveAge)
 	if s := groups.Get(query.Group); s != nil {
 		facts.GroupExists, facts.GroupState, facts.GroupMembers = true, s.State, len(s.Members)
-		facts.GroupLag = jsontype.Int64(s.Lag(ends, query.Topic))
+		facts.GroupLag = jsontype.Int64(s.Lag(ends, sampler.Scope{Topic: query.Topic}))
 		for p, commit := range s.Commits {
 			if p.Topic == query.Topic {
 				facts.GroupCommitted += jsontype.Int64(commit.Offset)

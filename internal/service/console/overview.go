@@ -81,9 +81,9 @@ func (c *call) laggingGroups(cluster *cluster, groups *sampler.Groups, ends *sam
 	var all []view.GroupLag
 	for _, name := range groups.Names {
 		s := groups.Groups[name]
-		if lag := s.Lag(ends, ""); lag > 0 && name != adminapi.TableGroup {
-			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Trend(""),
-				Finding: cluster.GroupFinding(s, "")})
+		if lag := s.Lag(ends, sampler.AllTopics); lag > 0 && name != adminapi.TableGroup {
+			all = append(all, view.GroupLag{Group: name, State: s.State, Lag: jsontype.Int64(lag), Trend: s.Trend(sampler.AllTopics),
+				Finding: cluster.GroupFinding(s, sampler.AllTopics)})
 		}
 	}
 

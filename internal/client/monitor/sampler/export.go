@@ -37,7 +37,7 @@ func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 		}
 
 		for _, topic := range slices.Sorted(maps.Keys(lags)) {
-			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: group.Wait(topic)})
+			all = append(all, metrics.GroupLag{Group: name, Topic: topic, Lag: lags[topic], Wait: group.Wait(Scope{Topic: topic})})
 		}
 	}
 	return all, true

@@ -358,12 +358,23 @@ func (g *Group) Topics() []string {
 	return slices.Sorted(maps.Keys(set))
 }
 
-// Lag returns the group's lag in one topic, or in all topics if topic is empty. It returns -1 if there are no committed
-// offsets.
-func (g *Group) Lag(ends *Ends, topic string) int64 {
+// Scope selects one topic or all topics. The zero value selects no valid topic.
+type Scope struct {
+	Topic string
+	All   bool
+}
+
+// AllTopics selects every topic.
+var AllTopics = Scope{All: true}
+
+// Has reports whether s selects a topic.
+func (s Scope) Has(topic string) bool { return s.All || s.Topic == topic }
+
+// Lag returns the group's lag in the selected topics, or -1 if they have no committed offsets.
+func (g *Group) Lag(ends *Ends, scope Scope) int64 {
 	sum, hasCommits := int64(0), false
 	for p, c := range g.Commits {
-		if topic != "" && p.Topic != topic {
+		if !scope.Has(p.Topic) {
 			continue
 		}
 		hasCommits = true

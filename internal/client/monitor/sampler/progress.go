@@ -58,23 +58,23 @@ type backlog struct {
 	ends timeline
 }
 
-// Wait returns how long the oldest uncommitted record of a topic, or of all topics if topic is empty, had waited at the latest sample.
+// Wait returns how long the oldest uncommitted record of the selected topics had waited at the latest sample.
 // It is 0 if no record has waited for more than a few seconds, or if the backlog may be only transaction markers.
-func (g *Group) Wait(topic string) time.Duration {
+func (g *Group) Wait(scope Scope) time.Duration {
 	for _, w := range g.Progress.Report.Waits {
-		if !w.Unconfirmed && (topic == "" || w.Topic == topic) {
+		if !w.Unconfirmed && scope.Has(w.Topic) {
 			return w.Duration
 		}
 	}
 	return 0
 }
 
-// Trend returns the direction of the group's total lag over the last half of its limit. It is steady if no record of the topic waits.
-func (g *Group) Trend(topic string) Trend {
+// Trend returns the direction of the group's total lag over the last half of its limit. It is steady if no record in scope waits.
+func (g *Group) Trend(scope Scope) Trend {
 	switch growth := g.Progress.Report.Growth; {
 	case len(g.Commits) == 0:
 		return TrendUnknown
-	case g.Wait(topic) == 0 || growth == 0:
+	case g.Wait(scope) == 0 || growth == 0:
 		return TrendSteady
 	case growth > 0:
 		return TrendGrowing

@@ -329,7 +329,7 @@ func simulate(t *testing.T, scenarios map[string]scenario) {
 					if warned && finding != late && finding != empty && finding != health.GroupAbandoned {
 						t.Fatalf("the warning has become %q after %d s", finding, s.now)
 					}
-					warned = warned || ((finding == late || finding == empty) && s.group.Wait("") > limit*11/10)
+					warned = warned || ((finding == late || finding == empty) && s.group.Wait(AllTopics) > limit*11/10)
 					s.checkWaits(t, last)
 				}
 				slices.Sort(seen)
@@ -364,12 +364,12 @@ func TestWaitOfASlowGroupIsNearlyExact(t *testing.T) {
 		s.write(&s.a, 2, 0)
 		s.a.consume(1)
 		s.observe(DefaultLagWarning)
-		if exact := time.Duration(s.now/2) * time.Second; exact > time.Minute && s.group.Wait("a") < exact*85/100 {
-			t.Fatalf("got %v, want %v", s.group.Wait("a"), exact)
+		if exact := time.Duration(s.now/2) * time.Second; exact > time.Minute && s.group.Wait(Scope{Topic: "a"}) < exact*85/100 {
+			t.Fatalf("got %v, want %v", s.group.Wait(Scope{Topic: "a"}), exact)
 		}
 	}
-	if s.group.Trend("a") != TrendGrowing || s.group.Trend("b") != TrendSteady {
-		t.Errorf("trends %s and %s", s.group.Trend("a"), s.group.Trend("b"))
+	if s.group.Trend(Scope{Topic: "a"}) != TrendGrowing || s.group.Trend(Scope{Topic: "b"}) != TrendSteady {
+		t.Errorf("trends %s and %s", s.group.Trend(Scope{Topic: "a"}), s.group.Trend(Scope{Topic: "b"}))
 	}
 }
 
@@ -379,8 +379,8 @@ func TestGroupThatKeepsUpCostsNoFetch(t *testing.T) {
 		if s.write(&s.a, 2, 0); s.every(5) {
 			s.a.consume(everything)
 		}
-		if s.observe(DefaultLagWarning); s.fetches > 0 || s.group.Wait("") > 0 {
-			t.Fatalf("after %d s: %d fetches, wait %v", s.now, s.fetches, s.group.Wait(""))
+		if s.observe(DefaultLagWarning); s.fetches > 0 || s.group.Wait(AllTopics) > 0 {
+			t.Fatalf("after %d s: %d fetches, wait %v", s.now, s.fetches, s.group.Wait(AllTopics))
 		}
 	}
 }

@@ -129,10 +129,10 @@ func countReturned(batches []kmsg.ReadShareGroupStateResponseTopicPartitionState
 	return n
 }
 
-// Dropping reports whether a share group has the finding queue_records_dropped in a topic, or in any topic if topic is empty.
-func (g *Group) Dropping(topic string) bool {
+// Dropping reports whether a share group has the finding queue_records_dropped in one of the selected topics.
+func (g *Group) Dropping(scope Scope) bool {
 	for p, c := range g.Commits {
-		if c.Queue != nil && c.Queue.Dropping && (topic == "" || p.Topic == topic) {
+		if c.Queue != nil && c.Queue.Dropping && scope.Has(p.Topic) {
 			return true
 		}
 	}
