@@ -123,7 +123,7 @@ func (c *Call) Registry() (*schemaclient.Client, error) {
 
 	hasDefault := func() bool {
 		address := strings.TrimPrefix(connection.DefaultRegistry, "http://")
-		return c.Defaulted && nodeinfo.Probe(context.Background(), address, nil).Connected
+		return c.Defaulted && nodeinfo.Reach(context.Background(), address).Connected
 	}
 	kafka, err := c.Kafka()
 	if err != nil {

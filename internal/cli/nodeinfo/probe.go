@@ -37,9 +37,8 @@ type ProbeResult struct {
 	Failure      string  // why the probe failed, as a predicate such as "refuses connections"
 }
 
-// Probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
-// is unknown and Probe stops after connecting.
-func Probe(ctx context.Context, address string, props connection.Props) *ProbeResult {
+// Reach resolves an address and connects to it, which needs no knowledge of its security protocol.
+func Reach(ctx context.Context, address string) *ProbeResult {
 	result := &ProbeResult{address: address, Node: -1}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -61,10 +60,16 @@ func Probe(ctx context.Context, address string, props connection.Props) *ProbeRe
 	}
 	conn.Close()
 	result.Connected = true
+	return result
+}
 
-	if props == nil {
+// Probe reaches an address and requests the cluster metadata.
+func Probe(ctx context.Context, address string, props connection.Props) *ProbeResult {
+	result := Reach(ctx, address)
+	if !result.Connected {
 		return result
 	}
+
 	security, err := connection.SecurityOptions(props, nil)
 	if err == nil {
 		err = result.fetchMetadata(ctx, security, probeStepTimeout, true)
@@ -77,7 +82,7 @@ func Probe(ctx context.Context, address string, props connection.Props) *ProbeRe
 func tryBroker(ctx context.Context, address string, security []kgo.Opt, timeout time.Duration) *ProbeResult {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return Probe(ctx, address, nil) // reports the invalid address
+		return Reach(ctx, address) // reports the invalid address
 	}
 
 	result := &ProbeResult{address: address}

@@ -19,7 +19,7 @@ import (
 
 // ResourceConfigs returns all configs of a resource.
 func (m *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (ConfigList, error) {
-	all, err := m.DescribeConfigs(ctx, kind, []string{name}, nil)
+	all, err := m.DescribeAllConfigs(ctx, kind, []string{name})
 	if err != nil {
 		return ConfigList{}, err
 	}

@@ -78,7 +78,7 @@ func (m *Manager) saslMechanisms(ctx context.Context) (enabled []string) {
 	}
 
 	id := fmt.Sprint(meta.Brokers[i].ID)
-	configs, err := m.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, nil)
+	configs, err := m.DescribeAllConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id})
 	if err != nil {
 		return nil
 	}

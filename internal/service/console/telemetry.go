@@ -73,7 +73,7 @@ func (k *cluster) subscriptions(ctx context.Context) ([]view.MetricsSubscription
 		names = append(names, r.Name)
 	}
 	slices.Sort(names)
-	configs, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeClientMetrics, names, nil)
+	configs, err := k.DescribeAllConfigs(ctx, kmsg.ConfigResourceTypeClientMetrics, names)
 	if err != nil {
 		return nil, err
 	}

@@ -242,7 +242,7 @@ func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
 		return jsontype.Done{}, err
 	}
 
-	configs, err := c.cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{source.Name}, nil)
+	configs, err := c.cluster.DescribeAllConfigs(c, kmsg.ConfigResourceTypeTopic, []string{source.Name})
 	if failure.Denied(err) {
 		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", source.Name)
 	}

@@ -89,7 +89,7 @@ brolga doctor server.properties`,
 		Run: func(c *native.Call, _ []string) error {
 			d.cli, d.env, d.connection = c, c.Env, c.Target
 			// Any property besides the address shows that the user means a cluster.
-			if c.Defaulted && len(c.Target.Props) == 1 && !nodeinfo.Probe(context.Background(), native.DefaultServer, nil).Connected {
+			if c.Defaulted && len(c.Target.Props) == 1 && !nodeinfo.Reach(context.Background(), native.DefaultServer).Connected {
 				c.Env.Errln("No broker responds at " + native.DefaultServer + ", so this checks the default configuration instead.")
 				d.connection.Servers = ""
 			}

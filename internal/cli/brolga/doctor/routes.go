@@ -44,11 +44,11 @@ func routesOf(cfg *config.Static, host string) []*clientRoute {
 func followRoutes(routes []*clientRoute, props connection.Props) {
 	var all sync.WaitGroup
 	for _, r := range routes {
-		own := props
-		if !strings.EqualFold(r.Protocol, props.Protocol()) {
-			own = nil
+		if strings.EqualFold(r.Protocol, props.Protocol()) {
+			all.Go(func() { r.path = nodeinfo.Probe(context.Background(), r.Address, props) })
+		} else {
+			all.Go(func() { r.path = nodeinfo.Reach(context.Background(), r.Address) })
 		}
-		all.Go(func() { r.path = nodeinfo.Probe(context.Background(), r.Address, own) })
 	}
 	all.Wait()
 }

@@ -8,20 +8,36 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
-// DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
-// with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
-// recently denied. If there are several resources, those that the broker rejects are omitted, and a denial is returned only if none
+// DescribeConfigs returns the named configs of several resources of one type. The request is treated as a poll, and skips
+// resources for which access was recently denied.
+// If there are several resources, those that the broker rejects are omitted, and a denial is returned only if none
 // has succeeded. The error of a request that fails as a whole is returned with the results so far.
 func (s *Sampler) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	if len(names) == 0 {
+		return nil, nil // a broker would return all configs
+	}
+	return s.describeConfigs(ctx, kind, resources, names, false)
+}
+
+// DescribeAllConfigs is like DescribeConfigs, but returns all configs with their documentation, and asks even after a recent denial.
+func (s *Sampler) DescribeAllConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, resources []string,
+) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	return s.describeConfigs(ctx, kind, resources, nil, true)
+}
+
+func (s *Sampler) describeConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string, full bool,
+) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
-	req.IncludeSynonyms, req.IncludeDocumentation = len(names) == 0, len(names) == 0
+	req.IncludeSynonyms, req.IncludeDocumentation = full, full
 	key := func(resource string) DenialKey { return DenialKey{"DescribeConfigs " + kind.String(), resource} }
 
 	var denied error
 	for _, name := range resources {
-		if err := s.Denials.Recent(key(name), s.Now()); err != nil && len(names) > 0 {
+		if err := s.Denials.Recent(key(name), s.Now()); err != nil && !full {
 			denied = err
 			continue
 		}
