@@ -59,13 +59,13 @@ func Command(host Host) *cobra.Command {
 	add("run --broker --domain brolga-headless --controllers 0@brolga-0.brolga-headless:9093", "Start the node of a StatefulSet's pod",
 		&pod{host: host, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
 	add("console --bootstrap-server brolga:9092", "Start a standalone console",
-		&service{host: host, env: env, log: log, runDir: runDir, user: consoleUser})
+		&service{host: host, env: env, log: log, runDir: runDir, kind: consoleService, user: consoleUser})
 	add("schema-registry --bootstrap-server brolga:9092", "Start a standalone schema registry",
-		&service{host: host, env: env, log: log, runDir: runDir, user: registryUser})
+		&service{host: host, env: env, log: log, runDir: runDir, kind: registryService, user: registryUser})
 	add("http-proxy --bootstrap-server brolga:9092", "Start a standalone HTTP proxy",
-		&service{host: host, env: env, log: log, runDir: runDir, user: proxyUser})
+		&service{host: host, env: env, log: log, runDir: runDir, kind: proxyService})
 	add("table-writer --bootstrap-server brolga:9092", "Start a standalone table writer",
-		&service{host: host, env: env, log: log, runDir: runDir, user: tableWriterUser})
+		&service{host: host, env: env, log: log, runDir: runDir, kind: tableWriterService, user: tableWriterUser})
 	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",
 		&provisioner{log: log})
 	add("check-scale --bootstrap-server brolga:9092 --brokers 3", "Exit with 1 if a scale-down would remove replicas or voters",

@@ -21,12 +21,20 @@ const (
 	consoleUser      = "brolga-console"
 	registryUser     = "brolga-schema-registry"
 	tableWriterUser  = "brolga-table-writer"
-	proxyUser        = "" // the HTTP proxy has no user of its own: it connects as its callers
 	consolePort      = 8080
 	registryPort     = 8081
 	proxyPort        = 8082
 	catalogPort      = 8181
 	consoleStateFile = "/var/lib/brolga-console/state/console.json"
+)
+
+type serviceKind int
+
+const (
+	consoleService serviceKind = iota + 1
+	registryService
+	proxyService
+	tableWriterService
 )
 
 // service is `brolga kubernetes console`, `schema-registry`, `http-proxy` or `table-writer`. It translates the mounted Secrets, and the
@@ -36,7 +44,8 @@ type service struct {
 	env    container.Environ
 	log    *slog.Logger
 	runDir string
-	user   string // one of the users above, which also selects the service
+	kind   serviceKind
+	user   string // the HTTP proxy has none: it connects as its callers
 
 	secrets
 	bootstrap, registryURL string
@@ -47,15 +56,15 @@ func (s *service) declare(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&s.bootstrap, "bootstrap-server", "", "addresses of the brokers' client listeners")
 	flags.StringVar(&s.tlsDir, "tls-dir", "", "enable TLS with tls.crt, tls.key and ca.crt in this directory")
-	if s.user == proxyUser {
+	if s.kind == proxyService {
 		flags.BoolVar(&s.callersLogIn, "login", false, "require callers to log in with their Kafka credentials")
 	} else {
 		flags.StringVar(&s.authDir, "auth-dir", "", "enable SCRAM with "+s.user+"-password in this directory")
 	}
-	if s.user == proxyUser || s.user == tableWriterUser {
+	if s.kind == proxyService || s.kind == tableWriterService {
 		flags.StringArrayVar(&s.overrides, "override", nil, "a property of the service, as `key=value`")
 	}
-	if s.user != registryUser {
+	if s.kind != registryService {
 		flags.StringVar(&s.registryURL, "schema-registry", "", "URL of the release's schema registry")
 	}
 }
@@ -78,12 +87,12 @@ func (s *service) run(ctx context.Context) error {
 	}
 
 	arguments, serve := s.registryArguments, s.host.Registry
-	switch s.user {
-	case consoleUser:
+	switch s.kind {
+	case consoleService:
 		arguments, serve = s.consoleArguments, s.host.Console
-	case proxyUser:
+	case proxyService:
 		arguments, serve = s.proxyArguments, s.host.Proxy
-	case tableWriterUser:
+	case tableWriterService:
 		arguments, serve = s.tableWriterArguments, s.host.TableWriter
 	}
 

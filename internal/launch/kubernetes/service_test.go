@@ -10,19 +10,21 @@ import (
 )
 
 func TestServicesKeepTheSettingsOfTheBuiltInOnes(t *testing.T) {
-	for user, want := range map[string][]string{
-		consoleUser: {
+	users := map[serviceKind]string{consoleService: consoleUser, registryService: registryUser, tableWriterService: tableWriterUser}
+	for kind, want := range map[serviceKind][]string{
+		consoleService: {
 			"--schema-registry-login=true", "--listener=https://0.0.0.0:8080",
 		},
-		registryUser:    {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
-		proxyUser:       {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
-		tableWriterUser: {"--listener=https://0.0.0.0:8181", "--override=schema.registry.url=https://r"},
+		registryService:    {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8081"},
+		proxyService:       {"--override=allowed.hosts=a,b", "--listener=https://0.0.0.0:8082", "--override=schema.registry.url=https://r"},
+		tableWriterService: {"--listener=https://0.0.0.0:8181", "--override=schema.registry.url=https://r"},
 	} {
+		user := users[kind]
 		var got []string
 		serve := func(args []string, _, _ io.Writer) int { got = args; return 0 }
 		s := service{
 			host: Host{Console: serve, Registry: serve, Proxy: serve, TableWriter: serve},
-			log:  discard(), runDir: t.TempDir(), user: user, bootstrap: "k:9092",
+			log:  discard(), runDir: t.TempDir(), kind: kind, user: user, bootstrap: "k:9092",
 			env:     container.Environ{"KAFKA_CONSOLE_ALLOWED_HOSTS": "a,b"},
 			secrets: secrets{tlsDir: mountCertificate(t, "a"), authDir: mount(t, user+"-password", "s3cret\n")}, registryURL: "https://r",
 		}
