@@ -57,7 +57,7 @@ func CheckEffective(a auth.ACL) error {
 
 // CreateACLs creates ACLs in one request and logs each one that was created.
 func (op *Operation) CreateACLs(acls ...auth.ACL) error {
-	created, err := op.Cluster.Resources().CreateACLs(op, acls)
+	created, err := op.Manager.Resources().CreateACLs(op, acls)
 	for _, a := range created {
 		op.LogChange(history.Event{Sentence: "ACL added: " + DescribeACL(a) + "."})
 	}
@@ -66,7 +66,7 @@ func (op *Operation) CreateACLs(acls ...auth.ACL) error {
 
 // DeleteACLs deletes exactly these ACLs in one request, and returns how many of them it has deleted.
 func (op *Operation) DeleteACLs(acls ...auth.ACL) (int, error) {
-	deleted, err := op.Cluster.Resources().DeleteACLs(op, acls)
+	deleted, err := op.Manager.Resources().DeleteACLs(op, acls)
 	for _, a := range deleted {
 		op.LogChange(history.Event{Sentence: "ACL removed: " + DescribeACL(a) + "."})
 	}
@@ -215,7 +215,7 @@ const maxPresetTopics = 100
 
 // AddMissingACLs creates those of a principal's ACLs that do not exist, and warns about any that a DENY overrides.
 func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	existing, err := manager.DescribeACLs(op)
 	if err != nil {
 		return ACLPresetResult{}, err

@@ -87,7 +87,7 @@ func (c *Client) Close() { c.manager.Close() }
 
 // operation returns an operation without a timeout.
 func (c *Client) operation(target Target) *Operation {
-	return &Operation{Context: c.ctx, Cluster: c.manager, DryRun: c.DryRun, Target: target, Log: c.manager.Log}
+	return &Operation{Context: c.ctx, Manager: c.manager, DryRun: c.DryRun, Target: target, Log: c.manager.Log}
 }
 
 // invoke loads the group of the target or, if it has none, its topic, and calls run within the timeout.

@@ -44,7 +44,7 @@ func (op *Operation) newStartOffsets(topic *clusterinfo.Topic, req DeleteRecords
 		}
 	}
 
-	bounds, err := op.Cluster.TopicBounds(op, topic.Name, partitions, readUncommitted)
+	bounds, err := op.Manager.TopicBounds(op, topic.Name, partitions, readUncommitted)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -73,7 +73,7 @@ func (op *Operation) applyTimestamp(topic string, timestamp int64, to, from map[
 	for p := range to {
 		want[clusterinfo.TopicPartition{Topic: topic, Partition: p}] = timestamp
 	}
-	for p, listed := range op.Cluster.ListOffsets(op, readUncommitted, want) {
+	for p, listed := range op.Manager.ListOffsets(op, readUncommitted, want) {
 		switch {
 		case listed.Err != nil:
 			return failure.OfPartition(topic, p.Partition, listed.Err)
@@ -123,7 +123,7 @@ func deleteRecordsCommand(m *Manager, topic string, req DeleteRecords, to map[in
 
 // DeleteRecords advances the log start offsets of a topic's partitions.
 func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecords, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	_, topic, err := manager.FindTopic(op, name)
 	if err != nil {
 		return DeletedRecords{}, err

@@ -64,7 +64,7 @@ func (f *fixture) operation() *manage.Operation {
 	f.t.Helper()
 	_, err := f.cluster.LoadGroups(f.t.Context())
 	f.check(err)
-	return &manage.Operation{Context: f.t.Context(), Cluster: f.cluster, Log: f.cluster.Log}
+	return &manage.Operation{Context: f.t.Context(), Manager: f.cluster, Log: f.cluster.Log}
 }
 
 func (f *fixture) dryRun() *manage.Operation {

@@ -29,7 +29,7 @@ func (op *Operation) FindGroup(name string) (*sampler.Group, *sampler.Ends, erro
 		return nil, nil, err
 	}
 
-	group := op.Cluster.CurrentGroups(op, groups, name).Get(name)
+	group := op.Manager.CurrentGroups(op, groups, name).Get(name)
 	if group == nil {
 		message := "Group not found: " + wording.Clip(name, 200) + "."
 		return nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: message}
@@ -158,11 +158,11 @@ func (op *Operation) ChangeGroupConfigs(group string, change ConfigChange) (json
 	if err := CheckConfigChange(change); err != nil {
 		return jsontype.Done{}, err
 	}
-	if _, err := op.Cluster.AlterConfigs(op, kmsg.ConfigResourceTypeGroupConfig, group, change, op.DryRun); err != nil {
+	if _, err := op.Manager.AlterConfigs(op, kmsg.ConfigResourceTypeGroupConfig, group, change, op.DryRun); err != nil {
 		return jsontype.Done{}, err
 	}
 
-	line := op.Cluster.BrolgaCommand("group", "alter").On(group).addMap("--set", change.Set)
+	line := op.Manager.BrolgaCommand("group", "alter").On(group).addMap("--set", change.Set)
 	line.AddIf(len(change.Unset) > 0, "--unset", strings.Join(change.Unset, ","))
 	done := jsontype.Done{DryRun: op.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
 	if !op.DryRun {
@@ -185,7 +185,7 @@ func NonEmptyGroup(group *sampler.Group) error {
 
 // DeleteGroupOffsets deletes a group's committed offsets in one topic. Partitions can fail individually.
 func (op *Operation) DeleteGroupOffsets(name string, req DeleteOffsets) (DeletedOffsets, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	group, _, err := op.FindGroup(name)
 	if err != nil {
 		return DeletedOffsets{}, err
@@ -289,7 +289,7 @@ func (m *Manager) deleteOffsets(ctx context.Context, group *sampler.Group, topic
 
 // LatestGroups returns the groups, and the offsets needed to compute their lag.
 func (op *Operation) LatestGroups() (*sampler.Groups, *sampler.Ends, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	manager.AwaitSamples(op)
 	groups := manager.Groups.Fresh(op, manager.Now, sampler.LiveAge)
 	if groups == nil {
@@ -364,7 +364,7 @@ func QueueRow(p clusterinfo.TopicPartition, commit sampler.Commit) QueuePartitio
 // DeleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
 // deletions would fail.
 func (op *Operation) DeleteGroups(req DeleteGroups) (BulkResult, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	const maxGroups = 5000
 	names := slices.Compact(slices.Sorted(slices.Values(req.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
@@ -413,7 +413,7 @@ func (op *Operation) DeleteGroups(req DeleteGroups) (BulkResult, error) {
 
 // removeGroups deletes groups with one request per coordinator and records the failures in problems.
 func (op *Operation) removeGroups(names []string, problems map[string]error) error {
-	manager := op.Cluster
+	manager := op.Manager
 	responses, err := manager.Admin.DeleteGroups(op, names...)
 	if err != nil && len(responses) == 0 {
 		return err

@@ -56,8 +56,8 @@ func NewManager(s *sampler.Sampler, registry *codec.Registry) *Manager {
 // describe it and, unless DryRun is set, make it. They read the sampler's latest snapshots, and their errors are for failure.Explain.
 type Operation struct {
 	context.Context
-	// Cluster is the caller's view of the cluster. Only Explain works without one.
-	Cluster *Manager
+	// Manager is the caller's view of the cluster. Only Explain works without one.
+	Manager *Manager
 	DryRun  bool
 	Target  Target
 	Log     *slog.Logger
@@ -113,14 +113,14 @@ func (op *Operation) Author() history.Author {
 // LogChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
 // LogObservedChange.
 func (op *Operation) LogChange(event history.Event) {
-	manager := op.Cluster
+	manager := op.Manager
 	manager.Store.AddChange(manager.Now(), op.Author(), event)
 	op.Audit(event.Sentence)
 }
 
 // LogObservedChange logs a change to topics or groups, and names the caller in the event that the collector records for it.
 func (op *Operation) LogObservedChange(change history.Change, sentence string, names ...string) {
-	manager := op.Cluster
+	manager := op.Manager
 	manager.Store.Attribute(manager.Now(), op.Author(), change, names)
 	op.Audit(sentence)
 
@@ -135,7 +135,7 @@ func (op *Operation) LogObservedChange(change history.Change, sentence string, n
 
 // Audit logs a change that the caller made, without adding it to the events.
 func (op *Operation) Audit(sentence string) {
-	manager := op.Cluster
+	manager := op.Manager
 	manager.Changes.Add(1)
 	if op.Auditor != nil {
 		op.Auditor.Changed(sentence)

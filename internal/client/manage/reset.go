@@ -23,7 +23,7 @@ import (
 // ResetGroup changes the committed offsets of a group. A dry run only returns the old and
 // new ones. The group does not have to exist.
 func (op *Operation) ResetGroup(name string, req Reset) (ResetResult, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	if name == "" {
 		return ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
@@ -84,7 +84,7 @@ type reset struct {
 
 // resetPartitions returns the partitions whose offsets will change.
 func (op *Operation) resetPartitions(group *sampler.Group, req Reset) ([]clusterinfo.TopicPartition, error) {
-	meta, err := op.Cluster.Metadata(op)
+	meta, err := op.Manager.Metadata(op)
 	if err != nil {
 		return nil, err
 	}

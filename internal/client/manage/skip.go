@@ -33,7 +33,7 @@ func (op *Operation) skipRecords(group string, skip *Skip) (none ResetResult, _ 
 	if skip == nil {
 		return none, failure.Invalid("skip", "Select the records to skip.")
 	}
-	if op.Cluster.AuthorizedOperations(op, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
+	if op.Manager.AuthorizedOperations(op, auth.Group, group).Denies(auth.Read) { // the commit would fail only after the copies were written
 		return none, failure.Forbidden(failure.Need("READ", "group "+group))
 	}
 	if err := op.checkCommitted(group, skip); err != nil {
@@ -65,7 +65,7 @@ func (op *Operation) skipRecords(group string, skip *Skip) (none ResetResult, _ 
 		return none, err
 	}
 
-	line := op.Cluster.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", skip.Topic, skip.Partition))
+	line := op.Manager.BrolgaCommand("group", "reset-offsets").On(group).Add("--topic", fmt.Sprintf("%s:%d", skip.Topic, skip.Partition))
 	line.Add("--skip-through", fmt.Sprint(*skip.Through))
 	action := "skipped"
 	if skip.DeadLetterTopic != "" {
@@ -84,7 +84,7 @@ func (op *Operation) skipRecords(group string, skip *Skip) (none ResetResult, _ 
 // checkCommitted fails unless the committed offset is skip.From, which it fills in if it is nil. It bypasses the samples, which may
 // be old.
 func (op *Operation) checkCommitted(group string, skip *Skip) error {
-	offsets, err := op.Cluster.Admin.FetchOffsets(op, group)
+	offsets, err := op.Manager.Admin.FetchOffsets(op, group)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (op *Operation) checkCommitted(group string, skip *Skip) error {
 // readSkipped returns the records to skip, and previews of them and the next few. It fills in the default of skip.Through. Aborted
 // records are left out, because a redrive would bring them to life.
 func (op *Operation) readSkipped(skip *Skip) (batch []*kgo.Record, previews []SkipRecord, _ error) {
-	plan, err := op.Cluster.Records.StrictPlan(op, skip.Topic, records.MessageQuery{
+	plan, err := op.Manager.Records.StrictPlan(op, skip.Topic, records.MessageQuery{
 		Position: records.PositionOffset, Partitions: []int32{skip.Partition}, Offset: skip.From, Isolation: records.ReadCommitted,
 	})
 	if err != nil {
@@ -161,7 +161,7 @@ func (op *Operation) deadLettersOf(group string, skip *Skip, skipped []*kgo.Reco
 		return nil, failure.Invalid("deadLetterTopic", "The dead-letter topic must differ from the topic of the records.")
 	}
 
-	_, to, err := op.Cluster.FindTopic(op, skip.DeadLetterTopic)
+	_, to, err := op.Manager.FindTopic(op, skip.DeadLetterTopic)
 	if err != nil {
 		return nil, err
 	}
@@ -182,13 +182,13 @@ func (op *Operation) checkDeadLetterTopic(topic *clusterinfo.Topic) error {
 		return failure.Invalid("deadLetterTopic", topic.Name+" is an internal topic.")
 	}
 
-	writeErr := op.Cluster.CheckTopic(op, auth.Write, topic.Name)
-	describeErr := op.Cluster.CheckTopic(op, auth.DescribeConfigs, topic.Name)
+	writeErr := op.Manager.CheckTopic(op, auth.Write, topic.Name)
+	describeErr := op.Manager.CheckTopic(op, auth.DescribeConfigs, topic.Name)
 	if err := cmp.Or(writeErr, describeErr); err != nil {
 		return err
 	}
 
-	configs, err := op.Cluster.DescribeConfigs(op, kmsg.ConfigResourceTypeTopic, []string{topic.Name}, []string{"cleanup.policy"})
+	configs, err := op.Manager.DescribeConfigs(op, kmsg.ConfigResourceTypeTopic, []string{topic.Name}, []string{"cleanup.policy"})
 	if err != nil {
 		return err
 	}
@@ -204,7 +204,7 @@ func (op *Operation) checkDeadLetterTopic(topic *clusterinfo.Topic) error {
 func (op *Operation) commitSkip(group string, skip *Skip, copies []*kgo.Record, move Reset) (result ResetResult, err error) {
 	var written records.Produced
 	if len(copies) > 0 {
-		err = records.Write(op, op.Cluster.Producers, copies, records.ProducerOptions{}, &written)
+		err = records.Write(op, op.Manager.Producers, copies, records.ProducerOptions{}, &written)
 	}
 	if written.Written > 0 {
 		op.LogChange(history.Event{Topic: skip.DeadLetterTopic,

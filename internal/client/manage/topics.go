@@ -79,16 +79,16 @@ func NewPartition(topic *clusterinfo.Topic, number int32, ends *sampler.Ends, di
 
 // TopicConfigs returns the effective configs of a topic.
 func (op *Operation) TopicConfigs(topic string) (ConfigList, error) {
-	_, t, err := op.Cluster.FindTopic(op, topic)
+	_, t, err := op.Manager.FindTopic(op, topic)
 	if err != nil {
 		return ConfigList{}, err
 	}
-	return op.Cluster.ResourceConfigs(op, kmsg.ConfigResourceTypeTopic, t.Name)
+	return op.Manager.ResourceConfigs(op, kmsg.ConfigResourceTypeTopic, t.Name)
 }
 
 // ChangeTopicConfigs sets and removes configs of a topic atomically.
 func (op *Operation) ChangeTopicConfigs(name string, change ConfigChange) (jsontype.Done, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	_, topic, err := manager.FindTopic(op, name)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -119,7 +119,7 @@ func (op *Operation) ChangeTopicConfigs(name string, change ConfigChange) (jsont
 
 // AddPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
 func (op *Operation) AddPartitions(name string, req AddPartitions) (jsontype.Done, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	_, topic, err := manager.FindTopic(op, name)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -196,7 +196,7 @@ func CheckTopicName(name string) error {
 
 // CreateTopic creates a topic. In a dry run, the controller only validates it.
 func (op *Operation) CreateTopic(topic resources.NewTopic) (jsontype.Done, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	if err := checkNewTopic(topic); err != nil {
 		return jsontype.Done{}, err
 	}
@@ -300,7 +300,7 @@ func (m *Manager) awaitTopic(ctx context.Context, name string) {
 
 // DeleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
 func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	meta, err := manager.Metadata(op)
 	if err != nil {
 		return BulkResult{}, err
@@ -360,7 +360,7 @@ func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 
 // RemoveTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
 func (op *Operation) RemoveTopics(names []string, problems map[string]error) error {
-	manager := op.Cluster
+	manager := op.Manager
 	results, err := manager.Resources().DeleteTopics(op, names, nil)
 	if err != nil {
 		return err

@@ -20,13 +20,13 @@ import (
 
 // ListUsers returns the users that have SCRAM credentials, and the mechanisms that the cluster has enabled.
 func (op *Operation) ListUsers() (UserList, error) {
-	users, err := op.Cluster.Resources().Users(op)
+	users, err := op.Manager.Resources().Users(op)
 	if err != nil {
 		return UserList{}, err
 	}
 
-	list := UserList{Command: op.Cluster.BrolgaCommand("user", "list").String()}
-	list.Mechanisms = op.Cluster.enabledScramMechanisms(op)
+	list := UserList{Command: op.Manager.BrolgaCommand("user", "list").String()}
+	list.Mechanisms = op.Manager.enabledScramMechanisms(op)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		row := User{Name: name}
 		for _, m := range slices.Sorted(maps.Keys(users[name])) {
@@ -100,7 +100,7 @@ const PasswordPlaceholder = "PASSWORD"
 
 // SetCredential creates or replaces one SCRAM credential of a user. An iteration count of 0 selects the default.
 func (op *Operation) SetCredential(req NewPassword, iterations int32) (jsontype.Done, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	enabled := manager.enabledScramMechanisms(op)
 	if req.Mechanism == "" && len(enabled) > 0 {
 		req.Mechanism = enabled[0]
@@ -151,7 +151,7 @@ func (op *Operation) SetCredential(req NewPassword, iterations int32) (jsontype.
 
 // DeleteCredentials deletes all SCRAM credentials of a user. The user's ACLs are not removed.
 func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
-	manager := op.Cluster
+	manager := op.Manager
 	users, err := manager.Admin.DescribeUserSCRAMs(op, name)
 	if err != nil {
 		return jsontype.Done{}, err
@@ -198,15 +198,15 @@ func (op *Operation) DeleteCredentials(name string) (jsontype.Done, error) {
 
 // passwordCommand returns the command that sets the password for one mechanism. The native commands prompt for it.
 func (op *Operation) passwordCommand(req NewPassword) *Command {
-	users, _ := op.Cluster.Admin.DescribeUserSCRAMs(op, req.Name) // an unknown user is an error
+	users, _ := op.Manager.Admin.DescribeUserSCRAMs(op, req.Name) // an unknown user is an error
 	switch credentials := users[req.Name].CredInfos; {
 	case len(credentials) == 0:
-		return op.Cluster.BrolgaCommand("user", "create").On(req.Name).Add("--mechanism", string(req.Mechanism))
+		return op.Manager.BrolgaCommand("user", "create").On(req.Name).Add("--mechanism", string(req.Mechanism))
 	case len(credentials) == 1 && credentials[0].Mechanism == scramMechanism(req.Mechanism):
-		return op.Cluster.BrolgaCommand("user", "set-password").On(req.Name)
+		return op.Manager.BrolgaCommand("user", "set-password").On(req.Name)
 	}
 	credential := fmt.Sprintf("%s=[password=%s]", req.Mechanism, PasswordPlaceholder) // set-password would change the other mechanism too
-	return op.Cluster.ToolCommand("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", req.Name, "--add-config", credential)
+	return op.Manager.ToolCommand("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", req.Name, "--add-config", credential)
 }
 
 // scramMechanism returns the number of a mechanism in the protocol, or 0.

@@ -21,7 +21,7 @@ import (
 // call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
 	manage.Operation
-	// cluster is the caller's view of the cluster, whose Manager is also Operation.Cluster. It is nil for a request that names no
+	// cluster is the caller's view of the cluster, whose Manager is also Operation.Manager. It is nil for a request that names no
 	// cluster. Set it with selectCluster.
 	cluster   *cluster
 	identity  identity // set it with setIdentity
@@ -37,9 +37,9 @@ type call struct {
 
 // selectCluster makes the call and its operations use the caller's current view of a cluster.
 func (c *call) selectCluster(id string) (err error) {
-	c.Cluster = nil
+	c.Manager = nil
 	if c.cluster, err = c.findCluster(id); err == nil {
-		c.Cluster = c.cluster.Manager
+		c.Manager = c.cluster.Manager
 	}
 	return err
 }

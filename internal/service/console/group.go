@@ -46,7 +46,7 @@ func (c *call) group() (manage.Group, error) {
 
 	result.History = c.groupCharts(cluster, time.Hour, group.Name)[group.Name].Lag
 	markGroup(cluster.Freshness(), group, &result)
-	result.Why = explainLag(cluster, group, ends, manage.BlockingTransactions(c.Cluster, group), &result)
+	result.Why = explainLag(cluster, group, ends, manage.BlockingTransactions(c.Manager, group), &result)
 	return result, nil
 }
 

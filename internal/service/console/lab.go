@@ -126,7 +126,7 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	for _, cluster := range c.visibleClusters() {
 		if cluster.Source == sampler.SourceBuiltIn {
 			op := c.Operation // the route names no cluster
-			op.Cluster = cluster.Manager
+			op.Manager = cluster.Manager
 			op.LogChange(event)
 			cluster.Meta.PollNow()
 		}
