@@ -22,10 +22,12 @@ type QuotaBucket struct {
 	User     string `json:"user,omitempty"`
 	ClientID string `json:"clientId,omitempty"`
 	IP       string `json:"ip,omitempty"`
-	// Rate is the average over the quota window. Both it and Limit are in the unit of the quota.
+	// Rate is the estimated average over the reporting period. That is all but one of the samples of the quota window, and at least one:
+	// 10 seconds by default. For controller_mutation_rate, it is all of them. Both Rate and Limit are in the unit of the quota.
 	Rate  float64 `json:"rate"`
 	Limit float64 `json:"limit"`
-	// Throttled is true if the clients were throttled within the quota window, and ThrottleMs is the average throttle time then.
+	// Throttled is true if a throttle time ended less than one reporting period ago, or has not ended. ThrottleMs is the estimated
+	// average throttle time over the reporting period.
 	Throttled  bool    `json:"throttled"`
 	ThrottleMs float64 `json:"throttleMs"`
 	// RemainingMs is the time until the latest throttle time ends.

@@ -11,11 +11,11 @@ const maxRecords = 500;
 
 interface Tail {
   follow: Follow;
-  /** The next offset of each partition. Undefined before the first poll. */
+  /** The next offset of each partition. Undefined before the first poll, and again after a skip. */
   next?: Map<number, bigint>;
-  /** The growth of the end offsets since the first poll. */
+  /** The growth of the end offsets since the first poll, without what the user skipped. */
   seen: bigint;
-  /** The number of records emitted after the first poll. */
+  /** The number of records emitted, without the existing ones at the start or after a skip. */
   sent: number;
   paused: boolean;
 }

@@ -26,7 +26,7 @@ interface TableProps<T> {
   children: (row: T, index: number) => ReactNode;
 }
 
-/** A non-virtualized table for short lists. It can be sorted by every column that has a value. */
+/** A non-virtualized table for short lists. Unless fixedOrder is set, it can be sorted by every column that has a value. */
 export function PlainTable<T>({ label, rows, columns, limit, fixedOrder, lastRow, children: renderRow }: TableProps<T>) {
   const [sort, setSort] = useState<Sort>();
   const shownColumns = columns.filter((column) => column !== false);

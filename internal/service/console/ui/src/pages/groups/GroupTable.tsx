@@ -76,7 +76,7 @@ export function GroupState({ state, stale }: { state: string; stale: boolean }) 
   );
 }
 
-/** The server sorts the list of all groups, and the browser sorts the groups of a topic, so the columns support both. */
+/** The server sorts the list of all groups, and the browser a topic's groups if it has them all, so the columns support both. */
 function columns(cluster: string): Column<GroupRow>[] {
   return [
     {

@@ -37,7 +37,7 @@ function ChartGrid({ history, markers }: { history: ClusterHistory; markers: Mar
     // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
     const averaged = (name: string, values: number[]) => ({ name, values: smooth(history.times, withGaps(values), 30_000) });
 
-    // The traffic in bytes is known only if all brokers expose their metrics.
+    // The traffic in bytes is known only if all brokers expose their metrics, and the user has the permissions to see it.
     const measured = history.bytesIn.some((v) => v >= 0);
     return {
       records: [averaged("produced", history.recordsIn), averaged("committed by groups", history.recordsOut)],

@@ -53,7 +53,7 @@ export function partOf(payload: Payload, lines: boolean): Part {
 
   if (payload.schema && payload.editable) {
     const json = parseJson(payload.editable);
-    // Without a schema ID, the server applies the topic's named type.
+    // Without a schema ID, the server applies the Protobuf type that the request names, or else the topic's.
     const schema = payload.schema.id || payload.schema.guid ? payload.schema : undefined;
     return { text: json ? prettyJson(json) : payload.editable, hex: false, none: true, kept: true, schema };
   }
