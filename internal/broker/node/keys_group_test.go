@@ -33,7 +33,7 @@ var groupKeys = []keyCheck{
 	{"group.initial.rebalance.delay.ms", withNode("300", joinsLate)},
 	{"group.initial.rebalance.delay.ms", passes("7", "groups.opts.Config.InitialRebalanceDelayMs", "7")},
 	{"offsets.commit.timeout.ms", passes("7", "groups.opts.Config.OffsetCommitTimeoutMs", "7")},
-	{"offsets.commit.timeout.ms", passes("7", "transactions.o.Config.CommitTimeoutMs", "7")},
+	{"offsets.commit.timeout.ms", passes("7", "transactions.opts.Config.CommitTimeoutMs", "7")},
 	{"offsets.load.buffer.size", shardLogHas("7", metadata.OffsetsTopic, "LoadBytes")},
 	{"group.coordinator.cached.buffer.max.bytes", passes("700000", "cachedBufferBytes.v", "700000")},
 	{"offsets.retention.check.interval.ms", passes("7000", "groups.opts.Config.OffsetsRetentionCheckIntervalMs", "7000")},
@@ -127,10 +127,10 @@ var groupKeys = []keyCheck{
 	{"group.share.max.assignment.interval.ms", boundsGroupConfig(16000)},
 	{"share.coordinator.load.buffer.size", shardLogHas("7", metadata.ShareStateTopic, "LoadBytes")},
 	{"share.coordinator.state.topic.compression.codec", shardLogHas("1", metadata.ShareStateTopic, "Codec")},
-	{"share.coordinator.snapshot.update.records.per.snapshot", passes("70", "shareCoordinator.o.Config.UpdatesPerSnapshot", "70")},
-	{"share.coordinator.cold.partition.snapshot.interval.ms", passes("70", "shareCoordinator.o.Config.SnapshotAfterMs", "70")},
-	{"share.coordinator.state.topic.prune.interval.ms", passes("70", "shareCoordinator.o.Config.PruneIntervalMs", "70")},
-	{"share.coordinator.write.timeout.ms", passes("70", "shareCoordinator.o.Config.WriteTimeoutMs", "70")},
+	{"share.coordinator.snapshot.update.records.per.snapshot", passes("70", "shareCoordinator.opts.Config.UpdatesPerSnapshot", "70")},
+	{"share.coordinator.cold.partition.snapshot.interval.ms", passes("70", "shareCoordinator.opts.Config.SnapshotAfterMs", "70")},
+	{"share.coordinator.state.topic.prune.interval.ms", passes("70", "shareCoordinator.opts.Config.PruneIntervalMs", "70")},
+	{"share.coordinator.write.timeout.ms", passes("70", "shareCoordinator.opts.Config.WriteTimeoutMs", "70")},
 
 	// Record delivery in share groups.
 	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *testNode) {
@@ -168,20 +168,20 @@ var groupKeys = []keyCheck{
 	{"group.share.max.partition.max.record.locks", boundsGroupConfig(5000)},
 	{"group.share.max.share.sessions",
 		rejects("100", "group.share.max.share.sessions must be greater than or equal to group.share.max.size")},
-	{"group.share.max.share.sessions", passes("700", "shares.o.MaxSessions", "700")},
+	{"group.share.max.share.sessions", passes("700", "shares.opts.MaxSessions", "700")},
 	{"errors.deadletterqueue.auto.create.topics.enable", withNode("true", createsDeadLetterTopic)},
 	{"errors.deadletterqueue.topic.name.prefix", withNode("dead.", requiresDeadLetterPrefix)},
 
 	// Transactions.
-	{"add.partitions.to.txn.retry.backoff.ms", passes("7", "verifier.o.Pause", "7ms")},
-	{"add.partitions.to.txn.retry.backoff.max.ms", passes("70", "verifier.o.GiveUpAfter", "70ms")},
+	{"add.partitions.to.txn.retry.backoff.ms", passes("7", "verifier.opts.Pause", "7ms")},
+	{"add.partitions.to.txn.retry.backoff.max.ms", passes("70", "verifier.opts.GiveUpAfter", "70ms")},
 	{"transaction.max.timeout.ms", withNode("9999", rejectsTimeout)},
 	{"transactional.id.expiration.ms",
 		withNode("1", expiresTransactionalID, "transaction.remove.expired.transaction.cleanup.interval.ms=20")},
 	{"transaction.remove.expired.transaction.cleanup.interval.ms",
 		withNode("20", expiresTransactionalID, "transactional.id.expiration.ms=1")},
 	{"transaction.state.log.load.buffer.size", shardLogHas("7", metadata.TransactionTopic, "LoadBytes")},
-	{"transaction.abort.timed.out.transaction.cleanup.interval.ms", passes("7000", "transactions.o.Config.AbortCheckMs", "7000")},
+	{"transaction.abort.timed.out.transaction.cleanup.interval.ms", passes("7000", "transactions.opts.Config.AbortCheckMs", "7000")},
 	{"transaction.partition.verification.enable", withNode("true", unverifiedProduceIs(wire.InvalidProducerIdMapping))},
 	{"transaction.partition.verification.enable", withNode("false", unverifiedProduceIs(wire.None))},
 }

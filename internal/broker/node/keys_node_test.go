@@ -47,7 +47,7 @@ var nodeKeys = []keyCheck{
 	{"create.topic.policy.class.name", rejects("com.vendor.Policy", "Class com.vendor.Policy could not be found.")},
 	{"client.quota.callback.class", rejects("com.vendor.Quota", "Class com.vendor.Quota could not be found.")},
 	{"principal.builder.class", rejects("com.vendor.Builder", "Class com.vendor.Builder could not be found.")},
-	{"replica.selector.class", passes(rackAwareSelector, "replicas.o.Replication.RackAware", "true", singleVoter...)},
+	{"replica.selector.class", passes(rackAwareSelector, "replicas.opts.Replication.RackAware", "true", singleVoter...)},
 
 	// Connections.
 	{"max.connections", passes("7", "server.limits.MaxConnections", "7")},
@@ -66,12 +66,12 @@ var nodeKeys = []keyCheck{
 
 	// Fetching.
 	{"fetch.max.bytes", withNode("2000", fetchesAtMost(2000))},
-	{"fetch.max.bytes", passes("2000", "shares.o.MaxBytes", "2000")},
+	{"fetch.max.bytes", passes("2000", "shares.opts.MaxBytes", "2000")},
 	{"max.incremental.fetch.session.cache.slots", withNode("0", func(t *testing.T, n *testNode) {
 		resp := roundTrip(n, &wire.FetchRequest{ReplicaId: -1, MaxBytes: 1, SessionEpoch: 0}, 12, &wire.FetchResponse{})
 		mustEqual(t, resp.SessionId, 0)
 	})},
-	{"max.incremental.fetch.session.cache.slots", passes("7", "replicas.o.MaxSessions", "7")},
+	{"max.incremental.fetch.session.cache.slots", passes("7", "replicas.opts.MaxSessions", "7")},
 
 	// Keys that Kafka does not have.
 	{"metrics.listener", withNode("none", fieldIs("metricsHTTP", "<nil>"))},
