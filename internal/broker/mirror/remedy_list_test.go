@@ -67,7 +67,7 @@ func messages(t *testing.T, patterns []string) map[string]string {
 			if method, ok := n.Fun.(*ast.SelectorExpr); ok {
 				name = method.Sel
 			}
-			if name != nil && regexp.MustCompile(`^(call|do|failedTo|report|simple|Confirm|.*Var)$`).MatchString(name.Name) {
+			if name != nil && regexp.MustCompile(`^(call|do|failedTo|report|operationRunner|Confirm|.*Var)$`).MatchString(name.Name) {
 				for _, argument := range n.Args {
 					if body, ok := argument.(*ast.FuncLit); ok {
 						ast.Inspect(body, visit)
