@@ -116,6 +116,7 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 		planned.Throttle = b.settings(image).throttleBps
 	}
 
+	// The survey takes time. The plan uses the metadata of its end, in which every active broker has reported its disk usage.
 	usage, image, err := b.takeSurvey(image)
 	if err != nil {
 		return false, err

@@ -149,11 +149,13 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 	for _, report := range reports {
 		key := metadata.PartitionID{TopicID: report.TopicID, Partition: report.Partition}
 		leader := MirrorLeader{TopicID: report.TopicID, Partition: report.Partition, LeaderEpoch: report.LeaderEpoch}
+		// The report of a replaced leader is ignored, and does not fail the reports for other partitions.
 		old, apiErr := d.ledMirrorPartition(broker, leader)
 		if apiErr != nil || old.StoppingEpoch < 0 || writable[key] || d.batchFull() {
 			continue
 		}
 
+		// The leader writes the reset marker after the mirrored batches, in the stopping epoch or a later one.
 		if report.StopOffset < 0 || report.ResetOffset < report.StopOffset || report.ResetEpoch < old.StoppingEpoch {
 			return reject(wire.InvalidRequest, "Invalid stop offset or reset marker.")
 		}
@@ -174,7 +176,7 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 		}
 	}
 
-	for _, id := range slices.Compact(topics) {
+	for _, id := range slices.Compact(topics) { // a broker sorts its reports by topic
 		d.finishStop(id, writable)
 	}
 	return nil

@@ -167,7 +167,9 @@ func (d *decision) observeSchemaLog(
 	topic, known := d.image.SchemaTopic(name)
 	skipped = d.image.SkippedSchemaIDs()
 	if topic.TopicId != log.TopicID { // the topic is new, or has been re-created
-		if known && !log.Owned { // any client may have created this topic by asking for it
+		// Any client may have created this topic by asking for it. It replaces the known one only if the registry has created it or
+		// taken it over.
+		if known && !log.Owned {
 			return topic, skipped, nil
 		}
 		return wire.SchemaTopicRecord{Topic: name, TopicId: log.TopicID, StartOffset: log.StartOffset}, d.skipUnreadSchemas(topic), nil

@@ -262,6 +262,7 @@ func (c *groupChange) streamsResponse(
 		status(topology.AssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.")
 		resp.HeartbeatIntervalMs = int32(min(int64(settings.HeartbeatIntervalMs), delayMs+slackMs))
 	} else if c.epoch != c.targetEpoch && c.count() > 1 && c.untilTarget() > 0 {
+		// A sole member does not wait for the interval; see assignsImmediately.
 		status(topology.AssignmentDelayed, "Assignment delayed due to the configured assignment interval.")
 	}
 

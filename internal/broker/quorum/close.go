@@ -53,7 +53,8 @@ func (q *Quorum) Close() error {
 	}
 	q.running.Wait()
 
-	// The append loop has exited, so this goroutine now owns the disk. Updates of these fields may not have reached it yet.
+	// The append loop has exited, so this goroutine now owns the disk. Updates of these fields may not have reached it yet:
+	// Replicated is saved only at intervals, and a change of Lost may still have been queued.
 	q.disk.hard.Replicated = q.hard.Replicated
 	q.disk.hard.Lost = q.hard.Lost
 	return q.disk.close(clean)

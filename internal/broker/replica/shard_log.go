@@ -204,6 +204,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 		}
 
 		b := make([]byte, slice.Len())
+		// The whole slice is needed, so the callback never stops the copy early.
 		err = log.CopyVerified(&slice, b, func(int) (bool, error) { return true, nil })
 		after := slice.NextOffset
 		slice.Release()

@@ -119,6 +119,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, state *producers) 
 	if err := l.saveSnapshotLocked(offset, state); err != nil {
 		return err
 	}
+	// The topic ID may not be durable yet, because it is normally synced with the first records.
 	if err := errors.Join(l.syncPartitionMetadata(), l.env.FS.SyncDir(l.Dir())); err != nil {
 		return l.failLocked("sync", err)
 	}
@@ -135,6 +136,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, state *producers) 
 	l.producers = state
 	l.updateTxnStateLocked()
 	l.recordPurgedLocked(offset) // nothing is known about purges among the remote records
+	// This opens the renamed file, which is empty, and makes it the active segment.
 	if _, err := l.createSegmentLocked(offset); err != nil {
 		return err
 	}

@@ -101,11 +101,13 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, assigned DirAss
 	return log, nil
 }
 
-// checkTopicID verifies the topic ID of an existing partition. An empty partition without an ID, left by a crash during
-// its creation, is assigned the new ID. If it has records, they may belong to an older topic with the same name whose
-// ID was lost in a power failure. The ID is synced with the first records, so none of them was ever acknowledged as
-// durable. If records were synced or there was no power failure, the file is damaged instead. A replica that the cluster relies on
-// then gets the ID back, as in Kafka: with an empty log, it could become the leader and make the others truncate theirs.
+// checkTopicID verifies the topic ID of an existing partition, and returns ErrExists if it may belong to another topic. It rewrites an
+// ID that is a damaged copy of topicID, and the missing ID of an empty partition, which a crash during its creation leaves behind.
+//
+// Records without an ID may belong to an older topic with the same name whose ID was lost in a power failure, so they are rejected. The
+// ID is synced with the first records, so none of them was ever acknowledged as durable. If records were synced or there was no power
+// failure, the file is damaged instead. A replica that the cluster relies on then gets the ID back, as in Kafka: with an empty log, it
+// could become the leader and make the others truncate theirs.
 func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, assigned DirAssignment) error {
 	storedID, err := d.TopicID(tp)
 	switch {

@@ -23,8 +23,8 @@ func (e Entry) Named(at string) bool {
 // nil. That happens if the metadata was rolled back or the disks were cloned, and the order of the backups then does not say which
 // is current. entries must be in the order of List, and selected is the result of Select.
 //
-// A cluster unpublishes a backup before it forgets it, so in its own store, the last descriptor lists all others of its history.
-// A copy also keeps the backups that have expired.
+// A cluster deletes the descriptor of a backup before it removes the backup from its metadata, so in its own store, the last descriptor
+// lists all others of its history. A copy also keeps the backups that have expired.
 func Histories(ctx context.Context, store objstore.Store, entries []Entry, selected Entry) ([]Entry, error) {
 	complete := filter(entries, func(e Entry) bool { return e.Complete && e.StorageID == selected.StorageID })
 	for i := len(complete) - 1; i > 0; i-- {

@@ -33,6 +33,8 @@ func (p *patch) gatherEvidence() (*evidence, error) {
 			result.aborted = append(result.aborted, remains.footer.aborted...)
 		}
 		if remains.footer == nil || remains.footer.base > segment.base || remains.footer.end < segment.end {
+			// A placeholder stands for segments that were not found. Its firstAborted is only a lower bound, which outcome must not
+			// take for the start of an aborted transaction.
 			if segment.placeholder() {
 				segment.firstAborted = -1 // any transaction may have been aborted in it
 			}
