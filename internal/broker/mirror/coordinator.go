@@ -144,8 +144,8 @@ func (c *coordinator) recordProgress(p controller.MirrorProgress) error {
 
 // observe reads the state of the source, brings the mirror's topics and the findings up to date with it, and takes a snapshot.
 func (c *coordinator) observe() error {
-	// The metadata records whether the source is reachable, because retention is suspended while it is not.
 	meta, unreachable := c.client.metadata(nil)
+	// This cluster's metadata records whether the source is reachable, because retention is suspended while it is not.
 	image, def, err := c.current()
 	if err == nil && def.Unreachable != (unreachable != nil) {
 		c.withFindings(func(f *Findings) { f.Error = textOf(unreachable) })

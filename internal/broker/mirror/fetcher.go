@@ -170,7 +170,8 @@ func (f *fetcher) step() (err error) {
 // pollEnds reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
 func (f *fetcher) pollEnds(tasks []*copyTask) error {
 	sent := f.m.o.Sched.Now()
-	// Skip the tasks that need a check anyway, and those that the source has just responded for.
+	// Skip the tasks that need a check anyway, and those that the source has just responded for. Skip those that have been silent for
+	// longer than maxBlindTime too, because step must see that silence to check a topic that it fetches by name.
 	tasks = slices.DeleteFunc(tasks, func(task *copyTask) bool {
 		silence := sent.Sub(task.respondedAt)
 		return !task.continuous || silence < fetchWait || silence > maxBlindTime

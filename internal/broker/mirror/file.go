@@ -80,7 +80,6 @@ func (f Files) Load(name string) (*Source, error) {
 	return source, nil
 }
 
-// parse interprets the text of a connection file.
 func (f Files) parse(name string, text []byte) (*Source, error) {
 	props, err := config.Parse(bytes.NewReader(text))
 	if err != nil {

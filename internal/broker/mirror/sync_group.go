@@ -15,7 +15,7 @@ type groupSync struct {
 	request adminapi.SyncMirrorGroup
 	// pending is the first snapshot with the group's current offsets. It is kept, because the topics may still be growing.
 	pending *snapshot
-	offsets []group.MirroredOffset // what the last attempt has sent to the group's coordinator
+	offsets []group.MirroredOffset // what was last sent to the group's coordinator
 	// keptLocal is set if the last attempt's only obstacle was the group's state in this cluster.
 	keptLocal bool
 }

@@ -101,7 +101,6 @@ func divide(demands []float64) []float64 {
 		left -= shares[i]
 	}
 
-	// The rest is divided equally.
 	for i := range shares {
 		shares[i] += (left + idleShare) / n
 	}

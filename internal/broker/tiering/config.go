@@ -100,7 +100,6 @@ type limits struct{ ms, bytes int64 }
 
 var noLimits = limits{ms: -1, bytes: -1}
 
-// policyOf resolves the settings of a topic.
 func policyOf(settings *config.TopicSettings) topicPolicy {
 	resolve := func(value, reference, referenced int64) int64 {
 		if value == reference {

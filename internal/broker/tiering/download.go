@@ -103,13 +103,13 @@ func (m *Manager) download(view *partitionView) (*update, error) {
 	rejectedBytes := view.part.download.rejectedBytes
 	m.mu.Unlock()
 
-	// Without space for the size that did not fit last time, the same records would be fetched again in vain.
 	switch {
 	case !canDownload(view):
 		return nil, errConflict
 	case first > view.remote.EndOffset:
 		return nil, fmt.Errorf("offsets %d to %d: %w", view.remote.EndOffset, first-1, errGap)
 	case !view.replica.Admit(0), !m.hasRoom(view, max(rejectedBytes, 1)):
+		// Without space for the size that did not fit last time, the same records would be fetched again in vain.
 		return nil, errNoSpace
 	}
 
