@@ -42,11 +42,11 @@ const (
 	sessionExpired
 )
 
-// Placeholders in the description of a client error.
-const (
-	noOperation auth.Operation = 0  // it is not a failed authorization
-	noAPIKey                   = -1 // it is not attributed to an API
-)
+// noOperation marks a client error that is not a failed authorization.
+const noOperation auth.Operation = 0
+
+// noAPIKey marks a client error that is not attributed to an API.
+const noAPIKey = -1
 
 // localErrorNames has the names of the codes that Kafka lacks.
 var localErrorNames = map[wire.ErrorCode]string{
