@@ -54,7 +54,12 @@ func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 		one.SetDefaults()
 		one.GroupId = group
 		req.Groups = []wire.OffsetFetchRequestGroup{one}
-		code := roundTrip(b.testNode, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
+		// A metadata change for the partition can start another load, which fails. No state is served in the meantime.
+		var code wire.ErrorCode
+		waittest.Until(t, "the coordinator of "+group+" is not loading", func() bool {
+			code = roundTrip(b.testNode, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
+			return code != wire.CoordinatorLoadInProgress
+		})
 		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: b.groups.PartitionFor(group)})
 		switch {
 		case place.Dir != b.bad && code != wire.None:
