@@ -65,11 +65,11 @@ deps:
 ## simulate: run the deterministic simulator; SEEDS=1000 FIRST=1 VARIANT=tiered (default all)
 simulate:
 	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) BROLGA_SIM_VARIANT=$(VARIANT) \
-	  go test ./test/simulator -count 1 -timeout 280m -v -run '^TestSeeds$$'
+	  go test ./test/fault/simulator -count 1 -timeout 280m -v -run '^TestSeeds$$'
 
 ## torture: inject faults into a real cluster and verify every record; SECONDS=60 SEED=1 ROUNDS=1 FAULTS=kill,pause
 torture: build
-	go build -o bin/torture ./test/torture
+	go build -o bin/torture ./test/fault/torture
 	go build -tags faults -o bin/brolga-faults ./cmd/brolga
 	bin/torture -tagged bin/brolga-faults -seconds $(or $(SECONDS),60) -seed $(or $(SEED),1) -faults "$(FAULTS)" \
 	  $(if $(ROUNDS),-rounds $(ROUNDS) -parallel 2 -tries 2) $(ARGS)
@@ -78,9 +78,9 @@ torture: build
 fuzz:
 	scripts/fuzz.sh
 
-## mutants: apply each bug in test/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
+## mutants: apply each bug in test/repo/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
 mutants:
-	go run ./test/mutation $(MUTANTS)
+	go run ./test/repo/mutation $(MUTANTS)
 
 ## bench: run the benchmark NAME, such as NAME=guard, with the options in ARGS; without NAME, list the benchmarks
 bench: $(if $(NAME),build)

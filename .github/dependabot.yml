@@ -1,6 +1,7 @@
 # These are not listed, on purpose:
-#   - test/compat, test/apps and test/tables have the versions of other software that brolga is documented to work with, including old ones.
-#   - test/azurite has the last version that supports Node.js 20.
+#   - test/e2e/compat, test/e2e/apps and test/e2e/tables have the versions of other software that brolga is documented to work with,
+#     including old ones.
+#   - test/framework/azurite has the last version that supports Node.js 20.
 #   - The Dockerfiles, examples/node and examples/pytest use floating tags or version ranges.
 #   - The Helm chart has no dependencies.
 version: 2
@@ -45,7 +46,7 @@ updates:
       - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] } # follows the oldest supported Node.js
 
   - package-ecosystem: npm
-    directories: [/test/console/browser, /tools/site]
+    directories: [/test/e2e/console/browser, /tools/site]
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
     commit-message: { prefix: tools }

@@ -13,13 +13,14 @@ import (
 // compareKafka implements `bench kafka`, which measures brolga, Apache Kafka and the baseline broker in turn.
 func compareKafka(args []string) error {
 	o := &options{flags: flag.NewFlagSet("kafka", flag.ContinueOnError)}
-	jars := o.flags.String("jars", "test/compat/java/target/broker", "directory of the Kafka broker JARs")
+	jars := o.flags.String("jars", "test/e2e/compat/java/target/broker", "directory of the Kafka broker JARs")
 	external := clients{}
-	o.flags.StringVar(&external.java.jars, "tools", "test/compat/java/target/tools", "directory of the Kafka tool JARs")
-	logging := o.flags.String("logging", "test/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
-	o.flags.StringVar(&external.java.logging, "tools-logging", "test/compat/java/log4j2-tools.xml",
+	o.flags.StringVar(&external.java.jars, "tools", "test/e2e/compat/java/target/tools", "directory of the Kafka tool JARs")
+	logging := o.flags.String("logging", "test/e2e/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
+	o.flags.StringVar(&external.java.logging, "tools-logging", "test/e2e/compat/java/log4j2-tools.xml",
 		"Log4j configuration for the Kafka tools")
-	o.flags.StringVar(&external.python, "python", "test/compat/python/venv/bin/python", "Python interpreter with confluent-kafka installed")
+	o.flags.StringVar(&external.python, "python", "test/e2e/compat/python/venv/bin/python",
+		"Python interpreter with confluent-kafka installed")
 	warm := o.flags.Duration("warm", time.Minute, "warm-up duration for each broker")
 	quick := o.flags.Bool("quick", false, "measure each row once, after a 15 s warm-up")
 	report := o.flags.String("report", "", "also write the report to this file, and its charts to a sibling directory")

@@ -134,15 +134,15 @@ func printBaseline(a, b kind, o *options, c calibration) error {
 	return encoder.Encode(ratios)
 }
 
-// lastRelease builds the newest release in test/upgrade on first use.
+// lastRelease builds the newest release in test/e2e/upgrade on first use.
 func lastRelease() (kind, error) {
-	text, err := os.ReadFile("test/upgrade/releases.txt")
+	text, err := os.ReadFile("test/e2e/upgrade/releases.txt")
 	if err != nil {
 		return kind{}, err
 	}
 	names := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)
 	if len(names) == 0 {
-		return kind{}, errors.New("test/upgrade/releases.txt lists no release")
+		return kind{}, errors.New("test/e2e/upgrade/releases.txt lists no release")
 	}
 	build := exec.Command("scripts/build-commit.sh", names[len(names)-1])
 	build.Stderr = os.Stderr

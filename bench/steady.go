@@ -49,8 +49,8 @@ type steadySeries struct {
 // runSteady implements `bench steady`.
 func runSteady(args []string) error {
 	o := &options{flags: flag.NewFlagSet("steady", flag.ContinueOnError)}
-	jars := o.flags.String("jars", "test/compat/java/target/broker", "directory of the Kafka broker JARs")
-	logging := o.flags.String("logging", "test/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
+	jars := o.flags.String("jars", "test/e2e/compat/java/target/broker", "directory of the Kafka broker JARs")
+	logging := o.flags.String("logging", "test/e2e/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
 	report := o.flags.String("report", ".", "directory for steady.svg and steady.json")
 	duration := o.flags.Duration("duration", 30*time.Minute, "duration of the load on each broker")
 	together := o.flags.Bool("together", false, "run both brokers at the same time instead of one after the other")

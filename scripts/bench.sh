@@ -35,10 +35,10 @@ case $name in
   steady) program bench ./bench steady -report bin "$@" ;;
   soak | churn) program "$name" "./bench/$name" "$@" ;;
   tiered)
-    once ./test/tiering ./internal/storage/remote/remotelog "$@"
+    once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"
     go test -run '^$' -bench Pointers -benchtime 1x ./internal/broker/controller
     ;;
-  backup | mirror | tables) once "./test/$name" "$@" ;;
+  backup | mirror | tables) once "./test/e2e/$name" "$@" ;;
   controller)
     export BROKERS=${BROKERS:-1000} PARTITIONS=${PARTITIONS:-1000000}
     go test ./internal/broker/controller -count 1 -timeout 30m -run '^TestScale$' -v "$@"

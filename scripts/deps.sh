@@ -8,25 +8,25 @@
 #   console   build and lint tools for the console, in internal/service/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
 #   site      the generator of the documentation site, in tools/site
-#   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/compat/java/target
-#   python    confluent-kafka, pytest and Testcontainers in test/compat/python/venv
+#   kafka     Kafka's broker, tools, clients, Streams and Connect, and Apache Avro, in test/e2e/compat/java/target
+#   python    confluent-kafka, pytest and Testcontainers in test/e2e/compat/python/venv
 #   junit     the Maven plugins and dependencies of examples/junit
 #   clients   kafka, python, junit, kcat, kafkajs, Confluent's JavaScript serializers, kafka-go and sarama
-#   browser   Chromium; Playwright, axe and an OpenID Connect provider in test/console/browser/node_modules
+#   browser   Chromium; Playwright, axe and an OpenID Connect provider in test/e2e/console/browser/node_modules
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
 #   s3        MinIO in bin/tools/s3; needs micromamba
-#   azure     Azurite in test/azurite/node_modules
+#   azure     Azurite in test/framework/azurite/node_modules
 #   compose   Compose v2, for the tutorial; SeaweedFS in bin/tools/seaweedfs
-#   brokers   Kafka 2.4, 3.3 and 3.9, for test/takeover and test/mirror; a tiered storage plug-in for Kafka
-#   versions  the client releases in test/compat/releases.txt; needs micromamba
+#   brokers   Kafka 2.4, 3.3 and 3.9, for test/e2e/takeover and test/e2e/mirror; a tiered storage plug-in for Kafka
+#   versions  the client releases in test/e2e/compat/releases.txt; needs micromamba
 #   release   docker, python, junit, console and kafkajs; GoReleaser in bin/tools; qemu-user
 #   spring    the Maven plugins and dependencies of examples/spring-boot
-#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target
-#   connectors  Quix Streams in test/apps/python/venv
-#   readers   pyiceberg and DuckDB in test/tables/python/venv
-#   spark     Spark and Iceberg's REST catalog in test/tables/java/target
-#   debezium  Debezium in test/tables/java/target; PostgreSQL in bin/tools/postgresql; needs micromamba
+#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/e2e/apps/java/target
+#   connectors  Quix Streams in test/e2e/apps/python/venv
+#   readers   pyiceberg and DuckDB in test/e2e/tables/python/venv
+#   spark     Spark and Iceberg's REST catalog in test/e2e/tables/java/target
+#   debezium  Debezium in test/e2e/tables/java/target; PostgreSQL in bin/tools/postgresql; needs micromamba
 #   registry  an OCI registry in bin/tools/registry
 #   prometheus  Prometheus and promtool in bin/tools/prometheus
 #   spin      the Spin model checker and a C compiler
@@ -36,7 +36,7 @@
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
-cd "$root/test/compat"
+cd "$root/test/e2e/compat"
 
 # program COMMAND PACKAGE…: installs the packages unless the command exists.
 program() { command -v "$1" >/dev/null || packages "$@"; }
@@ -134,11 +134,11 @@ python_packages() { # directory
 }
 
 install_site() {
-  python_packages ../../tools/site
-  node_modules ../../tools/site
+  python_packages ../../../tools/site
+  node_modules ../../../tools/site
 }
 
-install_console() { node_modules ../../internal/service/console/ui; }
+install_console() { node_modules ../../../internal/service/console/ui; }
 
 install_lint() {
   local tool
@@ -218,7 +218,7 @@ conda_tool() { once "$root/bin/tools/$1/.stamp" "$2" conda_packages "$root/bin/t
 
 install_s3() { conda_tool s3 minio-server=2025.01.20; }
 
-install_azure() { node_modules ../azurite; }
+install_azure() { node_modules ../../framework/azurite; }
 
 java_release() { # version source…
   local version=$1

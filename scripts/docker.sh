@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sets up a Docker engine and the brolga image for the tests in test/docker.
+# Sets up a Docker engine and the brolga image for the tests in test/packaging/docker.
 #
 #   scripts/docker.sh install  install Debian's Docker engine, Compose and debootstrap if missing
 #   scripts/docker.sh compose  install the Compose v2 plugin from conda-forge if missing
@@ -9,7 +9,7 @@
 #   scripts/docker.sh up       install, then start
 #   scripts/docker.sh bases    print the build arguments for Dockerfile, one per line; base images
 #                              that cannot be pulled are built from Debian and the local Go
-#   scripts/docker.sh systemd  start an engine, and build brolga/systemd, in which test/release installs packages
+#   scripts/docker.sh systemd  start an engine, and build brolga/systemd, in which test/packaging/release installs packages
 #   scripts/docker.sh down     stop the engine if this script started it; tests never do, because others may be using it
 set -euo pipefail
 cd "$(dirname "$0")/.."

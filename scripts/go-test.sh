@@ -22,7 +22,7 @@ if [ "${1:-}" = --rerun ]; then
 elif [ "${1:-}" = --cached ]; then
   shift
   # Go cannot see what another program reads. It does see that a test has read PATH, as os/exec and proctest do to find a
-  # program, and reuses that result only with the same value. test/lint checks that tests start programs in this way.
+  # program, and reuses that result only with the same value. test/repo/lint checks that tests start programs in this way.
   PATH=$PATH:/nonexistent/$(date +%s)-$$
   # Nor can it see the variables that are read before the tests start.
   [ -n "$(env | grep -E '^(RAPID_|GOMAXPROCS=|GOGC=|GOMEMLIMIT=)' | grep -vx RAPID_SEED=1)" ] || count=

@@ -11,8 +11,8 @@ for tool in bin/tools/golangci-lint bin/tools/actionlint $biome; do
 done
 
 set -x
-git rev-parse --git-dir >/dev/null # test/lint needs it
-go test -count=1 ./test/lint
+git rev-parse --git-dir >/dev/null # test/repo/lint needs it
+go test -count=1 ./test/repo/lint
 go mod tidy -diff
 bin/tools/golangci-lint run
 # Check the build configurations that golangci-lint does not cover.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the lab (test/lab) on the linux/arm64 archive in dist/, under qemu-user. Wrapper scripts start the emulator, so no
+# Runs the lab (test/e2e/lab) on the linux/arm64 archive in dist/, under qemu-user. Wrapper scripts start the emulator, so no
 # binfmt handler has to be registered.
 #
 #   scripts/test-arm64.sh [go test flags]
@@ -18,4 +18,4 @@ exec "$(command -v qemu-aarch64)" -0 "\$0" "$dir/brolga" "\$@"
 END
 chmod +x "$dir/bin/brolga"
 "$dir/bin/brolga" version
-BROLGA=$dir/bin/brolga go test -trimpath -count=1 "$@" ./test/lab
+BROLGA=$dir/bin/brolga go test -trimpath -count=1 "$@" ./test/e2e/lab

@@ -13,15 +13,16 @@ export BROLGA=$PWD/bin/brolga
 
 unit() { scripts/go-test.sh "$@"; }
 external() { scripts/go-test.sh "$@" -tags integration; }
-browser() { scripts/go-test.sh --rerun ./test/console -tags integration "$@"; }
+browser() { scripts/go-test.sh --rerun ./test/e2e/console -tags integration "$@"; }
 
 # packages_with PATTERN prints the packages whose Go files match the pattern.
 packages_with() { grep -rlE --include '*.go' "$1" ./embedded ./internal ./test | xargs -n 1 dirname | sort -u; }
 
 # Tests that start external processes. CI runs their samples, and the release check all their cases.
-clients=(./test/compat ./test/ephemeral ./test/httpproxy ./internal/cli)
-operations=(./test/cluster ./test/tasks ./test/guide ./test/stores ./test/tiering ./test/backup ./test/monitoring)
-migration=(./test/mirror ./test/takeover ./test/upgrade ./test/differential)
+clients=(./test/e2e/compat ./test/packaging/ephemeral ./test/e2e/httpproxy ./internal/cli)
+operations=(./test/e2e/cluster ./test/e2e/commands ./test/e2e/runbook ./test/e2e/objectstores ./test/e2e/tiering ./test/e2e/backup
+  ./test/e2e/monitoring)
+migration=(./test/e2e/mirror ./test/e2e/takeover ./test/e2e/upgrade ./test/e2e/differential)
 
 browser_flows='^(TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaFlow|TestDenialsAndPresets)$'
 
@@ -38,67 +39,68 @@ ci_race() {
   local concurrent=(launch/{container,daemon,lab} service client/{connectors,connpool,manage,monitor,records}
     broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
     storage model/{auth/oauth,quota} base/logging)
-  CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/testcluster ./embedded -race -short -p 3 -timeout 30m
+  CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded -race -short -p 3 -timeout 30m
 }
 
 ci_integration() {
-  step external "${clients[@]}" "${operations[@]}" "${migration[@]}" ./test/harness ./test/torture/cluster ./test/torture/disk \
-    ./test/tables ./test/scripts -parallel 4 -timeout 30m
+  step external "${clients[@]}" "${operations[@]}" "${migration[@]}" ./test/framework/harness \
+    ./test/fault/torture/cluster ./test/fault/torture/disk ./test/e2e/tables ./test/repo/scripts -parallel 4 -timeout 30m
   step unit ./internal/launch/daemon -tags faults -run '^(TestFaultyClock|TestFaultyDisk)'
   step browser -timeout 20m -run "$browser_flows"
 }
 
 ci_smoke() {
   step scripts/torture.sh 1
-  step external ./test/docker -timeout 15m -run '^TestOneBroker$'
+  step external ./test/packaging/docker -timeout 15m -run '^TestOneBroker$'
 }
 
 # make release-check
 
 release_check_matrices() {
-  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' | grep -vx -e ./test/simulator -e ./internal/service/tables) \
-    -p 3 -parallel 4 -timeout 55m
+  BROLGA_TEST_FULL=1 unit $(packages_with 'testing\.Short\(\)|"BROLGA_TEST_FULL"' |
+    grep -vx -e ./test/fault/simulator -e ./internal/service/tables) -p 3 -parallel 4 -timeout 55m
 }
 
 release_check_simulator() {
   # These two repeat the first seeds of TestSeeds, for the mutants.
-  BROLGA_TEST_FULL=1 unit ./test/simulator -timeout 55m -skip '^(TestBackupPinned|TestMirrorPinned)$'
+  BROLGA_TEST_FULL=1 unit ./test/fault/simulator -timeout 55m -skip '^(TestBackupPinned|TestMirrorPinned)$'
 }
 
-release_check_clients() { BROLGA_TEST_FULL=1 external "${clients[@]}" ./test/lab -parallel 3 -timeout 55m; }
+release_check_clients() { BROLGA_TEST_FULL=1 external "${clients[@]}" ./test/e2e/lab -parallel 3 -timeout 55m; }
 release_check_operations() { BROLGA_TEST_FULL=1 external "${operations[@]}" -parallel 3 -timeout 55m; }
 release_check_migration() { BROLGA_TEST_FULL=1 external "${migration[@]}" -parallel 3 -timeout 55m; }
 release_check_browser() { browser -timeout 55m; }
 
 release_check_profiles() {
-  step external ./test/profile -timeout 15m
-  BROLGA_TEST_PROFILE=everything step external ./test/compat ./test/lab -p 1 -parallel 3 -timeout 40m
+  step external ./test/e2e/allfeatures -timeout 15m
+  BROLGA_TEST_PROFILE=everything step external ./test/e2e/compat ./test/e2e/lab -p 1 -parallel 3 -timeout 40m
   BROLGA_TEST_PROFILE=everything step browser -timeout 20m -run "$browser_flows"
-  BROLGA_TEST_PROFILE=restored step external ./test/compat -timeout 15m -run '^(TestConsole|TestKcatCodecs)$'
+  BROLGA_TEST_PROFILE=restored step external ./test/e2e/compat -timeout 15m -run '^(TestConsole|TestKcatCodecs)$'
 }
 
-release_check_apps() { external ./test/apps -timeout 55m; }
-release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/service/tables ./test/tables -parallel 2 -timeout 85m; }
-release_check_images() { external ./test/docker -timeout 55m; }
-release_check_helm() { external ./test/helm -exec "'$PWD/scripts/kubernetes.sh'" -parallel 3 -timeout 55m; }
+release_check_apps() { external ./test/e2e/apps -timeout 55m; }
+release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/service/tables ./test/e2e/tables -parallel 2 -timeout 85m; }
+release_check_images() { external ./test/packaging/docker -timeout 55m; }
+release_check_helm() { external ./test/packaging/helm -exec "'$PWD/scripts/kubernetes.sh'" -parallel 3 -timeout 55m; }
 
 release_check_packages() {
   make dist || return
-  step external ./test/release -timeout 30m
-  BROLGA_TEST_PACKAGES=$PWD/dist step external ./test/ephemeral -run '^TestPackages$'
+  step external ./test/packaging/release -timeout 30m
+  BROLGA_TEST_PACKAGES=$PWD/dist step external ./test/packaging/ephemeral -run '^TestPackages$'
   step scripts/test-arm64.sh
 }
 
-release_check_models() { external ./test/models -parallel 2 -timeout 55m; }
+release_check_models() { external ./test/fault/models -parallel 2 -timeout 55m; }
 
 # Ordinary workloads, and the limits that SECURITY.md guarantees. The second step has the requests that need no account.
 release_check_limits() {
   local -x BROLGA_TEST_FULL=1
-  step external ./test/amplification -timeout 45m -skip '^(TestAmplification$|TestFilledNodeServesAndRestarts$|TestConcurrent)'
-  step external ./test/amplification -timeout 10m -run '^TestAmplification$/^(ApiVersions|SaslHandshake|SaslAuthenticate|console_login)$'
+  step external ./test/fault/resourcelimits -timeout 45m -skip '^(TestAmplification$|TestFilledNodeServesAndRestarts$|TestConcurrent)'
+  step external ./test/fault/resourcelimits -timeout 10m \
+    -run '^TestAmplification$/^(ApiVersions|SaslHandshake|SaslAuthenticate|console_login)$'
 }
 
-release_check_backstop() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 55m -run '^TestConcurrent.'; }
+release_check_backstop() { BROLGA_TEST_FULL=1 external ./test/fault/resourcelimits -timeout 55m -run '^TestConcurrent.'; }
 release_check_torture() { scripts/torture.sh; }
 
 # make explore
@@ -106,14 +108,14 @@ release_check_torture() { scripts/torture.sh; }
 explore_simulator() { make simulate FIRST="$SEED"; }
 
 explore_properties() {
-  step unit $(packages_with '"pgregory.net/rapid"' | grep -vx ./test/differential) -timeout 60m
+  step unit $(packages_with '"pgregory.net/rapid"' | grep -vx ./test/e2e/differential) -timeout 60m
   BROLGA_CRASH_SCRIPTS=${SCRIPTS:-20} step unit ./internal/storage/commitlog ./internal/storage/logdir -timeout 60m -run PowerLossAtEvery
-  BROLGA_CLUSTER_FIRST_SEED=$SEED step unit ./test/testcluster -timeout 60m
-  BROLGA_ORACLE_SEED=$SEED step external ./test/compat -run '^(TestACLOracle|TestNameOracle)$'
+  BROLGA_CLUSTER_FIRST_SEED=$SEED step unit ./test/fault/inprocess -timeout 60m
+  BROLGA_ORACLE_SEED=$SEED step external ./test/e2e/compat -run '^(TestACLOracle|TestNameOracle)$'
 }
 
 explore_differential() {
-  BROLGA_TEST_FULL=1 go test ./test/differential -tags integration -count 1 -v -parallel 6 -timeout 280m \
+  BROLGA_TEST_FULL=1 go test ./test/e2e/differential -tags integration -count 1 -v -parallel 6 -timeout 280m \
     -rapid.seed "$SEED" -rapid.checks "${SEQUENCES:-50}"
 }
 
@@ -124,23 +126,23 @@ explore_torture() {
 }
 
 explore_amplification() {
-  BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$SEED external ./test/amplification -timeout 120m \
+  BROLGA_TEST_FULL=1 BROLGA_AMPLIFICATION_SEED=$SEED external ./test/fault/resourcelimits -timeout 120m \
     -run '^(TestAmplification|TestFilledNodeServesAndRestarts)$'
 }
 
-explore_floods() { BROLGA_TEST_FULL=1 external ./test/amplification -timeout 120m -run '^TestConcurrent$'; }
+explore_floods() { BROLGA_TEST_FULL=1 external ./test/fault/resourcelimits -timeout 120m -run '^TestConcurrent$'; }
 
 explore_profiles() {
   local -x BROLGA_TEST_FULL=1 BROLGA_TEST_PROFILE
   for BROLGA_TEST_PROFILE in everything restored; do
-    step external ./test/profile ./test/compat ./test/lab -p 1 -parallel 2 -timeout 90m
+    step external ./test/e2e/allfeatures ./test/e2e/compat ./test/e2e/lab -p 1 -parallel 2 -timeout 90m
     step browser -parallel 2 -timeout 90m
   done
 }
 
 explore_fuzz() { make fuzz; }
 explore_mutants() { make mutants; }
-explore_keys() { go run ./test/mutation -keys ${KEYS:-}; }
+explore_keys() { go run ./test/repo/mutation -keys ${KEYS:-}; }
 explore_race() { CGO_ENABLED=1 unit ./... -race -timeout 280m; }
 explore_guard() { make bench NAME=guard; }
 explore_soak() { scripts/bench.sh soak -hours "${HOURS:-1}"; }

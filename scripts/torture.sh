@@ -6,7 +6,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
-go build -trimpath -o bin/torture ./test/torture || exit 1
+go build -trimpath -o bin/torture ./test/fault/torture || exit 1
 dir=$(mktemp -d)
 failed=()
 trap '[ ${#failed[@]} -gt 0 ] || rm -rf "$dir"' EXIT # keep the data of failed rounds

@@ -132,7 +132,7 @@ var steps = []step{
 
 var withoutStep = exemptions{
 	"cluster (decommission|throttle)":              "it needs several brokers",
-	"mirror (verify|sync-group|promote|copy-back)": "it waits for the source for seconds; see test/mirror",
+	"mirror (verify|sync-group|promote|copy-back)": "it waits for the source for seconds; see test/e2e/mirror",
 	"lab .*":                         "it needs a running lab",
 	"log accept-loss|quorum recover": "it needs a stopped node; see TestCommandsOnAStoppedNode",
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 )
 
-// The commands are tested against brokers in test/tasks.
+// The commands are tested against brokers in test/e2e/commands.
 
 func TestMistakesAreRejectedBeforeConnecting(t *testing.T) {
 	t.Parallel()

@@ -1,4 +1,4 @@
-# The documentation site, which scripts/site.sh builds with Zensical. test/lint checks that the navigation lists every page.
+# The documentation site, which scripts/site.sh builds with Zensical. test/repo/lint checks that the navigation lists every page.
 site_name: brolga
 site_description: A Kafka-compatible message broker in one binary
 docs_dir: pages

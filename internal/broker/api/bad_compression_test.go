@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests invalid compressed data (see test/lint/testdata/bad-input.md).
+// This file tests invalid compressed data (see test/repo/lint/testdata/bad-input.md).
 
 // compressed returns a batch with one value that is compressed with the codec.
 func compressed(codec batch.Codec, value []byte) []byte {

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests malformed headers and bodies (see test/lint/testdata/bad-input.md). After each one, a valid request
+// This file tests malformed headers and bodies (see test/repo/lint/testdata/bad-input.md). After each one, a valid request
 // on a new connection must succeed.
 
 // rawFrame concatenates the parts and adds a length prefix.

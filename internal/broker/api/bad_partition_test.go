@@ -13,7 +13,7 @@ import (
 )
 
 // This file tests requests that are well-formed but invalid for their partition or position (see
-// test/lint/testdata/bad-input.md).
+// test/repo/lint/testdata/bad-input.md).
 
 // TestResponsesStayInOrderBehindWaitingFetch verifies for every Fetch version that responses keep the request order
 // while a fetch is waiting.

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests invalid Produce requests and record batches (see test/lint/testdata/bad-input.md).
+// This file tests invalid Produce requests and record batches (see test/repo/lint/testdata/bad-input.md).
 
 // tampered modifies a valid batch and corrects its CRC.
 func tampered(change func(b []byte)) []byte {

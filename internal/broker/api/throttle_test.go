@@ -362,7 +362,7 @@ func TestAutomaticCreationIsChargedToTheClient(t *testing.T) {
 	}
 }
 
-// TestAlterClientQuotas verifies authorization. test/compat compares the validation errors with Kafka's.
+// TestAlterClientQuotas verifies authorization. test/e2e/compat compares the validation errors with Kafka's.
 func TestAlterClientQuotas(t *testing.T) {
 	n, b := newForwardingPair(t)
 	req := &wire.AlterClientQuotasRequest{Entries: []wire.AlterClientQuotasRequestEntryData{{

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests invalid metadata, config and security requests (see test/lint/testdata/bad-input.md).
+// This file tests invalid metadata, config and security requests (see test/repo/lint/testdata/bad-input.md).
 
 func TestMetadataServesManyUnknownNames(t *testing.T) {
 	if testing.Short() {

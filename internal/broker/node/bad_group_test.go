@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests invalid JoinGroup and SyncGroup requests (see test/lint/testdata/bad-input.md).
+// This file tests invalid JoinGroup and SyncGroup requests (see test/repo/lint/testdata/bad-input.md).
 
 func joinRequest(group string) *wire.JoinGroupRequest {
 	return &wire.JoinGroupRequest{

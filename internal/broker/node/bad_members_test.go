@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests requests with invalid members, commits and groups (see test/lint/testdata/bad-input.md).
+// This file tests requests with invalid members, commits and groups (see test/repo/lint/testdata/bad-input.md).
 
 func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	t.Parallel()

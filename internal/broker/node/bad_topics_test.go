@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// This file tests invalid topic requests (see test/lint/testdata/bad-input.md).
+// This file tests invalid topic requests (see test/repo/lint/testdata/bad-input.md).
 
 type (
 	newTopic      = wire.CreateTopicsRequestCreatableTopic

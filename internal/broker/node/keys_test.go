@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// keyTable lists the keys whose tests are not subtests of TestEveryKey. test/mutation reads it too.
+// keyTable lists the keys whose tests are not subtests of TestEveryKey. test/repo/mutation reads it too.
 const keyTable = "testdata/key_tests.txt"
 
 // TestEveryKey requires that each broker configuration key either has a test that fails when the key is ignored, or is

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
-// Tests for invalid input at the framing and transport level (see test/lint/testdata/bad-input.md).
+// Tests for invalid input at the framing and transport level (see test/repo/lint/testdata/bad-input.md).
 
 // mustBeHealthy checks that a new connection is served.
 func mustBeHealthy(t *testing.T, l *pipeListener, what string) {

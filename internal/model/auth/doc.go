@@ -6,7 +6,7 @@
 //
 // Data from a peer never names a file, a class or an address. Secrets are compared in constant time, and authentication
 // takes as long for an unknown user as for a wrong password. An Index makes the same decisions as Kafka's
-// StandardAuthorizer; test/compat/auth_oracle_test.go compares the two.
+// StandardAuthorizer; test/e2e/compat/auth_oracle_test.go compares the two.
 //
 // # Concurrency
 //

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Tests for the codec cases in test/lint/testdata/bad-input.md, applied to every relevant message. Rows 24 and 25 are
+// Tests for the codec cases in test/repo/lint/testdata/bad-input.md, applied to every relevant message. Rows 24 and 25 are
 // covered in tags_test.go and varint_test.go.
 
 // defaultsUpToTags encodes a message with default values and leaves out the tagged fields.

@@ -22,7 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
-// fake is an in-process broker with the topic t. The tests in test/mirror use real ones.
+// fake is an in-process broker with the topic t. The tests in test/e2e/mirror use real ones.
 type fake struct {
 	*kfake.Cluster
 	file string

@@ -1,0 +1,7 @@
+// Package compat tests the built executable with real clients: franz-go, the Java clients (the
+// current ones and those of Kafka 3.1), librdkafka, kcat, kafkajs, Kafka Streams, Connect, and
+// the storage of a Schema Registry.
+//
+//	go test -tags integration ./test/e2e/compat                       against brolga
+//	COMPAT_TARGET=kafka go test -tags integration ./test/e2e/compat   the same tests against Apache Kafka
+package compat

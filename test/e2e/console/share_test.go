@@ -1,0 +1,88 @@
+//go:build integration
+
+package console
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/test/framework/harness"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
+func TestShareGroup(t *testing.T) {
+	harness.NotInProfile(t, "the worker must keep its locks, which a leader change would release")
+	t.Parallel()
+	states, archived := `0\s*3\s*1`, `2\s*0`
+	if harness.Kafka() {
+		states, archived = `–\s*–\s*–`, `–\s*–` // Apache Kafka reports only released records
+	}
+	w := newWorld(t, longLocks...)
+	w.queue()
+	runBrowser(t, "share.test.mjs", w.env("STATES="+states, "ARCHIVED="+archived)...)
+}
+
+// queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the
+// third and keeps the others acquired.
+func (w *world) queue() {
+	w.t.Helper()
+	harness.CreateTopic(w.t, w.broker.Address, "jobs", 1)
+	client := harness.NewFranz(w.t, w.broker.Address)
+	setGroup(w.t, client, "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs",
+		"errors.deadletterqueue.copy.record.enable=true")
+	if !harness.Kafka() {
+		setGroup(w.t, client, "workers", "share.retry.backoff.ms=3600000")
+	}
+	for i := range 7 {
+		r := &kgo.Record{Topic: "jobs", Key: fmt.Appendf(nil, "key-%d", i), Value: fmt.Appendf(nil, "job-%d", i)}
+		if err := client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	worker := harness.NewFranz(w.t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"),
+		kgo.ShareMaxRecordsStrict(), kgo.ConnIdleTimeout(15*time.Minute))
+	for got := 0; got < 7; {
+		fetches := worker.PollFetches(w.t.Context())
+		if err := fetches.Err(); err != nil {
+			w.t.Fatal(err)
+		}
+		fetches.EachRecord(func(r *kgo.Record) {
+			got++
+			if status, ok := map[int64]kgo.AckStatus{0: kgo.AckAccept, 1: kgo.AckReject, 2: kgo.AckRelease, 5: kgo.AckReject}[r.Offset]; ok {
+				r.Ack(status)
+			}
+		})
+	}
+	if err := worker.FlushAcks(w.t.Context()); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// longLocks extends acquisition locks to outlast the test.
+var longLocks = []string{
+	"group.share.max.record.lock.duration.ms=3600000", "group.share.record.lock.duration.ms=3600000",
+	"errors.deadletterqueue.auto.create.topics.enable=true",
+}
+
+// setGroup sets group configs, given as key=value.
+func setGroup(t *testing.T, client *kgo.Client, group string, configs ...string) {
+	t.Helper()
+	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	r := kmsg.NewIncrementalAlterConfigsRequestResource()
+	r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
+	for _, c := range configs {
+		entry := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		name, value, _ := strings.Cut(c, "=")
+		entry.Name, entry.Value = name, &value
+		r.Configs = append(r.Configs, entry)
+	}
+	req.Resources = append(req.Resources, r)
+	resp, err := req.RequestWith(t.Context(), client)
+	if err != nil || resp.Resources[0].ErrorCode != 0 {
+		t.Fatalf("%v %+v", err, resp)
+	}
+}

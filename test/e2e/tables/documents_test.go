@@ -1,0 +1,98 @@
+//go:build integration
+
+package tables
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/test/framework/harness"
+)
+
+// student runs the examples of the documentation against a broker.
+type student struct {
+	*cluster
+	attach string // the statement that connects DuckDB to the catalog
+}
+
+func newStudent(t *testing.T) *student {
+	t.Parallel()
+	c := newCluster(t)
+	c.startBroker(c.tableSettings()...)
+	return &student{cluster: c}
+}
+
+func (s *student) run(language, text string) string {
+	s.t.Helper()
+	text = strings.ReplaceAll(text, "http://localhost:8181", s.catalog)
+	cmd := exec.Command(installed(s.t, "python/venv/bin/python", "readers"))
+	switch language {
+	case "sh":
+		cmd = exec.Command("sh", "-ec", `brolga() { "$BROLGA" "$@"; }; `+text)
+	case "sql":
+		cmd.Args = append(cmd.Args, "python/sql.py")
+		if strings.HasPrefix(text, "ATTACH") {
+			s.attach, text, _ = strings.Cut(text, "\n")
+		}
+		text = s.attach + text
+	}
+	cmd.Env = append(os.Environ(), "BROLGA="+harness.Binary(s.t), "BROLGA_BOOTSTRAP_SERVER="+s.Bootstrap(), "BROLGA_CONFIG_DIR="+os.DevNull)
+	cmd.Stdin = strings.NewReader(text)
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		s.t.Fatalf("%s: %v\n%s", text, err, output)
+	}
+	return string(output)
+}
+
+// follow runs a page's commands and queries, and expects a pattern in their output.
+func (s *student) follow(page, want string) {
+	var output strings.Builder
+	for _, b := range harness.CodeBlocks(s.t, page) {
+		switch b.Language {
+		case "sh", "sql":
+			output.WriteString(s.run(b.Language, b.Text))
+		case "yaml":
+			file := s.t.TempDir() + "/cluster.yaml"
+			check(s.t, os.WriteFile(file, []byte(b.Text), 0o600))
+			output.WriteString(s.run("sh", "brolga apply --yes -f "+file))
+		}
+	}
+	if !regexp.MustCompile("(?s)" + want).MatchString(output.String()) {
+		s.t.Errorf("the output does not match %q:\n%s", want, &output)
+	}
+}
+
+func TestReadme(t *testing.T) {
+	s := newStudent(t)
+	for _, c := range harness.Readme(t, "Produce and consume") {
+		s.run("sh", strings.Join(c.Words, " "))
+	}
+	s.follow("README.md", `\| margherita \| 18\.5 \|`)
+}
+
+func TestTutorial(t *testing.T) {
+	newStudent(t).follow("docs/tutorials/sql.md", `has 3 rows.*\| margherita \| 20.5 \|\n\| marinara \| 8.0 \|\nTable sales .* were deleted`)
+}
+
+func TestGuideAndOfferedQueries(t *testing.T) {
+	s := newStudent(t)
+	s.run("sh", `brolga topic create orders
+		brolga produce orders --key 7 --value '{"id":7,"pizza":"funghi","price":9.5,"ordered":1717156800000,"address":{"city":"Oslo"}}'
+		brolga produce orders --key 8 --value '{"id":8,"pizza":"funghi","price":9,"time":"2024-05-31T12:30:00Z"}'`)
+	s.follow("docs/use/tables.md",
+		`\| funghi \| 18.5 \|\n\| 1 \|\n\| 7 \| 2024-05-31 12:00:00 \| Oslo \|.*\n\| funghi \|\n.*were deleted.*table.enable`)
+
+	s.run("sh", "brolga topic create shop.big-orders; brolga produce shop.big-orders --value ada; brolga table create shop.big-orders")
+	var table struct{ Queries []struct{ Text string } }
+	check(t, json.Unmarshal([]byte(s.run("sh", "brolga table describe shop.big-orders --json")), &table))
+	for i, language := range []string{"sql", "python"} {
+		if output := s.run(language, table.Queries[i].Text); !regexp.MustCompile("'ada'|616461").MatchString(output) {
+			t.Errorf("%s printed %s", table.Queries[i].Text, output)
+		}
+	}
+}

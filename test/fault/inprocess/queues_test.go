@@ -1,0 +1,140 @@
+package inprocess
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+var smallShareState = []string{"share.coordinator.state.topic.num.partitions=1"}
+
+// configureQueue sets configs of a share group, which starts at the earliest offset.
+func (c *Cluster) configureQueue(group string, configs ...string) {
+	change := resources.ConfigChange{Kind: kmsg.ConfigResourceTypeGroupConfig, Name: group, Set: map[string]string{}}
+	for _, config := range append(configs, "share.auto.offset.reset=earliest") {
+		name, value, _ := strings.Cut(config, "=")
+		change.Set[name] = value
+	}
+	_, err := resources.Admin{Kafka: c.Client(), Timeout: time.Minute}.AlterConfigs(context.Background(), change, false)
+	c.noError(err)
+}
+
+// runWorker runs a member of a share group, which accepts the records for which succeeds returns true and releases the others.
+func (c *Cluster) runWorker(group, topic string, succeeds func(*kgo.Record) bool) (stop func()) {
+	member := c.Client(kgo.ShareGroup(group), kgo.ConsumeTopics(topic))
+	return repeat(time.Millisecond, func(ctx context.Context) {
+		member.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+			if succeeds(r) {
+				r.Ack(kgo.AckAccept)
+			} else {
+				r.Ack(kgo.AckRelease)
+			}
+		})
+		_ = member.FlushAcks(ctx) // the records are delivered again
+	})
+}
+
+func (c *Cluster) fill(topic string, records int) {
+	batch := make([]*kgo.Record, records)
+	for i := range batch {
+		batch[i] = &kgo.Record{Topic: topic}
+	}
+	c.noError(c.Client().ProduceSync(context.Background(), batch...).FirstErr())
+}
+
+func TestQueueFindings(t *testing.T) {
+	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
+		c.CreateTopic("jobs", 1, "retention.ms=3600000")
+		c.fill("jobs", 150)
+		c.configureQueue("hasty")
+		c.configureQueue("full", "share.retry.backoff.ms=3600000", "share.partition.max.record.locks=100")
+		c.configureQueue("late", "share.delivery.delay.ms=7200000")
+		for _, group := range []string{"full", "late"} {
+			defer c.runWorker(group, "jobs", func(*kgo.Record) bool { return false })()
+		}
+		time.Sleep(15 * time.Second)
+		h.await(health.QueueWindowFull, "share group full ")
+		h.await(health.QueueRetentionShort, "share group late ")
+		c.configureQueue("full", "share.partition.max.record.locks=200")
+		c.configureQueue("late", "share.delivery.delay.ms=60000")
+		h.awaitHealthy()
+		defer c.runWorker("hasty", "jobs", func(*kgo.Record) bool { return false })()
+		time.Sleep(15 * time.Second)
+		h.await(health.QueueRecordsDropped, "share group hasty ")
+	})
+}
+
+func TestWaitingIsNotAStall(t *testing.T) {
+	runObserved(t, smallShareState, func(c *Cluster, h *healthObserver) {
+		c.CreateTopic("jobs", 1)
+		c.configureQueue("delayed", "share.delivery.delay.ms=150000", "lag.warning.ms=60000")
+		c.configureQueue("poisoned", "share.retry.backoff.ms=200000", "share.partition.max.record.locks=100", "lag.warning.ms=60000")
+		producer := c.Client(kgo.DisableIdempotentWrite())
+		defer repeat(time.Second, func(ctx context.Context) { producer.Produce(ctx, &kgo.Record{Topic: "jobs"}, nil) })()
+		defer c.runWorker("poisoned", "jobs", func(r *kgo.Record) bool { return r.Offset%50 != 0 })()
+		var received atomic.Int64
+		hang := c.runWorker("delayed", "jobs", func(r *kgo.Record) bool {
+			if age := time.Since(r.Timestamp); age < 150*time.Second || age > 151*time.Second {
+				t.Errorf("record %d was delivered after %v", r.Offset, age)
+			}
+			received.Add(1)
+			return true
+		})
+		hang = sync.OnceFunc(hang)
+		defer hang()
+		for received.Load() < 10 {
+			time.Sleep(5 * time.Second)
+			c.noError(h.problems())
+		}
+		hang()
+		c.Within(90*time.Second, "a late group", func() error {
+			if r := h.report(); !strings.HasPrefix(r.Summary, "Group delayed is late") {
+				time.Sleep(3 * time.Second)
+				return fmt.Errorf("got %s", r.Summary)
+			}
+			return nil
+		})
+	})
+}
+
+func TestDelayQueueWithTransactionsAndBrokerTimestamps(t *testing.T) {
+	t.Parallel()
+	Run(t, 1, 3, append(smallShareState, "transaction.state.log.num.partitions=1"), func(c *Cluster) {
+		const delay = 20 * time.Second
+		c.CreateTopic("jobs", 1, "message.timestamp.type=LogAppendTime")
+		c.configureQueue("later", "share.delivery.delay.ms=20000", "share.isolation.level=read_committed")
+		var received atomic.Int64
+		defer c.runWorker("later", "jobs", func(r *kgo.Record) bool {
+			if age := time.Since(r.Timestamp); age < delay || age > delay+time.Second {
+				t.Errorf("record %d was delivered after %v, want %v to %v", r.Offset, age, delay, delay+time.Second)
+			}
+			if string(r.Key) != "true" {
+				t.Errorf("record %d with committed=%s was delivered, want only committed records", r.Offset, r.Key)
+			}
+			received.Add(1)
+			return true
+		})()
+		producer := c.Client(kgo.TransactionalID("jobs"), kgo.ProducerBatchCompression(kgo.GzipCompression()))
+		for _, commit := range []bool{true, false, true, false, true} {
+			r := &kgo.Record{Topic: "jobs", Key: fmt.Append(nil, commit), Value: make([]byte, 1000), Timestamp: time.Now().Add(-time.Hour)}
+			c.noError(producer.BeginTransaction())
+			c.noError(producer.ProduceSync(context.Background(), r).FirstErr())
+			time.Sleep(3 * time.Second)
+			c.noError(producer.EndTransaction(context.Background(), kgo.TransactionEndTry(commit)))
+		}
+		time.Sleep(delay)
+		if n := received.Load(); n != 3 {
+			t.Errorf("got %d records, want 3", n)
+		}
+	})
+}
