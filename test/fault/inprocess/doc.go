@@ -1,7 +1,7 @@
 // Package inprocess runs several complete nodes in one process, in a testing/synctest bubble. Their connections are
 // in memory and can be cut, delayed and blocked in either direction (network.go). Their files are also in memory and
 // can lose unsynced data (disk.go). Real clients use the cluster while faults are injected, and package history checks
-// what they observed. Only tests import this package.
+// what they observed.
 //
 // By default, go test runs every scenario with one seed, a fixed sample of the kinds of damage, and clients at a fifth
 // of their request rate. BROLGA_TEST_FULL=1 runs every kind at the full rate. BROLGA_CLUSTER_SEEDS=20 uses twenty
