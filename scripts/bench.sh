@@ -6,7 +6,7 @@
 #   workload    compare brolga and Kafka under real clients (45 minutes); ARGS="-report DIRECTORY -bootstrap-server HOST:PORT"
 #   scale       time a probe's writes while three nodes create, restart, expire and delete 50,000 partitions; ARGS="-partitions 10000"
 #   steady      chart latency, memory and descriptors of brolga and Kafka over 30 minutes each (make deps); ARGS="-report DIRECTORY"
-#   guard       fail if a benchmark has regressed against bench/baseline.json
+#   guard       fail if a benchmark has regressed against bench/guard/baseline.json
 #   soak        run a mixed load with restarts, and check for data loss and resource leaks; ARGS="-hours 1"
 #   churn       stress a large consumer group with membership changes; ARGS="-members 500 -changes 200 -minutes 2"
 #   tiered      measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")

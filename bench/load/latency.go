@@ -2,7 +2,9 @@ package load
 
 import (
 	"io"
+	"math"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -139,4 +141,13 @@ func roundTrip(c net.Conn, b []byte) error {
 	}
 	_, err := io.ReadFull(c, make([]byte, len(b)))
 	return err
+}
+
+// Quantile returns a quantile in µs, or NaN if there are no times.
+func Quantile(times []time.Duration, q float64) float64 {
+	if len(times) == 0 {
+		return math.NaN()
+	}
+	times = slices.Sorted(slices.Values(times))
+	return float64(times[min(len(times)-1, int(q*float64(len(times))))].Nanoseconds()) / 1000
 }

@@ -138,3 +138,6 @@ func (r *recorder) result(sent int) Result {
 	res.Sustained = sent == r.count && res.P99 < r.maxP99
 	return res
 }
+
+// StallTimeout is the time allowed for clients to connect, or for a run's records to arrive after its end.
+const StallTimeout = 3 * time.Minute

@@ -1,0 +1,151 @@
+package brokers
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/launch/proctest"
+)
+
+// Kind describes how to start one of the brokers under comparison.
+type Kind struct {
+	Name        string
+	nodes       int
+	prepare     func(at []Node) error // called once before the first start; may be nil
+	args        func(at []Node, i int) []string
+	tls         bool // add a TLS listener
+	AutoCreates bool // the topic is auto-created by a Metadata request instead of existing at startup
+}
+
+// WithNodes returns k configured as a cluster of the given size.
+func (k Kind) WithNodes(nodes int) Kind {
+	k.nodes = nodes
+	return k
+}
+
+// With returns k with additional settings.
+func (k Kind) With(overrides ...string) Kind {
+	args := k.args
+	k.args = func(at []Node, i int) []string {
+		all := args(at, i)
+		for _, o := range overrides {
+			all = append(all, "--override", o)
+		}
+		return all
+	}
+	return k
+}
+
+// Baseline runs the minimal broker of package baseline. self is the path of the bench command, which serves it.
+func Baseline(self string) Kind {
+	return Kind{Name: "baseline", nodes: 1, args: func(at []Node, i int) []string {
+		args := []string{self, "baseline", "-dir", at[i].Dir}
+		if i > 0 {
+			return append(args, "-leader", at[0].Addr, "-follower", strconv.Itoa(i))
+		}
+		return append(args, "-addr", at[0].Addr, "-followers", strconv.Itoa(len(at)-1))
+	}}
+}
+
+// Brolga runs the given brolga binary.
+func Brolga(binary string) Kind {
+	return Kind{Name: "brolga", nodes: 1, AutoCreates: true,
+		prepare: func(at []Node) error { return formatAll(binary, at) },
+		args: func(at []Node, i int) []string {
+			args := []string{binary, "server"}
+			if len(at) > 1 {
+				return append(args, at[i].properties())
+			}
+			for _, p := range append(append(common(at[0]), at[0].security()...),
+				"listeners=PLAINTEXT://"+at[0].Addr+at[0].listener(),
+				"advertised.listeners=PLAINTEXT://"+at[0].Addr+at[0].listener()) {
+				args = append(args, "--override", p)
+			}
+			return args
+		}}
+}
+
+// common returns the settings that are the same for every node.
+func common(at Node) []string {
+	return []string{
+		"log.dirs=" + at.Dir,
+		"num.partitions=" + strconv.Itoa(Partitions),
+		"console.listener=none",
+		"metrics.listener=none",
+	}
+}
+
+// properties returns the path of a node's configuration file.
+func (p Node) properties() string { return p.Dir + ".properties" }
+
+// formatAll writes the configuration files of a combined-mode cluster and formats its directories. A single broker does
+// not need this.
+func formatAll(binary string, at []Node) error {
+	if len(at) == 1 {
+		return nil
+	}
+	for i, p := range at {
+		if err := writeConfig(at, i, common(p)); err != nil {
+			return err
+		}
+		if err := proctest.Format(binary, p.properties(), "--ignore-formatted"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeConfig writes the configuration file of node i of a combined-mode cluster, with additional settings.
+func writeConfig(at []Node, i int, settings []string) error {
+	var controllers []string
+	for _, p := range at {
+		controllers = append(controllers, p.controller)
+	}
+	node := proctest.CombinedNode(i+1, controllers, "PLAINTEXT://"+at[i].Addr+at[i].listener())
+	return proctest.WriteConfig(at[i].properties(), slices.Concat(node, at[i].security(), settings))
+}
+
+// WithSharedSettings returns k configured as a cluster of the given size, with the settings that brolga and Kafka share.
+func (k Kind) WithSharedSettings(nodes int) Kind {
+	return k.WithNodes(nodes).With(sharedSettings(nodes)...)
+}
+
+// sharedSettings returns the settings applied to both brolga and Kafka. All other settings have the same defaults in
+// both.
+func sharedSettings(nodes int) []string {
+	internal := min(nodes, 3)
+	return []string{
+		fmt.Sprint("num.partitions=", Partitions),
+		fmt.Sprint("offsets.topic.replication.factor=", internal),
+		fmt.Sprint("transaction.state.log.replication.factor=", internal),
+		fmt.Sprint("transaction.state.log.min.isr=", min(nodes, 2)),
+		fmt.Sprint("share.coordinator.state.topic.replication.factor=", internal),
+		fmt.Sprint("share.coordinator.state.topic.min.isr=", min(nodes, 2)),
+		"group.initial.rebalance.delay.ms=0",
+		// Delete the logs of deleted topics promptly. With the default one-minute delay, deletion would disturb a later
+		// measurement.
+		"log.segment.delete.delay.ms=500",
+	}
+}
+
+// WithDescriptors returns k with a limit on open files.
+func (k Kind) WithDescriptors(limit int) Kind {
+	args := k.args
+	k.args = func(at []Node, i int) []string {
+		return append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, args(at, i)...)
+	}
+	return k
+}
+
+// WithFaults returns k with fault injection at each node's FaultSocket. Only a brolga built with -tags faults listens there.
+func (k Kind) WithFaults() Kind {
+	args := k.args
+	k.args = func(at []Node, i int) []string {
+		return append([]string{"env", "BROLGA_FAULTS=" + at[i].FaultSocket()}, args(at, i)...)
+	}
+	return k
+}
+
+// FaultSocket returns the path of the Unix socket at which the node accepts faults; see Kind.WithFaults.
+func (p Node) FaultSocket() string { return p.Dir + ".sock" }

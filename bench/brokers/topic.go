@@ -1,0 +1,65 @@
+package brokers
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/bench/load"
+)
+
+// Partitions is the partition count of the benchmark topic.
+const Partitions = 4
+
+// AwaitReady waits until all partitions of the topic accept records.
+func (b *Cluster) AwaitReady() error {
+	if err := b.AwaitListening(); err != nil {
+		return err
+	}
+	if b.kind.AutoCreates {
+		return load.Create(b.Addr, Partitions, len(b.Nodes))
+	}
+	return load.Await(b.Addr, Partitions)
+}
+
+// RecreateTopic deletes and recreates the topic and waits until the old files are gone, so that every measurement
+// starts with the same page cache state.
+func (b *Cluster) RecreateTopic() error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	if _, err := kadm.NewClient(client).DeleteTopic(ctx, load.Topic); err != nil {
+		return err
+	}
+	if err := b.awaitDeletion(); err != nil {
+		return err
+	}
+	return load.Create(b.Addr, Partitions, len(b.Nodes))
+}
+
+func (b *Cluster) awaitDeletion() error {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		left := 0
+		for _, p := range b.Nodes {
+			names, err := filepath.Glob(filepath.Join(p.Dir, load.Topic+"-*"))
+			if err != nil {
+				return err
+			}
+			left += len(names)
+		}
+		if left == 0 {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%s: %d directories of the deleted topic still exist", b.kind.Name, left)
+		}
+	}
+}

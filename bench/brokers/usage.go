@@ -1,0 +1,88 @@
+package brokers
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// IdleFor is how long a broker is idle before its memory is measured.
+const IdleFor = time.Second
+
+// CPUOf returns the CPU seconds that the broker uses while f runs.
+func (b *Cluster) CPUOf(f func() error) (float64, error) {
+	before, err := b.cpu()
+	if err != nil {
+		return 0, err
+	}
+	if err := f(); err != nil {
+		return 0, err
+	}
+	after, err := b.cpu()
+	return (after - before).Seconds(), err
+}
+
+// cpu returns the CPU time of all processes.
+func (b *Cluster) cpu() (sum time.Duration, err error) {
+	for _, p := range b.processes {
+		d, err := cpuOfProcess(p.Pid())
+		if err != nil {
+			return 0, err
+		}
+		sum += d
+	}
+	return sum, nil
+}
+
+// cpuOfProcess reads the process's CPU clock, which includes threads that have exited.
+func cpuOfProcess(pid int) (time.Duration, error) {
+	const scheduler = 2 // CPUCLOCK_SCHED in the kernel's clock ID encoding
+	var t unix.Timespec
+	if err := unix.ClockGettime(int32(^pid)<<3|scheduler, &t); err != nil {
+		return 0, fmt.Errorf("failed to read the CPU clock of process %d: %w", pid, err)
+	}
+	return time.Duration(t.Nano()), nil
+}
+
+// RSS returns the resident memory of the first process in bytes.
+func (b *Cluster) RSS() (int, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", b.pid()))
+	if err != nil {
+		return 0, err
+	}
+	fields := strings.Fields(string(text))
+	if len(fields) < 2 {
+		return 0, fmt.Errorf("unexpected statm content: %q", text)
+	}
+	pages, err := strconv.Atoi(fields[1])
+	return pages * os.Getpagesize(), err
+}
+
+// PeakRSS returns the first process's peak RSS in bytes.
+func (b *Cluster) PeakRSS() (int, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.pid()))
+	if err != nil {
+		return 0, err
+	}
+	_, rest, found := bytes.Cut(text, []byte("VmHWM:"))
+	fields := bytes.Fields(rest)
+	if !found || len(fields) == 0 {
+		return 0, errors.New("VmHWM not found in the process status")
+	}
+	kb, err := strconv.Atoi(string(fields[0]))
+	return kb << 10, err
+}
+
+// Descriptors returns the number of open files of the first process.
+func (b *Cluster) Descriptors() (int, error) {
+	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", b.pid()))
+	return len(entries), err
+}
+
+func (b *Cluster) pid() int { return b.processes[0].Pid() }

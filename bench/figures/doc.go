@@ -1,0 +1,2 @@
+// Package figures has the statistics, the number formats and the chart style that the benchmarks' reports share.
+package figures
