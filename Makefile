@@ -7,8 +7,8 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 export RAPID_SEED ?= 1
 MAKEFLAGS += --no-print-directory
 
-.PHONY: run build clean help test ci release-check explore status stress lint deps simulate torture fuzz mutants bench vulncheck \
-	console generate docs site screenshots packages dist
+.PHONY: run build clean help test ci release-check explore status stress lint deps simulate torture soak churn fuzz mutants bench \
+	vulncheck console generate docs site screenshots packages dist
 
 ### Build and run
 
@@ -73,6 +73,16 @@ torture: build
 	go build -tags faults -o bin/brolga-faults ./cmd/brolga
 	bin/torture -tagged bin/brolga-faults -seconds $(or $(SECONDS),60) -seed $(or $(SEED),1) -faults "$(FAULTS)" \
 	  $(if $(ROUNDS),-rounds $(ROUNDS) -parallel 2 -tries 2) $(ARGS)
+
+## soak: run a mixed load with restarts, and check for lost records and resource leaks; HOURS=1
+soak: build
+	go build -o bin/soak ./test/fault/soak
+	bin/soak -hours $(or $(HOURS),1) $(ARGS)
+
+## churn: check a large consumer group whose members join, leave and crash; SEED=1 ARGS="-members 500 -changes 200 -minutes 2"
+churn: build
+	go build -o bin/churn ./test/fault/churn
+	bin/churn -seed $(or $(SEED),1) $(ARGS)
 
 ## fuzz: run each fuzz target; FUZZTIME=10s
 fuzz:

@@ -7,8 +7,6 @@
 #   scale       time a probe's writes while three nodes create, restart, expire and delete 50,000 partitions; ARGS="-partitions 10000"
 #   steady      chart latency, memory and descriptors of brolga and Kafka over 30 minutes each (make deps); ARGS="-report DIRECTORY"
 #   guard       fail if a benchmark has regressed against bench/guard/baseline.json
-#   soak        run a mixed load with restarts, and check for data loss and resource leaks; ARGS="-hours 1"
-#   churn       stress a large consumer group with membership changes; ARGS="-members 500 -changes 200 -minutes 2"
 #   tiered      measure tiered storage against its targets and against Kafka (make deps DEPS="s3 kafka brokers")
 #   backup      measure backup and restore against their targets (make deps DEPS=s3)
 #   mirror      measure mirroring against its targets and against MirrorMaker 2 (make deps DEPS="kafka apps")
@@ -33,7 +31,6 @@ case $name in
   baseline) program bench ./bench "$@" ;;
   kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
   steady) program bench ./bench steady -report bin "$@" ;;
-  soak | churn) program "$name" "./bench/$name" "$@" ;;
   tiered)
     once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"
     go test -run '^$' -bench Pointers -benchtime 1x ./internal/broker/controller

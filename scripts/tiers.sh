@@ -145,8 +145,8 @@ explore_mutants() { make mutants; }
 explore_keys() { go run ./test/repo/mutation -keys ${KEYS:-}; }
 explore_race() { CGO_ENABLED=1 unit ./... -race -timeout 280m; }
 explore_guard() { make bench NAME=guard; }
-explore_soak() { scripts/bench.sh soak -hours "${HOURS:-1}"; }
-explore_churn() { scripts/bench.sh churn -seed "$SEED"; }
+explore_soak() { make soak; }
+explore_churn() { make churn SEED="$SEED"; }
 explore_vulncheck() { make vulncheck; }
 
 # The runner

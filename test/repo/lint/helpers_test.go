@@ -50,7 +50,10 @@ func polls(f *ast.FuncDecl) bool {
 // TestProcessesAreStartedByProctest verifies that no test or benchmark has its own way to tie a process to its parent.
 func TestProcessesAreStartedByProctest(t *testing.T) {
 	for _, s := range sources(t) {
-		if (!s.test() && !strings.HasPrefix(s.path, "bench/")) || s.internalPackage() == "launch/proctest" {
+		// torture is exempt because it also starts its rounds, in namespaces of their own.
+		startsProcesses := strings.HasPrefix(s.path, "bench/") ||
+			(strings.HasPrefix(s.path, "test/") && !strings.HasPrefix(s.path, "test/fault/torture/"))
+		if (!s.test() && !startsProcesses) || s.internalPackage() == "launch/proctest" {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -26,10 +27,13 @@ type source struct {
 }
 
 // test reports whether a file is a test or only used by tests, such as package
-// shard/shardtest. torture is a program with tests of its own.
+// shard/shardtest. torture, soak and churn are programs with tests of their own.
 func (s source) test() bool {
+	isProgram := slices.ContainsFunc([]string{"torture", "soak", "churn"}, func(name string) bool {
+		return strings.HasPrefix(s.path, "test/fault/"+name+"/")
+	})
 	return strings.HasSuffix(s.path, "_test.go") || strings.HasSuffix(filepath.Dir(s.path), "test") ||
-		(strings.HasPrefix(s.path, "test/") && !strings.HasPrefix(s.path, "test/fault/torture/"))
+		(strings.HasPrefix(s.path, "test/") && !isProgram)
 }
 
 // imports reports whether the file imports a package.

@@ -1,4 +1,4 @@
-// Command churn stresses a large KIP-848 consumer group whose members continually join, leave and crash (make bench NAME=churn).
+// Command churn stresses a large KIP-848 consumer group whose members continually join, leave and crash (make churn).
 //
 //	churn [-brolga bin/brolga] [-members 500] [-changes 200] [-minutes 2] [-seed 1]
 //

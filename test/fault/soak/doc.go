@@ -1,5 +1,5 @@
 // Command soak runs a mixed workload on a three-node brolga cluster for hours and checks that resource usage does not
-// grow (make bench NAME=soak).
+// grow (make soak).
 //
 //	soak [-brolga bin/brolga] [-hours 1] [-dir DIR] [-report FILE]
 //
