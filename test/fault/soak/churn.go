@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -78,20 +77,21 @@ const (
 func (r *run) runRestarts(ctx context.Context) error {
 	number := 0
 	return every(ctx, restartEvery, func() error {
-		n := r.cluster.nodes[1+number%2]
-		signal, count := syscall.SIGTERM, &r.load.restarts
+		n := r.cluster.Nodes[1+number%2]
 		if number/2%2 == 1 {
-			signal, count = syscall.SIGKILL, &r.load.kills
+			n.Kill()
+			r.load.kills.Add(1)
+		} else {
+			if err := n.Stop(stopTimeout); err != nil {
+				return err
+			}
+			r.load.restarts.Add(1)
 		}
 		number++
-		if err := n.terminate(signal); err != nil {
-			return err
-		}
-		count.Add(1)
 		select {
 		case <-ctx.Done():
 		case <-time.After(down):
 		}
-		return r.cluster.start(n)
+		return n.Start()
 	})
 }

@@ -13,8 +13,8 @@
 // time. It also measures produce latency, end-to-end latency and, for comparison, TCP echo latency.
 //
 // A run passes if no series grows by more than its bound after the warm-up, no acknowledged record is missing, every
-// key of the compacted topic has its last acknowledged value, and no process exits unexpectedly or logs a bug or a
-// panic.
+// key of the compacted topic has its last acknowledged value, the replicas of both checked topics are in sync at the
+// end, and no process exits unexpectedly or logs a bug or a panic.
 //
 // The command does not measure throughput. The workload needs only a fifth of a CPU, so it can share a machine with
 // other work.

@@ -23,7 +23,7 @@ func (r *run) runReader(ctx context.Context) error {
 }
 
 func (r *run) member(group, topic string) (*kgo.Client, error) {
-	return kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+	return kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
 		kgo.AutoCommitInterval(2*time.Second), kgo.SessionTimeout(10*time.Second))
 }
 

@@ -32,6 +32,10 @@ func soak(args []string) error {
 	if err != nil {
 		return err
 	}
+	// Each node runs in a directory of its own, where a relative path would be wrong.
+	if dir, err = filepath.Abs(dir); err != nil {
+		return err
+	}
 	// Copy the binary so that a rebuild during the run does not affect restarted nodes.
 	copied := filepath.Join(dir, "brolga")
 	if err := copyBinary(*binary, copied); err != nil {

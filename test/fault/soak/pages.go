@@ -41,7 +41,7 @@ func (r *run) runPages(ctx context.Context) error {
 }
 
 // api returns the base URL of node 1's console API.
-func (r *run) api() string { return "http://" + r.cluster.nodes[0].console + "/api/v1" }
+func (r *run) api() string { return "http://" + r.cluster.Nodes[0].Console + "/api/v1" }
 
 func (r *run) page(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)

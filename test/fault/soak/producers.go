@@ -72,7 +72,7 @@ func codecs() []kgo.CompressionCodec {
 // runKept produces to the kept topic with an idempotent producer and acks=all, in batches of ten records twice a
 // second. It adds acknowledged records to the ledger.
 func (r *run) runKept(ctx context.Context, number int) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(keptTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.DefaultProduceTopic(keptTopic),
 		kgo.ProducerBatchCompression(codecs()[number%len(codecs())]), kgo.ProducerLinger(5*time.Millisecond))
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ const keyCount = 1000
 // runKeyed writes to random keys of the compacted topic and waits for each response. Every
 // tenth record is a tombstone.
 func (r *run) runKeyed(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(keyedTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.DefaultProduceTopic(keyedTopic),
 		kgo.ProducerBatchCompression(kgo.Lz4Compression()))
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (r *run) runKeyed(ctx context.Context) error {
 // runExpired writes to the topic with expiring records with acks=1 and without idempotence.
 // These records may be lost when a broker is killed.
 func (r *run) runExpired(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.DefaultProduceTopic(expiredTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.DefaultProduceTopic(expiredTopic),
 		kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.ProducerLinger(20*time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.SnappyCompression()), kgo.RecordDeliveryTimeout(30*time.Second))
 	if err != nil {

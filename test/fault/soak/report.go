@@ -101,9 +101,10 @@ func (r *run) counts(line func(string, ...any)) {
 		l.consumed.Load(), l.groups.Load(), l.topics.Load(), l.adminFailures.Load())
 	line("- %d console requests, %d failed; %d live stream events", l.pages.Load(), l.pageFailures.Load(), l.events.Load())
 	line("- %d clean restarts, %d restarts after kill -9", l.restarts.Load(), l.kills.Load())
-	for _, n := range r.cluster.nodes {
-		line("- node %d: %d errors logged", n.id, len(n.errors))
-		for _, e := range n.errors[:min(3, len(n.errors))] {
+	for _, n := range r.cluster.Nodes {
+		logged := r.errorLines[n.ID]
+		line("- node %d: %d errors logged", n.ID, len(logged))
+		for _, e := range logged[:min(3, len(logged))] {
 			line("  - `%s`", e)
 		}
 	}

@@ -4,22 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/bench/load"
+	"github.com/brolga-io/brolga/test/fault/torture/cluster"
 )
 
 // run is the state of a soak test.
 type run struct {
-	cluster *cluster
+	cluster *cluster.Cluster
 	client  *kgo.Client // for admin requests and single records
 	ledger  *ledger
 	load    loadCounts
@@ -30,26 +29,25 @@ type run struct {
 	wg      sync.WaitGroup // tracks all workload goroutines
 	end     context.CancelCauseFunc
 
-	problems []string // failures to include in the report
+	problems   []string         // failures to include in the report
+	errorLines map[int][]string // ERROR lines in the logs, by node ID
 }
 
 // execute starts the cluster, runs the workload and checks the result. It returns only harness errors; cluster failures
 // appear in the report.
 func execute(ctx context.Context, binary, dir string, duration time.Duration) (r *run, err error) {
-	r = &run{ledger: newLedger()}
+	r = &run{ledger: newLedger(), errorLines: map[int][]string{}}
 	if out, err := exec.Command(binary, "version").Output(); err == nil {
 		r.version = strings.TrimSpace(string(out))
 	}
 	if r.cluster, err = newCluster(binary, dir); err != nil {
 		return nil, err
 	}
-	defer r.cluster.kill()
-	for _, n := range r.cluster.nodes {
-		if err := r.cluster.start(n); err != nil {
-			return nil, err
-		}
+	defer r.cluster.Close()
+	if err := r.cluster.Start(); err != nil {
+		return nil, err
 	}
-	r.client, err = kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.RecordDeliveryTimeout(30*time.Second))
+	r.client, err = kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.RecordDeliveryTimeout(30*time.Second))
 	if err != nil {
 		return nil, err
 	}
@@ -74,11 +72,11 @@ func execute(ctx context.Context, binary, dir string, duration time.Duration) (r
 func (r *run) prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := r.awaitBrokers(ctx); err != nil {
+	if err := r.cluster.AwaitInSync(ctx, time.Minute); err != nil {
 		return err
 	}
 	// The probe's topic has one replica, on node 1, which is never restarted.
-	if err := load.Create(r.cluster.nodes[0].addr, 1, 1); err != nil {
+	if err := load.Create(r.cluster.Nodes[0].Address, 1, 1); err != nil {
 		return fmt.Errorf("failed to create the probe topic: %w", err)
 	}
 	return r.createTopics(ctx)
@@ -123,20 +121,12 @@ func (r *run) problem(format string, args ...any) {
 // verify starts any stopped nodes and compares the cluster's data with the ledger. It then stops the nodes with SIGTERM
 // and checks their logs.
 func (r *run) verify() error {
-	for _, n := range r.cluster.nodes {
-		pid, _, err := n.running()
-		if err != nil {
-			r.problem("%v", err)
-		}
-		if pid == 0 {
-			if err := r.cluster.start(n); err != nil {
-				return err
-			}
-		}
+	if err := r.cluster.Start(); err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if err := r.awaitBrokers(ctx); err != nil {
+	if err := r.cluster.AwaitInSync(ctx, 2*time.Minute, keptTopic, keyedTopic); err != nil {
 		r.problem("%v", err)
 	}
 	if found, err := r.readKept(ctx); err != nil {
@@ -149,11 +139,11 @@ func (r *run) verify() error {
 	} else if err := r.ledger.checkKeys(found); err != nil {
 		r.problem("%v", err)
 	}
-	for _, n := range r.cluster.nodes {
-		if err := n.terminate(syscall.SIGTERM); err != nil {
+	for _, n := range r.cluster.Nodes {
+		if err := errors.Join(n.Stop(stopTimeout), unexpectedExit(n)); err != nil {
 			r.problem("%v", err)
 		}
-		if err := n.readLog(r.problem); err != nil {
+		if err := r.readLog(n); err != nil {
 			return err
 		}
 	}

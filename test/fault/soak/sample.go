@@ -9,12 +9,12 @@ import (
 	"math"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/bench/load"
+	"github.com/brolga-io/brolga/test/fault/torture/cluster"
 )
 
 // sampleEvery is the sampling interval. Each sample measures latency for probeFor, at probeRate records per second.
@@ -52,8 +52,8 @@ func (r *run) runSamples(ctx context.Context) error {
 		if s.latency, err = r.probe(); err != nil {
 			return fmt.Errorf("latency probe of node 1 failed: %w", err)
 		}
-		for i, n := range r.cluster.nodes {
-			if s.nodes[i], err = n.sample(ctx); err != nil {
+		for i, n := range r.cluster.Nodes {
+			if s.nodes[i], err = sampleNode(ctx, n); err != nil {
 				return err
 			}
 		}
@@ -65,34 +65,24 @@ func (r *run) runSamples(ctx context.Context) error {
 
 // probe measures the latencies.
 func (r *run) probe() (latency, error) {
-	l, err := load.Paced(r.cluster.nodes[0].addr, load.Leader, probeRate, 100, 1, probeFor)
+	l, err := load.Paced(r.cluster.Nodes[0].Address, load.Leader, probeRate, 100, 1, probeFor)
 	return latency{
-		quantile(l.Produce, 0.5), quantile(l.Produce, 0.99),
-		quantile(l.EndToEnd, 0.5), quantile(l.EndToEnd, 0.99),
-		quantile(l.Echo, 0.5), quantile(l.Echo, 0.99),
+		load.Quantile(l.Produce, 0.5), load.Quantile(l.Produce, 0.99),
+		load.Quantile(l.EndToEnd, 0.5), load.Quantile(l.EndToEnd, 0.99),
+		load.Quantile(l.Echo, 0.5), load.Quantile(l.Echo, 0.99),
 	}, err
 }
 
-// quantile returns a quantile in microseconds.
-func quantile(times []time.Duration, q float64) float64 {
-	if len(times) == 0 {
-		return math.NaN()
-	}
-	times = slices.Sorted(slices.Values(times))
-	return float64(times[min(len(times)-1, int(q*float64(len(times))))].Nanoseconds()) / 1000
-}
-
-// sample samples the node's /metrics endpoint and disk usage.
-func (n *node) sample(ctx context.Context) (nodeSample, error) {
+// sampleNode samples the node's /metrics endpoint and disk usage.
+func sampleNode(ctx context.Context, n *cluster.Node) (nodeSample, error) {
 	nan := math.NaN()
-	pid, generation, err := n.running()
-	s := nodeSample{generation, nan, nan, nan, nan, nan, nan}
-	if err != nil || pid == 0 {
+	s := nodeSample{n.Starts(), nan, nan, nan, nan, nan, nan}
+	if err := unexpectedExit(n); err != nil || !n.Running() {
 		return s, err
 	}
-	m, err := scrape(ctx, "http://"+n.metrics+"/metrics")
+	m, err := scrape(ctx, "http://"+n.Metrics+"/metrics")
 	if err != nil {
-		if n.id == 1 {
+		if n.ID == 1 {
 			return s, fmt.Errorf("failed to scrape the metrics of node 1: %w", err)
 		}
 		return s, nil // the node is starting or shutting down
@@ -101,7 +91,7 @@ func (n *node) sample(ctx context.Context) (nodeSample, error) {
 	s.rssMB, s.heapMB = m["process_resident_memory_bytes"]/mb, m["go_memstats_heap_inuse_bytes"]/mb
 	s.goroutines, s.fds = m["go_goroutines"], m["process_open_fds"]
 	s.cpuSeconds = m["process_cpu_seconds_total"]
-	s.diskMB = diskUsage(filepath.Join(n.dir, "data")) / mb
+	s.diskMB = diskUsage(n.Data) / mb
 	return s, nil
 }
 

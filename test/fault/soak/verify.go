@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -11,29 +10,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-)
 
-// awaitBrokers waits until all brokers are in the metadata.
-func (r *run) awaitBrokers(ctx context.Context) error {
-	for {
-		brokers, err := kadm.NewClient(r.client).ListBrokers(ctx)
-		if err == nil && len(brokers) == nodeCount {
-			return nil
-		}
-		if err == nil {
-			err = fmt.Errorf("only %d of %d brokers are registered", len(brokers), nodeCount)
-		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}
+	"github.com/brolga-io/brolga/test/fault/torture/cluster"
+	"github.com/brolga-io/brolga/test/framework/history"
+)
 
 // runAudit consumes the kept topic from the beginning and verifies each record once it is auditAge old.
 func (r *run) runAudit(ctx context.Context) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumeTopics(keptTopic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.ConsumeTopics(keptTopic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxPartitionBytes(64<<10))
 	if err != nil {
 		return err
@@ -88,7 +72,7 @@ func (r *run) readAll(ctx context.Context, topic string, each func(*kgo.Record))
 			open[o.Partition] = o.Offset
 		}
 	})
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.seeds()...), kgo.ConsumeTopics(topic), kgo.KeepControlRecords(),
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Addresses()...), kgo.ConsumeTopics(topic), kgo.KeepControlRecords(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.KeepRetryableFetchErrors())
 	if err != nil {
 		return err
@@ -111,14 +95,9 @@ func (r *run) readAll(ctx context.Context, topic string, each func(*kgo.Record))
 	return nil
 }
 
-// fatalPatterns returns the strings that must not appear in a node's log.
-func fatalPatterns() []string {
-	return []string{"BUG:", "panic:", "fatal error:", "DATA RACE", "FATAL"}
-}
-
 // readLog reports lines in the node's log that indicate a serious error.
-func (n *node) readLog(problem func(string, ...any)) error {
-	file, err := os.Open(n.log())
+func (r *run) readLog(n *cluster.Node) error {
+	file, err := os.Open(n.LogFile())
 	if err != nil {
 		return err
 	}
@@ -127,16 +106,13 @@ func (n *node) readLog(problem func(string, ...any)) error {
 	lines.Buffer(nil, 4<<20)
 	found := 0
 	for lines.Scan() {
-		for _, word := range fatalPatterns() {
-			if strings.Contains(lines.Text(), word) {
-				if found++; found <= 3 {
-					problem("node %d logged: %s", n.id, lines.Text())
-				}
-				break
+		if history.IndicatesBug(lines.Text()) || strings.Contains(lines.Text(), "FATAL") {
+			if found++; found <= 3 {
+				r.problem("node %d logged: %s", n.ID, lines.Text())
 			}
 		}
 		if strings.Contains(lines.Text(), "] ERROR ") {
-			n.errors = append(n.errors, lines.Text())
+			r.errorLines[n.ID] = append(r.errorLines[n.ID], lines.Text())
 		}
 	}
 	return lines.Err()

@@ -23,6 +23,7 @@ type Options struct {
 	Isolated    bool                  // use network namespaces (see Enter) instead of loopback
 	Secured     bool                  // TLS and SCRAM on every listener, and an authorizer
 	Dynamic     bool                  // dynamic quorum, whose voters can be added and removed (KIP-853)
+	Console     bool                  // serve the web console on every node
 	Properties  map[string]string     // additional properties for every node
 	Env         func(id int) []string // additional environment variables for a node's process
 	// DataDir returns the log.dirs of a node. If it is nil, a subdirectory of Dir is used.

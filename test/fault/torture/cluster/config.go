@@ -17,15 +17,15 @@ const (
 	controllerListener = "CONTROLLER"
 )
 
-// assignAddresses assigns addresses for the listeners and metrics of each node.
+// assignAddresses assigns addresses for the listeners, metrics and console of each node.
 func (c *Cluster) assignAddresses(n *Node) (client, broker, controller string, err error) {
 	n.Host = "127.0.0.1"
 	if c.Isolated {
 		n.Host = address(n.ID)
-		n.Metrics = n.Host + ":9404"
+		n.Metrics, n.Console = n.Host+":9404", n.Host+":8080"
 		return n.Host + ":9092", n.Host + ":9093", n.Host + ":9094", nil
 	}
-	err = c.ports.Assign(&client, &broker, &controller, &n.Metrics)
+	err = c.ports.Assign(&client, &broker, &controller, &n.Metrics, &n.Console)
 	return client, broker, controller, err
 }
 
@@ -85,6 +85,9 @@ func (c *Cluster) configure() error {
 			"metrics.listener":                 "http://" + n.Metrics,
 			"console.listener":                 "none",
 		})
+		if c.Console {
+			n.props["console.listener"] = "http://" + n.Console
+		}
 		if c.Dynamic {
 			delete(n.props, "controller.quorum.voters")
 			n.props["controller.quorum.bootstrap.servers"] = strings.Join(servers, ",")

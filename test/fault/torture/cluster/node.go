@@ -20,6 +20,7 @@ type Node struct {
 	Address    string // client listener address
 	Controller string
 	Metrics    string // metrics endpoint address
+	Console    string // web console address, which serves only if Options.Console is set
 	Home       string // directory of the properties file and the process log
 	Data       string // log.dirs
 
