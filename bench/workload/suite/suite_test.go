@@ -74,3 +74,16 @@ func TestWorkloadOnAnExistingCluster(t *testing.T) {
 		t.Errorf("topics left behind: %v, %v", topics.Names(), err)
 	}
 }
+
+func TestMeasureP99ReturnsALatencyForEachRun(t *testing.T) {
+	cluster := kfake.MustCluster()
+	defer cluster.Close()
+
+	p99, err := MeasureP99(strings.Fields("-cases 3x100 -runs 1 -duration 100ms -warm 0s -bootstrap-server " + cluster.ListenAddrs()[0]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(p99) != 1 || p99[0] <= 0 {
+		t.Errorf("got the latencies %v, want a positive one", p99)
+	}
+}
