@@ -72,7 +72,7 @@ func (s *Sampler) onProbe(prev, now *Probe) {
 
 // runWhileWatched polls on demand, and continuously while the cluster has viewers. Unlike run, it does
 // not back off when requests are slow, because that is when the result matters.
-func (p *Poller[T]) runWhileWatched(ctx context.Context, now func() time.Time, watched func() bool) {
+func (p *pollLoop) runWhileWatched(ctx context.Context, now func() time.Time, watched func() bool) {
 	var next <-chan time.Time
 	for {
 		select {
@@ -91,14 +91,14 @@ func (p *Poller[T]) runWhileWatched(ctx context.Context, now func() time.Time, w
 }
 
 // SampledAt returns the time of the latest result, or the zero time.
-func (p *Poller[T]) SampledAt() time.Time {
+func (p *pollLoop) SampledAt() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.at
 }
 
 // sampled reports whether the latest result is at most maxAge old.
-func (p *Poller[T]) sampled(now time.Time, maxAge time.Duration) bool {
+func (p *pollLoop) sampled(now time.Time, maxAge time.Duration) bool {
 	return now.Sub(p.SampledAt()) <= maxAge
 }
 

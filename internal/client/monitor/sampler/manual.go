@@ -30,17 +30,17 @@ func OpenManual(opts Options, now func() time.Time) (*Sampler, error) {
 		return nil, err
 	}
 
-	s.Meta = &Poller[clusterinfo.Metadata]{manual: true, timeout: s.Meta.timeout}
-	s.Ends = &Poller[Ends]{manual: true}
-	s.Groups = &Poller[Groups]{manual: true}
+	s.Meta = &Poller[clusterinfo.Metadata]{pollLoop: pollLoop{manual: true, timeout: s.Meta.timeout}}
+	s.Ends = &Poller[Ends]{pollLoop: pollLoop{manual: true}}
+	s.Groups = &Poller[Groups]{pollLoop: pollLoop{manual: true}}
 	return s, nil
 }
 
 // LoadTopics requests the metadata of the named topics, or of all topics if there are no names. It never creates a topic.
 func (s *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
-	s.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+	setFetch(s.Meta, func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 		return s.fetchTopics(ctx, names...)
-	}
+	})
 
 	m, err := s.fetchTopics(ctx, names...)
 	if err == nil {

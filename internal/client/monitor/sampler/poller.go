@@ -15,17 +15,23 @@ import (
 // Poller repeats a request and caches the latest result. While no page is open, it polls at the slow rate and backs off
 // further if requests are expensive.
 type Poller[T any] struct {
-	fetch      func(ctx context.Context, prev *T) (*T, error)
-	onUpdate   func(prev, now *T) // optional
-	fast, slow time.Duration      // polling intervals; if slow is 0, it polls only on demand
-	timeout    time.Duration      // per request
+	pollLoop
+	Newest   atomic.Pointer[T]
+	onUpdate func(prev, now *T) // optional
+}
+
+// pollLoop is the part of a Poller that does not depend on the type of the result. It is separate because Go compiles the
+// methods of a generic type again in every dependent package, for each type argument.
+type pollLoop struct {
+	update     func(context.Context) error // fetches and publishes one result
+	fast, slow time.Duration               // polling intervals; if slow is 0, it polls only on demand
+	timeout    time.Duration               // per request
 	// minInterval, if set, lengthens the intervals for large clusters. It also overrides a smaller maxAge in Fresh.
 	minInterval func() time.Duration
-	// manual is set if no goroutine runs the poller; see OpenManual. fetch may then be nil.
+	// manual is set if no goroutine runs the poller; see OpenManual. update may then be nil.
 	manual bool
 
-	Newest atomic.Pointer[T]
-	wake   chan struct{}
+	wake chan struct{}
 
 	mu           sync.Mutex
 	waiting      []chan struct{} // closed when the next poll to start has finished
@@ -44,14 +50,36 @@ const (
 )
 
 func newPoller[T any](fast, slow time.Duration, fetch func(context.Context, *T) (*T, error)) *Poller[T] {
-	return &Poller[T]{fetch: fetch, fast: fast, slow: slow, timeout: 10 * time.Second, wake: make(chan struct{}, 1)}
+	p := &Poller[T]{pollLoop: pollLoop{fast: fast, slow: slow, timeout: 10 * time.Second, wake: make(chan struct{}, 1)}}
+	setFetch(p, fetch)
+	return p
+}
+
+// setFetch sets the request that p repeats. After most errors, the previous result stays.
+func setFetch[T any](p *Poller[T], fetch func(ctx context.Context, prev *T) (*T, error)) {
+	p.update = func(ctx context.Context) error {
+		requestCtx, cancel := context.WithTimeout(ctx, p.timeout)
+		prev := p.Newest.Load()
+		response, err := fetch(requestCtx, prev)
+		cancel()
+
+		if err == nil {
+			p.Newest.Store(response)
+			if p.onUpdate != nil {
+				p.onUpdate(prev, response)
+			}
+		} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+			p.Newest.Store(nil) // the permission has been revoked
+		}
+		return err
+	}
 }
 
 // startDelay delays the first poll, so that a broker that has just started serves its clients first.
 const startDelay = 200 * time.Millisecond
 
 // run polls until ctx is canceled.
-func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func() bool) {
+func (p *pollLoop) run(ctx context.Context, now func() time.Time, watched func() bool) {
 	timer := time.NewTimer(startDelay)
 	defer timer.Stop()
 	if p.slow == 0 {
@@ -87,15 +115,15 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 const idleFactor = 12
 
 // floor returns the result of minInterval, or 0 if that is not set.
-func (p *Poller[T]) floor() time.Duration {
+func (p *pollLoop) floor() time.Duration {
 	if p.minInterval == nil {
 		return 0
 	}
 	return p.minInterval()
 }
 
-// poll fetches and publishes one result. After most errors, the previous result stays.
-func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
+// poll runs one update and records its outcome.
+func (p *pollLoop) poll(ctx context.Context, now func() time.Time) {
 	// Callers of refresh that arrive from now on wait for the next poll, which starts after their call.
 	p.mu.Lock()
 	waiting := p.waiting
@@ -103,19 +131,7 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 	p.mu.Unlock()
 
 	begun := now()
-	requestCtx, cancel := context.WithTimeout(ctx, p.timeout)
-	prev := p.Newest.Load()
-	response, err := p.fetch(requestCtx, prev)
-	cancel()
-
-	if err == nil {
-		p.Newest.Store(response)
-		if p.onUpdate != nil {
-			p.onUpdate(prev, response)
-		}
-	} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		p.Newest.Store(nil) // the permission has been revoked
-	}
+	err := p.update(ctx)
 
 	p.mu.Lock()
 	p.err, p.polled = err, now()
@@ -131,14 +147,14 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 }
 
 // PollNow triggers a poll without waiting for the result.
-func (p *Poller[T]) PollNow() {
+func (p *pollLoop) PollNow() {
 	sched.Notify(p.wake)
 }
 
 // refresh triggers a poll that starts after the call, and waits until it finishes or ctx is canceled.
-func (p *Poller[T]) refresh(ctx context.Context) {
+func (p *pollLoop) refresh(ctx context.Context) {
 	if p.manual {
-		if p.fetch != nil {
+		if p.update != nil {
 			p.poll(ctx, time.Now)
 		}
 		return
@@ -164,8 +180,14 @@ const maxErrorAge = 10 * time.Second
 // Fresh returns a result that is at most maxAge old if requests are fast, and the latest result otherwise. It returns
 // nil if no request has succeeded yet, or none since one failed with CLUSTER_AUTHORIZATION_FAILED.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
+	p.freshen(ctx, now, maxAge, p.Newest.Load() != nil)
+	return p.Newest.Load()
+}
+
+// freshen starts the poll that Fresh needs, if any, and waits for it if that is worthwhile.
+func (p *pollLoop) freshen(ctx context.Context, now func() time.Time, maxAge time.Duration, hasResult bool) {
 	if p.manual {
-		return p.Newest.Load()
+		return
 	}
 
 	maxAge = max(maxAge, p.floor())
@@ -174,44 +196,34 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 	outdated := failing && p.slow == 0 && now().Sub(p.polled) > maxErrorAge
 	p.mu.Unlock()
 
-	have := p.Newest.Load()
 	if outdated {
-		have, failing = nil, false // wait as for the first request
+		hasResult, failing = false, false // wait as for the first request
 	}
-	if have != nil && (age <= maxAge || cost > cheapRequest || failing) {
-		p.pollIfOld(age, maxAge)
-		return have
-	}
-	if have == nil && failing {
-		p.pollIfOld(age, maxAge)
-		return nil
+	if failing || (hasResult && (age <= maxAge || cost > cheapRequest)) {
+		if age > maxAge {
+			p.PollNow()
+		}
+		return
 	}
 
 	timeout := 5 * cheapRequest
-	if have == nil {
+	if !hasResult {
 		timeout = 5 * time.Second
 	}
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	p.refresh(waiting)
-	return p.Newest.Load()
 }
 
 // Interval returns how long a result remains current. It is longer for expensive requests.
-func (p *Poller[T]) Interval() time.Duration {
+func (p *pollLoop) Interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return max(p.fast, p.floor(), min(p.lastDuration*costFactor, maxWatchedInterval))
 }
 
-func (p *Poller[T]) pollIfOld(age, maxAge time.Duration) {
-	if age > maxAge {
-		p.PollNow()
-	}
-}
-
 // Problem returns the error of the latest request, or nil.
-func (p *Poller[T]) Problem() error {
+func (p *pollLoop) Problem() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.err

@@ -29,7 +29,7 @@ func TestVoterIsNotReportedByTheFirstProbeOfAnEpoch(t *testing.T) {
 // The first probe can finish between reading its result and reading its time.
 func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
 	s := &Sampler{Now: time.Now}
-	s.Probes = &Poller[Probe]{at: time.Now()}
+	s.Probes = &Poller[Probe]{pollLoop: pollLoop{at: time.Now()}}
 	if s.hasRecentSamples() {
 		t.Error("a missing probe counts as a recent sample")
 	}
