@@ -40,7 +40,7 @@ func (b Backup) Record() wire.BackupRecord {
 
 // Backup returns a registered backup.
 func (i *Image) Backup(id wire.UUID) (Backup, bool) {
-	if b, ok := i.backups.get(id); ok {
+	if b, ok := treeGet(&i.backups, id); ok {
 		return *b, true
 	}
 	return Backup{}, false
@@ -49,7 +49,7 @@ func (i *Image) Backup(id wire.UUID) (Backup, bool) {
 // Backups returns the registered backups, oldest first: by generation, which does not depend on a clock, and then by time.
 func (i *Image) Backups() []Backup {
 	all := make([]Backup, 0, i.backups.len())
-	for _, b := range i.backups.all() {
+	for _, b := range treeAll(&i.backups) {
 		all = append(all, *b)
 	}
 
@@ -112,18 +112,18 @@ func (i *Image) Restore() Restore { return i.restore }
 // RetentionSuspended reports whether a topic has been restored and `brolga restore finish` has not been run since. Neither its
 // records nor the offsets that groups have committed for it expire.
 func (i *Image) RetentionSuspended(topicID wire.UUID) bool {
-	_, ok := i.restored.get(topicID)
+	_, ok := treeGet(&i.restored, topicID)
 	return ok
 }
 
 // SuspendedTopics returns the IDs of the topics for which RetentionSuspended is true, in order. Each comes with the keys that the
 // original inherited from its brokers, and that a cluster restore has turned into configs. The caller must not modify them.
-func (i *Image) SuspendedTopics() iter.Seq2[wire.UUID, []string] { return i.restored.all() }
+func (i *Image) SuspendedTopics() iter.Seq2[wire.UUID, []string] { return treeAll(&i.restored) }
 
 // Restoring reports whether a partition has a manifest pointer although its topic is not tiered, which is the case from a
 // restore until every replica has downloaded the records.
 func (i *Image) Restoring(topicID wire.UUID, partition int32) bool {
-	_, ok := i.remoteLogs.get(PartitionID{topicID, partition})
+	_, ok := treeGet(&i.remoteLogs, PartitionID{topicID, partition})
 	return ok && !config.IsTiered(i.Config(TopicResource, i.TopicByID(topicID).Name))
 }
 
@@ -182,7 +182,7 @@ func (e *Editor) applyBackup(record wire.Record) error {
 }
 
 func (i *Image) writeBackups(yield func(wire.Record) bool) bool {
-	for _, b := range i.backups.all() {
+	for _, b := range treeAll(&i.backups) {
 		if !yield(new(b.Record())) {
 			return false
 		}
@@ -192,7 +192,7 @@ func (i *Image) writeBackups(yield func(wire.Record) bool) bool {
 		return false
 	}
 
-	for id, inherited := range i.restored.all() {
+	for id, inherited := range treeAll(&i.restored) {
 		if !yield(&wire.RestoredTopicRecord{TopicId: id, Inherited: inherited}) {
 			return false
 		}

@@ -16,7 +16,7 @@ func Diff(from, to *Image) *Delta {
 	delta.diffTopics()
 	delta.diffMirrors()
 
-	delta.Configs = diffKeys(from.configs.all(), to.configs.all(), compareResources, func(a, b *overrides) bool {
+	delta.Configs = diffKeys(treeAll(&from.configs), treeAll(&to.configs), compareResources, func(a, b *overrides) bool {
 		return a == b || maps.Equal(a.values, b.values)
 	})
 
@@ -24,21 +24,21 @@ func Diff(from, to *Image) *Delta {
 	delta.Controllers = diffKeys(keyed(from.controllers, controllerID), keyed(to.controllers, controllerID), cmp.Compare, equalDeep)
 	delta.Features = diffFeatures(from.features, to.features)
 
-	delta.ACLs = diffKeys(from.acls.all(), to.acls.all(), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
-	delta.ScramCredentials = diffKeys(from.scram.all(), to.scram.all(), compareScramKeys, func(a, b *ScramCredential) bool {
+	delta.ACLs = diffKeys(treeAll(&from.acls), treeAll(&to.acls), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
+	delta.ScramCredentials = diffKeys(treeAll(&from.scram), treeAll(&to.scram), compareScramKeys, func(a, b *ScramCredential) bool {
 		return a == b || (a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
 			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey))
 	})
-	changedQuotas := diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
+	changedQuotas := diffKeys(treeAll(&from.quotas), treeAll(&to.quotas), cmp.Compare, func(a, b *ClientQuota) bool {
 		return a == b || maps.Equal(a.Values, b.Values)
 	})
 	delta.ClientQuotas = len(changedQuotas) > 0
-	delta.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
+	delta.DelegationTokens = len(diffKeys(treeAll(&from.tokens), treeAll(&to.tokens), cmp.Compare, equalDeep)) > 0
 
-	delta.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
-	delta.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
+	delta.Backups = diffKeys(treeAll(&from.backups), treeAll(&to.backups), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
+	delta.RestoredTopics = diffKeys(treeAll(&from.restored), treeAll(&to.restored), compareUUIDs, slices.Equal)
 	delta.Restore = from.restore != to.restore
-	delta.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), comparePartitionIDs, func(a, b *RemoteLog) bool {
+	delta.RemoteLogs = diffKeys(treeAll(&from.remoteLogs), treeAll(&to.remoteLogs), comparePartitionIDs, func(a, b *RemoteLog) bool {
 		return *a == *b
 	})
 	delta.Storage = !equalDeep(from.storage, to.storage)

@@ -13,7 +13,7 @@ func (e *Editor) setConfig(record *wire.ConfigRecord) {
 	resource := Resource{record.ResourceType, record.ResourceName}
 	touch(&e.touched.configs, resource)
 
-	old, _ := e.next.configs.get(resource)
+	old, _ := treeGet(&e.next.configs, resource)
 	if record.Value == nil && (old == nil || len(old.values) == 0) {
 		return
 	}
@@ -80,7 +80,7 @@ func (e *Editor) setQuota(record *wire.ClientQuotaRecord) {
 	entity, key := quotaKey(record.Entity)
 	e.touched.quotas = true
 
-	old, _ := e.next.quotas.get(key)
+	old, _ := treeGet(&e.next.quotas, key)
 	if record.Remove && old == nil {
 		return
 	}

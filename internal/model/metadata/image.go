@@ -79,21 +79,23 @@ func (i *Image) Epoch() int32 { return i.epoch }
 
 // TopicByName returns a topic, or nil if it does not exist.
 func (i *Image) TopicByName(name string) *Topic {
-	t, _ := i.topicsByName.get(name)
+	t, _ := treeGet(&i.topicsByName, name)
 	return t
 }
 
 // TopicByID returns a topic, or nil if it does not exist.
 func (i *Image) TopicByID(id wire.UUID) *Topic {
-	t, _ := i.topicsByID.get(id)
+	t, _ := treeGet(&i.topicsByID, id)
 	return t
 }
 
 // Topics returns all topics, sorted by name.
-func (i *Image) Topics() iter.Seq[*Topic] { return values(i.topicsByName.all()) }
+func (i *Image) Topics() iter.Seq[*Topic] { return values(treeAll(&i.topicsByName)) }
 
 // TopicsFrom returns the topics whose names sort at or after name, in order.
-func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] { return values(i.topicsByName.from(name)) }
+func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] {
+	return values(treeFrom(&i.topicsByName, name))
+}
 
 // TopicCount returns the number of topics.
 func (i *Image) TopicCount() int { return i.topicsByName.len() }
@@ -129,7 +131,7 @@ func (i *Image) Controllers() iter.Seq[*Controller] { return list(i.controllers)
 // Config returns the resource's dynamic configs, without defaults or inherited values, or nil if there are none. The
 // caller must not modify the map.
 func (i *Image) Config(resourceType int8, name string) map[string]string {
-	if c, ok := i.configs.get(Resource{resourceType, name}); ok {
+	if c, ok := treeGet(&i.configs, Resource{resourceType, name}); ok {
 		return c.values
 	}
 	return nil
@@ -139,7 +141,7 @@ func (i *Image) Config(resourceType int8, name string) map[string]string {
 // maps.
 func (i *Image) Configs() iter.Seq2[Resource, map[string]string] {
 	return func(yield func(Resource, map[string]string) bool) {
-		for resource, c := range i.configs.all() {
+		for resource, c := range treeAll(&i.configs) {
 			if !yield(resource, c.values) {
 				return
 			}
@@ -150,7 +152,7 @@ func (i *Image) Configs() iter.Seq2[Resource, map[string]string] {
 // ConfigsOfType is like Configs for the resources of one type, by name.
 func (i *Image) ConfigsOfType(resourceType int8) iter.Seq2[string, map[string]string] {
 	return func(yield func(string, map[string]string) bool) {
-		for resource, c := range i.configs.from(Resource{Type: resourceType}) {
+		for resource, c := range treeFrom(&i.configs, Resource{Type: resourceType}) {
 			if resource.Type != resourceType || !yield(resource.Name, c.values) {
 				return
 			}
@@ -171,32 +173,32 @@ func (i *Image) ELREnabled() bool { return i.features[ELRVersion] >= 1 }
 func (i *Image) NextProducerID() int64 { return i.producerIDs.Next }
 
 // ACLs returns all access control entries, sorted by ID.
-func (i *Image) ACLs() iter.Seq[*ACL] { return values(i.acls.all()) }
+func (i *Image) ACLs() iter.Seq[*ACL] { return values(treeAll(&i.acls)) }
 
 // ACL returns an access control entry, or nil if it does not exist.
 func (i *Image) ACL(id wire.UUID) *ACL {
-	acl, _ := i.acls.get(id)
+	acl, _ := treeGet(&i.acls, id)
 	return acl
 }
 
 // ScramCredential returns a credential, or nil if there is none.
 func (i *Image) ScramCredential(key ScramKey) *ScramCredential {
-	c, _ := i.scram.get(key)
+	c, _ := treeGet(&i.scram, key)
 	return c
 }
 
 // ScramCredentials returns all credentials, sorted by user and mechanism.
-func (i *Image) ScramCredentials() iter.Seq[*ScramCredential] { return values(i.scram.all()) }
+func (i *Image) ScramCredentials() iter.Seq[*ScramCredential] { return values(treeAll(&i.scram)) }
 
 // ClientQuotas returns all entities with quotas, in a fixed order.
-func (i *Image) ClientQuotas() iter.Seq[*ClientQuota] { return values(i.quotas.all()) }
+func (i *Image) ClientQuotas() iter.Seq[*ClientQuota] { return values(treeAll(&i.quotas)) }
 
 // DelegationTokens returns all delegation tokens, sorted by ID.
-func (i *Image) DelegationTokens() iter.Seq[*DelegationToken] { return values(i.tokens.all()) }
+func (i *Image) DelegationTokens() iter.Seq[*DelegationToken] { return values(treeAll(&i.tokens)) }
 
 // DelegationToken returns a delegation token, or nil if it does not exist.
 func (i *Image) DelegationToken(id string) *DelegationToken {
-	t, _ := i.tokens.get(id)
+	t, _ := treeGet(&i.tokens, id)
 	return t
 }
 

@@ -226,19 +226,19 @@ func (i *Image) ProducerIDJump() ProducerIDJump { return i.mirrors.jump }
 
 // Mirror returns a mirror, or nil if it does not exist.
 func (i *Image) Mirror(name string) *Mirror {
-	m, _ := i.mirrors.byName.get(name)
+	m, _ := treeGet(&i.mirrors.byName, name)
 	return m
 }
 
 // Mirrors returns all mirrors, sorted by name.
-func (i *Image) Mirrors() iter.Seq[*Mirror] { return values(i.mirrors.byName.all()) }
+func (i *Image) Mirrors() iter.Seq[*Mirror] { return values(treeAll(&i.mirrors.byName)) }
 
 // MirrorCount returns the number of mirrors.
 func (i *Image) MirrorCount() int { return i.mirrors.byName.len() }
 
 // MirrorTopic returns the state of a topic that is or was mirrored.
 func (i *Image) MirrorTopic(id wire.UUID) (MirrorTopic, bool) {
-	if t, ok := i.mirrors.topics.get(id); ok {
+	if t, ok := treeGet(&i.mirrors.topics, id); ok {
 		return *t, true
 	}
 	return MirrorTopic{}, false
@@ -261,7 +261,7 @@ func (i *Image) MirrorState(topic string) MirrorState {
 // AllMirrorTopics returns the topics that are or were mirrored, sorted by ID.
 func (i *Image) AllMirrorTopics() iter.Seq2[*Topic, MirrorTopic] {
 	return func(yield func(*Topic, MirrorTopic) bool) {
-		for id, mt := range i.mirrors.topics.all() {
+		for id, mt := range treeAll(&i.mirrors.topics) {
 			if !yield(i.TopicByID(id), *mt) {
 				return
 			}
@@ -282,12 +282,12 @@ func (i *Image) MirrorTopics(mirror string) iter.Seq2[*Topic, MirrorTopic] {
 
 // MirrorPartition returns the state of a partition that is or was mirrored.
 func (i *Image) MirrorPartition(topicID wire.UUID, partition int32) (MirrorPartition, bool) {
-	return i.mirrors.partitions.get(PartitionID{topicID, partition})
+	return treeGet(&i.mirrors.partitions, PartitionID{topicID, partition})
 }
 
 // MirrorRelease returns the release of a topic name, if the mirror has one.
 func (i *Image) MirrorRelease(mirror, topic string) (MirrorRelease, bool) {
-	return i.mirrors.released.get(releasedName{mirror, topic})
+	return treeGet(&i.mirrors.released, releasedName{mirror, topic})
 }
 
 // MirrorWants reports whether a mirror would copy a source topic: it matches, has not been released, and discovery has not ended.

@@ -203,7 +203,7 @@ func (e *Editor) removeMirror(name string) {
 	treeRemove(&all.byName, e.owner, name)
 
 	var released []releasedName
-	for key := range all.released.all() {
+	for key := range treeAll(&all.released) {
 		if key.mirror == name {
 			released = append(released, key)
 		}
@@ -213,7 +213,7 @@ func (e *Editor) removeMirror(name string) {
 	}
 
 	// The topics are collected first, because the tree must not change during an iteration.
-	for _, old := range slices.Collect(values(all.topics.all())) {
+	for _, old := range slices.Collect(values(treeAll(&all.topics))) {
 		topic := *old
 		if topic.Mirror == name {
 			topic.Mirror = ""
@@ -310,19 +310,19 @@ func (i *Image) writeMirrors(yield func(wire.Record) bool) bool {
 		}
 	}
 
-	for name, release := range i.mirrors.released.all() {
+	for name, release := range treeAll(&i.mirrors.released) {
 		if !yield(release.Record(name.mirror, name.topic)) {
 			return false
 		}
 	}
 
-	for _, t := range i.mirrors.topics.all() {
+	for _, t := range treeAll(&i.mirrors.topics) {
 		if !yield(t.Record()) {
 			return false
 		}
 	}
 
-	for key, p := range i.mirrors.partitions.all() {
+	for key, p := range treeAll(&i.mirrors.partitions) {
 		if !yield(p.Record(key.TopicID, key.Partition)) {
 			return false
 		}
@@ -338,18 +338,18 @@ func (d *Delta) diffMirrors() {
 	d.ProducerIDs = d.ProducerIDs || from.jump != to.jump
 
 	var changed touched
-	for _, name := range diffKeys(from.byName.all(), to.byName.all(), strings.Compare, (*Mirror).Equal) {
+	for _, name := range diffKeys(treeAll(&from.byName), treeAll(&to.byName), strings.Compare, (*Mirror).Equal) {
 		touch(&changed.mirrors, name)
 	}
-	for _, name := range diffKeys(from.released.all(), to.released.all(), compareReleasedNames, equalDeep) {
+	for _, name := range diffKeys(treeAll(&from.released), treeAll(&to.released), compareReleasedNames, equalDeep) {
 		touch(&changed.mirrors, name.mirror)
 	}
 
-	for _, id := range diffKeys(from.topics.all(), to.topics.all(), compareUUIDs, func(a, b *MirrorTopic) bool { return *a == *b }) {
+	for _, id := range diffKeys(treeAll(&from.topics), treeAll(&to.topics), compareUUIDs, func(a, b *MirrorTopic) bool { return *a == *b }) {
 		touch(&changed.mirrorTopics, id)
 	}
 	same := func(a, b MirrorPartition) bool { return a == b }
-	for _, key := range diffKeys(from.partitions.all(), to.partitions.all(), comparePartitionIDs, same) {
+	for _, key := range diffKeys(treeAll(&from.partitions), treeAll(&to.partitions), comparePartitionIDs, same) {
 		touch(&changed.mirrorTopics, key.TopicID)
 	}
 

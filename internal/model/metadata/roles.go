@@ -16,7 +16,7 @@ func compareRoleMembers(a, b auth.RoleMember) int {
 // RoleMembers yields the members of all roles, sorted by role and member. A role exists as long as it has members.
 func (i *Image) RoleMembers() iter.Seq[auth.RoleMember] {
 	return func(yield func(auth.RoleMember) bool) {
-		for m := range i.roles.all() {
+		for m := range treeAll(&i.roles) {
 			if !yield(m) {
 				return
 			}
@@ -27,7 +27,7 @@ func (i *Image) RoleMembers() iter.Seq[auth.RoleMember] {
 // MembersOf returns the sorted members of a role.
 func (i *Image) MembersOf(role string) []string {
 	var members []string
-	for m := range i.roles.from(auth.RoleMember{Role: role}) {
+	for m := range treeFrom(&i.roles, auth.RoleMember{Role: role}) {
 		if m.Role != role {
 			break
 		}

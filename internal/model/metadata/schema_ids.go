@@ -33,11 +33,11 @@ type SchemaCounter struct {
 }
 
 // Fingerprint returns the hash of the schema that an ID stands for, if it is known.
-func (c *SchemaCounter) Fingerprint(id int32) (wire.UUID, bool) { return c.fingerprints.get(id) }
+func (c *SchemaCounter) Fingerprint(id int32) (wire.UUID, bool) { return treeGet(&c.fingerprints, id) }
 
 // FingerprintsFrom returns the known fingerprints in the order of their IDs, starting at an ID.
 func (c *SchemaCounter) FingerprintsFrom(id int32) iter.Seq2[int32, wire.UUID] {
-	return c.fingerprints.from(id)
+	return treeFrom(&c.fingerprints, id)
 }
 
 // SchemaUsage counts the entries that schema registries have added to the metadata.
@@ -75,14 +75,14 @@ func (i *Image) SchemaUsage(topic string) SchemaUsage { return *i.schemas.usage(
 
 // SchemaUsageOf returns what a principal has added for topics other than SchemasTopic.
 func (i *Image) SchemaUsageOf(principal string) wire.SchemaUsageRecord {
-	usage, _ := i.schemas.principals.get(principal)
+	usage, _ := treeGet(&i.schemas.principals, principal)
 	usage.Principal = principal
 	return usage
 }
 
 // SchemaContexts returns the number of contexts that a topic has reserved IDs for.
 func (i *Image) SchemaContexts(topic string) (n int) {
-	for context := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+	for context := range treeFrom(&i.schemas.counters, SchemaContext{Topic: topic}) {
 		if context.Topic != topic {
 			break
 		}
@@ -94,7 +94,7 @@ func (i *Image) SchemaContexts(topic string) (n int) {
 // HighestSchemaIDs returns, for each context of a registry, the highest ID that is reserved or that the next reservation skips.
 func (i *Image) HighestSchemaIDs(topic string) map[string]int32 {
 	highest := map[string]int32{}
-	for context, c := range i.schemas.counters.from(SchemaContext{Topic: topic}) {
+	for context, c := range treeFrom(&i.schemas.counters, SchemaContext{Topic: topic}) {
 		if context.Topic != topic {
 			break
 		}
@@ -105,7 +105,7 @@ func (i *Image) HighestSchemaIDs(topic string) map[string]int32 {
 
 // SchemaCounter returns the counter of a context, or an empty one and false.
 func (i *Image) SchemaCounter(context SchemaContext) (SchemaCounter, bool) {
-	c, ok := i.schemas.counters.get(context)
+	c, ok := treeGet(&i.schemas.counters, context)
 	if !ok {
 		c.fingerprints = newTree[int32, wire.UUID](cmp.Compare[int32])
 	}
@@ -114,7 +114,7 @@ func (i *Image) SchemaCounter(context SchemaContext) (SchemaCounter, bool) {
 
 // SchemaTopic returns what is known about a registry's topic, which may have been deleted.
 func (i *Image) SchemaTopic(name string) (wire.SchemaTopicRecord, bool) {
-	return i.schemas.topics.get(name)
+	return treeGet(&i.schemas.topics, name)
 }
 
 // SchemaLoss describes how a registry's topic has lost schemas, as a predicate such as "has been deleted", or returns "".
@@ -187,21 +187,21 @@ func (i *Image) SchemaRecords() iter.Seq[wire.Record] {
 }
 
 func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
-	for _, t := range i.schemas.topics.all() {
+	for _, t := range treeAll(&i.schemas.topics) {
 		if !yield(&t) {
 			return false
 		}
 	}
 
-	for _, usage := range i.schemas.principals.all() {
+	for _, usage := range treeAll(&i.schemas.principals) {
 		if !yield(&usage) {
 			return false
 		}
 	}
 
-	for context, counter := range i.schemas.counters.all() {
+	for context, counter := range treeAll(&i.schemas.counters) {
 		record := wire.SchemaIdsRecord{Topic: context.Topic, Context: context.Name, Highest: counter.Highest, Skipped: counter.Skipped}
-		for id, fingerprint := range counter.fingerprints.all() {
+		for id, fingerprint := range treeAll(&counter.fingerprints) {
 			if len(record.Ids) == schemaIDsPerRecord {
 				if !yield(new(record)) {
 					return false

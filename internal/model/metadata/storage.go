@@ -128,7 +128,7 @@ func (s Storage) Record() wire.StorageRecord {
 
 // RemoteLog returns the manifest pointer of a partition, or false if it has none.
 func (i *Image) RemoteLog(topicID wire.UUID, partition int32) (RemoteLog, bool) {
-	if l, ok := i.remoteLogs.get(PartitionID{topicID, partition}); ok {
+	if l, ok := treeGet(&i.remoteLogs, PartitionID{topicID, partition}); ok {
 		return *l, true
 	}
 	return RemoteLog{}, false
@@ -137,7 +137,7 @@ func (i *Image) RemoteLog(topicID wire.UUID, partition int32) (RemoteLog, bool) 
 // RemoteLogs returns all manifest pointers, sorted by topic ID and partition.
 func (i *Image) RemoteLogs() iter.Seq2[PartitionID, RemoteLog] {
 	return func(yield func(PartitionID, RemoteLog) bool) {
-		for key, l := range i.remoteLogs.all() {
+		for key, l := range treeAll(&i.remoteLogs) {
 			if !yield(key, *l) {
 				return
 			}
@@ -182,7 +182,7 @@ func (e *Editor) setRemoteLog(r *wire.RemoteLogRecord) error {
 func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 	// The keys are collected first, because the tree must not change during an iteration.
 	var keys []PartitionID
-	for key := range e.next.remoteLogs.from(PartitionID{TopicID: topicID}) {
+	for key := range treeFrom(&e.next.remoteLogs, PartitionID{TopicID: topicID}) {
 		if key.TopicID != topicID {
 			break
 		}

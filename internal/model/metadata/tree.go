@@ -19,7 +19,7 @@ type owner struct{ _ byte }
 // tree is a persistent sorted map: a B+ tree that copies the nodes on the path to a change, so that copies of the tree
 // share all other nodes. Create one with newTree and copy it by value.
 //
-// The operations that change a tree are functions, because Go compiles the methods of a generic type again in every package that
+// The operations on a tree are functions, because Go compiles the methods of a generic type again in every package that
 // depends on a type that contains it, for each type argument. As methods, they were a quarter of all code that a build compiled.
 type tree[K, V any] struct {
 	compare func(a, b K) int
@@ -41,8 +41,8 @@ func newTree[K, V any](compare func(a, b K) int) tree[K, V] {
 
 func (t *tree[K, V]) len() int { return t.count }
 
-// search returns the index of the last element of keys that is at most key, or -1, and whether the two are equal.
-func (t *tree[K, V]) search(keys []K, key K) (int, bool) {
+// searchKeys returns the index of the last element of keys that is at most key, or -1, and whether the two are equal.
+func searchKeys[K, V any](t *tree[K, V], keys []K, key K) (int, bool) {
 	low, high := 0, len(keys)
 	for low < high {
 		mid := int(uint(low+high) >> 1)
@@ -59,9 +59,10 @@ func (t *tree[K, V]) search(keys []K, key K) (int, bool) {
 	return low - 1, false
 }
 
-func (t *tree[K, V]) get(key K) (value V, ok bool) {
+// treeGet returns the value of key, and whether it exists.
+func treeGet[K, V any](t *tree[K, V], key K) (value V, ok bool) {
 	for n := t.root; n != nil; {
-		i, found := t.search(n.keys, key)
+		i, found := searchKeys(t, n.keys, key)
 		switch {
 		case i < 0: // key is smaller than all others
 			return value, false
@@ -101,7 +102,7 @@ func treeSet[K, V any](t *tree[K, V], o *owner, key K, value V) {
 
 // insertInto adds key to the subtree n, which o must own, and returns the new right sibling if n was split.
 func insertInto[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K, value V) (right *node[K, V], added bool) {
-	i, found := t.search(n.keys, key)
+	i, found := searchKeys(t, n.keys, key)
 	if n.children == nil {
 		if found {
 			n.vals[i] = value
@@ -169,7 +170,7 @@ func ownNode[K, V any](n *node[K, V], o *owner) *node[K, V] {
 // treeRemove deletes a key and reports whether it existed.
 func treeRemove[K, V any](t *tree[K, V], o *owner, key K) bool {
 	// Look first, so that no node is copied for a missing key.
-	if _, ok := t.get(key); !ok {
+	if _, ok := treeGet(t, key); !ok {
 		return false
 	}
 
@@ -189,7 +190,7 @@ func treeRemove[K, V any](t *tree[K, V], o *owner, key K) bool {
 
 // removeFrom removes an existing key from the subtree n, which o must own.
 func removeFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K) {
-	i, _ := t.search(n.keys, key)
+	i, _ := searchKeys(t, n.keys, key)
 	if n.children == nil {
 		n.keys = slices.Delete(n.keys, i, i+1)
 		n.vals = slices.Delete(n.vals, i, i+1)
@@ -237,42 +238,42 @@ func dropChild[K, V any](n *node[K, V], i int) {
 	n.children = slices.Delete(n.children, i, i+1)
 }
 
-// all returns all entries, sorted by key.
-func (t *tree[K, V]) all() iter.Seq2[K, V] {
+// treeAll returns all entries, sorted by key.
+func treeAll[K, V any](t *tree[K, V]) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t.root != nil {
-			t.root.walk(yield)
+			walkNode(t.root, yield)
 		}
 	}
 }
 
-// from returns the entries whose keys are at least key, in order.
-func (t *tree[K, V]) from(key K) iter.Seq2[K, V] {
+// treeFrom returns the entries whose keys are at least key, in order.
+func treeFrom[K, V any](t *tree[K, V], key K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t.root != nil {
-			t.walkFrom(t.root, key, yield)
+			walkFrom(t, t.root, key, yield)
 		}
 	}
 }
 
-// walk yields the entries of the subtree n in order. It returns false if yield did.
-func (n *node[K, V]) walk(yield func(K, V) bool) bool {
+// walkNode yields the entries of the subtree n in order. It returns false if yield did.
+func walkNode[K, V any](n *node[K, V], yield func(K, V) bool) bool {
 	for i, v := range n.vals {
 		if !yield(n.keys[i], v) {
 			return false
 		}
 	}
 	for _, child := range n.children {
-		if !child.walk(yield) {
+		if !walkNode(child, yield) {
 			return false
 		}
 	}
 	return true
 }
 
-// walkFrom is like walk for the entries whose keys are at least key.
-func (t *tree[K, V]) walkFrom(n *node[K, V], key K, yield func(K, V) bool) bool {
-	i, found := t.search(n.keys, key)
+// walkFrom is like walkNode for the entries whose keys are at least key.
+func walkFrom[K, V any](t *tree[K, V], n *node[K, V], key K, yield func(K, V) bool) bool {
+	i, found := searchKeys(t, n.keys, key)
 	if n.children == nil {
 		if !found {
 			i++
@@ -287,12 +288,12 @@ func (t *tree[K, V]) walkFrom(n *node[K, V], key K, yield func(K, V) bool) bool 
 
 	// Only the child that would hold key can have both smaller and larger keys.
 	i = max(i, 0)
-	if !t.walkFrom(n.children[i], key, yield) {
+	if !walkFrom(t, n.children[i], key, yield) {
 		return false
 	}
 
 	for _, child := range n.children[i+1:] {
-		if !child.walk(yield) {
+		if !walkNode(child, yield) {
 			return false
 		}
 	}

@@ -51,7 +51,7 @@ func checkTree(t *rapid.T, tr *tree[int, int], want map[int]int, from int) {
 		t.Fatalf("len = %d, want %d", tr.len(), len(want))
 	}
 	var gotKeys, gotFrom []int
-	for k, v := range tr.all() {
+	for k, v := range treeAll(tr) {
 		gotKeys = append(gotKeys, k)
 		if w, ok := want[k]; !ok || w != v {
 			t.Fatalf("all: %d = %d, want %d, %v", k, v, w, ok)
@@ -61,7 +61,7 @@ func checkTree(t *rapid.T, tr *tree[int, int], want map[int]int, from int) {
 	if !slices.Equal(gotKeys, sorted) {
 		t.Fatalf("keys = %v, want %v", gotKeys, sorted)
 	}
-	for k := range tr.from(from) {
+	for k := range treeFrom(tr, from) {
 		gotFrom = append(gotFrom, k)
 	}
 	at, _ := slices.BinarySearch(sorted, from)
@@ -69,11 +69,11 @@ func checkTree(t *rapid.T, tr *tree[int, int], want map[int]int, from int) {
 		t.Fatalf("from(%d) = %v, want %v", from, gotFrom, sorted[at:])
 	}
 	for _, k := range sorted {
-		if v, ok := tr.get(k); !ok || v != want[k] {
+		if v, ok := treeGet(tr, k); !ok || v != want[k] {
 			t.Fatalf("get(%d) = %d, %v", k, v, ok)
 		}
 	}
-	if _, ok := tr.get(-1); ok {
+	if _, ok := treeGet(tr, -1); ok {
 		t.Fatal("get(-1) found something")
 	}
 	if tr.root != nil {
@@ -122,7 +122,7 @@ func TestTreeIterationStops(t *testing.T) {
 	for i := range 1000 {
 		treeSet(&tr, o, i, i)
 	}
-	for name, seq := range map[string]func(func(int, int) bool){"all": tr.all(), "from": tr.from(100)} {
+	for name, seq := range map[string]func(func(int, int) bool){"all": treeAll(&tr), "from": treeFrom(&tr, 100)} {
 		n := 0
 		for range seq {
 			if n++; n == 150 {
@@ -142,6 +142,6 @@ func BenchmarkTreeGet(b *testing.B) {
 		treeSet(&tr, o, i*7919%100_000, i)
 	}
 	for i := 0; b.Loop(); i++ {
-		tr.get(i % 100_000)
+		treeGet(&tr, i%100_000)
 	}
 }
