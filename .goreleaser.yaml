@@ -19,8 +19,7 @@ builds:
     goarch: [amd64, arm64]
     main: ./cmd/brolga
     binary: bin/brolga
-    env: [CGO_ENABLED=0]
-    flags: [-trimpath, -buildvcs=false]
+    flags: [-buildvcs=false] # scripts/goreleaser.sh adds the settings of scripts/go-env.sh
     ldflags:
       - -s -w
       - -X github.com/brolga-io/brolga/internal/base/version.linkedVersion={{ envOrDefault "BROLGA_VERSION" .Version }}

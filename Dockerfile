@@ -20,12 +20,12 @@ RUN go mod download
 COPY cmd cmd
 COPY internal internal
 COPY docs docs
-COPY scripts/version.sh scripts/
+COPY scripts/go-env.sh scripts/version.sh scripts/
 # The commit is read from Git's references. go.mod keeps the instruction valid if the context has none.
 COPY go.mod .git* .git/
 ARG BROLGA_VERSION
 ARG BROLGA_COMMIT
-RUN CGO_ENABLED=0 GOGC=400 go build -v -trimpath -buildvcs=false -ldflags "-s -w $(scripts/version.sh ldflags)" -o /brolga ./cmd/brolga
+RUN . scripts/go-env.sh && GOGC=400 go build -v -buildvcs=false -ldflags "-s -w $(scripts/version.sh ldflags)" -o /brolga ./cmd/brolga
 
 FROM ${BASE}
 LABEL org.opencontainers.image.title=brolga org.opencontainers.image.licenses=Apache-2.0

@@ -1,8 +1,8 @@
 # `make run` and `make test` need Go and make, nothing else. `make help` lists all targets, and CONTRIBUTING.md explains them.
 
 # The tests are compiled like the binary, so that they share the build cache and need no C compiler.
-export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+export CGO_ENABLED := $(shell . scripts/go-env.sh && echo "$$CGO_ENABLED")
+export GOFLAGS := $(shell . scripts/go-env.sh && echo "$$GOFLAGS")
 # Property tests use the same inputs in every run, except in make explore.
 export RAPID_SEED ?= 1
 MAKEFLAGS += --no-print-directory

@@ -15,6 +15,7 @@
 #   packages    run the Go benchmarks of all packages
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 export BROLGA=$PWD/bin/brolga
 
 # program NAME PACKAGE ARGUMENT… builds and runs a benchmark program.

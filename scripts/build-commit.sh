@@ -6,6 +6,7 @@
 # In a shallow clone, the missing history is fetched first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 commit=$1
 program=$PWD/bin/older/$commit/brolga
 mkdir -p "$(dirname "$program")"
@@ -17,7 +18,7 @@ if [ ! -x "$program" ]; then
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
-  (cd "$source" && CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o "$program.new" ./cmd/brolga) >&2
+  (cd "$source" && go build -ldflags '-s -w' -o "$program.new" ./cmd/brolga) >&2
   mv "$program.new" "$program"
 fi
 echo "$program"

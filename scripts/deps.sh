@@ -36,6 +36,7 @@
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
+. "$root/scripts/go-env.sh"
 cd "$root/test/e2e/compat"
 
 # program COMMAND PACKAGE…: installs the packages unless the command exists.
@@ -143,7 +144,7 @@ install_console() { node_modules ../../../internal/service/console/ui; }
 install_lint() {
   local tool
   for tool in golangci-lint actionlint; do
-    CGO_ENABLED=0 GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -trimpath -buildvcs=false tool
+    GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -buildvcs=false tool
   done
   install_console
 }
@@ -184,9 +185,9 @@ install_clients() {
   node_modules kafkajs
   node_modules schemaregistry
   once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
-    go build -trimpath -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
+    go build -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
   once golang/target/driver-old.stamp "$(digest golang/driver-old.sum golang/*.go)" \
-    go build -trimpath -modfile golang/driver-old.mod -o golang/target/driver-old golang/{main,kafkago,sarama}.go
+    go build -modfile golang/driver-old.mod -o golang/target/driver-old golang/{main,kafkago,sarama}.go
 }
 
 install_browser() {

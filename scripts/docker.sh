@@ -93,7 +93,8 @@ base_image() {
 # avoids recompiling everything in the container. A cache entry has the format
 # "v1 action output size time" (cmd/go/internal/cache).
 compiled() {
-  CGO_ENABLED=0 go list -deps -export -trimpath -f '{{.Export}}' ./cmd/brolga | sed 's,.*/\(.*\)-d$,\1,' >"$state/outputs"
+  . scripts/go-env.sh
+  go list -deps -export -f '{{.Export}}' ./cmd/brolga | sed 's,.*/\(.*\)-d$,\1,' >"$state/outputs"
   find "$(go env GOCACHE)" -name '*-a' -exec cat {} + | awk '
     NR == FNR { wanted[$1]; next }
     $3 in wanted { print substr($2, 1, 2) "/" $2 "-a"; print substr($3, 1, 2) "/" $3 "-d" }' "$state/outputs" - | sort -u

@@ -3,6 +3,7 @@
 # The target for all messages of the wire protocol gets 30 times as long.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

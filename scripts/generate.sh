@@ -10,6 +10,7 @@
 set -eu
 
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 version=${1:-$(cat KAFKA_VERSION)}
 cache=.cache/kafka-$version
 wire=internal/model/wire

@@ -13,6 +13,7 @@
 # BROLGA_TEST_EVENTS=FILE appends the output of go test -json to a file, which has the duration of every test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 rerun=false
 count=-count=1
@@ -27,13 +28,14 @@ elif [ "${1:-}" = --cached ]; then
   # Nor can it see the variables that are read before the tests start.
   [ -n "$(env | grep -E '^(RAPID_|GOMAXPROCS=|GOGC=|GOMEMLIMIT=)' | grep -vx RAPID_SEED=1)" ] || count=
 fi
+[[ " $* " != *" -race "* ]] || CGO_ENABLED=1 # the race detector needs cgo
 events=$(mktemp) # the output of go test -json
 trap 'rm -f "$events"' EXIT
 
 # The compiler spends a fifth of its time on garbage collection unless it gets a larger heap. make lint runs go vet, with more
 # checks than go test would. Unlike go tool, go run shares compiled packages with the tests.
 run() {
-  local build=(-toolexec 'env GOGC=400' -trimpath)
+  local build=(-toolexec 'env GOGC=400')
   go run "${build[@]}" gotest.tools/gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$events" -- \
     "${build[@]}" -vet=off $count "$@" || return
   grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no tests were run" >&2; return 2; }

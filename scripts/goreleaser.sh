@@ -5,6 +5,7 @@
 #   scripts/goreleaser.sh install     install it and Syft, which writes the SBOMs, in bin/tools
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 [ "${1:-}" != install ] || scripts/pinned-tool.sh syft install
 BROLGA_VERSION=$(scripts/version.sh version)

@@ -3,6 +3,7 @@
 # console's npm packages, and third-party files in internal/. Fails if a component has no license file.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 export LC_ALL=C
 
 license_files() { # directory [find options]
@@ -33,7 +34,7 @@ goroot=$(go env GOROOT)
 license_files "$goroot/" "$goroot/.." -maxdepth 1 | component "Go $(go env GOVERSION)" "$goroot"
 
 modules=$(for os in linux darwin; do
-  GOOS=$os CGO_ENABLED=0 go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/brolga || exit
+  GOOS=$os go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/brolga || exit
 done | sort -u)
 while read -r path version dir; do
   license_files "$dir" | component "$path $version" "$dir"

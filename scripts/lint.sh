@@ -2,8 +2,8 @@
 # Runs the static checks for make lint. make deps installs the linters.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-GOFLAGS="$(go env GOFLAGS) -trimpath -buildvcs=false"
-export CGO_ENABLED=0 GOFLAGS
+. scripts/go-env.sh
+GOFLAGS+=' -buildvcs=false'
 
 biome=internal/service/console/ui/node_modules/.bin/biome
 for tool in bin/tools/golangci-lint bin/tools/actionlint $biome; do

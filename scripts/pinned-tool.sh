@@ -6,6 +6,7 @@
 #   scripts/pinned-tool.sh goreleaser|syft install     install it in bin/tools, from conda-forge if micromamba is available
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 name=$1
 shift
@@ -23,7 +24,7 @@ if [ "${1:-}" = install ]; then
   if command -v micromamba >/dev/null; then
     micromamba create --quiet --yes --prefix "$prefix/env" --channel conda-forge "$name=$version"
   else
-    CGO_ENABLED=0 GOBIN=$prefix/env/bin go install "$package@v$version"
+    GOBIN=$prefix/env/bin go install "$package@v$version"
   fi
   mkdir -p bin/tools
   cp "$prefix/env/bin/$name" "$installed"

@@ -20,6 +20,7 @@ SERVER=${SERVER:-4.4.0}
 TOOLS=${TOOLS:-4.4.0}
 WORK=${WORK:-${TMPDIR:-/tmp}/brolga-golden}
 ROOT=$(cd "$(dirname "$0")/.." && pwd)
+. "$ROOT/scripts/go-env.sh"
 OUT=$ROOT/internal/cli/testdata/golden
 PORT=${PORT:-$((20000 + RANDOM % 20000))}
 LOGGING="-Dlog4j2.configurationFile=$WORK/log4j2.yaml -Dlog4j.configuration=file:$WORK/log4j.properties"

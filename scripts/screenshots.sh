@@ -4,6 +4,7 @@
 #   CONSOLE_SCREENSHOTS=DIRECTORY scripts/go-test.sh ./test/e2e/console -tags integration -run '^TestPages$' -timeout 30m
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

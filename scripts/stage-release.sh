@@ -3,12 +3,13 @@
 # third-party licenses. GoReleaser runs this script first (.goreleaser.yaml).
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 stage=bin/release
 rm -rf $stage
 mkdir -p $stage/bin $stage/completions/{bash,zsh,fish}
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w' -o $stage/bin/brolga ./cmd/brolga
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $stage/testbroker ./deploy/testbroker # runs after each build
+go build -buildvcs=false -ldflags '-s -w' -o $stage/bin/brolga ./cmd/brolga
+go build -buildvcs=false -o $stage/testbroker ./deploy/testbroker # runs after each build
 scripts/link-tools.sh $stage/bin
 scripts/licenses.sh >$stage/THIRD_PARTY_LICENSES
 

@@ -7,6 +7,7 @@
 # equally, and compiling does not count. Each finishes its last run, which fails if it takes longer than SECONDS.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 export CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 ${GORACE:-}"
 
 [[ ${1:-} =~ ^[1-9][0-9]*$ ]] || { echo "invalid time: give a number of seconds, as in make stress SECONDS=300" >&2; exit 2; }

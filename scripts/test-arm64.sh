@@ -5,6 +5,7 @@
 #   scripts/test-arm64.sh [go test flags]
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
 command -v qemu-aarch64 >/dev/null || { echo "qemu-aarch64 is not installed; run make deps DEPS=release" >&2; exit 1; }
 dir=$(mktemp -d)
@@ -18,4 +19,4 @@ exec "$(command -v qemu-aarch64)" -0 "\$0" "$dir/brolga" "\$@"
 END
 chmod +x "$dir/bin/brolga"
 "$dir/bin/brolga" version
-BROLGA=$dir/bin/brolga go test -trimpath -count=1 "$@" ./test/e2e/lab
+BROLGA=$dir/bin/brolga go test -count=1 "$@" ./test/e2e/lab

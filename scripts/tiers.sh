@@ -5,8 +5,6 @@
 #   scripts/tiers.sh TARGET [PART…]            run the parts, or all of them, and print a summary; FORCE=1 skips none
 #   scripts/tiers.sh --status TARGET [PART…]   print the recorded results, and run nothing
 #   scripts/tiers.sh --list TARGET             print the names of the parts
-#
-# Run it through make, which sets up the environment of the go command.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 export BROLGA=$PWD/bin/brolga
@@ -39,7 +37,7 @@ ci_race() {
   local concurrent=(launch/{container,daemon,lab} service client/{connectors,connpool,manage,monitor,records}
     broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
     storage model/{auth/oauth,quota} base/logging)
-  CGO_ENABLED=1 unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded -race -short -p 3 -timeout 30m
+  unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded -race -short -p 3 -timeout 30m
 }
 
 ci_integration() {
@@ -143,7 +141,7 @@ explore_profiles() {
 explore_fuzz() { make fuzz; }
 explore_mutants() { make mutants; }
 explore_keys() { go run ./test/repo/mutation -keys ${KEYS:-}; }
-explore_race() { CGO_ENABLED=1 unit ./... -race -timeout 280m; }
+explore_race() { unit ./... -race -timeout 280m; }
 explore_guard() { make bench NAME=guard; }
 explore_soak() { make soak; }
 explore_churn() { make churn SEED="$SEED"; }
@@ -178,7 +176,7 @@ hash_inputs() {
   [ "$target" != explore ] || variables+='|SEEDS|VARIANT|SCRIPTS|SEQUENCES|ROUNDS|SECONDS|FAULTS|ARGS|FUZZTIME|MUTANTS|KEYS|HOURS|VULNDB'
   {
     env | grep -E "^($variables)=" | grep -vE '^BROLGA_(TEST_EVENTS|TIERS_LOCK)=' | LC_ALL=C sort
-    go env GOVERSION GOOS GOARCH GOEXPERIMENT GOFLAGS | sed 's/ *-trimpath//' # make adds this flag
+    go env GOVERSION GOOS GOARCH GOEXPERIMENT GOFLAGS
     # An archive covers names, contents, links and executable bits. Git also lists deleted files, which tar cannot read.
     input_files "$1" | LC_ALL=C sort -zu |
       tar -cf - --format=gnu --owner=0 --group=0 --mode=go= --ignore-failed-read --warning=none "${@:2}" --null -T -
@@ -295,6 +293,7 @@ run_parts() {
 main() {
   local target=${2:-} part parts=${*:3}
   local -A notes
+  . scripts/go-env.sh
   case $target in
     ci | release-check) export CI=true RAPID_SEED=1 ;; # with CI, the tests of network and disk faults fail if they cannot run
     explore)
@@ -303,7 +302,7 @@ main() {
       echo "The search uses SEED=$SEED"
       ;;
     *)
-      sed -n '2,9s/^# \{0,1\}//p' scripts/tiers.sh >&2
+      sed -n '2,7s/^# \{0,1\}//p' scripts/tiers.sh >&2
       exit 2
       ;;
   esac

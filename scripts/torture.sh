@@ -5,8 +5,9 @@
 #   scripts/torture.sh [ROUND…]   default: all six
 set -uo pipefail
 cd "$(dirname "$0")/.."
+. scripts/go-env.sh
 
-go build -trimpath -o bin/torture ./test/fault/torture || exit 1
+go build -o bin/torture ./test/fault/torture || exit 1
 dir=$(mktemp -d)
 failed=()
 trap '[ ${#failed[@]} -gt 0 ] || rm -rf "$dir"' EXIT # keep the data of failed rounds

@@ -31,9 +31,9 @@ func Scripts() Tools {
 		case ".java":
 			return java(t, "tools", path)
 		case ".go":
-			// Unlike the child of go run, a built program can be killed. -trimpath shares the tests' build cache.
+			// Unlike the child of go run, a built program can be killed.
 			program := filepath.Join(t.TempDir(), "script")
-			build := exec.CommandContext(ctx, command(t, "go"), "build", "-trimpath", "-ldflags=-s", "-o", program, path)
+			build := exec.CommandContext(ctx, command(t, "go"), "build", "-ldflags=-s", "-o", program, path)
 			build.Dir = Root(t) // the root go.mod provides franz-go
 			if out, err := build.CombinedOutput(); err != nil {
 				t.Fatalf("go build %s: %v: %s", path, err, out)

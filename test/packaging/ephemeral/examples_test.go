@@ -77,7 +77,7 @@ func TestPackages(t *testing.T) {
 	if packages == "" {
 		p := newProject(t)
 		packages = p.dir
-		p.run(fmt.Sprintf(`cd "$ROOT"; go run -trimpath ./deploy/testbroker -version 0.0.1-dev -notices LICENSE -binary %q -out %q`,
+		p.run(fmt.Sprintf(`cd "$ROOT"; go run ./deploy/testbroker -version 0.0.1-dev -notices LICENSE -binary %q -out %q`,
 			harness.Binary(t), packages), "")
 	}
 	t.Run("pytest", func(t *testing.T) {
@@ -152,7 +152,7 @@ func newMavenProject(t *testing.T, example, packages string) *project {
 func TestPackagingWithoutAJDKSaysSo(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.run(`CGO_ENABLED=0 go build -C "$ROOT" -trimpath -o "$PWD/testbroker" ./deploy/testbroker`, "")
+	p.run(`CGO_ENABLED=0 go build -C "$ROOT" -o "$PWD/testbroker" ./deploy/testbroker`, "")
 	// Any static Go program will do as the binary, and this one is small.
 	p.run(`! PATH= ./testbroker -version 0.0.1 -binary testbroker -license "$ROOT/LICENSE" -notices "$ROOT/LICENSE" -out .`,
 		"not the jar: install JDK 17")

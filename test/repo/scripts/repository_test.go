@@ -42,7 +42,9 @@ func newRepository(t *testing.T) *repository {
 		"GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "BROLGA_TIERS_LOCK=" + r.dir + "/bin/lock",
 		"PATH=" + r.dir + "/bin:" + os.Getenv("PATH"),
 	})
-	r.write(".gitignore", r.original(".gitignore"))
+	for _, path := range []string{".gitignore", "scripts/go-env.sh"} {
+		r.write(path, r.original(path))
+	}
 	r.run(0, "git init -q && git checkout -q -b main && git config user.name test && git config user.email test@example.com")
 	return r
 }
