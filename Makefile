@@ -34,9 +34,17 @@ help:
 ### Test
 
 ## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go; FORCE=1 ignores cached results
+## : PKG=internal/broker/group RUN=Static selects tests; TAGS=integration adds those with external programs; ARGS="go test flags"
+ifeq ($(value PKG)$(value RUN)$(value TAGS)$(value ARGS),)
 test: build
 	@echo "Compiling and running the tests. Each package is listed as it finishes; the first run takes 5 to 15 minutes on two cores."
 	@BROLGA="$(CURDIR)/bin/brolga" scripts/go-test.sh $(if $(filter 1,$(FORCE)),,--cached) ./... -short -p 4 -parallel 4 -timeout 25m
+else
+# quoted passes a variable to the shell as it was typed. Otherwise make would expand the $ of a regular expression.
+quoted = '$(subst ','\'',$(value $1))'
+test:
+	@scripts/test-selected.sh $(call quoted,PKG) $(call quoted,RUN) $(call quoted,TAGS) $(value ARGS)
+endif
 
 ## ci: run the checks that every change must pass, and install what they need; PART=name (see test/tiers.txt)
 ## release-check: run the checks that a release must also pass, except those that have passed on the same inputs; PART=name, FORCE=1

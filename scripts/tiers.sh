@@ -26,7 +26,7 @@ browser_flows='^(TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork|TestSchemaF
 
 # make ci
 
-ci_test() { make test FORCE=1; }
+ci_test() { make test FORCE=1 PKG= RUN= TAGS= ARGS=; }
 
 ci_lint() {
   step make lint

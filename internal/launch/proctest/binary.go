@@ -39,7 +39,7 @@ func Main(m interface{ Run() int }) {
 	os.Exit(code)
 }
 
-// Binary returns the path of the brolga executable, in a directory that also contains the kafka-* links. The make
+// Binary returns the path of the brolga executable, in a directory that also contains the kafka-* links. Most make
 // targets build it once and pass its path in the environment variable BROLGA. Otherwise the first call builds it from
 // the checkout.
 func Binary() (string, error) {

@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Runs the tests that make test PKG=… RUN=… TAGS=… ARGS=… selects, and fails if there are none. Results are never cached.
+#
+#   scripts/test-selected.sh PKG RUN TAGS [go test flags]
+#
+# Unlike go-test.sh, it does not use gotestsum, which would have to be compiled first.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+. scripts/go-env.sh
+read -ra patterns <<<"${1:-./...}"
+run=$2 tags=$3
+shift 3
+# The selection must not reach a make that a test runs. Without BROLGA, a test that needs the binary builds it from the checkout.
+unset PKG RUN TAGS ARGS MAKEFLAGS BROLGA
+
+fail() {
+  echo "make test: $*" >&2
+  exit 2
+}
+
+module=$(go list -m)
+packages=()
+for pattern in "${patterns[@]}"; do
+  [[ $pattern = ./* || $pattern = /* || $pattern = "$module"/* ]] || pattern=./$pattern
+  tested=$(go list -find -tags "$tags" -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$pattern") || tested=
+  [ -n "$tested" ] || fail "$pattern has no tests; check the path, and add TAGS=integration for tests that need external programs"
+  packages+=($tested)
+done
+
+# Integration tests that start brolga get bin/brolga, because some of them put that file into an image.
+if [[ $tags = *integration* && $(go list -test -deps -tags "$tags" "${packages[@]}") = */proctest* ]]; then
+  make --no-print-directory build
+  export BROLGA=$PWD/bin/brolga
+fi
+
+flags=(-toolexec 'env GOGC=400' -vet=off -count 1 -timeout 60m -tags "$tags") # the first two as in go-test.sh
+if [ -n "$run" ]; then
+  flags+=(-run "$run" -v) # only -v tells a skipped test from one that has passed
+elif [ -z "$tags" ]; then
+  flags+=(-short)
+fi
+[[ " $* " != *" -race "* ]] || CGO_ENABLED=1
+
+output=$(mktemp)
+trap 'rm -f "$output"' EXIT
+go test "${flags[@]}" "${packages[@]}" "$@" | tee "$output"
+
+# Go reports "ok" for a package in which nothing has run, and "PASS" for a test of which no subtest matches.
+awk -v verbose="${run:+1}" '
+  /^--- PASS|^Benchmark/ { passed = 1 }
+  /^ok / { if ((passed || !verbose) && !/no tests to run/) ran = 1; passed = 0 }
+  END { exit !ran }' "$output" || fail "no tests were run; check RUN, and add TAGS=integration for tests that need external programs"
