@@ -16,7 +16,7 @@ import (
 // TestScenarios runs the data-driven scenarios in testdata/scenarios. After an intended change, regenerate the expected
 // output with:
 //
-//	go test ./internal/broker/controller -run TestScenarios -rewrite
+//	make test PKG=internal/broker/controller RUN=TestScenarios ARGS=-rewrite
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/scenarios/*.txt")
 	if err != nil || len(files) == 0 {

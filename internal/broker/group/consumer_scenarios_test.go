@@ -16,7 +16,7 @@ import (
 // TestConsumerScenarios runs the scenarios of the consumer protocol in testdata/consumer. After an
 // intended change, -rewrite updates them:
 //
-//	go test ./internal/broker/group -run TestConsumerScenarios -rewrite
+//	make test PKG=internal/broker/group RUN=TestConsumerScenarios ARGS=-rewrite
 func TestConsumerScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/consumer/*.txt")
 	if err != nil || len(files) == 0 {

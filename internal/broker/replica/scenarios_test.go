@@ -19,7 +19,7 @@ import (
 // TestScenarios runs the scenarios in testdata/scenarios and compares the results. After an
 // intended change, -rewrite updates them:
 //
-//	go test ./internal/broker/replica -run TestScenarios -rewrite
+//	make test PKG=internal/broker/replica RUN=TestScenarios ARGS=-rewrite
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/scenarios/*.txt")
 	if err != nil || len(files) == 0 {

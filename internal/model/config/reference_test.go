@@ -31,13 +31,13 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Error("docs/reference/configuration.md is out of date: run go test ./internal/model/config -run TestReference -update")
+		t.Error("docs/reference/configuration.md is out of date: run make test PKG=internal/model/config RUN=TestReference ARGS=-update")
 	}
 }
 
 const referenceHead = `# Configuration reference
 
-<!-- Generated from internal/model/config by: go test ./internal/model/config -run TestReference -update -->
+<!-- Generated from internal/model/config by: make test PKG=internal/model/config RUN=TestReference ARGS=-update -->
 
 Keys, defaults and limits match Apache Kafka's; keys specific to brolga are marked. See
 [configuration](../operate/configuration.md) for how to set them.

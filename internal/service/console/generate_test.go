@@ -25,7 +25,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, want) {
-			t.Errorf("%s is not current: run go generate ./internal/service/console", path)
+			t.Errorf("%s is not current: run . scripts/go-env.sh && go generate ./internal/service/console", path)
 		}
 	}
 }

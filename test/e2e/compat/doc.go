@@ -2,6 +2,6 @@
 // current ones and those of Kafka 3.1), librdkafka, kcat, kafkajs, Kafka Streams, Connect, and
 // the storage of a Schema Registry.
 //
-//	go test -tags integration ./test/e2e/compat                       against brolga
-//	COMPAT_TARGET=kafka go test -tags integration ./test/e2e/compat   the same tests against Apache Kafka
+//	make test PKG=test/e2e/compat TAGS=integration                       against brolga
+//	COMPAT_TARGET=kafka make test PKG=test/e2e/compat TAGS=integration   the same tests against Apache Kafka
 package compat

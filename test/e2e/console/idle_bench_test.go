@@ -25,7 +25,7 @@ import (
 // BenchmarkIdleTopics measures the CPU time of a broker with 10,000 idle topics, without and with an open console tab.
 // Each iteration takes a minute. The target for an open tab is 5% of a core.
 //
-//	go test -tags integration -run '^$' -bench IdleTopics -benchtime 1x ./test/e2e/console
+//	make test PKG=test/e2e/console TAGS=integration RUN='^$' ARGS='-bench IdleTopics -benchtime 1x'
 func BenchmarkIdleTopics(b *testing.B) {
 	broker, api := startWithConsole(b)
 	names := make([]string, 10_000)

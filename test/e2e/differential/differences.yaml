@@ -1,6 +1,6 @@
 # The intended differences between a brolga broker and Apache Kafka 4.4. The differential test accepts a mismatch only if a pattern
-# below matches it (see differences.go), and `go test ./test/repo/compatpage -update` generates docs/reference/compatibility.md from the
-# texts. Keep patterns as narrow as the difference: a wide one hides faults.
+# below matches it (see differences.go), and `make test PKG=test/repo/compatpage ARGS=-update` generates
+# docs/reference/compatibility.md from the texts. Keep patterns as narrow as the difference: a wide one hides faults.
 
 - name: failure-detection
   section: Clusters

@@ -54,7 +54,7 @@ type sweepState struct {
 
 // TestFileFaults is the file fault sweep; see package faultsweep. To run one row:
 //
-//	BROLGA_TEST_FULL=1 go test ./test/fault/inprocess -v -run 'TestFileFaults/^kill$/plain-0:first.log/delete'
+//	BROLGA_TEST_FULL=1 make test PKG=test/fault/inprocess RUN='TestFileFaults/^kill$/plain-0:first.log/delete'
 func TestFileFaults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("make release-check runs the sweep")

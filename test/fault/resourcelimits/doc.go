@@ -14,8 +14,8 @@
 // accounts of clients, which leaves only the heap backstop, and in a container with a real memory limit. A client without an account
 // sends oversized headers to the HTTP ports.
 //
-//	go test -tags integration ./test/fault/resourcelimits                      # a sample
-//	BROLGA_TEST_FULL=1 go test -tags integration ./test/fault/resourcelimits   # every combination; needs make build and Docker
+//	make test PKG=test/fault/resourcelimits TAGS=integration                      # a sample
+//	BROLGA_TEST_FULL=1 make test PKG=test/fault/resourcelimits TAGS=integration   # every combination; needs Docker
 //
 // SECURITY.md does not guarantee that a node withstands a hostile authenticated user, so the search and the floods run in make explore.
 // The parts limits and backstop of make release-check run the ordinary workloads, the guaranteed limits and the heap backstop.

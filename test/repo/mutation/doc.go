@@ -1,7 +1,7 @@
 // Command mutation checks that the tests catch known bugs. Run it from the root of the
 // repository, with the names of some mutants or with none for all:
 //
-//	go run ./test/repo/mutation [name...]
+//	make mutants [MUTANTS="name..."]
 //
 // A mutant is a file test/repo/mutation/testdata/NAME.txt:
 //
@@ -29,7 +29,7 @@
 //
 // # Configuration keys
 //
-//	go run ./test/repo/mutation -keys [key...]
+//	make explore PART=keys [KEYS="key..."]
 //
 // checks that the tests of each configuration key fail when the key is ignored. They are the
 // subtests of TestEveryKey in internal/broker/node and those in internal/broker/node/testdata/key_tests.txt.

@@ -18,7 +18,7 @@ import (
 // The benchmarks use a directory store. If BROLGA_BENCH_STORAGE_URL is set to s3://bucket/prefix, they also use that store,
 // with the endpoint, region and credentials in the AWS environment variables. They delete what they write.
 //
-//	go test ./internal/storage/remote/remotelog -run '^$' -bench . -benchtime 3x
+//	make test PKG=internal/storage/remote/remotelog RUN='^$' ARGS='-bench . -benchtime 3x'
 
 // benchStore adds latency to a store and removes the objects afterwards.
 type benchStore struct {
