@@ -6,10 +6,15 @@
 # The binary is static, and building needs no C compiler.
 export CGO_ENABLED=0
 
-# The binary has no paths of this machine, and all checkouts share their compiled packages.
+# -trimpath keeps this machine's paths out of the binary, and lets all checkouts share their compiled packages.
+# -dwarf=false saves the time for debugging information, which the linker would strip. Stack traces and profiles do not use it.
+brolga_flags='-trimpath -gcflags=all=-dwarf=false'
+
+# Your own flags come last, so that they take precedence.
 GOFLAGS=$(go env GOFLAGS)
-case " $GOFLAGS " in
-  *" -trimpath "*) ;;
-  *) GOFLAGS="${GOFLAGS:+$GOFLAGS }-trimpath" ;;
+case $GOFLAGS in
+  "$brolga_flags"*) ;; # this file has already been sourced
+  *) GOFLAGS="$brolga_flags${GOFLAGS:+ $GOFLAGS}" ;;
 esac
 export GOFLAGS
+unset brolga_flags
