@@ -1,4 +1,4 @@
-# `make run` and `make test` need Go and make, nothing else. `make help` lists all targets, and CONTRIBUTING.md explains them.
+# `make run` and `make test` need Go and make, nothing else. `make help` lists all targets, and CONTRIBUTING.md has the workflow.
 
 # The tests are compiled like the binary, so that they share the build cache and need no C compiler.
 export CGO_ENABLED := $(shell . scripts/go-env.sh && echo "$$CGO_ENABLED")

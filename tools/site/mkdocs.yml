@@ -149,7 +149,23 @@ nav:
   - Project:
       - Release notes: repository/CHANGELOG.md
       - Security model: repository/SECURITY.md
-      - Contributing: repository/CONTRIBUTING.md
+      - Contributing:
+          - Workflow: repository/CONTRIBUTING.md
+          - Conventions and style: contributing/conventions.md
+          - The tests: repository/test/README.md
+      - Recipes for contributors:
+          - Topic config: contributing/topic-config.md
+          - Configuration key: contributing/configuration-key.md
+          - Kafka API: contributing/kafka-api.md
+          - Admin API operation: contributing/admin-api.md
+          - Private message: contributing/private-message.md
+          - New Kafka release: contributing/kafka-release.md
+          - Command or option: contributing/command.md
+          - Metric: contributing/metric.md
+          - Console page: contributing/console-page.md
+          - Scenario test: contributing/scenario-test.md
+          - Mutant: contributing/mutant.md
+          - Documentation: contributing/documentation.md
       - Architecture: repository/ARCHITECTURE.md
       - Releasing: releasing.md
       - Design decisions:
