@@ -1,0 +1,80 @@
+package admission
+
+import "testing"
+
+// TestUnknownSettingsAndProviders verifies which unknown settings keep a service from starting, and where it resolves config providers.
+// Status 404 from the catalog means that the caller was admitted, because this test writes no table.
+func TestUnknownSettingsAndProviders(t *testing.T) {
+	t.Parallel()
+	newSite(t).checkClusters(t, unknownSettings)
+}
+
+// hostFromProvider allows the host kafka.example if the service resolves the reference.
+var hostFromProvider = with(envProvider, "allowed.hosts=${env:ALLOWED}", "ALLOWED=kafka.example")
+
+var unknownSettings = []cluster{
+	{
+		name: "no security",
+		standalone: []deployment{
+			{
+				name:     "unknown key",
+				services: each("registry proxy", "colour=blue"),
+				want: `
+					caller    | registry | proxy
+					anonymous | 200 200  | 200 200`,
+			},
+			{name: "unknown key for the table writer", refuses: "colour", services: services{"catalog": {"colour=blue"}}},
+			{
+				name:     "unknown variable",
+				services: services{"console": {"KAFKA_CONSOLE_COLOUR=blue"}},
+				want: `
+					caller    | console
+					anonymous | 200 200 200`,
+			},
+			{name: "unknown flag", refuses: "colour", services: each("console registry proxy catalog", "--colour=blue")},
+			{name: "unknown protection", refuses: "require.login", services: each("registry proxy catalog", "require.login=true")},
+			{
+				name:     "unknown protection that is off",
+				services: each("registry proxy", "require.login=false"),
+				want: `
+					caller    | registry | proxy
+					anonymous | 200 200  | 200 200`,
+			},
+			{
+				name:     "unknown protection in a variable",
+				services: services{"console": {"KAFKA_CONSOLE_REQUIRE_LOGIN=true"}},
+				want: `
+					caller    | console
+					anonymous | 200 200 200`,
+			},
+			{
+				name:     "provider",
+				services: each("registry proxy catalog", hostFromProvider...),
+				want: `
+					caller       | registry | proxy   | catalog
+					allowed Host | 403 403  | 403 403 | 404 403`,
+			},
+			{
+				name:     "provider in --command-config",
+				services: each("console registry proxy catalog", "--command-config={dir}/provider.properties", "PROTOCOL=PLAINTEXT"),
+				want: `
+					caller    | console     | registry | proxy   | catalog
+					anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
+			},
+		},
+	},
+	{
+		name:     "unknown key in a broker",
+		settings: []string{"console.colour=blue", "schema.registry.colour=blue", "http.proxy.colour=blue", "tables.colour=blue"},
+		inBroker: `
+			caller    | console     | registry | proxy   | catalog
+			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
+	},
+	{
+		name:     "unknown protection in a broker",
+		settings: []string{"console.require.login=true", "schema.registry.require.login=true", "http.proxy.require.login=true"},
+		inBroker: `
+			caller    | console     | registry | proxy   | catalog
+			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
+	},
+}
