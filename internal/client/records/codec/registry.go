@@ -61,12 +61,14 @@ func Open(ctx context.Context, config Config, dial, dialTLS Dialer, now func() t
 		}
 		context.AfterFunc(ctx, transport.CloseIdleConnections)
 		next = transport
-		if config.Token != nil {
-			next = bearerTransport{transport, config.Token}
-		}
 	}
 
-	opts := schemaclient.Options{URLs: urls, Transport: checkedTransport{next}, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
+	next = checkedTransport{next}
+	if config.Token != nil && config.BuiltIn == nil {
+		next = bearerTransport{next, config.Token}
+	}
+
+	opts := schemaclient.Options{URLs: urls, Transport: next, Timeout: requestTimeout, UserAgent: "brolga-console", Now: now}
 	if config.User != "" {
 		opts.Login = url.UserPassword(config.User, config.Password)
 	}
@@ -118,6 +120,11 @@ func (t checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case resp.StatusCode == http.StatusUnauthorized && req.Header.Get("Authorization") == "":
+		return nil, &failure.Error{
+			Status: http.StatusBadGateway, Code: failure.CodeNotAvailable,
+			Message: "The schema registry requires a login, but the console has no user name and password for it.",
+		}
 	case resp.StatusCode >= http.StatusBadRequest:
 		// The body of an error is passed on only if it has a registry's error code.
 		if json.Unmarshal(body, &rejection) != nil || rejection.Code == 0 {
