@@ -39,17 +39,20 @@ var notProperties = []string{
 	"KAFKA_CERTIFICATE_PASSWORD", "KAFKA_TLS_TYPE", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_ZOOKEEPER_PROTOCOL",
 }
 
-// propertyOf returns the broker property for a variable. One underscore becomes a dot, two become an underscore, and
-// three a dash, as in Confluent's and Apache's images. Unlike in Confluent's image, both underscores of A_B_C become
-// dots.
+// propertyOf returns the broker property for a variable.
 func propertyOf(variable string) (string, bool) {
 	name, ok := strings.CutPrefix(variable, prefix)
 	if !ok || name == "" || strings.HasPrefix(variable, clustersPrefix) ||
 		slices.Contains(withoutEffect, variable) || slices.Contains(notProperties, variable) {
 		return "", false
 	}
-	name = strings.ToLower(name)
-	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(name), true
+	return keyOf(name), true
+}
+
+// keyOf returns the property for the name of a variable without its prefix. One underscore becomes a dot, two become an underscore, and
+// three a dash, as in Confluent's and Apache's images. Unlike in Confluent's image, both underscores of A_B_C become dots.
+func keyOf(name string) string {
+	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(name))
 }
 
 // propertiesOf returns the properties from all variables.

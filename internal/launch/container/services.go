@@ -74,17 +74,17 @@ func (c *container) checkServices() error {
 	})
 }
 
-// serviceArguments returns the command line of a container that only runs the schema registry or the HTTP proxy. The variables with
+// serviceProperties returns the properties of a container that only runs the schema registry or the HTTP proxy. The variables with
 // the prefix become properties in the same way as the broker's.
 // The JVM's trust store is the default for the clients whose properties start with one of clients.
-func serviceArguments(env Environ, prefix, port string, clients ...string) []string {
+func serviceProperties(env Environ, prefix, port string, clients ...string) map[string]string {
 	if _, err := strconv.ParseUint(env[prefix+"PORT"], 10, 16); err == nil {
 		port = env[prefix+"PORT"]
 	}
-	args := []string{"--listener", env.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
+	props := map[string]string{"listeners": env.or(prefix+"LISTENERS", "http://0.0.0.0:"+port)}
 
 	if file := env["KAFKA_AUDIT_LOG_FILE"]; file != "" {
-		args = append(args, "--override", "audit.log.file="+file)
+		props["audit.log.file"] = file
 	}
 
 	jvm := kafkaui.SystemProperties("", env["JAVA_TOOL_OPTIONS"]+" "+env["KAFKAREST_OPTS"]+" "+env[prefix+"OPTS"])
@@ -92,23 +92,27 @@ func serviceArguments(env Environ, prefix, port string, clients ...string) []str
 		own := env.matching("(?i)" + prefix + client + "ssl.truststore")
 		for suffix, key := range map[string]string{"": "location", "Password": "password", "Type": "type"} {
 			if value := jvm.Get("javax.net.ssl.trustStore" + suffix); value != "" && len(own) == 0 {
-				args = append(args, "--override", client+"ssl.truststore."+key+"="+value)
+				props[client+"ssl.truststore."+key] = value
 			}
 		}
 	}
 
 	for _, variable := range env.names() {
 		if name, ok := strings.CutPrefix(variable, prefix); ok && name != "LISTENERS" && name != "PORT" {
-			key := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(name))
-			args = append(args, "--override", key+"="+env[variable])
+			props[keyOf(name)] = env[variable]
 		}
 	}
-	return args
+	return props
 }
 
 // runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names. ownPrefix
 // starts the names of the service's variables.
-func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, ownPrefix string, args []string) {
+func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, ownPrefix string, props map[string]string) {
+	var args []string
+	for key, value := range props {
+		args = append(args, "--override", key+"="+value)
+	}
+
 	var failure strings.Builder
 	c.exitCode = serve(args, c.signals, c.Stdout, &failure)
 	fmt.Fprint(c.Stderr, settingNames().ReplaceAllStringFunc(failure.String(), func(key string) string {
@@ -123,11 +127,16 @@ func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, i
 
 // launchRegistry runs the schema registry, and returns when it exits.
 func (c *container) launchRegistry() error {
+	props := serviceProperties(c.env, registryPrefix, "8081", "kafkastore.")
+	if err := checkRegistryClients(props); err != nil {
+		return err
+	}
+
 	// A JAAS file is named in the JVM options, which Kafka clients in this process read from KAFKA_OPTS.
 	if err := c.Setenv("KAFKA_OPTS", cmp.Or(c.env[registryPrefix+"OPTS"], c.env["KAFKA_OPTS"])); err != nil {
 		return err
 	}
-	c.runService(c.Registry, registryPrefix, serviceArguments(c.env, registryPrefix, "8081", "kafkastore."))
+	c.runService(c.Registry, registryPrefix, props)
 	return nil
 }
 
@@ -139,6 +148,6 @@ func (c *container) launchProxy() error {
 				"use them. It connects with the password or token of each caller", variable)
 		}
 	}
-	c.runService(c.Proxy, proxyPrefix, serviceArguments(c.env, proxyPrefix, "8082", "client.", "schema.registry."))
+	c.runService(c.Proxy, proxyPrefix, serviceProperties(c.env, proxyPrefix, "8082", "client.", "schema.registry."))
 	return nil
 }

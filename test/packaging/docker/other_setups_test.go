@@ -118,6 +118,7 @@ func TestUnsupportedSettingsAreRejected(t *testing.T) {
 			"CLUSTER_ID is required."},
 		{[]string{"BROLGA_TOPICS=a:b"}, "BROLGA_TOPICS has an invalid entry a:b"},
 		{[]string{"BROLGA_APPLY=/missing.yaml"}, "/missing.yaml: no such file"},
+		{[]string{"SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=SASL_PLAINTEXT://broker:9092"}, "SCHEMA_REGISTRY_ENFORCE_ACLS=true"},
 	} {
 		args := []string{"docker", "run", "--rm"}
 		for _, e := range c.env {
