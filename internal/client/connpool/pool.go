@@ -39,6 +39,8 @@ type Pool struct {
 	ClientOptions []kgo.Opt // for creating additional clients
 	Producers     *records.Producers
 	DialTLS       DialFunc // connects to another server with the brokers' TLS settings; nil unless Options.Properties enable TLS
+	// HasCredentials reports whether the options' Properties or Login provide a SASL login or a client certificate.
+	HasCredentials bool
 
 	search     *kgo.Client // see SearchClient
 	searchOnce sync.Once
@@ -74,6 +76,7 @@ func Open(opts Options, now func() time.Time) (*Pool, error) {
 	if opts.Login != nil {
 		security.Login = opts.Login.settings()
 	}
+	pool.HasCredentials = security.Login != nil || (security.TLS != nil && security.TLS.Certificate() != nil)
 	if security.Login != nil {
 		pool.ClientOptions = append(pool.ClientOptions, kgo.SASL(security.Login))
 	}

@@ -191,6 +191,9 @@ func (c *call) viewOf(listed *cluster) (*cluster, error) {
 		if err := c.requireClusterAlter(message); err != nil {
 			return nil, err
 		}
+		if err := c.server.clusters.requireOwnAlter(c); err != nil {
+			return nil, err
+		}
 		return listed, nil
 	case c.identity.session.Tokens() != nil: // an account with the identity provider must not be enough to use shared credentials
 		const message = "You need ALTER on the console's own cluster to use clusters whose credentials all users share."

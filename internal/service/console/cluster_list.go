@@ -52,9 +52,10 @@ func (k *cluster) row() view.Cluster {
 	return row
 }
 
-func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
+// requireAddCluster fails unless the caller may make the console connect to an address of their choice.
+func (c *call) requireAddCluster() error {
 	if c.server.opts.FixedClusters {
-		return jsontype.Done{}, failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
+		return failure.Forbidden("Adding clusters is disabled. The operator can enable it with DYNAMIC_CONFIG_ENABLED=true.")
 	}
 
 	// The console would connect from its own host, which may reach listeners that the user cannot.
@@ -63,9 +64,24 @@ func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
 		if home, _ := c.viewOf(c.homeCluster()); home != nil {
 			err = home.nameOutage(c, err)
 		}
+		return err
+	}
+	return c.server.clusters.requireOwnAlter(c)
+}
+
+// consolePermissions is not part of the cluster list, which must not wait for a cluster that is down.
+func (c *call) consolePermissions() (view.ConsolePermissions, error) {
+	if err := c.requireAddCluster(); err != nil {
+		f, _ := failure.Explain(err)
+		return view.ConsolePermissions{Reason: f.Message}, nil
+	}
+	return view.ConsolePermissions{AddCluster: !c.server.opts.ReadOnly && !c.identity.readOnly}, nil
+}
+
+func (c *call) addCluster(in view.NewCluster) (jsontype.Done, error) {
+	if err := c.requireAddCluster(); err != nil {
 		return jsontype.Done{}, err
 	}
-
 	if err := checkNewCluster(&in); err != nil {
 		return jsontype.Done{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,7 +29,7 @@ type cluster struct {
 	*manage.Manager
 	markers          markerCache
 	messageCounts    countCache
-	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
+	lastAlterAllowed atomic.Bool // last result of requireAlter, used by requireLabControl
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }
@@ -65,6 +66,8 @@ type clusters struct {
 	server *Server
 	ctx    context.Context
 	file   string
+	// withCredentials holds the configured clusters that requireOwnAlter checks. It does not change after openClusters.
+	withCredentials []*cluster
 
 	mu      sync.Mutex
 	started bool
@@ -98,11 +101,39 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 			return nil, fmt.Errorf("AUTH_TYPE=LOGIN_FORM is not supported: users log in with their own credentials for cluster %s. "+
 				"Remove it, or run a separate console with sasl.jaas.config for that cluster", opts.Name)
 		}
-		if _, err := cs.open(opts); err != nil {
+
+		cluster, err := cs.open(opts)
+		if err != nil {
 			return nil, err
+		}
+		if cluster.HasCredentials && !cluster.perUser() && opts.Source != sampler.SourceAdded && !s.opts.DynamicClusters {
+			cs.withCredentials = append(cs.withCredentials, cluster)
 		}
 	}
 	return cs, nil
+}
+
+// requireOwnAlter fails unless the console's own credentials have ALTER on their clusters. An added cluster could be one of those
+// again, behind a listener that requires no credentials, so it is allowed only if visitors can grant themselves anything anyway.
+func (cs *clusters) requireOwnAlter(ctx context.Context) error {
+	for _, k := range cs.withCredentials {
+		message := "To add clusters or use added ones, the console's credentials need ALTER on cluster " + k.Name +
+			", or the operator must set DYNAMIC_CONFIG_ENABLED=true."
+
+		err := k.Meta.Problem() // during an outage, every list of clusters would otherwise wait for a timeout
+		if err == nil {
+			err = k.requireAlter(ctx, message)
+		}
+		if err == nil {
+			continue
+		}
+
+		if f, _ := failure.Explain(err); f.Status != http.StatusForbidden {
+			return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: message + " The check failed. " + f.Message}
+		}
+		return err
+	}
+	return nil
 }
 
 // savedState is the format of the state file.
@@ -164,6 +195,9 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 // addedOptions returns the options for a cluster that a user has entered.
 func (cs *clusters) addedOptions(c view.NewCluster) (ClusterOptions, error) {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if err := cs.requireOwnAlter(ctx); err != nil { // a stored cluster is polled without any request
+			return nil, err
+		}
 		return connpool.DialAdded(ctx, network, address, cs.server.opts.IsOwnEndpoint)
 	}
 	registry, err := addedRegistry(c.SchemaRegistry)

@@ -37,8 +37,9 @@ func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) (err error) {
 		o.Clusters = append(o.Clusters, opts)
 	}
 
+	o.DynamicClusters = settings.On("DYNAMIC_CONFIG_ENABLED")
 	// A visitor could add a read-only cluster again under another name.
-	o.FixedClusters = settings.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !settings.On("DYNAMIC_CONFIG_ENABLED"))
+	o.FixedClusters = settings.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !o.DynamicClusters)
 
 	if !settings.LoginForm() {
 		return nil

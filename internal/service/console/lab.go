@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -44,16 +45,20 @@ func (c *call) requireClusterAlter(deniedMessage string) error {
 	if err != nil {
 		return err
 	}
+	return cluster.requireAlter(c, deniedMessage)
+}
 
+// requireAlter asks a broker for the permissions of the cluster's connections, and returns a 403 error unless they include ALTER.
+func (k *cluster) requireAlter(ctx context.Context, deniedMessage string) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
-	resp, err := req.RequestWith(c, cluster.Client)
+	resp, err := req.RequestWith(ctx, k.Client)
 	if err != nil {
 		return err
 	}
 
 	allowed := resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations&(1<<auth.Alter) != 0
-	cluster.lastAlterAllowed.Store(allowed)
+	k.lastAlterAllowed.Store(allowed)
 	if !allowed {
 		return failure.Forbidden(deniedMessage)
 	}

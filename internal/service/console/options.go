@@ -37,6 +37,8 @@ type Options struct {
 	formUser  string // the line of a users file for Kafka UI's login form
 	// FixedClusters forbids adding clusters, and makes those in StateFile read-only.
 	FixedClusters bool
+	// DynamicClusters lets users add clusters, and use them, even if the credentials of a configured cluster lack ALTER on it.
+	DynamicClusters bool
 	// SSO configures single sign-on, which requires a cluster with OAUTHBEARER in its Mechanisms.
 	SSO sso.Config
 	// Locked makes the console serve only the health routes and a page that explains how to enable

@@ -62,6 +62,7 @@ func (t *routeTable) session() {
 func (t *routeTable) clusters() {
 	t.tag = "clusters"
 	t.get("/clusters", "listClusters", "List all clusters and their connection status.", noInput((*call).listClusters))
+	t.get("/permissions", "getConsolePermissions", "Check whether the current user can add clusters.", noInput((*call).consolePermissions))
 	t.post("/clusters", "addCluster", "Add a cluster and save it. With dryRun, only test the connection.", change((*call).addCluster))
 	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the console.",
 		changeWithoutBody((*call).removeCluster))

@@ -31,6 +31,12 @@ type ClusterList struct {
 	Clusters []Cluster `json:"clusters"`
 }
 
+// ConsolePermissions contains the user's permissions on the console itself.
+type ConsolePermissions struct {
+	AddCluster bool   `json:"addCluster"`
+	Reason     string `json:"reason,omitempty" doc:"Why clusters cannot be added, unless it is only because of read-only mode."`
+}
+
 // NewCluster is a cluster to be added.
 type NewCluster struct {
 	Name             string            `json:"name"`

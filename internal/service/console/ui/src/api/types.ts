@@ -144,6 +144,12 @@ export interface Deserializers {
 
 export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float" | "double" | "uuid" | "msgpack" | "cbor" | "hex" | "schema";
 
+export interface ConsolePermissions {
+  addCluster: boolean;
+  /** Why clusters cannot be added, unless it is only because of read-only mode. */
+  reason?: string;
+}
+
 export interface NewCluster {
   name: string;
   /** At least one address in the form host:port. */
@@ -3731,6 +3737,7 @@ export const routes = {
   beginSingleSignOn: { method: "POST", path: "/login/sso", form: "application/json", changes: false },
   logout: { method: "POST", path: "/logout", form: "application/json", changes: false },
   listClusters: { method: "GET", path: "/clusters", form: "application/json", changes: false },
+  getConsolePermissions: { method: "GET", path: "/permissions", form: "application/json", changes: false },
   addCluster: { method: "POST", path: "/clusters", form: "application/json", changes: true },
   removeCluster: { method: "DELETE", path: "/clusters/{cluster}", form: "application/json", changes: true },
   getOverview: { method: "GET", path: "/clusters/{cluster}/overview", form: "application/json", changes: false },
@@ -3870,6 +3877,8 @@ export interface Api {
   logout: { params: undefined; query: DryRun; body: undefined; answer: LoggedOut };
   /** List all clusters and their connection status. */
   listClusters: { params: undefined; query: undefined; body: undefined; answer: ClusterList };
+  /** Check whether the current user can add clusters. */
+  getConsolePermissions: { params: undefined; query: undefined; body: undefined; answer: ConsolePermissions };
   /** Add a cluster and save it. With dryRun, only test the connection. */
   addCluster: { params: undefined; query: DryRun; body: NewCluster; answer: Done };
   /** Remove a cluster that was added in the console. */
