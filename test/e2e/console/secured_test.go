@@ -17,7 +17,8 @@ import (
 func TestSecured(t *testing.T) {
 	t.Parallel()
 	address := func() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t))) }
-	w := newWorld(t, "listeners=PLAINTEXT://"+address()+",SASL_PLAINTEXT://"+address(), "inter.broker.listener.name=PLAINTEXT",
+	sasl := address()
+	w := newWorld(t, "listeners=PLAINTEXT://"+address()+",SASL_PLAINTEXT://"+sasl, "inter.broker.listener.name=PLAINTEXT",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256,PLAIN",
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule `+
 			`required user_root="pw" user_bob="pw";`,
@@ -34,5 +35,8 @@ func TestSecured(t *testing.T) {
 	if results, err := admin.CreateACLs(t.Context(), acl); err != nil || results[0].Err != nil {
 		t.Fatal(err, results)
 	}
-	runBrowser(t, "secured.test.mjs", w.env()...)
+	asBob := startConsoleAt(t, "http://"+address(), "--bootstrap-server", sasl,
+		"--property", "security.protocol=SASL_PLAINTEXT", "--property", "sasl.mechanism=PLAIN", "--property",
+		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="bob" password="pw";`)
+	runBrowser(t, "secured.test.mjs", w.env("RESTRICTED_CONSOLE_URL="+asBob)...)
 }

@@ -72,6 +72,34 @@ test("denied actions are disabled and name the missing ACL", { timeout: 90_000 }
   });
 });
 
+test("only a user with ALTER is offered to add a cluster", { timeout: 90_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    const add = page.getByRole("button", { name: "Add cluster" });
+    await page.goto(`${base}/clusters`);
+    await enter(page, "ada", "pw");
+    await page.getByText("You need ALTER on this cluster to add other clusters.").waitFor();
+    assert.equal(await add.count(), 0);
+
+    await page.getByRole("button", { name: "Log out" }).click();
+    await enter(page, "root", "pw");
+    await visit(page, "/clusters", "Clusters");
+    await add.waitFor();
+  });
+});
+
+test("a console with a restricted user's credentials does not reach the internal listener", { timeout: 90_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    const url = process.env.RESTRICTED_CONSOLE_URL;
+    await page.goto(`${url}/clusters`);
+    await page.getByText("the console's credentials need ALTER").waitFor();
+    assert.equal(await page.getByRole("button", { name: "Add cluster" }).count(), 0);
+
+    const data = { name: "again", bootstrapServers: [process.env.BOOTSTRAP] };
+    assert.equal((await page.request.post(`${url}/api/v1/clusters`, { data })).status(), 403);
+    assert.equal((await page.request.get(`${url}/api/v1/clusters/again/topics`)).status(), 404);
+  });
+});
+
 const pages = [
   ["access", "access?name=orders", "Access", "User:ada"],
   ["acls", "access/acls", "Access", "User:ada"],

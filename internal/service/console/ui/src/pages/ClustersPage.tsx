@@ -1,10 +1,11 @@
 import { useState } from "react";
 import { Link } from "wouter";
 import type { Live } from "../api/live.ts";
-import type { Cluster, ClusterList, Meta, NewCluster } from "../api/types.ts";
-import { seg } from "../api/client.ts";
+import type { Cluster, ClusterList, ConsolePermissions, NewCluster } from "../api/types.ts";
+import { get, seg } from "../api/client.ts";
 import { to } from "../lib/cluster.ts";
 import { count } from "../lib/format.ts";
+import { useLoad } from "../lib/load.ts";
 import { amount } from "../lib/order.ts";
 import { ChangeDialog } from "../parts/ChangeDialog.tsx";
 import { Check, Field } from "../parts/Field.tsx";
@@ -16,7 +17,8 @@ const sources = { builtin: "this node", environment: "environment", commandline:
 const levels = { online: "good", degraded: "bad", connecting: "info", offline: "bad" } as const;
 
 /** Lists the configured clusters and lets the user add or remove them. */
-export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Meta }) {
+export function ClustersPage({ list }: { list: Live<ClusterList> }) {
+  const permissions = useLoad("permissions", (signal) => get<ConsolePermissions>("/permissions", {}, signal), 5000).data;
   const [adding, setAdding] = useState(false);
   const [removing, setRemoving] = useState<Cluster>();
 
@@ -24,9 +26,11 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
     <Page
       title="Clusters"
       actions={
-        <button type="button" className="btn primary" disabled={meta.readOnly} onClick={() => setAdding(true)}>
-          Add cluster
-        </button>
+        permissions?.addCluster && (
+          <button type="button" className="btn primary" onClick={() => setAdding(true)}>
+            Add cluster
+          </button>
+        )
       }
     >
       <PlainTable
@@ -69,6 +73,7 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
           </tr>
         )}
       </PlainTable>
+      {permissions?.reason && <p className="muted">{permissions.reason}</p>}
       {adding && <AddCluster onClose={() => setAdding(false)} />}
       {removing && (
         <ChangeDialog

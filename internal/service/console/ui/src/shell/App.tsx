@@ -110,7 +110,7 @@ function Shell({ meta }: { meta: Meta }) {
               <Boundary at={`${path}?${search}`}>
                 <Switch>
                   <Route path="/clusters">
-                    <ClustersPage list={list} meta={meta} />
+                    <ClustersPage list={list} />
                   </Route>
                   <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
                   <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
