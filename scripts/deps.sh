@@ -36,7 +36,6 @@
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
-. "$root/scripts/go-env.sh"
 cd "$root/test/e2e/compat"
 
 # program COMMAND PACKAGE…: installs the packages unless the command exists.
@@ -143,6 +142,7 @@ install_console() { node_modules ../../../internal/service/console/ui; }
 
 install_lint() {
   local tool
+  . "$root/scripts/go-env.sh" # not at the top, because most groups need no Go
   for tool in golangci-lint actionlint; do
     GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -buildvcs=false tool
   done
@@ -184,6 +184,7 @@ install_clients() {
   program kcat kcat
   node_modules kafkajs
   node_modules schemaregistry
+  . "$root/scripts/go-env.sh"
   once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
     go build -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
   once golang/target/driver-old.stamp "$(digest golang/driver-old.sum golang/*.go)" \
