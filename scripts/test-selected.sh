@@ -21,6 +21,7 @@ fail() {
 module=$(go list -m)
 packages=()
 for pattern in "${patterns[@]}"; do
+  [[ $pattern != *.go ]] || fail "$pattern is a file; name its directory in PKG, and its tests in RUN"
   [[ $pattern = ./* || $pattern = /* || $pattern = "$module"/* ]] || pattern=./$pattern
   tested=$(go list -find -tags "$tags" -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$pattern") || tested=
   [ -n "$tested" ] || fail "$pattern has no tests; check the path, and add TAGS=integration for tests that need external programs"
@@ -45,8 +46,16 @@ output=$(mktemp)
 trap 'rm -f "$output"' EXIT
 go test "${flags[@]}" "${packages[@]}" "$@" | tee "$output"
 
-# Go reports "ok" for a package in which nothing has run, and "PASS" for a test of which no subtest matches.
+# Go reports "ok" for a package in which nothing has run, and "PASS" for a test whose subtests were all skipped or did not match.
+# A test therefore counts only if the next result is not indented further, as that of a subtest is.
 awk -v verbose="${run:+1}" '
-  /^--- PASS|^Benchmark/ { passed = 1 }
-  /^ok / { if ((passed || !verbose) && !/no tests to run/) ran = 1; passed = 0 }
+  /^ *--- (PASS|SKIP)/ { depth = index($0, "-"); if (depth <= candidate) passed = 1; candidate = ($2 == "PASS:") * depth }
+  /^Benchmark/ { passed = 1 }
+  /^ok / { if ((passed || candidate || !verbose) && !/no tests to run/) ran = 1; passed = candidate = 0 }
   END { exit !ran }' "$output" || fail "no tests were run; check RUN, and add TAGS=integration for tests that need external programs"
+
+# Some suites also have a few unit tests, whose "ok" would look like that of the whole suite.
+test_files() { go list -find -tags "$1" -f '{{.TestGoFiles}} {{.XTestGoFiles}}' "${packages[@]}"; }
+if [[ -z $run && $(test_files "$tags") != "$(test_files "$tags,integration")" ]]; then
+  echo "make test: the tests that need external programs were omitted; add TAGS=integration to run them" >&2
+fi

@@ -22,6 +22,7 @@ func newSelection(t *testing.T) *repository {
 			func TestOneMore(t *testing.T) { if os.Getenv("BROLGA") != "" { t.Fail() } }
 			func TestSlow(t *testing.T) { if flag.Lookup("test.short").Value.String() == "true" { t.Skip() } }
 			func TestSkipped(t *testing.T) { t.Skip() }
+			func TestCases(t *testing.T) { t.Run("run", func(*testing.T) {}); t.Run("skipped", func(t *testing.T) { t.Skip() }) }
 			func BenchmarkOne(*testing.B) {}`,
 		"unit/b/x_test.go": `package x; import "testing"; func TestBroken(t *testing.T) { t.Fail() }`,
 		"suite/doc.go":     "package x",
@@ -39,6 +40,7 @@ func TestMakeTestRunsTheSelection(t *testing.T) {
 	r.run(0, "make test PKG=unit/a ARGS=-v", "PASS: TestOne ", "SKIP: TestSlow", "!unit/b")
 	r.run(0, "make test PKG=./unit/a RUN='^TestOne$|^TestSlow$'", "PASS: TestOne ", "PASS: TestSlow", "!TestOneMore")
 	r.run(0, `make test PKG=unit/... RUN="One/it's"`, "PASS: TestOne/it's", "!other")
+	r.run(0, "make test PKG=unit/a RUN=Cases", "PASS: TestCases/run", "SKIP: TestCases/skipped")
 	r.run(0, "make test PKG=unit/a RUN='^$' ARGS=\"-bench 'One$|Two' -benchtime 1x\"", "BenchmarkOne")
 	r.run(2, "make test PKG='unit/a unit/b'", "FAIL: TestBroken")
 }
@@ -46,12 +48,22 @@ func TestMakeTestRunsTheSelection(t *testing.T) {
 func TestMakeTestFailsWithoutTests(t *testing.T) {
 	t.Parallel()
 	r := newSelection(t)
-	for _, run := range []string{"Missing", "'TestOne$/missing'", "Skipped"} {
+	for _, run := range []string{"Missing", "'TestOne$/missing'", "Skipped", "Cases/skipped"} {
 		r.run(2, "make test PKG=unit/... RUN="+run, "no tests were run")
 	}
 	for _, packages := range []string{"suite", "suite/...", "'unit/a suite'", "missing"} {
 		r.run(2, "make test PKG="+packages, "has no tests", "TAGS=integration")
 	}
+	r.run(2, "make test PKG=unit/a/x_test.go", "is a file")
+}
+
+func TestMakeTestMentionsOmittedIntegrationTests(t *testing.T) {
+	t.Parallel()
+	r := newSelection(t)
+	r.write("suite/unit_test.go", `package x; import "testing"; func TestHelper(*testing.T) {}`)
+	r.run(0, "make test PKG=suite", "add TAGS=integration")
+	r.run(0, "make test PKG=suite TAGS=integration", "!add TAGS=integration")
+	r.run(0, "make test PKG=unit/a", "!add TAGS=integration")
 }
 
 func TestMakeTestBuildsTheBinaryOnlyForIntegrationTests(t *testing.T) {
