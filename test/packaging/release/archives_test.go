@@ -61,7 +61,7 @@ func TestArchives(t *testing.T) {
 				t.Fatal(err)
 			}
 			goos, goarch, _ := strings.Cut(platform, "_")
-			for _, want := range []string{"GOOS=" + goos, "GOARCH=" + goarch, "CGO_ENABLED=0"} {
+			for _, want := range []string{"GOOS=" + goos, "GOARCH=" + goarch, "CGO_ENABLED=0", "-trimpath=true"} {
 				if !strings.Contains(info.String(), want) {
 					t.Errorf("the binary was not built with %s", want)
 				}
