@@ -17,7 +17,7 @@ browser() { scripts/go-test.sh --rerun ./test/e2e/console -tags integration "$@"
 packages_with() { grep -rlE --include '*.go' "$1" ./embedded ./internal ./test | xargs -n 1 dirname | sort -u; }
 
 # Tests that start external processes. CI runs their samples, and the release check all their cases.
-clients=(./test/e2e/compat ./test/packaging/ephemeral ./test/e2e/httpproxy ./internal/cli)
+clients=(./test/e2e/compat ./test/packaging/testbrokers ./test/e2e/httpproxy ./internal/cli)
 operations=(./test/e2e/cluster ./test/e2e/commands ./test/e2e/runbook ./test/e2e/objectstores ./test/e2e/tiering ./test/e2e/backup
   ./test/e2e/monitoring)
 migration=(./test/e2e/mirror ./test/e2e/takeover ./test/e2e/upgrade ./test/e2e/differential)
@@ -84,7 +84,7 @@ release_check_helm() { external ./test/packaging/helm -exec "'$PWD/scripts/kuber
 release_check_packages() {
   make dist || return
   step external ./test/packaging/release -timeout 30m
-  BROLGA_TEST_PACKAGES=$PWD/dist step external ./test/packaging/ephemeral -run '^TestPackages$'
+  BROLGA_TEST_PACKAGES=$PWD/dist step external ./test/packaging/testbrokers -run '^TestPackages$'
   step scripts/test-arm64.sh
 }
 

@@ -138,7 +138,7 @@ func TestHealthyContainerIsSeeded(t *testing.T) {
 			t.Errorf("docker rm: %v: %s", err, out)
 		}
 	})
-	must(t, "docker", "cp", "test/packaging/ephemeral/testdata/seed", id+":/seed")
+	must(t, "docker", "cp", "test/packaging/testbrokers/testdata/seed", id+":/seed")
 	for _, action := range []string{"start", "restart"} {
 		must(t, "docker", action, id)
 		awaitHealthy(t, id)

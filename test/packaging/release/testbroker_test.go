@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// TestTestBrokerPackages compares the packages of every platform with its archive. test/packaging/ephemeral installs and runs them.
+// TestTestBrokerPackages compares the packages of every platform with its archive. test/packaging/testbrokers installs and runs them.
 func TestTestBrokerPackages(t *testing.T) {
 	t.Parallel()
 	for _, p := range []struct{ archive, wheel, os, cpu string }{

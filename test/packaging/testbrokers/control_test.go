@@ -1,4 +1,4 @@
-package ephemeral
+package testbrokers
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 //go:build integration
 
-package ephemeral
+package testbrokers
 
 import (
 	"context"
@@ -28,7 +28,7 @@ type project struct {
 
 func newProject(t *testing.T) *project {
 	p := &project{t: t, dir: t.TempDir(), tmp: t.TempDir()}
-	p.env = append(os.Environ(), "TMPDIR="+p.tmp, "ROOT="+harness.Root(t), "TESTDATA="+harness.Root(t)+"/test/packaging/ephemeral/testdata")
+	p.env = append(os.Environ(), "TMPDIR="+p.tmp, "ROOT="+harness.Root(t), "TESTDATA="+harness.Root(t)+"/test/packaging/testbrokers/testdata")
 	t.Cleanup(func() {
 		// The executable that the jar extracts is removed just after the JVM has exited.
 		waittest.Eventually(t, func() error {
