@@ -33,7 +33,16 @@ help:
 
 ### Test
 
-## test: run the in-process tests, with samples of the long matrices, and the lab; needs only Go; FORCE=1 ignores cached results
+# Make would take a directory for another target, and ignore a variable in lowercase, so it would run the wrong tests without a warning.
+ifneq ($(filter test,$(MAKECMDGOALS)),)
+targets := $(shell sed -n 's/^.. \([a-z-]*\): .*/\1/p' Makefile)
+stray := $(filter-out $(targets),$(MAKECMDGOALS))
+lowercase := $(strip $(foreach name,pkg run tags args,$(if $(filter command,$(origin $(name))),$(name)=)))
+$(if $(stray),$(error $(stray): not a target; name directories in PKG, and quote several: make test PKG='dir1 dir2'))
+$(if $(lowercase),$(error $(lowercase): use uppercase: PKG, RUN, TAGS and ARGS))
+endif
+
+## test: run the quick tests of every package; needs only Go; FORCE=1 ignores cached results
 ## : PKG=internal/broker/group RUN=Static selects tests; TAGS=integration adds those with external programs; ARGS="go test flags"
 ifeq ($(value PKG)$(value RUN)$(value TAGS)$(value ARGS),)
 test: build

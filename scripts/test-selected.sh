@@ -18,12 +18,18 @@ fail() {
   exit 2
 }
 
+with_tests() { go list -find -tags "$tags" -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$1"; }
+
 module=$(go list -m)
 packages=()
 for pattern in "${patterns[@]}"; do
   [[ $pattern != *.go ]] || fail "$pattern is a file; name its directory in PKG, and its tests in RUN"
   [[ $pattern = ./* || $pattern = /* || $pattern = "$module"/* ]] || pattern=./$pattern
-  tested=$(go list -find -tags "$tags" -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "$pattern") || tested=
+  tested=$(with_tests "$pattern") || tested=
+  if [[ -z $tested && -n $(with_tests "${pattern%/}/..." 2>/dev/null) ]]; then
+    directory=${pattern#./}
+    fail "$directory has no tests of its own; to test the packages below it, use PKG=${directory%/}/..."
+  fi
   [ -n "$tested" ] || fail "$pattern has no tests; check the path, and add TAGS=integration for tests that need external programs"
   packages+=($tested)
 done

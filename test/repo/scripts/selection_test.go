@@ -55,6 +55,22 @@ func TestMakeTestFailsWithoutTests(t *testing.T) {
 		r.run(2, "make test PKG="+packages, "has no tests", "TAGS=integration")
 	}
 	r.run(2, "make test PKG=unit/a/x_test.go", "is a file")
+	for _, parent := range []string{"unit", "./unit/"} {
+		r.run(2, "make test PKG="+parent, "use PKG=unit/...")
+	}
+}
+
+func TestMakeTestRejectsAMistypedSelection(t *testing.T) {
+	t.Parallel()
+	r := newSelection(t)
+	r.run(2, "make test unit/a", "unit/a: not a target", "!Building")
+	r.run(2, "make test PKG=unit/a unit/b", "unit/b: not a target", "PKG='dir1 dir2'", "!example.com/m/unit/a")
+	for _, name := range []string{"pkg", "run", "tags", "args"} {
+		r.run(2, "make test "+name+"=x", name+"=: use uppercase", "!Building")
+	}
+
+	// Other targets, and lowercase variables in the environment, are not mistakes.
+	r.run(0, "pkg=x make clean build test help PKG=unit/a", "Building", "example.com/m/unit/a", "list the targets")
 }
 
 func TestMakeTestMentionsOmittedIntegrationTests(t *testing.T) {
