@@ -18,7 +18,7 @@ run: build
 
 ## build: build bin/brolga and the tool symlinks
 build:
-	@[ -e bin/brolga ] || echo "Building bin/brolga. The first build compiles about 600 packages, which takes two to six minutes on two cores."
+	@[ -e bin/brolga ] || echo "Building bin/brolga. The first build takes about four minutes on two idle 2 GHz cores, longer if busy."
 	@# The compiler spends a fifth of its time on garbage collection unless it gets a larger heap. This does not change its output.
 	@go build -v -toolexec 'env GOGC=400' -ldflags "-s -w $$(scripts/version.sh ldflags)" -o bin/brolga ./cmd/brolga
 	@scripts/link-tools.sh bin
