@@ -66,22 +66,15 @@ var withCertificates = []cluster{
 				services: services{"console": {"--command-config={dir}/alice-certificate.properties"}},
 				want: `
 					caller    | console
-					anonymous | 200 200 200`,
+					anonymous | 200 200 403`,
 			},
 			{
-				name: "container", container: true,
+				name: "container", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION",
 				services: services{"registry": registryVariables(certificate("service"))},
-				want: `
-					caller      | registry
-					anonymous   | 403 403
-					GET /readyz | 200`,
 			},
 			{
-				name: "container with ENFORCE_ACLS=true", container: true,
+				name: "container with ENFORCE_ACLS=true", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION",
 				services: services{"registry": registryVariables(certificate("service"), "SCHEMA_REGISTRY_ENFORCE_ACLS=true")},
-				want: `
-					caller    | registry
-					anonymous | 403 403`,
 			},
 			{
 				name: "container with ENFORCE_ACLS=false", container: true,

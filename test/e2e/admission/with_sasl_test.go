@@ -179,8 +179,8 @@ var withSASL = []cluster{
 				services: services{"console": {"--command-config={dir}/alice.properties"}},
 				want: `
 					caller    | console
-					anonymous | 200 200 200
-					admin     | 200 200 200`,
+					anonymous | 200 200 403
+					admin     | 200 200 403`,
 			},
 			{
 				name:     "a restricted user's credentials and a users file",
@@ -189,7 +189,7 @@ var withSASL = []cluster{
 					caller    | console
 					anonymous | 401 401 401
 					viewer    | 200 403 403
-					editor    | 200 200 200`,
+					editor    | 200 200 403`,
 			},
 			{
 				name:     "a restricted user's credentials and dynamic clusters",
@@ -206,14 +206,8 @@ var withSASL = []cluster{
 					anonymous | 200 200 200`,
 			},
 			{
-				name: "container", container: true,
+				name: "container", container: true, refuses: "SCHEMA_REGISTRY_ENFORCE_ACLS=true",
 				services: services{"registry": registryVariables(login("service"))},
-				want: `
-					caller      | registry
-					anonymous   | 401 401
-					bob         | 403 403
-					alice       | 200 200
-					GET /readyz | 200`,
 			},
 			{
 				name: "container with ENFORCE_ACLS=true", container: true,
