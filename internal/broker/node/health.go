@@ -81,16 +81,6 @@ func (n *Node) groupWaits() ([]health.Group, bool) {
 	return o.Groups.Value, true
 }
 
-// healthFindings returns the values of brolga_health_finding. It omits the findings that this node
-// cannot determine, rather than reporting them as 0.
-func (n *Node) healthFindings() []metrics.Finding {
-	var all []metrics.Finding
-	for name, count := range n.Health().Counts() {
-		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
-	}
-	return all
-}
-
 func (n *Node) quorumHealth(now time.Time) health.Quorum {
 	status := n.metadataLog.Status()
 	q := health.Quorum{Leader: status.LeaderID}

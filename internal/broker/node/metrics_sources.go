@@ -29,7 +29,7 @@ func (n *Node) connectMetrics() {
 		return metrics.BrokerRunning
 	})
 	n.metrics.Server.Build.Set(func() metrics.Build { return metrics.Build(version.Current()) })
-	n.metrics.Health.Set(n.healthFindings)
+	n.metrics.Health.Set(func() []metrics.Finding { return n.Health().Metrics() })
 	n.metrics.Memory.Set(n.memory.metrics)
 	n.metrics.Replica.Led.Set(n.ledPartitions)
 	n.metrics.Server.CertificateExpiry.Set(func() map[string]int64 { return n.security.CertificateExpiry() })

@@ -249,14 +249,11 @@ func (s *tableService) listenStandalone(u unread, o registry.Options, security c
 }
 
 // findings lets the brokers' alert rules cover a standalone writer.
-func (s *tableService) findings() (all []metrics.Finding) {
+func (s *tableService) findings() []metrics.Finding {
 	var problems []health.TableProblem
 	for _, t := range s.writer.Status() {
 		problems = append(problems, t.Problems()...)
 	}
 	now := time.Now()
-	for name, count := range health.Evaluate(health.Observations{Now: now, Tables: health.Current(problems, now)}).Counts() {
-		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
-	}
-	return all
+	return health.Evaluate(health.Observations{Now: now, Tables: health.Current(problems, now)}).Metrics()
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/model/metrics"
 )
 
 // evaluation is a Report under construction.
@@ -158,14 +159,15 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	}
 }
 
-// Counts returns each finding that was checked, with the number of resources that it affects, which may be 0.
-func (r Report) Counts() map[Name]int {
-	counts := map[Name]int{}
-	for _, name := range r.Checked {
-		counts[name] = 0
+// Metrics returns the values of brolga_health_finding: each finding that was checked, with the number of resources that it affects,
+// which may be 0. Those that could not be determined are omitted.
+func (r Report) Metrics() (all []metrics.Finding) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.Checked))) {
+		metric := metrics.Finding{Name: string(name), Severity: string(name.Severity())}
 		if found := r.Find(name); found != nil {
-			counts[name] = found.Count
+			metric.Count = found.Count
 		}
+		all = append(all, metric)
 	}
-	return counts
+	return all
 }

@@ -44,7 +44,7 @@ func (s *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 }
 
 // Findings returns the findings of the collector's latest sample. It omits those that could not be determined.
-func (s *Sampler) Findings() (all []metrics.Finding) {
+func (s *Sampler) Findings() []metrics.Finding {
 	o := &s.onsets
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -52,10 +52,7 @@ func (s *Sampler) Findings() (all []metrics.Finding) {
 		return nil
 	}
 
-	for name, count := range o.report.Counts() {
-		all = append(all, metrics.Finding{Name: string(name), Severity: string(name.Severity()), Count: count})
-	}
-	return all
+	return o.report.Metrics()
 }
 
 // IsLagExporter reports whether a broker is the one that exports the lag of groups, so that a sum over all nodes counts each group once.
