@@ -5,9 +5,6 @@ import "slices"
 // NodeID returns node.id.
 func (s *Static) NodeID() int32 { return s.nodeID }
 
-// ProcessRoles returns process.roles.
-func (s *Static) ProcessRoles() []Role { return s.roles }
-
 // HasRole reports whether the process has a role.
 func (s *Static) HasRole(r Role) bool { return slices.Contains(s.roles, r) }
 

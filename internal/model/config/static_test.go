@@ -27,7 +27,7 @@ func equal(t *testing.T, what string, got, want any) {
 func TestStandalone(t *testing.T) {
 	s := load(t, config.Standalone())
 	equal(t, "node id", s.NodeID(), 1)
-	equal(t, "roles", s.ProcessRoles(), "[broker controller]")
+	equal(t, "roles", s.HasRole(config.RoleBroker) && s.HasRole(config.RoleController), "true")
 	equal(t, "listeners", s.Listeners(), "[PLAINTEXT://localhost:9092]")
 	equal(t, "advertised", s.AdvertisedListeners(), "[PLAINTEXT://localhost:9092]")
 	equal(t, "controller listeners", s.ControllerListeners(), "[]")
