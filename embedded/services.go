@@ -20,15 +20,10 @@ func (c *Cluster) SchemaRegistryURL() string { return c.registryURL }
 
 // startRegistry starts the schema registry, which connects to the brokers on first use. It belongs to no node, so that it stays
 // available while nodes are stopped.
-func (c *Cluster) startRegistry() error {
-	address, err := web.ParseAddress("http://127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-
+func (c *Cluster) startRegistry() (err error) {
 	c.registry, err = registry.New(registry.Options{Client: c.clientOptions(), Log: c.logs[0], Intercept: c.faults.ServeRegistry})
 	if err == nil {
-		c.registryURL, err = c.registry.Listen(address)
+		c.registryURL, err = c.registry.Listen(web.Address{Host: "127.0.0.1", Port: "0"})
 	}
 	if err != nil {
 		return fmt.Errorf("failed to start the schema registry: %w", err)

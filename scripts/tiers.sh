@@ -34,7 +34,7 @@ ci_lint() {
 }
 
 ci_race() {
-  local concurrent=(launch/{container,daemon,lab} service client/{connectors,connpool,manage,monitor,records}
+  local concurrent=(launch/{container,daemon,lab,services} service client/{connectors,connpool,manage,monitor,records}
     broker/{api,backup,balancer,cluster/membership,controller,group,mirror,node,peer,quorum,replica,server,shard,share,tiering,txn}
     storage model/{auth/oauth,quota} base/logging)
   unit $(printf './internal/%s/... ' "${concurrent[@]}") ./test/fault/inprocess ./embedded -race -short -p 3 -timeout 30m

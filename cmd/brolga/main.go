@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/launch/daemon"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
 	"github.com/brolga-io/brolga/internal/launch/lab"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -35,14 +36,13 @@ func main() {
 
 // launchers returns the commands that package cli cannot import.
 func launchers(env *process.Env) []*cobra.Command {
-	return []*cobra.Command{
-		daemon.ServerCommand(env), daemon.ConsoleCommand(env), daemon.RegistryCommand(env, nil), daemon.ProxyCommand(env, nil),
-		daemon.TableWriterCommand(env), lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
+	return append(services.Commands(env, nil),
+		daemon.ServerCommand(env), lab.Command(env), logCommand(env), quorumCommand(env), containerCommand(env),
 		kubernetes.Command(kubernetes.Host{
 			Stdout: env.Stdout, Stderr: env.Stderr, Environ: os.Environ(),
-			Server: runContainerServer, Console: daemon.RunConsole, Registry: runRegistry, Proxy: runProxy, TableWriter: daemon.RunTableWriter,
+			Server: runContainerServer, Service: services.Run,
 		}),
-	}
+	)
 }
 
 // containerConfig returns the properties of the node in this container, and the variables that set them.
@@ -51,14 +51,6 @@ func containerConfig() (config.Properties, map[string]string, error) {
 		return props, nil, err
 	}
 	return container.Configuration(os.Environ())
-}
-
-func runRegistry(args []string, stdout, stderr io.Writer) int {
-	return daemon.RunRegistry(args, nil, stdout, stderr)
-}
-
-func runProxy(args []string, stdout, stderr io.Writer) int {
-	return daemon.RunProxy(args, nil, stdout, stderr)
 }
 
 // runContainerServer runs a node with the options that the container's entry point has prepared.
@@ -74,10 +66,8 @@ func runContainerServer(args []string, prepared container.Options, stdout, stder
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
-		Server:   runContainerServer,
-		Console:  daemon.RunConsole,
-		Registry: daemon.RunRegistry,
-		Proxy:    daemon.RunProxy,
+		Server:  runContainerServer,
+		Service: services.Run,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {
 			return cli.Run(process.EnvWithOutput(stdout, stderr), args[0], args[1:])
 		},

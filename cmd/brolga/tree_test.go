@@ -155,7 +155,7 @@ func TestExamplesParse(t *testing.T) {
 				}
 				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil {
 					t.Errorf("%s: the example %q is invalid: %v", owner.CommandPath(), line, err)
-				} else if cmd.HasSubCommands() && len(args) > 0 {
+				} else if cmd.HasSubCommands() && len(args) > 0 && !strings.Contains(cmd.Use, "["+args[0]+"]") {
 					t.Errorf("%s: the example %q has the unknown subcommand %q", owner.CommandPath(), line, args[0])
 				}
 			}

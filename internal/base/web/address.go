@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -127,4 +128,11 @@ func IsClusterLocal(hostPort string) bool {
 	host, _, _ := strings.Cut(strings.ToLower(hostPort), ":")
 	host = strings.TrimSuffix(host, ".")
 	return strings.HasSuffix(host, ".svc") || strings.HasSuffix(host, ".cluster.local") || strings.HasSuffix(host, ".internal")
+}
+
+// ClientAddr returns the IP address that a request comes from, in the form that ACLs use. If it is unknown, the result is invalid, and
+// matches no host-based ACL.
+func ClientAddr(r *http.Request) netip.Addr {
+	peer, _ := netip.ParseAddrPort(r.RemoteAddr)
+	return peer.Addr().Unmap().WithZone("")
 }

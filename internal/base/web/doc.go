@@ -1,5 +1,5 @@
 // Package web parses HTTP addresses and runs the HTTP servers of the console, the schema registry, the HTTP proxy, the metrics endpoint
-// and the Kubernetes probes. It also serves the metrics of standalone services.
+// and the Kubernetes probes.
 //
 // Whether a listener uses TLS is decided once, when its [Address] is parsed. [Listen] applies TLS, the timeouts and the limits on
 // connections and on the memory of unauthenticated requests, and never serves an https address without TLS. The servers speak

@@ -3,7 +3,7 @@
 // metadata change to the components that act on it, in the order that join.go defines.
 //
 // The package contains no Kafka logic: package api implements the requests, and each component decides how it reacts to
-// a change. Signals, flags, environment variables and the web console are handled by package daemon.
+// a change. Package daemon handles signals, flags and environment variables, and package host runs the services, such as the console.
 //
 // # Invariants
 //

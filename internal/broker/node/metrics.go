@@ -10,7 +10,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/brolga-io/brolga/internal/base/web"
-	"github.com/brolga-io/brolga/internal/broker/server/security"
 )
 
 const metricsKey = "metrics.listener"
@@ -36,7 +35,7 @@ func (n *Node) serveMetrics() error {
 	}
 
 	n.metricsHTTP, err = web.Listen(*address, web.Options{
-		TLS:          n.security.WebTLS(security.Metrics),
+		TLS:          n.security.WebTLS("metrics.listener"),
 		MaxConns:     n.descriptors.web,
 		WriteTimeout: 30 * time.Second,
 		Log:          n.log,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/config/cmdline"
 )
 
@@ -24,12 +25,16 @@ const (
 func Service(env *process.Env, cmd *cobra.Command) *cobra.Command {
 	cmd.Annotations = map[string]string{serviceKey: "true"}
 	cmd.SuggestionsMinimumDistance = 2
-	if cmd.HasSubCommands() {
+	if checkArgs := cmd.Args; cmd.HasSubCommands() {
+		// An argument is a mistyped subcommand if it resembles one, or if the command declares no arguments.
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
+			switch {
+			case len(args) == 0:
+				return nil
+			case checkArgs == nil || suggest(cmd, args[0]) != "":
 				return unknownCommand(cmd, args[0])
 			}
-			return nil
+			return checkArgs(cmd, args)
 		}
 	}
 
@@ -42,9 +47,9 @@ func Service(env *process.Env, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// AddServiceProfile adds --profile to a Service. The flag sets --bootstrap-server, and passes each security property of the
-// profile to another flag as key=value, after prefix. A server never uses the current profile implicitly.
-func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefix string) {
+// AddServiceProfile adds --profile to a Service. The flag sets --bootstrap-server, and --schema-registry if there is one, and
+// passes the profile's security properties to setSecurity. A server never uses the current profile implicitly.
+func AddServiceProfile(env *process.Env, cmd *cobra.Command, setSecurity func(config.Properties)) {
 	cmd.Flags().Func("profile", "connect to the brokers of the profile with this `name`, with its credentials", func(name string) error {
 		file, err := NewCall(env, cmd).readProfiles()
 		if err != nil {
@@ -59,9 +64,7 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 		}
 
 		err = cmd.Flag("bootstrap-server").Value.Set(props[serversKey])
-		for key, value := range cmdline.Security(props) {
-			err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
-		}
+		setSecurity(cmdline.Security(props))
 		if registry := cmd.Flag("schema-registry"); err == nil && registry != nil && props[registryKey] != "" {
 			return setRegistry(registry, props)
 		}

@@ -31,7 +31,7 @@ func (c *container) launch() error {
 		return c.launchProxy()
 	}
 	if c.kind == ConsoleOnly {
-		c.exitCode = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
+		c.exitCode = c.Service("console", consoleArguments(c.env), c.signals, c.Stdout, c.Stderr)
 		return nil
 	}
 

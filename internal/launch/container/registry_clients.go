@@ -1,53 +1,41 @@
 package container
 
 import (
-	"cmp"
 	"errors"
-	"regexp"
-	"strconv"
-	"strings"
+	"log/slog"
+
+	"github.com/brolga-io/brolga/internal/launch/host"
+	"github.com/brolga-io/brolga/internal/launch/services"
 )
 
 // checkRegistryClients fails if a registry has a login to the brokers, and its properties do not say who may use it. Confluent's
 // registry would then admit everyone. This one would reject the same clients while it passes its health check.
 func checkRegistryClients(props map[string]string) error {
-	get := func(key string) string { return strings.TrimSpace(props[key]) }
+	settings, invalid := services.Registry().Load(slog.New(slog.DiscardHandler), props)
+	if invalid != nil {
+		// The registry reports it. That includes Confluent's own kinds of login, for which the choices below would mislead.
+		return nil
+	}
 
-	// The registry refuses these by name. The original was not open with them, so the choices below would mislead.
-	otherLogin := regexp.MustCompile(`^authentication\.method$|(extension|initializor)\.class`)
-	for key := range props {
-		if otherLogin.MatchString(key) && get(key) != "" && !switchedOff(get(key)) {
+	asksForCertificates := settings.ClientAuth() != "none" && settings.HasHTTPS()
+	admitsAnonymous := !settings.Bool(host.EnforceKey) || settings.Bool(host.AnonymousKey)
+	if asksForCertificates || admitsAnonymous || settings.String(host.UsersFileKey) != "" {
+		return nil
+	}
+
+	var enforcing string
+	switch {
+	case settings.UsesSASL():
+		if props[host.EnforceKey] != "" || props[host.AnonymousKey] != "" {
 			return nil
 		}
-	}
-
-	clientAuth := cmp.Or(get("ssl.client.authentication"), get("ssl.client.auth"), "none")
-	asksForCertificates := !switchedOff(clientAuth) && strings.Contains(strings.ToLower(get("listeners")), "https:")
-	if asksForCertificates || get("users.file") != "" {
-		return nil
-	}
-
-	// Without a security protocol, the registry uses the first one in the list of brokers.
-	protocol := regexp.MustCompile(`(SASL_)?(PLAINTEXT|SSL)://`).FindString(strings.ToUpper(get("kafkastore.bootstrap.servers")))
-	protocol = cmp.Or(strings.ToUpper(get("kafkastore.security.protocol")), protocol)
-
-	var explicit bool
-	var enforcing string
-	switch enforce, anonymous := get("enforce.acls"), get("allow.anonymous"); {
-	case strings.HasPrefix(protocol, "SASL_"):
-		explicit = enforce != "" || anonymous != ""
 		enforcing = "ENFORCE_ACLS=true: clients log in as users of the cluster, whose ACLs apply"
-	case cmp.Or(get("kafkastore.ssl.keystore.location"), get("kafkastore.ssl.keystore.key")) != "":
-		// The brokers cannot check passwords without SASL, so the opposite values would admit nobody.
-		enforces, _ := strconv.ParseBool(cmp.Or(enforce, "true")) // the registry reports an invalid value
-		allows, _ := strconv.ParseBool(anonymous)
-		explicit = !enforces || allows
-		enforcing = "SSL_CLIENT_AUTHENTICATION=REQUIRED: clients present certificates, and the ACLs of their subjects apply (*). " +
+	case settings.HasCertificate():
+		// The brokers cannot check passwords without SASL, so an explicit enforce.acls=true would admit nobody.
+		// REQUESTED rejects a client without a certificate too, but not the health check.
+		enforcing = "SSL_CLIENT_AUTHENTICATION=REQUESTED: clients present certificates, and the ACLs of their subjects apply (*). " +
 			"This needs https in SCHEMA_REGISTRY_LISTENERS, SCHEMA_REGISTRY_SSL_KEYSTORE_* and SCHEMA_REGISTRY_SSL_TRUSTSTORE_*"
 	default:
-		return nil
-	}
-	if explicit {
 		return nil
 	}
 

@@ -17,7 +17,7 @@ func TestRegistryWithALoginMustSayWhoMayUseIt(t *testing.T) {
 
 		starts       = ""
 		logins       = "SCHEMA_REGISTRY_ENFORCE_ACLS=true"
-		certificates = "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION=REQUIRED"
+		certificates = "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION=REQUESTED"
 	)
 	for _, c := range []struct{ variables, firstChoice string }{
 		// No login.
@@ -68,7 +68,10 @@ func TestRegistryWithALoginMustSayWhoMayUseIt(t *testing.T) {
 			}
 			fake, started := &fakeContainer{}, false
 			host := fake.host(env...)
-			host.Registry = func([]string, chan os.Signal, io.Writer, io.Writer) int { started = true; return 0 }
+			host.Service = func(command string, _ []string, _ chan os.Signal, _, _ io.Writer) int {
+				started = command == "schema-registry"
+				return 0
+			}
 
 			code := Run([]string{"run"}, host)
 			message := fake.stderr.String()

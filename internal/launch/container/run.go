@@ -16,14 +16,16 @@ type Host struct {
 	Stdout, Stderr io.Writer
 	Environ        []string // name=value
 	Setenv         func(name, value string) error
-	// Server is `brolga server` and Console `brolga console`; both return the exit code.
+	// Server is `brolga server`; it returns the exit code.
 	Server  func(args []string, s Options, stdout, stderr io.Writer) int
-	Console func(args []string, stdout, stderr io.Writer) int
-	// Registry is `brolga schema-registry`, and Proxy is `brolga http-proxy`.
-	Registry, Proxy func(args []string, signals chan os.Signal, stdout, stderr io.Writer) int
+	Service ServiceFunc
 	// Tool runs the kafka-* tool that the first argument names.
 	Tool func(stdout, stderr io.Writer, args ...string) int
 }
+
+// ServiceFunc runs the standalone service of a command, such as "console" for `brolga console`, and returns the exit code. signals may be
+// nil, or contain a signal that arrived earlier.
+type ServiceFunc func(command string, args []string, signals chan os.Signal, stdout, stderr io.Writer) int
 
 // Options holds the options that a container passes to its server.
 type Options struct {

@@ -3,8 +3,6 @@ package container
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -38,14 +36,14 @@ func (e Environ) kafkaUI() (kafkaui.Settings, error) {
 // protection of a service that would run without it.
 func (c *container) checkServices() error {
 	ui, unreadable := c.env.kafkaUI()
-	warnings := ui.Unused()
 	broker := c.kind == Single || c.kind == ZooKeeperBroker || (c.kind == KRaft && isBroker(c.env))
 	brokerWithConsole := broker && c.env["KAFKA_CONSOLE_LISTENER"] != "none"
+	warnings := ui.Unused()
 	if c.kind == ConsoleOnly || (brokerWithConsole && ui.NamesClusters()) {
-		var err error
-		if warnings, err = ui.Check(); unreadable != nil || err != nil {
+		if _, err := ui.Check(); unreadable != nil || err != nil {
 			return cmp.Or(unreadable, err)
 		}
+		warnings = nil // the console logs its own
 	}
 
 	for _, warning := range warnings {
@@ -105,16 +103,16 @@ func serviceProperties(env Environ, prefix, port string, clients ...string) map[
 	return props
 }
 
-// runService runs the registry or the proxy, and adds the user's variables to the properties that its error message names. ownPrefix
-// starts the names of the service's variables.
-func (c *container) runService(serve func([]string, chan os.Signal, io.Writer, io.Writer) int, ownPrefix string, props map[string]string) {
+// runService runs the command of the registry or the proxy, and adds the user's variables to the properties that its error message names.
+// ownPrefix starts the names of the service's variables.
+func (c *container) runService(command, ownPrefix string, props map[string]string) {
 	var args []string
 	for key, value := range props {
 		args = append(args, "--override", key+"="+value)
 	}
 
 	var failure strings.Builder
-	c.exitCode = serve(args, c.signals, c.Stdout, &failure)
+	c.exitCode = c.Service(command, args, c.signals, c.Stdout, &failure)
 	fmt.Fprint(c.Stderr, settingNames().ReplaceAllStringFunc(failure.String(), func(key string) string {
 		for _, variable := range []string{ownPrefix + strings.TrimPrefix(variableOf(key), prefix), variableOf(key)} {
 			if c.env.has(variable) {
@@ -136,7 +134,7 @@ func (c *container) launchRegistry() error {
 	if err := c.Setenv("KAFKA_OPTS", cmp.Or(c.env[registryPrefix+"OPTS"], c.env["KAFKA_OPTS"])); err != nil {
 		return err
 	}
-	c.runService(c.Registry, registryPrefix, props)
+	c.runService("schema-registry", registryPrefix, props)
 	return nil
 }
 
@@ -148,6 +146,6 @@ func (c *container) launchProxy() error {
 				"use them. It connects with the password or token of each caller", variable)
 		}
 	}
-	c.runService(c.Proxy, proxyPrefix, serviceProperties(c.env, proxyPrefix, "8082", "client.", "schema.registry."))
+	c.runService("http-proxy", proxyPrefix, serviceProperties(c.env, proxyPrefix, "8082", "client.", "schema.registry."))
 	return nil
 }

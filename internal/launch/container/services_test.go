@@ -48,7 +48,10 @@ func TestServicesKeepTheirKindAndProtections(t *testing.T) {
 	} {
 		b := &fakeContainer{}
 		h := b.host(strings.Fields(c.variables)...)
-		h.Registry = func(args []string, _ chan os.Signal, _, stderr io.Writer) int { fmt.Fprint(stderr, args); return 0 }
+		h.Service = func(command string, args []string, _ chan os.Signal, _, stderr io.Writer) int {
+			fmt.Fprintln(stderr, command, strings.Join(args, " "))
+			return 0
+		}
 		code := Run([]string{"run"}, h)
 		if got := fmt.Sprint(b.calls, &b.stdout, &b.stderr); code != c.code || !strings.Contains(got, c.want) {
 			t.Errorf("%s: want %d and %q, got %d and\n%s", c.variables, c.code, c.want, code, got)

@@ -42,7 +42,7 @@ func (b *fakeContainer) host(env ...string) Host {
 			}
 			return note("server", strings.Split(strings.TrimSpace(string(text)), "\n"))
 		},
-		Console: func(args []string, _, _ io.Writer) int { return note("console", args) },
+		Service: func(command string, args []string, _ chan os.Signal, _, _ io.Writer) int { return note(command, args) },
 		Tool:    func(_, _ io.Writer, args ...string) int { return note("tool", args) },
 	}
 }

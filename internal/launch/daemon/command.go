@@ -1,14 +1,11 @@
 package daemon
 
 import (
-	"os"
-
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/config"
-	"github.com/brolga-io/brolga/internal/service/console"
 )
 
 // ServerCommand returns `brolga server`. Its flags serve the help and reject mistakes. Run interprets them, because
@@ -41,19 +38,4 @@ brolga server --ephemeral --topic orders:3`,
 	flags.Bool("control", false, "with --ephemeral, read commands that inject faults and stop nodes from standard input, and exit when it "+
 		"is closed")
 	return native.PassThrough(cmd, func(args []string) int { return Run(args, env.Stdout, env.Stderr) })
-}
-
-// ConsoleCommand returns `brolga console`.
-func ConsoleCommand(env *process.Env) *cobra.Command {
-	cmd := console.Command(env.Stdout, env.Stderr)
-	cmd.PreRun = func(*cobra.Command, []string) { limitMemory() }
-	native.AddServiceProfile(env, cmd, "property", "")
-	return native.Service(env, cmd)
-}
-
-// RegistryCommand returns `brolga schema-registry`. signals is as for RunRegistry.
-func RegistryCommand(env *process.Env, signals chan os.Signal) *cobra.Command {
-	cmd := registryCommand(func(props config.Properties) error { return serveStandaloneRegistry(props, signals, env.Stdout) })
-	native.AddServiceProfile(env, cmd, "override", "kafkastore.")
-	return native.Service(env, cmd)
 }

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"io"
 	"net"
 	"net/http"
@@ -185,10 +184,11 @@ func TestAddedClusterCannotReachOwnListeners(t *testing.T) {
 func TestOtherBrokersAreNotUsedIfTheAddressMatters(t *testing.T) {
 	t.Parallel()
 	n, client := startWithLogins(t)
+	otherBroker := must(net.Listen("tcp", "127.0.0.1:0"))(t)
+	defer otherBroker.Close()
 	dial := func(from string) (net.Conn, error) {
-		v := &userDialer{image: n.Image, authorizer: n.Security().Authorizer(), principal: auth.User("alice"), from: netip.MustParseAddr(from)}
-		v.route.handshake = func(_ context.Context, _ string, nc net.Conn) (net.Conn, error) { return nc, nil }
-		nc, err := v.Dial(t.Context(), "tcp", n.address())
+		dialer := n.UserDialers("SASL_PLAINTEXT")(auth.User("alice"), netip.MustParseAddr(from))
+		nc, err := dialer.Dial(t.Context(), "tcp", otherBroker.Addr().String())
 		if err == nil {
 			t.Cleanup(func() { nc.Close() })
 		}

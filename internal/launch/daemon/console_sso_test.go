@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/console"
 	"github.com/brolga-io/brolga/internal/service/console/sso"
@@ -179,7 +180,7 @@ func TestStandaloneConsoleSingleSignOn(t *testing.T) {
 	t.Cleanup(n.stop)
 	setACL(t, producePayroll(t, n), "alice", "*", kmsg.ACLOperationRead, allow)
 	open := func(listener, userClaim string) *browser {
-		s, at, err := console.Listen("http://127.0.0.1:0", console.Options{
+		s, err := console.New(console.Options{
 			Log: slog.New(slog.DiscardHandler), Now: now,
 			SSO: sso.Config{
 				Issuer: idp.URL, ClientID: ssotest.ClientID, ClientSecret: ssotest.ClientSecret, CAFile: idp.CAFile, UserClaim: userClaim,
@@ -191,6 +192,7 @@ func TestStandaloneConsoleSingleSignOn(t *testing.T) {
 		})
 		check(t, err)
 		t.Cleanup(s.Close)
+		at := must(s.Listen(web.Address{Host: "127.0.0.1", Port: "0"}))(t)
 		return &browser{t, strings.TrimSuffix(at, "/"), &http.Client{Jar: must(cookiejar.New(nil))(t)}}
 	}
 	mustContain(t, open("PASSWORDS", "").signOn(idp, "alice"), "The cluster does not accept tokens")

@@ -78,7 +78,7 @@ func TestConsoleListener(t *testing.T) {
 	defer taken.Close()
 	n := start(t, t.TempDir(), "console.listener=http://"+taken.Addr().String())
 	n.stop()
-	if !strings.Contains(n.text.String(), "WARN The console is disabled: failed to open the port") {
+	if !strings.Contains(n.text.String(), "WARN The console is not listening: failed to open the port") {
 		t.Errorf("no warning:\n%s", n.text)
 	}
 	n = start(t, t.TempDir())

@@ -1,10 +1,8 @@
 // Package daemon implements `brolga server`, which runs a node as a process. It reads the command line, the
-// configuration file and the environment, sets up logging, starts the node and the web console, handles the stop
+// configuration file and the environment, sets up logging, starts the node and its services, handles the stop
 // signals, and restarts the node when required. With --ephemeral it runs disposable nodes for tests. Builds with the
 // faults tag also accept fault injection commands on a Unix socket. Package node assembles the node itself and can be
 // used without this package.
-//
-// It also starts the schema registry, the HTTP proxy and the table writer, either beside the node or as standalone services.
 //
 // # Invariants
 //

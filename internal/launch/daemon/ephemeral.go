@@ -21,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/broker/api/fault"
 	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/launch/services"
 )
 
 const (
@@ -91,28 +92,26 @@ func runEphemeral(args []string, opts Options, stdout, stderr io.Writer) int {
 func (e *ephemeralSetup) printAddresses(instances []atomic.Pointer[instance], to io.Writer) error {
 	first := instances[0].Load()
 	line := addresses{
-		Listeners:    map[string]string{},
-		HTTPProxyURL: first.proxyURL,
-		ConsoleURL:   first.consoleURL,
-		MetricsURL:   first.MetricsURL(),
-		ClusterID:    first.ClusterID(),
-		DataDir:      e.dir,
-		PID:          os.Getpid(),
-		Version:      version.Current().Version,
-	}
-	if first.tables != nil {
-		line.TableCatalogURL = first.tables.catalogURL
+		Listeners:       map[string]string{},
+		HTTPProxyURL:    first.URLs[services.ProxyKey],
+		ConsoleURL:      first.URLs[services.ConsoleKey],
+		TableCatalogURL: first.URLs[services.CatalogKey],
+		MetricsURL:      first.MetricsURL(),
+		ClusterID:       first.ClusterID(),
+		DataDir:         e.dir,
+		PID:             os.Getpid(),
+		Version:         version.Current().Version,
 	}
 
 	add := func(list, item string) string { return strings.Trim(list+","+item, ",") }
 	for i := range instances {
 		n := instances[i].Load()
-		line.SchemaRegistryURL = add(line.SchemaRegistryURL, n.registryURL)
-		for _, l := range n.cfg.AdvertisedListeners() {
-			line.Listeners[l.Name] = add(line.Listeners[l.Name], n.advertised(l.Name))
+		line.SchemaRegistryURL = add(line.SchemaRegistryURL, n.URLs[services.RegistryKey])
+		for _, l := range n.Config.AdvertisedListeners() {
+			line.Listeners[l.Name] = add(line.Listeners[l.Name], n.Advertised(l.Name))
 		}
 	}
-	line.BootstrapServers = line.Listeners[first.cfg.AdvertisedListeners()[0].Name]
+	line.BootstrapServers = line.Listeners[first.Config.AdvertisedListeners()[0].Name]
 
 	out := json.NewEncoder(to)
 	out.SetEscapeHTML(false) // the jar does not decode such escapes

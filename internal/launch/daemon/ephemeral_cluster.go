@@ -13,13 +13,15 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // httpListeners returns the keys of the HTTP listeners, which each node of an ephemeral server opens on free ports.
 func httpListeners() []string {
-	return []string{registryKey, proxyKey, catalogKey, consoleKey, metricsKey}
+	return []string{services.RegistryKey, services.ProxyKey, services.CatalogKey, services.ConsoleKey, host.MetricsKey}
 }
 
 // run starts and seeds the nodes, and prints their addresses. It returns when ctx ends, the commands end or a node fails.

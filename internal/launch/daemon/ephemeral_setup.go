@@ -13,8 +13,10 @@ import (
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/launch/nodeset"
 	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -53,8 +55,8 @@ func loadEphemeralSetup(args []string, dir string) (_ *ephemeralSetup, err error
 
 	setup.cfg, err = setup.load(setup.args)
 	// Schemas need a registry, so one is enabled even if the configuration has turned it off.
-	if err == nil && setup.plan.NeedsRegistry() && setup.cfg.String(registryKey) == web.Off {
-		setup.args = append(setup.args, "--override", registryKey+"=http://127.0.0.1:0")
+	if err == nil && setup.plan.NeedsRegistry() && setup.cfg.String(services.RegistryKey) == web.Off {
+		setup.args = append(setup.args, "--override", services.RegistryKey+"=http://127.0.0.1:0")
 		setup.cfg, err = setup.load(setup.args)
 	}
 
@@ -114,7 +116,7 @@ func (e *ephemeralSetup) load(args []string) (*config.Static, error) {
 	}
 
 	if file != "" {
-		own, err := readProperties(file)
+		own, err := host.ReadProperties(file)
 		if err != nil {
 			return nil, err
 		}

@@ -2,13 +2,18 @@ package daemon
 
 import (
 	"bytes"
+	"io"
+	"log/slog"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
@@ -60,6 +65,35 @@ func (r *running) stop() {
 }
 
 func (r *running) address() string { return r.Address("PLAINTEXT") }
+
+func (r *running) registryURL() string { return r.URLs[services.RegistryKey] }
+func (r *running) proxyURL() string    { return r.URLs[services.ProxyKey] }
+func (r *running) catalogURL() string  { return r.URLs[services.CatalogKey] }
+
+// registryAt returns a running that can only call the standalone registry at a URL.
+func registryAt(t *testing.T, url string) *running {
+	return &running{instance: &instance{&host.Broker{URLs: map[string]string{services.RegistryKey: url}}}, t: t, text: &logText{}}
+}
+
+// tryStandalone starts a service on its own in this process, until the end of the test.
+func tryStandalone(t *testing.T, service *host.Service, props config.Properties, logTo io.Writer) (*host.Host, error) {
+	log := slog.New(slog.NewTextHandler(logTo, nil))
+	settings, err := service.Load(log, props)
+	if err != nil {
+		return nil, err
+	}
+
+	h, err := service.Standalone(log, settings)
+	if err == nil {
+		t.Cleanup(h.Close)
+	}
+	return h, err
+}
+
+// metricsURL returns the address that a standalone service has logged for its metrics.
+func metricsURL(log *logText) string {
+	return regexp.MustCompile(`http://\S+/metrics`).FindString(log.String())
+}
 
 // mustBeOneLine asserts that text is a single line that contains part, with no stack trace.
 func mustBeOneLine(t *testing.T, text, part string) {

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -18,12 +17,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-const anyProxyPort = proxyKey + "=http://127.0.0.1:0"
+const (
+	anyProxyPort    = services.ProxyKey + "=http://127.0.0.1:0"
+	proxyOriginsKey = "http.proxy.allowed.origins"
+)
 
 // proxyClient sends requests to an HTTP proxy.
 type proxyClient struct {
@@ -60,32 +63,29 @@ func (p proxyClient) expect(login, request, body string, status int, part string
 func startStandaloneProxy(t *testing.T, props config.Properties) proxyClient {
 	t.Helper()
 	props["listeners"] = "http://127.0.0.1:0"
-	stop, urls, err := startProxy(props, slog.New(slog.DiscardHandler))
-	must(0, err)(t)
-	t.Cleanup(stop)
-	return proxyClient{t, urls[0]}
+	return proxyClient{t, must(tryStandalone(t, services.Proxy(), props, io.Discard))(t).URLs[0]}
 }
 
 func TestProxyListener(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), anyProxyPort, "metrics.listener=http://127.0.0.1:0")
 	defer n.stop()
-	p := proxyClient{t, n.proxyURL}
+	p := proxyClient{t, n.proxyURL()}
 	p.expect("", "POST /topics/t/records", "hello", 200, `"offset":0`)
 	p.expect("", "GET /topics/t/records?follow=false", "", 200, `"value":"hello"`)
 	p.expect("", "POST /consumers/g", `{"format":"avro"}`, 422, "no schema registry")
 	mustContain(t, fetchText(t, n.MetricsURL()), "brolga_http_proxy_produced_records_total 1\n")
 
-	_, err := tryStart(t, t.TempDir(), proxyKey+"=localhost:8082")
-	mustContain(t, fmt.Sprint(err), proxyKey)
-	busy := start(t, t.TempDir(), proxyKey+"="+n.proxyURL)
+	_, err := tryStart(t, t.TempDir(), services.ProxyKey+"=localhost:8082")
+	mustContain(t, fmt.Sprint(err), services.ProxyKey)
+	busy := start(t, t.TempDir(), services.ProxyKey+"="+n.proxyURL())
 	defer busy.stop()
-	mustEqual(t, busy.proxyURL, "")
+	mustEqual(t, busy.proxyURL(), "")
 }
 
 func TestProxyIsOnByDefaultOnlyWithoutAConfigurationFile(t *testing.T) {
-	mustEqual(t, must(Load(nil))(t).String(proxyKey), "http://localhost:8082")
-	def, _ := config.Broker(proxyKey)
+	mustEqual(t, must(Load(nil))(t).String(services.ProxyKey), "http://localhost:8082")
+	def, _ := config.Broker(services.ProxyKey)
 	mustEqual(t, def.Default, "none")
 }
 
@@ -93,7 +93,7 @@ func TestProxyAllowsConfiguredOrigins(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), anyProxyPort, proxyOriginsKey+"=HTTPS://App.example.com:443/")
 	defer n.stop()
-	p := proxyClient{t, n.proxyURL}
+	p := proxyClient{t, n.proxyURL()}
 	p.expect("", "GET /", "", 200, "", "Origin: https://app.example.com")
 	p.expect("", "GET /", "", 403, proxyOriginsKey, "Origin: http://app.example.com")
 	for _, settings := range [][]string{
@@ -108,15 +108,15 @@ func TestProxyOverHTTPS(t *testing.T) {
 	t.Parallel()
 	dir, a := t.TempDir(), authtest.NewAuthority(t)
 	a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
-	n := start(t, t.TempDir(), proxyKey+"=https://127.0.0.1:0", "listener.name.httpproxy.ssl.keystore.type=PEM",
+	n := start(t, t.TempDir(), services.ProxyKey+"=https://127.0.0.1:0", "listener.name.httpproxy.ssl.keystore.type=PEM",
 		"listener.name.httpproxy.ssl.keystore.location="+filepath.Join(dir, "node.pem"))
 	defer n.stop()
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{
 		RootCAs: a.Trust(filepath.Join(dir, "trust.pem")), ServerName: "localhost",
 	}}}
-	resp := must(client.Post(n.proxyURL+"/consumers/g", "", nil))(t)
+	resp := must(client.Post(n.proxyURL()+"/consumers/g", "", nil))(t)
 	defer resp.Body.Close()
-	mustContain(t, string(must(io.ReadAll(resp.Body))(t)), `"base_uri":"`+n.proxyURL)
+	mustContain(t, string(must(io.ReadAll(resp.Body))(t)), `"base_uri":"`+n.proxyURL())
 }
 
 func unsignedToken(user string, lifetime time.Duration) string {
@@ -136,11 +136,11 @@ func TestProxyActsAsEachCaller(t *testing.T) {
 					"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=\"node\";")
 			t.Cleanup(n.stop)
 			admin := producePayroll(t, n)
-			p := proxyClient{t, n.proxyURL}
+			p := proxyClient{t, n.proxyURL()}
 			if standalone {
 				p = startStandaloneProxy(t, config.Properties{
 					"bootstrap.servers": n.Address("SASL_PLAINTEXT"), "client.security.protocol": "SASL_PLAINTEXT",
-					"schema.registry.url": n.registryURL,
+					"schema.registry.url": n.registryURL(),
 				})
 				startStandaloneProxy(t, config.Properties{"bootstrap.servers": n.address()}).expect("", "GET /topics", "", 403, "locked")
 			}
@@ -185,7 +185,7 @@ func TestProxyHasNoSharedIdentityOnASecuredNode(t *testing.T) {
 	t.Parallel()
 	for _, setting := range []string{"console.allow.anonymous=true", "console.users.file=" + writeUsers(t)} {
 		n := start(t, t.TempDir(), anyProxyPort, withAuthorizer, "super.users=User:ANONYMOUS", setting)
-		proxyClient{t, n.proxyURL}.expect("editor:pw", "GET /topics", "", 403, "locked")
+		proxyClient{t, n.proxyURL()}.expect("editor:pw", "GET /topics", "", 403, "locked")
 		n.stop()
 	}
 	lenient := start(t, t.TempDir(), withAuthorizer, "super.users=User:ANONYMOUS", "allow.everyone.if.no.acl.found=true")
@@ -193,7 +193,7 @@ func TestProxyHasNoSharedIdentityOnASecuredNode(t *testing.T) {
 	startStandaloneProxy(t, config.Properties{"bootstrap.servers": lenient.address()}).expect("", "GET /topics", "", 403, "locked")
 	n := start(t, t.TempDir(), anyProxyPort, "console.users.file="+writeUsers(t))
 	defer n.stop()
-	p := proxyClient{t, n.proxyURL}
+	p := proxyClient{t, n.proxyURL()}
 	p.expect("", "GET /topics", "", 401, "")
 	p.expect("viewer:pw", "POST /topics/t/records", "v", 403, "read-only")
 	p.expect("editor:pw", "POST /topics/t/records", "v", 200, "")
@@ -234,21 +234,20 @@ func TestStandaloneProxyRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"client.sasl.mechanism=GSSAPI": "client.sasl.mechanism", "access.control.allow.origin=*": "list the origins",
 		"authentication.method=BASIC": "authentication.method", "api.endpoints.blocklist=api.v2.*": "api.endpoints.blocklist",
 		"consumer.enable.auto.commit=false": "consumer.enable.auto.commit", "api.v2.enable=false": "api.v2.enable",
-		"consumer.request.timeout.ms=soon": "positive number", "bootstrap.servers=": "KAFKA_REST_BOOTSTRAP_SERVERS",
+		"consumer.request.timeout.ms=soon": "consumer.request.timeout.ms: Not a number",
+		"consumer.request.timeout.ms=0":    "at least 1", "bootstrap.servers=": "KAFKA_REST_BOOTSTRAP_SERVERS",
 	} {
 		props := config.Properties{
 			"bootstrap.servers": "localhost:1", "client.security.protocol": "SASL_PLAINTEXT", "listeners": "http://127.0.0.1:0",
 		}
 		key, value, _ := strings.Cut(setting, "=")
 		maps.Copy(props, config.Properties{key: value})
-		if _, _, err := startProxy(props, slog.New(slog.DiscardHandler)); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := tryStandalone(t, services.Proxy(), props, io.Discard); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %s", setting, err, want)
 		}
 	}
 	var log logText
-	stop, _, err := startProxy(config.Properties{"bootstrap.servers": "localhost:1", "listeners": "http://127.0.0.1:0", "producer.acks": "1"},
-		slog.New(slog.NewTextHandler(&log, nil)))
-	must(0, err)(t)
-	stop()
+	props := config.Properties{"bootstrap.servers": "localhost:1", "listeners": "http://127.0.0.1:0", "producer.acks": "1"}
+	must(tryStandalone(t, services.Proxy(), props, &log))(t)
 	mustContain(t, log.String(), "no effect: producer.acks")
 }

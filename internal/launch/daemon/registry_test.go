@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -12,23 +11,26 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/launch/host"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-const anyRegistryPort = registryKey + "=http://127.0.0.1:0"
+const anyRegistryPort = services.RegistryKey + "=http://127.0.0.1:0"
 
 // callRegistry sends a request such as "GET /subjects" with user:password, a token or neither. The body is a schema.
 func (r *running) callRegistry(login, request string) (status int, body string) {
 	r.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
-	req := must(http.NewRequest(method, r.registryURL+path, strings.NewReader(`{"schema":"\"int\""}`)))(r.t)
+	req := must(http.NewRequest(method, r.registryURL()+path, strings.NewReader(`{"schema":"\"int\""}`)))(r.t)
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		req.SetBasicAuth(user, password)
 	} else if login != "" {
@@ -57,26 +59,26 @@ func TestRegistryListener(t *testing.T) {
 	n.stop()
 
 	n = start(t, dir)
-	mustEqual(t, n.registry == nil, true)
+	mustEqual(t, n.Registry == nil, true)
 	n.stop()
-	_, err := tryStart(t, dir, registryKey+"=localhost:8081")
+	_, err := tryStart(t, dir, services.RegistryKey+"=localhost:8081")
 	mustBeOneLine(t, err.Error(), "expected http[s]://host:port or none")
 }
 
 func TestRegistryIsOnByDefaultOnlyWithoutAConfigurationFile(t *testing.T) {
-	mustEqual(t, must(Load(nil))(t).String(registryKey), "http://localhost:8081")
+	mustEqual(t, must(Load(nil))(t).String(services.RegistryKey), "http://localhost:8081")
 	file := filepath.Join(t.TempDir(), "server.properties")
 	must(0, os.WriteFile(file, []byte("process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://:9092\n"), 0o600))(t)
-	mustEqual(t, must(Load([]string{file}))(t).String(registryKey), "none")
+	mustEqual(t, must(Load([]string{file}))(t).String(services.RegistryKey), "none")
 }
 
 func TestABusyRegistryPortIsAWarning(t *testing.T) {
 	t.Parallel()
 	busy := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	defer busy.Close()
-	n := start(t, t.TempDir(), registryKey+"=http://"+busy.Addr().String())
+	n := start(t, t.TempDir(), services.RegistryKey+"=http://"+busy.Addr().String())
 	defer n.stop()
-	mustEqual(t, strings.Contains(n.text.String(), "WARN The schema registry is not available to clients"), true)
+	mustEqual(t, strings.Contains(n.text.String(), "WARN The schema registry is not listening"), true)
 }
 
 func TestRegistryUsesTheClustersCredentialsAndACLs(t *testing.T) {
@@ -131,10 +133,10 @@ func TestRegistryOverHTTPS(t *testing.T) {
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{
 		RootCAs: a.Trust(filepath.Join(dir, "trust.pem")), ServerName: "localhost",
 	}}}
-	n := start(t, t.TempDir(), registryKey+"=https://127.0.0.1:0", "listener.name.schemaregistry.ssl.keystore.type=PEM",
+	n := start(t, t.TempDir(), services.RegistryKey+"=https://127.0.0.1:0", "listener.name.schemaregistry.ssl.keystore.type=PEM",
 		"listener.name.schemaregistry.ssl.keystore.location="+store)
 	defer n.stop()
-	mustEqual(t, must(client.Get(n.registryURL+"/subjects"))(t).StatusCode, 200)
+	mustEqual(t, must(client.Get(n.registryURL()+"/subjects"))(t).StatusCode, 200)
 
 	props := config.Properties{
 		"kafkastore.bootstrap.servers": n.address(), "listeners": "https://127.0.0.1:0", "ssl.keystore.type": "PEM",
@@ -142,17 +144,14 @@ func TestRegistryOverHTTPS(t *testing.T) {
 	}
 	for clientAuth, accepted := range map[string]bool{"false": true, "true": false} {
 		props["ssl.client.auth"] = clientAuth
-		_, err := client.Get(startStandalone(t, props).registryURL + "/subjects")
+		_, err := client.Get(startStandalone(t, props).registryURL() + "/subjects")
 		mustEqual(t, err == nil, accepted)
 	}
 }
 
 func startStandalone(t *testing.T, props config.Properties) *running {
 	t.Helper()
-	s, urls, err := startRegistry(props, slog.New(slog.DiscardHandler))
-	must(0, err)(t)
-	t.Cleanup(s.Close)
-	return &running{instance: &instance{registryURL: urls[0]}, t: t}
+	return registryAt(t, must(tryStandalone(t, services.Registry(), props, io.Discard))(t).URLs[0])
 }
 
 func TestStandaloneRegistry(t *testing.T) {
@@ -178,17 +177,13 @@ func TestStandaloneRegistry(t *testing.T) {
 }
 
 func TestStandaloneRegistryKeepsOrdinaryFilesWorking(t *testing.T) {
-	r, urls, err := startRegistry(config.Properties{
+	r := startStandalone(t, config.Properties{
 		"listeners": "http://127.0.0.1:0", "kafkastore.bootstrap.servers": "SASL_PLAINTEXT://localhost:1", "kafkastore.sasl.mechanism": "PLAIN",
 		"kafkastore.sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";`,
 		"authentication.method":       "NONE", "authentication.roles": "admin", "csrf.prevention.enable": "false", "basic.auth.user.info": "a:b",
-	}, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
+	})
 	for path, want := range map[string]int{"/": http.StatusOK, "/subjects": http.StatusUnauthorized} {
-		req, _ := http.NewRequestWithContext(t.Context(), http.MethodHead, urls[0]+path, nil)
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodHead, r.registryURL()+path, nil)
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
 			t.Fatal(err)
@@ -216,27 +211,39 @@ func TestStandaloneRegistryRejectsSettingsThatItCannotHonor(t *testing.T) {
 		"kafkastore.bootstrap.servers=":               "Set kafkastore.bootstrap.servers",
 		"schema.compatibility.level=backwards":        "invalid compatibility level",
 		"stored.state.max.bytes=0":                    "positive number or -1",
-		"kafkastore.topic.replication.factor=three":   "positive number",
+		"kafkastore.topic.replication.factor=three":   "replication.factor: Not a number",
+		"kafkastore.topic.replication.factor=0":       "at least 1",
 		"kafkastore.bootstrap.servers=kafka:nineties": "Invalid value",
 	} {
 		var stderr strings.Builder
 		stop := make(chan os.Signal, 1)
 		stop <- os.Interrupt
 		args := []string{"--bootstrap", "localhost:1", "--listener", "http://127.0.0.1:0", "--override", setting}
-		mustEqual(t, RunRegistry(args, stop, io.Discard, &stderr), exitFailed)
+		mustEqual(t, services.Run("schema-registry", args, stop, io.Discard, &stderr), exitFailed)
 		mustBeOneLine(t, stderr.String(), want)
 	}
 }
 
 func TestStandaloneRegistryReadsCommandConfig(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "client.properties")
-	check(t, os.WriteFile(file, []byte("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nclient.id=x\n"), 0o600))
+	const login = auth.ScramModule + ` required username="a" password="b";`
+	check(t, os.WriteFile(file, []byte("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nclient.id=x\nsasl.jaas.config="+login), 0o600))
 	var got string
-	cmd := registryCommand(func(props config.Properties) error { got = fmt.Sprint(props); return nil })
-	args := []string{"-override", "kafkastore.sasl.mechanism=M", "--command-config", file, "--bootstrap-server", "k:1"}
-	env := process.EnvWithOutput(io.Discard, t.Output())
-	mustEqual(t, native.Run(env, native.Service(env, cmd), args), exitOK)
-	mustEqual(t, got, "map[kafkastore.bootstrap.servers:k:1 kafkastore.sasl.mechanism:M kafkastore.security.protocol:SASL_SSL]")
+	service := services.Registry()
+	service.Start = func(h *host.Host) error {
+		got = fmt.Sprint(h.Settings.Prefixed("", "kafkastore."))
+		return nil
+	}
+	stop := make(chan os.Signal, 1)
+	stop <- os.Interrupt
+
+	args := []string{"-override", "kafkastore.sasl.mechanism=SCRAM-SHA-256", "--command-config", file, "--bootstrap-server", "k:1"}
+	var stdout logText
+	env := process.EnvWithOutput(&stdout, t.Output())
+	mustEqual(t, native.Run(env, service.Command(env, stop, &cobra.Command{Use: "schema-registry"}), args), exitOK)
+	mustEqual(t, got, "map[kafkastore.bootstrap.servers:k:1 kafkastore.sasl.jaas.config:"+login+
+		" kafkastore.sasl.mechanism:SCRAM-SHA-256 kafkastore.security.protocol:SASL_SSL]")
+	mustEqual(t, strings.Contains(stdout.String(), "client.id"), false) // it is dropped, and not an unknown setting
 }
 
 func TestRegistryAuditNamesFileUsersAndDeletedVersions(t *testing.T) {

@@ -157,7 +157,7 @@ var rejectedStarts = []struct {
 	{"console users", "missing.users", func(v *volume) { v.set("console.listener=http://127.0.0.1:0", "console.users.file=$/missing.users") }},
 	{"console state", "console state file", func(v *volume) {
 		v.set("console.listener=http://127.0.0.1:0")
-		v.write("a/"+consoleClusters, `{"version":9}`)
+		v.write("a/console-clusters.json", `{"version":9}`)
 	}},
 	{"invalid value", "num.partitions", func(v *volume) { v.set("num.partitions=many") }},
 }

@@ -28,6 +28,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/apply"
+	"github.com/brolga-io/brolga/internal/launch/host"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 )
@@ -37,6 +39,9 @@ const (
 	exitOK     = 0
 	exitFailed = 1
 )
+
+// defaultTablesDir applies to a node without a configuration file.
+const defaultTablesDir = "brolga-tables"
 
 // Run is `brolga server`: it starts a node with the arguments of kafka-server-start, runs until a stop signal, and
 // returns the exit code. Usage and configuration errors are reported as a single line on stderr.
@@ -92,7 +97,7 @@ func serve(cfg *config.Static, opts Options, logTo, stderr io.Writer, run func(n
 	defer logging.Flush(log)
 	slog.SetDefault(log)
 	log.Info("Starting " + version.Banner())
-	limitMemory()
+	host.LimitMemory()
 
 	nodeOpts := node.Options{
 		Log:           log,
@@ -242,10 +247,10 @@ func Load(args []string) (*config.Static, error) {
 
 	// A file replaces the standalone defaults instead of adding to them.
 	props := config.Standalone()
-	props[registryKey] = defaultRegistryListener
-	props[proxyKey] = defaultProxyListener
+	props[services.RegistryKey] = services.Registry().DefaultListener
+	props[services.ProxyKey] = services.Proxy().DefaultListener
 	if file != "" {
-		if props, err = readProperties(file); err != nil {
+		if props, err = host.ReadProperties(file); err != nil {
 			return nil, err
 		}
 	}
@@ -258,7 +263,7 @@ func Load(args []string) (*config.Static, error) {
 
 	// The default is left out if it would split the tables of a cluster, or overlaps a directory that the user has chosen.
 	if dir, err := filepath.Abs(defaultTablesDir); err == nil && file == "" && cfg.IsStandalone() {
-		props[tablesURLKey] = "file://" + dir
+		props[services.TablesURLKey] = "file://" + dir
 		if withTables, err := config.LoadFrom(props, overrides, sources); err == nil {
 			cfg = withTables
 		}
@@ -268,7 +273,7 @@ func Load(args []string) (*config.Static, error) {
 
 // ForMachine applies the process's memory limit, and returns cfg with the defaults that suit that limit and the process's cores.
 func ForMachine(cfg *config.Static) *config.Static {
-	limitMemory()
+	host.LimitMemory()
 	return cfg.ForMachine(runtime.GOMAXPROCS(0), fair.HeapTarget())
 }
 
@@ -292,14 +297,6 @@ func parseArgs(args []string) (file string, overrides []string, err error) {
 		}
 	}
 	return file, overrides, nil
-}
-
-func readProperties(file string) (config.Properties, error) {
-	props, err := config.ParseFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
-	}
-	return props, nil
 }
 
 func signalName(s os.Signal) string { return unix.SignalName(s.(syscall.Signal)) }

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/client/apply"
 	"github.com/brolga-io/brolga/internal/launch/seed"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -26,32 +26,30 @@ const appliedMarker = "applied.sha256"
 // seed carries out a plan with the node's own identity.
 func (n *instance) seed(ctx context.Context, plan seed.Plan) error {
 	principal, _ := n.Security().NodePrincipal()
-	advertised := n.advertised(n.cfg.InterBrokerListener())
-	connect := []kgo.Opt{kgo.SeedBrokers(advertised), kgo.Dialer(n.dialAs(principal, advertised))}
-	return plan.Run(ctx, connect, n.registry, principal, n.log)
+	return plan.Run(ctx, n.Client(), n.Registry, principal, n.Log)
 }
 
 // applyFile seeds the cluster of a normal server. It keeps waiting for other nodes, because exiting would only make a
 // degraded cluster worse.
 func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
-	marker := filepath.Join(n.cfg.MetadataLogDir(), appliedMarker)
+	marker := filepath.Join(n.Config.MetadataLogDir(), appliedMarker)
 	applied, _ := os.ReadFile(marker) // without it, the file is applied again
 	switch {
 	case string(applied) == file.Digest():
-		n.log.Info("The file has not changed since this node applied it")
+		n.Log.Info("The file has not changed since this node applied it")
 		return nil
-	case n.advertised(n.cfg.InterBrokerListener()) == "":
-		n.log.Warn(applyFlag + " has no effect on a node that is not a broker")
+	case n.Advertised(n.Config.InterBrokerListener()) == "":
+		n.Log.Warn(applyFlag + " has no effect on a node that is not a broker")
 		return nil
-	case file.HasSchemas() && n.registry == nil:
-		return errors.New("The file to apply has schemas, but this node has no schema registry. Set " + registryKey +
-			" (KAFKA_SCHEMA_REGISTRY_LISTENER in a container), for example to " + defaultRegistryListener)
+	case file.HasSchemas() && n.Registry == nil:
+		return errors.New("The file to apply has schemas, but this node has no schema registry. Set " + services.RegistryKey +
+			" (KAFKA_SCHEMA_REGISTRY_LISTENER in a container), for example to " + services.Registry().DefaultListener)
 	}
 
 	for {
 		err := n.seed(ctx, seed.Plan{File: file})
 		// A replication factor may be too high only because other brokers have yet to register.
-		needsBrokers := errors.Is(err, kerr.InvalidReplicationFactor) && !n.cfg.IsStandalone()
+		needsBrokers := errors.Is(err, kerr.InvalidReplicationFactor) && !n.Config.IsStandalone()
 		switch {
 		case err == nil:
 			return vfs.WriteFileAtomic(vfs.OS, marker, []byte(file.Digest()))
@@ -59,7 +57,7 @@ func (n *instance) applyFile(ctx context.Context, file *apply.File) error {
 			return fmt.Errorf("Failed to apply the file: %w", err)
 		}
 
-		n.log.Warn("The file cannot be applied yet; retrying", "reason", err)
+		n.Log.Warn("The file cannot be applied yet; retrying", "reason", err)
 		if err := sched.Sleep(ctx, time.Second); err != nil {
 			return err
 		}

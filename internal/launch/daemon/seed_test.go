@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/launch/services"
 )
 
 func seedFile(t *testing.T, text string) string {
@@ -36,7 +37,7 @@ func TestSeedingOnlyAddsWhatIsMissing(t *testing.T) {
 		{"topics: [{name: u, replicationFactor: 3}]", "seed.yaml:1: cannot create topic u", 1},
 	} {
 		signals, out := make(chan os.Signal, 2), &logText{}
-		args := append(override(dir, registryKey+"=http://127.0.0.1:0"), applyFlag, seedFile(t, c.file))
+		args := append(override(dir, services.RegistryKey+"=http://127.0.0.1:0"), applyFlag, seedFile(t, c.file))
 		code := RunWith(args, Options{Signals: signals, Started: func() { signals <- syscall.SIGTERM }}, out, out)
 		if code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Fatalf("%s: got exit code %d, want %d and %q:\n%s", c.file, code, c.code, c.want, out)
@@ -47,7 +48,8 @@ func TestSeedingOnlyAddsWhatIsMissing(t *testing.T) {
 func TestNodeIsNotReadyWhileSeedingWaitsForBrokers(t *testing.T) {
 	metrics, controller := "http://127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
 	t.Setenv("CLUSTER_ID", "4L6g3nShT-eMCtK--X86sw")
-	args := override(t.TempDir(), "metrics.listener="+metrics, registryKey+"=none", "controller.listener.names=CONTROLLER", "node.id=1",
+	args := override(t.TempDir(), "metrics.listener="+metrics, services.RegistryKey+"=none",
+		"controller.listener.names=CONTROLLER", "node.id=1",
 		"controller.quorum.voters=1@"+controller, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://"+controller)
 	args = append(args, applyFlag, seedFile(t, "topics: [{name: t, replicationFactor: 2}]"))
 	signals, out, exited := make(chan os.Signal, 2), &logText{}, make(chan int, 1)

@@ -2,11 +2,9 @@ package daemon
 
 import (
 	"crypto/tls"
-	"log/slog"
 	"maps"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +59,7 @@ func TestStandaloneRegistryEnforcesACLsAndFailsClosed(t *testing.T) {
 	// Host-based ACLs see the client's address, not the registry's.
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 9)}}
 	remote := http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}
-	byID := strings.Replace(r.registryURL, "://", "://alice:pw@", 1) + "/schemas/ids/1"
+	byID := strings.Replace(r.registryURL(), "://", "://alice:pw@", 1) + "/schemas/ids/1"
 	mustEqual(t, must(remote.Get(byID))(t).StatusCode, 200)
 	setACL(t, client, "alice", "127.0.0.9", kmsg.ACLOperationAll, deny)
 	mustEqual(t, must(remote.Get(byID))(t).StatusCode, 403)
@@ -122,7 +120,7 @@ func TestStandaloneRegistryAuthorizesClientCertificates(t *testing.T) {
 		settings := &tls.Config{RootCAs: roots, ServerName: "localhost"}
 		settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &certificate, nil }
 		web := http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}
-		resp, err := web.Post(r.registryURL+"/subjects/payroll-value/versions", "application/json", strings.NewReader(`{"schema":"\"int\""}`))
+		resp, err := web.Post(r.registryURL()+"/subjects/payroll-value/versions", "application/json", strings.NewReader(`{"schema":"\"int\""}`))
 		if err != nil {
 			return 0
 		}
@@ -138,19 +136,6 @@ func TestStandaloneRegistryAuthorizesClientCertificates(t *testing.T) {
 	mustEqual(t, register(ca.Store(file, "4711")), 403)
 	mustEqual(t, register(tls.Certificate{}), 401)
 	mustEqual(t, register(authtest.NewAuthority(t).Store(file, "carol")), 0)
-}
-
-func TestStandaloneRegistryReloadsItsCertificate(t *testing.T) {
-	file, ca, now := t.TempDir()+"/node.pem", authtest.NewAuthority(t), time.Now()
-	ca.Store(file, "old")
-	settings := map[string]string{"ssl.keystore.type": "PEM", "ssl.keystore.location": file}
-	current := must(reloadingTLS(settings, func() time.Time { return now }, slog.New(slog.DiscardHandler)))(t)
-	ca.Store(file, "new")
-	for range 2 {
-		now = now.Add(tlsReloadInterval)
-		mustEqual(t, current().Certificates[0].Leaf.Subject.CommonName, "new")
-		check(t, os.WriteFile(file, nil, 0o600))
-	}
 }
 
 func TestBothRegistriesAcceptBearerTokens(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/service/console/sso/ssotest"
 )
@@ -25,7 +26,7 @@ import (
 // startService runs brolga console or brolga schema-registry as a process, and waits until it listens.
 func startService(t *testing.T, args ...string) (*running, *proctest.Process) {
 	t.Helper()
-	r := &running{instance: &instance{}, t: t, text: &logText{}}
+	r := registryAt(t, "")
 	cmd := exec.Command(must(proctest.Binary())(t), append(args, "--listener=http://127.0.0.1:0")...)
 	cmd.Stdout, cmd.Stderr, cmd.Env = r.text, r.text, append(os.Environ(), "BROLGA_OIDC_CLIENT_SECRET="+ssotest.ClientSecret)
 	p := must(proctest.Start(cmd))(t)
@@ -35,7 +36,7 @@ func startService(t *testing.T, args ...string) (*running, *proctest.Process) {
 		if m == nil {
 			return errors.New(r.text.String())
 		}
-		r.registryURL = m[1]
+		r.URLs[services.RegistryKey] = m[1]
 		return nil
 	})
 	return r, p
@@ -63,7 +64,7 @@ func TestStandaloneServicesUseEachUsersLoginAndCanBeKilled(t *testing.T) {
 	check(t, os.WriteFile(dir+"/history", []byte(history), 0o600))
 	console, consoleProcess := startService(t, "console", "--bootstrap-server="+n.Address("SASL_PLAINTEXT"), "--name=brolga",
 		"--property=security.protocol=SASL_PLAINTEXT", "--history-config="+dir+"/history", "--state-file="+dir+"/state",
-		"--schema-registry="+registry.registryURL, "--schema-registry-login", "--audit-log-file="+dir+"/console.log",
+		"--schema-registry="+registry.registryURL(), "--schema-registry-login", "--audit-log-file="+dir+"/console.log",
 		"--oidc-issuer="+idp.URL, "--oidc-ca-file="+idp.CAFile, "--oidc-client-id="+ssotest.ClientID)
 
 	b := newBrowser(t, console, "127.0.0.1")

@@ -25,6 +25,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/service/tables"
 )
 
 // recordsOfAllTeams registers schemas with one field each, and returns records for the topic orders that name them in every way.
@@ -61,13 +62,13 @@ func TestTablesUseOnlyTheirOwnAndSharedSubjects(t *testing.T) {
 	n, _, _ := startForRegistry(t, withTables(t, "tables.allowed.topics=*", shared, anyRegistryPort,
 		"super.users=User:ANONYMOUS;User:registry")...)
 	t.Cleanup(n.stop)
-	external := []string{"confluent.schema.registry.url=" + n.registryURL, "confluent.basic.auth.user.info=registry:pw"}
+	external := []string{"confluent.schema.registry.url=" + n.registryURL(), "confluent.basic.auth.user.info=registry:pw"}
 	other, _, _ := startForRegistry(t, withTables(t, append(external, "tables.allowed.topics=*", shared)...)...)
 	t.Cleanup(other.stop)
 	open := start(t, t.TempDir(), withTables(t, external...)...)
 	t.Cleanup(open.stop)
 	client := must(schemaclient.New(schemaclient.Options{
-		URLs: []string{n.registryURL}, Login: url.UserPassword("registry", "pw"), Now: time.Now,
+		URLs: []string{n.registryURL()}, Login: url.UserPassword("registry", "pw"), Now: time.Now,
 	}))(t)
 	records := recordsOfAllTeams(t, client)
 	for _, broker := range []*running{n, other, open} {
@@ -77,14 +78,13 @@ func TestTablesUseOnlyTheirOwnAndSharedSubjects(t *testing.T) {
 		}
 		u.set("orders", "table.enable", "true")
 	}
-	standalone := func(address string, more ...string) *tableService {
+	standalone := func(address string, more ...string) *tables.Warehouse {
 		return must(tryTableWriter(t, append(more, "bootstrap.servers="+address, "topics=orders", shared,
-			"schema.registry.url="+n.registryURL, "schema.registry.basic.auth.user.info=registry:pw")...))(t)
+			"schema.registry.url="+n.registryURL(), "schema.registry.basic.auth.user.info=registry:pw")...))(t).warehouse
 	}
-	expect := func(name string, s *tableService, rows int, want string) {
+	expect := func(name string, warehouse *tables.Warehouse, rows int, want string) {
 		t.Helper()
-		awaitText(t, func() string { return fmt.Sprintf("%+v", s.writer.Status()) }, fmt.Sprintf(" Rows:%d ", rows))
-		contents := must(s.warehouse.Describe(t.Context(), "orders"))(t)
+		contents := awaitRows(t, warehouse, "orders", rows)
 		var fields []string
 		for _, c := range contents.Columns {
 			if !strings.HasPrefix(c.Name, "kafka_") {
@@ -98,19 +98,20 @@ func TestTablesUseOnlyTheirOwnAndSharedSubjects(t *testing.T) {
 	}
 	withLogin := standalone(n.Address("SASL_PLAINTEXT"), "client.security.protocol=SASL_PLAINTEXT", "client.sasl.mechanism=PLAIN",
 		"client.sasl.jaas.config="+auth.PlainModule+` required username="registry" password="pw";`)
-	for name, s := range map[string]*tableService{
-		"built in": n.tables, "external registry": other.tables, "standalone": withLogin, "standalone, no login": standalone(n.address()),
+	for name, s := range map[string]*tables.Warehouse{
+		"built in": n.warehouse(), "external registry": other.warehouse(),
+		"standalone": withLogin, "standalone, no login": standalone(n.address()),
 	} {
 		expect(name, s, len(records), "[deleted open price shared] 14")
 	}
-	for name, s := range map[string]*tableService{"unsecured": open.tables, "standalone, unsecured": standalone(open.address())} {
+	for name, s := range map[string]*tables.Warehouse{"unsecured": open.warehouse(), "standalone, unsecured": standalone(open.address())} {
 		expect(name, s, len(records), "[cents context deleted eu open price salary shared suffix] 0")
 	}
 
 	eu := must(client.Version(t.Context(), "orders-eu-value", 1))(t)
 	must(client.Register(t.Context(), "orders-key", schemaclient.Definition{Schema: eu.Schema}))(t)
 	newTableUser(t, n.address()).produce("orders", 0, 0, 0, 0, byte(eu.ID), 2)
-	expect("registered after a refusal", n.tables, len(records)+1, "[deleted eu open price shared] 14")
+	expect("registered after a refusal", n.warehouse(), len(records)+1, "[deleted eu open price shared] 14")
 }
 
 // copyOneRecord returns once the writer has committed to its group.
@@ -144,7 +145,8 @@ func TestAnEmptyURLTurnsTheTableWriterOff(t *testing.T) {
 	newTableUser(t, n.address()).copyOneRecord("t")
 	n.stop()
 	n = start(t, dir, append(settings, "tables.url=")...)
-	mustEqual(t, n.tables, nil)
+	mustEqual(t, n.catalogURL(), "")
+	newTableUser(t, n.address()).await("t", `"refusal"`, "set tables.url")
 	newTableUser(t, n.address()).produce("t")
 	n.stop()
 	n = start(t, dir, settings...)
@@ -159,7 +161,7 @@ func TestTableCatalogServesABurst(t *testing.T) {
 	newTableUser(t, n.address()).copyOneRecord("payroll")
 	conns := make([]net.Conn, min(150, n.MaxWebConns()))
 	for i := range conns {
-		conns[i] = must(net.Dial("tcp", must(url.Parse(n.tables.catalogURL))(t).Host))(t)
+		conns[i] = must(net.Dial("tcp", must(url.Parse(n.catalogURL()))(t).Host))(t)
 		defer conns[i].Close()
 	}
 	for _, conn := range slices.Backward(conns) { // the first response shows that all have been accepted

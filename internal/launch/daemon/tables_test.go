@@ -4,11 +4,11 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,11 +20,14 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/client/manage"
+	"github.com/brolga-io/brolga/internal/launch/host"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/service/tables"
 )
 
 const (
@@ -33,7 +36,7 @@ const (
 )
 
 func withTables(t *testing.T, more ...string) []string {
-	return append([]string{"tables.url=file://" + t.TempDir(), catalogKey + "=http://127.0.0.1:0", "tables.interval.ms=1000"}, more...)
+	return append([]string{"tables.url=file://" + t.TempDir(), "tables.listener=http://127.0.0.1:0", "tables.interval.ms=1000"}, more...)
 }
 
 // tableUser manages tables as one principal.
@@ -87,11 +90,28 @@ func awaitText(t *testing.T, get func() string, parts ...string) (text string) {
 	return text
 }
 
+// warehouse opens the store of a node's tables.
+func (r *running) warehouse() *tables.Warehouse {
+	return must(tables.OpenSettings(r.Config.Set()))(r.t)
+}
+
+// awaitRows returns what is stored in a table, once it has a number of rows.
+func awaitRows(t *testing.T, warehouse *tables.Warehouse, topic string, rows int) (contents adminapi.TableContents) {
+	t.Helper()
+	waittest.Eventually(t, func() (err error) {
+		if contents, err = warehouse.Describe(t.Context(), topic); err == nil && contents.Rows != int64(rows) {
+			err = fmt.Errorf("got %d rows, want %d", contents.Rows, rows)
+		}
+		return err
+	})
+	return contents
+}
+
 func TestTablesAreOnByDefaultOnlyWithoutAConfigurationFile(t *testing.T) {
-	mustEqual(t, must(Load(nil))(t).String(tablesURLKey), "file://"+must(filepath.Abs("brolga-tables"))(t))
-	mustEqual(t, must(Load([]string{"--override=log.dirs=."}))(t).String(tablesURLKey), "")
+	mustEqual(t, must(Load(nil))(t).String(services.TablesURLKey), "file://"+must(filepath.Abs("brolga-tables"))(t))
+	mustEqual(t, must(Load([]string{"--override=log.dirs=."}))(t).String(services.TablesURLKey), "")
 	file := seedFile(t, "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0")
-	mustEqual(t, must(Load([]string{file}))(t).String(tablesURLKey), "")
+	mustEqual(t, must(Load([]string{file}))(t).String(services.TablesURLKey), "")
 }
 
 func TestTableLifecycle(t *testing.T) {
@@ -99,7 +119,7 @@ func TestTableLifecycle(t *testing.T) {
 	store := filepath.Join(t.TempDir(), "tables")
 	n := start(t, t.TempDir(), withTables(t, "tables.url=file://"+store, "tables.namespace=hr", "metrics.listener=http://127.0.0.1:0")...)
 	defer n.stop()
-	u, catalog := newTableUser(t, n.address()), proxyClient{t, n.tables.catalogURL}
+	u, catalog := newTableUser(t, n.address()), proxyClient{t, n.catalogURL()}
 	u.produce("payroll", 0, 0, 0, 0, 9)
 	u.await("payroll", `{"Table":null,"settings"`, store, catalog.url)
 	u.await("", `{"Tables":null,"settings":{}} <nil>`)
@@ -131,7 +151,7 @@ func TestTableLifecycle(t *testing.T) {
 	mustContain(t, n.Health().Summary, "blocked for table payroll")
 	u.set("payroll", "table.enable", "false")
 	u.await("", `"stopped"`)
-	check(t, n.tables.warehouse.Delete(t.Context(), "payroll"))
+	check(t, n.warehouse().Delete(t.Context(), "payroll"))
 	catalog.expect("", "GET /v1/namespaces/hr/tables", "", 200, `"identifiers":[]`)
 }
 
@@ -145,8 +165,9 @@ func TestTableJSONColumnsCanBeTurnedOff(t *testing.T) {
 		u.set(setting, "table.json.columns", setting)
 		u.set(setting, "table.enable", "true")
 		mustEqual(t, strings.Contains(u.await(setting, `"rows":1`, "kafka_value"), "pizza"), want)
-		standalone := must(takeTableTopics(unread{"topics": "t", "table.json.columns": setting}))(t)
-		mustEqual(t, standalone[0].RawJSON, !want)
+
+		standalone := must(tryTableWriter(t, "bootstrap.servers="+n.address(), "topics="+setting, "table.json.columns="+setting))(t)
+		mustEqual(t, strings.Contains(fmt.Sprint(awaitRows(t, standalone.warehouse, setting, 1).Columns), "pizza"), want)
 	}
 }
 
@@ -218,7 +239,7 @@ func TestTableWriterFindsTheSchemasOfAnotherProcess(t *testing.T) {
 		"confluent.schema.registry.url": "salary", "console.schema.registry.url": "salary",
 		"_schemas": "salary", "another-topic": "set confluent.schema.registry.url",
 	} {
-		n := start(t, t.TempDir(), withTables(t, setting+"="+other.registryURL)...)
+		n := start(t, t.TempDir(), withTables(t, setting+"="+other.registryURL())...)
 		t.Cleanup(n.stop)
 		schemas := other
 		if !strings.HasSuffix(setting, ".url") {
@@ -226,7 +247,7 @@ func TestTableWriterFindsTheSchemasOfAnotherProcess(t *testing.T) {
 				"kafkastore.bootstrap.servers": n.address(), "kafkastore.topic": setting, "listeners": "http://127.0.0.1:0",
 			})
 		}
-		proxyClient{t, schemas.registryURL}.expect("", "POST /subjects/t-value/versions", salarySchema, 200, `"id":1`)
+		proxyClient{t, schemas.registryURL()}.expect("", "POST /subjects/t-value/versions", salarySchema, 200, `"id":1`)
 		u := newTableUser(t, n.address())
 		u.produce("t", 0, 0, 0, 0, 1, 2)
 		u.set("t", "table.enable", "true")
@@ -260,7 +281,7 @@ func TestTablesOnASecuredCluster(t *testing.T) {
 	n, client, _ := startForRegistry(t, withTables(t, "tables.allowed.topics=pay*", anyRegistryPort, "audit.log.file="+audit,
 		"super.users=User:ANONYMOUS;User:registry", "storage.s3.access.key.id=hush", "storage.s3.secret.access.key=hush")...)
 	defer n.stop()
-	schemas := proxyClient{t, n.registryURL}
+	schemas := proxyClient{t, n.registryURL()}
 	schemas.expect("registry:pw", "POST /subjects/shared/versions", salarySchema, 200, `"id":1`)
 	schemas.expect("registry:pw", "POST /subjects/other-value/versions", strings.ReplaceAll(salarySchema, "salary", "hush"), 200, `"id":2`)
 	schemas.expect("registry:pw", "POST /subjects/payroll-value/versions",
@@ -277,7 +298,7 @@ func TestTablesOnASecuredCluster(t *testing.T) {
 	admin.set("payroll", "table.enable", "false")
 	admin.await("", `"stopped"`)
 	alice.await("", `{"Tables":null,"settings":{}} <nil>`)
-	checkCatalogAccess(t, n.tables.catalogURL, client, func() {
+	checkCatalogAccess(t, n.catalogURL(), client, func() {
 		text := alice.await("payroll", `"rows":3`)
 		mustEqual(t, strings.Contains(text, "salary") || strings.Contains(text, "lastError") || strings.Contains(text, `"view"`), false)
 	})
@@ -308,7 +329,7 @@ func TestTableCatalogResolvesADottedNameBeforeItAuthorizes(t *testing.T) {
 	}
 	acls := kadm.NewACLs().Topics("orders", "db.public.orders").ResourcePatternType(kadm.ACLPatternLiteral)
 	must(kadm.NewClient(client).CreateACLs(t.Context(), acls.Allow("User:alice").Operations(kadm.OpRead)))(t)
-	catalog := proxyClient{t, n.tables.catalogURL}
+	catalog := proxyClient{t, n.catalogURL()}
 	awaitText(t, func() string {
 		resp := catalog.send("alice:pw", "HEAD /v1/namespaces/kafka/tables/db.public.orders", "")
 		defer resp.Body.Close()
@@ -325,12 +346,12 @@ func TestTableCatalogUsesHTTPSAndChecksTheHost(t *testing.T) {
 	t.Parallel()
 	dir, a := t.TempDir(), authtest.NewAuthority(t)
 	a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
-	n := start(t, t.TempDir(), withTables(t, catalogKey+"=https://127.0.0.1:0", "listener.name.tables.ssl.keystore.type=PEM",
+	n := start(t, t.TempDir(), withTables(t, services.CatalogKey+"=https://127.0.0.1:0", "listener.name.tables.ssl.keystore.type=PEM",
 		"listener.name.tables.ssl.keystore.location="+filepath.Join(dir, "node.pem"))...)
 	defer n.stop()
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: a.Trust(filepath.Join(dir, "trust.pem")), ServerName: "localhost"}}
 	for host, want := range map[string]int{"localhost": 200, "attacker.example": 403} {
-		req := must(http.NewRequest("GET", n.tables.catalogURL+"/v1/config", nil))(t)
+		req := must(http.NewRequest("GET", n.catalogURL()+"/v1/config", nil))(t)
 		req.Host = host
 		resp := must(transport.RoundTrip(req))(t)
 		resp.Body.Close()
@@ -360,7 +381,7 @@ func TestExternalTableCatalogReplacesTheBuiltInOne(t *testing.T) {
 		}
 		n := start(t, t.TempDir(), settings...)
 		defer n.stop()
-		mustEqual(t, n.tables.catalogURL, "")
+		mustEqual(t, n.catalogURL(), "")
 		text := newTableUser(t, n.address()).await("t", `"storeError"`, `"catalogUrl":"`+external.URL)
 		mustEqual(t, strings.Contains(text, "hush"), false)
 	}
@@ -394,13 +415,21 @@ func TestHungTableStoreAffectsNeitherProducersNorRetentionNorShutdown(t *testing
 	mustEqual(t, n.Health().Find(health.TableBehind), nil)
 }
 
-func tryTableWriter(t *testing.T, more ...string) (*tableService, error) {
-	props := must(config.Parse(strings.NewReader("topics=payroll\n" + strings.Join(withTables(t, more...), "\n"))))(t)
-	s, err := startTableWriter(props, slog.New(slog.DiscardHandler))
-	if err == nil {
-		t.Cleanup(s.Close)
+// tableWriter is a standalone table writer.
+type tableWriter struct {
+	*host.Host
+	warehouse *tables.Warehouse
+	log       *logText
+}
+
+func tryTableWriter(t *testing.T, more ...string) (w tableWriter, err error) {
+	lines := append([]string{"topics=payroll", "metrics.listener=http://127.0.0.1:0"}, withTables(t, more...)...)
+	props := must(config.Parse(strings.NewReader(strings.Join(lines, "\n"))))(t)
+	w.log = &logText{}
+	if w.Host, err = tryStandalone(t, services.TableWriter(), props, w.log); err == nil {
+		w.warehouse = must(tables.OpenSettings(props))(t)
 	}
-	return s, err
+	return w, err
 }
 
 func TestStandaloneTableWriterRejectsMistakes(t *testing.T) {
@@ -408,37 +437,52 @@ func TestStandaloneTableWriterRejectsMistakes(t *testing.T) {
 	for _, setting := range []string{
 		"tables.url=", "topics=", "topics=a/b", "tables.intervall.ms=1", "tables.interval.ms=1", "tables.allowed.topics=a", "storage.url=x",
 		"table.retention.ms=1d", "tables.listener=8181", "bootstrap.servers=", "schema.registry.basic.auth.user.info=a:b",
-		"table.json.columns=off",
+		"table.json.columns=off", "schema.registry.url=http://a:b@registry:8081",
 	} {
 		_, err := tryTableWriter(t, "bootstrap.servers=127.0.0.1:1", setting)
 		key, _, _ := strings.Cut(setting, "=")
 		mustContain(t, fmt.Sprint(err), key)
 	}
+	_, err := tryTableWriter(t, "bootstrap.servers=127.0.0.1:1", "schema.registry.ssl.truststore.location=/missing.pem")
+	mustContain(t, fmt.Sprint(err), "missing.pem")
+}
+
+func TestStandaloneTableWriterAcceptsARegistryLoginWithoutAPassword(t *testing.T) {
+	t.Parallel()
+	must(tryTableWriter(t, "bootstrap.servers=127.0.0.1:1", "schema.registry.url=127.0.0.1:1", "schema.registry.basic.auth.user.info=a"))(t)
 }
 
 func TestStandaloneTableWriterOnASecuredCluster(t *testing.T) {
 	t.Parallel()
 	n, admin, _ := startForRegistry(t, anyRegistryPort)
 	t.Cleanup(n.stop)
-	status := func(s *tableService) func() string {
-		return func() string { return fmt.Sprintf("%+v %v", s.writer.Status(), s.findings()) }
+	status := func(s tableWriter) func() string {
+		return func() string { return s.log.String() + fetchText(t, metricsURL(s.log)) }
 	}
+	rows := func(total, errors int) []string {
+		return []string{
+			fmt.Sprintln(`brolga_table_rows{topic="payroll"}`, total), fmt.Sprintln(`brolga_table_error_rows{topic="payroll"}`, errors),
+		}
+	}
+	someRows, someErrorRows := regexp.MustCompile(`brolga_table_rows\S+ [1-9]`), regexp.MustCompile(`brolga_table_error_rows\S+ [1-9]`)
+
 	s := must(tryTableWriter(t, "bootstrap.servers="+n.Address("SASL_PLAINTEXT"), "client.security.protocol=SASL_PLAINTEXT",
 		"client.sasl.mechanism=PLAIN", "client.sasl.jaas.config="+auth.PlainModule+` required username="registry" password="pw";`,
-		"schema.registry.url="+n.registryURL, "schema.registry.basic.auth.user.info=registry:pw"))(t)
-	awaitText(t, status(s), "State:failing", "Rows:0 Files", "{table_behind warning 0}")
+		"schema.registry.url="+n.registryURL(), "schema.registry.basic.auth.user.info=registry:pw"))(t)
+	text := awaitText(t, status(s), "Failed to copy records", `brolga_health_finding{finding="table_behind",severity="warning"} 0`)
+	mustEqual(t, someRows.MatchString(text), false)
 	setACL(t, admin, "registry", "*", kmsg.ACLOperationWrite, kmsg.ACLPermissionTypeAllow)
 	setACL(t, admin, "registry", "*", kmsg.ACLOperationRead, kmsg.ACLPermissionTypeAllow)
-	awaitText(t, status(s), "Rows:1 Files")
-	proxyClient{t, n.registryURL}.expect("registry:pw", "POST /subjects/payroll-value/versions", salarySchema, 200, `"id":1`)
+	awaitText(t, status(s), rows(1, 0)...)
+	proxyClient{t, n.registryURL()}.expect("registry:pw", "POST /subjects/payroll-value/versions", salarySchema, 200, `"id":1`)
 	tableUser{admin, t}.produce("payroll", 0, 0, 0, 0, 1, 2)
-	awaitText(t, status(s), "Rows:2 Files", "ErrorRows:0")
-	checkCatalogAccess(t, s.catalogURL, admin, func() {})
+	awaitText(t, status(s), rows(2, 0)...)
+	checkCatalogAccess(t, s.URLs[0], admin, func() {})
 
 	// On this listener, the writer is a super user, whose access its callers must not inherit.
 	s = must(tryTableWriter(t, "bootstrap.servers="+n.address()))(t)
-	proxyClient{t, s.catalogURL}.expect("", "GET "+payrollTable, "", 403, "locked")
-	awaitText(t, status(s), "set schema.registry.url", "ErrorRows:0")
+	proxyClient{t, s.URLs[0]}.expect("", "GET "+payrollTable, "", 403, "locked")
+	mustEqual(t, someErrorRows.MatchString(awaitText(t, status(s), "set schema.registry.url")), false)
 	s = must(tryTableWriter(t, "bootstrap.servers="+n.address(), "schema.registry.url=none"))(t)
-	awaitText(t, status(s), "Rows:2 Files", "ErrorRows:1")
+	awaitText(t, status(s), rows(2, 1)...)
 }

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/broker/node"
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -53,7 +54,8 @@ func BenchmarkSchemaValidation(b *testing.B) {
 		_, err := kadm.NewClient(client).CreateTopic(b.Context(), 1, 1, map[string]*string{"confluent.value.schema.validation": &topic}, topic)
 		check(err)
 	}
-	resp, err := http.Post(n.registryURL+"/subjects/true-value/versions", "application/json", strings.NewReader(`{"schema":"\"int\""}`))
+	versions := n.URLs[services.RegistryKey] + "/subjects/true-value/versions"
+	resp, err := http.Post(versions, "application/json", strings.NewReader(`{"schema":"\"int\""}`))
 	check(err)
 	resp.Body.Close()
 	conn, err := net.Dial("tcp", n.Address("PLAINTEXT"))

@@ -40,7 +40,7 @@ func TestValidationWithAnExternalRegistry(t *testing.T) {
 	other := start(t, t.TempDir(), anyRegistryPort)
 	defer other.stop()
 	other.expectRegistry("", "POST /subjects/t-value/versions", 200, `"id":1`)
-	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(other.registryURL))(t))
+	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(other.registryURL()))(t))
 	external := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user != "broker" || password != "se:cret" {
 			w.WriteHeader(http.StatusUnauthorized)

@@ -3,13 +3,21 @@ package daemon
 import (
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/launch/services"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
+
+// webListenerKeys maps the names of HTTP listeners to the keys of their addresses.
+var webListenerKeys = map[string]string{
+	"console": services.ConsoleKey, "metrics": "metrics.listener", "schemaregistry": services.RegistryKey,
+}
 
 func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {
 	t.Parallel()
@@ -18,7 +26,7 @@ func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {
 	own, roots := ca.Store(store, "node", "localhost"), ca.Trust(trust)
 	foreign := authtest.NewAuthority(t).Store(filepath.Join(dir, "foreign.pem"), "foreign")
 	more := []string{"ssl.keystore.type=PEM", "ssl.keystore.location=" + store, "ssl.truststore.type=PEM", "ssl.truststore.location=" + trust}
-	for name, key := range map[string]string{"console": consoleKey, "metrics": "metrics.listener", "schemaregistry": registryKey} {
+	for name, key := range webListenerKeys {
 		more = append(more, key+"=HTTPS://127.0.0.1:0", "listener.name."+name+".ssl.client.auth=required")
 	}
 	n := start(t, t.TempDir(), more...)
@@ -33,7 +41,7 @@ func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {
 		resp.Body.Close()
 		return resp.StatusCode == http.StatusOK
 	}
-	for _, url := range []string{n.consoleURL, n.MetricsURL(), n.registryURL} {
+	for _, url := range []string{n.URLs[services.ConsoleKey], n.MetricsURL(), n.registryURL()} {
 		_, rest, _ := strings.Cut(url, "://")
 		if !served(url, own) {
 			t.Errorf("%s rejects a trusted certificate", url)
@@ -49,7 +57,7 @@ func TestUpperCaseHTTPSUsesTLSAndChecksClientCertificates(t *testing.T) {
 
 func TestUnknownListenerSchemesAreRejected(t *testing.T) {
 	t.Parallel()
-	for _, key := range []string{consoleKey, "metrics.listener", registryKey} {
+	for _, key := range []string{services.ConsoleKey, "metrics.listener", services.RegistryKey} {
 		_, err := tryStart(t, t.TempDir(), key+"=SSL://127.0.0.1:0")
 		mustBeOneLine(t, fmt.Sprint(err), key+": expected http")
 	}
@@ -57,11 +65,12 @@ func TestUnknownListenerSchemesAreRejected(t *testing.T) {
 
 func TestClientCertificatesCannotBeRequiredWithoutHTTPS(t *testing.T) {
 	t.Parallel()
-	for name, key := range map[string]string{"console": consoleKey, "metrics": "metrics.listener", "schemaregistry": registryKey} {
+	for name, key := range webListenerKeys {
 		_, err := tryStart(t, t.TempDir(), key+"=http://127.0.0.1:0", "listener.name."+name+".ssl.client.auth=required")
 		mustBeOneLine(t, fmt.Sprint(err), "needs an https address in "+key)
 	}
-	_, _, err := startRegistry(map[string]string{"listeners": "https://127.0.0.1:0,http://127.0.0.1:0", "ssl.client.auth": "true"}, nil)
+	props := config.Properties{"listeners": "https://127.0.0.1:0,http://127.0.0.1:0", "ssl.client.auth": "true"}
+	_, err := tryStandalone(t, services.Registry(), props, io.Discard)
 	mustBeOneLine(t, fmt.Sprint(err), "https in every address")
 }
 

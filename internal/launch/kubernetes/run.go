@@ -27,9 +27,8 @@ type Host struct {
 	Stdout, Stderr io.Writer
 	Environ        []string // name=value
 	// Server is `brolga server`; it returns the exit code.
-	Server func(args []string, o container.Options, stdout, stderr io.Writer) int
-	// These are `brolga console`, `brolga schema-registry`, `brolga http-proxy` and `brolga table-writer`.
-	Console, Registry, Proxy, TableWriter func(args []string, stdout, stderr io.Writer) int
+	Server  func(args []string, o container.Options, stdout, stderr io.Writer) int
+	Service container.ServiceFunc
 }
 
 // command is a subcommand with its options.
@@ -58,14 +57,14 @@ func Command(host Host) *cobra.Command {
 
 	add("run --broker --domain brolga-headless --controllers 0@brolga-0.brolga-headless:9093", "Start the node of a StatefulSet's pod",
 		&pod{host: host, env: env, log: log, signals: signals, runDir: runDir, dataDir: dataDir, accountDir: accountDir})
-	add("console --bootstrap-server brolga:9092", "Start a standalone console",
-		&service{host: host, env: env, log: log, runDir: runDir, kind: consoleService, user: consoleUser})
-	add("schema-registry --bootstrap-server brolga:9092", "Start a standalone schema registry",
-		&service{host: host, env: env, log: log, runDir: runDir, kind: registryService, user: registryUser})
-	add("http-proxy --bootstrap-server brolga:9092", "Start a standalone HTTP proxy",
-		&service{host: host, env: env, log: log, runDir: runDir, kind: proxyService})
-	add("table-writer --bootstrap-server brolga:9092", "Start a standalone table writer",
-		&service{host: host, env: env, log: log, runDir: runDir, kind: tableWriterService, user: tableWriterUser})
+	addService := func(kind, name, user string, port int) {
+		add(kind+" --bootstrap-server brolga:9092", "Start a standalone "+name,
+			&service{host: host, env: env, log: log, runDir: runDir, kind: kind, user: user, port: port})
+	}
+	addService(consoleService, "console", consoleUser, consolePort)
+	addService(registryService, "schema registry", registryUser, registryPort)
+	addService(proxyService, "HTTP proxy", "", proxyPort)
+	addService(tableWriterService, "table writer", tableWriterUser, catalogPort)
 	add("provision --bootstrap-server brolga:9092 --file resources.yaml", "Create the initial topics and users",
 		&provisioner{log: log})
 	add("check-scale --bootstrap-server brolga:9092 --brokers 3", "Exit with 1 if a scale-down would remove replicas or voters",

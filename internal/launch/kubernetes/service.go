@@ -28,23 +28,23 @@ const (
 	consoleStateFile = "/var/lib/brolga-console/state/console.json"
 )
 
-type serviceKind int
-
+// The commands of the standalone services.
 const (
-	consoleService serviceKind = iota + 1
-	registryService
-	proxyService
-	tableWriterService
+	consoleService     = "console"
+	registryService    = "schema-registry"
+	proxyService       = "http-proxy"
+	tableWriterService = "table-writer"
 )
 
 // service is `brolga kubernetes console`, `schema-registry`, `http-proxy` or `table-writer`. It translates the mounted Secrets, and the
-// server properties that would configure the built-in service, into the command line of the standalone one.
+// server properties that would configure the built-in service, into the settings of the standalone one.
 type service struct {
 	host   Host
 	env    container.Environ
 	log    *slog.Logger
 	runDir string
-	kind   serviceKind
+	kind   string
+	port   int
 	user   string // the HTTP proxy has none: it connects as its callers
 
 	secrets
@@ -86,22 +86,11 @@ func (s *service) run(ctx context.Context) error {
 		running.Go(func() { keys.keepCurrent(ctx, s.log) })
 	}
 
-	arguments, serve := s.registryArguments, s.host.Registry
-	switch s.kind {
-	case consoleService:
-		arguments, serve = s.consoleArguments, s.host.Console
-	case proxyService:
-		arguments, serve = s.proxyArguments, s.host.Proxy
-	case tableWriterService:
-		arguments, serve = s.tableWriterArguments, s.host.TableWriter
-	}
-
-	settings, _ := container.ServerSettings(s.env)
-	args, err := arguments(settings)
+	args, err := s.arguments()
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
-	if serve(args, s.host.Stdout, s.host.Stderr) != 0 {
+	if s.host.Service(s.kind, args, nil, s.host.Stdout, s.host.Stderr) != 0 {
 		return errServerFailed
 	}
 	return nil
@@ -109,20 +98,64 @@ func (s *service) run(ctx context.Context) error {
 
 func (s *service) keyFile() string { return filepath.Join(s.runDir, "service.pem") }
 
-// commonArguments returns the options that all services have. The service connects as user, or without credentials for "".
-func (s *service) commonArguments(port int, user string) ([]string, error) {
-	scheme := "http"
+// arguments writes the service's files, and returns its command line. The files keep the passwords out of that.
+func (s *service) arguments() ([]string, error) {
+	broker, _ := container.ServerSettings(s.env)
+	props := config.Properties{
+		"bootstrap.servers": s.bootstrap,
+		"listeners":         fmt.Sprintf("http://0.0.0.0:%d", s.port),
+		"metrics.listener":  fmt.Sprintf("http://:%d", metricsPort),
+		"allowed.hosts":     broker["console.allowed.hosts"],
+		"audit.log.file":    broker["audit.log.file"],
+	}
 	if s.usesTLS() {
-		scheme = "https"
+		props["listeners"] = fmt.Sprintf("https://0.0.0.0:%d", s.port)
+		props["ssl.keystore.location"] = s.keyFile()
 	}
 
-	file, err := s.writeClient(clientFile, user)
-	listenerFlag := fmt.Sprintf("--listener=%s://0.0.0.0:%d", scheme, port)
-	metricsFlag := fmt.Sprintf("--metrics-listener=http://:%d", metricsPort)
-	return []string{"--bootstrap-server=" + s.bootstrap, "--command-config=" + file, listenerFlag, metricsFlag}, err
+	// A console's own registry, which it finds in its variables, replaces that of the release.
+	usesRegistry := s.registryURL != "" && (s.kind != consoleService || broker["console.schema.registry.url"] == "")
+	if usesRegistry {
+		props["schema.registry.url"] = s.registryURL
+	}
+	// The proxy and the table writer also trust the release's authority for a registry that an override names.
+	if s.usesTLS() && (usesRegistry || s.kind == proxyService || s.kind == tableWriterService) {
+		props["schema.registry.ssl.truststore.location"] = s.trustFile()
+	}
+
+	var err error
+	user := s.user
+	switch s.kind {
+	case consoleService:
+		user = "" // visitors log in as themselves
+		props["cluster.name"], props["state.file"] = "brolga", consoleStateFile
+		// As on the broker, the most specific key for the client listener wins.
+		const listener, claim = "listener.name.client.", "sasl.oauthbearer.sub.claim.name"
+		props[claim] = cmp.Or(broker[listener+"oauthbearer."+claim], broker[listener+claim], broker[claim])
+		if s.usesSASL() {
+			props["schema.registry.login"] = fmt.Sprint(usesRegistry)
+			props["history.config.file"], err = s.writeClient("history.properties", s.user)
+		}
+	case registryService:
+		props["kafkastore.topic.min.replication.factor"] = broker["offsets.topic.replication.factor"]
+	case tableWriterService:
+		if usesRegistry && s.usesSASL() {
+			var password string
+			password, err = s.password(s.user)
+			props["schema.registry.basic.auth.user.info"] = s.user + ":" + password
+		}
+	}
+
+	file := filepath.Join(s.runDir, s.kind+".properties")
+	client, clientErr := s.writeClient(clientFile, user)
+	args := []string{file, "--command-config=" + client}
+	for _, property := range s.overrides {
+		args = append(args, "--override="+property)
+	}
+	return args, cmp.Or(err, clientErr, writeProperties(file, props))
 }
 
-// writeClient writes a client properties file for user in runDir.
+// writeClient writes a client properties file in runDir, with the credentials of user, or without any for "".
 func (s *service) writeClient(name, user string) (path string, _ error) {
 	properties, err := s.clientProperties(user)
 	if err != nil {
@@ -130,90 +163,4 @@ func (s *service) writeClient(name, user string) (path string, _ error) {
 	}
 	path = filepath.Join(s.runDir, name)
 	return path, writeProperties(path, properties)
-}
-
-func (s *service) registryArguments(settings map[string]string) ([]string, error) {
-	args, err := s.commonArguments(registryPort, registryUser)
-	set := func(key, value string) { args = append(args, "--override="+key+"="+value) }
-	set("allowed.hosts", settings["console.allowed.hosts"])
-	set("audit.log.file", settings["audit.log.file"])
-	set("kafkastore.topic.min.replication.factor", settings["offsets.topic.replication.factor"])
-	if s.usesTLS() {
-		set("ssl.keystore.type", "PEM")
-		set("ssl.keystore.location", s.keyFile())
-	}
-	return args, err
-}
-
-func (s *service) proxyArguments(settings map[string]string) ([]string, error) {
-	return s.registryClientArguments(proxyPort, settings)
-}
-
-func (s *service) tableWriterArguments(settings map[string]string) ([]string, error) {
-	// These properties go into a file, which keeps the password out of the arguments.
-	properties := config.Properties{"audit.log.file": settings["audit.log.file"]}
-	if s.usesSASL() && s.registryURL != "" {
-		password, err := s.password(s.user)
-		if err != nil {
-			return nil, err
-		}
-		properties["schema.registry.basic.auth.user.info"] = s.user + ":" + password
-	}
-
-	file := filepath.Join(s.runDir, "table-writer.properties")
-	args, err := s.registryClientArguments(catalogPort, settings)
-	return append(args, file), cmp.Or(err, writeProperties(file, properties))
-}
-
-// registryClientArguments returns the options that the HTTP proxy and the table writer have in common.
-func (s *service) registryClientArguments(port int, settings map[string]string) ([]string, error) {
-	args, err := s.commonArguments(port, s.user)
-	set := func(key, value string) { args = append(args, "--override="+key+"="+value) }
-	set("allowed.hosts", settings["console.allowed.hosts"])
-	set("schema.registry.url", s.registryURL)
-	if s.usesTLS() {
-		set("ssl.keystore.type", "PEM")
-		set("ssl.keystore.location", s.keyFile())
-		set("schema.registry.ssl.truststore.type", "PEM")
-		set("schema.registry.ssl.truststore.location", s.trustFile())
-	}
-	for _, property := range s.overrides {
-		args = append(args, "--override="+property)
-	}
-	return args, err
-}
-
-// consoleArguments omits the KAFKA_CONSOLE_ variables, which the console reads itself.
-func (s *service) consoleArguments(settings map[string]string) ([]string, error) {
-	args, err := s.commonArguments(consolePort, "")
-	if err != nil {
-		return nil, err
-	}
-
-	args = append(args, "--name=brolga", "--state-file="+consoleStateFile)
-	if s.usesTLS() {
-		args = append(args, "--certificate="+s.keyFile())
-	}
-	if s.usesSASL() {
-		file, err := s.writeClient("history.properties", consoleUser)
-		if err != nil {
-			return nil, err
-		}
-		args = append(args, "--history-config="+file)
-	}
-
-	if s.registryURL != "" && settings["console.schema.registry.url"] == "" {
-		args = append(args, "--schema-registry="+s.registryURL, fmt.Sprint("--schema-registry-login=", s.usesSASL()))
-		if s.usesTLS() {
-			args = append(args, "--schema-registry-ca-file="+s.trustFile())
-		}
-	}
-
-	if settings["console.oidc.issuer.url"] == "" {
-		return args, nil
-	}
-	// As on the broker, the most specific key for the client listener wins.
-	const listener, claim = "listener.name.client.", "sasl.oauthbearer.sub.claim.name"
-	args = append(args, "--oidc-user-claim="+cmp.Or(settings[listener+"oauthbearer."+claim], settings[listener+claim], settings[claim]))
-	return args, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/version"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/model/auth/provision"
 	"github.com/brolga-io/brolga/internal/service/console"
 )
@@ -16,6 +17,10 @@ import (
 func serveConsole(lab *Lab) (stop func(), err error) {
 	if lab.o.Console == web.Off {
 		return nil, nil
+	}
+	address, err := web.ParseAddressWithPath(lab.o.Console)
+	if err != nil {
+		return nil, fmt.Errorf("invalid console listener %s: %w", lab.o.Console, err)
 	}
 
 	cluster := console.ClusterOptions{
@@ -48,15 +53,21 @@ func serveConsole(lab *Lab) (stop func(), err error) {
 		cluster.Authorizer, cluster.Mechanisms = provision.Authorizer(), provision.Mechanisms()
 	}
 
-	opts := console.Options{Log: lab.o.Log, Now: time.Now, Lab: lab, HistoryDir: lab.o.Dir, Clusters: []console.ClusterOptions{cluster}}
+	opts := console.Options{Log: lab.o.Log, Lab: lab, BasePath: address.Path, HistoryDir: lab.o.Dir}
+	opts.Clusters, opts.Hosts = []console.ClusterOptions{cluster}, []string{address.Host}
 	if secured {
-		if opts.TLS, err = web.CertificateFile(lab.o.secured.Certificate(1)); err != nil {
+		keyStore := map[string]string{"ssl.keystore.location": lab.o.secured.Certificate(1)}
+		if opts.TLS, err = host.ReloadingTLS(keyStore, time.Now, lab.o.Log); err != nil {
 			return nil, fmt.Errorf("failed to load the certificate: %w", err)
 		}
 	}
 
-	server, _, err := console.Listen(lab.o.Console, opts)
+	server, err := console.New(opts)
 	if err != nil {
+		return nil, err
+	}
+	if _, err := server.Listen(address); err != nil {
+		server.Close()
 		return nil, err
 	}
 	return server.Close, nil

@@ -27,15 +27,9 @@ type Registry struct {
 	Mirror     Mirror
 	Server     Server
 	Clients    ClientTelemetry
-	Health     Source[[]Finding]
 	Memory     Source[[]MemoryLimit]
 	Quotas     Source[[]QuotaResource]
-	// SchemaRegistry has no function unless the node runs one.
-	SchemaRegistry Source[SchemaRegistryCounts]
-	// HTTPProxy has no function unless the node runs one.
-	HTTPProxy Source[HTTPProxyCounts]
-	// Tables has no function unless tables.url is set.
-	Tables Source[[]Table]
+	Service
 	// Lags is nil unless the node runs a console.
 	Lags atomic.Pointer[GroupLags]
 

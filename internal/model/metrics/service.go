@@ -2,7 +2,8 @@ package metrics
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Service is a prometheus.Collector for a standalone schema registry, HTTP proxy or table writer. The metrics are those of a built-in one.
+// Service holds the metrics of the schema registry, the HTTP proxy and the table writer, and the findings. A source has no function unless
+// the process runs that service. Service is part of a node's Registry, and the prometheus.Collector of a standalone service.
 type Service struct {
 	SchemaRegistry Source[SchemaRegistryCounts]
 	HTTPProxy      Source[HTTPProxyCounts]

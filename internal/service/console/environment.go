@@ -16,10 +16,15 @@ import (
 	"github.com/brolga-io/brolga/internal/service/console/login"
 )
 
-// ApplyKafkaUI adds the clusters and the login of Kafka UI's settings. It fails if they ask for a protection that it cannot apply.
-func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) (err error) {
-	if _, err := settings.Check(); err != nil {
+// ApplyKafkaUI adds the clusters and the login of Kafka UI's settings. It fails if they ask for a protection that it cannot apply,
+// and logs the other settings that it ignores.
+func (o *Options) ApplyKafkaUI(settings kafkaui.Settings) error {
+	warnings, err := settings.Check()
+	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		o.Log.Warn(warning)
 	}
 
 	for _, prefix := range settings.List("KAFKA_CLUSTERS") {
@@ -70,7 +75,7 @@ func (o *Options) HasReadOnlyCluster() bool {
 // kafkaUICluster returns the cluster whose settings start with prefix.
 func kafkaUICluster(settings kafkaui.Settings, prefix string) (ClusterOptions, error) {
 	opts := ClusterOptions{Source: sampler.SourceEnvironment, ReadOnly: settings.On(prefix + "READONLY")}
-	opts.Bootstrap = splitServers(settings.Get(prefix + "BOOTSTRAPSERVERS"))
+	opts.Bootstrap = SplitServers(settings.Get(prefix + "BOOTSTRAPSERVERS"))
 	if len(opts.Bootstrap) == 0 {
 		return opts, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
 	}
@@ -139,7 +144,8 @@ func UseClusterLogin(opts *ClusterOptions) {
 	opts.Properties[protocol] = transport
 }
 
-func splitServers(list string) (addresses []string) {
+// SplitServers returns the addresses in a list of bootstrap servers, which commas or spaces separate.
+func SplitServers(list string) (addresses []string) {
 	for server := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
 		_, address, _ := strings.Cut(server, "://") // Java clients ignore the name of a listener
 		addresses = append(addresses, cmp.Or(address, server))

@@ -21,8 +21,14 @@ import (
 )
 
 func environmentClusters(environ []string) ([]ClusterOptions, error) {
-	a, err := parseArguments(nil, environ, os.Getenv)
-	return a.Clusters, err
+	settings, err := kafkaui.Load(environ)
+	if err != nil {
+		return nil, err
+	}
+
+	opts := Options{Log: slog.New(slog.DiscardHandler)}
+	err = opts.ApplyKafkaUI(settings)
+	return opts.Clusters, err
 }
 
 // newKafkaUI starts a console whose fake cluster is configured with Kafka UI's variables.
@@ -55,42 +61,6 @@ func TestLoginFormOfKafkaUI(t *testing.T) {
 	w.login("user", "pw")
 	get[any](w, "GET", "topics", nil)
 	get[any](w, "GET", "connectors", nil)
-}
-
-func TestLoginsThatCannotBeApplied(t *testing.T) {
-	const sasl = " KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SASL_PLAINTEXT"
-	for variables, want := range map[string]string{
-		"AUTH_TYPE=LOGIN_FORM": "SPRING_SECURITY_USER_PASSWORD",
-		"AUTH_TYPE=LOGIN_FORM SPRING_SECURITY_USER_PASSWORD=pw" + sasl:                     "AUTH_TYPE",
-		"KAFKA_CONSOLE_USERS_FILE=/u" + sasl:                                               "KAFKA_CONSOLE_USERS_FILE",
-		"KAFKA_CONSOLE_READ_ONLY=maybe":                                                    "KAFKA_CONSOLE_READ_ONLY",
-		"KAFKA_CONSOLE_OIDC_REQUIRED=true":                                                 "KAFKA_CONSOLE_OIDC_",
-		"KAFKA_CONSOLE_OIDC_ISSUER_URL=https://localhost:1 KAFKA_CONSOLE_OIDC_CLIENT_ID=c": "KAFKA_CONSOLE_OIDC_ISSUER_URL",
-	} {
-		a, err := parseArguments(nil, strings.Fields(variables+" KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=localhost:1"), os.Getenv)
-		if err == nil {
-			a.Log, a.StateFile = slog.New(slog.DiscardHandler), ""
-			_, err = New(a.Options)
-		}
-		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: %v", variables, err)
-		}
-	}
-}
-
-func TestConsoleVariables(t *testing.T) {
-	a, err := parseArguments([]string{"-b", "k:1", "--users-file", "/flag"}, []string{
-		"KAFKA_CONSOLE_READ_ONLY=true", "KAFKA_CONSOLE_ALLOWED_HOSTS=a, b", "KAFKA_CONSOLE_USERS_FILE=/variable", "KAFKA_AUDIT_LOG_FILE=/audit",
-		"KAFKA_CONSOLE_OIDC_PARAMETERS=c=1,d=2", "KAFKA_CONSOLE_CONNECT_URLS=http://c:1", "KAFKA_CONSOLE_SCHEMA_REGISTRY_URL=http://r:1",
-	}, os.Getenv)
-	if err != nil {
-		t.Fatal(err)
-	}
-	k := a.Clusters[0]
-	got := fmt.Sprintln(a.ReadOnly, a.Hosts, a.UsersFile, a.auditFile, a.SSO.Parameters, len(k.Connect), k.Registry.URLs)
-	if got != "true [a b] /flag /audit [c=1 d=2] 1 [http://r:1]\n" {
-		t.Error(got)
-	}
 }
 
 func TestAddingClustersBesideReadOnlyOne(t *testing.T) {
@@ -157,23 +127,6 @@ func TestKafkaUIVariablesForHostedClusters(t *testing.T) {
 		err = connpool.CheckLogin(t.Context(), clusters[0].Connection())
 		if got := strings.Join(logins(), " "); !strings.Contains(got, want) {
 			t.Errorf("sent %q, %v, want %s", got, err, want)
-		}
-	}
-}
-
-func TestAuditSettingsOfKafkaUI(t *testing.T) {
-	for variables, want := range map[string]string{
-		"TOPICAUDITENABLED=true":                         "/dev/stdout",
-		"CONSOLEAUDITENABLED=true":                       "/dev/stdout",
-		"CONSOLEAUDITENABLED=false":                      "",
-		"TOPICAUDITENABLED=true KAFKA_AUDIT_LOG_FILE=/a": "/a",
-	} {
-		a, err := parseArguments(nil, strings.Fields("KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1 KAFKA_CLUSTERS_0_AUDIT_"+variables), os.Getenv)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if a.auditFile != want {
-			t.Errorf("%s: the audit file is %q, want %q", variables, a.auditFile, want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func newTestEnv(t *testing.T, change ...func(*Options)) *testEnv {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.s.Close)
-	if err := w.s.listen(web.Address{Host: "127.0.0.1", Port: "0"}); err != nil {
+	if _, err := w.s.Listen(web.Address{Host: "127.0.0.1", Port: "0"}); err != nil {
 		t.Fatal(err)
 	}
 	w.url = "http://" + w.s.http.Address().HostPort()

@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metrics"
@@ -42,9 +41,8 @@ func (s *Server) BrokerLags() ([]metrics.GroupLag, bool) {
 	return cluster.Lags()
 }
 
-// serveMetrics exports the lag and the findings of the configured clusters, but not of those that users add. The port has no login.
-func (s *Server) serveMetrics(address string) (*web.Server, error) {
-	registry := prometheus.NewRegistry()
+// RegisterMetrics exports the lag and the findings of the configured clusters, but not of those that users add. Metrics need no login.
+func (s *Server) RegisterMetrics(registry prometheus.Registerer) error {
 	for _, cluster := range s.clusters.list() {
 		switch {
 		case cluster.Source == sampler.SourceAdded: // not exported
@@ -52,9 +50,8 @@ func (s *Server) serveMetrics(address string) (*web.Server, error) {
 			observed := metrics.ObservedCluster{Lags: cluster.Collecting().Lags, Findings: cluster.Collecting().Findings}
 			prometheus.WrapRegistererWith(prometheus.Labels{"cluster": cluster.ID}, registry).MustRegister(observed)
 		default:
-			return nil, fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", cluster.Name)
+			return fmt.Errorf("cluster %s requires --history-config, because the console has no identity of its own there", cluster.Name)
 		}
 	}
-
-	return web.ServeMetrics(address, web.Options{TLS: s.opts.TLS, Log: s.log}, s.opts.Hosts, "--allowed-host", registry)
+	return nil
 }

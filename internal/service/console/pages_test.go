@@ -3,12 +3,10 @@ package console
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -233,59 +231,6 @@ func TestEnvironment(t *testing.T) {
 	}
 	if _, err := environmentClusters([]string{"KAFKA_CLUSTERS_0_NAME=x"}); err == nil {
 		t.Error("a cluster without an address is accepted")
-	}
-}
-
-// TestLoggedURLIsUsable verifies that the logged URL is usable in a browser when the console listens on all
-// interfaces.
-func TestLoggedURLIsUsable(t *testing.T) {
-	for listener, want := range map[string]string{
-		"http://0.0.0.0:0/x": `^http://localhost:\d+/x$`, "http://[::]:0": `^http://localhost:\d+$`,
-		"http://127.0.0.1:0": `^http://127\.0\.0\.1:\d+$`,
-	} {
-		s, where, err := Listen(listener, Options{Log: slog.New(slog.DiscardHandler)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !regexp.MustCompile(want).MatchString(where) {
-			t.Errorf("%s is reported as %s", listener, where)
-		}
-		resp, err := http.Get(where)
-		if err != nil {
-			t.Error(err)
-		} else {
-			resp.Body.Close()
-		}
-		s.Close()
-	}
-}
-
-func TestArguments(t *testing.T) {
-	none := func(string) string { return "" }
-	a, err := parseArguments([]string{
-		"--bootstrap", "a:1,b:2", "--name", "one", "--bootstrap=c:3", "--read-only", "--listener", "http://0.0.0.0:9/x",
-		"--allowed-host", "h.example,i.example",
-	}, nil, none)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(a.Clusters) != 2 {
-		t.Errorf("got %d clusters, want 2", len(a.Clusters))
-	} else if a.Clusters[0].Name != "one" {
-		t.Errorf("the first cluster's name is %q, want one", a.Clusters[0].Name)
-	} else if len(a.Clusters[0].Bootstrap) != 2 {
-		t.Errorf("the first cluster has the bootstrap servers %q, want 2", a.Clusters[0].Bootstrap)
-	}
-	if !a.ReadOnly {
-		t.Error("--read-only had no effect")
-	}
-	if a.Hosts[0] != "h.example" {
-		t.Errorf("the first allowed host is %q, want h.example", a.Hosts[0])
-	}
-	for _, wrong := range [][]string{{"--name", "x"}, {"--bootstrap", ""}, {"rest"}, {"--nothing"}} {
-		if _, err := parseArguments(wrong, nil, none); err == nil {
-			t.Errorf("%v is accepted", wrong)
-		}
 	}
 }
 

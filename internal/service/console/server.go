@@ -1,9 +1,7 @@
 package console
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -83,13 +81,14 @@ func New(opts Options) (*Server, error) {
 	return s, nil
 }
 
-// listen serves the console in the background, until Close is called.
-func (s *Server) listen(a web.Address) (err error) {
+// Listen serves the console in the background until Close, and returns the URL to show to users. It may be called only once. The path
+// of the address is replaced by Options.BasePath. If the port cannot be opened, the error wraps web.ErrListen.
+func (s *Server) Listen(a web.Address) (url string, err error) {
 	const readTimeout = 2 * time.Minute // enough for a large body over a slow link
 	a.Path = s.opts.BasePath
 	s.http, err = web.Listen(a, web.Options{TLS: s.opts.TLS, MaxConns: s.opts.MaxConns, ReadTimeout: readTimeout, Log: s.log})
 	if err != nil {
-		return err
+		return "", err
 	}
 
 	s.clusters.start()
@@ -97,7 +96,7 @@ func (s *Server) listen(a web.Address) (err error) {
 		s.logins.Go(s.logins.CheckSSO)
 	}
 	s.http.Serve(s.clusters.ctx, s)
-	return nil
+	return s.http.Address().String(), nil
 }
 
 // Close ends all streams and connections and waits for the console's goroutines.
@@ -108,25 +107,4 @@ func (s *Server) Close() {
 	}
 	s.logins.Wait()
 	s.clusters.close()
-}
-
-// Listen starts a console at http[s]://host:port[/path] and returns the URL to show to users. If it cannot listen on
-// the address, the error wraps web.ErrListen.
-func Listen(address string, o Options) (s *Server, where string, err error) {
-	a, err := web.ParseAddressWithPath(address)
-	if err != nil {
-		return nil, "", fmt.Errorf("invalid console listener %s: %w", address, err)
-	}
-
-	o.BasePath = cmp.Or(o.BasePath, a.Path)
-	o.Hosts = append(o.Hosts, a.Host)
-	if s, err = New(o); err != nil {
-		return nil, "", err
-	}
-
-	if err := s.listen(a); err != nil {
-		s.Close()
-		return nil, "", err
-	}
-	return s, s.http.Address().String(), nil
 }

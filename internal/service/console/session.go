@@ -1,12 +1,11 @@
 package console
 
 import (
-	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/version"
+	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
@@ -63,10 +62,8 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 
 // identify returns the identity of the caller of a request.
 func (s *Server) identify(r *http.Request) identity {
-	who := identity{address: hostOnly(r.RemoteAddr)}
-	if ip, err := netip.ParseAddr(who.address); err == nil {
-		who.ip = ip.Unmap().WithZone("")
-	}
+	who := identity{ip: web.ClientAddr(r)}
+	who.address = who.ip.String()
 
 	if cookie, err := r.Cookie(cookieName); err == nil && s.LoginRequired() {
 		who.session, who.readOnly = s.logins.Identify(cookie.Value)
@@ -118,12 +115,4 @@ func (c *call) isHTTPS() bool {
 // basePath returns the console's base path as the browser sees it.
 func (c *call) basePath() string {
 	return c.server.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix"))
-}
-
-// hostOnly returns the host of a host:port.
-func hostOnly(hostPort string) string {
-	if host, _, err := net.SplitHostPort(hostPort); err == nil {
-		return host
-	}
-	return strings.Trim(hostPort, "[]")
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -267,19 +266,6 @@ func TestRegistryVariablesOfKafkaUI(t *testing.T) {
 		if _, err := environmentClusters(variables(bad)); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: error %v", bad, err)
 		}
-	}
-}
-
-func TestSchemaRegistryFlag(t *testing.T) {
-	t.Parallel()
-	a, err := parseArguments([]string{"--bootstrap", "k:9092", "--schema-registry", "http://ada:pw@r:8081"}, nil, os.Getenv)
-	if want := (codec.Config{URLs: []string{"http://r:8081"}, User: "ada", Password: "pw"}); err != nil ||
-		!reflect.DeepEqual(a.Clusters[0].Registry, want) {
-		t.Errorf("arguments = %+v, %v", a, err)
-	}
-	_, err = parseArguments([]string{"--bootstrap", "k:9092", "--schema-registry", "ada:hunter2@r"}, nil, os.Getenv)
-	if err == nil || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("error %v", err)
 	}
 }
 

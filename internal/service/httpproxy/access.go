@@ -2,7 +2,6 @@ package httpproxy
 
 import (
 	"errors"
-	"log/slog"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -16,8 +15,8 @@ import (
 
 // checkSite rejects a request that another web site may have caused, and otherwise sets the CORS headers. Even a GET counts, because
 // it can advance a consumer instance, and its duration can reveal the contents of records.
-func (s *Server) checkSite(header http.Header, r *http.Request, hosts []string) error {
-	if !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host) {
+func (s *Server) checkSite(header http.Header, r *http.Request) error {
+	if !web.IsAllowedHost(r.Host, s.opts.Hosts) && !web.IsClusterLocal(r.Host) {
 		return fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone proxy, to "+
 			"allowed.hosts (KAFKA_REST_ALLOWED_HOSTS).", r.Host)
 	}
@@ -76,14 +75,13 @@ type identity struct {
 
 // admit returns the caller of a request, or the reason to reject it.
 func (s *Server) admit(r *http.Request) (id identity, err error) {
-	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
-	id.from = peer.Addr().Unmap().WithZone("")
+	id.from = web.ClientAddr(r)
 
 	authorization := r.Header.Get("Authorization")
 	scheme, token, _ := strings.Cut(authorization, " ")
 	switch {
 	case s.opts.Locked != "":
-		err = Rejection(s.opts.Locked)
+		err = weblogin.Rejection(s.opts.Locked)
 	case s.opts.Anonymous != nil:
 		id.Caller, err = s.opts.Anonymous(r.Context(), id.from)
 	case s.opts.Token != nil && strings.EqualFold(scheme, "Bearer"):
@@ -114,7 +112,7 @@ func (s *Server) recheck(id identity) error {
 
 // accessError converts the error of a login to one for the client. It returns nil for nil.
 func accessError(err error) error {
-	rejection, rejected := errors.AsType[Rejection](err)
+	rejection, rejected := errors.AsType[weblogin.Rejection](err)
 	switch {
 	case err == nil:
 		return nil
@@ -130,18 +128,7 @@ func accessError(err error) error {
 	return fail(http.StatusServiceUnavailable, "Access cannot be verified at the moment. See the proxy's log.")
 }
 
-// reportLogin writes the result of a login attempt to the audit log, the proxy's log or both.
-func (s *Server) reportLogin(attempt weblogin.Attempt, caller Caller, err error) {
-	client := logging.Client{Principal: caller.User, Host: attempt.From.String(), Listener: "http-proxy"}
-	switch {
-	case err == nil:
-		logging.AuditLogin(s.opts.Audit, client, attempt.Scheme)
-	case errors.Is(err, weblogin.ErrLockedOut), errors.Is(err, weblogin.ErrCredentials):
-		client.Principal = ""
-		logging.AuditRejectedLogin(s.opts.Audit, client, attempt.Scheme, attempt.Name)
-		s.opts.Log.Info("Failed authentication at the HTTP proxy", "scheme", attempt.Scheme, "user", logging.Clip(attempt.Name),
-			"host", client.Host, "reason", err, slog.Group(logging.AuditKey, "verdict", "Refused"))
-	default:
-		s.opts.Log.Warn("The HTTP proxy failed to verify credentials", "err", err)
-	}
+// auditClient describes a caller in the audit log.
+func auditClient(caller Caller, from netip.Addr) logging.Client {
+	return logging.Client{Principal: caller.User, Host: from.String(), Listener: "http-proxy"}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/netip"
@@ -87,7 +88,8 @@ func (f *fixture) caller() httpproxy.Caller {
 func (f fixture) another(timing httpproxy.Timing, change func(*httpproxy.Options)) *fixture {
 	o := httpproxy.Options{
 		Anonymous:   func(context.Context, netip.Addr) (httpproxy.Caller, error) { return f.caller(), nil },
-		PollTimeout: 200 * time.Millisecond,
+		PollTimeout: 200 * time.Millisecond, PollBytes: 4 << 20, InstanceTimeout: 5 * time.Minute, OffsetReset: "latest",
+		Now: time.Now, Log: slog.New(slog.DiscardHandler),
 	}
 	if change != nil {
 		change(&o)

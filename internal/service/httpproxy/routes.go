@@ -97,8 +97,8 @@ func (s *Server) newMux() *http.ServeMux {
 	return mux
 }
 
-// serveHTTP serves a request to a listener, whose Host header may be one of hosts.
-func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
+// serveHTTP serves a request to a listener.
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &call{Server: s, ResponseWriter: w, request: r, control: http.NewResponseController(w), contentType: typeJSON}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -111,7 +111,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 	}
 
 	s.counts.requests.Add(1)
-	if err := s.checkSite(w.Header(), r, hosts); err != nil {
+	if err := s.checkSite(w.Header(), r); err != nil {
 		c.respond(nil, err)
 		return
 	}

@@ -37,11 +37,12 @@ type Caller struct {
 	From netip.Addr
 }
 
-// Options configure a Server. At least one of Locked, Anonymous, Password and Token must be set.
+// Options configure a Server. At least one of Locked, Anonymous, Password and Token must be set, and so must Now, Log and those from
+// PollTimeout to OffsetReset.
 type Options struct {
 	// Locked, if not empty, rejects all requests with this explanation.
 	Locked string
-	// Anonymous, if set, returns the caller of every request, or a Rejection. It must not be combined with logins.
+	// Anonymous, if set, returns the caller of every request, or a weblogin.Rejection. It must not be combined with logins.
 	Anonymous func(ctx context.Context, from netip.Addr) (Caller, error)
 	// Password and Token verify credentials, and return weblogin.ErrCredentials if they are wrong.
 	Password func(ctx context.Context, user, password string, from netip.Addr) (Caller, error)
@@ -54,13 +55,13 @@ type Options struct {
 	// BaseURL, if set, replaces the address of a request in the URLs that responses contain.
 	BaseURL string
 
-	// PollTimeout is how long a consumer instance waits for records, unless it has its own setting. The default is one second.
+	// PollTimeout is how long a consumer instance waits for records, unless it has its own setting.
 	PollTimeout time.Duration
-	// PollBytes limits the keys and values in the response of a consumer instance. The default and the maximum are 4 MiB.
+	// PollBytes limits the keys and values in the response of a consumer instance. The maximum is 4 MiB.
 	PollBytes int64
-	// InstanceTimeout is how long an unused consumer instance is kept. The default is five minutes.
+	// InstanceTimeout is how long an unused consumer instance is kept.
 	InstanceTimeout time.Duration
-	// OffsetReset is the default auto.offset.reset of consumer instances, and defaults to latest.
+	// OffsetReset is the default auto.offset.reset of consumer instances.
 	OffsetReset string
 	// ReadCommitted makes consumer instances use read_committed.
 	ReadCommitted bool
@@ -75,12 +76,6 @@ type Options struct {
 	// Audit, if set, receives logins as events of the audit log.
 	Audit *slog.Logger
 }
-
-// Rejection is the reason why Options.Anonymous denies a request.
-type Rejection string
-
-// Error implements error.
-func (r Rejection) Error() string { return string(r) }
 
 // timing holds the durations that tests shorten.
 type timing struct {
@@ -125,15 +120,8 @@ type Server struct {
 
 // New returns a proxy that neither listens nor has connected to the cluster yet.
 func New(opts Options) *Server {
-	opts.Log = cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
 	opts.MaxConns = cmp.Or(opts.MaxConns, defaultConns)
-	opts.PollTimeout = cmp.Or(opts.PollTimeout, time.Second)
-	opts.PollBytes = min(cmp.Or(opts.PollBytes, maxPollBytes), maxPollBytes)
-	opts.InstanceTimeout = cmp.Or(opts.InstanceTimeout, 5*time.Minute)
-	opts.OffsetReset = cmp.Or(opts.OffsetReset, resetLatest)
-	if opts.Now == nil {
-		opts.Now = time.Now
-	}
+	opts.PollBytes = min(opts.PollBytes, maxPollBytes)
 
 	s := &Server{
 		opts:      opts,
@@ -154,7 +142,7 @@ func New(opts Options) *Server {
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.closing, s.beginClose = context.WithCancel(s.ctx)
 	s.logins = weblogin.New(s.ctx, weblogin.Options[Caller]{
-		Password: opts.Password, Token: opts.Token, Report: s.reportLogin, Now: opts.Now,
+		Password: opts.Password, Token: opts.Token, Client: auditClient, Service: "HTTP proxy", Now: opts.Now, Log: opts.Log, Audit: opts.Audit,
 	})
 	s.mux = s.newMux()
 	return s
@@ -171,8 +159,7 @@ func (s *Server) Listen(address web.Address) (string, error) {
 		return "", err
 	}
 
-	hosts := append([]string{address.Host}, s.opts.Hosts...)
-	listener.Serve(s.closing, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) }))
+	listener.Serve(s.closing, http.HandlerFunc(s.serveHTTP))
 	s.listeners = append(s.listeners, listener)
 	return listener.Address().String(), nil
 }

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/sasl"
+
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/service/registry/store"
@@ -22,13 +24,12 @@ type User struct {
 	ReadOnly bool
 	// Source, if set, replaces Options.Authorize.
 	Source PermissionSource
+	// SASL is the login with which a broker has accepted the password, for a service that connects as its users. It may be nil.
+	SASL sasl.Mechanism
 }
 
-// ServeHTTP authenticates and serves a request from the network.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, s.o.Hosts) }
-
-// serveHTTP is ServeHTTP for a listener that accepts the given host names. Health checks need no login.
-func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []string) {
+// ServeHTTP authenticates and serves a request from the network. Health checks need no login.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch path := r.URL.Path; {
 	case path == "/healthz", path == "/" && s.o.PublicRoot && r.Header.Get("Authorization") == "":
 		s.respond(w, r, struct{}{}, nil)
@@ -38,7 +39,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request, hosts []strin
 		return
 	}
 
-	user, from, err := s.gate.Admit(w, r, hosts)
+	user, from, err := s.gate.Admit(w, r)
 	if err != nil {
 		s.respond(w, r, nil, err)
 		return

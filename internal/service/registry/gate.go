@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -24,12 +23,12 @@ type Gate struct {
 	origins     *http.CrossOriginProtection
 }
 
-// NewGate returns the gate of a service, such as "Schema Registry". It uses the options from Locked to Authorize, Now, Log and Audit.
+// NewGate returns the gate of a service, such as "Schema Registry". It uses the options from Locked to Hosts, Now, Log and Audit.
 // Now and Log are required. Logins fail once ctx has ended.
 func NewGate(ctx context.Context, realm string, opts Options) *Gate {
 	g := &Gate{o: opts, realm: realm, name: strings.ToLower(realm), origins: http.NewCrossOriginProtection()}
 	g.logins = weblogin.New(ctx, weblogin.Options[User]{
-		Password: opts.Authenticate, Report: g.reportLogin, Now: opts.Now,
+		Password: opts.Authenticate, Client: g.auditClient, Service: g.name, Now: opts.Now, Log: opts.Log, Audit: opts.Audit,
 		Token: func(ctx context.Context, token string, _ netip.Addr) (User, error) {
 			return opts.AuthenticateToken(ctx, token)
 		},
@@ -37,11 +36,10 @@ func NewGate(ctx context.Context, realm string, opts Options) *Gate {
 	return g
 }
 
-// Admit returns the user and the address of a request, or a reason for the client, whose status is StatusOf. hosts is as in Options.
-func (g *Gate) Admit(w http.ResponseWriter, r *http.Request, hosts []string) (User, netip.Addr, error) {
-	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches no host-based ACL
-	from := peer.Addr().Unmap().WithZone("")
-	user, err := g.admit(r, from, hosts)
+// Admit returns the user and the address of a request, or a reason for the client, whose status is StatusOf.
+func (g *Gate) Admit(w http.ResponseWriter, r *http.Request) (User, netip.Addr, error) {
+	from := web.ClientAddr(r)
+	user, err := g.admit(r, from)
 
 	if hasCode(err, codeUnauthenticated) {
 		w.Header().Set("WWW-Authenticate", `Basic realm="`+g.realm+`", charset="UTF-8"`)
@@ -74,7 +72,7 @@ func (g *Gate) Readable(ctx context.Context, user User, from netip.Addr, topics 
 func StatusOf(err error) int { return toAPIError(err).status() }
 
 // admit returns the user of a request, or the reason to reject it.
-func (g *Gate) admit(r *http.Request, from netip.Addr, hosts []string) (User, error) {
+func (g *Gate) admit(r *http.Request, from netip.Addr) (User, error) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	switch {
 	case g.o.Locked != "":
@@ -95,7 +93,7 @@ func (g *Gate) admit(r *http.Request, from netip.Addr, hosts []string) (User, er
 		return User{}, g.loginRequired()
 	case err != nil:
 		return User{}, accessError(err)
-	case !web.IsAllowedHost(r.Host, hosts) && !web.IsClusterLocal(r.Host):
+	case !web.IsAllowedHost(r.Host, g.o.Hosts) && !web.IsClusterLocal(r.Host):
 		return User{}, fail(codeForbidden, "The host name %.100q is not allowed. Add it to console.allowed.hosts or, for a standalone "+
 			"service, to allowed.hosts (SCHEMA_REGISTRY_ALLOWED_HOSTS for a registry).", r.Host)
 	}
@@ -133,22 +131,6 @@ func (g *Gate) userOf(login *weblogin.Login[User], err error) (User, error) {
 		return User{}, accessError(err)
 	}
 	return login.User, nil
-}
-
-// reportLogin logs the outcome of a login with a password or a token.
-func (g *Gate) reportLogin(attempt weblogin.Attempt, user User, err error) {
-	switch {
-	case err == nil:
-		logging.AuditLogin(g.o.Audit, g.auditClient(user, attempt.From), attempt.Scheme)
-	case errors.Is(err, weblogin.ErrLockedOut):
-		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, attempt.From), attempt.Scheme, attempt.Name)
-	case errors.Is(err, ErrCredentials):
-		logging.AuditRejectedLogin(g.o.Audit, g.auditClient(User{}, attempt.From), attempt.Scheme, attempt.Name)
-		g.o.Log.Info("Failed authentication at the "+g.name, "scheme", attempt.Scheme, "user", limit.Truncate(attempt.Name, 100),
-			"host", attempt.From.String(), slog.Group(logging.AuditKey, "verdict", "Refused"))
-	default:
-		g.o.Log.Warn("The "+g.name+" failed to verify credentials", "err", err)
-	}
 }
 
 // Audit logs a decision about a request.

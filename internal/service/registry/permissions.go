@@ -9,13 +9,14 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/service/registry/store"
 )
 
 // PermissionSource asks the cluster what a user may do.
 type PermissionSource interface {
 	// Permissions returns the user's current permissions at an address, on the cluster and on some topics. The error is
-	// ErrCredentials if the login is no longer valid. Only the text of a Rejection is shown to the client.
+	// ErrCredentials if the login is no longer valid. Only the text of a weblogin.Rejection is shown to the client.
 	Permissions(ctx context.Context, from netip.Addr, topics []string) (Permissions, error)
 }
 
@@ -26,12 +27,6 @@ type Permissions struct {
 	Cluster      int32
 	Topics       map[string]int32
 }
-
-// Rejection is a reason to deny all requests of a user, which only the operator can remove.
-type Rejection string
-
-// Error implements error.
-func (r Rejection) Error() string { return string(r) }
 
 // maxPermissionRounds is the number of attempts after which a request asks about all subjects at once. Otherwise, each
 // reference of a schema would need an attempt of its own.
@@ -115,7 +110,7 @@ func (c *call) fetchPermissions() error {
 
 // accessError returns the response to a failure to authenticate a user or to determine the user's permissions.
 func accessError(err error) error {
-	if rejection, ok := errors.AsType[Rejection](err); ok {
+	if rejection, ok := errors.AsType[weblogin.Rejection](err); ok {
 		return fail(codeForbidden, "%s", rejection)
 	}
 	if errors.Is(err, ErrCredentials) {

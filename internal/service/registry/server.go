@@ -152,10 +152,9 @@ func (s *Server) Listen(address web.Address) (string, error) {
 		return "", err
 	}
 
-	hosts := append([]string{address.Host}, s.o.Hosts...)
-	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveHTTP(w, r, hosts) })
-	if next := serve; s.o.Intercept != nil {
-		serve = func(w http.ResponseWriter, r *http.Request) { s.o.Intercept(w, r, next) }
+	serve := http.HandlerFunc(s.ServeHTTP)
+	if s.o.Intercept != nil {
+		serve = func(w http.ResponseWriter, r *http.Request) { s.o.Intercept(w, r, s) }
 	}
 
 	listener.Serve(s.ctx, serve)

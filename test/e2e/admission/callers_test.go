@@ -90,8 +90,11 @@ func requestsFor(service string) []request {
 	}[service]
 }
 
-// endpoints are the URLs of a running service.
-type endpoints struct{ api, metrics string }
+// endpoints are the URLs and the output of a running service.
+type endpoints struct {
+	api, metrics string
+	output       func() string
+}
 
 // checkGrid compares the responses of services with a grid, which has a column for each of them and a row for each caller.
 func (s *site) checkGrid(t *testing.T, grid string, services map[string]endpoints) {
@@ -104,6 +107,10 @@ func (s *site) checkGrid(t *testing.T, grid string, services map[string]endpoint
 		t.Fatalf("the grid has the columns %v, but the services are %v", columns, services)
 	}
 
+	reads := map[string]map[string]string{}
+	for _, service := range columns {
+		reads[service] = map[string]string{}
+	}
 	for _, line := range lines[1:] {
 		row := cells(line)
 		who, known := callers[row[0]]
@@ -115,7 +122,12 @@ func (s *site) checkGrid(t *testing.T, grid string, services map[string]endpoint
 			if want := row[1+i]; got != want {
 				t.Errorf("row %q, column %q: got %q, want %q\n%s", row[0], service, got, want, responses)
 			}
+			reads[service][row[0]], _, _ = strings.Cut(got, " ")
 		}
+	}
+
+	for _, service := range columns {
+		checkAudience(t, service, services[service].output, reads[service])
 	}
 }
 

@@ -176,9 +176,6 @@ func (s *site) startBroker(t *testing.T, c cluster) *broker {
 	b := &broker{site: s, cluster: c, protocols: strings.Split(cmp.Or(c.listeners, "PLAINTEXT"), ","), listeners: map[string]string{}}
 	addresses := reserve(t, 5+len(b.protocols))
 	url := func(i int) string { return scheme(c.https) + addresses[i] }
-	b.services = map[string]endpoints{
-		"console": {url(0), url(4)}, "registry": {url(1), url(4)}, "proxy": {url(2), url(4)}, "catalog": {url(3), url(4)},
-	}
 
 	var listeners []string
 	for i, protocol := range b.protocols {
@@ -194,6 +191,11 @@ func (s *site) startBroker(t *testing.T, c cluster) *broker {
 	}, c.settings...)
 	// The data directory is relative, because log.dirs would split t.TempDir at the commas in the test's name.
 	b.process = start(t, proctest.Standalone(s.binary, "data", s.expand(settings, nil)...), addresses)
+
+	b.services = map[string]endpoints{}
+	for i, service := range []string{"console", "registry", "proxy", "catalog"} {
+		b.services[service] = endpoints{url(i), url(4), b.output}
+	}
 	return b
 }
 
@@ -253,7 +255,7 @@ func grant(t *testing.T, admin *kadm.Client) {
 // startService starts a standalone service for the broker's cluster.
 func (b *broker) startService(t *testing.T, d deployment, service string) (process, endpoints) {
 	addresses := reserve(t, 2)
-	at := endpoints{scheme(d.https) + addresses[0], scheme(d.https) + addresses[1]}
+	at := endpoints{api: scheme(d.https) + addresses[0], metrics: scheme(d.https) + addresses[1]}
 	bootstrap := b.listeners[cmp.Or(d.via, b.protocols[0])]
 
 	command := map[string]string{"console": "console", "registry": "schema-registry", "proxy": "http-proxy", "catalog": "table-writer"}
@@ -290,7 +292,9 @@ func (b *broker) startService(t *testing.T, d deployment, service string) (proce
 		check(t, proctest.WriteConfig(file, properties))
 		cmd.Args = append(cmd.Args, file)
 	}
-	return start(t, cmd, addresses), at
+	p := start(t, cmd, addresses)
+	at.output = p.output
+	return p, at
 }
 
 // checkClusters runs a subtest for each cluster.

@@ -18,10 +18,10 @@ var unknownSettings = []cluster{
 		standalone: []deployment{
 			{
 				name:     "unknown key",
-				services: each("registry proxy", "colour=blue"),
+				services: each("console registry proxy", "colour=blue"),
 				want: `
-					caller    | registry | proxy
-					anonymous | 200 200  | 200 200`,
+					caller    | console     | registry | proxy
+					anonymous | 200 200 200 | 200 200  | 200 200`,
 			},
 			{name: "unknown key for the table writer", refuses: "colour", services: services{"catalog": {"colour=blue"}}},
 			{
@@ -32,13 +32,13 @@ var unknownSettings = []cluster{
 					anonymous | 200 200 200`,
 			},
 			{name: "unknown flag", refuses: "colour", services: each("console registry proxy catalog", "--colour=blue")},
-			{name: "unknown protection", refuses: "require.login", services: each("registry proxy catalog", "require.login=true")},
+			{name: "unknown protection", refuses: "require.login", services: each("console registry proxy catalog", "require.login=true")},
 			{
 				name:     "unknown protection that is off",
-				services: each("registry proxy", "require.login=false"),
+				services: each("console registry proxy", "require.login=false"),
 				want: `
-					caller    | registry | proxy
-					anonymous | 200 200  | 200 200`,
+					caller    | console     | registry | proxy
+					anonymous | 200 200 200 | 200 200  | 200 200`,
 			},
 			{
 				name:     "unknown protection in a variable",
@@ -48,11 +48,16 @@ var unknownSettings = []cluster{
 					anonymous | 200 200 200`,
 			},
 			{
+				name: "misspelled protection in a variable", refuses: "KAFKA_CONSOLE_USER_FILE",
+				services: services{"console": {"KAFKA_CONSOLE_USER_FILE={dir}/users"}},
+			},
+			{
 				name:     "provider",
-				services: each("registry proxy catalog", hostFromProvider...),
+				services: each("console registry proxy catalog", hostFromProvider...),
 				want: `
-					caller       | registry | proxy   | catalog
-					allowed Host | 403 403  | 403 403 | 404 403`,
+					caller       | console     | registry | proxy   | catalog
+					allowed Host | 200 200 200 | 200 200  | 200 200 | 404 403
+					foreign Host | 421 421 421 | 403 403  | 403 403 | 403 403`,
 			},
 			{
 				name:     "provider in --command-config",
@@ -71,8 +76,10 @@ var unknownSettings = []cluster{
 			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,
 	},
 	{
-		name:     "unknown protection in a broker",
-		settings: []string{"console.require.login=true", "schema.registry.require.login=true", "http.proxy.require.login=true"},
+		name: "unknown protection in a broker",
+		settings: []string{
+			"console.require.login=true", "schema.registry.require.login=true", "http.proxy.require.login=true", "tables.require.login=true",
+		},
 		inBroker: `
 			caller    | console     | registry | proxy   | catalog
 			anonymous | 200 200 200 | 200 200  | 200 200 | 404 403`,

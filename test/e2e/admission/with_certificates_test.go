@@ -69,12 +69,26 @@ var withCertificates = []cluster{
 					anonymous | 200 200 403`,
 			},
 			{
-				name: "container", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION",
+				name: "container", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION=REQUESTED",
 				services: services{"registry": registryVariables(certificate("service"))},
 			},
 			{
-				name: "container with ENFORCE_ACLS=true", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION",
+				name: "container with ENFORCE_ACLS=true", container: true, refuses: "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION=REQUESTED",
 				services: services{"registry": registryVariables(certificate("service"), "SCHEMA_REGISTRY_ENFORCE_ACLS=true")},
+			},
+			{
+				name: "container with SSL_CLIENT_AUTHENTICATION=REQUESTED", container: true, https: true,
+				services: services{"registry": registryVariables(certificate("service"), "SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION=REQUESTED",
+					"SCHEMA_REGISTRY_SSL_KEYSTORE_TYPE=PEM", "SCHEMA_REGISTRY_SSL_KEYSTORE_LOCATION={dir}/service.pem",
+					"SCHEMA_REGISTRY_SSL_TRUSTSTORE_TYPE=PEM", "SCHEMA_REGISTRY_SSL_TRUSTSTORE_LOCATION={dir}/ca.pem",
+					"SCHEMA_REGISTRY_SSL_PRINCIPAL_MAPPING_RULES=RULE:^.*CN=([a-z]+).*$/$1/")},
+				want: `
+					caller              | registry
+					anonymous           | 403 403
+					forged certificate  | TLS TLS
+					bob's certificate   | 403 403
+					alice's certificate | 200 200
+					GET /readyz         | 200`,
 			},
 			{
 				name: "container with ENFORCE_ACLS=false", container: true,

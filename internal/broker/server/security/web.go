@@ -9,32 +9,22 @@ import (
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// The console and the metrics use TLS if their address has the scheme https. These constants are their listener names in
-// keys such as listener.name.console.ssl.keystore.location. Without such keys, the node's ssl.* keys apply.
-const (
-	Console = "console"
-	Metrics = "metrics"
-	// SchemaRegistry is the listener name of the schema registry.
-	SchemaRegistry = "schemaregistry"
-	// HTTPProxy is the listener name of the HTTP proxy.
-	HTTPProxy = "httpproxy"
-	// Tables is the listener name of the table catalog.
-	Tables = "tables"
-)
-
-// webListeners maps the names of the HTTP listeners to the keys that hold their addresses.
+// webListeners maps the names of the HTTP listeners, as in listener.name.console.ssl.keystore.location, to the keys that hold their
+// addresses. They use TLS if their address has the scheme https. Without keys of their own, the node's ssl.* keys apply.
 var webListeners = map[string]string{
-	Console:        "console.listener",
-	Metrics:        "metrics.listener",
-	SchemaRegistry: "schema.registry.listener",
-	HTTPProxy:      "http.proxy.listener",
-	Tables:         "tables.listener",
+	"console":        "console.listener",
+	"metrics":        "metrics.listener",
+	"schemaregistry": "schema.registry.listener",
+	"httpproxy":      "http.proxy.listener",
+	"tables":         "tables.listener",
 }
 
-// WebTLS returns a function that provides the current TLS settings of an HTTP listener, or nil without TLS.
-func (s *Listeners) WebTLS(name string) func() *tls.Config {
-	if l := s.tls[name]; l != nil {
-		return l.server.Load
+// WebTLS returns a function that provides the current TLS settings of the HTTP listener whose address is in a key, or nil without TLS.
+func (s *Listeners) WebTLS(addressKey string) func() *tls.Config {
+	for name, key := range webListeners {
+		if l := s.tls[name]; l != nil && key == addressKey {
+			return l.server.Load
+		}
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -20,6 +21,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -29,6 +31,12 @@ var (
 	ErrCredentials = errors.New("invalid credentials")
 	ErrLockedOut   = errors.New("too many failed logins")
 )
+
+// Rejection is a reason to deny all requests of a client, which only the operator can remove. It is shown to the client.
+type Rejection string
+
+// Error implements error.
+func (r Rejection) Error() string { return string(r) }
 
 const (
 	// Lifetime is how long verified credentials are accepted without verifying them again.
@@ -40,8 +48,8 @@ const (
 	checkTimeout       = 20 * time.Second
 )
 
-// Attempt describes a login without its secret.
-type Attempt struct {
+// attempt describes a login without its secret.
+type attempt struct {
 	Scheme string // Basic or Bearer
 	Name   string // "" for a token
 	From   netip.Addr
@@ -52,9 +60,15 @@ type Options[U any] struct {
 	// Password and Token return ErrCredentials for wrong credentials. Any other error means that they could not be checked.
 	Password func(ctx context.Context, user, password string, from netip.Addr) (U, error)
 	Token    func(ctx context.Context, token string, from netip.Addr) (U, error)
-	// Report receives the result of each check, and ErrLockedOut for each attempt during a lockout.
-	Report func(Attempt, U, error)
-	Now    func() time.Time
+	// Client describes a user in the audit log. It is also called if the login has failed.
+	Client func(user U, from netip.Addr) logging.Client
+	// Service is what the log calls the server, such as "schema registry".
+	Service string
+
+	Now func() time.Time
+	Log *slog.Logger
+	// Audit, if set, receives the result of each check, and each attempt during a lockout.
+	Audit *slog.Logger
 }
 
 // Verifier verifies credentials. It is safe for concurrent use.
@@ -80,7 +94,7 @@ type Login[U any] struct {
 }
 
 type credentials[U any] struct {
-	attempt  Attempt
+	attempt  attempt
 	digest   digest
 	notAfter time.Time // zero if the credentials do not expire
 	check    func(context.Context) (U, error)
@@ -114,7 +128,7 @@ func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login
 	}
 
 	creds := credentials[U]{
-		attempt: Attempt{Scheme: "Basic", Name: name, From: from},
+		attempt: attempt{Scheme: "Basic", Name: name, From: from},
 		digest:  v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
 		check:   func(ctx context.Context) (U, error) { return v.opts.Password(ctx, name, password, from) },
 	}
@@ -140,7 +154,7 @@ func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login
 // Token checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
 func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) (*Login[U], error) {
 	creds := credentials[U]{
-		attempt: Attempt{Scheme: "Bearer", From: from},
+		attempt: attempt{Scheme: "Bearer", From: from},
 		digest:  v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
 		check:   func(ctx context.Context) (U, error) { return v.opts.Token(ctx, token, from) },
 	}
@@ -187,7 +201,7 @@ func (v *Verifier[U]) verifyCounted(ctx context.Context, creds credentials[U], e
 	}
 	if end == nil {
 		var nobody U
-		v.opts.Report(creds.attempt, nobody, ErrLockedOut)
+		v.report(creds.attempt, nobody, ErrLockedOut)
 		return nil, ErrLockedOut
 	}
 
@@ -223,7 +237,7 @@ func (v *Verifier[U]) check(creds credentials[U]) (*Login[U], error) {
 	ctx, cancel := context.WithTimeout(v.ctx, checkTimeout)
 	defer cancel()
 	user, err := creds.check(ctx)
-	v.opts.Report(creds.attempt, user, err)
+	v.report(creds.attempt, user, err)
 
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -245,6 +259,23 @@ func (v *Verifier[U]) check(creds credentials[U]) (*Login[U], error) {
 	}
 	v.recent[creds.digest] = login
 	return login, nil
+}
+
+// report logs the outcome of a login.
+func (v *Verifier[U]) report(attempt attempt, user U, err error) {
+	client := v.opts.Client(user, attempt.From)
+	switch {
+	case err == nil:
+		logging.AuditLogin(v.opts.Audit, client, attempt.Scheme)
+	case errors.Is(err, ErrCredentials):
+		v.opts.Log.Info("Failed authentication at the "+v.opts.Service, "scheme", attempt.Scheme, "user", logging.Clip(attempt.Name),
+			"host", client.Host, slog.Group(logging.AuditKey, "verdict", "Refused"))
+		fallthrough
+	case errors.Is(err, ErrLockedOut): // these attempts are free, so they are kept out of the log
+		logging.AuditRejectedLogin(v.opts.Audit, client, attempt.Scheme, attempt.Name)
+	default:
+		v.opts.Log.Warn("The "+v.opts.Service+" failed to verify credentials", "err", err)
+	}
 }
 
 // digest returns a keyed hash of credentials.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http/httptest"
 	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -37,7 +39,8 @@ func TestAbandonedLoginsDoNotAccumulate(t *testing.T) {
 				Password: func(ctx context.Context, _, password string, from netip.Addr) (string, error) {
 					return check(ctx, password, from)
 				},
-				Token: check, Report: func(Attempt, string, error) {}, Now: time.Now,
+				Token: check, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+				Client: func(string, netip.Addr) logging.Client { return logging.Client{} },
 			})
 			logIn := func(ctx context.Context, i int) (err error) {
 				from := netip.AddrFrom4([4]byte{10, 0, 0, byte(i % c.addresses)})

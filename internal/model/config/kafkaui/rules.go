@@ -100,7 +100,6 @@ func (s Settings) rules() []rule {
 			reject: "the console has no such security setting. See docs/reference/console.md for those that it has"},
 
 		// The console's own variables.
-		{match: `KAFKACONSOLE(CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
 		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},
 		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
 		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},

@@ -49,6 +49,9 @@ func keyOf(name string) string {
 // Get returns the value of a setting with any spelling of the name.
 func (s Settings) Get(name string) string { return s[keyOf(name)].Value }
 
+// Set replaces a setting.
+func (s Settings) Set(name, value string) { s[keyOf(name)] = Setting{Name: name, Value: value} }
+
 // On reports whether a setting has one of Spring's values for true.
 func (s Settings) On(name string) bool { return s.has(keyOf(name) + "=" + on) }
 

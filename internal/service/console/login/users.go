@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/bcrypt"
+
+	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
 )
 
 // users holds the contents of the users file. Each line has the form name:bcrypt-hash, optionally followed by
@@ -143,12 +145,15 @@ func HashPassword(password []byte) (string, error) {
 	return string(b), err
 }
 
-// OpenUsersFile returns a function that checks a password against a users file, for other servers that accept the
-// console's users. Changes to the file take effect at the next check.
-func OpenUsersFile(path string) (func(name, password string) (ok, readOnly bool, err error), error) {
+// OpenUsersFile returns a function that checks a password against a users file, for other servers that accept the console's users. It
+// fails with weblogin.ErrCredentials if the password is wrong. Changes to the file take effect at the next check.
+func OpenUsersFile(path string) (func(name, password string) (readOnly bool, err error), error) {
 	u, err := openUsers(path)
-	return func(name, password string) (bool, bool, error) {
+	return func(name, password string) (bool, error) {
 		found, ok, err := u.checkPassword(name, password)
-		return ok, found.readOnly, err
+		if err == nil && !ok {
+			err = weblogin.ErrCredentials
+		}
+		return found.readOnly, err
 	}, err
 }

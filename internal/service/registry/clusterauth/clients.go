@@ -44,7 +44,7 @@ func (k *Cluster) connect(login credentials) (*kgo.Client, error) {
 	if !login.own {
 		security = append(slices.Clone(k.o.Users), kgo.SASL(login.sasl()))
 	}
-	own := []kgo.Opt{kgo.ClientID("brolga-schema-registry"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(brokerTimeout)}
+	own := []kgo.Opt{kgo.ClientID("brolga-schema-registry"), kgo.DisableClientMetrics(), kgo.RequestTimeoutOverhead(k.o.Timeout)}
 	return kgo.NewClient(slices.Concat(security, own, adminapi.ClientOptions())...)
 }
 

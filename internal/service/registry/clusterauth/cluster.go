@@ -1,6 +1,7 @@
 package clusterauth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/ratelimit"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/weblogin"
 	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
@@ -23,7 +25,7 @@ import (
 const maxNameBytes = 8 << 10
 
 // ErrAnonymous is the reason why a registry without a login denies all requests.
-const ErrAnonymous registry.Rejection = "This service is locked because its cluster is secured. Connect it to a SASL listener, " +
+const ErrAnonymous weblogin.Rejection = "This service is locked because its cluster is secured. Connect it to a SASL listener, " +
 	"require client certificates, or set users.file or allow.anonymous."
 
 // Options configure a Cluster.
@@ -34,8 +36,13 @@ type Options struct {
 	Mechanism string
 	// Only, if not nil, holds the only mechanisms that are tried.
 	Only []string
-	Now  func() time.Time
-	Log  *slog.Logger
+	// NamesAllUsers means that the permissions of all users come from Named or Unsecured, which need a permission of their own.
+	NamesAllUsers bool
+	// Timeout limits VerifyPassword and VerifyToken at each broker. The default is three seconds.
+	Timeout time.Duration
+
+	Now func() time.Time
+	Log *slog.Logger
 }
 
 // Cluster authenticates and authorizes the users of a registry. It is safe for concurrent use.
@@ -55,6 +62,7 @@ type Cluster struct {
 
 // New returns a Cluster that connects on first use.
 func New(o Options) *Cluster {
+	o.Timeout = cmp.Or(o.Timeout, brokerTimeout)
 	k := &Cluster{
 		o: o, mechanisms: []string{auth.ScramSHA512, auth.ScramSHA256, auth.Plain}, warnings: ratelimit.New(o.Now, 0.1, 10*time.Second),
 	}
@@ -73,7 +81,12 @@ func (k *Cluster) Ready(ctx context.Context) error {
 	if k.responded.Load() {
 		return nil
 	}
-	_, err := source{k: k, login: credentials{own: true}}.Permissions(ctx, netip.Addr{}, nil)
+
+	user := "" // the service's own
+	if k.o.NamesAllUsers {
+		user = auth.Anonymous.Name
+	}
+	_, err := k.Named(user).Permissions(ctx, netip.Addr{}, nil)
 	return err
 }
 

@@ -1,6 +1,7 @@
 package clusterauth
 
 import (
+	"context"
 	"log/slog"
 	"net/netip"
 	"sync/atomic"
@@ -37,5 +38,22 @@ func TestConcurrentRequestsNoticeANewAuthorizer(t *testing.T) {
 	}
 	if trusted.Load() {
 		t.Error("other requests were unrestricted until the broker answered")
+	}
+}
+
+func TestTimeoutLimitsALogin(t *testing.T) {
+	for option, want := range map[time.Duration]time.Duration{0: brokerTimeout, time.Minute: time.Minute} {
+		k := New(Options{Own: []kgo.Opt{kgo.SeedBrokers("127.0.0.1:1")}, Timeout: option, Now: time.Now})
+		t.Cleanup(k.Close)
+
+		var deadline time.Time
+		start := time.Now()
+		err := k.withSeed(t.Context(), credentials{own: true}, func(ctx context.Context, _ *kgo.Broker) error {
+			deadline, _ = ctx.Deadline()
+			return nil
+		})
+		if err != nil || deadline.Before(start.Add(want)) || deadline.After(time.Now().Add(want)) {
+			t.Errorf("with the option %v, a login may take %v, want %v: %v", option, deadline.Sub(start), want, err)
+		}
 	}
 }

@@ -61,7 +61,7 @@ func (k *Cluster) withSeed(ctx context.Context, login credentials, f func(contex
 	seeds, first := client.SeedBrokers(), int(k.seed.Load())
 	for attempt := range len(seeds) {
 		i := (first + attempt) % len(seeds)
-		ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, k.o.Timeout)
 		err = f(ctx, seeds[i])
 		cancel()
 		if err == nil || isRejectedLogin(err) {

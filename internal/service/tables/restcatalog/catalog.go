@@ -39,7 +39,7 @@ type catalog struct {
 	loads     *fair.Semaphore[string]
 }
 
-// Listen serves the tables of a namespace until the result is closed. Requests fail once ctx has ended. It uses Hosts, TLS, MaxConns
+// Listen serves the tables of a namespace until the result is closed. Requests fail once ctx has ended. It uses TLS, MaxConns
 // and the options of registry.NewGate. If the port cannot be opened, the error wraps web.ErrListen.
 func Listen(ctx context.Context, address web.Address, warehouse Warehouse, namespace string, opts registry.Options) (*web.Server, error) {
 	server, err := web.Listen(address, web.Options{
@@ -50,7 +50,6 @@ func Listen(ctx context.Context, address web.Address, warehouse Warehouse, names
 		return nil, err
 	}
 
-	opts.Hosts = append([]string{address.Host}, opts.Hosts...)
 	server.Serve(ctx, newHandler(ctx, warehouse, namespace, opts))
 	return server, nil
 }
@@ -153,7 +152,7 @@ func (c *call) run(handle func(*call) error) (err error) {
 		c.r.SetBasicAuth(name, password)
 	}
 
-	if c.user, c.from, err = c.gate.Admit(c.w, c.r, c.o.Hosts); err == nil {
+	if c.user, c.from, err = c.gate.Admit(c.w, c.r); err == nil {
 		_, err = c.gate.Readable(c.ctx, c.user, c.from, nil) // a standalone catalog learns only here that it is locked
 	}
 	if err != nil {

@@ -1,4 +1,4 @@
-package daemon
+package host
 
 import (
 	"context"
@@ -17,12 +17,12 @@ import (
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
-// userDialer connects a console user to this node's cluster without granting the privileges of the node's address. The
+// userDialer connects a user of a built-in service to this node's cluster without granting the privileges of the node's address. The
 // local broker sees the user's own address. Other brokers see the node's address, so they are used only while no
 // host-based ACL could give the user more access that way.
 type userDialer struct {
-	route      brokerRoute
-	image      func() *metadata.Image
+	broker     *Broker
+	listener   string
 	authorizer *auth.Authorizer // nil if none is configured
 	principal  auth.Principal
 	from       netip.Addr
@@ -32,14 +32,7 @@ type userDialer struct {
 	latest userACLs
 }
 
-// brokerRoute describes how the console connects to the brokers of its node's cluster.
-type brokerRoute struct {
-	advertised string // this broker's host:port
-	attach     func(from netip.Addr) (net.Conn, error)
-	handshake  func(ctx context.Context, address string, nc net.Conn) (net.Conn, error)
-}
-
-// userACLs summarizes the ACLs that affect a console user.
+// userACLs summarizes the ACLs that affect a user.
 type userACLs struct {
 	digest [sha256.Size]byte
 	// byHost is true if an ACL denies the user's address, or allows only other addresses.
@@ -52,7 +45,7 @@ func (v *userDialer) acls() userACLs {
 		return userACLs{}
 	}
 
-	image := v.image()
+	image := v.broker.Image()
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if image.ACLIndex() == v.index {
@@ -93,16 +86,16 @@ func (v *userDialer) Permissions() [sha256.Size]byte { return v.acls().digest }
 // Allows implements sampler.LocalVisitor.
 func (v *userDialer) Allows(op auth.Operation, resource auth.ResourceType, name string) bool {
 	request := auth.Request{Principal: v.principal, Host: v.from, Operation: op, Resource: resource, Name: name}
-	return v.authorizer == nil || v.authorizer.Decide(v.image().ACLIndex(), &request).Allowed
+	return v.authorizer == nil || v.authorizer.Decide(v.broker.Image().ACLIndex(), &request).Allowed
 }
 
 // Dial implements sampler.Visitor.
 func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.Conn, err error) {
-	if address == v.route.advertised {
-		if nc, err = v.route.attach(v.from); err != nil {
+	if address == v.broker.Seed(v.listener) {
+		if nc, err = v.broker.Server().Attach(v.listener, v.from); err != nil {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 		}
-		return v.route.handshake(ctx, address, nc)
+		return v.broker.Security().ConsoleHandshake(ctx, v.listener, address, nc)
 	}
 
 	if nc, err = connpool.DialFrom(ctx, v.from, network, address); err != nil {
@@ -118,7 +111,7 @@ func (v *userDialer) Dial(ctx context.Context, network, address string) (nc net.
 		}
 		nc = nodeAddressConn{nc, v}
 	}
-	return v.route.handshake(ctx, address, nc)
+	return v.broker.Security().ConsoleHandshake(ctx, v.listener, address, nc)
 }
 
 // checkHostACLs returns an error for the network operation op if an ACL denies the user's address, or allows only others.
@@ -144,13 +137,13 @@ func (c nodeAddressConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// isOwnEndpoint reports whether an address may be a listener of this node's cluster. User-added clusters must not point
+// IsOwnEndpoint reports whether an address may be a listener of this node's cluster. User-added clusters must not point
 // to one, because such a listener may trust the node's address.
-func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
+func (b *Broker) IsOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	var endpoints []metadata.Endpoint
-	image := n.Image()
-	for b := range image.Brokers() {
-		endpoints = append(endpoints, b.Endpoints...)
+	image := b.Image()
+	for broker := range image.Brokers() {
+		endpoints = append(endpoints, broker.Endpoints...)
 	}
 	for c := range image.Controllers() {
 		endpoints = append(endpoints, c.Endpoints...)
@@ -163,8 +156,8 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 			hosts = append(hosts, e.Host)
 		}
 	}
-	for _, l := range slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()) {
-		if l.Port == int(to.Port()) || strings.HasSuffix(n.Address(l.Name), ":"+strconv.Itoa(int(to.Port()))) {
+	for _, l := range slices.Concat(b.Config.Listeners(), b.Config.ControllerListeners()) {
+		if l.Port == int(to.Port()) || strings.HasSuffix(b.Address(l.Name), ":"+strconv.Itoa(int(to.Port()))) {
 			hosts = append(hosts, "localhost")
 		}
 	}

@@ -1,4 +1,4 @@
-package daemon
+package host
 
 import (
 	"math"
@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitMemory makes the garbage collector respect the memory limit of the container or process, unless GOMEMLIMIT is
+// LimitMemory makes the garbage collector respect the memory limit of the container or process, unless GOMEMLIMIT is
 // set. Otherwise the heap would grow to twice its live size regardless of the limit. A third of the limit is left for
 // stacks, sockets and the page cache.
-func limitMemory() {
+func LimitMemory() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}

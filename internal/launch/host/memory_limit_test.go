@@ -1,4 +1,4 @@
-package daemon
+package host
 
 import (
 	"slices"
@@ -11,6 +11,8 @@ func TestTheMemoryLimitOfASystemdServiceIsFound(t *testing.T) {
 		"0::/system.slice/a.service\n":           "system.slice/a.service/memory.max",
 		"5:cpu:/\n4:memory:/b.slice/a.service\n": "memory/b.slice/memory.limit_in_bytes",
 	} {
-		mustEqual(t, slices.Contains(memoryLimitFiles(cgroups), "/sys/fs/cgroup/"+want), true)
+		if got := memoryLimitFiles(cgroups); !slices.Contains(got, "/sys/fs/cgroup/"+want) {
+			t.Errorf("%q: got %q, want %s among them", cgroups, got, want)
+		}
 	}
 }

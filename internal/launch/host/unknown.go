@@ -1,0 +1,81 @@
+package host
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// UnknownSettings refines the rule for the settings that a service has not declared. Such a setting is rejected if it may be a
+// protection. Otherwise it is ignored with a warning, because files are shared with other programs, and Kubernetes injects variables.
+//
+// Nothing but its name says what an unknown setting is for, so the rule consists of regular expressions. Empty ones match nothing.
+type UnknownSettings struct {
+	// RejectAll rejects every unknown setting.
+	RejectAll bool
+	// Reject matches the keys of further settings that must not be ignored, such as those that would change responses.
+	Reject string
+	// Ignore matches, as key=value, exceptions that are known to be harmless.
+	Ignore string
+	// LoginAdvice is a sentence that says how to require a login.
+	LoginAdvice string
+}
+
+const (
+	// protections matches the keys that may restrict access.
+	protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
+		`(csrf\.prevention|hsts\.header|sni\..*check|dos\.filter|rate\.limit|proxy\.protocol)\.enable|` +
+		`fips|reject\.|http\.headers|connection\.limit|listener\.protocol\.map`
+	// restrictiveIfOff matches the keys that restrict something by switching it off.
+	restrictiveIfOff = `anonymous|dynamic\.?config|^api\.v\d\.enable|auto\.commit$`
+	// credentials matches the keys that give a service an identity at the brokers or at a schema registry.
+	credentials = `^(client|producer|consumer|admin|schema\.registry)\..*(jaas|keystore|ssl\.key\.|user\.info|token|secret)|` +
+		`^(sasl\.jaas|basic\.auth\.user|bearer\.auth)`
+)
+
+// check returns an error for the first of the unknown settings that cannot be ignored, or logs their names.
+func (u UnknownSettings) check(unknown config.Properties, log *slog.Logger) error {
+	keys := slices.Sorted(maps.Keys(unknown))
+	for _, key := range keys {
+		value := unknown[key]
+		asksForNothing := value == "" || (IsOff(value) && !matches(restrictiveIfOff, key))
+		isException := asksForNothing || matches(u.Ignore, key+"="+value)
+
+		switch {
+		case !isException && matches(protections, key):
+			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", key, u.LoginAdvice)
+		case u.RejectAll, !isException && matches(u.Reject, key):
+			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)
+		}
+	}
+
+	if len(keys) > 0 {
+		log.Warn("These settings have no effect: " + strings.Join(keys, ", "))
+	}
+	return nil
+}
+
+// rejectCredentials fails if the properties would give the service an identity, which it would lend to every caller.
+func (s *Service) rejectCredentials(props config.Properties) error {
+	for _, key := range slices.Sorted(maps.Keys(props)) {
+		if props[key] != "" && matches(credentials, key) {
+			return fmt.Errorf("Remove the setting %s: the %s has no credentials of its own, because every caller could use them. "+
+				"It connects with the password or token of each caller. %s", key, s.Name, s.Unknown.LoginAdvice)
+		}
+	}
+	return nil
+}
+
+// IsOff reports whether a value is empty or switches a feature off.
+func IsOff(value string) bool {
+	return slices.Contains([]string{"", "false", "none", "0", "plaintext"}, strings.ToLower(value))
+}
+
+func matches(pattern, text string) bool {
+	return pattern != "" && regexp.MustCompile(pattern).MatchString(text)
+}
