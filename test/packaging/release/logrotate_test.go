@@ -23,7 +23,7 @@ func TestLogrotate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, service := range []string{"brolga", "brolga-console", "brolga-schema-registry"} {
+	for _, service := range []string{"brolga", "brolga-console", "brolga-schema-registry", "brolga-http-proxy"} {
 		dir := t.TempDir()
 		text := strings.ReplaceAll(regexp.MustCompile(`(?m)^ +su .*\n`).ReplaceAllString(string(config), ""), "/var/log", dir)
 		path := filepath.Join(dir, service, "audit.log")
