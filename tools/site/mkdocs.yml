@@ -109,6 +109,7 @@ nav:
           - Compatibility with Kafka: reference/compatibility.md
           - Stability: reference/stability.md
           - Configuration keys: reference/configuration.md
+          - Service settings: reference/services.md
           - Resource limits: reference/limits.md
           - Metrics and findings: reference/metrics.md
       - Commands and console:
