@@ -1,4 +1,4 @@
-package admission
+package serviceaccess
 
 // withCertificates are the clusters whose users have client certificates.
 var withCertificates = []cluster{

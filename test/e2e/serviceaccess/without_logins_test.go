@@ -1,4 +1,4 @@
-package admission
+package serviceaccess
 
 // withoutLogins are the clusters whose listeners authenticate nobody.
 var withoutLogins = []cluster{
