@@ -1,7 +1,10 @@
 package figures
 
 // ChartLeft and ChartRight are the edges of a line chart's plot area, in pixels.
-const ChartLeft, ChartRight = 60, 720
+const (
+	ChartLeft  = 60
+	ChartRight = 720
+)
 
 // ChartStyle is the style element of a line chart. The classes s0 to s2 select the color of a series.
 const ChartStyle = `<style>text{font:13px system-ui,sans-serif;fill:#1b2330}.grid{stroke:#e4e8ee}` +
