@@ -98,7 +98,8 @@ func (s *service) run(ctx context.Context) error {
 
 func (s *service) keyFile() string { return filepath.Join(s.runDir, "service.pem") }
 
-// arguments writes the service's files, and returns its command line. The files keep the passwords out of that.
+// arguments writes the service's files, and returns its command line. The files hold only what may contain a password. The rest is passed
+// with --override, so that neither an alias nor a variable can replace it: a console would send its users' passwords to another registry.
 func (s *service) arguments() ([]string, error) {
 	broker, _ := container.ServerSettings(s.env)
 	props := config.Properties{
@@ -124,7 +125,7 @@ func (s *service) arguments() ([]string, error) {
 	}
 
 	var err error
-	user := s.user
+	user, passwords := s.user, config.Properties{}
 	switch s.kind {
 	case consoleService:
 		user = "" // visitors log in as themselves
@@ -142,17 +143,20 @@ func (s *service) arguments() ([]string, error) {
 		if usesRegistry && s.usesSASL() {
 			var password string
 			password, err = s.password(s.user)
-			props["schema.registry.basic.auth.user.info"] = s.user + ":" + password
+			passwords["schema.registry.basic.auth.user.info"] = s.user + ":" + password
 		}
 	}
 
 	file := filepath.Join(s.runDir, s.kind+".properties")
 	client, clientErr := s.writeClient(clientFile, user)
 	args := []string{file, "--command-config=" + client}
-	for _, property := range s.overrides {
+	for key, value := range props {
+		args = append(args, "--override="+key+"="+value)
+	}
+	for _, property := range s.overrides { // these come last, so they win
 		args = append(args, "--override="+property)
 	}
-	return args, cmp.Or(err, clientErr, writeProperties(file, props))
+	return args, cmp.Or(err, clientErr, writeProperties(file, passwords))
 }
 
 // writeClient writes a client properties file in runDir, with the credentials of user, or without any for "".
