@@ -16,7 +16,7 @@
 {{- end }}
 {{- if or $proxy $writer }}{{ $config = dict }}{{ end }}
 {{- $_ := get .Values.config "console.allowed.hosts" | include "brolga.configValue" | append $service.hosts | compact | set $config "console.allowed.hosts" }}
-{{- if and (get .Values.config "audit.log.file") (not $proxy) }}{{ $_ = set $config "audit.log.file" "/dev/stdout" }}{{ end }}
+{{- if get .Values.config "audit.log.file" }}{{ $_ = set $config "audit.log.file" "/dev/stdout" }}{{ end }}
 {{- $env := list }}
 {{- range .Values.extraEnv }}
 {{- if and $console (regexMatch "^KAFKA_(CONSOLE|CLUSTERS)_|^SERVER_SERVLET_CONTEXT_PATH$|SUB_CLAIM_NAME$" .name) }}{{ $env = append $env . }}{{ end }}
