@@ -85,7 +85,7 @@ const (
 )
 
 // A registry needs DESCRIBE on the cluster to learn the permissions of clients without a SASL login.
-func TestRegistryContainerIsUnhealthyWhileItCanAdmitNobody(t *testing.T) {
+func TestRegistryContainerIsUnhealthyWhileItCannotAdmitItsClients(t *testing.T) {
 	dir, ca := t.TempDir(), authtest.NewAuthority(t)
 	ca.Store(dir+"/node.pem", "node", "localhost", "127.0.0.1")
 	ca.Store(dir+"/registry.pem", "registry", "127.0.0.1")
@@ -103,7 +103,9 @@ func TestRegistryContainerIsUnhealthyWhileItCanAdmitNobody(t *testing.T) {
 	waittest.Eventually(t, func() error { return checkContainerHealth(t, withPasswords) })
 
 	users := clitest.WriteProperties(t, "ada:$2a$04$"+strings.Repeat("a", 53))
-	locked := [][]string{start("SASL", "USERS_FILE="+users), start("mutual TLS", "ALLOW_ANONYMOUS=true")}
+	locked := [][]string{
+		start("SASL", "USERS_FILE="+users), start("SASL", "ALLOW_ANONYMOUS=true"), start("mutual TLS", "ALLOW_ANONYMOUS=true"),
+	}
 	for _, variables := range locked {
 		waittest.Eventually(t, func() error {
 			if err := checkContainerHealth(t, variables); !strings.Contains(fmt.Sprint(err), "Permissions cannot be verified") {

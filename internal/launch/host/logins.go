@@ -153,7 +153,7 @@ func (h *Host) admitStandalone(opts *registry.Options) (audience Audience, err e
 
 	cluster := clusterauth.New(clusterauth.Options{
 		Own: h.Client, Users: h.Transport, Mechanism: h.Settings.String("client.sasl.mechanism"), Now: time.Now, Log: h.Log,
-		NamesAllUsers: path != "" || !h.Settings.UsesSASL(),
+		NamesUsers: path != "" || h.Settings.Bool(AnonymousKey) || !h.Settings.UsesSASL(),
 	})
 	h.Defer(cluster.Close)
 	opts.Ready = cluster.Ready

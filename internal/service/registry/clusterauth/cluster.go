@@ -36,8 +36,9 @@ type Options struct {
 	Mechanism string
 	// Only, if not nil, holds the only mechanisms that are tried.
 	Only []string
-	// NamesAllUsers means that the permissions of all users come from Named or Unsecured, which need a permission of their own.
-	NamesAllUsers bool
+	// NamesUsers makes Ready wait until Named and Unsecured work, which need a permission of their own. Set it for a service that is
+	// meant for clients without a SASL login.
+	NamesUsers bool
 	// Timeout limits VerifyPassword and VerifyToken at each broker. The default is three seconds.
 	Timeout time.Duration
 
@@ -83,7 +84,7 @@ func (k *Cluster) Ready(ctx context.Context) error {
 	}
 
 	user := "" // the service's own
-	if k.o.NamesAllUsers {
+	if k.o.NamesUsers {
 		user = auth.Anonymous.Name
 	}
 	_, err := k.Named(user).Permissions(ctx, netip.Addr{}, nil)
