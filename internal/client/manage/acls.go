@@ -21,16 +21,6 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// ParseACLHost parses the host of an ACL, which is an IP address or a CIDR range.
-func ParseACLHost(host string) (netip.Prefix, error) {
-	if addr, err := netip.ParseAddr(host); err == nil {
-		addr = addr.Unmap().WithZone("")
-		return netip.PrefixFrom(addr, addr.BitLen()), nil
-	}
-	r, err := netip.ParsePrefix(host)
-	return r.Masked(), err
-}
-
 // DescribeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
 func (m *Manager) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
 	all, err := m.Resources().ACLs(ctx)
@@ -265,7 +255,7 @@ func (op *Operation) AddMissingACLs(acls []auth.ACL) (ACLPresetResult, error) {
 // overridingDeny returns the DENY ACL that makes an ALLOW ineffective, or nil.
 func overridingDeny(index *auth.Index, allow auth.ACL) *auth.ACL {
 	principal, _ := auth.ParsePrincipal(allow.Principal) // validated by ParseACL
-	from, _ := ParseACLHost(allow.Host)                  // the wildcard has no address, so only ACLs for all hosts match
+	from := auth.ParseHost(allow.Host)                   // the wildcard has no address, so only ACLs for all hosts match
 	decision := index.Decide(&auth.Request{
 		Principal: principal, Host: from.Addr(), Operation: allow.Operation, Resource: allow.ResourceType, Name: allow.ResourceName,
 	})

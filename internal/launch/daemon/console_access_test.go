@@ -202,6 +202,10 @@ func TestOtherBrokersAreNotUsedIfTheAddressMatters(t *testing.T) {
 	if _, err := dial("192.0.2.9"); err == nil {
 		t.Error("a denied host connects with the node's address")
 	}
+	setACL(t, client, "alice", "::ffff:198.51.100.0/120", kmsg.ACLOperationAll, deny)
+	if _, err := dial("198.51.100.7"); err == nil {
+		t.Error("a host in a denied range of IPv4-mapped addresses connects with the node's address")
+	}
 	must(dial("192.0.2.10"))(t)
 	setACL(t, client, "*", "127.0.0.1", kmsg.ACLOperationRead, allow)
 	if _, err := dial("192.0.2.10"); err == nil {

@@ -63,21 +63,12 @@ func (v *userDialer) acls() userACLs {
 		if applies || v.authorizer.AllowIfNoACL {
 			fmt.Fprintln(digest, acl.String(), applies)
 		}
-		if applies && acl.Host != auth.Wildcard && hostMatches(acl.Host, v.from) == (acl.Permission == auth.Deny) {
+		if applies && acl.Host != auth.Wildcard && auth.ParseHost(acl.Host).Contains(v.from) == (acl.Permission == auth.Deny) {
 			v.latest.byHost = true
 		}
 	}
 	digest.Sum(v.latest.digest[:0])
 	return v.latest
-}
-
-// hostMatches reports whether the address or CIDR range of an ACL contains addr.
-func hostMatches(host string, addr netip.Addr) bool {
-	if one, err := netip.ParseAddr(host); err == nil {
-		return one.Unmap().WithZone("") == addr
-	}
-	prefix, err := netip.ParsePrefix(host)
-	return err == nil && prefix.Contains(addr)
 }
 
 // Permissions implements sampler.Visitor.

@@ -95,23 +95,25 @@ func newRule(a ACL) rule {
 	kind, _, _ := strings.Cut(a.Principal, ":")
 	r := rule{principalType: kind, anyUser: a.Principal == anyUser, operation: a.Operation, permission: a.Permission, acl: &a}
 	if a.Host != Wildcard {
-		r.hosts, r.invalidHost = parseHost(a.Host)
+		r.hosts = ParseHost(a.Host)
+		r.invalidHost = !r.hosts.IsValid()
 	}
 	return r
 }
 
-// parseHost parses an IP address or a range (since metadata.version 4.4-IV1). invalid is true if the text is neither.
-func parseHost(text string) (hosts netip.Prefix, invalid bool) {
+// ParseHost returns the addresses that the host of an ACL names: an IP address, or a CIDR range (since metadata.version 4.4-IV1). For any
+// other text, including Wildcard, the result is not valid and contains no address.
+func ParseHost(text string) netip.Prefix {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
-		return netip.PrefixFrom(addr, addr.BitLen()), false
+		return netip.PrefixFrom(addr, addr.BitLen())
 	}
 
-	hosts, err := netip.ParsePrefix(text)
+	hosts, _ := netip.ParsePrefix(text)
 	if mapped := 128 - 32; hosts.Addr().Is4In6() && hosts.Bits() >= mapped {
 		hosts = netip.PrefixFrom(hosts.Addr().Unmap(), hosts.Bits()-mapped) // client addresses are also unmapped
 	}
-	return hosts, err != nil
+	return hosts.Masked()
 }
 
 // covers reports whether the rule's operation includes another one. An ALLOW for Write, for

@@ -165,7 +165,7 @@ func (a *accessCheck) decisionsFor(principal auth.Principal) []view.AccessVerdic
 		if acl.Host == auth.Wildcard || !applies[acl.Principal] {
 			continue
 		}
-		if hosts, err := manage.ParseACLHost(acl.Host); err == nil && !slices.Contains(ranges, hosts) {
+		if hosts := auth.ParseHost(acl.Host); hosts.IsValid() && !slices.Contains(ranges, hosts) {
 			ranges = append(ranges, hosts)
 		}
 	}

@@ -211,9 +211,8 @@ func (f *aclFlags) covers(entry manage.ACL) bool {
 		entry.Principal = f.principal
 	}
 
-	network, _ := netip.ParsePrefix(entry.Host) // an invalid prefix contains nothing
 	address, _ := netip.ParseAddr(f.host)
-	if entry.Host == auth.Wildcard || network.Contains(address) {
+	if entry.Host == auth.Wildcard || auth.ParseHost(entry.Host).Contains(address) {
 		entry.Host = f.host
 	}
 
