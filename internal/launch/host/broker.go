@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,10 +63,22 @@ func (b *Broker) newHost(s *Service) (*Host, error) {
 func (h *Host) isDisabled() bool { return len(h.Listeners) == 0 && !h.Service.RunsWithoutListener }
 
 // Check returns the error with which Serve would reject the configuration. It needs no running node, and changes no file.
+//
+// It only warns about the service's unknown keys, because a broker's file may have those of plugins and other programs.
 func (b *Broker) Check(s *Service, listeners *security.Listeners) error {
 	h, err := b.newHost(s)
-	if err != nil || s.Check == nil || h.isDisabled() {
+	if err != nil || h.isDisabled() {
 		return err
+	}
+
+	for _, key := range b.Config.Unknown() {
+		if strings.HasPrefix(key, strings.TrimSuffix(s.ListenerKey, "listener")) {
+			b.Log.Warn("The " + s.Name + " ignores the unknown setting " + key + "; check its spelling")
+		}
+	}
+
+	if s.Check == nil {
+		return nil
 	}
 	return s.Check(h, listeners)
 }

@@ -109,7 +109,7 @@ func Family(prefix, family, doc string) (defs []config.Def) {
 	}
 
 	for _, name := range names {
-		if strings.HasPrefix(name, family) {
+		if strings.HasPrefix(name, family) && prefix+name != rulesKey { // only a service with GateDefs applies the rules
 			defs = append(defs, config.Def{Name: prefix + name, Doc: doc})
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -56,7 +55,8 @@ func Console() *host.Service {
 		Name: "console", Start: startConsole, Check: checkConsole, Defs: consoleDefs, Variables: consoleVariables, HasIdentity: true,
 		ListenerKey: ConsoleKey, DefaultListener: "http://localhost:8080", HasBasePath: true, RunsOnControllers: true,
 		Unknown: host.UnknownSettings{
-			Reject:      `(?i)(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask`,
+			// This ignores case, because variables such as AUTH_TYPE get pasted into the file.
+			Reject:      `(?i)(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask|auth|secur|user|login|password|ssl|tls|sasl|audit`,
 			LoginAdvice: "The settings for the brokers are client.*, and users.file requires a login",
 		},
 		ClusterFlags: []host.Flag{
@@ -244,13 +244,12 @@ func consoleAudience(h *host.Host, opts console.Options, server *console.Server)
 }
 
 func hashPassword(cmd *cobra.Command, _ []string) error {
-	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
-	password := strings.TrimRight(line, "\r\n")
-	if (err != nil && !errors.Is(err, io.EOF)) || password == "" {
+	line := bufio.NewScanner(cmd.InOrStdin())
+	if !line.Scan() || line.Text() == "" {
 		return errors.New("No password was provided on standard input.")
 	}
 
-	hash, err := login.HashPassword([]byte(password))
+	hash, err := login.HashPassword(line.Bytes())
 	if err != nil {
 		return err
 	}

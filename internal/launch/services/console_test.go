@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/launch/host"
@@ -376,5 +378,22 @@ func TestAuditSettingsOfKafkaUI(t *testing.T) {
 				t.Errorf("the audit file is %q, want %q", a.auditFile, want)
 			}
 		})
+	}
+}
+
+func TestHashPasswordReadsOneLine(t *testing.T) {
+	for input, want := range map[string]string{"pw": "pw", " p w \n": " p w ", "pw\r\nrest\n": "pw", "": "", "\npw": ""} {
+		var hash strings.Builder
+		cmd := &cobra.Command{}
+		cmd.SetIn(strings.NewReader(input))
+		cmd.SetOut(&hash)
+
+		err := hashPassword(cmd, nil)
+		if err == nil {
+			err = bcrypt.CompareHashAndPassword([]byte(strings.TrimSpace(hash.String())), []byte(want))
+		}
+		if (err != nil) != (want == "") {
+			t.Errorf("input %q: got the error %v, want the password %q", input, err, want)
+		}
 	}
 }

@@ -45,8 +45,9 @@ func Proxy() *host.Service {
 		Flags: []host.Flag{flag("schema-registry", registryURLKey, "comma-separated `URLs` of the schema registry")},
 		Unknown: host.UnknownSettings{
 			Reject: `^api\.|rate\.limit|dos\.filter|serializer|partitioner|interceptor|subject\.name|auto\.commit|transactional`,
-			// The proxy has both APIs and commits automatically, and Confluent's monitoring interceptors do not change records.
-			Ignore: confluentHarmless + `|^(api\.v[23]\.enable|consumer\.enable\.auto\.commit)=(?i:true)$|` +
+			// The proxy has both APIs and commits automatically. Certificates do not identify its callers, and Confluent's monitoring
+			// interceptors do not change records.
+			Ignore: confluentHarmless + `|^(api\.v[23]\.enable|consumer\.enable\.auto\.commit)=(?i:true)$|^ssl\.principal\.mapping\.rules=|` +
 				`^(producer|consumer)\.interceptor\.classes=io\.confluent\.monitoring\.[^,]*$`,
 			LoginAdvice: "To require a login, set client.security.protocol to SASL_SSL or SASL_PLAINTEXT",
 		},
@@ -62,11 +63,11 @@ func proxyDefs() []config.Def {
 		{Name: originsKey, Type: config.List, Synonyms: []string{"access.control.allow.origin"},
 			Doc: "Origins of the web pages that may use the proxy, with any method and header. Without logins, * allows all."},
 		{Name: registryURLKey, Type: config.List, Doc: "URLs of the schema registry, which receives each caller's credentials."},
-		{Name: "consumer.request.timeout.ms", Type: config.Long, Default: "1000", Rule: positive(),
+		{Name: "consumer.request.timeout.ms", Type: config.Long, Default: "1000", Rule: positive,
 			Doc: "Time in milliseconds for which a request to a consumer instance waits for records."},
-		{Name: "consumer.request.max.bytes", Type: config.Long, Default: "4194304", Rule: positive(),
+		{Name: "consumer.request.max.bytes", Type: config.Long, Default: "4194304", Rule: positive,
 			Doc: "Limit for the keys and values in the response of a consumer instance. Values above the default have no effect."},
-		{Name: "consumer.instance.timeout.ms", Type: config.Long, Default: "300000", Rule: positive(),
+		{Name: "consumer.instance.timeout.ms", Type: config.Long, Default: "300000", Rule: positive,
 			Doc: "Time in milliseconds for which an unused consumer instance is kept."},
 		{Name: "consumer.auto.offset.reset", Type: config.String, Default: "latest",
 			Rule: config.Rule{Kind: config.OneOfFold, Values: []string{"earliest", "latest", "none"}},

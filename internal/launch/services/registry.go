@@ -34,16 +34,16 @@ func Registry() *host.Service {
 }
 
 // positive is the rule of a number that must be at least 1.
-func positive() config.Rule { return config.Rule{Kind: config.AtLeast, Min: 1} }
+var positive = config.Rule{Kind: config.AtLeast, Min: 1}
 
 func registryDefs() []config.Def {
 	return append(host.GateDefs(), []config.Def{
 		{Name: "host.name", Type: config.String, Doc: "One more name for allowed.hosts."},
 		{Name: "kafkastore.topic", Type: config.String, Default: registry.Topic,
 			Doc: "Topic that stores the schemas. For any but the default, a loss of schemas appears only in /brolga/status."},
-		{Name: "kafkastore.topic.replication.factor", Type: config.Long, Default: "3", Rule: positive(),
+		{Name: "kafkastore.topic.replication.factor", Type: config.Long, Default: "3", Rule: positive,
 			Doc: "Replication factor with which the topic is created, or the number of live brokers if that is lower."},
-		{Name: "kafkastore.topic.min.replication.factor", Type: config.Long, Default: "1", Rule: positive(),
+		{Name: "kafkastore.topic.min.replication.factor", Type: config.Long, Default: "1", Rule: positive,
 			Doc: "Smallest replication factor with which the topic is created."},
 		{Name: "mode.mutability", Type: config.Boolean, Default: "true", Doc: "Whether clients can change modes, such as READONLY."},
 		{Name: "schema.compatibility.level", Type: config.String, Default: "BACKWARD", Synonyms: []string{"avro.compatibility.level"},

@@ -17,7 +17,6 @@ var unknownSettings = map[string]bool{
 	"require.login=":               false,
 	"service.host=10.0.0.1":        false,
 	"port.8080.tcp.addr=10.0.0.1":  false,
-	"REQUIRE.LOGIN=true":           false, // keys are case-sensitive
 	"require.login=true":           true,
 	"authentication.method=BASIC":  true,
 	"user.file=/users":             true,
@@ -54,6 +53,9 @@ func TestUnknownSettingsOfStandaloneServices(t *testing.T) {
 func TestUnknownSettingsThatOneServiceRefuses(t *testing.T) {
 	for setting, refusedBy := range map[string]string{
 		"readonly=true":                    ConsoleKey,
+		"AUTH_TYPE=LOGIN_FORM":             ConsoleKey, // the variables of Kafka UI do not belong in the file
+		"SPRING_SECURITY_USER_NAME=ada":    ConsoleKey,
+		"Users.File=/users":                ConsoleKey,
 		"schema.providers=com.example.A":   RegistryKey,
 		"producer.partitioner.class=a.Odd": ProxyKey,
 	} {
@@ -72,6 +74,19 @@ func TestOnlyConfluentsServicesIgnoreItsHarmlessSettings(t *testing.T) {
 			checkUnknown(t, key, output, h == nil, service.ListenerKey == ConsoleKey || service.ListenerKey == CatalogKey)
 		})
 	}
+}
+
+// Only the registry and the table catalog identify their clients by certificates.
+func TestPrincipalMappingRulesAreNotIgnoredSilently(t *testing.T) {
+	const key = "ssl.principal.mapping.rules"
+	in := invocation{args: "-b k:1", file: key + "=DEFAULT"}
+
+	h, output := in.load(t, Proxy())
+	checkUnknown(t, key, output, h == nil, false)
+	h, output = in.load(t, Console())
+	checkUnknown(t, key, output, h == nil, true)
+	in.mustLoad(t, Registry())
+	in.mustLoad(t, TableWriter())
 }
 
 func TestUnknownVariablesOfTheConsole(t *testing.T) {
@@ -125,12 +140,14 @@ func TestBrokerOnlyWarnsAboutUnknownSettings(t *testing.T) {
 			}
 
 			service.Check = nil // it needs the node's listeners
-			broker := &host.Broker{Config: cfg, Log: slog.New(slog.DiscardHandler)}
+			var log strings.Builder
+			broker := &host.Broker{Config: cfg, Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))}
 			if err := broker.Check(service, nil); err != nil {
 				t.Error(err)
 			}
 			key, _, _ := strings.Cut(prefixed, "=")
-			checkContains(t, fmt.Sprint(cfg.Unknown()), key) // the node warns about these
+			checkContains(t, log.String(), key)
+			checkNoPassword(t, log.String())
 		})
 	}
 }
