@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/broker/server/security"
@@ -104,7 +105,7 @@ func (s *Service) AllDefs() []config.Def {
 // their values are passed on as written to the code that loads them. Settings.Prefixed returns them.
 func Family(prefix, family, doc string) (defs []config.Def) {
 	names := slices.Clone(config.ClientSecurityKeys)
-	for _, def := range config.BrokerDefs() {
+	for _, def := range BrokerDefs(family + "*") {
 		names = append(names, def.Name)
 	}
 
@@ -117,9 +118,17 @@ func Family(prefix, family, doc string) (defs []config.Def) {
 }
 
 // BrokerDefs returns the keys of a broker that a service has too, given as names or as prefixes that end with *.
-func BrokerDefs(patterns ...string) []config.Def {
-	return slices.DeleteFunc(config.BrokerDefs(), func(def config.Def) bool { return !config.MatchesTopic(patterns, def.Name) })
+func BrokerDefs(patterns ...string) (defs []config.Def) {
+	for _, def := range allBrokerDefs() {
+		if config.MatchesTopic(patterns, def.Name) {
+			defs = append(defs, def)
+		}
+	}
+	return defs
 }
+
+// allBrokerDefs sorts the keys only once. A node calls BrokerDefs dozens of times as it starts, which would take several milliseconds.
+var allBrokerDefs = sync.OnceValue(config.BrokerDefs)
 
 // clientPrefix returns the prefix of the client's security settings that has the highest precedence.
 func (s *Service) clientPrefix() string { return cmp.Or(s.ClientAlias, ClientPrefix) }
