@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -23,11 +24,16 @@ type shell struct {
 // table runs a subcommand, and expects an exit code and a pattern in its output.
 func (s shell) table(line string, code int, pattern string) {
 	s.Helper()
-	run := func(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }
-	got, stdout, stderr := clitest.RunOwnCommand(s.T, run, nil, append(strings.Fields(line), "-b", s.bootstrap)...)
-	if got != code || !regexp.MustCompile("(?s)"+pattern).MatchString(stderr+stdout) {
-		s.Fatalf("%s: exit code %d, want %d and %q:\n%s%s", line, got, code, pattern, stderr, stdout)
+	if got, output := s.tryTable(line); got != code || !regexp.MustCompile("(?s)"+pattern).MatchString(output) {
+		s.Fatalf("%s: exit code %d, want %d and %q:\n%s", line, got, code, pattern, output)
 	}
+}
+
+func (s shell) tryTable(line string) (code int, output string) {
+	s.Helper()
+	run := func(env *process.Env, args []string) int { return native.Run(env, Command(env), args) }
+	code, stdout, stderr := clitest.RunOwnCommand(s.T, run, nil, append(strings.Fields(line), "-b", s.bootstrap)...)
+	return code, stderr + stdout
 }
 
 func (s shell) brolga(lines ...string) {
@@ -37,10 +43,20 @@ func (s shell) brolga(lines ...string) {
 	}
 }
 
+// startWriter starts a broker with its tables in dir, and waits for its table writer, which starts after the broker accepts requests.
+func startWriter(t *testing.T, dir string) shell {
+	s := shell{t, clitest.StartBroker(t, 1, "tables.url=file://"+dir, "tables.listener=none", "offsets.topic.num.partitions=1").Bootstrap}
+	waittest.Until(t, "the table writer has started", func() bool {
+		_, output := s.tryTable("list")
+		return !strings.Contains(output, "the broker is starting")
+	})
+	return s
+}
+
 func withTable(t *testing.T) (s shell, dir string) {
 	t.Parallel()
 	dir = t.TempDir()
-	s = shell{t, clitest.StartBroker(t, 1, "tables.url=file://"+dir, "tables.listener=none", "offsets.topic.num.partitions=1").Bootstrap}
+	s = startWriter(t, dir)
 	s.brolga("topic create orders --partitions 1", "produce orders --value a")
 	s.table("create orders --dry-run", 0, "will be copied")
 	s.table("list", 0, "No tables")
@@ -123,7 +139,7 @@ func TestConfigSelectsTheTableOfAnotherWriter(t *testing.T) {
 
 func TestAStandbyCannotMistakeATableForItsOwn(t *testing.T) {
 	_, dir := withTable(t)
-	standby := shell{t, clitest.StartBroker(t, 1, "tables.url=file://"+dir, "tables.listener=none").Bootstrap}
+	standby := startWriter(t, dir)
 	standby.table("list", 0, "it belongs to another cluster\n")
 	standby.table("delete orders --yes", 1, "belongs to another cluster.*--force")
 }
