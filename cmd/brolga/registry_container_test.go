@@ -103,9 +103,20 @@ func TestRegistryContainerIsUnhealthyWhileItCannotAdmitItsClients(t *testing.T) 
 	waittest.Eventually(t, func() error { return checkContainerHealth(t, withPasswords) })
 
 	users := clitest.WriteProperties(t, "ada:$2a$04$"+strings.Repeat("a", 53))
-	locked := [][]string{
-		start("SASL", "USERS_FILE="+users), start("SASL", "ALLOW_ANONYMOUS=true"), start("mutual TLS", "ALLOW_ANONYMOUS=true"),
-	}
+	withAnonymous := start("SASL", "ALLOW_ANONYMOUS=true")
+	locked := [][]string{start("SASL", "USERS_FILE="+users), withAnonymous, start("mutual TLS", "ALLOW_ANONYMOUS=true")}
+
+	// That a client with a password is served does not show that the others would be.
+	address := strings.TrimPrefix(withAnonymous[len(withAnonymous)-1], "LISTENERS=http://")
+	waittest.Until(t, "a client with a password is served", func() bool {
+		resp, err := http.Get("http://alice:pw@" + address + "/subjects")
+		if err != nil {
+			return false
+		}
+		resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	})
+
 	for _, variables := range locked {
 		waittest.Eventually(t, func() error {
 			if err := checkContainerHealth(t, variables); !strings.Contains(fmt.Sprint(err), "Permissions cannot be verified") {

@@ -54,8 +54,8 @@ type Cluster struct {
 	warnings   *ratelimit.Limiter
 	// seed is the index of the seed broker that responded last.
 	seed atomic.Int64
-	// responded is set once any query has succeeded.
-	responded atomic.Bool
+	// ready is set once Ready's own query has succeeded. A client's login does not count, because it needs no permission.
+	ready atomic.Bool
 	// noAuthorizerAt is when the cluster was last found or assumed to have no authorizer. It is nil if the last report was that there
 	// is one, and before the first report. See uncheckedPolicy.
 	noAuthorizerAt atomic.Pointer[time.Time]
@@ -79,7 +79,7 @@ func (k *Cluster) Close() { k.clients.close() }
 
 // Ready returns an error until the cluster has shown that it can authorize users.
 func (k *Cluster) Ready(ctx context.Context) error {
-	if k.responded.Load() {
+	if k.ready.Load() {
 		return nil
 	}
 
@@ -88,6 +88,9 @@ func (k *Cluster) Ready(ctx context.Context) error {
 		user = auth.Anonymous.Name
 	}
 	_, err := k.Named(user).Permissions(ctx, netip.Addr{}, nil)
+	if err == nil {
+		k.ready.Store(true)
+	}
 	return err
 }
 

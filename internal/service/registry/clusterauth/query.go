@@ -38,7 +38,6 @@ func (k *Cluster) queryBrokers(
 		k.recordAuthorizer(resp, err)
 		if err == nil {
 			k.seed.Store(int64(i))
-			k.responded.Store(true)
 		}
 		if err == nil || isRejectedLogin(err) || ctx.Err() != nil {
 			break
