@@ -212,7 +212,7 @@ func (f *aclFlags) covers(entry manage.ACL) bool {
 	}
 
 	address, _ := netip.ParseAddr(f.host)
-	if entry.Host == auth.Wildcard || auth.ParseHost(entry.Host).Contains(address) {
+	if entry.Host == auth.Wildcard || auth.ParseHost(entry.Host).Contains(address.Unmap()) {
 		entry.Host = f.host
 	}
 
