@@ -27,12 +27,12 @@ type UnknownSettings struct {
 }
 
 const (
-	// protections matches the keys that may restrict access.
-	protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
+	// Protections matches the keys that may restrict access.
+	Protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
 		`(csrf\.prevention|hsts\.header|sni\..*check|dos\.filter|rate\.limit|proxy\.protocol)\.enable|` +
 		`fips|reject\.|http\.headers|connection\.limit|listener\.protocol\.map`
 	// restrictiveIfOff matches the keys that restrict something by switching it off.
-	restrictiveIfOff = `anonymous|dynamic\.?config|^api\.v\d\.enable|auto\.commit$`
+	restrictiveIfOff = `anonymous|ANONYMOUS|dynamic\.?config|DYNAMIC_CONFIG|^api\.v\d\.enable|auto\.commit$`
 	// credentials matches the keys that give a service an identity at the brokers or at a schema registry.
 	credentials = `^(client|producer|consumer|admin|schema\.registry)\..*(jaas|keystore|ssl\.key\.|user\.info|token|secret)|` +
 		`^(sasl\.jaas|basic\.auth\.user|bearer\.auth)`
@@ -47,7 +47,7 @@ func (u UnknownSettings) check(unknown config.Properties, log *slog.Logger) erro
 		isException := asksForNothing || matches(u.Ignore, key+"="+value)
 
 		switch {
-		case !isException && matches(protections, key):
+		case !isException && matches(Protections, key):
 			return fmt.Errorf("Unsupported security setting %s: check its spelling, or remove it. %s", key, u.LoginAdvice)
 		case u.RejectAll, !isException && matches(u.Reject, key):
 			return fmt.Errorf("Unsupported setting %s: check its spelling, or remove it", key)

@@ -55,6 +55,10 @@ func TestUnknownSettingsThatOneServiceRefuses(t *testing.T) {
 		"readonly=true":                    ConsoleKey,
 		"AUTH_TYPE=LOGIN_FORM":             ConsoleKey, // the variables of Kafka UI do not belong in the file
 		"SPRING_SECURITY_USER_NAME=ada":    ConsoleKey,
+		"ALLOW_ANONYMOUS=false":            ConsoleKey,
+		"CLIENT_SECRET=x":                  ConsoleKey,
+		"DYNAMIC_CONFIG_ENABLED=false":     ConsoleKey,
+		"auth.allowAnonymous=false":        CatalogKey,
 		"Users.File=/users":                ConsoleKey,
 		"schema.providers=com.example.A":   RegistryKey,
 		"producer.partitioner.class=a.Odd": ProxyKey,

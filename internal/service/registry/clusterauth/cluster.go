@@ -54,7 +54,7 @@ type Cluster struct {
 	warnings   *ratelimit.Limiter
 	// seed is the index of the seed broker that responded last.
 	seed atomic.Int64
-	// ready is set once Ready's own query has succeeded. A client's login does not count, because it needs no permission.
+	// ready is set once Ready has succeeded. A client's login does not count, because it needs no permission.
 	ready atomic.Bool
 	// noAuthorizerAt is when the cluster was last found or assumed to have no authorizer. It is nil if the last report was that there
 	// is one, and before the first report. See uncheckedPolicy.
