@@ -79,7 +79,7 @@ func TestCombinedNodes(t *testing.T) {
 	verify := r.load()
 
 	t.Log("rolling update, at first with an invalid value")
-	stopped := r.watchStops()
+	stopped := r.watchStops("admin", r.password)
 	r.helm(upgrade(`config.log\.retention\.hours=forever`)...)
 	r.awaitCrash("brolga-2 exited with 1", "log.retention.hours")
 	r.helm(upgrade(`config.log\.retention\.hours=24`)...)

@@ -44,7 +44,7 @@ func TestCredentialRotation(t *testing.T) {
 	r.check(r.admin.CommitAllOffsets(t.Context(), "readers", committed))
 	r.apply(fmt.Sprintf(application, r.pod("brolga-0").Spec.NodeName, required(t, "BROLGA_TEST_IMAGE")))
 	r.awaitRollout()
-	stopped := r.watchStops()
+	stopped := r.watchStops("shop", shop)
 	verify := r.loadAs("shop", shop)
 
 	_, err = r.tryExec("brolga-0", slices.Concat([]string{"brolga", "user", "set-password", "admin", "--password-file", "/etc/hostname"},

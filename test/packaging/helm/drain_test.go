@@ -41,7 +41,7 @@ func TestDrainAndDeleteAllPods(t *testing.T) {
 	verify := r.load()
 
 	// Nothing but the PodDisruptionBudget makes a drain wait for the brokers that the previous one has evicted.
-	stopped := r.watchStops()
+	stopped := r.watchStops("admin", r.password)
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		_, err := r.tryKubectl("", append(strings.Fields(strings.Replace(drain, "NODE", name, 1))[1:], "--timeout=5m")...)
 		r.kubectl("uncordon", name)

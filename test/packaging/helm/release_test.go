@@ -323,18 +323,22 @@ func othersInSync(topics kadm.TopicDetails, pod string) (err error) {
 	return err
 }
 
-// watchStops fails the test if Kubernetes stops a broker while another is not in sync. The returned function ends the check, and
-// lists the stopped brokers' pods in order.
-func (r *release) watchStops() (stopped func() []string) {
+// watchStops fails the test if Kubernetes stops a broker while another is not in sync, which it checks as the given user. The returned
+// function ends the check, and lists the stopped brokers' pods in order.
+func (r *release) watchStops(user, password string) (stopped func() []string) {
 	var names []string
 	r.watch.setOnStop(func(p pod) {
 		if p.Metadata.Labels["app.kubernetes.io/component"] != "broker" {
 			return
 		}
 		names = append(names, p.Metadata.Name)
+
+		// A new client asks the Service at once. An older one can wait for seconds at the address of a pod that has been replaced, and
+		// then sees the next pod being stopped.
+		admin := kadm.NewClient(r.client(user, password))
 		var topics kadm.TopicDetails
 		err := waittest.Poll(r.Context(), waittest.Timeout, pollInterval, func() (err error) {
-			topics, err = r.admin.ListTopicsWithInternal(r.Context())
+			topics, err = admin.ListTopicsWithInternal(r.Context())
 			return err
 		})
 		if err = errors.Join(err, othersInSync(topics, p.Metadata.Name)); err != nil {
