@@ -81,8 +81,9 @@ func TestStandaloneServices(t *testing.T) {
 		}
 	}
 	checkHTTPProxy(r, password)
-	if log := r.kubectl("logs", "--selector", "app.kubernetes.io/component=http-proxy", "--tail", "-1"); !strings.Contains(log, `"User:shop"`) {
-		t.Errorf("the proxy's log lacks the audit events:\n%s", log)
+	proxyLog := r.kubectl("logs", "--selector", "app.kubernetes.io/component=http-proxy", "--tail", "-1")
+	if !strings.Contains(proxyLog, `"User:shop"`) {
+		t.Errorf("the proxy's log lacks the audit events:\n%s", proxyLog)
 	}
 	r.awaitConsole("shop", password, "/subjects", "ordered-value")
 	r.awaitConsole("shop", password, "/events", "ordered")
