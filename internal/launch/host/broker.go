@@ -71,8 +71,9 @@ func (b *Broker) Check(s *Service, listeners *security.Listeners) error {
 		return err
 	}
 
+	servicePrefix := strings.TrimSuffix(s.ListenerKey, "listener") // such as "http.proxy."
 	for _, key := range b.Config.Unknown() {
-		if strings.HasPrefix(key, strings.TrimSuffix(s.ListenerKey, "listener")) {
+		if strings.HasPrefix(key, servicePrefix) {
 			b.Log.Warn("The " + s.Name + " ignores the unknown setting " + key + "; check its spelling")
 		}
 	}

@@ -31,7 +31,8 @@ const (
 	Protections = `ssl|tls|sasl|secur|auth|acl|user|login|jaas|password|secret|extension|servlet|encoder|audit|anonymous|` +
 		`(csrf\.prevention|hsts\.header|sni\..*check|dos\.filter|rate\.limit|proxy\.protocol)\.enable|` +
 		`fips|reject\.|http\.headers|connection\.limit|listener\.protocol\.map`
-	// restrictiveIfOff matches the keys that restrict something by switching it off.
+	// restrictiveIfOff matches the keys that restrict something by switching it off. The upper-case names are for the console, which
+	// rejects variables in its file. Ignoring case would also reject files with which earlier releases of the other services start.
 	restrictiveIfOff = `anonymous|ANONYMOUS|dynamic\.?config|DYNAMIC_CONFIG|^api\.v\d\.enable|auto\.commit$`
 	// credentials matches the keys that give a service an identity at the brokers or at a schema registry.
 	credentials = `^(client|producer|consumer|admin|schema\.registry)\..*(jaas|keystore|ssl\.key\.|user\.info|token|secret)|` +

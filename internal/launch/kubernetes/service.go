@@ -98,8 +98,9 @@ func (s *service) run(ctx context.Context) error {
 
 func (s *service) keyFile() string { return filepath.Join(s.runDir, "service.pem") }
 
-// arguments writes the service's files, and returns its command line. The files hold only what may contain a password. The rest is passed
-// with --override, so that neither an alias nor a variable can replace it: a console would send its users' passwords to another registry.
+// arguments writes the service's files, and returns its command line. Passwords go into the files, which keeps them out of the process
+// list. The chart's other settings are passed with --override, which takes precedence over variables. Otherwise, a variable could make
+// the console send its users' passwords to another registry.
 func (s *service) arguments() ([]string, error) {
 	broker, _ := container.ServerSettings(s.env)
 	props := config.Properties{
@@ -119,8 +120,9 @@ func (s *service) arguments() ([]string, error) {
 	if usesRegistry {
 		props["schema.registry.url"] = s.registryURL
 	}
-	// The proxy and the table writer also trust the release's authority for a registry that an override names.
-	if s.usesTLS() && (usesRegistry || s.kind == proxyService || s.kind == tableWriterService) {
+	// The release's authority is also trusted for a registry that an override names.
+	takesOverrides := s.kind == proxyService || s.kind == tableWriterService
+	if s.usesTLS() && (usesRegistry || takesOverrides) {
 		props["schema.registry.ssl.truststore.location"] = s.trustFile()
 	}
 
@@ -153,7 +155,7 @@ func (s *service) arguments() ([]string, error) {
 	for key, value := range props {
 		args = append(args, "--override="+key+"="+value)
 	}
-	for _, property := range s.overrides { // these come last, so they win
+	for _, property := range s.overrides { // the operator's come last, and replace those of the same name
 		args = append(args, "--override="+property)
 	}
 	return args, cmp.Or(err, clientErr, writeProperties(file, passwords))

@@ -54,11 +54,13 @@ func Console() *host.Service {
 	return &host.Service{
 		Name: "console", Start: startConsole, Check: checkConsole, Defs: consoleDefs, Variables: consoleVariables, HasIdentity: true,
 		ListenerKey: ConsoleKey, DefaultListener: "http://localhost:8080", HasBasePath: true, RunsOnControllers: true,
+
 		Unknown: host.UnknownSettings{
 			// This ignores case, because variables such as AUTH_TYPE get pasted into the file.
 			Reject:      `(?i)(^|[._-])read|readonly|oidc|allowed|dynamic|rbac|mask|` + host.Protections,
 			LoginAdvice: "The settings for the brokers are client.*, and users.file requires a login",
 		},
+
 		ClusterFlags: []host.Flag{
 			flag("property", host.Repeatable, "client property of the preceding cluster, as `key=value`"),
 			flag("name", "cluster.name", "display `name` of the preceding cluster"),
@@ -68,6 +70,7 @@ func Console() *host.Service {
 			flag("protobuf-type", host.Repeatable, "type of the preceding cluster's values that have no schema ID, as `TOPIC=MESSAGE:PATH`"),
 			flag("history-config", historyKey, "client properties `file` with which the preceding cluster's history is collected"),
 		},
+
 		Flags: []host.Flag{
 			flag("schema-registry-login", sendLoginKey, "send each user's own password or token to the schema registry"),
 			flag("schema-registry-ca-file", "schema.registry.ssl.truststore.location", "PEM `file` to trust for --schema-registry"),
@@ -79,6 +82,7 @@ func Console() *host.Service {
 			flag("audit-log-file", host.AuditKey, "`file` to which logins and changes are appended as JSON"),
 			flag("group-lag-warning", lagWarningKey, "`time` until a waiting record makes its group late, if the cluster sets none, or -1"),
 			flag("ui-dir", "ui.dir", "serve the UI from a `directory` instead of the embedded files"),
+
 			flag("oidc-issuer", "console.oidc.issuer.url", "issuer `URL` of the identity provider"),
 			flag("oidc-client-id", "console.oidc.client.id", "client `ID`; set the secret, if any, in BROLGA_OIDC_CLIENT_SECRET"),
 			flag("oidc-redirect-url", "console.oidc.redirect.url", "redirect `URL`, by default /oidc/callback at the console"),

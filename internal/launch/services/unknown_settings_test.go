@@ -58,7 +58,7 @@ func TestUnknownSettingsThatOneServiceRefuses(t *testing.T) {
 		"ALLOW_ANONYMOUS=false":            ConsoleKey,
 		"CLIENT_SECRET=x":                  ConsoleKey,
 		"DYNAMIC_CONFIG_ENABLED=false":     ConsoleKey,
-		"auth.allowAnonymous=false":        CatalogKey,
+		"auth.allowAnonymous=false":        CatalogKey, // which refuses every unknown key; the others start with this one
 		"Users.File=/users":                ConsoleKey,
 		"schema.providers=com.example.A":   RegistryKey,
 		"producer.partitioner.class=a.Odd": ProxyKey,

@@ -201,8 +201,11 @@ var impliedBy = map[manage.ACLOperation][]manage.ACLOperation{
 func (f *aclFlags) covers(entry manage.ACL) bool {
 	// In this copy of the ACL, each field that includes a flag's value is narrowed to that value, so that selects can compare them.
 	for _, name := range f.names[entry.Resource] {
-		prefixed := entry.Pattern == manage.PatternPrefixed
-		if (prefixed && strings.HasPrefix(name, entry.Name)) || (!prefixed && entry.Name == auth.Wildcard) {
+		includesName := entry.Name == auth.Wildcard
+		if entry.Pattern == manage.PatternPrefixed {
+			includesName = strings.HasPrefix(name, entry.Name)
+		}
+		if includesName {
 			entry.Name, entry.Pattern = name, manage.PatternLiteral
 		}
 	}

@@ -16,3 +16,19 @@ func TestAnACLCoversTheAddressesInItsRange(t *testing.T) {
 		}
 	}
 }
+
+func TestAnACLCoversTheNamesThatItsPatternMatches(t *testing.T) {
+	flags := aclFlags{names: map[manage.ACLResource][]string{"TOPIC": {"orders"}}}
+	for entry, want := range map[manage.ACL]bool{
+		{Pattern: manage.PatternLiteral, Name: "orders"}: true,
+		{Pattern: manage.PatternLiteral, Name: "*"}:      true,
+		{Pattern: manage.PatternLiteral, Name: "ord"}:    false,
+		{Pattern: manage.PatternPrefixed, Name: "ord"}:   true,
+		{Pattern: manage.PatternPrefixed, Name: "*"}:     false,
+	} {
+		entry.Resource = "TOPIC"
+		if got := flags.covers(entry); got != want {
+			t.Errorf("the %s ACL for %q covers orders: got %t, want %t", entry.Pattern, entry.Name, got, want)
+		}
+	}
+}
