@@ -180,7 +180,8 @@ func Explain(err error) error {
 	case !rejected:
 		return failure.Invalid("schema", text)
 	case response.StatusCode == http.StatusUnauthorized:
-		explained.Message = "The schema registry rejected the credentials."
+		// Only a registry from Open reports missing credentials separately. The commands and the HTTP proxy use FromClient.
+		explained.Message = "The schema registry rejected the credentials, or none were provided."
 	case response.StatusCode == http.StatusForbidden:
 		return failure.Forbidden("The schema registry denied access: " + text)
 	case schemaclient.IsNotFound(err):
