@@ -133,21 +133,68 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 	}
 }
 
-// Rejection describes a client whose writes to a topic keep being rejected. Advice consists of complete sentences.
-type Rejection struct{ Topic, ClientID, Host, Error, Advice string }
+// Rejection is an error that a failing client keeps getting.
+type Rejection struct {
+	Principal, ClientID, Host string // only Host is known for a client that has not sent a request
+	Error                     string // such as TOPIC_AUTHORIZATION_FAILED
+	Advice                    string // complete sentences
+	Resource                  string // the name of the topic, group or listener, if any
+	Write                     bool   // Resource is a topic that rejects the client's records
+}
 
-// checkRejections reports the topics that keep rejecting writes, with the first client of each as the example.
-func (e *evaluation) checkRejections(rejections []Rejection) {
-	if len(rejections) == 0 {
+// CountClients returns the number of distinct clients among the rejections.
+func CountClients(rejections []Rejection) int {
+	clients := map[[3]string]bool{}
+	for _, r := range rejections {
+		clients[[3]string{r.Principal, r.Host, r.ClientID}] = true
+	}
+	return len(clients)
+}
+
+// checkFailingClients reports the clients with errors other than rejected writes. That is only a notice, because anyone who can connect
+// can fail to log in.
+func (e *evaluation) checkFailingClients(rejections []Rejection) {
+	var causes []string
+	for _, r := range rejections {
+		if r.Write {
+			continue
+		}
+
+		client, resource := "A client", ""
+		if r.ClientID != "" {
+			client = fmt.Sprintf("Client %q", r.ClientID)
+		}
+		if r.Resource != "" {
+			resource = fmt.Sprintf(" on %q", r.Resource)
+		}
+		causes = append(causes, strings.TrimSpace(fmt.Sprintf("%s at %s gets %s%s. %s", client, r.Host, r.Error, resource, r.Advice)))
+	}
+	if len(causes) == 0 {
 		return
 	}
 
+	slices.Sort(causes)
+	count := CountClients(rejections) // all of them, as on the Overview
+	e.add(Finding{
+		Name:    ClientsFailing,
+		Count:   count,
+		Summary: wording.CountThat(count, "client", "is", "are") + " failing",
+		Cause:   joinSentences(causes),
+		Remedy:  "Correct the client or, if it is entitled to what it asks for, the cluster. brolga client-errors lists all errors.",
+	})
+}
+
+// checkRejectedWrites reports the topics that keep rejecting writes, with the first client of each as the example.
+func (e *evaluation) checkRejectedWrites(rejections []Rejection) {
 	var topics, causes []string
 	for _, r := range rejections {
-		if !slices.Contains(topics, r.Topic) {
-			topics = append(topics, r.Topic)
-			causes = append(causes, fmt.Sprintf("Topic %s rejects client %q at %s with %s. %s", r.Topic, r.ClientID, r.Host, r.Error, r.Advice))
+		if r.Write && !slices.Contains(topics, r.Resource) {
+			topics = append(topics, r.Resource)
+			causes = append(causes, fmt.Sprintf("Topic %s rejects client %q at %s with %s. %s", r.Resource, r.ClientID, r.Host, r.Error, r.Advice))
 		}
+	}
+	if len(topics) == 0 {
+		return
 	}
 
 	slices.Sort(topics)

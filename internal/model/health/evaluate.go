@@ -62,7 +62,7 @@ func Evaluate(observed Observations) Report {
 	blocked, _ := useSample(e, "transactions", observed.Blocked, GroupBlocked)
 	queues, _ := useSample(e, "share groups", observed.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
 	tables, _ := useSample(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
-	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected)
+	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected, ClientsFailing)
 	connect, _ := useSample(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)
 
 	e.Checked = append(e.Checked, StatusUnknown)
@@ -92,7 +92,8 @@ func Evaluate(observed Observations) Report {
 		e.checkGroups(groups, observed.GroupsTruncated)
 		e.checkQueues(queues)
 		e.checkTables(tables)
-		e.checkRejections(rejections)
+		e.checkRejectedWrites(rejections)
+		e.checkFailingClients(rejections)
 	}
 	e.checkConnect(connect)
 	e.checkStale()

@@ -189,8 +189,17 @@ var faults = []struct {
 		o.Blocked.Value = []BlockedGroup{{Group: "g", Partitions: []string{"t-0"}, Producer: 7, TransactionalID: "shop", Open: 5 * time.Minute}}
 	}, "Open transaction shop is blocking group g.", "t-0 by transaction shop of producer 7, which has been open for 5 minutes"},
 	{func(o *Observations) {
-		o.Rejections = Current([]Rejection{{"t", "a", "h", "INVALID_RECORD", "Add a key."}, {Topic: "t", ClientID: "b"}}, o.Now)
+		o.Rejections = Current([]Rejection{
+			{Resource: "t", Write: true, ClientID: "a", Host: "h", Error: "INVALID_RECORD", Advice: "Add a key."},
+			{Resource: "t", Write: true, ClientID: "b"},
+		}, o.Now)
 	}, "Writes to topic t keep being rejected.", `client "a" at h with INVALID_RECORD. Add a key.`},
+	{func(o *Observations) {
+		o.Rejections = Current([]Rejection{{Host: "h", Resource: "SSL", Error: "SASL_AUTHENTICATION_FAILED", Advice: "Check it."}}, o.Now)
+	}, allWell, `A client at h gets SASL_AUTHENTICATION_FAILED on "SSL". Check it.`},
+	{func(o *Observations) {
+		o.LogDirs.Value = []LogDir{{Broker: 1, Path: "/d", Total: 1 << 30, Usable: 1 << 20, Largest: "clicks", LargestBytes: 900 << 20}}
+	}, "Low disk space on broker 1.", "Its largest topic is clicks (900"},
 	{queue(QueueRetentionShort, "a"), "Share group a may lose delayed records.", "retention time of topic jobs"},
 	{queue(QueueRecordsDropped, "a", "a"), "Share group a dropped records.", "of topic jobs, because their delivery attempts ran out."},
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},

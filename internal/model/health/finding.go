@@ -65,6 +65,8 @@ const (
 	GroupLagUnconfirmed     Name = "group_lag_unconfirmed"
 	GroupAbandoned          Name = "group_abandoned"
 
+	ClientsFailing Name = "clients_failing"
+
 	TableBlocked            Name = "table_blocked"
 	TableBehind             Name = "table_behind"
 	TableGaps               Name = "table_gaps"
@@ -86,6 +88,7 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
+		ClientsFailing,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }

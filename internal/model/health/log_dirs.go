@@ -66,7 +66,13 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 			if !dir.Offline && dir.Usable/2 < dir.Reserve {
 				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(dir.Reserve))
 			}
-			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", dir.Path, dir.Broker, state))
+			cause := fmt.Sprintf("Log directory %s on broker %d %s.", dir.Path, dir.Broker, state)
+			if dir.Largest != "" {
+				cause += fmt.Sprintf(" Its largest topic is %s (%s).", dir.Largest, wording.FormatBytes(dir.LargestBytes))
+				finding.Topics = distinct(append(finding.Topics, dir.Largest))
+				finding.Command = []string{"kafka-topics", "--describe"} // brolga's equivalent says when the topic will shrink
+			}
+			causes = append(causes, cause)
 		}
 
 		if len(causes) > 0 {

@@ -1,6 +1,8 @@
 package health
 
-import "time"
+import (
+	"time"
+)
 
 // Sample is an observed value with its age. The zero Sample means that the observer does not
 // collect the value, and is ignored.
@@ -167,6 +169,9 @@ type LogDir struct {
 	Total, Usable int64
 	Reserve       int64 // free space below which the broker rejects client writes
 	Full          bool  // the broker is known to reject client writes, regardless of the sizes
+	// Largest is the topic that uses the most space, and LargestBytes how much. It is "" unless Problem reports a lack of space.
+	Largest      string
+	LargestBytes int64
 }
 
 // Certificate is the certificate that a node presents on a listener, or that of its authority.

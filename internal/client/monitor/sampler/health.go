@@ -186,6 +186,12 @@ func (s *Sampler) Diagnose(ctx context.Context) health.Observations {
 		s.fetchTopicConfigs(ctx, underReplicatedTopics(m)) // for the min.insync.replicas that partitionStates reports
 	}
 
+	if p := s.Probes.Newest.Load(); p != nil && slices.ContainsFunc(p.logDirs().Value, lacksSpace) {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		s.LogDirs.poll(ctx, s.Now) // for addLargestTopics
+	}
+
 	observed := s.observations(ctx)
 	if b := s.Blocked.Newest.Load(); b != nil && b.undecided && len(observed.Blocked.Value) == 0 {
 		observed.Blocked.Hidden = true
@@ -234,6 +240,7 @@ func (s *Sampler) observations(ctx context.Context) health.Observations {
 	observed := s.observeBrokers(probe, meta)
 	if probe != nil {
 		observed.LogDirs = probe.logDirs()
+		s.LogDirs.Newest.Load().addLargestTopics(observed.LogDirs.Value)
 		observed.ObjectStores = probe.objectStores()
 		observed.Certificates = probe.certificates()
 

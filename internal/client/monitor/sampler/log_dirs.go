@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/health"
 )
 
 // LogDirs is an immutable snapshot of the log directories of all brokers.
@@ -171,4 +172,30 @@ func (d *LogDirs) BrokerBytes(id int32) int64 {
 		}
 	}
 	return sum
+}
+
+func lacksSpace(dir health.LogDir) bool {
+	return dir.Problem() == health.DiskFull || dir.Problem() == health.DiskLow
+}
+
+// addLargestTopics sets the largest topic of each directory that lacks space. d may be nil.
+func (d *LogDirs) addLargestTopics(dirs []health.LogDir) {
+	for i := range dirs {
+		dir := &dirs[i]
+		if d == nil || !lacksSpace(*dir) {
+			continue
+		}
+
+		sizes := map[string]int64{}
+		for _, described := range d.Brokers[dir.Broker].Dirs {
+			if described.Path != dir.Path {
+				continue
+			}
+			for _, log := range described.Logs {
+				if sizes[log.Topic] += log.Bytes; sizes[log.Topic] > dir.LargestBytes {
+					dir.Largest, dir.LargestBytes = log.Topic, sizes[log.Topic]
+				}
+			}
+		}
+	}
 }

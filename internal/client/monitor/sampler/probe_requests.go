@@ -399,20 +399,17 @@ func (s *Sampler) fetchClientErrors(ctx context.Context, probe *Probe) ClientErr
 	}
 
 	summary := ClientErrors{At: probe.At}
-	clients := map[[3]string]bool{}
 	for _, entry := range all {
-		if !entry.Failing() {
-			continue
-		}
-		clients[[3]string{entry.Principal, entry.Host, entry.ClientID}] = true
-		if entry.Request == "Produce" && entry.ResourceType == int8(auth.Topic) {
-			r := health.Rejection{Topic: entry.ResourceName, ClientID: entry.ClientID, Host: entry.Host, Error: entry.Error, Advice: entry.Advice}
-			summary.rejections = append(summary.rejections, r)
+		if entry.Failing() {
+			summary.rejections = append(summary.rejections, health.Rejection{
+				Principal: entry.Principal, ClientID: entry.ClientID, Host: entry.Host, Error: entry.Error, Advice: entry.Advice,
+				Resource: entry.ResourceName, Write: entry.Request == "Produce" && entry.ResourceType == int8(auth.Topic),
+			})
 		}
 	}
 
-	if len(clients) > 0 || len(collector.Missing) == 0 {
-		summary.Failing = new(len(clients))
+	if len(summary.rejections) > 0 || len(collector.Missing) == 0 {
+		summary.Failing = new(health.CountClients(summary.rejections))
 	}
 	return summary
 }
