@@ -23,6 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // Reachable returns nil if a broker responds and accepts the credentials, and otherwise an error that says what to do.
@@ -207,7 +208,7 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 
 // mustNotInheritLogin reports whether credentials for u would cross the network unencrypted, or u has its own.
 func mustNotInheritLogin(u *url.URL) bool {
-	return u.User != nil || (u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0")))
+	return u.User != nil || (u.Scheme != "https" && !exposure.Loopback(net.JoinHostPort(u.Hostname(), "0")))
 }
 
 // builtInRegistry asks the brokers for the address of a registry.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 const defaultPort = 9092 // of DefaultServer
@@ -41,7 +42,7 @@ func (c *Call) defaultServer(protocol string) string {
 			return DefaultServer
 		}
 		// A single node has no other brokers to reach. Its internal name may not resolve, or need other credentials.
-		worksInside := external.Port == defaultPort && nodeinfo.Loopback(hostPort(external))
+		worksInside := external.Port == defaultPort && exposure.Loopback(hostPort(external))
 		if alone && (worksInside || listener.Protocol != config.Plaintext) {
 			return DefaultServer
 		}

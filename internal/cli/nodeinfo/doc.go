@@ -1,3 +1,3 @@
 // Package nodeinfo describes a node for brolga's own commands. It connects to a running cluster, loads the configuration that a
-// server on this host would start with, finds local server processes, and derives who can access a node's endpoints.
+// server on this host would start with, finds local server processes, and reads the certificates of a node's endpoints.
 package nodeinfo

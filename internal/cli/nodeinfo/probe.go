@@ -202,13 +202,3 @@ func (p *ProbeResult) ResolvedText() string {
 func (p *ProbeResult) IsLocal() bool {
 	return slices.ContainsFunc(p.Resolved, ownAddress)
 }
-
-// Loopback reports whether an address only works on the broker's own machine.
-func Loopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || (ip != nil && ip.IsLoopback())
-}

@@ -3,62 +3,30 @@ package doctor
 import (
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/client/recommend"
 )
 
-// diagnoseCapacity finds the largest topic on a disk that is running out of space, and checks the
-// resource usage of the brokers on this machine.
-func (d *doctor) diagnoseCapacity(t *nodeinfo.ClusterView) error {
-	for _, full := range d.observed.LogDirs.Value {
-		problem := full.Problem()
-		if (problem != health.DiskFull && problem != health.DiskLow) || d.extraFixes[problem] != nil {
+// diagnoseProcesses checks the resource usage of the brokers on this machine.
+func (d *doctor) diagnoseProcesses(nodes []recommend.Node) {
+	for _, route := range d.report.Listeners {
+		if !route.Reached || !route.path.IsLocal() {
 			continue
 		}
-		dirs, err := t.DescribeLogDirs([]int32{full.Broker})
-		if err != nil {
-			return err
+		port := nodeinfo.PortOf(route.Address)
+		process := nodeinfo.ListenerProcess(port)
+		if process == nil {
+			continue
 		}
-		for _, dir := range dirs[full.Broker] {
-			if dir.Dir == full.Path {
-				d.extraFixes[problem] = d.largestTopic(dir)
-			}
-		}
-	}
-	for _, r := range d.report.Listeners {
-		if r.Reached && r.path.IsLocal() {
-			if p := nodeinfo.ListenerProcess(nodeinfo.PortOf(r.Address)); p != nil {
-				d.checkProcess(r.Broker, p)
-				d.checkConnections(r.Broker, nodeinfo.PortOf(r.Address))
-			}
-		}
-	}
-	return nil
-}
 
-// largestTopic returns the command that shortens the retention of the largest topic in a
-// directory.
-func (d *doctor) largestTopic(dir kmsg.DescribeLogDirsResponseDir) []string {
-	name, largest := "", int64(-1)
-	for _, topic := range dir.Topics {
-		var size int64
-		for _, p := range topic.Partitions {
-			size += p.Size
-		}
-		if size > largest {
-			name, largest = topic.Topic, size
+		d.checkProcess(route.Broker, process)
+		for _, node := range nodes {
+			if node.ID == route.Broker {
+				d.checkConnections(node, port)
+			}
 		}
 	}
-	if largest <= 0 {
-		return []string{"df -h " + dir.Dir}
-	}
-	return []string{fmt.Sprintf("# The largest topic is %s (%s). To reduce its retention to one day:", name, wording.FormatBytes(largest)),
-		fmt.Sprintf("%s --set retention.ms=1d %s", d.command("topic alter"), operands(name))}
 }
 
 // highUsagePercent is the share of a resource limit at which its usage is reported.
@@ -82,7 +50,7 @@ func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 			memoryFix(p)...)
 	}
 	if p.MaxFiles > 0 && p.MaxFiles < minOpenFiles {
-		d.addFinding(warning, []int32{broker},
+		d.addRecommendation(warning, []int32{broker},
 			fmt.Sprintf("The open file limit of %d is too low for a broker", p.MaxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=100000", p.PID),
 			"# To make this permanent, use ulimit -n 100000, or LimitNOFILE=100000 in the systemd unit.")
@@ -91,48 +59,13 @@ func (d *doctor) checkProcess(broker int32, p *nodeinfo.LocalProcess) {
 
 // checkConnections compares the number of connections to a listener on this machine with the
 // broker's limit.
-func (d *doctor) checkConnections(broker int32, port int) {
+func (d *doctor) checkConnections(node recommend.Node, port int) {
 	n := len(nodeinfo.SocketsOf(port, nodeinfo.Established))
-	if limit := d.maxConnections[broker]; limit > 0 && 100*n/limit >= highUsagePercent {
-		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
+	if limit := node.Number("max.connections"); limit > 0 && 100*n/limit >= highUsagePercent {
+		d.addFinding(serious, []int32{node.ID}, fmt.Sprintf("%d connections are open, close to the limit of max.connections=%d", n, limit),
 			fmt.Sprintf("%s --alter --entity-type brokers --entity-name %d --add-config max.connections=%d",
-				d.tool("kafka-configs"), broker, 2*limit))
+				d.tool("kafka-configs"), node.ID, 2*limit))
 	}
-}
-
-// diagnoseProducers reports partitions with excessive producer state, which is usually caused by
-// an application that creates a producer for each record.
-func (d *doctor) diagnoseProducers(t *nodeinfo.ClusterView) error {
-	const maxPartitions, maxProducers = 1000, 5000
-	req := kmsg.NewPtrDescribeProducersRequest()
-	for _, p := range d.partitions[:min(maxPartitions, len(d.partitions))] {
-		if p.leader < 0 {
-			continue
-		}
-		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.Topic {
-			one := kmsg.NewDescribeProducersRequestTopic()
-			one.Topic = p.Topic
-			req.Topics = append(req.Topics, one)
-		}
-		last := &req.Topics[len(req.Topics)-1]
-		last.Partitions = append(last.Partitions, p.Partition)
-	}
-	if len(req.Topics) == 0 {
-		return nil
-	}
-	return adminclient.CallEach(t.Client, "describeProducers", req, func(_ kgo.BrokerMetadata, resp *kmsg.DescribeProducersResponse) {
-		for _, topic := range resp.Topics {
-			for _, p := range topic.Partitions {
-				if n := len(p.ActiveProducers); n > maxProducers {
-					d.addFinding(warning, nil, fmt.Sprintf(
-						"%s-%d holds state for %d producer IDs; an application is probably creating producers repeatedly",
-						topic.Topic, p.Partition, n),
-						"# Reuse producers in the application. Until then, expire producer IDs after one hour:",
-						d.tool("kafka-configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
-				}
-			}
-		}
-	})
 }
 
 func memoryFix(p *nodeinfo.LocalProcess) []string {

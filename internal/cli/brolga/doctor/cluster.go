@@ -14,88 +14,135 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
-	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/client/recommend"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 	"github.com/brolga-io/brolga/internal/model/health"
-	"github.com/brolga-io/brolga/internal/model/metadata"
-	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// diagnoseCluster examines a running cluster over the Kafka protocol. For brokers on this machine, it
-// also reads process statistics from the operating system.
+// diagnoseCluster examines a running cluster over the Kafka protocol. The health model and package recommend have the checks that
+// the console also applies. Those in this file need this machine: its routes, its clock and the brokers that run on it.
 func (d *doctor) diagnoseCluster() error {
 	d.report.About = "Cluster at " + d.connection.Servers
-	server, err := d.observe()
-	if err != nil || server == "" {
+	s, err := d.openSampler()
+	if err != nil {
 		return err
 	}
+	defer s.Close()
+
+	server := d.observe(s)
+	if server == "" {
+		return nil
+	}
 	options := append(adminapi.ClientOptions(), kgo.ClientID("brolga-doctor")) // so that its denials make no failing client
-	t, err := (&nodeinfo.ConnectionArgs{Servers: server, Props: d.connection.Props}).Open(d.env, options...)
+	view, err := (&nodeinfo.ConnectionArgs{Servers: server, Props: d.connection.Props}).Open(d.env, options...)
 	if err != nil {
 		d.addIncomplete(err)
 		return nil
 	}
-	defer t.Close()
-	d.report.About = fmt.Sprintf("Cluster %s at %s", t.Cluster.ID, d.connection.Servers)
-	d.skipUnavailableBrokers(t)
-	outage := health.Evaluate(d.observed)
-	d.report.Unchecked = outage.Unchecked
-	lost := unreachableBrokers(t)
-	if err := d.readTopics(t); err != nil {
-		d.addIncomplete(err)
-	}
-	for _, n := range t.Cluster.Nodes {
-		if lost[n.ID] && n.ID != t.Self {
-			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, t.Props.Protocol()))
-			continue
-		}
-		err := d.diagnoseBroker(t, n)
-		if failure.Hidden(err) || java.HasCode(err, wire.ClusterAuthorizationFailed) || adminclient.IsUnsupported(err) {
-			d.report.Unchecked = append(d.report.Unchecked, "broker configs")
-			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, t.Props.Protocol()))
-		} else if err != nil {
-			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
-				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
-		}
-	}
-	d.nameRoutes()
-	followRoutes(d.report.Listeners, t.Props)
-	for _, r := range d.report.Listeners {
-		r.explain(t.Cluster.ID)
-		d.checkRoute(r, t.Self)
-	}
-	checks := []func(*nodeinfo.ClusterView) error{d.diagnoseTopics, d.diagnoseFeatures}
-	if slices.Contains(outage.Checked, health.NoQuorum) && outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
-		checks = append(checks, d.diagnoseQuorum)
-	}
-	if len(lost) == 0 {
-		checks = append(checks, d.diagnoseCapacity)
-	}
-	if !outage.Critical() {
-		checks = append(checks, d.diagnoseProducers)
-	}
-	for _, check := range checks {
-		if err := check(t); err != nil && !adminclient.IsUnsupported(err) {
-			d.addIncomplete(err)
-		}
-	}
+	defer view.Close()
+	d.report.About = fmt.Sprintf("Cluster %s at %s", view.Cluster.ID, d.connection.Servers)
+	d.skipUnavailableBrokers(view)
+
+	cluster := d.inspect(s)
+	d.recommend(cluster, recommend.Checker{
+		EditConfig: func(broker int32, key, value string) []string {
+			if broker == recommend.AllBrokers && cluster.Brokers == 1 {
+				broker = view.Self
+			}
+			return view.LocalServerArgs(broker).SetCommands(key, value)
+		},
+		InContainer: func(broker int32, dir string) bool { return view.LocalPort(broker) != 0 && d.inContainer(dir) },
+	})
+
+	d.diagnoseRoutes(view, cluster.Nodes)
+	d.diagnoseProcesses(cluster.Nodes)
+	d.diagnoseClock(view)
 	return nil
 }
 
-// diagnoseFeatures reports what a cluster lacks after a takeover from Kafka. That is the operator's choice, so it is not a finding
-// of the health model, which would raise an alert.
-func (d *doctor) diagnoseFeatures(t *nodeinfo.ClusterView) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	disabled, err := nodeinfo.OwnFormatsDisabled(ctx, t.SeedBrokers()[0])
-	if disabled {
-		d.addFinding(warning, nil, "The data stays readable by Apache Kafka, which disables "+metadata.OwnFormatsFeatures,
-			"# After this command, you cannot return to Kafka:", d.tool("kafka-features")+" "+metadata.EnableOwnFormats())
+// inspect reads the settings of the cluster, and reports what it could not read.
+func (d *doctor) inspect(s *sampler.Sampler) *recommend.Cluster {
+	cluster := recommend.Inspect(context.Background(), s, d.observed)
+	d.report.Unchecked = append(health.Evaluate(d.observed).Unchecked, cluster.Unchecked...)
+
+	for _, err := range cluster.Failures {
+		if failed, ok := errors.AsType[*recommend.BrokerError](err); ok {
+			d.addFinding(serious, []int32{failed.Broker}, "Failed to read the broker configuration: "+firstLine(failed.Err),
+				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", failed.Broker))
+		} else {
+			d.addIncomplete(err)
+		}
 	}
-	return err
+	return cluster
+}
+
+// recommend adds the recommendations for a cluster. It completes checker with the commands that connect to that cluster.
+func (d *doctor) recommend(cluster *recommend.Cluster, checker recommend.Checker) {
+	checker.Command, checker.Tool = d.command, d.tool
+	for _, r := range checker.Check(cluster) {
+		level := warning
+		if r.Serious {
+			level = serious
+		}
+		added := d.addRecommendation(level, r.Brokers, r.Summary, r.Commands...)
+		added.Check, added.Cause, added.Remedy = r.Name, r.Risk, r.Remedy
+	}
+}
+
+// inContainer reports whether the data directory of a broker on this machine is in a container. If that is this container, it
+// checks the directory's file system.
+func (d *doctor) inContainer(dir string) bool {
+	_, err := os.Stat(dir)
+	if err == nil && d.env.ContainerConfig != nil {
+		d.checkVolume(dir, dir)
+	}
+	// If the directory does not exist here, the broker is in a container with a published port.
+	return errors.Is(err, fs.ErrNotExist) || d.env.ContainerConfig != nil
+}
+
+// diagnoseRoutes connects to the advertised listeners and reads the certificates of all brokers.
+func (d *doctor) diagnoseRoutes(view *nodeinfo.ClusterView, nodes []recommend.Node) {
+	for _, broker := range view.Cluster.Nodes {
+		i := slices.IndexFunc(nodes, func(node recommend.Node) bool { return node.ID == broker.ID })
+		if i < 0 {
+			d.report.Listeners = append(d.report.Listeners, unnamedRoute(broker, view.Props.Protocol()))
+			continue
+		}
+
+		for _, route := range brokerRoutes(nodes[i], broker) {
+			route.used = route.Address == net.JoinHostPort(broker.Host, fmt.Sprint(broker.Port))
+			d.report.Listeners = append(d.report.Listeners, route)
+		}
+		d.checkCertificates(broker.ID, nodeinfo.NewRemoteAccess(broker, nodes[i].Node))
+	}
+
+	d.nameRoutes()
+	followRoutes(d.report.Listeners, view.Props)
+	for _, route := range d.report.Listeners {
+		route.explain(view.Cluster.ID)
+		d.checkRoute(route, view.Self)
+	}
+}
+
+// checkCertificates reports the certificates of a node that cannot be loaded, and passes the others to the health model.
+func (d *doctor) checkCertificates(node int32, access nodeinfo.NodeAccess) {
+	for _, endpoint := range access.Endpoints() {
+		if !endpoint.Encrypted || endpoint.Foreign {
+			continue
+		}
+
+		switch cert, err := access.Certificate(endpoint.Name, endpoint.HostPort); {
+		case err != nil:
+			d.addFinding(warning, []int32{node}, fmt.Sprintf("Failed to read the certificate of listener %s: %v", endpoint.Name, err),
+				adminclient.BrolgaCommand("secure")+" # renews the certificates that it created")
+		case cert != nil:
+			d.addCertificate(health.Certificate{Broker: node, Listener: "listener " + endpoint.Name, NotAfter: cert.NotAfter})
+		}
+	}
 }
 
 // addIncomplete reports a check that failed to run.
@@ -108,75 +155,14 @@ func firstLine(err error) string {
 	return text
 }
 
-// diagnoseBroker examines the effective configuration of a broker.
-func (d *doctor) diagnoseBroker(t *nodeinfo.ClusterView, n adminclient.Node) error {
-	entries, err := t.BrokerConfigs(n.ID)
-	if err != nil {
-		return err
-	}
-	values := map[string]string{}
-	for _, e := range entries {
-		if e.Value != nil {
-			values[e.Name] = *e.Value
-		}
-	}
-	if values["log.dirs"]+values["log.dir"] == "" {
-		return failure.ErrWithheld // the cluster lists only some configs, and the others must not count as unset
-	}
-	s := &nodeSettings{get: func(key string) string { return values[key] }, brokerCount: len(t.Cluster.Nodes) + len(t.Fenced),
-		brokerIDs: []int32{n.ID}, hasOffsetsTopic: d.hasTopic("__consumer_offsets")}
-	if s.brokerCount == 1 {
-		s.brokerIDs = nil
-	}
-	s.set = func(key, value string) []string {
-		return []string{d.tool("kafka-configs") + " --alter --entity-type brokers --entity-default --add-config " + key + "=" + value}
-	}
-	s.setStatic = func(key, value string, all bool) []string {
-		if all && s.brokerCount > 1 {
-			return []string{nodeinfo.SetInFile("", key, value)}
-		}
-		return t.LocalServerArgs(n.ID).SetCommands(key, value)
-	}
-	s.inContainer = func(dir string) bool {
-		if t.LocalPort(n.ID) == 0 {
-			return false
-		}
-		_, err := os.Stat(dir)
-		if err == nil && d.env.ContainerConfig != nil {
-			d.checkVolume(dir, dir)
-		}
-		// If the directory does not exist here, the broker is in a container with a published
-		// port.
-		return errors.Is(err, fs.ErrNotExist) || d.env.ContainerConfig != nil
-	}
-	d.checkSettings(s)
-	d.checkOverridden(s, entries)
-	routes := d.brokerRoutes(values, n)
-	var open []string
-	for _, r := range routes {
-		r.used = r.Address == net.JoinHostPort(n.Host, fmt.Sprint(n.Port))
-		if r.Protocol == "PLAINTEXT" && !nodeinfo.Loopback(r.Address) {
-			open = append(open, r.Address)
-		}
-	}
-	if values["authorizer.class.name"] == "" || len(open) > 0 {
-		d.checkSecurity(s.brokerIDs, open)
-	}
-	access := nodeinfo.NewRemoteAccess(n, values)
-	d.checkEndpoints(n.ID, s.brokerIDs, &access, func(key, value string) []string { return s.setStatic(key, value, false) })
-	d.report.Listeners = append(d.report.Listeners, routes...)
-	d.maxConnections[n.ID] = s.number("max.connections")
-	return nil
-}
-
 // brokerRoutes returns the advertised listeners in a broker's configuration. If they cannot be
 // determined, it returns the address in the metadata.
-func (d *doctor) brokerRoutes(values map[string]string, n adminclient.Node) []*clientRoute {
+func brokerRoutes(node recommend.Node, n adminclient.Node) []*clientRoute {
 	props := config.Properties{"process.roles": "broker", "node.id": fmt.Sprint(n.ID), "controller.listener.names": "CONTROLLER",
 		"controller.quorum.bootstrap.servers": "unknown:1"}
 	for _, key := range []string{"listeners", "advertised.listeners", "listener.security.protocol.map", "inter.broker.listener.name",
 		"security.inter.broker.protocol", "controller.listener.names"} {
-		if v := values[key]; v != "" {
+		if v := node.Value(key); v != "" {
 			props[key] = v
 		}
 	}
@@ -247,7 +233,7 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 		fix, remedy = []string{}, "Check that the address leads to this broker, and that it accepts this client's TLS and SASL settings."
 	} else if reached, _, err := net.SplitHostPort(strings.Split(d.connection.Servers, ",")[0]); err == nil {
 		ips, _ := net.LookupHost(reached)
-		same := r.Broker == self || nodeinfo.Loopback(d.connection.Servers) // containers that publish ports on this machine
+		same := r.Broker == self || exposure.Loopback(d.connection.Servers) // containers that publish ports on this machine
 		switch {
 		case r.path.Resolved == nil && len(ips) > 0 && same:
 			fix = []string{fmt.Sprintf("echo '%s %s' | sudo tee -a /etc/hosts", ips[0], host)}
@@ -259,33 +245,35 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 		}
 	}
 	d.report.Findings = append(d.report.Findings, &finding{
-		Name: health.BrokerUnreachable, Level: serious, Brokers: []int32{r.Broker}, Fix: fix,
+		Kind: kindFinding, Name: health.BrokerUnreachable, Level: serious, Brokers: []int32{r.Broker}, Fix: fix,
 		What:   fmt.Sprintf("Broker %d is running but unreachable", r.Broker),
 		Cause:  fmt.Sprintf("The broker advertises %s, which %s.", r.Address, r.Result),
 		Remedy: remedy,
 	})
 }
 
-// diagnoseQuorum checks the number of controllers and the clock of the active one, which is the only
-// clock that the protocol exposes.
-func (d *doctor) diagnoseQuorum(t *nodeinfo.ClusterView) error {
+// diagnoseClock compares the local clock with that of the active controller, which is the only one that the protocol exposes.
+func (d *doctor) diagnoseClock(view *nodeinfo.ClusterView) {
+	report := health.Evaluate(d.observed)
+	hasQuorum := slices.Contains(report.Checked, health.NoQuorum) && report.Find(health.NoQuorum) == nil
+	if !hasQuorum || report.Find(health.BrokerIsolated) != nil {
+		return // the request would time out
+	}
+	if report.Find(health.BrokerUnreachable) != nil {
+		view.Only = view.SeedBrokers()[0]
+	}
+
 	sent := d.env.Now()
-	q, err := t.DescribeQuorum()
+	q, err := view.DescribeQuorum()
+	received := d.env.Now()
 	if adminclient.IsUnsupported(err) {
 		d.report.Unchecked = append(d.report.Unchecked, "controllers")
+		return
+	} else if err != nil {
+		d.addIncomplete(err)
+		return
 	}
-	if err != nil {
-		return err
-	}
-	received := d.env.Now()
-	if len(t.Cluster.Nodes)+len(t.Fenced) > 1 {
-		d.checkVoters(len(q.CurrentVoters))
-	}
-	d.checkClock(q, sent, received)
-	return nil
-}
 
-func (d *doctor) checkClock(q *adminclient.QuorumState, sent, received time.Time) {
 	const allowed = time.Second
 	remote := time.UnixMilli(q.Leader.LastCaughtUpTimestamp)
 	skew := max(sent.Sub(remote), remote.Sub(received))

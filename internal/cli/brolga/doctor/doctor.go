@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
@@ -24,9 +25,17 @@ const (
 	notice  = "notice"
 )
 
-// finding is a current or imminent problem. Name, Cause and Remedy are set for findings of the health model.
+// Kinds of results. Only a finding says that something is failing or about to; a recommendation is about a risky setting.
+const (
+	kindFinding        = "finding"
+	kindRecommendation = "recommendation"
+)
+
+// finding is a result of either kind. Cause, Remedy and either Name or Check are set for those that the console also shows.
 type finding struct {
-	Name    health.Name `json:"name,omitempty"`
+	Kind    string      `json:"kind"`
+	Name    health.Name `json:"name,omitempty"`  // of a finding
+	Check   string      `json:"check,omitempty"` // the name of a recommendation
 	Level   string      `json:"level"`
 	What    string      `json:"what"`
 	Cause   string      `json:"cause,omitempty"`
@@ -43,11 +52,8 @@ type doctor struct {
 	connection  nodeinfo.ConnectionArgs
 	connectURLs string
 
-	observed       health.Observations
-	extraFixes     map[health.Name][]string // commands to add to findings of the health model
-	partitions     []*partitionView
-	topics         []string
-	maxConnections map[int32]int // max.connections by broker
+	observed   health.Observations
+	extraFixes map[health.Name][]string // commands to add to findings of the health model
 
 	report struct {
 		About     string         `json:"about"`
@@ -61,7 +67,7 @@ type doctor struct {
 
 // Command returns `brolga doctor`. The exit code is 1 if there is a serious finding.
 func Command(env *process.Env) *cobra.Command {
-	d := doctor{env: env, maxConnections: map[int32]int{}, extraFixes: map[health.Name][]string{}}
+	d := doctor{env: env, extraFixes: map[health.Name][]string{}}
 	d.report.Listeners, d.report.Findings = []*clientRoute{}, []*finding{}
 	cmd := native.New(env, native.Spec{
 		Use:   "doctor [server.properties]",
@@ -77,7 +83,8 @@ func Command(env *process.Env) *cobra.Command {
 Without arguments, it checks the cluster of the current profile or at localhost:9092. If there is
 neither, it checks whether brolga server could start with its defaults.
 In the container of a running broker, it checks both the configuration and the cluster.
-Each finding includes a remedy. The exit code is 1 if any finding is serious.`,
+Findings are about failures, and recommendations about risky settings. Each includes a remedy.
+The exit code is 1 if one of either kind is serious.`,
 		Example: `brolga doctor --bootstrap-server localhost:9092
 brolga doctor server.properties`,
 		Args: d.local.Args, Complete: []native.Names{native.Files}, Connect: native.Cluster,
@@ -109,10 +116,14 @@ func (d *doctor) run() error {
 	if err := diagnose(); err != nil {
 		return err
 	}
+
 	d.addHealthFindings()
-	d.report.Unchecked = slices.Compact(slices.Sorted(slices.Values(d.report.Unchecked))) // each broker adds its configs
+	d.report.Unchecked = slices.Compact(slices.Sorted(slices.Values(d.report.Unchecked)))
 	order := []string{serious, unknown, warning, notice}
-	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return slices.Index(order, a.Level) - slices.Index(order, b.Level) })
+	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int {
+		return cmp.Or(strings.Compare(a.Kind, b.Kind), slices.Index(order, a.Level)-slices.Index(order, b.Level)) // findings come first
+	})
+
 	if err := d.print(); err != nil {
 		return err
 	}
@@ -122,22 +133,33 @@ func (d *doctor) run() error {
 	return nil
 }
 
-// addFinding adds a finding to the report. If several brokers have the same problem, it is
-// reported once.
-func (d *doctor) addFinding(level string, brokers []int32, what string, fix ...string) {
+// addFinding adds the result of one of doctor's own checks to the report, and returns it. If several brokers have the same problem, it
+// is reported once.
+func (d *doctor) addFinding(level string, brokers []int32, what string, fix ...string) *finding {
 	for _, f := range d.report.Findings {
 		if f.What == what {
 			f.Brokers = append(f.Brokers, brokers...)
-			return
+			return f
 		}
 	}
-	d.report.Findings = append(d.report.Findings, &finding{Level: level, What: what, Brokers: brokers, Fix: fix})
+
+	added := &finding{Kind: kindFinding, Level: level, What: what, Brokers: brokers, Fix: append([]string{}, fix...)}
+	d.report.Findings = append(d.report.Findings, added)
+	return added
+}
+
+// addRecommendation is addFinding for a risky setting.
+func (d *doctor) addRecommendation(level string, brokers []int32, what string, fix ...string) *finding {
+	added := d.addFinding(level, brokers, what, fix...)
+	added.Kind = kindRecommendation
+	return added
 }
 
 func (d *doctor) print() error {
 	if d.cli.JSON {
 		return d.cli.Result(d.report)
 	}
+
 	d.env.Outln(d.report.About)
 	if d.report.Health != "" {
 		d.env.Outln(d.report.Health)
@@ -149,24 +171,37 @@ func (d *doctor) print() error {
 		d.env.Outln("Hidden from this user, and not checked: " + strings.Join(rest, ", ") + ".")
 	}
 	d.printRoutes()
+
 	if len(d.report.Findings) == 0 {
 		d.env.Outln("\nNo problems found.")
-		return nil
 	}
-	for _, f := range d.report.Findings {
-		d.env.Outf("\n%-8s %s", strings.ToUpper(f.Level), f.What)
-		if len(f.Brokers) > 0 && f.Cause == "" {
-			d.env.Outf(" (%s)", brokersText(f.Brokers))
+	firstRecommendation := slices.IndexFunc(d.report.Findings, func(f *finding) bool { return f.Kind == kindRecommendation })
+	for i, f := range d.report.Findings {
+		if i == firstRecommendation {
+			d.env.Outln("\nRecommendations:")
 		}
-		d.env.Outln("")
-		if f.Cause != "" {
-			d.env.Outf("         Cause:  %s\n         Remedy: %s\n", f.Cause, f.Remedy)
-		}
-		for _, command := range f.Fix {
-			d.env.Outln("         " + command)
-		}
+		d.printFinding(f)
 	}
 	return nil
+}
+
+func (d *doctor) printFinding(f *finding) {
+	title, causeLabel := f.What, "Cause:"
+	if f.Kind == kindRecommendation {
+		causeLabel = "Risk:"
+	}
+	causeNamesBrokers := f.Kind == kindFinding && f.Cause != ""
+	if len(f.Brokers) > 0 && !causeNamesBrokers {
+		title += " (" + brokersText(f.Brokers) + ")"
+	}
+
+	d.env.Outf("\n%-8s %s\n", strings.ToUpper(f.Level), title)
+	if f.Cause != "" {
+		d.env.Outf("         %-7s %s\n         Remedy: %s\n", causeLabel, f.Cause, f.Remedy)
+	}
+	for _, command := range f.Fix {
+		d.env.Outln("         " + command)
+	}
 }
 
 func brokersText(ids []int32) string {
@@ -188,7 +223,7 @@ func (d *doctor) command(name string) string {
 func (d *doctor) tool(name string) string {
 	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + cmp.Or(d.connection.Servers, "HOST:PORT")
 	if d.connection.CommandConfig != "" {
-		command += " --command-config " + shellWords([]string{d.connection.CommandConfig})
+		command += " --command-config " + wording.ShellQuote(d.connection.CommandConfig)
 	} else if d.connection.Props.Protocol() != "PLAINTEXT" {
 		command += " --command-config client.properties" // Kafka's tools do not read profiles
 	}

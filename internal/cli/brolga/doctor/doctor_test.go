@@ -16,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // report is the output of `brolga doctor --json`.
@@ -41,8 +40,8 @@ func (r *report) finding(t *testing.T, level, text string) finding {
 	t.Helper()
 	for _, f := range r.Findings {
 		if strings.Contains(f.What+" "+f.Cause, text) {
-			if f.Level != level || len(f.Fix) == 0 {
-				t.Errorf("%+v, want level %s and a fix", f, level)
+			if f.Level != level || (len(f.Fix) == 0 && f.Remedy == "") {
+				t.Errorf("%+v, want level %s and a remedy", f, level)
 			}
 			return f
 		}
@@ -92,9 +91,7 @@ func TestDoctorChecksConfigFile(t *testing.T) {
 	}
 	r.finding(t, serious, "Cannot bind listener IN")
 	r.finding(t, serious, "no.such.host.invalid:9092, which cannot be resolved")
-	if fix := r.finding(t, warning, "has two controllers").Fix; !strings.Contains(fix[1], "--bootstrap-server HOST:PORT ") {
-		t.Errorf("the command to add a controller is %q", fix[1])
-	}
+	r.finding(t, warning, "has two controllers")
 	r.finding(t, warning, "default.replication.factor=1")
 	r.finding(t, warning, "min.insync.replicas=1")
 	r.finding(t, serious, "temporary directory (/tmp/no-such-dir/data)")
@@ -154,8 +151,7 @@ func TestDoctorChecksConsoleListener(t *testing.T) {
 	r.lacks(t, "The console at")
 }
 
-// TestDoctorFixesApplyToRunningBroker verifies that the suggested commands resolve the findings.
-func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
+func TestDoctorReachesARunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
 	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
@@ -169,47 +165,13 @@ func TestDoctorFixesApplyToRunningBroker(t *testing.T) {
 	case l[0].Address != b.Bootstrap:
 		t.Errorf("the listener's address is %s, want %s", l[0].Address, b.Bootstrap)
 	}
-	r.lacks(t, "Failed to complete a check")
-	r.lacks(t, "unclean")
-	for _, args := range [][]string{
-		{"configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "unclean.leader.election.enable=true"},
-		{"topics", "--create", "--topic", "strict", "--config", "min.insync.replicas=2"},
-		{"topics", "--create", "--topic", "lax", "--config", "unclean.leader.election.enable=true"},
-	} {
-		clitest.RunBrolga(t, append(args, "--bootstrap-server", b.Bootstrap)...)
-	}
-	code, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	if code != 1 {
-		t.Errorf("exit %d", code)
-	}
-	for _, text := range []string{
-		"unclean.leader.election.enable=true", "Topic lax has unclean", "min.insync.replicas exceeds the replication factor of strict-0",
-	} {
-		for _, line := range r.finding(t, serious, text).Fix {
-			clitest.RunBrolga(t, strings.Fields(line)[1:]...)
-		}
-	}
-	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	r.lacks(t, "unclean")
-	r.lacks(t, "min.insync.replicas exceeds")
-}
 
-func TestDoctorFindsSettingsThatTheClusterOverrides(t *testing.T) {
-	t.Parallel()
-	b := clitest.StartBroker(t, 1, "log.durability=fsync", "min.insync.replicas=1", "message.max.bytes=5000")
-	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	r.lacks(t, "has no effect")
-	clitest.RunBrolga(t, "configs", "--alter", "--entity-type", "brokers", "--entity-default", "--bootstrap-server", b.Bootstrap,
-		"--add-config", "log.durability=os,min.insync.replicas=2,message.max.bytes=6000,log.retention.ms=1000000")
-	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	r.lacks(t, "log.retention.ms")
-	for _, own := range []string{"log.durability=fsync", "min.insync.replicas=1", "message.max.bytes=5000"} {
-		for _, line := range r.finding(t, warning, own+" in the broker's configuration has no effect").Fix[1:] {
-			clitest.RunBrolga(t, strings.Fields(line)[1:]...)
+	for _, f := range r.Findings {
+		if f.Kind != kindRecommendation {
+			t.Errorf("a healthy broker has the finding %+v", f)
 		}
 	}
-	_, r = runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	r.lacks(t, "has no effect")
+	r.finding(t, warning, "The cluster has only one broker")
 }
 
 func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {
@@ -278,40 +240,14 @@ func TestDoctorFindsOneMisadvertisedBroker(t *testing.T) {
 	}
 }
 
-// TestDoctorInAContainer verifies that in a container, the path of a data directory is not reported and the fixes assume
-// nothing about published ports.
-func TestDoctorInAContainer(t *testing.T) {
-	for inside, want := range map[bool]string{false: "temporary directory (/tmp/kraft)", true: "cannot see how its ports"} {
-		d := doctor{env: &process.Env{}}
-		if inside {
-			d.env.ContainerConfig = func() (config.Properties, map[string]string, error) { return nil, nil, nil }
-		}
-		nothing := func(string, string, bool) []string { return nil }
-		d.checkTemporaryDirs(&nodeSettings{get: func(key string) string { return map[string]string{"log.dirs": "/tmp/kraft"}[key] },
-			inContainer: func(string) bool { return inside }, setStatic: nothing})
-		d.checkSecurity(nil, []string{"PLAINTEXT://0.0.0.0:9092"})
-		var all []string
-		for _, f := range d.report.Findings {
-			all = append(all, f.What+strings.Join(f.Fix, " "))
-		}
-		text := strings.Join(all, "\n")
-		if !strings.Contains(text, want) {
-			t.Errorf("inside %v: the findings lack %q:\n%s", inside, want, text)
-		}
-		for _, part := range []string{"ufw", "/tmp/"} {
-			if strings.Contains(text, part) == inside {
-				t.Errorf("inside %v: want %q to be mentioned exactly outside a container:\n%s", inside, part, text)
-			}
-		}
-	}
-}
-
 func TestDoctorTextOutput(t *testing.T) {
 	var out bytes.Buffer
 	d := doctor{env: &process.Env{Stdout: &out}, cli: &native.Call{}}
 	d.report.About = "Cluster x"
 	d.addFinding(warning, []int32{1}, "It is slow", "make it fast")
 	d.addFinding(warning, []int32{2}, "It is slow", "make it fast")
+	risky := d.addRecommendation(serious, []int32{1}, "It is risky", "make it safe")
+	risky.Cause, risky.Remedy = "It can break.", "Change it."
 	d.report.Listeners = []*clientRoute{{Listener: "PLAINTEXT", Protocol: "PLAINTEXT", Broker: 1, Address: "a:1", Result: "reachable"}}
 	if err := d.print(); err != nil {
 		t.Fatal(err)
@@ -323,6 +259,13 @@ PLAINTEXT  PLAINTEXT  1       a:1                 reachable
 
 WARNING  It is slow (brokers 1, 2)
          make it fast
+
+Recommendations:
+
+SERIOUS  It is risky (broker 1)
+         Risk:   It can break.
+         Remedy: Change it.
+         make it safe
 `
 	if out.String() != want {
 		t.Errorf("got\n%s", out.String())

@@ -6,44 +6,45 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
-// observe samples the cluster in the same way as the console. It returns a bootstrap server that
-// responds, or "".
-func (d *doctor) observe() (string, error) {
-	o, err := d.connection.SamplerOptions()
+// openSampler returns a sampler that has not been started.
+func (d *doctor) openSampler() (*sampler.Sampler, error) {
+	opts, err := d.connection.SamplerOptions()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	if o.Connect, err = connectors.ParseList(d.connectURLs); err != nil {
-		return "", fmt.Errorf("Invalid value for --connect-url: %w", err)
+	if opts.Connect, err = connectors.ParseList(d.connectURLs); err != nil {
+		return nil, fmt.Errorf("Invalid value for --connect-url: %w", err)
 	}
-	k, err := sampler.Open(context.Background(), "doctor", o, slog.New(slog.DiscardHandler), time.Now)
-	if err != nil {
-		return "", err
-	}
-	defer k.Close()
+	return sampler.Open(context.Background(), "doctor", opts, slog.New(slog.DiscardHandler), time.Now)
+}
+
+// observe samples the cluster in the same way as the console. It returns a bootstrap server that responds, or "".
+func (d *doctor) observe(s *sampler.Sampler) string {
 	rejection := make(chan *health.Failure, 1)
 	go func() { // waits longer than the sampler's probes, because brokers delay the rejection of a login
 		props, _ := d.connection.ReadProps() // SamplerOptions has read them
 		found, _ := nodeinfo.Reachable(d.connection.Servers, props)
 		rejection <- found.Rejection
 	}()
-	d.observed = k.Diagnose(context.Background())
+
+	d.observed = s.Diagnose(context.Background())
 	if b := &d.observed.Brokers.Value; b.Unreachable != nil && b.Unreachable.Kind != health.FailedCertificate {
 		b.Unreachable = cmp.Or(<-rejection, b.Unreachable)
 	}
-	return k.RespondingBootstrap(), nil
+	return s.RespondingBootstrap()
 }
 
-// skipUnavailableBrokers excludes the brokers that cannot respond from all further checks, which
+// skipUnavailableBrokers excludes the brokers that cannot respond from the checks of routes, which
 // would time out and misreport their advertised addresses.
 func (d *doctor) skipUnavailableBrokers(t *nodeinfo.ClusterView) {
 	for i := range d.observed.Brokers.Value.List {
@@ -84,7 +85,11 @@ func (d *doctor) addHealthFindings() {
 		if slices.ContainsFunc(d.report.Findings, func(f *finding) bool { return f.Name == h.Name }) {
 			continue // checkRoute has already reported this broker in more detail
 		}
-		f := &finding{Name: h.Name, Level: warning, What: h.Title(), Cause: h.Cause, Remedy: h.Remedy, Brokers: h.Brokers, Fix: []string{}}
+
+		f := &finding{
+			Kind: kindFinding, Name: h.Name, Level: warning, What: h.Title(), Cause: h.Cause, Remedy: h.Remedy, Brokers: h.Brokers,
+			Fix: []string{},
+		}
 		switch h.Name.Severity() {
 		case health.Critical:
 			f.Level = serious
@@ -108,28 +113,9 @@ func (d *doctor) detailsCommand(f health.Finding) string {
 	const maxTopics = 5
 	switch {
 	case slices.Contains(f.Command, "--group"):
-		return d.command("group describe") + " " + operands(f.Groups[0])
+		return d.command("group describe") + " " + wording.ShellOperands(f.Groups[0])
 	case f.Command[0] == "kafka-topics" && len(f.Topics) > 0:
-		return d.command("topic describe") + " " + operands(f.Topics[:min(len(f.Topics), maxTopics)]...)
+		return d.command("topic describe") + " " + wording.ShellOperands(f.Topics[:min(len(f.Topics), maxTopics)]...)
 	}
-	return d.tool(f.Command[0]) + " " + shellWords(f.Command[1:])
-}
-
-// operands returns names as the last arguments of a command, so that none is taken for a flag.
-func operands(names ...string) string {
-	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "-") }) {
-		return "-- " + shellWords(names)
-	}
-	return shellWords(names)
-}
-
-// shellWords joins arguments for a POSIX shell. Group IDs can contain any character.
-func shellWords(words []string) string {
-	quoted := slices.Clone(words)
-	for i, w := range words {
-		if strings.Trim(w, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") != "" || w == "" {
-			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
+	return d.tool(f.Command[0]) + " " + manage.CommandLine(f.Command[1:]...)
 }

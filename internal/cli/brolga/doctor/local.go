@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -13,8 +14,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
-	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/client/recommend"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
@@ -28,13 +30,8 @@ func (d *doctor) diagnoseLocal() error {
 	}
 	d.report.About = fmt.Sprintf("Node %d, configured by %s", cfg.NodeID(), cfg.About)
 	d.observed.Now = d.env.Now()
-	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
-	s.setStatic = func(key, value string, _ bool) []string { return s.set(key, value) }
-	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
-	if cfg.IsStandalone() || (len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController)) {
-		s.brokerCount = 1
-	}
-	running := d.diagnoseRoutes(cfg)
+
+	running := d.diagnoseLocalRoutes(cfg)
 	contact, certificates := d.diagnoseControllers(cfg)
 	running = running || contact.Running || contact.Rejected // a node that cannot join holds its ports, but serves no clients
 	if d.env.ContainerConfig != nil && d.local.File == "" {
@@ -43,32 +40,23 @@ func (d *doctor) diagnoseLocal() error {
 	if !running && !d.connection.Given() { // an unresponsive broker still holds its own ports
 		d.checkPorts(cfg)
 	}
-	if d.connection.Given() {
-		err = d.diagnoseOwnCluster(s)
-	} else {
-		d.checkSettings(s)
-	}
-	if err != nil {
+
+	access := nodeinfo.NewLocalAccess(cfg)
+	if err := d.recommendLocally(cfg, recommend.Node{ID: cfg.NodeID(), Node: access.Node}); err != nil {
 		return err
 	}
-	var open []string
-	for _, l := range cfg.Listeners() {
-		if address := net.JoinHostPort(l.Host, fmt.Sprint(l.Port)); l.Protocol == config.Plaintext && !nodeinfo.Loopback(address) {
-			open = append(open, l.String())
-		}
-	}
-	d.checkSecurity(nil, open)
-	access := nodeinfo.NewLocalAccess(cfg)
-	d.checkEndpoints(cfg.NodeID(), nil, &access, s.set)
+
+	d.checkCertificates(cfg.NodeID(), access)
 	for _, c := range certificates {
 		d.addCertificate(c)
 	}
+
 	for _, dir := range cfg.LogDirs() {
 		d.checkDirectory(cfg, dir)
 	}
 	d.checkIdentities(cfg)
 	if n := nodeinfo.ProcField("/proc/self/limits", "Max open files"); n > 0 && n < minOpenFiles {
-		d.addFinding(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
+		d.addRecommendation(warning, nil, fmt.Sprintf("The open file limit of %d is too low for a broker", n), "ulimit -n 100000")
 	}
 	return nil
 }
@@ -79,7 +67,7 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 		return health.Contact{}, nil
 	}
 	contact, certificates, err := d.env.InspectNode(cfg.Static)
-	f := &finding{Level: warning, What: fmt.Sprintf("Node %d has no active controller", cfg.NodeID()), Fix: []string{},
+	f := &finding{Kind: kindFinding, Level: warning, What: fmt.Sprintf("Node %d has no active controller", cfg.NodeID()), Fix: []string{},
 		Cause: contact.Answers + ".", Remedy: contact.Remedy + "."}
 	// It is normal that no controller answers before the first start, or while the only one is stopped.
 	isAlone := cfg.HasRole(config.RoleController) && len(cfg.Voters())+len(cfg.BootstrapControllers()) <= 1
@@ -125,38 +113,39 @@ func (d *doctor) ownAddress(cfg *nodeinfo.LocalConfig) (found string) {
 	return found
 }
 
-// diagnoseOwnCluster adds the health of the cluster that the node in this container belongs to.
-func (d *doctor) diagnoseOwnCluster(s *nodeSettings) error {
-	server, err := d.observe()
-	if err != nil {
-		return err
+// recommendLocally adds the recommendations for a configuration or, in the container of a running broker, for its cluster.
+func (d *doctor) recommendLocally(cfg *nodeinfo.LocalConfig, own recommend.Node) error {
+	cluster := &recommend.Cluster{Voters: len(cfg.Voters())}
+	isCombined := cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController)
+	if cfg.IsStandalone() || (cluster.Voters == 1 && isCombined) {
+		cluster.Brokers = 1
 	}
-	d.report.About += "; cluster at " + d.connection.Servers
-	s.brokerCount = len(d.observed.Brokers.Value.List)
-	for _, r := range d.report.Listeners {
-		r.Result, _, _ = strings.Cut(r.Result, "; check it with")
-	}
-	if server != "" && !health.Evaluate(d.observed).Critical() {
-		if err := d.diagnoseOwnTopics(); err != nil {
-			d.addIncomplete(err)
+
+	if d.connection.Given() {
+		s, err := d.openSampler()
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+
+		d.report.About += "; cluster at " + d.connection.Servers
+		for _, route := range d.report.Listeners {
+			route.Result, _, _ = strings.Cut(route.Result, "; check it with")
+		}
+		if d.observe(s) != "" {
+			cluster = d.inspect(s)
 		}
 	}
-	s.hasOffsetsTopic = d.hasTopic("__consumer_offsets")
-	d.checkSettings(s)
-	return nil
-}
 
-func (d *doctor) diagnoseOwnTopics() error {
-	t, err := d.connection.Open(d.env, adminapi.ClientOptions()...)
-	if err != nil {
-		return err
+	// What a running broker reports is better than its configuration, because it includes the dynamic values.
+	if !slices.ContainsFunc(cluster.Nodes, func(node recommend.Node) bool { return node.ID == own.ID }) {
+		cluster.Nodes = append(cluster.Nodes, own)
 	}
-	defer t.Close()
-	d.skipUnavailableBrokers(t)
-	if err := d.readTopics(t); err != nil {
-		return err
-	}
-	return errors.Join(d.diagnoseTopics(t), d.diagnoseQuorum(t), d.diagnoseProducers(t))
+	d.recommend(cluster, recommend.Checker{
+		EditConfig:  func(_ int32, key, value string) []string { return d.setLocally(cfg, key, value) },
+		InContainer: func(int32, string) bool { return d.env.ContainerConfig != nil }, // checkDirectory inspects the file system instead
+	})
+	return nil
 }
 
 // setLocally returns the command that sets a key in this node's configuration source.
@@ -171,9 +160,9 @@ func (d *doctor) setLocally(cfg *nodeinfo.LocalConfig, key, value string) []stri
 	return []string{adminclient.BrolgaCommand("server") + " --override " + key + "=" + value}
 }
 
-// diagnoseRoutes probes the advertised listeners. It reports whether the node
+// diagnoseLocalRoutes probes the advertised listeners. It reports whether the node
 // is already running.
-func (d *doctor) diagnoseRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
+func (d *doctor) diagnoseLocalRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
 	host, _ := os.Hostname() // an empty name is reported as unresolvable
 	routes := routesOf(cfg.Static, host)
 	followRoutes(routes, connection.Props{})
@@ -201,8 +190,8 @@ func (d *doctor) diagnoseRoutes(cfg *nodeinfo.LocalConfig) (running bool) {
 			r.Reached, r.Result = true, "local address"+p.ResolvedText()
 		}
 		l := listenerNamed(cfg, r.Listener)
-		if nodeinfo.Loopback(r.Address) && !nodeinfo.Loopback(net.JoinHostPort(l.Host, "0")) && len(routes) == 1 {
-			d.addFinding(warning, nil, fmt.Sprintf("The listener accepts remote connections but advertises the loopback address %s", r.Address),
+		if exposure.Loopback(r.Address) && !exposure.Loopback(net.JoinHostPort(l.Host, "0")) && len(routes) == 1 {
+			d.addRecommendation(warning, nil, "The listener accepts remote connections but advertises the loopback address "+r.Address,
 				d.setLocally(cfg, "advertised.listeners", fmt.Sprintf("%s://%s:%d", r.Listener, host, l.Port))...)
 		}
 	}
@@ -289,7 +278,7 @@ func (d *doctor) checkIdentities(cfg *nodeinfo.LocalConfig) {
 
 func (d *doctor) checkVolume(dir, existing string) {
 	if vfs.Ephemeral(existing) {
-		d.addFinding(serious, nil,
+		d.addRecommendation(serious, nil,
 			fmt.Sprintf("The data directory %s is on an ephemeral file system and will be lost with the container or at the next reboot", dir),
 			"# For a container, add a volume to docker run:", "-v kafka-data:"+dir)
 	}

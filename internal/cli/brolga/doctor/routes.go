@@ -93,21 +93,3 @@ func (d *doctor) printRoutes() {
 		d.env.Outln(row[len(row)-1])
 	}
 }
-
-// unreachableBrokers returns the brokers whose advertised addresses cannot be reached from here. If
-// there are any, later requests go to the bootstrap broker.
-func unreachableBrokers(t *nodeinfo.ClusterView) map[int32]bool {
-	lost := map[int32]bool{}
-	var routes []*clientRoute
-	for _, n := range t.Cluster.Nodes {
-		routes = append(routes, unnamedRoute(n, t.Props.Protocol()))
-	}
-	followRoutes(routes, t.Props)
-	for _, r := range routes {
-		if !r.path.SpeaksKafka {
-			t.Only = t.SeedBrokers()[0]
-			lost[r.Broker] = true
-		}
-	}
-	return lost
-}

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // acl is an auth.ACL in the form in which the commands print it.
@@ -104,7 +104,7 @@ const onlyLocalAuthorizer = "Only the destination has an authorizer, so it can d
 
 // compareAuthorizers compares the settings that grant access without ACLs.
 func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, destination settings) {
-	const key = nodeinfo.AllowEveryoneKey
+	const key = exposure.AllowEveryoneKey
 	sourceValue, destinationValue := source.value(key), destination.value(key)
 	summary := key + " is " + contrast(sourceValue, destinationValue)
 	const remedy = "Where it is true, applications may use resources that have no ACLs. Give those applications ACLs in the destination, " +
@@ -128,7 +128,7 @@ func (f *findings) compareAuthorizers(ifDifferent, ifUnknown severity, source, d
 func (a *assessment) adviseGrants(existing []acl, file string) {
 	// Names with surrounding white space are omitted, because kafka-acls would trim them.
 	patterns := where(existing, func(pattern acl) bool { return pattern.Name == strings.TrimSpace(pattern.Name) })
-	if a.sourceSettings.value(nodeinfo.AllowEveryoneKey) == "false" {
+	if a.sourceSettings.value(exposure.AllowEveryoneKey) == "false" {
 		patterns = []acl{
 			{Resource: kmsg.ACLResourceTypeTopic, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},
 			{Resource: kmsg.ACLResourceTypeGroup, Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "*"},

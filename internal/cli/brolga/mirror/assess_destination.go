@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
@@ -65,7 +65,8 @@ func (a *assessment) checkDestination() {
 
 func (a *assessment) checkFeatureLevel() error {
 	disabled, err := call(a.destination, "read the feature levels", func(ctx context.Context) (bool, error) {
-		return nodeinfo.OwnFormatsDisabled(ctx, a.destination.conn)
+		features, err := clusterinfo.ReadFeatures(ctx, a.destination.conn)
+		return features.OwnFormatsDisabled, err
 	})
 	if disabled {
 		a.add(blocker, "destination", "Mirroring is disabled.", metadata.OwnFormatsRequired("mirroring"))

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // The values of a setting that has no text.
@@ -27,7 +27,7 @@ type settings map[string][]string
 
 // settings describes all brokers. It omits the defaults of keys that brolga does not have.
 func (c *cluster) settings() (settings, error) {
-	byName := []string{nodeinfo.AllowEveryoneKey} // brolga lists this key and the internal ones only on request
+	byName := []string{exposure.AllowEveryoneKey} // brolga lists this key and the internal ones only on request
 	for _, def := range config.BrokerDefs() {
 		byName = append(byName, def.Name)
 	}
@@ -40,7 +40,7 @@ func (c *cluster) settings() (settings, error) {
 				return nil, err
 			}
 		}
-		values[nodeinfo.AllowEveryoneKey] = cmp.Or(values[nodeinfo.AllowEveryoneKey], "false") // Kafka lists it only if it is set
+		values[exposure.AllowEveryoneKey] = cmp.Or(values[exposure.AllowEveryoneKey], "false") // Kafka lists it only if it is set
 
 		for name, value := range values {
 			all[name] = slices.Compact(slices.Sorted(slices.Values(append(all[name], value))))
@@ -101,7 +101,7 @@ func contrast(there, here string) string {
 // checkSettings compares the broker settings that clients can see with the destination's, or without one with brolga's defaults.
 // It sets a.sourceSettings and a.localSettings.
 func (a *assessment) checkSettings() (err error) {
-	a.localSettings = settings{nodeinfo.AllowEveryoneKey: {"false"}}
+	a.localSettings = settings{exposure.AllowEveryoneKey: {"false"}}
 	for _, def := range config.BrokerDefs() {
 		a.localSettings[def.Name] = []string{cmp.Or(def.Default, notSet)}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // assessSettings compares a broker with brolga's defaults. value returns a setting of that broker, and false if it lacks the key.
@@ -56,7 +56,7 @@ func TestUnreadSettingsAreUnknown(t *testing.T) {
 	if a, err = assessSettings(t, kerr.ClusterAuthorizationFailed.Code, defaults); err == nil {
 		t.Fatal("a denied request must fail")
 	}
-	for _, source := range []settings{a.sourceSettings, {nodeinfo.AllowEveryoneKey: {hidden}}} {
+	for _, source := range []settings{a.sourceSettings, {exposure.AllowEveryoneKey: {hidden}}} {
 		var found findings
 		found.compareAuthorizers(difference, note, source, source)
 		if len(found.all) == 0 || !strings.Contains(found.all[0].Summary, "unknown whether resources without ACLs") {
@@ -77,7 +77,7 @@ func TestAdvisedACLsCloseNoResource(t *testing.T) {
 	} {
 		a := assessment{tool: &tool{source: &cluster{}}}
 		if everyone != "" {
-			a.sourceSettings = settings{nodeinfo.AllowEveryoneKey: strings.Split(everyone, " or ")}
+			a.sourceSettings = settings{exposure.AllowEveryoneKey: strings.Split(everyone, " or ")}
 		}
 		a.adviseGrants(existing, "admin.properties")
 		var got []string

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // accessPlan lists the changes that copy-access makes in the destination.
@@ -40,7 +40,7 @@ func (t *tool) copyAccess([]string) error {
 	}
 	if len(plan.DeleteACLs) > 0 {
 		plan.Notes = append(plan.Notes, "Warning: applications that have already moved may need the deleted ACLs. With "+
-			nodeinfo.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
+			exposure.AllowEveryoneKey+"=true, a resource without ACLs is open to everyone.")
 	}
 
 	if err := t.applyAccess(plan); err != nil {
@@ -104,8 +104,8 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	p.CreateACLs, p.DeleteACLs = without(wanted, existing), without(existing, wanted)
 
 	// If the settings cannot be read, the value is unknown, and the warning is given.
-	if localSettings, _ := destination.settings(); len(p.CreateACLs) > 0 && localSettings.value(nodeinfo.AllowEveryoneKey) != "false" {
-		p.Notes = append(p.Notes, "Warning: with "+nodeinfo.AllowEveryoneKey+"=true, a resource's first ACL closes it to all other users.")
+	if localSettings, _ := destination.settings(); len(p.CreateACLs) > 0 && localSettings.value(exposure.AllowEveryoneKey) != "false" {
+		p.Notes = append(p.Notes, "Warning: with "+exposure.AllowEveryoneKey+"=true, a resource's first ACL closes it to all other users.")
 	}
 
 	var roles findings

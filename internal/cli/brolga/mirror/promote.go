@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/native"
-	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // promote shows a plan, and once that is confirmed, promotes exactly its topics.
@@ -131,7 +131,7 @@ func (t *tool) inspectSource(mirror string, plan *adminapi.MirrorResult) (writer
 func writersOf(acls []acl, topic string) string {
 	acls = where(acls, func(a acl) bool { return a.covers(kmsg.ACLResourceTypeTopic, []string{topic}) })
 	if len(acls) == 0 {
-		return "everyone, if " + nodeinfo.AllowEveryoneKey + "=true"
+		return "everyone, if " + exposure.AllowEveryoneKey + "=true"
 	}
 
 	acls = where(acls, func(a acl) bool { return a.Operation == kmsg.ACLOperationWrite || a.Operation == kmsg.ACLOperationAll })

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/exposure"
 )
 
 // accessReport is the output of `brolga secure --check`.
@@ -18,7 +19,7 @@ type accessReport struct {
 
 type nodeReport struct {
 	About         string              `json:"about"`
-	Endpoints     []nodeinfo.Endpoint `json:"endpoints"`
+	Endpoints     []exposure.Endpoint `json:"endpoints"`
 	Authorization string              `json:"authorization"`
 	Warnings      []string            `json:"warnings,omitempty"`
 }
@@ -83,11 +84,11 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 		for _, e := range entries {
 			if e.Value != nil {
 				values[e.Name] = *e.Value
-			} else if e.Name == nodeinfo.AllowEveryoneKey {
+			} else if e.Name == exposure.AllowEveryoneKey {
 				values[e.Name] = describeAllowEveryone(view, broker.ID)
 			}
 		}
-		all = append(all, nodeinfo.NewRemoteAccess(broker, values))
+		all = append(all, nodeinfo.NewRemoteAccess(broker, exposure.Described(values)))
 	}
 	return all, nil
 }
@@ -95,9 +96,9 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeinfo.NodeAccess, error) {
 // describeAllowEveryone returns the value of allow.everyone.if.no.acl.found, which brolga discloses only when it is requested
 // by name. It returns "unknown" for Kafka.
 func describeAllowEveryone(view *nodeinfo.ClusterView, broker int32) string {
-	entries, _ := view.BrokerConfigs(broker, nodeinfo.AllowEveryoneKey) // on error, the value is reported as unknown
+	entries, _ := view.BrokerConfigs(broker, exposure.AllowEveryoneKey) // on error, the value is reported as unknown
 	for _, e := range entries {
-		if e.Name == nodeinfo.AllowEveryoneKey && e.Value != nil {
+		if e.Name == exposure.AllowEveryoneKey && e.Value != nil {
 			return *e.Value
 		}
 	}
@@ -139,7 +140,7 @@ func (r accessReport) print(env *process.Env) {
 
 // certificateWarning returns a warning if an endpoint's certificate is unusable or expires within 30 days, and ""
 // otherwise.
-func certificateWarning(n *nodeinfo.NodeAccess, e nodeinfo.Endpoint, now time.Time) string {
+func certificateWarning(n *nodeinfo.NodeAccess, e exposure.Endpoint, now time.Time) string {
 	if !e.Encrypted || e.Foreign {
 		return ""
 	}

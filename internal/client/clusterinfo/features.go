@@ -1,4 +1,4 @@
-package nodeinfo
+package clusterinfo
 
 import (
 	"context"
@@ -10,14 +10,22 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// OwnFormatsDisabled reports whether a broker's cluster has brolga.version 0. It is false for Apache Kafka.
-func OwnFormatsDisabled(ctx context.Context, broker kmsg.Requestor) (bool, error) {
+// Features says which of brolga's additions to Apache Kafka a cluster has. The zero value describes Kafka.
+type Features struct {
+	AdminAPI bool
+	// OwnFormatsDisabled is set if brolga.version is 0, so that the data stays readable by Apache Kafka.
+	OwnFormatsDisabled bool
+}
+
+// ReadFeatures asks a broker for the features of its cluster.
+func ReadFeatures(ctx context.Context, broker kmsg.Requestor) (Features, error) {
 	req := kmsg.ApiVersionsRequest{ClientSoftwareName: wire.AdminSoftwareName, ClientSoftwareVersion: "1"}
 	resp, err := req.RequestWith(ctx, broker)
 	if err != nil {
-		return false, err
+		return Features{}, err
 	}
 
+	hasAdminAPI := slices.ContainsFunc(resp.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == wire.APIKeyAdmin })
 	listed := slices.ContainsFunc(resp.SupportedFeatures, func(f kmsg.ApiVersionsResponseSupportedFeature) bool {
 		return f.Name == metadata.BrolgaVersion
 	})
@@ -25,5 +33,5 @@ func OwnFormatsDisabled(ctx context.Context, broker kmsg.Requestor) (bool, error
 	finalized := slices.ContainsFunc(resp.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
 		return f.Name == metadata.BrolgaVersion
 	})
-	return listed && !finalized, nil
+	return Features{AdminAPI: hasAdminAPI, OwnFormatsDisabled: listed && !finalized}, nil
 }

@@ -1,0 +1,152 @@
+package recommend
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// Recommendation is a risky setting and its remedy.
+type Recommendation struct {
+	// Name is stable. docs/use/doctor.md lists the names.
+	Name string
+	// Serious is set if the setting can lose acknowledged records, or keeps clients from working.
+	Serious bool
+	// Summary is a sentence without a period. Risk and Remedy consist of complete sentences.
+	Summary, Risk, Remedy string
+	// Commands apply the remedy if a POSIX shell runs them in order. There may be none.
+	Commands []string
+
+	Brokers []int32 // empty if the setting concerns the whole cluster
+	Topics  []string
+}
+
+// Checker applies the checks. Its functions adapt the remedies to whoever runs them.
+type Checker struct {
+	// Command returns one of brolga's commands, such as "topic alter", and Tool one of Kafka's tools, with the options that connect to
+	// the cluster.
+	Command, Tool func(name string) string
+	// EditConfig, if set, returns the commands that set a key in the static configuration of a broker or, with AllBrokers, of each one.
+	EditConfig func(broker int32, key, value string) []string
+	// InContainer reports whether a data directory is known to be in a container, where its path does not show whether it is persistent.
+	InContainer func(broker int32, dir string) bool
+}
+
+// AllBrokers is the broker ID that stands for every broker.
+const AllBrokers = -1
+
+// Check returns the recommendations for a cluster, serious ones first. Their remedies can be applied in that order.
+func (c Checker) Check(cluster *Cluster) []Recommendation {
+	run := check{Checker: c, Cluster: cluster}
+	run.checkTopics()
+	for _, node := range cluster.Nodes {
+		run.checkNode(node)
+	}
+	run.checkVoters()
+	run.checkFormats()
+	return slices.Concat(run.serious, run.others)
+}
+
+// check is one run of a Checker.
+type check struct {
+	Checker
+	*Cluster
+	serious, others []Recommendation
+}
+
+// add adds a recommendation. If several brokers have the same problem, it is listed once, with the commands for each.
+func (c *check) add(found Recommendation) {
+	if c.Brokers < 2 {
+		found.Brokers = nil // there is no other broker to tell it from
+	}
+
+	list := &c.others
+	if found.Serious {
+		list = &c.serious
+	}
+
+	i := slices.IndexFunc(*list, func(r Recommendation) bool { return r.Summary == found.Summary })
+	if i < 0 {
+		*list = append(*list, found)
+		return
+	}
+
+	same := &(*list)[i]
+	same.Brokers = append(same.Brokers, found.Brokers...)
+	for _, command := range found.Commands {
+		if !slices.Contains(same.Commands, command) {
+			same.Commands = append(same.Commands, command)
+		}
+	}
+}
+
+// editConfig is Checker.EditConfig, or returns no commands.
+func (c *check) editConfig(broker int32, key, value string) []string {
+	if c.EditConfig == nil {
+		return nil
+	}
+	return c.EditConfig(broker, key, value)
+}
+
+// setConfig returns the commands that change a dynamic key for all brokers, and remove a value of the node that would override it.
+func (c *check) setConfig(node Node, key, value string) []string {
+	if node.entries == nil {
+		return c.editConfig(node.ID, key, value) // the node is not running
+	}
+
+	alter := c.Tool("kafka-configs") + " --alter --entity-type brokers "
+	commands := []string{alter + "--entity-default --add-config " + wording.ShellQuote(key+"="+value)}
+	for _, entry := range node.entries {
+		if entry.Name == key && entry.Source == kmsg.ConfigSourceDynamicBrokerConfig {
+			commands = append(commands, fmt.Sprintf("%s--entity-name %d --delete-config %s", alter, node.ID, key))
+		}
+	}
+	return commands
+}
+
+// checkVoters reports a quorum that cannot tolerate a failure. For a single broker, checkSingleBroker says all that matters.
+func (c *check) checkVoters() {
+	if c.Brokers == 1 || c.Voters == 0 || c.Voters > 2 {
+		return
+	}
+
+	found := Recommendation{
+		Name:    "too_few_controllers",
+		Summary: "The quorum has only one controller",
+		Risk:    "Its failure stops leader elections, and the failure of its disk loses the metadata.",
+		Remedy:  "Add controllers until there are three, as docs/operate/quorum.md describes.",
+	}
+	if c.Voters == 2 {
+		found.Summary, found.Risk = "The quorum has two controllers", "The failure of either one stops leader elections."
+	}
+	c.add(found)
+}
+
+// checkFormats reports what a cluster lacks after a takeover from Kafka.
+func (c *check) checkFormats() {
+	if !c.readableByKafka {
+		return
+	}
+	c.add(Recommendation{
+		Name:    "readable_by_kafka",
+		Summary: "The data stays readable by Apache Kafka",
+		Risk:    "That disables " + metadata.OwnFormatsFeatures + ".",
+		// The way back to Kafka is a protection, so this command is not one of those that can be run without reading.
+		Remedy: "Once you no longer need to return to Kafka, run this, which cannot be undone: " +
+			c.Tool("kafka-features") + " " + metadata.EnableOwnFormats(),
+	})
+}
+
+// firstFew returns "a, b, c, d, e and 2 more".
+func firstFew(items []string) string {
+	const shown = 5
+	if len(items) <= shown {
+		return strings.Join(items, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
+}
