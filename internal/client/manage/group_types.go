@@ -217,6 +217,7 @@ type Finding struct {
 	Sentence string          `json:"sentence" doc:"Cause of the finding."`
 	Fix      string          `json:"fix,omitempty" doc:"Suggested remedy."`
 	Command  string          `json:"command,omitempty" doc:"A command that shows details."`
+	Steps    []string        `json:"steps,omitempty" doc:"Shell commands that apply a recommendation, in order. Comments start with #."`
 	Topic    string          `json:"topic,omitempty"`
 	Group    string          `json:"group,omitempty"`
 	Broker   *int32          `json:"broker,omitempty"`

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -29,7 +31,8 @@ type cluster struct {
 	*manage.Manager
 	markers          markerCache
 	messageCounts    countCache
-	lastAlterAllowed atomic.Bool // last result of requireAlter, used by requireLabControl
+	inspections      singleflight.Group // see recommendations
+	lastAlterAllowed atomic.Bool        // last result of requireAlter, used by requireLabControl
 	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }

@@ -221,3 +221,50 @@ func TestHealthOfFailedConnectorAndFullDisk(t *testing.T) {
 	o.await("Disk full on broker 1.", health.DiskFull)
 	o.awaitMetric(health.DiskFull, 1)
 }
+
+func TestConsoleAndDoctorRecommendTheSame(t *testing.T) {
+	t.Parallel()
+	f := fleet.New(t, 1)
+	o := observe(t, f.Nodes[0])
+	f.Format(t, f.Nodes[0])
+	f.Nodes[0].Start(t)
+	f.AwaitBrokers(t, 1)
+	if _, err := f.Admin(t).CreateTopic(limit(t), 1, 1, map[string]*string{"unclean.leader.election.enable": new("true")}, "t"); err != nil {
+		t.Fatal(err)
+	}
+	if v := o.await("Healthy: 1 broker, 1 partition"); v.Verdict.Status != history.LevelGood {
+		t.Errorf("the status is %v despite only recommendations, want %v", v.Verdict.Status, history.LevelGood)
+	}
+
+	var page view.Recommendations
+	body, err := httpGet(o.console + "/api/v1/clusters/brolga/recommendations")
+	if err != nil || json.Unmarshal(body, &page) != nil {
+		t.Fatalf("the console: %v\n%s", err, body)
+	}
+	var shown []string
+	for _, r := range page.Recommendations {
+		shown = append(shown, r.Code)
+	}
+
+	var report struct{ Findings []struct{ Check string } }
+	doctor := harness.BrolgaTools().Run(t, "", "brolga", o.doctorArgs...)
+	if err := json.Unmarshal([]byte(doctor.Stdout), &report); err != nil {
+		t.Fatalf("doctor: %v\n%s%s", err, doctor.Stdout, doctor.Stderr)
+	}
+	var printed []string
+	for _, r := range report.Findings {
+		if r.Check != "" { // the others concern this machine
+			printed = append(printed, r.Check)
+		}
+	}
+
+	// In a container, only the console takes a mounted /tmp for a volume.
+	isTemporary := func(name string) bool { return name == "temporary_directory" }
+	shown, printed = slices.DeleteFunc(shown, isTemporary), slices.DeleteFunc(printed, isTemporary)
+	if !slices.Equal(shown, printed) {
+		t.Errorf("the console recommends %v, but doctor %v", shown, printed)
+	}
+	if !slices.Contains(shown, "unclean_election_on_topic") {
+		t.Errorf("got %v, want unclean_election_on_topic among them", shown)
+	}
+}

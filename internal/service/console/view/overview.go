@@ -51,6 +51,13 @@ type Verdict struct {
 	Unchecked  []string         `json:"unchecked,omitempty" doc:"What the cluster hides from this user, such as controllers or log directories."`
 }
 
+// Recommendations lists the risky settings of a cluster.
+type Recommendations struct {
+	Recommendations []manage.Finding `json:"recommendations" doc:"Serious ones come first and have the status warning; the others have info."`
+	Unchecked       []string         `json:"unchecked,omitempty" doc:"What the cluster hides from this user, such as broker configs."`
+	Failures        []string         `json:"failures,omitempty" doc:"The errors of checks that did not complete."`
+}
+
 // BrokerState is the observed state of a broker; see health.BrokerState.
 type BrokerState string
 

@@ -248,6 +248,8 @@ export interface Finding {
   fix?: string;
   /** A command that shows details. */
   command?: string;
+  /** Shell commands that apply a recommendation, in order. Comments start with #. */
+  steps?: string[];
   topic?: string;
   group?: string;
   broker?: number;
@@ -359,6 +361,15 @@ export interface EventDetail {
 export interface OverviewStaleness {
   records?: number;
   groups?: number;
+}
+
+export interface Recommendations {
+  /** Serious ones come first and have the status warning; the others have info. */
+  recommendations: Finding[];
+  /** What the cluster hides from this user, such as broker configs. */
+  unchecked?: string[];
+  /** The errors of checks that did not complete. */
+  failures?: string[];
 }
 
 export interface HistoryQuery {
@@ -3741,6 +3752,7 @@ export const routes = {
   addCluster: { method: "POST", path: "/clusters", form: "application/json", changes: true },
   removeCluster: { method: "DELETE", path: "/clusters/{cluster}", form: "application/json", changes: true },
   getOverview: { method: "GET", path: "/clusters/{cluster}/overview", form: "application/json", changes: false },
+  listRecommendations: { method: "GET", path: "/clusters/{cluster}/recommendations", form: "application/json", changes: false },
   getClusterHistory: { method: "GET", path: "/clusters/{cluster}/history", form: "application/json", changes: false },
   listEvents: { method: "GET", path: "/clusters/{cluster}/events", form: "application/json", changes: false },
   getConnect: { method: "GET", path: "/clusters/{cluster}/connect", form: "application/json", changes: false },
@@ -3885,6 +3897,8 @@ export interface Api {
   removeCluster: { params: { cluster: string }; query: DryRun; body: undefined; answer: Done };
   /** Get the cluster's health and summary statistics. */
   getOverview: { params: { cluster: string }; query: undefined; body: undefined; answer: Overview };
+  /** Check the cluster for risky settings, as brolga doctor does. */
+  listRecommendations: { params: { cluster: string }; query: undefined; body: undefined; answer: Recommendations };
   /** Get the recent history of throughput, consumer lag and request latency. */
   getClusterHistory: { params: { cluster: string }; query: HistoryQuery; body: undefined; answer: ClusterHistory };
   /** List recent cluster events, newest first. */

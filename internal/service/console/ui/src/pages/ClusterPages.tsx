@@ -6,6 +6,7 @@ import { OverviewPage } from "./overview/OverviewPage.tsx";
 import { TopicsPage } from "./topics/TopicsPage.tsx";
 
 // Pages that are not needed for the first render are loaded lazily.
+const RecommendationsPage = lazy(() => import("./overview/RecommendationsPage.tsx"));
 const TopicPage = lazy(() => import("./topic/TopicPage.tsx"));
 const DataFlowPage = lazy(() => import("./flow/DataFlowPage.tsx"));
 const GroupsPage = lazy(() => import("./groups/GroupsPage.tsx"));
@@ -37,6 +38,7 @@ export function ClusterPages() {
         <Route path="/clusters/:id/overview">
           <OverviewPage />
         </Route>
+        <Route path="/clusters/:id/recommendations" component={RecommendationsPage} />
         <Route path="/clusters/:id/topics">
           <TopicsPage />
         </Route>

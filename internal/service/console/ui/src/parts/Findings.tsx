@@ -11,21 +11,27 @@ import css from "./Findings.module.css";
 import { Icon, type IconName } from "./Icon.tsx";
 import { Status } from "./Status.tsx";
 
-const severities = { bad: "Critical", warning: "Warning", unknown: "Unknown", info: "Note", good: "OK" };
+const severities = { bad: "Critical", warning: "Warning", unknown: "Unknown", info: "Notice", good: "OK" };
+const priorities = { ...severities, warning: "Serious", info: "Recommended" };
 const initialLinks = 4;
 
 /** Shows a card for each cause, with its start time, links to what it affects, and the findings that follow from it. */
-export function Findings({ findings }: { findings: Finding[] }) {
+export function Findings({ findings, recommendations }: { findings: Finding[]; recommendations?: boolean }) {
   return (
-    <ul className={css.cards} aria-label="Findings">
+    <ul className={css.cards} aria-label={recommendations ? "Recommendations" : "Findings"}>
       {causes(findings).map((f) => (
-        <Card key={`${f.code}/${f.producer}/${f.group}`} finding={f} consequences={findings.filter((c) => c.causedBy === f.code)} />
+        <Card
+          key={`${f.code}/${recommendations ? f.brief : f.producer}/${f.group}`}
+          finding={f}
+          consequences={findings.filter((c) => c.causedBy === f.code)}
+          labels={recommendations ? priorities : severities}
+        />
       ))}
     </ul>
   );
 }
 
-function Card({ finding, consequences }: { finding: Finding; consequences: Finding[] }) {
+function Card({ finding, consequences, labels }: { finding: Finding; consequences: Finding[]; labels: typeof severities }) {
   const { zone } = useSettings();
   const level = consequences.some((consequence) => consequence.status === "bad") ? "bad" : finding.status;
 
@@ -35,7 +41,7 @@ function Card({ finding, consequences }: { finding: Finding; consequences: Findi
         <strong>{finding.brief ? `${finding.brief}.` : finding.sentence}</strong>
         {finding.since && <span className={css.since}>since {recent(finding.since, zone).slice(0, -3)}</span>}
         <Status level={level} pill>
-          {severities[level]}
+          {labels[level]}
         </Status>
       </div>
       {finding.brief && !finding.waiting && <p>{finding.sentence}</p>}
@@ -59,6 +65,7 @@ function Card({ finding, consequences }: { finding: Finding; consequences: Findi
           <summary>What to do</summary>
           {finding.fix && <p>{finding.fix}</p>}
           <CommandLine text={finding.command ?? ""} />
+          {finding.steps?.map((step) => (step.startsWith("#") ? <p key={step}>{step.slice(2)}</p> : <CommandLine key={step} text={step} />))}
         </details>
       )}
     </li>

@@ -133,6 +133,7 @@ function useEntries(text: string, onClose: () => void): Entry[] {
   };
   const fixed: Entry[] = [
     ...navItemsOf(cluster).map((p): Entry => ({ name: p.name, kind: "Page", icon: p.icon, run: go(to.cluster(cluster.id, p.page)) })),
+    { name: "Recommendations", kind: "Page", icon: "right", run: go(to.cluster(cluster.id, "recommendations")) },
     { name: "Clusters", kind: "Page", icon: "clusters", run: go("/clusters") },
     { name: "Create topic", kind: "Action", icon: "plus", run: go(`${to.cluster(cluster.id, "topics")}?create=1`) },
     { name: "Dark theme", kind: "Action", icon: "moon", run: act(() => change({ theme: "dark" })) },

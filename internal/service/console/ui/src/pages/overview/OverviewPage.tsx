@@ -38,11 +38,16 @@ export function OverviewPage() {
       title="Overview"
       aside={live.data && <span className="muted">{live.data.version}</span>}
       actions={
-        !firstRun && (
-          <button type="button" className="btn" aria-expanded={showConnect} onClick={() => setShowConnect(!showConnect)}>
-            How to connect
-          </button>
-        )
+        <>
+          <Link className="btn" href={to.cluster(id, "recommendations")}>
+            Recommendations
+          </Link>
+          {!firstRun && (
+            <button type="button" className="btn" aria-expanded={showConnect} onClick={() => setShowConnect(!showConnect)}>
+              How to connect
+            </button>
+          )}
+        </>
       }
     >
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
@@ -78,8 +83,9 @@ function Health({ overview }: { overview: Overview }) {
   const { findings } = overview.verdict;
 
   // health has findings only if it is the cluster's verdict. Otherwise its sentence says why the verdict is not current.
-  const showsProblems = findings.length > 0 && "findings" in health;
-  const headline = showsProblems ? `${plural(causes(findings).length, "problem needs", "problems need")} attention` : health.sentence;
+  const problems = causes(findings).filter((f) => f.status !== "info"); // a notice leaves the cluster healthy
+  const showsProblems = problems.length > 0 && "findings" in health;
+  const headline = showsProblems ? `${plural(problems.length, "problem needs", "problems need")} attention` : health.sentence;
 
   return (
     <div className={css.verdict}>
