@@ -196,20 +196,36 @@ func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 
 // TestShutdownWhileMemoryIsAwaited verifies that connections waiting for memory do not delay shutdown.
 func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
-	s, address := startTCP(t, Config{Accounts: limitedTo(1 << 20), FirstRequestTimeout: time.Hour, WriteTimeout: time.Hour}, newTestHandler())
-	for range 3 {
-		c := dialTCP(t, address)
+	synctest.Test(t, func(t *testing.T) {
+		cfg := Config{Accounts: limitedTo(1 << 20), FirstRequestTimeout: time.Hour, WriteTimeout: time.Hour}
+		s, _, c := startPipe(t, cfg, newTestHandler())
+		synctest.Wait()
+
+		// Two other users hold the overdrafts. The shutdown does not free those, so it has to cancel the wait.
+		const overdraft = 1 << 20
+		for _, user := range []string{"User:a", "User:b"} {
+			if err := cfg.Accounts.Open(memory.Owner{Principal: user}, nil).Acquire(overdraft); err != nil {
+				t.Fatal(err)
+			}
+		}
 		go func() { _, _ = c.Write(lengthOnly(3<<20, make([]byte, 2<<20)...)) }()
-	}
-	waittest.Until(t, "a connection waits for memory", s.contended)
-	begin := time.Now()
-	s.Shutdown(2 * waittest.Timeout)
-	if took := time.Since(begin); took > waittest.Timeout || s.ConnectionCount() != 0 {
-		t.Errorf("%d connections after a shutdown of %v", s.ConnectionCount(), took)
-	}
-	if n := s.cfg.Accounts.Used(); n != 0 {
-		t.Errorf("%d bytes are counted without connections", n)
-	}
+		synctest.Wait()
+		if !s.contended() {
+			t.Fatal("no connection waits for memory")
+		}
+
+		begin := time.Now()
+		s.Shutdown(time.Minute)
+		if took := time.Since(begin); took > time.Second {
+			t.Errorf("the shutdown took %v", took)
+		}
+		if n := s.ConnectionCount(); n != 0 {
+			t.Errorf("%d connections are left", n)
+		}
+		if n := cfg.Accounts.Used() - 2*overdraft; n != 0 {
+			t.Errorf("%d bytes are counted without connections", n)
+		}
+	})
 }
 
 // TestIdleConnectionsAreEvicted verifies the eviction order at the file descriptor limit: first connections that have never sent a
