@@ -116,7 +116,7 @@ func (c *check) checkDefaultMinISR(node Node) {
 		Remedy: "Set it to 2, but first give all topics three replicas, and make that the default. " +
 			"With fewer, restarting a broker would stop their producers.",
 	}
-	if node.Number(defaultFactorKey) >= recommendedFactor {
+	if node.Number(defaultFactorKey) != 2 { // the remedy of checkDefaultFactors raises only a default of 1
 		found.Commands = append(c.addReplicas(recommendedFactor, c.topics), c.setConfig(node, minISRKey, "2")...)
 	}
 	c.add(found)

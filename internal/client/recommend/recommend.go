@@ -29,7 +29,7 @@ type Recommendation struct {
 // Checker applies the checks. Its functions adapt the remedies to whoever runs them.
 type Checker struct {
 	// Command returns one of brolga's commands, such as "topic alter", and Tool one of Kafka's tools, with the options that connect to
-	// the cluster.
+	// the cluster. The name may include arguments, which are already quoted.
 	Command, Tool func(name string) string
 	// EditConfig, if set, returns the commands that set a key in the static configuration of a broker or, with AllBrokers, of each one.
 	EditConfig func(broker int32, key, value string) []string

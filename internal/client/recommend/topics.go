@@ -173,7 +173,7 @@ func (c *check) addReplicas(factor int, topics []*clusterinfo.Topic) (commands [
 	if len(topics) < len(c.topics) {
 		selection = "--topic=" + wording.ShellQuote(strings.Join(names, ","))
 	}
-	return append(commands, c.Command(fmt.Sprint("cluster replication-factor ", factor))+" "+selection)
+	return append(commands, c.Command(fmt.Sprintf("cluster replication-factor %d %s", factor, selection)))
 }
 
 // reassign is addReplicas for a cluster without brolga's balancer.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/client/manage"
@@ -46,7 +45,7 @@ func (c *call) recommendations() (view.Recommendations, error) {
 // checker adapts the remedies to the console's users.
 func (k *cluster) checker() recommend.Checker {
 	return recommend.Checker{
-		Command: func(name string) string { return k.BrolgaCommand(strings.Fields(name)...).String() },
+		Command: func(name string) string { return "brolga " + name + " " + manage.CommandLine(k.ConnectionFlags("-b")...) },
 		Tool:    func(name string) string { return k.ToolCommand(name).String() },
 		// A built-in console sees the broker's files. In a container, the root is ephemeral, and a directory that is not is a volume.
 		InContainer: func(_ int32, dir string) bool { return k.Source == sampler.SourceBuiltIn && vfs.Ephemeral("/") && !vfs.Ephemeral(dir) },

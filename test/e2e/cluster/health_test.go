@@ -86,7 +86,8 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 	}
 	var found []health.Name
 	for _, f := range report.Findings {
-		if f.Name != "" && f.Cause != "" && f.Remedy != "" {
+		// Clients count as failing for a minute after an outage.
+		if f.Name != "" && f.Name != health.ClientsFailing && f.Cause != "" && f.Remedy != "" {
 			found = append(found, f.Name)
 		}
 	}

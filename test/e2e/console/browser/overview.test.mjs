@@ -1,7 +1,7 @@
 // The charts on Overview, and the alignment of pages.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { close, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, close, shot, visit, withPage } from "./page.mjs";
 
 after(close);
 
@@ -55,5 +55,22 @@ test("charts with data say that they lack some brokers", { timeout: 180_000 }, a
     await page.route(/\/history\?/, (route) => route.fulfill({ json }));
     await visit(page, "overview", "Overview");
     await page.getByText(latencyProblem, { exact: true }).waitFor();
+  });
+});
+
+test("recommendations are one click from a healthy Overview, and are checked only then", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    let checks = 0;
+    page.on("request", (request) => (checks += request.url().includes("/api/") && request.url().endsWith("/recommendations")));
+    await visit(page, "overview", "Overview");
+    assert.equal(checks, 0);
+
+    await page.getByRole("link", { name: "Recommendations" }).click();
+    const card = page.getByRole("listitem").filter({ hasText: "The cluster has only one broker." });
+    await card.getByText("What to do").click();
+    await card.getByText("log.durability=fsync").waitFor();
+    await assertAccessible(page, "recommendations");
+    await shot(page, "recommendations");
+    await assertFits(page, "recommendations");
   });
 });
