@@ -223,6 +223,7 @@ func (c *check) checkEndpoints(node Node) {
 		Name: "no_authentication", Brokers: []int32{node.ID},
 		Summary: "No authentication or encryption on " + strings.Join(open, ", "),
 		Risk:    "Any client that can connect can read, write and delete all data that ACLs do not protect." + inContainer,
-		Remedy:  "Secure the cluster as docs/operate/security.md describes, or listen only on localhost. brolga secure --check lists all endpoints.",
+		Remedy: "Secure the cluster as docs/operate/security.md describes, or listen only on localhost. " +
+			"brolga secure --check lists all endpoints.",
 	})
 }

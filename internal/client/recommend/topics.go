@@ -35,7 +35,9 @@ func (c *check) checkTopics() {
 }
 
 // addForTopics adds a recommendation about the topics that match, if any do. describe completes it, given a short list of their names.
-func (c *check) addForTopics(matches func(*clusterinfo.Topic) bool, describe func(topics []*clusterinfo.Topic, names string) Recommendation) {
+func (c *check) addForTopics(
+	matches func(*clusterinfo.Topic) bool, describe func(topics []*clusterinfo.Topic, names string) Recommendation,
+) {
 	var topics []*clusterinfo.Topic
 	var names []string
 	for _, topic := range c.topics {

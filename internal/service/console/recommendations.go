@@ -45,9 +45,13 @@ func (c *call) recommendations() (view.Recommendations, error) {
 // checker adapts the remedies to the console's users.
 func (k *cluster) checker() recommend.Checker {
 	return recommend.Checker{
-		Command: func(name string) string { return "brolga " + name + " " + manage.CommandLine(k.ConnectionFlags("-b")...) },
-		Tool:    func(name string) string { return k.ToolCommand(name).String() },
+		Command: func(name string) string {
+			return "brolga " + name + " " + manage.CommandLine(k.ConnectionFlags("-b")...)
+		},
+		Tool: func(name string) string { return k.ToolCommand(name).String() },
 		// A built-in console sees the broker's files. In a container, the root is ephemeral, and a directory that is not is a volume.
-		InContainer: func(_ int32, dir string) bool { return k.Source == sampler.SourceBuiltIn && vfs.Ephemeral("/") && !vfs.Ephemeral(dir) },
+		InContainer: func(_ int32, dir string) bool {
+			return k.Source == sampler.SourceBuiltIn && vfs.Ephemeral("/") && !vfs.Ephemeral(dir)
+		},
 	}
 }
