@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // LoggerKey is the attribute with the Java-style logger name at the end of a line, in
@@ -123,18 +125,5 @@ func printable(text string) string {
 	if len(text) > maxLogText {
 		text = text[:maxLogText] + "…"
 	}
-
-	clean := true
-	for i := 0; i < len(text); i++ {
-		if text[i] < 0x20 || text[i] == 0x7f {
-			clean = false
-			break
-		}
-	}
-	if clean {
-		return strings.ToValidUTF8(text, "�")
-	}
-
-	quoted := strconv.Quote(text)
-	return quoted[1 : len(quoted)-1] // only the escapes are wanted, not the quotes
+	return wording.Escape(text)
 }

@@ -2,8 +2,6 @@ package wording
 
 import (
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -44,26 +42,6 @@ func Clip(s string, n int) string {
 		return s
 	}
 	return s[:n] + "…"
-}
-
-// ShellQuote quotes s as a single word for a POSIX shell.
-func ShellQuote(s string) string {
-	if regexp.MustCompile(`^[\w.,:=/@%+-]+$`).MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
-
-// ShellOperands quotes names as the last arguments of a command, so that none is taken for an option.
-func ShellOperands(names ...string) string {
-	var words []string
-	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "-") }) {
-		words = []string{"--"}
-	}
-	for _, name := range names {
-		words = append(words, ShellQuote(name))
-	}
-	return strings.Join(words, " ")
 }
 
 // FormatDuration rounds a duration down to one unit, as in "3 minutes". The minimum is "1 second".
