@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -216,14 +217,13 @@ func (s *Store) SelectAmong(ctx context.Context, entries []catalog.Entry, at str
 		return entry, nil
 	}
 
-	var choices []string
+	lines := []string{"The backups in " + s.URL + " seem to belong to different histories, " +
+		"as after a rollback of the cluster's disks or a quorum recovery. These are the newest of each:"}
 	for _, head := range heads {
-		choices = append(choices, adminapi.DescribeBackup(head.ListedName(), head.TimeMs, head.Bytes))
+		lines = append(lines, "  "+adminapi.DescribeBackup(head.ListedName(), head.TimeMs, head.Bytes))
 	}
-	return entry, fmt.Errorf("The backups in %s seem to belong to different histories, "+
-		"as after a rollback of the cluster's disks or a quorum recovery. These are the newest of each:\n  %s\n"+
-		"Choose a backup by name; for a restore, with --at NAME. brolga backup list --from %[1]s shows them all.",
-		s.URL, strings.Join(choices, "\n  "))
+	return entry, fmt.Errorf("%w\nChoose a backup by name; for a restore, with --at NAME. brolga backup list --from %s shows them all.",
+		native.ErrorOf(lines...), s.URL)
 }
 
 // Advise adds what the user of a command should check to an error of the store. It returns other errors unchanged.

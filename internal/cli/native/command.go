@@ -67,7 +67,8 @@ type Spec struct {
 
 // Call is one invocation of a command.
 type Call struct {
-	// Env is the environment for text output. With --json, its Stdout is standard error.
+	// Env is the environment for text output, and escapes all values (see process.Env.WithEscapedValues).
+	// With --json, its Stdout is standard error.
 	Env *process.Env
 	// Stdout is standard output, even with --json.
 	Stdout            io.Writer
@@ -139,7 +140,7 @@ func NewCall(env *process.Env, cmd *cobra.Command) *Call {
 	if c.JSON {
 		text.Stdout, text.StdoutIsTerminal = env.Stderr, env.StderrIsTerminal
 	}
-	c.Env = text.WithEscaping()
+	c.Env = text.WithEscapedValues()
 	return c
 }
 

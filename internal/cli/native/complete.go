@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
@@ -76,7 +77,7 @@ func (n Names) complete(env *process.Env, cmd *cobra.Command, given []string, st
 	}
 
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return !strings.HasPrefix(name, started) || slices.Contains(given, name) || name != Escape(name)
+		return !strings.HasPrefix(name, started) || slices.Contains(given, name) || name != wording.Escape(name)
 	})
 	slices.Sort(names)
 	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp

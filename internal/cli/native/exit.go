@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"regexp"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -36,6 +37,15 @@ type usageError struct{ error }
 // Usagef returns an error in the command line. The command prints it with its usage, and exits with ExitUsage.
 func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
+// ErrorOf returns an error whose message has these lines, or nil if there are none. Report would escape the line breaks of a single text.
+func ErrorOf(lines ...string) error {
+	var all []error
+	for _, line := range lines {
+		all = append(all, errors.New(line))
+	}
+	return errors.Join(all...)
+}
+
 // Report prints err, unless it is nil or an exit code, and returns the exit code.
 func (c *Call) Report(err error) int {
 	if err == nil {
@@ -51,8 +61,8 @@ func (c *Call) Report(err error) int {
 	// Package adminclient words its timeouts like Java's client.
 	timeout := regexp.MustCompile(`context deadline exceeded|Call\(callName=.* attempt\(s\)|` +
 		`Timed out waiting for a node assignment\. Call: \S+`)
-	text := timeout.ReplaceAllString(err.Error(), "timed out waiting for a response")
-	c.Env.Errln("Error: " + process.Escape(text, "\n\t"))
+	text := timeout.ReplaceAllString(wording.EscapeError(err), "timed out waiting for a response")
+	fmt.Fprintln(c.Env.Stderr, "Error:", text) // Errln would escape the remaining line breaks
 	if hasStatus(err, http.StatusUnauthorized) {
 		c.Env.Errln("To log in to the schema registry without a properties file, use --registry-user.")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -75,7 +76,7 @@ func (c *Call) encode(v any, indent string) error {
 // WriteJSON writes encoded JSON to standard output. On a terminal, it escapes the control characters that JSON permits.
 func (c *Call) WriteJSON(text []byte) error {
 	if c.terminal { // except for DEL, the escape sequences are the same as Go's
-		text = []byte(EscapeText(strings.ReplaceAll(string(text), "\x7f", `\u007f`)))
+		text = []byte(wording.EscapeText(strings.ReplaceAll(string(text), "\x7f", `\u007f`)))
 	}
 	_, err := c.Stdout.Write(text)
 	return err
@@ -123,10 +124,10 @@ func (c *Call) Table(header []string, rows [][]string) {
 	printTable(c.Env, rows)
 }
 
-// PrintRows is Table for lines whose cells are separated by tabs. The cells themselves must not contain tabs or newlines.
+// PrintRows is Table for lines whose cells are separated by tabs. A cell that may contain a tab needs wording.Escape.
 func PrintRows(env *process.Env, lines []string) {
 	var rows [][]string
-	for line := range strings.SplitSeq(strings.Join(lines, "\n"), "\n") {
+	for _, line := range lines {
 		rows = append(rows, strings.Split(line, "\t"))
 	}
 	printTable(env, rows)
@@ -138,7 +139,7 @@ func printTable(env *process.Env, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = Escape(cell)
+			cells[i] = wording.Escape(cell)
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
@@ -148,10 +149,3 @@ func printTable(env *process.Env, rows [][]string) {
 		env.Outln(strings.TrimRight(line, " \n"))
 	}
 }
-
-// Escape replaces control characters and invalid UTF-8 with Go's escape sequences, so that a name that a client has chosen
-// cannot control the terminal or forge a line.
-func Escape(text string) string { return process.Escape(text, "") }
-
-// EscapeText is like Escape, but keeps line breaks and tabs.
-func EscapeText(text string) string { return process.Escape(text, "\n\t") }

@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"golang.org/x/term"
-
-	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
 // Confirm reports whether to make a destructive change. With --dry-run, it returns false and no error. Otherwise it needs
@@ -21,7 +19,6 @@ func (c *Call) Confirm(question string) (proceed bool, err error) {
 
 // ConfirmAt is Confirm for a change to something other than the cluster. place may be empty.
 func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
-	question = process.Escape(question, "\n")
 	switch {
 	case c.DryRun:
 		c.Env.Errln("Dry run: nothing was changed.")
@@ -29,7 +26,7 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 	case c.Yes:
 		return true, nil
 	case !c.canAsk():
-		return false, fmt.Errorf("confirmation is required: %s\nNothing was changed. To proceed without a terminal, add --yes.", question)
+		return false, ErrorOf("confirmation is required: "+question, "Nothing was changed. To proceed without a terminal, add --yes.")
 	case place != "":
 		c.Env.Errf("This changes %s.\n", place)
 	}

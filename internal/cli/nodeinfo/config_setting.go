@@ -1,10 +1,9 @@
 package nodeinfo
 
 import (
-	"strings"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
@@ -45,7 +44,7 @@ func (s *Setting) Text() string {
 	case *s.Value == "":
 		return `""`
 	}
-	return strings.NewReplacer("\n", `\n`, "\r", `\r`, "\x1b", `\e`).Replace(*s.Value)
+	return wording.Escape(*s.Value)
 }
 
 // Changed reports whether the value was set, by a user or by brolga.

@@ -54,7 +54,8 @@ type Env struct {
 	// process. It may be nil.
 	IgnoreSIGPIPE func()
 
-	stopping *stopping // nil unless the tool was started by runStoppable
+	stopping      *stopping // nil unless the tool was started by runStoppable
+	escapesValues bool      // see WithEscapedValues
 }
 
 // SystemEnv returns the environment of the real process.
@@ -96,18 +97,21 @@ func isTerminal(f *os.File) bool {
 }
 
 // Outf prints formatted text to standard output.
-func (e *Env) Outf(format string, args ...any) { fmt.Fprintf(e.Stdout, format, args...) }
+func (e *Env) Outf(format string, args ...any) {
+	e.escapeValues(args)
+	fmt.Fprintf(e.Stdout, format, args...)
+}
 
-// Outln prints a line to standard output.
-func (e *Env) Outln(text string) { fmt.Fprintln(e.Stdout, text) }
+// Outln prints each argument as a line to standard output.
+func (e *Env) Outln(lines ...string) { e.printLines(e.Stdout, lines...) }
 
 // Errln prints a line to standard error.
-func (e *Env) Errln(text string) { fmt.Fprintln(e.Stderr, text) }
+func (e *Env) Errln(text string) { e.printLines(e.Stderr, text) }
 
 // Log writes a line in the format of the Java tools' log configuration, which prints WARN and
 // above on stderr.
 func (e *Env) Log(level, text, logger string) {
-	fmt.Fprintf(e.Stderr, "[%s] %s %s (%s)\n", e.Now().Format("2006-01-02 15:04:05,000"), level, text, logger)
+	e.Errf("[%s] %s %s (%s)\n", e.Now().Format("2006-01-02 15:04:05,000"), level, text, logger)
 }
 
 // LogException is like Log and adds the exception, without its stack trace.
@@ -117,7 +121,10 @@ func (e *Env) LogException(level, text, logger string, err error) {
 }
 
 // Errf prints formatted text to standard error.
-func (e *Env) Errf(format string, args ...any) { fmt.Fprintf(e.Stderr, format, args...) }
+func (e *Env) Errf(format string, args ...any) {
+	e.escapeValues(args)
+	fmt.Fprintf(e.Stderr, format, args...)
+}
 
 // SlowResponse is how long a command waits for a server before it says so.
 const SlowResponse = 6 * time.Second

@@ -3,33 +3,15 @@ package process
 import (
 	"fmt"
 	"io"
-	"strconv"
-	"strings"
-	"unicode"
-	"unicode/utf8"
-)
 
-// Escape replaces invalid UTF-8, and control characters other than those in keep, with Go's escape sequences.
-func Escape(text, keep string) string {
-	var b strings.Builder
-	for text != "" {
-		r, size := utf8.DecodeRuneInString(text)
-		char := text[:size]
-		unsafe := unicode.In(r, unicode.Cc, unicode.Bidi_Control) || (r == utf8.RuneError && size == 1)
-		if unsafe && !strings.Contains(keep, char) {
-			char = strings.Trim(strconv.Quote(char), `"`)
-		}
-		b.WriteString(char)
-		text = text[size:]
-	}
-	return b.String()
-}
+	"github.com/brolga-io/brolga/internal/base/wording"
+)
 
 // escapingWriter escapes everything that could control a terminal. Each write must consist of whole characters.
 type escapingWriter struct{ raw io.Writer }
 
 func (w escapingWriter) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(w.raw, Escape(string(p), "\n\t")); err != nil {
+	if _, err := io.WriteString(w.raw, wording.EscapeText(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -48,6 +30,40 @@ func (e *Env) WithEscaping() *Env {
 	return &escaping
 }
 
+// WithEscapedValues is WithEscaping for brolga's own commands. In addition, Outf and Errf escape their arguments, and Outln and Errln
+// their lines, whether or not the output is a terminal. A line break can then come only from a format, so no command needs to know
+// which of its values a client has chosen. A document with lines of its own is written to Stdout instead.
+func (e *Env) WithEscapedValues() *Env {
+	escaping := e.WithEscaping()
+	escaping.escapesValues = true
+	return escaping
+}
+
+// escapedValue formats a value as usual, and escapes the result.
+type escapedValue struct{ value any }
+
+func (v escapedValue) Format(f fmt.State, verb rune) {
+	fmt.Fprint(f, wording.Escape(fmt.Sprintf(fmt.FormatString(f, verb), v.value)))
+}
+
+// escapeValues replaces the arguments of a format in place, which lets go vet check the callers of Outf and Errf.
+func (e *Env) escapeValues(args []any) {
+	for i, arg := range args {
+		if _, mayBeWidth := arg.(int); e.escapesValues && !mayBeWidth {
+			args[i] = escapedValue{arg}
+		}
+	}
+}
+
+func (e *Env) printLines(w io.Writer, lines ...string) {
+	for _, line := range lines {
+		if e.escapesValues {
+			line = wording.EscapeLine(line)
+		}
+		fmt.Fprintln(w, line)
+	}
+}
+
 // RawStdout returns standard output without the effect of WithEscaping.
 func (e *Env) RawStdout() io.Writer {
 	if w, ok := e.Stdout.(escapingWriter); ok {
@@ -62,13 +78,13 @@ func (e *Env) RedrawStatus(text string) {
 	if w, ok := raw.(escapingWriter); ok {
 		raw = w.raw
 	}
-	fmt.Fprint(raw, "\r\x1b[K"+Escape(text, ""))
+	fmt.Fprint(raw, "\r\x1b[K"+wording.Escape(text))
 }
 
 // Cell returns a name for a table or a message. On a terminal, even its line breaks and tabs are escaped, so that it cannot forge a line.
 func (e *Env) Cell(name string) string {
 	if e.StdoutIsTerminal {
-		return Escape(name, "")
+		return wording.Escape(name)
 	}
 	return name
 }

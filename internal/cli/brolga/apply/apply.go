@@ -130,7 +130,7 @@ func (f *planFlags) loader(c *native.Call) (*apply.Loader, error) {
 	return &apply.Loader{
 		Stdin: c.Env.Stdin, AllowedDirs: f.allowedDirs, Variables: variables,
 		LookupEnv: func(name string) (string, bool) { return c.Getenv(name), c.Getenv(name) != "" },
-		Warn:      func(text string) { c.Env.Errln("Warning: " + native.Escape(text)) },
+		Warn:      func(text string) { c.Env.Errln("Warning: " + text) },
 	}, nil
 }
 
@@ -227,9 +227,9 @@ func changes(n int) string {
 func printPlan(env *process.Env, plan *apply.Plan) {
 	signs := map[apply.Action]string{apply.Create: "+", apply.Update: "~", apply.Delete: "-"}
 	for _, change := range plan.Changes {
-		env.Outf("%s %s %s\n", signs[change.Action], change.Resource, native.Escape(change.Name))
+		env.Outf("%s %s %s\n", signs[change.Action], change.Resource, change.Name)
 		for _, detail := range change.Details {
-			env.Outf("    %s\n", native.Escape(detail))
+			env.Outf("    %s\n", detail)
 		}
 		if change.Risk != "" {
 			env.Outf("    DESTRUCTIVE: %s\n", change.Risk)
@@ -240,7 +240,7 @@ func printPlan(env *process.Env, plan *apply.Plan) {
 		env.Outln("No changes.")
 	}
 	for _, note := range plan.Notes {
-		env.Outln("Note: " + native.Escape(note))
+		env.Outln("Note: " + note)
 	}
 
 	for _, kind := range apply.Kinds() {
@@ -250,7 +250,7 @@ func printPlan(env *process.Env, plan *apply.Plan) {
 			names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown)) // does not overwrite the plan
 		}
 		if len(names) > 0 {
-			env.Outf("These are not in the file. To remove them, add --prune %s: %s\n", kind, native.Escape(strings.Join(names, "; ")))
+			env.Outf("These are not in the file. To remove them, add --prune %s: %s\n", kind, strings.Join(names, "; "))
 		}
 	}
 }

@@ -54,7 +54,7 @@ func export(c *native.Call, only []string) error {
 		return errors.Join(err, errors.New("use --only to export the other kinds of resources"))
 	}
 	for _, warning := range warnings {
-		c.Env.Errln("Warning: " + native.Escape(warning))
+		c.Env.Errln("Warning: " + warning)
 	}
 
 	if !c.JSON {

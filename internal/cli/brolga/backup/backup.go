@@ -325,7 +325,7 @@ func (b *backups) create(args []string) error {
 	case job.Backup == nil:
 		return fmt.Errorf("The backup failed: %s.", job.Error)
 	case !job.Backup.Complete || job.Error != "":
-		return fmt.Errorf("The backup is incomplete: %s.\nWhat could be uploaded was saved as %s. Fix the cause and run the command again.",
+		return fmt.Errorf("The backup is incomplete: %s. What could be uploaded was saved as %s. Fix the cause and run the command again.",
 			job.Error, job.Backup.Name)
 	case !b.cli.JSON:
 		b.env.Outf("Created backup %s of %s: %s, %s uploaded in %s.\n", job.Backup.Name, backupTime(job.Backup.TimeMs),

@@ -188,7 +188,7 @@ func (b *backups) listStore() error {
 	}
 
 	if len(problems) > 0 {
-		return errors.New(strings.Join(problems, "\n"))
+		return native.ErrorOf(problems...)
 	}
 	return nil
 }
@@ -292,7 +292,7 @@ func (b *backups) copy(args []string) error {
 		b.env.Errln("The copy was interrupted. Run the command again to continue it.")
 		return b.ctx.Err()
 	case err != nil:
-		return fmt.Errorf("Failed to copy %w.\nRun the command again to continue the copy.", err)
+		return fmt.Errorf("Failed to copy %w\nRun the command again to continue the copy.", err)
 	}
 
 	b.env.Outf("Copied %s to %s%s\n", wording.Count(len(copied), "backup"), to.URL, summary)

@@ -2,10 +2,8 @@ package backup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,7 +92,7 @@ func (s *storage) restoreStatus([]string) error {
 		s.printRestore(total)
 	}
 	if len(problems) > 0 {
-		return errors.New(strings.Join(problems, "\n"))
+		return native.ErrorOf(problems...)
 	}
 	return nil
 }
@@ -133,7 +131,7 @@ func (s *storage) printRestore(status adminapi.RestoreStatus) {
 func (s *storage) restoreFinish([]string) error {
 	total, byBroker, problems := s.restoreProgress()
 	if len(byBroker) == 0 {
-		return errors.New(strings.Join(problems, "\n"))
+		return native.ErrorOf(problems...)
 	}
 
 	s.cli.Set("topics", total.SuspendedTopics)
@@ -152,7 +150,8 @@ func (s *storage) restoreFinish([]string) error {
 			reports = append(reports, r.value)
 		}
 	}
-	s.env.Outf("\n%s\n", strings.Join(adminapi.DescribeExpiry(reports), "\n"))
+	s.env.Outln("")
+	s.env.Outln(adminapi.DescribeExpiry(reports)...)
 	s.cli.Set("expiry", reports)
 
 	brokers := slices.Concat(s.view.Cluster.IDs(), s.view.Fenced) // a broker that has never started appears only as a replica
@@ -162,7 +161,7 @@ func (s *storage) restoreFinish([]string) error {
 	allReported := err == nil && len(reports) == len(slices.Compact(brokers))
 	s.cli.Set("allBrokersReported", allReported)
 	if !allReported {
-		s.env.Outln("Warning: Wait for all brokers if you can. Without them, any retention settings that a cluster restore has turned into\n" +
+		s.env.Outln("Warning: Wait for all brokers if you can. Without them, any retention settings that a cluster restore has turned into",
 			"topic configs are kept, and ignore later changes of the defaults.")
 	}
 

@@ -217,7 +217,10 @@ func (r *clusterRestore) printSummary(req clusterrestore.Request, result cluster
 		"warnings": warnings,
 	})
 	if len(warnings) > 0 {
-		r.env.Outln("\nWarning: " + strings.Join(warnings, "\nWarning: "))
+		r.env.Outln("")
+	}
+	for _, warning := range warnings {
+		r.env.Outln("Warning: " + warning)
 	}
 }
 

@@ -303,7 +303,7 @@ func (s *storage) status([]string) error {
 	}
 
 	if len(problems) > 0 {
-		return errors.New(strings.Join(problems, "\n"))
+		return native.ErrorOf(problems...)
 	}
 	return nil
 }

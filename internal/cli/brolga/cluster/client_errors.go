@@ -57,7 +57,7 @@ func listClientErrors(c *native.Call, _ []string) error {
 // printClientError prints a block, because the advice is too long for a table.
 func printClientError(env *process.Env, entry adminapi.ClientError) {
 	line := func(label string, words ...string) {
-		env.Outf("%-8s %s\n", label, native.Escape(strings.Join(words, " ")))
+		env.Outf("%-8s %s\n", label, strings.Join(words, " "))
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).Format(time.DateTime) }
 

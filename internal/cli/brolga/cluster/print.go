@@ -54,7 +54,7 @@ func (b *balancing) printPlan(plan *adminapi.BalancePlan) {
 		b.env.Outln("")
 	}
 
-	b.env.Outln(strings.Join(plan.Steps, "\n"))
+	b.env.Outln(plan.Steps...)
 	for _, warning := range plan.Warnings {
 		b.env.Outln("Warning: " + warning)
 	}
@@ -99,7 +99,7 @@ func progressText(job *adminapi.BalanceJob) string {
 	if job.RemainingSeconds >= 0 {
 		text += ", about " + wording.FormatDuration(time.Duration(job.RemainingSeconds)*time.Second) + " remaining"
 	}
-	return strings.TrimSpace(text + ". " + job.Message)
+	return strings.TrimSpace(text + ". " + wording.Escape(job.Message)) // follow writes this to the terminal directly
 }
 
 func outcomeText(j *adminapi.BalanceJob) string {
@@ -119,7 +119,7 @@ func (b *balancing) printStatus(status clusterStatus) {
 	wide := status.Controller != nil
 	rows := []string{"BROKER\tRACK\tSTATE\tREPLICAS\tLEADERS"}
 	if wide {
-		b.env.Outf("Cluster ID: %s\nController: %d\n\n", native.Escape(status.ClusterID), *status.Controller)
+		b.env.Outf("Cluster ID: %s\nController: %d\n\n", status.ClusterID, *status.Controller)
 		rows[0] += "\tADDRESS"
 	}
 	for _, broker := range status.Brokers {

@@ -424,13 +424,13 @@ func (a *assessment) conclude() error {
 		}), exit)
 	}
 
-	a.env.Outf("Cluster %s has %s. A mirror would copy %s and %s.\n\n", printable(a.source.id),
+	a.env.Outf("Cluster %s has %s. A mirror would copy %s and %s.\n\n", a.source.id,
 		wording.Count(len(a.source.brokers), "broker"), wording.Count(len(a.selected), "topic"), wording.Count(a.groups, "group"))
 
 	rows := []string{"TOPIC\tPARTITIONS\tOFFSETS\tSIZE"}
 	var total int64
 	for _, topic := range a.selected {
-		rows = append(rows, fmt.Sprintf("%s\t%d\t%s\t%s", printable(topic.Topic), topic.Partitions,
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%s\t%s", wording.Escape(topic.Topic), topic.Partitions,
 			numberText(topic.Offsets), bytesText(topic.Bytes)))
 		if topic.Bytes != nil {
 			total += *topic.Bytes

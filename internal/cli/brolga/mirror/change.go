@@ -71,7 +71,7 @@ func (t *tool) printResult(result *adminapi.MirrorResult, did, do, object string
 		if result.Partial {
 			outcome = "The change has begun. Remove the obstacles and run the command again."
 		}
-		return fmt.Errorf("Cannot %s %s:\n%s\n%s", do, object, strings.Join(describeEach("  ", result.Obstacles), "\n"), outcome)
+		return errors.Join(fmt.Errorf("Cannot %s %s:", do, object), native.ErrorOf(describeEach("  ", result.Obstacles)...), errors.New(outcome))
 	case t.cli.DryRun:
 		t.env.Outf("Would %s %s. %s\n", do, object, dryRunText)
 	default:
@@ -136,7 +136,7 @@ func (t *tool) create(args []string) error {
 
 	object := "mirror " + args[0]
 	if result.Done {
-		object += fmt.Sprintf(" for %s of cluster %s", listTopics(result.Topics), printable(result.SourceClusterID))
+		object += fmt.Sprintf(" for %s of cluster %s", listTopics(result.Topics), result.SourceClusterID)
 	}
 	return t.printResult(result, "Created", "create", object)
 }
@@ -168,7 +168,7 @@ func (t *tool) define(operation, name string) (*adminapi.MirrorResult, error) {
 	}
 
 	for _, reason := range result.Confirm {
-		t.env.Errln("Warning: " + printable(reason))
+		t.env.Errln("Warning: " + reason)
 	}
 	if !t.cli.DryRun {
 		if proceed, err := t.cli.Confirm("Copy the topics anyway?"); !proceed {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/exposure"
 )
@@ -53,7 +54,7 @@ func (t *tool) copyAccess([]string) error {
 func (t *tool) applyAccess(plan *accessPlan) error {
 	changes := slices.Concat(describeEach("Create ACL: ", plan.CreateACLs), describeEach("Delete ACL: ", plan.DeleteACLs),
 		describeEach("Set quota: ", plan.SetQuotas), describeEach("Delete quota: ", plan.DeleteQuotas))
-	t.env.Outln(strings.Join(slices.Concat(changes, plan.Notes), "\n"))
+	t.env.Outln(slices.Concat(changes, plan.Notes)...)
 	switch {
 	case len(changes) == 0:
 		t.env.Outln("There is nothing to change.")
@@ -74,10 +75,10 @@ func (t *tool) applyAccess(plan *accessPlan) error {
 	return nil
 }
 
-// describeEach returns a printable line for each item, after a prefix.
+// describeEach returns a line for each item, after a prefix.
 func describeEach[T fmt.Stringer](prefix string, items []T) (lines []string) {
 	for _, item := range items {
-		lines = append(lines, prefix+printable(item.String()))
+		lines = append(lines, prefix+item.String())
 	}
 	return lines
 }
@@ -111,10 +112,10 @@ func (p *accessPlan) compareACLs(source, destination *cluster) error {
 	var roles findings
 	escaped, err := roles.compareRoles(warning, source, destination, wanted)
 	for _, f := range roles.all {
-		p.Notes = append(p.Notes, printable(fmt.Sprintf("Warning: %s: %s %s", f.Subject, f.Summary, f.Remedy)))
+		p.Notes = append(p.Notes, fmt.Sprintf("Warning: %s: %s %s", f.Subject, f.Summary, f.Remedy))
 	}
 	if escaped {
-		return errors.New(strings.Join(p.Notes, "\n") + "\nNothing was changed, because users would escape a DENY. Add them to its role first.")
+		return native.ErrorOf(append(p.Notes, "Nothing was changed, because users would escape a DENY. Add them to its role first.")...)
 	}
 	return err
 }
@@ -145,9 +146,9 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 	for _, role := range sortedKeys(denies) {
 		missing, extra := without(sourceMembers[role], localMembers[role]), without(localMembers[role], sourceMembers[role])
 		name := strings.TrimPrefix(role, "Role:")
-		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+name+" MEMBER.")
+		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+wording.ShellQuote(name)+" MEMBER.")
 		f.addList(kind, role, "In the destination, its ACLs also apply to ", extra,
-			"Unless that is intended, run brolga role remove "+name+" MEMBER.")
+			"Unless that is intended, run brolga role remove "+wording.ShellQuote(name)+" MEMBER.")
 		escaped = escaped || (denies[role] && len(missing) > 0)
 	}
 	return escaped, nil

@@ -77,7 +77,7 @@ func (t *tool) copyBack([]string) error {
 	rows := []string{"TOPIC\tRECORDS\tGROUPS"}
 	var notes []string
 	for _, r := range results {
-		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", r.Topic, r.Records, printable(cmp.Or(strings.Join(r.Groups, ", "), "-"))))
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", r.Topic, r.Records, wording.Escape(cmp.Or(strings.Join(r.Groups, ", "), "-"))))
 		notes = append(notes, r.Notes...)
 	}
 	native.PrintRows(t.env, rows)
@@ -220,7 +220,7 @@ func (t *tool) findGroups(topics []*returningTopic) error {
 			for c, listed := range map[*cluster]kadm.ListedGroups{t.destination: local, t.source: remote} {
 				if hasMembers(listed[group.Group]) {
 					return fmt.Errorf("Group %s has offsets for %s and members in the %s. Stop them, and wait until their sessions have expired.",
-						printable(group.Group), topic.copy.Topic, c.role)
+						group.Group, topic.copy.Topic, c.role)
 				}
 			}
 			topic.groups[group.Group] = offsets[topic.copy.Topic]
@@ -428,18 +428,18 @@ func (r *returningTopic) moveGroup(group string, partitions []*returningPartitio
 		translated, err := partition.translate(committed.At)
 		if errors.Is(err, errUntranslatable) {
 			translated = partition.translateDown(committed.At)
-			r.notef("%s: group %s may repeat records, because %v.", partition.source, printable(group), err)
+			r.notef("%s: group %s may repeat records, because %v.", partition.source, group, err)
 		} else if err != nil {
 			return err
 		}
 
 		switch old := current[committed.Topic][committed.Partition].At; {
 		case old > max(translated, partition.stop):
-			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", partition.source, printable(group), old, translated)
+			r.notef("%s: group %s keeps offset %d, which is ahead of its translated offset %d.", partition.source, group, old, translated)
 			continue
 		case old > translated: // it was either reset in the destination, or kept consuming in the source
 			r.notef("%s: group %s was moved back from offset %d to %d, and will repeat those records.",
-				partition.source, printable(group), old, translated)
+				partition.source, group, old, translated)
 		}
 		offsets.Add(kadm.Offset{
 			Topic: committed.Topic, Partition: committed.Partition, At: translated, LeaderEpoch: -1, Metadata: committed.Metadata,
@@ -453,7 +453,7 @@ func (r *returningTopic) commit(group string, offsets kadm.Offsets) error {
 	if len(offsets) == 0 {
 		return nil
 	}
-	return r.source.do("commit the offsets of group "+printable(group), func(ctx context.Context) error {
+	return r.source.do("commit the offsets of group "+group, func(ctx context.Context) error {
 		err := r.source.admin.CommitAllOffsets(ctx, group, offsets)
 		if errors.Is(err, kerr.UnknownMemberID) {
 			return errors.New("it has members; stop them")

@@ -3,7 +3,6 @@ package mirror
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -67,17 +66,9 @@ func (f *findings) count(s severity) int {
 
 func (f *findings) print(env *process.Env) {
 	for _, one := range f.sorted() {
-		env.Outf("%s  %s: %s\n", strings.ToUpper(string(one.Severity)), printable(one.Subject), printable(one.Summary))
+		env.Outf("%s  %s: %s\n", strings.ToUpper(string(one.Severity)), one.Subject, one.Summary)
 		if one.Remedy != "" {
-			env.Outf("    %s\n", printable(one.Remedy))
+			env.Outf("    %s\n", one.Remedy)
 		}
 	}
-}
-
-// printable quotes text with control characters. Names in the source could otherwise forge or hide lines of a report.
-func printable(text string) string {
-	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
-		return strconv.Quote(text)
-	}
-	return text
 }

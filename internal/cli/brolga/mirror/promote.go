@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/exposure"
@@ -71,7 +72,7 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 
 	rows := []string{"TOPIC\tSTATE\tLAST WRITE\tGROUPS\tWRITERS"}
 	for _, topic := range plan.Plan {
-		groups := printable(cmp.Or(listNames(topic.Groups), "-"))
+		groups := wording.Escape(cmp.Or(listNames(topic.Groups), "-"))
 		rows = append(rows, strings.Join([]string{topic.Topic, topic.State, t.lastWriteText(topic), groups, writers(topic.Topic)}, "\t"))
 	}
 	native.PrintRows(t.env, rows)
@@ -79,9 +80,9 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
 		return nil // no offsets will be stored
 	}
-	t.env.Outln(caveat + "\nMirrored groups get their final offsets, except where they have made progress here.\n" + shareRisk)
+	t.env.Outln(caveat, "Mirrored groups get their final offsets, except where they have made progress here.", shareRisk)
 	for _, name := range t.groups {
-		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", printable(name))
+		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
 	}
 	return nil
 }
@@ -113,7 +114,7 @@ func (t *tool) inspectSource(mirror string, plan *adminapi.MirrorResult) (writer
 	defer source.conn.Close()
 	if source.id != plan.SourceClusterID {
 		return nil, "", fmt.Errorf("%s leads to cluster %s, but the mirror copies %s. Check its bootstrap.servers.",
-			t.sourceFile, printable(source.id), printable(plan.SourceClusterID))
+			t.sourceFile, source.id, plan.SourceClusterID)
 	}
 
 	switch acls, err := source.acls(); {
@@ -146,7 +147,7 @@ func writersOf(acls []acl, topic string) string {
 			principals[allowed.Principal] = true
 		}
 	}
-	return printable(cmp.Or(strings.Join(sortedKeys(principals), ", "), "-"))
+	return wording.Escape(cmp.Or(strings.Join(sortedKeys(principals), ", "), "-"))
 }
 
 // addHidden looks for names that the operator sees in the source but the mirror does not, because the source silently omits those that

@@ -137,7 +137,7 @@ func (t *tool) list([]string) error {
 
 	rows := []string{"NAME\tSTATE\tSOURCE CLUSTER\tTOPICS\tLAG\tBEHIND\tOFFSET AGE\tTHROTTLE"}
 	for _, m := range status.Mirrors {
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", m.Name, stateText(m), printable(m.SourceClusterID), len(m.Topics),
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", m.Name, stateText(m), wording.Escape(m.SourceClusterID), len(m.Topics),
 			lagCells(m.State, m.MirrorLag), secondsText(m.OffsetAgeSeconds), throttleText(m.Settings.Throttle)))
 	}
 	native.PrintRows(t.env, rows)
@@ -158,15 +158,15 @@ func (t *tool) status(args []string) error {
 	mirror := status.Mirrors[0]
 	native.PrintRows(t.env, []string{
 		"State:\t" + stateText(mirror),
-		"Source cluster:\t" + printable(mirror.SourceClusterID),
+		"Source cluster:\t" + wording.Escape(mirror.SourceClusterID),
 		"Topics:\t" + filterText(mirror.Settings.Topics, mirror.Settings.ExcludeTopics),
 		"Groups:\t" + filterText(mirror.Settings.Groups, mirror.Settings.ExcludeGroups),
 		"Throttle:\t" + throttleText(mirror.Settings.Throttle),
 		"Group offset age:\t" + secondsText(mirror.OffsetAgeSeconds),
 	})
 
-	topics := []string{"\nTOPIC\tSTATE\tPARTITIONS\tLAG\tBEHIND\tREADY TO PROMOTE"}
-	partitions := []string{"\nPARTITION\tLEADER\tEND\tSOURCE END\tLAG\tBEHIND\tSTOP OFFSET"}
+	topics := []string{"", "TOPIC\tSTATE\tPARTITIONS\tLAG\tBEHIND\tREADY TO PROMOTE"}
+	partitions := []string{"", "PARTITION\tLEADER\tEND\tSOURCE END\tLAG\tBEHIND\tSTOP OFFSET"}
 	for _, topic := range mirror.Topics {
 		topics = append(topics, fmt.Sprintf("%s\t%s\t%d\t%s\t%s", topic.Topic, topic.State, topic.PartitionCount,
 			lagCells(topic.State, topic.MirrorLag), readiness(topic)))
@@ -215,12 +215,12 @@ func readiness(topic adminapi.MirrorTopic) string {
 func remarks(mirror adminapi.Mirror) []string {
 	var lines []string
 	if mirror.Error != "" {
-		lines = append(lines, "Retrying: "+printable(mirror.Error))
+		lines = append(lines, "Retrying: "+mirror.Error)
 	}
 	for _, topic := range mirror.Topics {
 		add := func(label, reason string) {
 			if reason != "" {
-				lines = append(lines, fmt.Sprintf("%s: topic %s: %s", label, topic.Topic, printable(reason)))
+				lines = append(lines, fmt.Sprintf("%s: topic %s: %s", label, topic.Topic, reason))
 			}
 		}
 

@@ -296,7 +296,7 @@ func (s *consumer) print(record *kgo.Record) (more bool, err error) {
 	}
 
 	if s.Env.StdoutIsTerminal { // a record must not be able to control the terminal
-		s.line = []byte(native.EscapeText(string(s.line)))
+		s.line = []byte(wording.EscapeText(string(s.line)))
 	}
 	_, err = s.Stdout.Write(s.line)
 	return more, err

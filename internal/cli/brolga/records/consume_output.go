@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/records"
@@ -28,7 +29,7 @@ type table struct {
 func (t *table) appendRecord(b []byte, record *kgo.Record, key, value string) []byte {
 	const minKeyWidth, maxKeyWidth = 8, 40
 	first := t.keyWidth == 0
-	key = native.Escape(key)
+	key = wording.Escape(key)
 	t.keyWidth = max(t.keyWidth, minKeyWidth, min(utf8.RuneCountInString(key), maxKeyWidth))
 
 	row := func(topic string, partition, offset any, at, key, value string) {
@@ -45,7 +46,7 @@ func (t *table) appendRecord(b []byte, record *kgo.Record, key, value string) []
 	if record.Timestamp.UnixMilli() >= 0 {
 		at = record.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z07:00")
 	}
-	row(record.Topic, record.Partition, record.Offset, at, key, native.Escape(value))
+	row(record.Topic, record.Partition, record.Offset, at, key, wording.Escape(value))
 	return b
 }
 

@@ -125,7 +125,7 @@ func (t *tool) list(args []string) error {
 }
 
 // nameList returns a list of names that is safe to print, or "none".
-func nameList(names []string) string { return cmp.Or(native.Escape(strings.Join(names, ", ")), "none") }
+func nameList(names []string) string { return cmp.Or(strings.Join(names, ", "), "none") }
 
 func (t *tool) add(args []string) error {
 	return t.change(adminapi.RoleChange{Role: roleName(args), Add: args[1:]})

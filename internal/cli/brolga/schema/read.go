@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
@@ -140,7 +141,7 @@ brolga schema get --id 7`,
 		if t.cli.JSON {
 			return t.cli.Result(definition)
 		}
-		t.env.Outf("%s", formatSchema(definition.Schema))
+		fmt.Fprint(t.env.Stdout, formatSchema(definition.Schema))
 		return nil
 	})
 	cmd.Flags().StringVar(&version, "version", "latest", "`version` of the subject")
@@ -218,7 +219,7 @@ func (t *tool) diff(subject string, sides []string) error {
 
 	diff := udiff.Unified(labels[0], labels[1], texts[0], texts[1])
 	return t.cli.Print(map[string]any{"from": labels[0], "to": labels[1], "identical": diff == "", "diff": diff}, func() {
-		t.env.Outf("%s", cmp.Or(diff, "The schemas are identical.\n"))
+		fmt.Fprint(t.env.Stdout, cmp.Or(diff, "The schemas are identical.\n"))
 	})
 }
 
@@ -248,7 +249,7 @@ func (t *tool) diffSide(subject, side string) (label, text string, err error) {
 func referencesText(references []sr.SchemaReference) string {
 	var b strings.Builder
 	for _, r := range references {
-		fmt.Fprintf(&b, "reference %s=%s:%d\n", r.Name, r.Subject, r.Version)
+		fmt.Fprintf(&b, "reference %s=%s:%d\n", wording.Escape(r.Name), wording.Escape(r.Subject), r.Version)
 	}
 	return b.String()
 }

@@ -231,7 +231,7 @@ func (t *tool) missingVersions(exported archive) (missing []schemaclient.Definit
 	}
 
 	if len(conflicts) > 0 {
-		return nil, fmt.Errorf("Nothing was imported because of %s:\n%w", wording.Count(len(conflicts), "conflict"),
+		return nil, errors.Join(fmt.Errorf("Nothing was imported because of %s:", wording.Count(len(conflicts), "conflict")),
 			errors.Join(conflicts[:min(len(conflicts), 20)]...))
 	}
 	return missing, nil

@@ -111,7 +111,7 @@ func (r accessReport) print(env *process.Env) {
 			env.Outln("")
 		}
 
-		env.Outln(node.About + "\n")
+		env.Outln(node.About, "")
 		rows := []string{"LISTENER\tADDRESS\tENCRYPTED\tACCESS"}
 		for _, e := range node.Endpoints {
 			encrypted := "no"

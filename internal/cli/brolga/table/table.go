@@ -132,10 +132,10 @@ func describe(c action.Call, topic string) error {
 	return c.Print(description{table, described.Queries(), described.Views()}, func() {
 		printTables(c, *table)
 		if table.Location != "" {
-			c.Env.Outf("\nLocation: %s\n", native.Escape(table.Location))
+			c.Env.Outf("\nLocation: %s\n", table.Location)
 		}
 		if table.LastError != "" {
-			c.Env.Outf("Last error row: %s\n", native.Escape(table.LastError))
+			c.Env.Outf("Last error row: %s\n", table.LastError)
 		}
 
 		var columns [][]string
@@ -160,7 +160,7 @@ type description struct {
 }
 
 func printQuery(c action.Call, q manage.TableQuery) {
-	c.Env.Outf("\nQuery it with %s:\n%s\n", q.Engine, native.EscapeText(q.Text))
+	fmt.Fprintf(c.Env.Stdout, "\nQuery it with %s:\n%s\n", q.Engine, wording.EscapeText(q.Text))
 }
 
 func viewCommand(env *process.Env) *cobra.Command {
@@ -197,5 +197,5 @@ func printView(c action.Call, topic, engine string) error {
 
 	view := views[slices.IndexFunc(views, func(q manage.TableQuery) bool { return strings.EqualFold(q.Engine, engine) })]
 	result := map[string]any{"engine": view.Engine, "text": view.Text, "warnings": described.ViewWarnings()}
-	return c.Print(result, func() { c.Env.Outln(native.EscapeText(view.Text)) })
+	return c.Print(result, func() { fmt.Fprintln(c.Env.Stdout, wording.EscapeText(view.Text)) })
 }

@@ -2,11 +2,11 @@ package action
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
@@ -25,6 +25,7 @@ type Change struct {
 
 	Header   []string `json:"-"` // nil if the message says it all
 	rows     [][]string
+	hasLines bool     // Message was built by Say, so its line breaks are not those of a name
 	risks    []string // the Warnings that only help to decide whether to confirm
 	Harmless bool     `json:"-"` // the plan needs no confirmation
 }
@@ -43,21 +44,17 @@ func (ch *Change) Add(result any, cells ...any) {
 // Fail notes the problem of one part, unless it is empty.
 func (ch *Change) Fail(part, problem string) {
 	if problem != "" {
-		ch.Errors = append(ch.Errors, native.Escape(part+": "+problem))
+		ch.Errors = append(ch.Errors, wording.Escape(part+": "+problem))
 	}
 }
 
-// Say appends one line to the message, even if a name in it has line breaks.
+// Say appends one line to the message, even if a name in it has line breaks. It is not for a change that was given a Message.
 func (ch *Change) Say(sentence string) {
-	ch.Message = strings.TrimSpace(ch.Message + "\n" + native.Escape(sentence))
+	ch.Message = strings.TrimSpace(ch.Message + "\n" + wording.Escape(sentence))
+	ch.hasLines = true
 }
 
-func (ch *Change) err() error {
-	if len(ch.Errors) == 0 {
-		return nil
-	}
-	return errors.New(strings.Join(ch.Errors, "\n"))
-}
+func (ch *Change) err() error { return native.ErrorOf(ch.Errors...) }
 
 // NamedResult is the result for a topic, a group or a user.
 type NamedResult struct {
@@ -70,7 +67,7 @@ type NamedResult struct {
 func (c Call) DeleteAll(
 	kind, contents string, names []string, ifExists bool, remove func([]string, bool) (manage.BulkResult, error),
 ) error {
-	question := fmt.Sprintf("Permanently delete %s, including all %s?", native.Escape(strings.Join(names, ", ")), contents)
+	question := fmt.Sprintf("Permanently delete %s, including all %s?", strings.Join(names, ", "), contents)
 	nothing := &Change{Message: "There is nothing to delete.", Harmless: true}
 	return c.Execute(question, func(dryRun bool) (*Change, error) {
 		if len(names) == 0 {
@@ -115,8 +112,10 @@ func (c Call) show(ch *Change) {
 	if ch.Header != nil && len(ch.rows) > 0 {
 		c.TrimmedTable(ch.Header, ch.rows)
 	}
-	for line := range strings.Lines(ch.Message) {
-		c.Env.Outln(native.Escape(strings.TrimSuffix(line, "\n")))
+	if ch.hasLines {
+		c.Env.Outln(strings.Split(ch.Message, "\n")...)
+	} else if ch.Message != "" {
+		c.Env.Outln(ch.Message)
 	}
 	for _, warning := range ch.Warnings {
 		c.Warn(warning)

@@ -122,7 +122,7 @@ func (c Call) Subjects(topic string) adminapi.Subjects {
 }
 
 // Warn prints a warning on standard error.
-func (c Call) Warn(text string) { c.Env.Errln("Warning: " + native.Escape(text)) }
+func (c Call) Warn(text string) { c.Env.Errln("Warning: " + text) }
 
 // List prints a table, or a note on standard error if it has no rows.
 func (c Call) List(header []string, rows [][]string, ifEmpty string) {
