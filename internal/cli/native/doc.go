@@ -10,6 +10,10 @@
 // name, unless one command line has both the profile and another address. A profile that cannot be read is an error, never a
 // reason to use the default address.
 //
+// Whatever a command prints through Call.Env, Call.Table or its error is escaped, so that a client cannot control the terminal or start
+// a line. Line breaks belong in a format, between the arguments of Outln, in errors.Join or right after %w. A name in a suggested
+// command also needs wording.ShellQuote.
+//
 // # Concurrency
 //
 // A Call belongs to the goroutine that runs the command. Processes that change profiles are serialized by a file lock.

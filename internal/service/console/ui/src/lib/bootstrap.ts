@@ -9,6 +9,3 @@ export function useConnectionFlags(): string {
   const connect = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal)).data;
   return connect ? ` ${connect.flags}` : "";
 }
-
-/** Quotes an argument for a POSIX shell. */
-export const quoted = (word: string) => (/^[\w.:,@%+=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { LearnFacts } from "../../api/types.ts";
-import { quoted } from "../../lib/bootstrap.ts";
+import { quoted } from "../../lib/shell.ts";
 import { to } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { Term } from "../../parts/Term.tsx";
