@@ -18,6 +18,9 @@ type CleanableRange struct {
 	Pinned bool
 	// NoPurge is set by the caller to retain tombstones and markers even after delete.retention.ms.
 	NoPurge bool
+
+	stable   int64 // the last stable offset
+	recentMs int64 // the largest timestamp in the segment at To, if min.compaction.lag.ms excludes it; otherwise 0
 }
 
 // Ratio returns the dirty fraction of the cleanable bytes.
@@ -26,6 +29,11 @@ func (d *CleanableRange) Ratio() float64 {
 		return float64(d.DirtyBytes) / float64(total)
 	}
 	return 0
+}
+
+// Due reports whether the range is to be compacted.
+func (d *CleanableRange) Due(cfg *Config) bool {
+	return d.DirtyBytes > 0 && (d.Ratio() > cfg.MinCleanableDirtyRatio || d.Overdue)
 }
 
 // CleanableRange returns the range that a compaction would process. checkpoint is the offset up to which the log has been
@@ -40,7 +48,7 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 		return CleanableRange{}, err
 	}
 
-	cleanable := CleanableRange{From: checkpoint}
+	cleanable := CleanableRange{From: checkpoint, stable: stable}
 	start, end := l.start.Load(), l.end.Load()
 	if truncatedTo := l.truncatedTo.Load(); cleanable.From > truncatedTo {
 		cleanable.From, cleanable.Reset = truncatedTo, true
@@ -71,6 +79,7 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 			return CleanableRange{}, err
 		}
 		if recent {
+			cleanable.recentMs, _, _ = l.largestTimestamp(seg) // checkCompactionLag has just read it
 			break
 		}
 

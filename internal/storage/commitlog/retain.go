@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+
+	"github.com/brolga-io/brolga/internal/model/cleanup"
 )
 
 // deletedSegment is a deleted segment. Its files have the suffix .deleted and are removed at atMs.
@@ -86,9 +88,6 @@ func (l *Log) expire(nowMs, highWatermark int64) (result RetentionResult, err er
 	return result, nil
 }
 
-// clockSkewMs is how far a producer's clock may run ahead before its timestamps are considered to be in the future.
-const clockSkewMs = 5_000
-
 // deletableSegments returns the oldest segments that can be deleted, and the offset after them. If a future timestamp blocks further
 // deletion, it sets result.Future. The result is reliable only while layoutMu and mu are held.
 func (l *Log) deletableSegments(nowMs, highWatermark int64, result *RetentionResult) (old []OldSegment, end int64, err error) {
@@ -116,7 +115,7 @@ func (l *Log) deletableSegments(nowMs, highWatermark int64, result *RetentionRes
 		}
 		if candidate.Breach == NoBreach {
 			// nowMs was read when the check started, and records may have been appended since.
-			if candidate.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
+			if candidate.LargestTimestamp > max(nowMs, l.env.Now())+cleanup.ClockSkewMs {
 				result.Future = &candidate
 			}
 			return old, end, nil

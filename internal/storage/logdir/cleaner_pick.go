@@ -27,10 +27,8 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 		if !ok {
 			continue
 		}
-		ratio := cleanable.Ratio()
-		maxRatio = max(maxRatio, ratio)
-		due := ratio > part.log.Config().MinCleanableDirtyRatio || cleanable.Overdue
-		if due && cleanable.DirtyBytes > 0 && (best == nil || precedes(&cleanable, &bestRange)) {
+		maxRatio = max(maxRatio, cleanable.Ratio())
+		if cleanable.Due(part.log.Config()) && (best == nil || precedes(&cleanable, &bestRange)) {
 			best, bestRange = part, cleanable
 		}
 	}
