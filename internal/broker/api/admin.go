@@ -58,6 +58,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.MirrorVerifiedOperation:   adminOperation(servedLocally, auth.Alter, changeMirror(Mirrors.Verified)),
 		adminapi.MirrorOriginOperation:     topicOperation(servedLocally, auth.Describe, (*API).mirrorOrigin),
 		adminapi.MirrorPeerOperation:       adminOperation(servedLocally, auth.ClusterAction, (*API).mirrorPeer),
+		adminapi.CleanupOperation:          topicOperation(servedLocally, auth.DescribeConfigs, (*API).topicCleanup),
 		adminapi.SchemaHighestOperation:    topicOperation(servedLocally, auth.Read, (*API).schemaHighest),
 		adminapi.SchemaStatusOperation:     topicOperation(servedLocally, auth.Describe, (*API).schemaStatus),
 		adminapi.SchemaReserveOperation:    topicOperation(servedByController, auth.Write, (*API).schemaReserve),

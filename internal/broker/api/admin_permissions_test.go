@@ -63,13 +63,15 @@ func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 		adminapi.SchemaStatusOperation: auth.Describe, adminapi.SchemaReserveOperation: auth.Write,
 		adminapi.SchemaRecordOperation: auth.Write, adminapi.SchemaCheckpointOperation: auth.Write,
 		adminapi.SchemaHighestOperation: auth.Read, adminapi.MirrorOriginOperation: auth.Describe, adminapi.TableStatusOperation: auth.Describe,
+		adminapi.CleanupOperation: auth.DescribeConfigs,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const topic = 2
 			b := newDataBroker(t)
 			b.api.Authorizer, b.api.Balancer = &auth.Authorizer{}, echoBalancer{}
 			b.apply(allow(1, topic, "granted", permission), allow(2, topic, "readable", auth.Read))
-			for name, denied := range map[string]bool{"granted": false, "other": true, "readable": permission == auth.Write} {
+			impliedByRead := permission == auth.Read || permission == auth.Describe
+			for name, denied := range map[string]bool{"granted": false, "other": true, "readable": !impliedByRead} {
 				var resp wire.DocumentResponse
 				b.client().roundTrip(&wire.AdminRequest{Operation: operation, Arguments: fmt.Appendf(nil, `{"topic":%q}`, name)}, 0, &resp)
 				if (resp.ErrorCode == wire.TopicAuthorizationFailed) != denied || resp.ErrorCode == wire.ClusterAuthorizationFailed {

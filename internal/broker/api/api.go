@@ -25,6 +25,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/cleanup"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -72,6 +73,8 @@ type Options struct {
 	FinishRestore func() (topics int, err error)
 	// Downloads serves the partitions that are being restored, also without storage.url. It is nil if the node is not a broker.
 	Downloads Downloads
+	// ExplainCleanup examines the partitions of a topic that this broker leads. It is nil if the node is not a broker.
+	ExplainCleanup func(*metadata.Image, *metadata.Topic) cleanup.Outlook
 	// ReplicaStatus returns the problems of this node's replicas. It may be nil.
 	ReplicaStatus func() adminapi.ReplicaStatus
 	// TableStatus is nil unless the node is a broker.

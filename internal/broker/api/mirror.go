@@ -133,7 +133,7 @@ func (a *API) mirrorStatus(c *Call, query adminapi.MirrorQuery) (adminapi.Mirror
 	return status, err
 }
 
-func (a *API) mirrorOrigin(_ *Call, q adminapi.MirrorOrigin) (adminapi.MirrorTopic, error) {
+func (a *API) mirrorOrigin(_ *Call, q adminapi.TopicQuery) (adminapi.MirrorTopic, error) {
 	if a.Mirrors == nil {
 		return adminapi.MirrorTopic{}, errNoMirrors
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/cleanup"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -64,6 +65,15 @@ func (a *API) restoreStatus(*Call, struct{}) (adminapi.RestoreStatus, error) {
 		return adminapi.RestoreStatus{}, wire.Errorf(wire.InvalidRequest, "This node is not a broker.")
 	}
 	return a.Downloads.RestoreStatus(), nil
+}
+
+// topicCleanup implements adminapi.CleanupOperation.
+func (a *API) topicCleanup(c *Call, q adminapi.TopicQuery) (cleanup.Outlook, error) {
+	topic := c.Image.TopicByName(q.Topic)
+	if topic == nil || a.ExplainCleanup == nil {
+		return cleanup.Outlook{}, wire.UnknownTopicOrPartition
+	}
+	return a.ExplainCleanup(c.Image, topic), nil
 }
 
 func errNoStorage() error {

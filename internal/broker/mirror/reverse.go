@@ -17,7 +17,7 @@ import (
 // origin asks a brolga source from where it has mirrored a topic.
 func (c *client) origin(topic string) (origin adminapi.MirrorTopic, err error) {
 	err = c.withAny(func(l *link) error {
-		return l.admin(adminapi.MirrorOriginOperation, adminapi.MirrorOrigin{Topic: topic}, &origin)
+		return l.admin(adminapi.MirrorOriginOperation, adminapi.TopicQuery{Topic: topic}, &origin)
 	})
 	origin.Topic = topic
 	return origin, err

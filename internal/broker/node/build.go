@@ -203,7 +203,7 @@ func (n *Node) buildAPI() {
 		opts.Balancer = n.balancer
 	}
 	if n.remote != nil {
-		opts.Downloads, opts.RestoreSpace = n.remote, n.restoreSpace
+		opts.Downloads, opts.RestoreSpace, opts.ExplainCleanup = n.remote, n.restoreSpace, n.explainCleanup
 	}
 	if n.tiering != nil {
 		opts.Tiering, opts.Backups, opts.TopicRestorer = n.tiering, n.backups, n.topicRestorer

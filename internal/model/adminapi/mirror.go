@@ -33,7 +33,7 @@ const (
 	MirrorSyncGroupOperation = "mirror.sync-group"
 	// MirrorVerifiedOperation takes a VerifiedMirror, and clears MirrorTopic.Unverified.
 	MirrorVerifiedOperation = "mirror.verified"
-	// MirrorOriginOperation takes a MirrorOrigin and returns a MirrorTopic without observations, whose State is empty if it has never
+	// MirrorOriginOperation takes a TopicQuery and returns a MirrorTopic without observations, whose State is empty if it has never
 	// been mirrored. A reverse mirror calls it on its source. It requires DESCRIBE on the topic.
 	MirrorOriginOperation = "mirror.origin"
 	// MirrorPeerOperation carries the documents of package mirror between brokers. It requires CLUSTER_ACTION.
@@ -77,14 +77,6 @@ type MirrorQuery struct {
 	// Candidates are up to MaxMirrorCandidates names for MirrorStatus.Unselected. They require Name.
 	Candidates []string `json:"candidates,omitempty"`
 }
-
-// MirrorOrigin asks from where a topic was mirrored.
-type MirrorOrigin struct {
-	Topic string `json:"topic"`
-}
-
-// TopicName returns the topic on which the operation is authorized.
-func (q MirrorOrigin) TopicName() string { return q.Topic }
 
 // MaxMirrorCandidates limits MirrorQuery.Candidates.
 const MaxMirrorCandidates = 100

@@ -157,7 +157,7 @@ func (p *process) serveMirror(req wire.Request, version int16) wire.Message {
 		return &wire.FindCoordinatorResponse{NodeId: leader, Host: "node", Port: leader}
 	case *wire.AdminRequest:
 		if req.Operation == adminapi.MirrorOriginOperation {
-			var q adminapi.MirrorOrigin
+			var q adminapi.TopicQuery
 			must(json.Unmarshal(req.Arguments, &q))
 			body, err := json.Marshal(p.mirrors.Origin(q.Topic))
 			must(err)
