@@ -122,6 +122,8 @@ type topicDetails struct {
 	Partitions []partitionDetails `json:"partitions"`
 	// Configs is nil if they could not be read.
 	Configs *map[string]*string `json:"configs"`
+	// Cleanup says when the oldest records will be deleted or compacted. It is omitted if the brokers do not say.
+	Cleanup []string `json:"cleanup,omitempty"`
 }
 
 type partitionDetails struct {
@@ -140,7 +142,8 @@ func topicDescribe(env *process.Env) *cobra.Command {
 	cmd := native.New(env, native.Spec{
 		Use: "describe TOPIC...", Short: "Show the partitions, offsets and configs of topics", Connect: native.Cluster,
 		Args: cobra.MinimumNArgs(1), Complete: []native.Names{native.Topics},
-		Long: "Show the partitions, offsets and configs of topics. --json prints an object for one name, and otherwise an array.\n\n" +
+		Long: "Show the partitions, offsets and configs of topics, and when their oldest records will be deleted or compacted. " +
+			"--json prints an object for one name, and otherwise an array.\n\n" +
 			patternHelp,
 		Example: "brolga topic describe orders\nbrolga topic describe orders 'payments*' --all-configs",
 		Run: action.Connected(func(c action.Call, args []string) error {
@@ -196,6 +199,8 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	switch {
 	case err == nil:
 		details.Configs = &configs
+		cleanup, _ := c.Cluster.TopicCleanup(name) // fails only if the topic has just been deleted
+		details.Cleanup = cleanup.Reasons
 	case !allConfigs && (action.HasCode(err, kerr.TopicAuthorizationFailed) || action.HasCode(err, kerr.UnsupportedVersion)):
 		c.Warn("The configs are not shown. " + err.Error())
 	default:
@@ -220,6 +225,10 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 		if len(configRows) > 0 {
 			c.Env.Outln("")
 			c.Table([]string{"CONFIG", "VALUE", "SOURCE"}, configRows)
+		}
+		if len(details.Cleanup) > 0 {
+			c.Env.Outln("\nWhen old records are removed:")
+			c.Env.Outln(details.Cleanup...)
 		}
 	}
 	return details, incomplete
