@@ -103,6 +103,8 @@ func (t *routeTable) topic() {
 		change(withName("topic", (*manage.Operation).DeleteRecords)))
 	t.post(c+"/elect-leaders", "electLeaders", "Trigger a preferred or unclean leader election.", change((*call).electLeaders))
 	t.get(c+"/groups", "getTopicGroups", "List the groups that consume a topic.", withQuery((*call).topicGroups))
+	t.get(c+"/cleanup", "getTopicCleanup", "Say when the oldest records will be deleted or compacted, or what prevents that.",
+		noInput(func(c *call) (manage.TopicCleanup, error) { return c.TopicCleanup(c.pathValue("topic")) }))
 	t.get(c+"/table", "getTopicTable", "Get the topic's Iceberg table, and queries for it.", noInput((*call).topicTable))
 	t.get(c+"/producers", "getTopicProducers", "List the topic's active idempotent and transactional producers.",
 		noInput((*call).topicProducers))

@@ -812,6 +812,10 @@ export interface GroupRow {
   staleSince?: number;
 }
 
+export interface TopicCleanup {
+  reasons: string[];
+}
+
 export interface TopicTable {
   /** Empty if the topic has no table. */
   state: string;
@@ -3771,6 +3775,7 @@ export const routes = {
   deleteRecords: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/delete-records", form: "application/json", changes: true },
   electLeaders: { method: "POST", path: "/clusters/{cluster}/topics/{topic}/elect-leaders", form: "application/json", changes: true },
   getTopicGroups: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/groups", form: "application/json", changes: false },
+  getTopicCleanup: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/cleanup", form: "application/json", changes: false },
   getTopicTable: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/table", form: "application/json", changes: false },
   getTopicProducers: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/producers", form: "application/json", changes: false },
   listMessages: { method: "GET", path: "/clusters/{cluster}/topics/{topic}/messages", form: "application/json", changes: false },
@@ -3935,6 +3940,8 @@ export interface Api {
   electLeaders: { params: { cluster: string; topic: string }; query: DryRun; body: Election; answer: Elected };
   /** List the groups that consume a topic. */
   getTopicGroups: { params: { cluster: string; topic: string }; query: GroupQuery; body: undefined; answer: GroupPage };
+  /** Say when the oldest records will be deleted or compacted, or what prevents that. */
+  getTopicCleanup: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: TopicCleanup };
   /** Get the topic's Iceberg table, and queries for it. */
   getTopicTable: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: TopicTable };
   /** List the topic's active idempotent and transactional producers. */

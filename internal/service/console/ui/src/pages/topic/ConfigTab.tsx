@@ -3,11 +3,17 @@ import type { ConfigList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
+import { Cleanup } from "./Cleanup.tsx";
 
 /** Shows the configs of a topic. */
 export function ConfigTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const path = api(id, `/topics/${seg(topic)}/configs`);
   const loaded = useLoad(path, (signal) => get<ConfigList>(path, {}, signal));
-  return <ConfigTable loaded={loaded} path={path} own={["topic"]} />;
+  return (
+    <div className="stack">
+      {loaded.data && <Cleanup topic={topic} version={loaded.data.configs.map((c) => c.value).join()} />}
+      <ConfigTable loaded={loaded} path={path} own={["topic"]} />
+    </div>
+  );
 }

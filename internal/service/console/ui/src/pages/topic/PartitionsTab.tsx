@@ -14,6 +14,7 @@ import { type Level, Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { TopicStorage } from "../storage/Tables.tsx";
 import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
+import { Cleanup } from "./Cleanup.tsx";
 import { Placement } from "./Placement.tsx";
 
 /** Shows the leader, replicas, ISR and offsets of each partition, with live updates. */
@@ -45,6 +46,7 @@ export function PartitionsTab({ topic }: { topic: Topic }) {
         rowKey={(p) => String(p.partition)}
         minWidth={900}
       />
+      <Cleanup topic={topic.name} />
       {topic.tiered && <TopicStorage topic={topic.name} />}
       {electing && <Elect topic={topic} onClose={() => setElecting(false)} />}
     </div>

@@ -163,6 +163,7 @@ function healthOf({ offline, underReplicated, staleSince }: Topic): { level: Lev
 }
 
 function Summary({ topic }: { topic: Topic }) {
+  const { id } = useCluster();
   const health = healthOf(topic);
   const records = topic.records === "-1" ? "" : `${topic.exact ? "" : "at most "}${plural(topic.records, "record")} · `;
   return (
@@ -173,7 +174,14 @@ function Summary({ topic }: { topic: Topic }) {
       {plural(topic.partitions, "partition")} × {plural(topic.replicationFactor, "replica")} ·{" "}
       <Sampled staleSince={topic.staleSince}>{records}</Sampled>
       {topic.bytes !== "-1" && `${bytes(topic.bytes)}${topic.tiered ? " local, tiered" : ""} · `}
-      {topic.cleanupPolicy && `${topic.cleanupPolicy === "compact" ? "cleanup" : "retention"}: ${retention(topic)} · `}
+      {topic.cleanupPolicy && (
+        <span>
+          <Link href={to.topic(id, topic.name, "config")} title="When old records are removed">
+            {topic.cleanupPolicy === "compact" ? "cleanup" : "retention"}: {retention(topic)}
+          </Link>{" "}
+          ·{" "}
+        </span>
+      )}
       {rate(topic.in, " records")}
     </span>
   );
