@@ -130,6 +130,13 @@ func TestDescribeSaysWhyATopicIsNotShrinking(t *testing.T) {
 		s.write(s.client(), hour(48))
 		s.awaitReason("timestamp in the future, %s, .*message.timestamp.after.max.ms", hour(48))
 		s.awaitOldest(0)
+		s.set("message.timestamp.after.max.ms=1h")
+		s.await("topic describe", "message.timestamp.after.max.ms +3600000")
+		if s.client().ProduceSync(t.Context(), &kgo.Record{Timestamp: hour(48)}).FirstErr() == nil {
+			t.Error("another record with a future timestamp was accepted")
+		}
+		s.set("retention.bytes=0")
+		s.awaitStart(1)
 	})
 	t.Run("uncompacted", func(t *testing.T) {
 		s := newShrinkingTopic(t, address, "cleanup.policy=compact", "max.compaction.lag.ms=4h")
@@ -145,6 +152,13 @@ func TestDescribeSaysWhyATopicIsNotShrinking(t *testing.T) {
 		s.awaitReason("exceeds min.cleanable.dirty.ratio=1,")
 		s.awaitOldest(0)
 		s.set("min.cleanable.dirty.ratio=0.1")
+		s.awaitOldest(1)
+	})
+	t.Run("overdue", func(t *testing.T) {
+		s := newShrinkingTopic(t, address, hourly, "cleanup.policy=compact", "min.cleanable.dirty.ratio=1")
+		s.write(s.client(), hour(-2), hour(-1), hour(0))
+		s.awaitReason("older than max.compaction.lag.ms")
+		s.set("max.compaction.lag.ms=1h")
 		s.awaitOldest(1)
 	})
 	t.Run("lag", func(t *testing.T) {

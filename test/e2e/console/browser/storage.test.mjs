@@ -40,6 +40,12 @@ test("the page shows sizes, upload lag and an outage", { timeout: 180_000 }, asy
       .getByText(/^0 – \d+$/)
       .waitFor();
     await shot(page, "storage-partitions");
+    await page.getByText(/An upload is pending/).waitFor();
+    await page.getByRole("link", { name: /^retention: / }).click();
+    await page.getByRole("table", { name: "Configs" }).waitFor();
+    await page.getByText(/An upload is pending/).waitFor();
+    await assertAccessible(page, "topic cleanup");
+    await shot(page, "topic-cleanup");
     await visit(page, "overview", "Overview");
     await page.getByText("The object store is unavailable on broker 1").first().waitFor();
   });
