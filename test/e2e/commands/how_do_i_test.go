@@ -38,9 +38,10 @@ func answers() map[string]answer {
 		"Purge or truncate a topic": {
 			confirm: true, inspect: "brolga produce orders -p 0 --value new >/dev/null; brolga consume orders --format '%o %v'", want: "^3 new$",
 		},
-		"Delete a topic":                     {confirm: true, inspect: "! brolga consume orders", want: "does not exist"},
-		"Change the retention (message TTL)": {inspect: describe, want: `retention.ms=2592000000\b`},
-		"Increase the number of partitions":  {confirm: true, inspect: describe, want: "PartitionCount: 6 "},
+		"Delete a topic":                            {confirm: true, inspect: "! brolga consume orders", want: "does not exist"},
+		"Change the retention (message TTL)":        {inspect: describe, want: `retention.ms=2592000000\b`},
+		"Find out why old messages are not deleted": {want: `expires at .* retention.ms=604800000`},
+		"Increase the number of partitions":         {confirm: true, inspect: describe, want: "PartitionCount: 6 "},
 		"Rename a topic, or reduce its partitions": {
 			prepare: "brolga produce orders -p 1 --key dave --value jug",
 			inspect: `brolga consume purchases --format '%p:%k:%v\n' | sort`, want: "^0:alice:tea 0:bob:cup 0:carol:pot 0:dave:jug$",
