@@ -108,6 +108,9 @@ func (c *Command) Reading(lines ...string) string {
 	if c.impossible {
 		return ""
 	}
+
+	// A word with line breaks, such as a schema, would be quoted as one unreadable run of escapes.
+	lines = strings.Split(strings.Join(lines, "\n"), "\n")
 	return `printf '%s\n' ` + CommandLine(lines...) + " | " + c.String()
 }
 
