@@ -198,7 +198,7 @@ func TestEveryRejectionNamesARemedy(t *testing.T) {
 // notRejections are parts of messages to which the caller adds a remedy.
 var notRejections = []string{
 	"The destination has no mirror", "Partition %d has no leader.", "The offsets %d to %d have not been replicated in the %s.",
-	"Cannot %s %s:\n%s\n%s",
+	"Cannot %s %s:",
 }
 
 // harmlessRemedies are not followed, because they only tell the operator to look, or to repeat what has been rejected.

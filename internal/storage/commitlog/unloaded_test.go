@@ -29,7 +29,11 @@ func TestAllMethodsOnUnloadedLog(t *testing.T) {
 				case in.Kind() == reflect.Pointer:
 					args = append(args, reflect.New(in.Elem()))
 				case in.Kind() == reflect.Func:
-					args = append(args, reflect.MakeFunc(in, func([]reflect.Value) []reflect.Value { return []reflect.Value{reflect.Zero(in.Out(0))} }))
+					var results []reflect.Value
+					for k := range in.NumOut() {
+						results = append(results, reflect.Zero(in.Out(k)))
+					}
+					args = append(args, reflect.MakeFunc(in, func([]reflect.Value) []reflect.Value { return results }))
 				default:
 					args = append(args, reflect.Zero(in))
 				}

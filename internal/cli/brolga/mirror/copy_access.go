@@ -146,7 +146,8 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 	for _, role := range sortedKeys(denies) {
 		missing, extra := without(sourceMembers[role], localMembers[role]), without(localMembers[role], sourceMembers[role])
 		name := strings.TrimPrefix(role, "Role:")
-		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+wording.ShellQuote(name)+" MEMBER.")
+		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing,
+			"Add them with brolga role add "+wording.ShellQuote(name)+" MEMBER.")
 		f.addList(kind, role, "In the destination, its ACLs also apply to ", extra,
 			"Unless that is intended, run brolga role remove "+wording.ShellQuote(name)+" MEMBER.")
 		escaped = escaped || (denies[role] && len(missing) > 0)
