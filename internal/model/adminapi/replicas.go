@@ -21,6 +21,12 @@ type ReplicaStatus struct {
 	Tables []health.TableProblem `json:"tables,omitempty"`
 	// Certificates lists the certificates on which the node depends. It requires DESCRIBE_CONFIGS on the cluster.
 	Certificates []health.Certificate `json:"certificates,omitempty"`
+	// Facts lists what else the broker has measured or experienced. Those about quotas and advertised addresses require DESCRIBE_CONFIGS on
+	// the cluster.
+	Facts []health.BrokerFact `json:"facts,omitempty"`
+	// FollowerDelaysMs is how long records on this broker have waited for each in-sync follower in the last minute, by broker ID. It omits
+	// the followers that have received too few records.
+	FollowerDelaysMs map[int32]int64 `json:"followerDelaysMs,omitempty"`
 }
 
 // GroupWaitsOperation takes a GroupWaitsQuery and returns GroupWaits. It omits the groups and topics that the caller may not describe.

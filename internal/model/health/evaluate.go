@@ -46,13 +46,15 @@ func Evaluate(observed Observations) Report {
 	brokers, _ := useSample(e, "brokers", observed.Brokers, BrokerDown, BrokerFenced)
 	quorum, quorumKnown := useSample(e, "controllers", observed.Quorum, NoQuorum, ControllerDown)
 	partitions, partitionsKnown := useSample(e, "partitions", observed.Partitions,
-		OfflinePartitions, UnderMinISR, UnderReplicated)
+		OfflinePartitions, UnderMinISR, UnderReplicated, ReplicasMoving)
 	dirs, _ := useSample(e, "log directories", observed.LogDirs, LogDirOffline, DiskFull, DiskLow)
 	stores, _ := useSample(e, "object stores", observed.ObjectStores,
 		RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
 	replicas, _ := useSample(e, "replicas", observed.Replicas,
 		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
+	facts, _ := useSample(e, "broker reports", observed.Facts,
+		OffsetsTopicMissing, BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable)
 	mirrors, _ := useSample(e, "mirrors", observed.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := useSample(e, "memory limits", observed.Memory, MemoryLimit)
@@ -79,7 +81,8 @@ func Evaluate(observed Observations) Report {
 		if quorumKnown {
 			e.checkQuorum(quorum, states, serviceWithoutQuorum(brokers, partitions.Degraded, partitionsKnown))
 		}
-		e.checkPartitions(partitions.Degraded)
+		e.checkPartitions(partitions.Degraded, facts)
+		e.checkFacts(facts)
 		e.checkLogDirs(dirs)
 		e.checkMemory(memory)
 		e.checkReplicas(replicas)
@@ -149,6 +152,9 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	state := wording.Count(brokers, "broker") + ", no topics yet."
 	if partitions > 0 {
 		state = fmt.Sprintf("%s, %s, every replica in sync.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"))
+	}
+	if moving := e.Find(ReplicasMoving); moving != nil { // its new replicas are not in sync
+		state = fmt.Sprintf("%s, %s, %d being reassigned.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"), moving.Count)
 	}
 	e.Summary = "Healthy: " + state
 	if len(e.Unchecked) > 0 {

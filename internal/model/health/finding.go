@@ -72,6 +72,13 @@ const (
 	TableGaps               Name = "table_gaps"
 	TableLost               Name = "table_lost"
 	TableMaintenanceFailing Name = "table_maintenance_failing"
+
+	OffsetsTopicMissing Name = "offsets_topic_missing"
+	BrokerCrashing      Name = "broker_crashing"
+	FollowerSlow        Name = "follower_slow"
+	ClientThrottled     Name = "client_throttled"
+	AddressUnresolvable Name = "address_unresolvable"
+	ReplicasMoving      Name = "replicas_moving"
 )
 
 // Names returns all finding names in the order in which they are reported: by severity, and causes
@@ -80,6 +87,7 @@ func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
+		OffsetsTopicMissing,
 		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, CompactionStuck, MemoryLimit,
 		UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
@@ -88,7 +96,7 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,
-		ClientsFailing,
+		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, ClientsFailing, ReplicasMoving,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }
@@ -138,6 +146,8 @@ type Finding struct {
 	Groups   []string
 	Mirror   string // the first affected mirror
 	Producer *int64 // the producer of a blocking transaction
+	// Quotas has the entities of the affected quotas, like BrokerFact.Quota. It may have duplicates.
+	Quotas []map[string]string
 
 	Since    time.Time   // when the problem began; zero if the observations do not show it
 	Waits    []GroupWait // the longest few of one group, or the longest of each of several

@@ -28,6 +28,7 @@ type Observations struct {
 	LogDirs      Sample[[]LogDir]
 	ObjectStores Sample[[]ObjectStore]
 	Replicas     Sample[[]ReplicaProblem]
+	Facts        Sample[[]BrokerFact]
 	Mirrors      Sample[[]MirrorProblem]
 	Memory       Sample[[]MemoryProblem]
 	Certificates Sample[[]Certificate]
@@ -156,6 +157,8 @@ type Partition struct {
 	Leader        int32 // -1 if there is none
 	Replicas, ISR []int32
 	MinISR        int // min.insync.replicas, or 0 if it is unknown
+	// Adding lists the replicas that a reassignment is adding. It is empty if that is unknown.
+	Adding []int32
 	// Internal is set for the partitions that Partitions.Total does not count.
 	Internal bool
 }

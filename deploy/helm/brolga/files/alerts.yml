@@ -118,6 +118,15 @@ groups:
           description: "Its groups or transactions are unavailable. Run brolga doctor for the cause."
           runbook: "docs/operate/runbook.md#brolgacoordinatorfailed"
 
+      - alert: BrolgaOffsetsTopicMissing
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="offsets_topic_missing"}) > 0
+        for: 1m
+        labels: {severity: critical, finding: offsets_topic_missing}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: __consumer_offsets cannot be created"
+          description: "No consumer group can work. Compare offsets.topic.replication.factor with the number of brokers."
+          runbook: "docs/operate/runbook.md#brolgaoffsetstopicmissing"
+
       - alert: BrolgaSchemasLost
         expr: brolga_health_finding{finding="schemas_lost"} > 0
         for: 1m
@@ -181,14 +190,14 @@ groups:
           description: "Check the broker's log and its connection to the controllers."
           runbook: "docs/operate/runbook.md#kafkabrokerfenced"
 
-      # Unlike the finding, the gauge ignores the new replicas of a rebalance or a decommission.
+      # The gauge ignores the new replicas of a rebalance or a decommission, which the finding of an earlier release counts.
       - alert: KafkaPartitionsUnderReplicated
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="under_replicated"}) > 0 unless sum by (cluster, namespace, service, job) (kafka_server_replicamanager_underreplicatedpartitions) == 0 unless on (cluster, namespace, service, job) (up{job="brolga"} == 1 unless up{job="brolga"} offset 1m == 1 unless changes(up{job="brolga"}[30m]) > 6 unless on (cluster, namespace, service, job) ALERTS{alertname="KafkaPartitionsUnderReplicated",alertstate="firing"})
         for: 10m
         labels: {severity: warning, finding: under_replicated}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} partitions are under-replicated"
-          description: "Check the logs, disks and network of the brokers that are missing from the ISR."
+          description: "Run brolga doctor. Unless it names a throttle, check the logs, disks and network of the brokers that are missing from the ISR."
           runbook: "docs/operate/runbook.md#kafkapartitionsunderreplicated"
 
       - alert: BrolgaDiskLow

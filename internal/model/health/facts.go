@@ -1,0 +1,81 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// BrokerFact is something that a broker has measured or experienced, and that no observer can see from the outside.
+type BrokerFact struct {
+	// Name is a key of factFindings, or UnderReplicated for a replication throttle that is holding back the replicas on Broker. Facts with
+	// other names, which a later release may report, are ignored.
+	Name Name `json:"name"`
+	// Broker is the broker that the fact is about. For a follower, that is not the one that reports it.
+	Broker int32 `json:"broker"`
+	// Detail consists of complete sentences, in which the names that clients have chosen are quoted.
+	Detail string `json:"detail"`
+	// Quota is set for ClientThrottled. It maps each entity type of the quota to its name, which is empty for the default.
+	Quota map[string]string `json:"quota,omitempty"`
+}
+
+// factFindings has the wording of the findings that consist of facts. A summary is formatted with the affected brokers.
+var factFindings = map[Name]struct{ summary, remedy string }{
+	OffsetsTopicMissing: {"no consumer group can work, because %s cannot create __consumer_offsets",
+		"Start as many brokers as offsets.topic.replication.factor requires. If the cluster is meant to have fewer, " +
+			"set it to their number on every broker and restart them."},
+	BrokerCrashing: {"repeated unclean restarts of %s",
+		"Read the end of the broker's log before each restart. If it has no error, look for kills by the system: " +
+			"a memory limit, a failed liveness probe, or too little time to shut down."},
+	FollowerSlow: {"writes with acks=all are waiting for %s",
+		"Check the follower for pauses, CPU limits and a slow disk, and then its network and the leader."},
+	ClientThrottled: {"a quota is throttling clients on %s",
+		"If the quota is meant to limit these clients, nothing needs to be done. Otherwise reduce their load, or raise the quota."},
+	AddressUnresolvable: {"an advertised host name cannot be resolved on %s",
+		"If clients connect and then time out, correct advertised.listeners or the name's DNS record. " +
+			"Nothing needs to be done if only the clients can resolve the name, as is common with containers."},
+}
+
+// checkFacts adds one finding for each kind of fact. Its count is the number of brokers.
+func (e *evaluation) checkFacts(facts []BrokerFact) {
+	for name, text := range factFindings {
+		finding := Finding{Name: name, Remedy: text.remedy}
+		var causes []string
+		for _, fact := range facts {
+			if fact.Name != name {
+				continue
+			}
+			causes = append(causes, fact.Detail)
+			finding.Brokers = append(finding.Brokers, fact.Broker)
+			if fact.Quota != nil {
+				finding.Quotas = append(finding.Quotas, fact.Quota)
+			}
+		}
+		if len(causes) == 0 {
+			continue
+		}
+
+		slices.Sort(finding.Brokers)
+		finding.Brokers = slices.Compact(finding.Brokers)
+		finding.Count = len(finding.Brokers)
+		finding.Summary = fmt.Sprintf(text.summary, nodes("broker", finding.Brokers))
+		finding.Cause = joinSentences(causes)
+		if len(finding.Quotas) > 0 {
+			finding.Command = describeQuota(finding.Quotas[0])
+		}
+		e.add(finding)
+	}
+}
+
+// describeQuota returns the command that shows the quotas of an entity.
+func describeQuota(entity map[string]string) []string {
+	command := []string{"kafka-configs", "--describe"}
+	for _, kind := range slices.Sorted(maps.Keys(entity)) {
+		name := "--entity-default"
+		if entity[kind] != "" {
+			name = "--entity-name=" + entity[kind] // one word, so that no name is taken for an option
+		}
+		command = append(command, "--entity-type", map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}[kind], name)
+	}
+	return command
+}
