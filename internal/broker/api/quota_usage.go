@@ -9,16 +9,10 @@ func (a *API) quotaUsage(*Call, struct{}) (adminapi.QuotaUsage, error) {
 	for i := range top {
 		used := &top[i]
 		bucket := adminapi.QuotaBucket{
-			Key: used.Kind.Key(), Entity: map[string]string{},
+			Key: used.Kind.Key(), Entity: used.EntityNames(),
 			User: used.User, ClientID: used.ClientID, IP: used.IP,
 			Rate: used.Rate, Limit: used.Limit,
 			Throttled: used.Throttled, ThrottleMs: used.ThrottleMs, RemainingMs: used.Remaining.Milliseconds(),
-		}
-		for _, p := range used.Entity {
-			bucket.Entity[p.Type] = ""
-			if p.Name != nil {
-				bucket.Entity[p.Type] = *p.Name
-			}
 		}
 		usage.Buckets = append(usage.Buckets, bucket)
 	}

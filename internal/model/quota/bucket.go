@@ -51,6 +51,7 @@ type bucket struct {
 	throttledUntil float64 // end of the latest throttle time, or 0
 
 	used, throttles, throttleTime slidingSum // units charged, number of throttle times and their total, for Usage
+	waited                        slidingSum // time during which any of the clients was throttled, over ThrottlePeriod
 }
 
 // sample is the usage in one interval of quota.window.size.seconds.
@@ -61,6 +62,12 @@ type sample struct {
 
 // advance drains the bucket until now.
 func (b *bucket) advance(w *window, now float64) {
+	// Throttle times are counted as they pass, because those of several connections overlap.
+	period := ThrottlePeriod.Seconds()
+	if waited := min(now, b.throttledUntil) - max(b.updated, now-period); waited > 0 {
+		b.waited.add(period, now, waited)
+	}
+
 	elapsed := now - b.updated
 	b.backlog -= elapsed
 	b.joined = max(b.joined-elapsed/w.span(), 0)

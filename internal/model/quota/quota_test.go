@@ -304,3 +304,28 @@ func BenchmarkCharge(b *testing.B) {
 		l.Charge(1000)
 	}
 }
+
+func TestMostlyThrottled(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, f *fixture) {
+		f.set("client-id=c", Produce, 1000)
+		// send sends at the given rate on three connections, and waits out the throttle times.
+		send := func(length time.Duration, rate int) (mostly bool) {
+			for end := time.Now().Add(length); time.Now().Before(end); {
+				wait := time.Second
+				for range 3 {
+					wait = max(wait, f.limit(Produce, "", "c").Charge(rate/3))
+				}
+				<-time.After(wait)
+			}
+			top, _ := f.Usage()
+			return top[0].MostlyThrottled
+		}
+
+		want(t, "within the quota", send(3*time.Minute, 900), false)
+		want(t, "after a burst", send(40*time.Second, 3000), false)
+		want(t, "after two minutes above the quota", send(80*time.Second, 3000), true)
+		f.set("client-id=c", Produce, 100_000)
+		want(t, "after the quota was raised", send(15*time.Second, 3000), false)
+	})
+}

@@ -12,6 +12,9 @@ import (
 // MaxReported is the number of buckets of each kind that Usage and Metrics report.
 const MaxReported = 100
 
+// ThrottlePeriod is the period that Usage.MostlyThrottled refers to.
+const ThrottlePeriod = 2 * time.Minute
+
 // Usage describes the clients that share a quota. Rate and ThrottleMs are estimated averages over the reporting period (window.span).
 // That is all but one of the samples of the quota window, and at least one: 10 seconds by default. For Mutation, it is all of them.
 type Usage struct {
@@ -22,6 +25,20 @@ type Usage struct {
 	// Throttled is true if a throttle time ended less than one reporting period ago, or has not ended. Remaining is the rest of it.
 	Throttled bool
 	Remaining time.Duration
+	// MostlyThrottled is true if Throttled is, and throttle times have covered an estimated half or more of the last ThrottlePeriod.
+	MostlyThrottled bool
+}
+
+// EntityNames maps each type in Entity to its name, which is empty for the default.
+func (u *Usage) EntityNames() map[string]string {
+	names := map[string]string{}
+	for _, part := range u.Entity {
+		names[part.Type] = ""
+		if part.Name != nil {
+			names[part.Type] = *part.Name
+		}
+	}
+	return names
 }
 
 // Usage returns at most MaxReported buckets of each kind, the throttled ones first and then those that are closest to their
@@ -72,6 +89,7 @@ func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 			r.ThrottleMs = 1000 * bucket.throttleTime.sum(span, now) / n
 		}
 		r.Throttled = bucket.throttledUntil > 0 && now < bucket.throttledUntil+span
+		r.MostlyThrottled = r.Throttled && bucket.waited.sum(ThrottlePeriod.Seconds(), now) > ThrottlePeriod.Seconds()/2
 		r.Remaining = throttleDuration(bucket.throttledUntil - now)
 		rows = append(rows, r)
 	}
