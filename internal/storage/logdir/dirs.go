@@ -29,6 +29,8 @@ type Dirs struct {
 	now func() int64 // returns Unix time in ms
 	env commitlog.Env
 
+	openedMs int64 // when Open was called
+
 	idExpirationMs atomic.Int64 // producer.id.expiration.ms
 
 	dirs []*dataDir // in the order of log.dirs

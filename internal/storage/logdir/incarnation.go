@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -25,9 +26,41 @@ type incarnation struct {
 	Fsync bool `json:"fsync"`
 	// Registering is the incarnation ID with which a later process started to register, if any.
 	Registering string `json:"registering,omitempty"`
+	// CrashesMs is the result of Dirs.crashesOf when the file was written. Earlier releases omit it.
+	CrashesMs []int64 `json:"crashesMs,omitempty"`
 }
 
 const maxIncarnationFile = 4096
+
+const (
+	// CrashWindow is how long an unclean restart is remembered. It covers three at Kubernetes' longest backoff, which is five minutes.
+	CrashWindow = 15 * time.Minute
+	// maxCrashes keeps the incarnation file well below maxIncarnationFile.
+	maxCrashes = 100
+)
+
+// RecentCrashes returns how often the broker has started without a clean shutdown within CrashWindow, up to 100. It does not count
+// the earlier processes that ended before they had registered.
+func (d *Dirs) RecentCrashes() (count int) {
+	for _, dir := range d.dirs {
+		count = max(count, len(d.crashesOf(dir)))
+	}
+	return count
+}
+
+// crashesOf returns the times within CrashWindow, in Unix milliseconds, at which a process found that dir had not been shut down cleanly.
+func (d *Dirs) crashesOf(dir *dataDir) []int64 {
+	if dir.previous == nil { // a new directory has no clean shutdown file either
+		return nil
+	}
+
+	times := slices.Clone(dir.previous.CrashesMs)
+	if !dir.clean {
+		times = append(times, d.openedMs)
+	}
+	times = slices.DeleteFunc(times, func(atMs int64) bool { return d.now()-atMs > CrashWindow.Milliseconds() })
+	return times[max(0, len(times)-maxCrashes):]
+}
 
 // readIncarnation returns the file of the previous process, or nil if there is no usable one.
 func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
@@ -55,7 +88,9 @@ func (d *Dirs) Registered(epoch int64, fsync bool) error {
 		if dir.offline() {
 			continue
 		}
-		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dir.machine, Files: dir.files, Fsync: fsync})
+		b, err := json.Marshal(incarnation{
+			Version: 1, BrokerEpoch: epoch, Machine: dir.machine, Files: dir.files, Fsync: fsync, CrashesMs: d.crashesOf(dir),
+		})
 		if err == nil {
 			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
 		}

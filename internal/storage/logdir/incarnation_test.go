@@ -122,3 +122,25 @@ func TestRegisteredFails(t *testing.T) {
 	}
 	_ = d.Close(false) // one directory has failed
 }
+
+func TestRecentCrashes(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t, "a", "b")
+	start := func(when string, want int) *Dirs {
+		t.Helper()
+		d := w.open()
+		w.registering(d, id(1))
+		w.registered(d, 7)
+		if got := d.RecentCrashes(); got != want {
+			t.Errorf("%s: got %d crashes, want %d", when, got, want)
+		}
+		return d
+	}
+
+	w.abandon(start("at first", 0))
+	w.abandon(start("after a kill", 1))
+	w.close(start("after another kill", 2), true)
+	w.abandon(start("after a clean shutdown", 2))
+	w.nowMs.Add(CrashWindow.Milliseconds() + 1)
+	w.close(start("after a much later kill", 1), true)
+}

@@ -22,6 +22,7 @@ import (
 // remains online. Logs that are damaged below their recovery point stay closed; see Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := newDirs(cfg, fsys, now)
+	d.openedMs = now()
 	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs); err != nil {
 		d.unlockAll()
 		return nil, err
