@@ -43,6 +43,7 @@ type Fetch struct {
 	entries        []*changeEntry
 	throttleDelay  time.Duration // delay imposed by the replication throttle
 	throttledBytes int           // throttled bytes in Results; recorded when the response is final
+	delayMs        int64         // the longest result of recordFollowerFetch
 
 	fail func(topic string, partition int32) error // nil except on a test broker
 

@@ -49,6 +49,7 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 	changes := f.session.changes
 	changes.lastFetchMs.Store(f.set.monotonicMs())
 	begin := time.Now()
+	f.delayMs = noDelay
 
 	for expired := false; ; {
 		done, updated, left := f.readRound(begin, expired)
@@ -71,6 +72,9 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 		f.releaseSlices() // the next round reads the partitions again
 	}
 
+	if f.delayMs != noDelay {
+		f.set.followers.recordDelay(f.replicaID, f.delayMs, f.set.monotonicMs())
+	}
 	f.keepChanged()
 }
 
@@ -81,6 +85,10 @@ func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, le
 	f.throttleDelay = 0
 	f.throttledBytes = 0
 	bytes, urgent, updated := f.readChanged()
+
+	if f.throttleDelay > 0 {
+		f.set.recordThrottled(f.replicaID, &f.set.leaderThrottle)
+	}
 
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
 	if f.throttleDelay > 0 && f.throttleDelay < left {
@@ -238,7 +246,7 @@ func (f *Fetch) checkFollowerPosition(result *FetchResult, p *Partition, leader 
 	}
 
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
-	p.recordFollowerFetch(leader, &fetchReport{
+	delayMs := p.recordFollowerFetch(leader, &fetchReport{
 		replica:     f.replicaID,
 		brokerEpoch: f.brokerEpoch,
 		endOffset:   part.offset,
@@ -247,6 +255,7 @@ func (f *Fetch) checkFollowerPosition(result *FetchResult, p *Partition, leader 
 		condition:   part.condition,
 		changes:     f.session.changes,
 	})
+	f.delayMs = max(f.delayMs, delayMs)
 	return nil
 }
 

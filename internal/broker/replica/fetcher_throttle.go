@@ -47,6 +47,8 @@ func (f *fetcher) admitThrottled() time.Duration {
 	admitted := 0
 	if delay == 0 {
 		admitted = max(throttle.limiter.Available()/int(f.set.opts.Replication.FetchMaxBytes), 1)
+	} else {
+		f.set.recordThrottled(f.set.opts.BrokerID, throttle)
 	}
 
 	// A partition that is no longer listed as throttled is admitted regardless of the quota.

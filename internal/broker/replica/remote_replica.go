@@ -43,8 +43,14 @@ type remoteReplica struct {
 	fetchEnd int64
 	changes  *changeQueue // of the session used by the last fetch
 
+	// timedEnd is the end of the append whose wait for this replica is being measured, or 0 if there is none. timedMs is its time.
+	timedEnd, timedMs int64
+
 	confirmed int64 // number of the last confirmation that the replica has given
 }
+
+// noDelay stands for a delay that was not measured.
+const noDelay = -1
 
 // never is a sentinel time that precedes all others.
 const never = math.MinInt64
@@ -124,8 +130,13 @@ func (p *Partition) recordEndLocked(end int64) {
 		return
 	}
 	for i := range p.remotes {
-		if r := &p.remotes[i]; r.changes != nil && r.endOffset >= p.seenEnd {
+		r := &p.remotes[i]
+		if r.changes != nil && r.endOffset >= p.seenEnd {
 			r.caughtUpMs = max(r.caughtUpMs, r.changes.lastFetchMs.Load())
+		}
+		// Timing one append at a time reads the clock at most once for each fetch.
+		if r.timedEnd == 0 {
+			r.timedEnd, r.timedMs = end, p.topic.set.monotonicMs()
 		}
 	}
 	p.seenEnd = end
@@ -143,8 +154,9 @@ type fetchReport struct {
 }
 
 // recordFollowerFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
-// another leader epoch or with a stale broker epoch are ignored (KIP-903).
-func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport) {
+// another leader epoch or with a stale broker epoch are ignored (KIP-903). It returns how long the records that the fetch acknowledges
+// have waited for it, or noDelay if that was not measured or the follower is not in the ISR.
+func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport) (delayMs int64) {
 	nowMs := p.topic.set.monotonicMs()
 	p.mu.Lock()
 	// The caller compared the logs without mu. The result holds only for its leader epoch, but the ISR may have changed within
@@ -154,7 +166,7 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 	sameEpoch := current != nil && current.epoch == leader.epoch
 	if !sameEpoch || follower == nil || report.brokerEpoch < follower.brokerEpoch {
 		p.mu.Unlock()
-		return
+		return noDelay
 	}
 
 	// Notify the other followers now. If advance has not run yet for the latest append, it will not detect the new end
@@ -177,6 +189,14 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 	follower.brokerEpoch = report.brokerEpoch
 	follower.changes = report.changes
 
+	delayMs = noDelay
+	if follower.timedEnd > 0 && follower.ackedOffset >= follower.timedEnd {
+		follower.timedEnd = 0
+		if slices.Contains(current.isr, follower.id) {
+			delayMs = max(0, nowMs-follower.timedMs) // nowMs was read before the lock
+		}
+	}
+
 	joins := p.proposeJoinLocked(current, follower)
 	unfitInISR := (follower.rebuilding() || follower.full()) && slices.Contains(current.isr, follower.id)
 	review := unfitInISR || p.needsRebuild()
@@ -188,4 +208,5 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 		p.reviewISR()
 	}
 	p.advance()
+	return delayMs
 }

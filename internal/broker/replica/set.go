@@ -125,6 +125,7 @@ type Set struct {
 	shortWaitsUntilMs atomic.Int64                   // end of the current shortWaitPeriod
 
 	leaderThrottle, followerThrottle throttle
+	followers                        followerHistory
 
 	durable atomic.Pointer[Flusher] // nil for log.durability=os
 

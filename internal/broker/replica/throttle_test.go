@@ -70,6 +70,10 @@ func TestReplicationThrottleHoldsAcrossPartitions(t *testing.T) {
 							t.Fatalf("%d bytes in %d s at %d per second", got, s, rate)
 						}
 					}
+					reporter := l.brokers[map[string]int32{"leader": 1, "follower": 2}[side]].set
+					if got := reporter.Followers()[2].Throttle; got != rate {
+						t.Errorf("the reported throttle is %d, want %d", got, rate)
+					}
 					throttle(nil)
 					<-time.After(2 * time.Second)
 					if copied(2) != copied(1) {
