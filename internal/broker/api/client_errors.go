@@ -40,6 +40,7 @@ const (
 	failedHandshake
 	pollTimeout
 	sessionExpired
+	connectionRefused
 )
 
 // noOperation marks a client error that is not a failed authorization.
@@ -51,7 +52,7 @@ const noAPIKey = -1
 // localErrorNames has the names of the codes that Kafka lacks.
 var localErrorNames = map[wire.ErrorCode]string{
 	wrongProtocol: "WRONG_SECURITY_PROTOCOL", failedHandshake: "SSL_HANDSHAKE_FAILED", pollTimeout: "MAX_POLL_EXCEEDED",
-	sessionExpired: "SESSION_EXPIRED",
+	sessionExpired: "SESSION_EXPIRED", connectionRefused: "CONNECTION_REFUSED",
 }
 
 // authorizationErrors has the code for a denial on each type of resource. The other types get CLUSTER_AUTHORIZATION_FAILED.
@@ -73,6 +74,9 @@ var clientErrorKinds = map[wire.ErrorCode]clientErrorKind{
 	wire.UnsupportedSaslMechanism: {repeated, "UnsupportedSaslMechanismException", "Change sasl.mechanism."},
 	wire.IllegalSaslState:         {repeated, "IllegalSaslStateException", "Change security.protocol or the port."},
 	wrongProtocol:                 {repeated, "Disconnected, _TRANSPORT", "Change security.protocol or the port."},
+	connectionRefused: {repeated, "Disconnected, _TRANSPORT",
+		"Look for clients on this host that are never closed, or are created for each request. Otherwise raise the limit " +
+			"or its override for the host."},
 	failedHandshake: {repeated, "SslAuthenticationException, _SSL",
 		"Check the client's trust store (ssl.truststore.location or ssl.ca.location), " +
 			"its own certificate (ssl.keystore.location or ssl.certificate.location) and the broker's host name."},
@@ -336,6 +340,13 @@ func (s *Logins) record(conn *server.Conn, code wire.ErrorCode, user, detail str
 		request.Principal = conn.Principal()
 	}
 	s.clientErrors.record(newClientError(request, noAPIKey, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
+}
+
+// ConnectionRefused records that a limit has refused a connection. Nothing has been read from it, so only its host is known.
+func (a *API) ConnectionRefused(listener string, from netip.Addr, reason string) {
+	request := auth.Request{Host: from.Unmap().WithZone(""), Name: listener}
+	detail := fmt.Sprintf("Listener %s refused the connection (%s).", listener, reason)
+	a.Logins.clientErrors.record(newClientError(request, noAPIKey, "", connectionRefused, detail), time.Now().UnixMilli())
 }
 
 // recordFailure records a failed login. It keeps only the name of an existing user, because any other may be a misplaced password.

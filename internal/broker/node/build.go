@@ -225,6 +225,7 @@ func (n *Node) buildServers() {
 		Accounts:        n.accounts,
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
 		Log:             n.logger(logging.Server),
+		Refused:         n.api.ConnectionRefused,
 	}
 
 	if len(n.controllerListeners) > 0 {

@@ -95,7 +95,7 @@ func (s *Server) admit(c *Conn) string {
 	defer s.mu.Unlock()
 
 	if s.stopped() {
-		return "stopping"
+		return reasonStopping
 	}
 
 	// An override of 0 rejects every connection from its address, whereas a MaxConnectionsPerIP of 0 means no limit.
@@ -132,12 +132,19 @@ func (s *Server) admit(c *Conn) string {
 	return ""
 }
 
-const reasonNoDescriptors = "file descriptor limit reached"
+// Reasons for rejecting a connection, besides the names of settings.
+const (
+	reasonNoDescriptors = "file descriptor limit reached"
+	reasonStopping      = "stopping"
+)
 
-// logRejected counts and logs a rejected connection.
+// logRejected counts, logs and reports a rejected connection.
 func (s *Server) logRejected(listener string, from netip.Addr, reason string) {
 	s.cfg.Metrics.ConnectionsRejected.Inc()
 	s.log.Info("Rejected connection", "listener", listener, "from", from, "reason", reason)
+	if s.cfg.Refused != nil && reason != reasonStopping {
+		s.cfg.Refused(listener, from, reason)
+	}
 }
 
 // sentByNode reports whether the client ID of a request is that of a node.

@@ -35,6 +35,8 @@ type Config struct {
 	// AdmitConnection, if not nil, is called for each accepted connection; protected is true on Limits.Protected. A positive
 	// result rejects the connection, which is closed after that delay. It must not block.
 	AdmitConnection func(from netip.Addr, protected bool) time.Duration
+	// Refused, if not nil, is called for each connection that is closed because of a limit. reason names the limit. It must not block.
+	Refused func(listener string, from netip.Addr, reason string)
 
 	Accounts *memory.Accounts // the memory of authenticated clients; nil means no limit
 	Metrics  *metrics.Server  // may be nil
