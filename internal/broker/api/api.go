@@ -188,6 +188,8 @@ type API struct {
 	log              *slog.Logger
 	// noCoordinators maps a coordinator's topic to the last logged reason why it cannot be created.
 	noCoordinators sync.Map
+	// offsetsRefusal is nil until the controller has refused to create the offsets topic.
+	offsetsRefusal atomic.Pointer[topicRefusal]
 }
 
 // New returns an API that serves everything in the table.

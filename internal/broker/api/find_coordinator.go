@@ -101,20 +101,24 @@ func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 		return nil
 	}
 
-	a.logNoCoordinators(resp)
+	a.logNoCoordinators(resp, c.NowMs)
 	c.Image = a.Image()
 	return c.Image.TopicByName(name)
 }
 
 // logNoCoordinators logs why a coordinator's topic cannot be created and what to do about it, because clients only see
 // a retriable error and retry forever. Each reason is logged once.
-func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
+func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse, nowMs int64) {
 	for i := range resp.Topics {
 		topic := &resp.Topics[i]
 		reason := ""
 		if topic.ErrorCode != wire.None && topic.ErrorCode != wire.TopicAlreadyExists {
 			reason = errorText(topic.ErrorCode, topic.ErrorMessage)
 		}
+		if topic.Name == metadata.OffsetsTopic {
+			a.recordOffsetsRefusal(reason, nowMs)
+		}
+
 		last, _ := a.noCoordinators.Swap(topic.Name, reason)
 		if reason == "" || last == reason {
 			continue
@@ -134,6 +138,42 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		}
 		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", topic.Name, users, reason, remedy))
 	}
+}
+
+// topicRefusal is a series of attempts to create a topic that the controller has refused for the same reason. Times are Unix milliseconds.
+type topicRefusal struct {
+	reason          string
+	firstMs, lastMs int64
+}
+
+const (
+	// refusalGraceMs is how long clients must have needed the offsets topic before that is reported.
+	refusalGraceMs = 30_000
+	// refusalGapMs is the time without an attempt after which no client is taken to need the topic.
+	refusalGapMs = 60_000
+)
+
+// recordOffsetsRefusal records the outcome of an attempt to create the offsets topic. reason is empty if it has succeeded.
+func (a *API) recordOffsetsRefusal(reason string, nowMs int64) {
+	refusal := &topicRefusal{reason: reason, firstMs: nowMs, lastMs: nowMs}
+	// The reason includes the number of brokers, so each one that joins a starting cluster begins a new series.
+	if last := a.offsetsRefusal.Load(); last != nil && last.reason == reason && nowMs-last.lastMs < refusalGapMs {
+		refusal.firstMs = last.firstMs
+	}
+	a.offsetsRefusal.Store(refusal)
+}
+
+// OffsetsTopicRefusal returns a sentence that says why the offsets topic cannot be created, if clients have been asking this broker for it
+// for 30 seconds. Otherwise it returns "".
+func (a *API) OffsetsTopicRefusal(nowMs int64) string {
+	refusal := a.offsetsRefusal.Load()
+	if refusal == nil || a.Image().TopicByName(metadata.OffsetsTopic) != nil {
+		return ""
+	}
+	if refusal.lastMs-refusal.firstMs < refusalGraceMs || nowMs-refusal.lastMs >= refusalGapMs {
+		return ""
+	}
+	return asSentence(refusal.reason)
 }
 
 func noCoordinator(key string, code wire.ErrorCode, message string) wire.FindCoordinatorResponseCoordinator {

@@ -80,8 +80,8 @@ func errNoStorage() error {
 	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
-// replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables and certificates that the caller
-// may not describe.
+// replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables, certificates, quotas and
+// advertised addresses that the caller may not describe.
 func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus, _ error) {
 	if a.ReplicaStatus != nil {
 		status = a.ReplicaStatus()
@@ -97,6 +97,9 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 	})
 	if !a.isAllowed(c, auth.DescribeConfigs, auth.Cluster, auth.ClusterName) {
 		status.Certificates = nil
+		status.Facts = slices.DeleteFunc(status.Facts, func(fact health.BrokerFact) bool {
+			return fact.Name == health.ClientThrottled || fact.Name == health.AddressUnresolvable
+		})
 	}
 	return status, nil
 }

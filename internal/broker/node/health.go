@@ -54,6 +54,7 @@ func (n *Node) Health() health.Report {
 	status := n.replicaStatus()
 	observed.Certificates = health.Current(status.Certificates, now)
 	observed.Replicas = health.Current(status.Problems, now)
+	observed.Facts = health.Current(status.Facts, now)
 	observed.Mirrors = health.Current(status.Mirrors, now)
 	observed.Memory = health.Current(status.Memory, now)
 	observed.Queues = health.Current(status.Queues, now)
@@ -100,7 +101,7 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) {
 				all.Degraded = append(all.Degraded, health.Partition{
 					Topic: t.Name, Number: int32(number), Leader: p.Leader,
-					Replicas: p.Replicas, ISR: p.ISR, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas),
+					Replicas: p.Replicas, ISR: p.ISR, Adding: p.AddingReplicas, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas),
 				})
 			}
 		}
@@ -156,6 +157,7 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 		})
 	}
 
+	n.addFacts(&status)
 	status.Queues = n.queueProblems()
 	status.Tables = n.tableProblems()
 	mirrors := n.mirrors.LastStatus()

@@ -99,6 +99,10 @@ type Node struct {
 	leaderless     sync.WaitGroup // runs logLeaderless
 	stopLeaderless context.CancelFunc
 
+	lookups      sync.WaitGroup // runs resolveAdvertised
+	stopLookups  context.CancelFunc
+	unresolvable atomic.Pointer[[]string] // the advertised host names whose last lookup failed
+
 	channel   *membership.Channel
 	forwarder *membership.Forwarder // nil without other nodes
 	registrar *membership.Registrar

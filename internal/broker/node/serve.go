@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -30,6 +31,10 @@ func (n *Node) serve() error {
 	}
 
 	if n.isBroker() {
+		ctx, stop := context.WithCancel(context.Background())
+		n.stopLookups = stop
+		n.lookups.Go(func() { n.resolveAdvertised(ctx) })
+
 		for _, e := range n.registrar.Request.Listeners {
 			n.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))
 		}
@@ -123,6 +128,10 @@ func (n *Node) Close() error {
 	if n.stopLeaderless != nil {
 		n.stopLeaderless()
 		defer n.leaderless.Wait()
+	}
+	if n.stopLookups != nil {
+		n.stopLookups()
+		defer n.lookups.Wait()
 	}
 	if n.stopBackstop != nil {
 		defer close(n.stopBackstop)

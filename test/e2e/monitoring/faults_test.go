@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
@@ -226,6 +227,17 @@ func TestAlertForFailedCoordinator(t *testing.T) {
 	s.flip(s.glob(s.Node(1).Dir + "/data/__consumer_offsets-0/*.log")[0], 70)
 	s.Node(1).Start(t)
 	s.fires("BrolgaCoordinatorFailed")
+}
+
+func TestAlertForMissingOffsetsTopic(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("offsets.topic.replication.factor=3")
+	s.watch()
+	broker := s.direct(s.Node(1))
+	s.every(time.Second, func() {
+		_, _ = broker.Request(t.Context(), &kmsg.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}}) // the alert is the result
+	})
+	s.firesWithin(2*time.Minute, "BrolgaOffsetsTopicMissing")
 }
 
 func TestAlertForDamagedLog(t *testing.T) {
