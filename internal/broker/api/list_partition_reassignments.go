@@ -6,6 +6,7 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 func (a *API) listPartitionReassignments(c *Call, req *wire.ListPartitionReassignmentsRequest) *wire.ListPartitionReassignmentsResponse {
 	resp, err := a.controller(c).ListPartitionReassignments(c.caller(a), req)
 	if err == nil {
+		a.AwaitMetadata() // a later Metadata response must show the result of a reassignment that is no longer listed
 		return resp
 	}
 

@@ -92,6 +92,10 @@ type Partition struct {
 	Replicas []int32
 	ISR      []int32
 	Offline  []int32
+	// Adding lists the replicas that a reassignment is adding. It is empty if the sampler has not found out.
+	Adding []int32
+	// CaughtUp is set if the ISR was found to be complete just after the snapshot.
+	CaughtUp bool
 }
 
 // Broker returns the broker with the given ID.

@@ -246,6 +246,7 @@ func (s *Sampler) observations(ctx context.Context) health.Observations {
 
 		status := probe.replicaStatus() // LogDirs reports if it is outdated
 		observed.Replicas = health.Current(status.Problems, observed.Now)
+		observed.Facts = health.Current(status.Facts, observed.Now)
 		observed.Mirrors = health.Current(status.Mirrors, observed.Now)
 		observed.Memory = health.Current(status.Memory, observed.Now)
 		observed.Queues = health.Current(status.Queues, observed.Now)
@@ -394,6 +395,7 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 	for _, e := range p.sortedEndpoints() {
 		if e.responds() && !e.describeDenied {
 			all.Problems = append(all.Problems, e.replicas.Problems...)
+			all.Facts = append(all.Facts, e.replicas.Facts...)
 			all.Mirrors = append(all.Mirrors, e.replicas.Mirrors...)
 			all.Memory = append(all.Memory, e.replicas.Memory...)
 			all.Queues = append(all.Queues, e.replicas.Queues...)
@@ -402,6 +404,20 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 		}
 	}
 	return all
+}
+
+// FollowerDelayMs returns the longest time for which a leader's records have recently waited for a broker as an in-sync follower, or -1 if
+// no leader reports one.
+func (s *Sampler) FollowerDelayMs(broker int32) int64 {
+	longest := int64(-1)
+	if p := s.Probes.Newest.Load(); p != nil {
+		for _, e := range p.endpoints {
+			if delay, ok := e.replicas.FollowerDelaysMs[broker]; ok && s.Now().Sub(e.dirsAt) <= maxSampleAge {
+				longest = max(longest, delay)
+			}
+		}
+	}
+	return longest
 }
 
 // objectStores returns the state of object storage on the responding brokers, with the time of the oldest response.
@@ -455,10 +471,10 @@ func (s *Sampler) partitionStates(ctx context.Context, meta *clusterinfo.Metadat
 	configs := s.TopicConfigs.Get(ctx, s.Now(), underReplicatedTopics(meta))
 	for _, name := range meta.Degraded {
 		for number, p := range meta.Topics[name].Partitions {
-			if p.Leader < 0 || len(p.ISR) < len(p.Replicas) {
+			if p.Leader < 0 || (len(p.ISR) < len(p.Replicas) && !p.CaughtUp) {
 				states.Degraded = append(states.Degraded, health.Partition{
 					Topic: name, Number: int32(number), Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, MinISR: configs[name].MinISR,
-					Internal: meta.Topics[name].IsInternal()})
+					Adding: p.Adding, Internal: meta.Topics[name].IsInternal()})
 			}
 		}
 	}

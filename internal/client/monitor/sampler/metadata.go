@@ -22,6 +22,11 @@ func (s *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata)
 	resp := response.(*kmsg.MetadataResponse)
 	m := s.newMetadata(resp, prev)
 	m.Controller = s.activeController(ctx, resp)
+
+	// Listing reassignments needs a controller and DESCRIBE on the cluster, as finding the controller does. Only the health model uses them.
+	if len(m.Degraded) > 0 && m.Controller >= 0 && !s.Meta.manual {
+		explainMissingReplicas(ctx, m, s.RequestAny)
+	}
 	return m, nil
 }
 
