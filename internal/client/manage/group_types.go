@@ -245,6 +245,6 @@ type WaitingRecord struct {
 
 // Affected is something that a finding affects.
 type Affected struct {
-	Kind string `json:"kind" doc:"broker, topic, group, or page for a feature that has a page in the console."`
+	Kind string `json:"kind" doc:"broker, topic, group, quota (named by its entity as a URL query), or page for a page of the console."`
 	Name string `json:"name"`
 }

@@ -43,7 +43,7 @@ func (k *cluster) brokerRows(meta *clusterinfo.Metadata) []view.BrokerRow {
 	}
 
 	for i, tile := range tiles {
-		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1}
+		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1, FollowerDelay: jsontype.Millis(k.FollowerDelayMs(tile.ID))}
 		if leaders > 0 {
 			row.LeaderShare = float64(tile.Leaders) / float64(leaders)
 		}

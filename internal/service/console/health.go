@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -104,6 +105,7 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 	if page != "" {
 		addAffected(&result, "page", []string{page})
 	}
+	addAffected(&result, "quota", quotaQueries(finding.Quotas))
 	addAffected(&result, "broker", finding.Brokers)
 	addAffected(&result, "topic", finding.Topics)
 	addAffected(&result, "group", finding.Groups)
@@ -111,6 +113,19 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 		addAffected(&result, "page", []string{"brokers"})
 	}
 	return result
+}
+
+// quotaQueries returns the distinct entities as URL queries, such as "client-id=&user=alice".
+func quotaQueries(entities []map[string]string) (queries []string) {
+	for _, entity := range entities {
+		query := url.Values{}
+		for kind, name := range entity {
+			query.Set(kind, name)
+		}
+		queries = append(queries, query.Encode())
+	}
+	slices.Sort(queries)
+	return slices.Compact(queries)
 }
 
 func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {

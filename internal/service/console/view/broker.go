@@ -14,13 +14,14 @@ type BrokerList struct {
 // BrokerRow is a broker in the list.
 type BrokerRow struct {
 	BrokerTile
-	LeaderShare float64        `json:"leaderShare" doc:"The broker's fraction of all partition leaders, from 0 to 1."`
-	Preferred   int            `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
-	LogDirs     int            `json:"logDirs"`
-	FreeBytes   jsontype.Int64 `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
-	TotalBytes  jsontype.Int64 `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
-	In          float64        `json:"in" doc:"Records written per second to the partitions that the broker leads; -1 if unknown."`
-	Problem     string         `json:"problem,omitempty"`
+	LeaderShare   float64         `json:"leaderShare" doc:"The broker's fraction of all partition leaders, from 0 to 1."`
+	Preferred     int             `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
+	LogDirs       int             `json:"logDirs"`
+	FreeBytes     jsontype.Int64  `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
+	TotalBytes    jsontype.Int64  `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
+	In            float64         `json:"in" doc:"Records written per second to the partitions that the broker leads; -1 if unknown."`
+	Problem       string          `json:"problem,omitempty"`
+	FollowerDelay jsontype.Millis `json:"followerDelay" doc:"How long records recently waited for the broker as a follower; -1 if unknown."`
 }
 
 // Broker is a broker with all details.

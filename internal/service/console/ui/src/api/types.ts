@@ -268,7 +268,7 @@ export interface Finding {
 }
 
 export interface Affected {
-  /** broker, topic, group, or page for a feature that has a page in the console. */
+  /** broker, topic, group, quota (named by its entity as a URL query), or page for a page of the console. */
   kind: string;
   name: string;
 }
@@ -2202,6 +2202,8 @@ export interface BrokerRow {
   /** Records written per second to the partitions that the broker leads; -1 if unknown. */
   in: number;
   problem?: string;
+  /** How long records recently waited for the broker as a follower; -1 if unknown. */
+  followerDelay: number;
 }
 
 export interface Broker {
@@ -2234,6 +2236,8 @@ export interface Broker {
   /** Records written per second to the partitions that the broker leads; -1 if unknown. */
   in: number;
   problem?: string;
+  /** How long records recently waited for the broker as a follower; -1 if unknown. */
+  followerDelay: number;
   logDirList: LogDir[];
   asOf: number;
 }

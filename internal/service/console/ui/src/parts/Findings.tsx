@@ -5,6 +5,7 @@ import { to, useCluster } from "../lib/cluster.ts";
 import { count, duration, recent } from "../lib/format.ts";
 import { causes } from "../lib/health.ts";
 import { useSettings } from "../lib/settings.ts";
+import { describeEntity, entityOfQuery } from "../pages/quotas/quotas.ts";
 import { navItems } from "../shell/Sidebar.tsx";
 import { CommandLine } from "./Command.tsx";
 import css from "./Findings.module.css";
@@ -138,6 +139,9 @@ function describe(cluster: string, { kind, name }: Affected): [href: string, ico
   if (kind === "broker") return [to.broker(cluster, Number(name)), "brokers", `Broker ${name}`];
   if (kind === "topic") return [to.topic(cluster, name, "partitions"), "topics", name];
   if (kind === "group") return [to.group(cluster, name), "groups", name];
+  if (kind === "quota") {
+    return [`${to.cluster(cluster, "quotas")}?${name}`, "quotas", `Quota of ${describeEntity(entityOfQuery(new URLSearchParams(name)))}`];
+  }
 
   const item = navItems.find((p) => p.page === name);
   return [to.cluster(cluster, name), item?.icon ?? "right", item?.name ?? name];

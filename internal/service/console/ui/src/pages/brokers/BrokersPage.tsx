@@ -4,7 +4,7 @@ import { get } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { BrokerList, BrokerRow, Quorum } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { ago, bytes, count, rate } from "../../lib/format.ts";
+import { ago, bytes, count, duration, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { age, amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
@@ -50,6 +50,7 @@ export default function BrokersPage() {
                 { title: "Leader share", num: true, value: (b) => b.leaderShare },
                 { title: "Replicas", num: true, value: (b) => b.replicas },
                 { title: "Out of sync", num: true, value: (b) => b.outOfSync },
+                { title: "Follower delay", num: true, value: (b) => amount(b.followerDelay) },
                 { title: "Disk usage", num: true, value: (b) => amount(b.bytes) },
                 { title: "Free space", num: true, value: (b) => amount(b.freeBytes) },
                 { title: "Records in", num: true, value: (b) => amount(b.in) },
@@ -88,6 +89,9 @@ function Row({ broker }: { broker: BrokerRow }) {
       <td className="num">{(broker.leaderShare * 100).toFixed(1)} %</td>
       <td className="num">{count(broker.replicas)}</td>
       <td className="num">{broker.outOfSync ? <Status level="warning">{count(broker.outOfSync)}</Status> : "0"}</td>
+      <td className="num" title="How long records waited for this broker as an in-sync follower in the last minute">
+        {broker.followerDelay < 0 ? "–" : duration(broker.followerDelay)}
+      </td>
       <td className="num">{bytes(broker.bytes)}</td>
       <td className="num">{bytes(broker.freeBytes)}</td>
       <td className="num">{rate(broker.in)}</td>

@@ -1,10 +1,12 @@
 import { useState } from "react";
+import { Link } from "wouter";
 import { get } from "../../api/client.ts";
 import type { Quota, QuotaClient, QuotaList, QuotaUsage } from "../../api/types.ts";
-import { api, useCluster } from "../../lib/cluster.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
+import { useQuery } from "../../lib/url.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
@@ -12,7 +14,7 @@ import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { QuotaDialog } from "./QuotaDialog.tsx";
-import { describeEntity, formatQuota, quotaKeys, quotaKinds } from "./quotas.ts";
+import { describeEntity, entityOfQuery, entityParts, formatQuota, quotaKeys, quotaKinds } from "./quotas.ts";
 
 /** The Quotas page: the configured client quotas, and the clients that use them or are throttled. */
 export default function QuotasPage() {
@@ -22,6 +24,12 @@ export default function QuotasPage() {
   const [editing, setEditing] = useState<{ quota?: Quota }>();
   const [deleting, setDeleting] = useState<Quota>();
   const unavailable = denied("cluster", "ALTER_CONFIGS");
+
+  // A finding links to one quota. If that has been deleted since, all are shown.
+  const linked = entityOfQuery(useQuery()[0]);
+  const all = loaded.data?.quotas ?? [];
+  const selected = all.find((quota) => entityParts.every(([part]) => (quota.entity[part] ?? undefined) === linked[part]));
+  const shown = selected ? [selected] : all;
 
   return (
     <Page
@@ -35,12 +43,21 @@ export default function QuotasPage() {
       <Show of={loaded}>
         {(list) => (
           <>
-            <Section title="Configured quotas" aside="For each kind of quota, the first matching row applies.">
+            <Section
+              title="Configured quotas"
+              aside={
+                selected ? (
+                  <Link href={to.cluster(id, "quotas")}>Show all quotas</Link>
+                ) : (
+                  "For each kind of quota, the first matching row applies."
+                )
+              }
+            >
               <DataTable
                 label="Quotas"
                 columns={quotaColumns(unavailable, (quota) => setEditing({ quota }), setDeleting)}
-                total={list.quotas.length}
-                row={(i) => list.quotas[i]}
+                total={shown.length}
+                row={(i) => shown[i]}
                 rowKey={(q) => JSON.stringify(q.entity)}
                 minWidth={960}
                 height="40vh"

@@ -30,6 +30,11 @@ export const entityParts = [
   ["ip", "IP"],
 ] as const;
 
+/** Returns the entity that a link from a finding names, such as `client-id=&user=alice`. It has no components if there is none. */
+export function entityOfQuery(query: URLSearchParams): QuotaEntity {
+  return { user: query.get("user") ?? undefined, clientId: query.get("client-id") ?? undefined, ip: query.get("ip") ?? undefined };
+}
+
 /** Describes an entity. blank is the word for an empty name. */
 export function describeEntity(entity: QuotaEntity, blank = "default"): string {
   return entityParts
