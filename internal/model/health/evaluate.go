@@ -154,7 +154,8 @@ func (e *evaluation) summarize(brokers, partitions int) {
 		state = fmt.Sprintf("%s, %s, every replica in sync.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"))
 	}
 	if moving := e.Find(ReplicasMoving); moving != nil { // its new replicas are not in sync
-		state = fmt.Sprintf("%s, %s, %d being reassigned.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"), moving.Count)
+		state = fmt.Sprintf("%s, %s, %d being reassigned.",
+			wording.Count(brokers, "broker"), wording.Count(partitions, "partition"), moving.Count)
 	}
 	e.Summary = "Healthy: " + state
 	if len(e.Unchecked) > 0 {
