@@ -4,7 +4,7 @@ import { get } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { BrokerList, BrokerRow, Quorum } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { ago, bytes, count, duration, rate } from "../../lib/format.ts";
+import { ago, bytes, count, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { age, amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
@@ -47,7 +47,6 @@ export default function BrokersPage() {
                 { title: "Address", value: firstAddress },
                 { title: "Rack", value: (b) => b.rack },
                 { title: "Leaders", num: true, value: (b) => b.leaders },
-                { title: "Leader share", num: true, value: (b) => b.leaderShare },
                 { title: "Replicas", num: true, value: (b) => b.replicas },
                 { title: "Out of sync", num: true, value: (b) => b.outOfSync },
                 { title: "Follower delay", num: true, value: (b) => amount(b.followerDelay) },
@@ -85,12 +84,13 @@ function Row({ broker }: { broker: BrokerRow }) {
         <Address of={broker} />
       </td>
       <td>{broker.rack || "–"}</td>
-      <td className="num">{count(broker.leaders)}</td>
-      <td className="num">{(broker.leaderShare * 100).toFixed(1)} %</td>
+      <td className="num">
+        {count(broker.leaders)} <span className="muted">({Math.round(broker.leaderShare * 100)}%)</span>
+      </td>
       <td className="num">{count(broker.replicas)}</td>
       <td className="num">{broker.outOfSync ? <Status level="warning">{count(broker.outOfSync)}</Status> : "0"}</td>
       <td className="num" title="How long records waited for this broker as an in-sync follower in the last minute">
-        {broker.followerDelay < 0 ? "–" : duration(broker.followerDelay)}
+        {broker.followerDelay < 0 ? "–" : `${count(broker.followerDelay)} ms`}
       </td>
       <td className="num">{bytes(broker.bytes)}</td>
       <td className="num">{bytes(broker.freeBytes)}</td>
