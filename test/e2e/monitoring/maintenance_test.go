@@ -76,10 +76,10 @@ func TestDecommissionPagesNobody(t *testing.T) {
 	s.brolga("topics --create --topic large --replica-assignment 4:2:3")
 	s.produce("large", 100, 100_000)
 	s.brolga("cluster decommission 4 --yes --no-wait --throttle 10K")
-	s.await(`min_over_time(brolga_health_finding{finding="under_replicated"}[70s]) > 0`, 3*time.Minute)
+	s.await(`min_over_time(brolga_health_finding{finding="replicas_moving"}[70s]) > 0`, 3*time.Minute)
 	s.brolga("cluster throttle 100M")
 	s.brolga("cluster status --wait")
-	s.await(`max(brolga_health_finding{finding="under_replicated"}) == 0`, time.Minute)
+	s.await(`max(brolga_health_finding{finding="replicas_moving"}) == 0`, time.Minute)
 	s.never(`alertname="KafkaPartitionsUnderReplicated"`) // not even pending
 	s.never(`alertstate="firing"`)
 

@@ -47,11 +47,12 @@ async function numbersAgree(context) {
       const [head, ...rows] = document.querySelectorAll("table[aria-label=Brokers] tr");
       if (!stated || !head) return false;
       const column = [...head.cells].findIndex((c) => c.textContent.startsWith("Leaders"));
-      return rows.reduce((sum, r) => sum + Number(r.cells[column].textContent), 0) === Number(stated[1]) + Number(stated[2]);
+      return rows.reduce((sum, r) => sum + Number.parseInt(r.cells[column].textContent, 10), 0) === Number(stated[1]) + Number(stated[2]);
     }, counts);
   }
-  const shares = await page.getByRole("cell", { name: /%$/ }).allInnerTexts();
-  assert.equal(Math.round(shares.reduce((sum, share) => sum + Number.parseFloat(share), 0)), 100, shares.join());
+  const shares = await page.getByRole("cell", { name: /%\)$/ }).allInnerTexts();
+  const total = shares.reduce((sum, share) => sum + Number(/(\d+)%/.exec(share)[1]), 0);
+  assert.ok(Math.abs(total - 100) <= shares.length / 2, shares.join()); // each is rounded
   await page.close();
 }
 
