@@ -180,7 +180,7 @@ func (e *evaluation) checkFailingClients(rejections []Rejection) {
 		Count:   count,
 		Summary: wording.CountThat(count, "client", "is", "are") + " failing",
 		Cause:   joinSentences(causes),
-		Remedy:  "Correct the client or, if it is entitled to what it asks for, the cluster. brolga client-errors lists all errors.",
+		Remedy:  "Correct the client or, if it is entitled to what it asks for, the cluster.",
 	})
 }
 

@@ -96,8 +96,8 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 		result.Broker = &finding.Brokers[0]
 	}
 
-	page, words := findingSubject(finding)
-	result.Command = k.findingCommand(finding, words, bootstrap)
+	page := findingPage(finding)
+	result.Command = k.findingCommand(finding, bootstrap)
 	if page == "connect" {
 		result.Command = k.connectStatusCommand()
 	}
@@ -138,18 +138,16 @@ func waitingViews(waits []health.GroupWait) (views []manage.WaitingRecord) {
 	return views
 }
 
-// findingCommand returns the command that shows the details of a finding. words are those of its subject.
-func (k *cluster) findingCommand(finding health.Finding, words, bootstrap []string) string {
-	line := k.BrolgaCommand(words...)
-	switch {
-	case finding.Command == nil: // the command of the subject
-	case slices.Contains(finding.Command, "--group"):
-		line = k.BrolgaCommand("group", "describe").On(finding.Groups[0])
-	case finding.Command[0] == "kafka-topics":
-		topics, _ := firstOf(finding.Topics, 5)
-		line = k.BrolgaCommand("topic", "describe").On(topics...)
+// findingCommand returns the command that shows the details of a finding.
+func (k *cluster) findingCommand(finding health.Finding, bootstrap []string) string {
+	var line *manage.Command
+	switch words, names := finding.Details(); {
+	case words == nil:
+		line = k.BrolgaCommand("doctor")
+	case strings.HasPrefix(words[0], "kafka-"):
+		line = k.ToolCommand(words[0], words[1:]...)
 	default:
-		line = k.ToolCommand(finding.Command[0], finding.Command[1:]...)
+		line = k.BrolgaCommand(words...).On(names...)
 	}
 
 	// The command was built with the configured addresses, which may be those of failed brokers.
@@ -171,28 +169,20 @@ func addAffected[T any](v *manage.Finding, kind string, all []T) {
 	}
 }
 
-// findingSubject returns the page of the feature that a finding is about, if any, and the brolga command that shows more.
-func findingSubject(f health.Finding) (page string, command []string) {
-	switch f.Name {
-	case health.StorageUnavailable:
-		return "storage", []string{"storage", "check"}
-	case health.RemoteDataLost, health.UploadsLagging, health.StorageGCSuspended:
-		return "storage", []string{"storage", "status"}
-	case health.BackupOverdue, health.BackupDamaged:
-		return "backups", []string{"backup", "list"}
-	case health.RestoreFailing, health.RestoreUnfinished, health.LazyCopy:
-		return "backups", []string{"restore", "status"}
-	case health.MirrorFailed, health.MirrorSourceWritten, health.MirrorStalled, health.MirrorIncomplete, health.MirrorLagging,
-		health.MirrorOffsetsStale:
-		return "mirrors", []string{"mirror", "status", f.Mirror}
-	case health.WritesRejected:
-		return "client-errors", []string{"client-errors"}
-	case health.SchemasLost:
-		return "schemas", []string{"doctor"}
-	case health.ConnectorFailed, health.ConnectUnreachable:
-		return "connect", nil
+// findingPage returns the page of the feature that a finding is about, or "".
+func findingPage(f health.Finding) string {
+	switch words, _ := f.Details(); {
+	case f.Name == health.SchemasLost:
+		return "schemas"
+	case f.Name == health.ConnectorFailed, f.Name == health.ConnectUnreachable:
+		return "connect"
+	case words == nil:
+		return ""
 	default:
-		return "", []string{"doctor"}
+		pages := map[string]string{
+			"storage": "storage", "backup": "backups", "restore": "backups", "mirror": "mirrors", "client-errors": "client-errors",
+		}
+		return pages[words[0]]
 	}
 }
 

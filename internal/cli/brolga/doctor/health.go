@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
@@ -99,8 +100,8 @@ func (d *doctor) addHealthFindings() {
 			f.Level = notice
 		case health.Warning:
 		}
-		if h.Command != nil && d.connection.Given() {
-			f.Fix = append(f.Fix, d.detailsCommand(h))
+		if words, names := h.Details(); words != nil && d.connection.Given() {
+			f.Fix = append(f.Fix, d.detailsCommand(words, names))
 		}
 		f.Fix = append(f.Fix, d.extraFixes[h.Name]...)
 		findings = append(findings, f)
@@ -108,14 +109,10 @@ func (d *doctor) addHealthFindings() {
 	d.report.Findings = append(findings, d.report.Findings...)
 }
 
-// detailsCommand returns the command that shows the details of a finding that has a Command.
-func (d *doctor) detailsCommand(f health.Finding) string {
-	const maxTopics = 5
-	switch {
-	case slices.Contains(f.Command, "--group"):
-		return d.command("group describe") + " " + wording.ShellOperands(f.Groups[0])
-	case f.Command[0] == "kafka-topics" && len(f.Topics) > 0:
-		return d.command("topic describe") + " " + wording.ShellOperands(f.Topics[:min(len(f.Topics), maxTopics)]...)
+// detailsCommand completes the result of health.Finding.Details.
+func (d *doctor) detailsCommand(words, names []string) string {
+	if strings.HasPrefix(words[0], "kafka-") {
+		return d.tool(words[0]) + " " + manage.CommandLine(words[1:]...)
 	}
-	return d.tool(f.Command[0]) + " " + manage.CommandLine(f.Command[1:]...)
+	return strings.TrimSpace(d.command(strings.Join(words, " ")) + " " + wording.ShellOperands(names...))
 }
