@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -111,10 +110,14 @@ func describeClients(used quota.Usage) string {
 
 // resolveAdvertised keeps n.unresolvable current until ctx ends. It runs in the background, because a lookup can take many seconds.
 func (n *Node) resolveAdvertised(ctx context.Context) {
+	if n.opts.lookupHost == nil {
+		return // the network is simulated
+	}
+
 	for {
 		var hosts []string
 		for _, endpoint := range n.registrar.Request.Listeners {
-			if _, err := net.DefaultResolver.LookupHost(ctx, endpoint.Host); err != nil && !slices.Contains(hosts, endpoint.Host) {
+			if _, err := n.opts.lookupHost(ctx, endpoint.Host); err != nil && !slices.Contains(hosts, endpoint.Host) {
 				hosts = append(hosts, endpoint.Host)
 			}
 		}

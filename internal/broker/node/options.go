@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"net"
@@ -25,6 +26,8 @@ type Options struct {
 	Clock  sched.Clock
 	// canBind is set only with the default Listen, because it uses the real network.
 	canBind func(address string) bool
+	// lookupHost is set only with the default Dial, for the same reason.
+	lookupHost func(ctx context.Context, host string) ([]string, error)
 	// Machine is passed to logdir.Config.Machine. It defaults to vfs.MachineOf, unless FS is set.
 	Machine func(dir string) string
 	// Space is passed to diskspace.Options.Space. It defaults to vfs.Space, unless FS is set.
@@ -80,6 +83,7 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Dial == nil {
 		o.Dial = (&peer.Dialer{LookupHost: net.LookupHost}).Dial
+		o.lookupHost = net.DefaultResolver.LookupHost
 	}
 	if o.Clock == nil {
 		o.Clock = sched.SystemClock{}
