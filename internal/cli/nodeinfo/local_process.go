@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 )
 
@@ -142,10 +143,10 @@ func (a *LocalArgs) SetCommands(key, value string) []string {
 
 	words := []string{adminclient.BrolgaCommand("server")}
 	if a.File != "" {
-		words = append(words, a.File)
+		words = append(words, wording.ShellQuote(a.File))
 	}
 	for _, o := range append(slices.DeleteFunc(slices.Clone(a.Overrides), overridden), key+"="+value) {
-		words = append(words, "--override", o)
+		words = append(words, "--override", wording.ShellQuote(o))
 	}
 	return []string{strings.Join(words, " ")}
 }
@@ -206,5 +207,5 @@ func SetInFile(file, key, value string) string {
 	if file == "" {
 		file = "server.properties"
 	}
-	return `printf '\n` + key + "=" + strings.ReplaceAll(value, "%", "%%") + `\n' >> ` + file
+	return "printf " + wording.ShellQuote(`\n`+key+"="+strings.ReplaceAll(value, "%", "%%")+`\n`) + " >> " + wording.ShellQuote(file)
 }

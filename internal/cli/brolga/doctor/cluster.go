@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -236,7 +237,7 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 		same := r.Broker == self || exposure.Loopback(d.connection.Servers) // containers that publish ports on this machine
 		switch {
 		case r.path.Resolved == nil && len(ips) > 0 && same:
-			fix = []string{fmt.Sprintf("echo '%s %s' | sudo tee -a /etc/hosts", ips[0], host)}
+			fix = []string{"echo " + wording.ShellQuote(ips[0]+" "+host) + " | sudo tee -a /etc/hosts"}
 		case reached == host:
 			fix = []string{fmt.Sprintf("# Check that port %s of broker %d is published and not blocked by a firewall, or correct it in "+
 				"advertised.listeners.", port, r.Broker)}

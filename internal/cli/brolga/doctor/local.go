@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
@@ -155,9 +156,9 @@ func (d *doctor) setLocally(cfg *nodeinfo.LocalConfig, key, value string) []stri
 		return []string{nodeinfo.SetInFile(d.local.File, key, value)}
 	case cfg.Given && len(cfg.From) > 0:
 		variable := "KAFKA_" + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(key))
-		return []string{"# Set this in the container's environment, or add it to docker run:", "-e " + variable + "=" + value}
+		return []string{"# Set this in the container's environment, or add it to docker run:", "-e " + wording.ShellQuote(variable+"="+value)}
 	}
-	return []string{adminclient.BrolgaCommand("server") + " --override " + key + "=" + value}
+	return []string{adminclient.BrolgaCommand("server") + " --override " + wording.ShellQuote(key+"="+value)}
 }
 
 // diagnoseLocalRoutes probes the advertised listeners. It reports whether the node
