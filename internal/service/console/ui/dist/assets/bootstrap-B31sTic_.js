@@ -1,1 +1,0 @@
-import{i as e}from"./client-Djdv2N2i.js";import{_ as t,y as n}from"./Plain-Dl_R3559.js";import{Z as r}from"./index-_QXBbEiZ.js";function i(){let{id:i}=n(),a=r(`connect/${i}`,n=>e(t(i,`/connect`),{},n)).data;return a?` ${a.flags}`:``}var a=e=>/^[\w.:,@%+=/-]+$/.test(e)?e:`'${e.replaceAll(`'`,`'\\''`)}'`;export{i as n,a as t};
