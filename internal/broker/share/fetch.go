@@ -271,16 +271,16 @@ func (f *fetchState) await() (added bool) {
 
 // leave undoes await. If this fetch has an unconsumed wakeup, it is passed on to the next waiting fetches.
 func (f *fetchState) leave() {
-	woken := false
-	select {
-	case <-f.waiter.ch:
-		woken = true
-	default:
+	for _, p := range f.awaited {
+		p.removeWaiter(&f.waiter)
+	}
+	// A wakeup can arrive until the last registration has ended.
+	if len(f.waiter.ch) > 0 {
+		for _, p := range f.awaited {
+			p.wakeAfter(nil)
+		}
 	}
 
-	for _, p := range f.awaited {
-		p.removeWaiter(&f.waiter, woken)
-	}
 	for _, entry := range f.session.entries {
 		entry.awaited = nil
 	}
@@ -294,6 +294,7 @@ func (f *fetchState) poll(last bool) (done bool) {
 	limit := max(f.bytes/max(len(f.session.entries), 1), 1) // split the byte limit evenly among the partitions
 	for _, entry := range f.session.entries {
 		if entry.dropped || f.records <= 0 || f.bytes <= 0 {
+			f.passOn(entry)
 			continue
 		}
 
@@ -306,6 +307,7 @@ func (f *fetchState) poll(last bool) (done bool) {
 			claimed, ok, err = p.claim(f, limit)
 		}
 		if err != nil {
+			f.passOn(entry)
 			if code := clientError(err); code != nil {
 				f.out.part(entry.TopicID, entry.Partition).Err = code
 				done = done || entry.lastErr != code // a repeated error does not end the wait
@@ -345,6 +347,13 @@ func (f *fetchState) poll(last bool) (done bool) {
 		f.session.rotate()
 	}
 	return done || served
+}
+
+// passOn wakes the next fetch of a partition that this one does not read, because this one may have consumed the partition's wakeup.
+func (f *fetchState) passOn(entry *sessionEntry) {
+	if entry.awaited != nil {
+		entry.awaited.wakeAfter(&f.waiter)
+	}
 }
 
 // resolve returns the share partition for a session entry. A partition that is still loading yields no records.

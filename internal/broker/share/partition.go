@@ -175,6 +175,13 @@ func (p *partition) onLogChanged() {
 	p.closeIfIdleLocked()
 }
 
+// wakeAfter is wakeLocked for a caller without the mutex.
+func (p *partition) wakeAfter(w *waiter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.wakeLocked(w)
+}
+
 // wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
 func (p *partition) wakeLocked(w *waiter) {
 	isNext := w == nil
@@ -194,8 +201,8 @@ func (p *partition) await(w *waiter) {
 	p.waiters = append(p.waiters, w)
 }
 
-// removeWaiter unregisters a fetch. If it has an unconsumed wakeup, the next fetch is woken instead.
-func (p *partition) removeWaiter(w *waiter, woken bool) {
+// removeWaiter unregisters a fetch.
+func (p *partition) removeWaiter(w *waiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, other := range p.waiters {
@@ -203,10 +210,6 @@ func (p *partition) removeWaiter(w *waiter, woken bool) {
 			p.waiters = append(p.waiters[:i], p.waiters[i+1:]...)
 			break
 		}
-	}
-
-	if woken {
-		p.wakeLocked(nil)
 	}
 }
 
