@@ -1,6 +1,9 @@
 package batch
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"hash/maphash"
+)
 
 // scan validates the structure of the next record, like walkRecord, and consumes it. A record larger than the window is streamed
 // through it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes is an
@@ -15,7 +18,7 @@ func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 		}
 
 		if body, after, whole := cutRecord(rest); whole {
-			w.pos = len(w.buf) - len(after)
+			w.start, w.pos = w.pos, len(w.buf)-len(after)
 			return walkRecord(body, info), nil
 		}
 
@@ -23,6 +26,7 @@ func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 			w.pos += lengthBytes
 			scanner := recordScanner{window: w, left: int(size)}
 			ok := scanner.record(info)
+			w.start = w.pos // the record is no longer in the buffer
 			return ok, scanner.err
 		}
 
@@ -38,6 +42,8 @@ type recordScanner struct {
 	window *window
 	left   int   // remaining bytes of the record, or -1 after a failure
 	err    error // set if the failure came from the window
+	// hash receives the bytes that skip consumes, unless it is nil.
+	hash *maphash.Hash
 }
 
 // record is the streaming equivalent of walkRecord.
@@ -47,7 +53,9 @@ func (s *recordScanner) record(info *recordInfo) bool {
 	info.offsetDelta = s.varint()
 
 	keyLen := s.varint()
+	s.hash = s.window.streamedKey
 	s.skip(keyLen)
+	s.hash = nil
 	info.hasKey = keyLen >= 0
 	s.skip(s.varint()) // value
 
@@ -117,6 +125,9 @@ func (s *recordScanner) skip(n int32) {
 
 	for todo := int(n); todo > 0 && s.left > 0; {
 		step := min(todo, len(s.window.buf)-s.window.pos)
+		if s.hash != nil {
+			s.hash.Write(s.window.buf[s.window.pos:][:step])
+		}
 		s.window.pos += step
 		s.left -= step
 		todo -= step

@@ -3,6 +3,7 @@ package batch
 import (
 	"encoding/binary"
 	"errors"
+	"hash/maphash"
 	"io"
 	"slices"
 	"sync"
@@ -19,12 +20,14 @@ const windowSize = 64 << 10
 type window struct {
 	decoder   *decompressor
 	buf       []byte // buf[pos:] is decompressed and not consumed yet
-	start     int    // start of the last record that next returned, with its length
+	start     int    // start of the last record that next returned or scan buffered, with its length
 	pos       int
 	output    int64 // bytes decompressed so far
 	maxOutput int64
 	eof       bool
 	stored    bool // see Walker.OpenStored
+	// streamedKey receives the key of a record that scan streams, unless it is nil.
+	streamedKey *maphash.Hash
 }
 
 var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, windowSize)} }}
