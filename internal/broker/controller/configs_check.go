@@ -55,6 +55,11 @@ func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 		if name == "" {
 			return reject(wire.InvalidRequest, "Default group resources are not allowed.")
 		}
+		if config.KeepsKeyOrder(alt.after()) && d.image.BrolgaLevel() < metadata.KeyOrderLevel {
+			return reject(wire.InvalidConfig, "%s=key requires that every node supports it. Upgrade all of them, and then run: "+
+				"kafka-features --bootstrap-server HOST:PORT upgrade --feature %s=%d. After that, the cluster cannot return to "+
+				"an earlier release or to Apache Kafka.", config.DeliveryOrderKey, metadata.BrolgaVersion, metadata.KeyOrderLevel)
+		}
 		return invalidConfig(wire.InvalidConfig, config.ValidateGroup(alt.after(), d.cluster().Lookup))
 	case metadata.ClientMetricsResource:
 		if name == "" {

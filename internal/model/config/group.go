@@ -2,6 +2,14 @@ package config
 
 import "strings"
 
+// DeliveryOrderKey is the group config that makes a share group keep each key in order.
+const DeliveryOrderKey = "share.delivery.order"
+
+// KeepsKeyOrder reports whether a group's configs set DeliveryOrderKey to key.
+func KeepsKeyOrder(configs map[string]string) bool {
+	return strings.TrimSpace(configs[DeliveryOrderKey]) == "key"
+}
+
 // ValidateGroup checks all configs of a group against their types and the limits in the
 // broker's configuration. The error code is INVALID_CONFIG.
 func ValidateGroup(configs map[string]string, broker Lookup) error {

@@ -21,8 +21,10 @@ const BrolgaVersion = "brolga.version"
 const (
 	// OwnFormatsLevel allows brolga's own metadata records and files. The levels below it were used by development builds.
 	OwnFormatsLevel int16 = 6
+	// KeyOrderLevel allows share.delivery.order=key, which earlier releases would ignore.
+	KeyOrderLevel int16 = 7
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = OwnFormatsLevel
+	LatestBrolgaLevel = KeyOrderLevel
 )
 
 // developmentStorageVersion is a second feature that development builds finalized.
