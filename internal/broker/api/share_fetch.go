@@ -2,8 +2,10 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/server"
 	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/auth"
@@ -16,9 +18,9 @@ import (
 //	v2  strict record limit (KIP-1206), lock renewal (KIP-1222)
 //
 // It fails with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent directly from the log
-// file, as in Fetch. A partition without records and without an error appears only in the response to the request that
-// adds it to the session. Difference from Kafka: the acquired ranges of a read_committed group include neither aborted
-// records nor control batches.
+// file, as in Fetch, unless the group keeps keys in order. A partition without records and without an error appears only in
+// the response to the request that adds it to the session. Difference from Kafka: the acquired ranges of a read_committed
+// group include neither aborted records nor control batches.
 func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	var req wire.ShareFetchRequest
 	if err := a.decode(c, body, &req); err != nil {
@@ -57,6 +59,18 @@ func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error 
 	out.B = resp.Append(out.B, c.Version)
 	addShareFiles(out, &resp, fetched)
 	return nil
+}
+
+// WithDecoder implements share.LeaderOptions.WithDecoder with the queues in which producers wait.
+func (a *API) WithDecoder(owner memory.Owner, ordinary bool, work func()) {
+	decoders := a.heavyDecoders
+	if ordinary {
+		decoders = a.lightDecoders
+	}
+
+	_ = decoders.Acquire(context.Background(), owner, 1) // it fails only if the context ends
+	defer decoders.Release(owner, 1)
+	work()
 }
 
 // rejectShareFetch encodes the response to a request that has failed as a whole.

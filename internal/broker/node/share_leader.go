@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
+	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/share"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -28,6 +29,8 @@ func (n *Node) buildShareLeader() {
 		Group:       n.sharedRecordsConfig,
 		MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
 		MaxBytes:    n.cfg.Int("fetch.max.bytes"),
+		// The API is built later.
+		WithDecoder: func(owner memory.Owner, ordinary bool, work func()) { n.api.WithDecoder(owner, ordinary, work) },
 		DeadLetters: deadLetters{n},
 		Metrics:     &n.metrics.Share,
 		Log:         n.logger(logging.Share),
@@ -84,6 +87,7 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 		BackoffMs:     number("share.retry.backoff.ms"),
 		MaxBackoffMs:  number("share.retry.backoff.max.ms"),
 		DelayMs:       number("share.delivery.delay.ms"),
+		Ordered:       config.KeepsKeyOrder(configs),
 	}
 
 	// Dead-letter topics (KIP-1191) require level 2 of share.version.

@@ -26,6 +26,10 @@ type acquireLimits struct {
 	// locks is the size of the in-flight window that begins at the start offset (share.partition.max.record.locks).
 	locks      int64
 	deadlineMs int64 // when the new locks expire
+
+	// In an ordered group, lastHead is the last offset that may be acquired, and copiedBytes limits acquirer.copies.
+	lastHead    int64
+	copiedBytes int
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.
@@ -52,6 +56,10 @@ type acquirer struct {
 	// full is set once the member can acquire no more records.
 	full bool
 	seen int64 // offsets below this have been processed
+
+	// copies has the entries of all acquired records, or is nil if they must be sent from the log. copiedBytes is their size.
+	copies      []keyEntry
+	copiedBytes int
 }
 
 // acquire returns an acquirer for a member that starts at offset from.
@@ -75,9 +83,14 @@ func (a *acquirer) batch(span batchSpan) bool {
 		return false
 	}
 
+	before := a.taken
+	if r.keys != nil {
+		a.takeHeads(span)
+		return a.taken > before
+	}
+
 	// Offsets beyond the in-flight window get no range, so the loop cannot acquire them.
 	r.extend(min(span.last+1, r.start+a.limits.locks))
-	before := a.taken
 	for i := r.find(span.first); i < len(r.ranges) && r.ranges[i].first <= span.last && !a.full; i++ {
 		s := &r.ranges[i]
 		if s.state != available {

@@ -20,7 +20,7 @@ func jitter(waitMs, seed int64) int64 {
 	return waitMs - int64((uint64(seed)*goldenRatio>>32)%uint64(waitMs/5+1))
 }
 
-// retry handles records that a member has released. They wait for the backoff, unless this was their last delivery.
+// retry handles records that were released. They wait for the backoff, unless this was their last delivery.
 func (r *records) retry(s *offsetRange, nowMs int64, p policy) {
 	p.release(s)
 	switch {
@@ -63,10 +63,10 @@ const maxFinished = 1 << 30
 
 // window returns the number of offsets from the start offset on that may be delivered.
 //
-// In Kafka, completed records count until the start offset passes them. With a backoff they do not, because a single waiting record
-// would otherwise stop a busy partition.
+// In Kafka, completed records count until the start offset passes them. With a backoff or an order they do not, because a single waiting
+// record would otherwise stop a busy partition.
 func (r *records) window(c *GroupConfig) int64 {
-	if c.BackoffMs == 0 {
+	if c.BackoffMs == 0 && r.keys == nil {
 		return c.Locks
 	}
 	return c.Locks + min(r.completed(), maxFinished)

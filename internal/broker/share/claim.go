@@ -21,11 +21,23 @@ type claim struct {
 	aborted   []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
 	from      int64                  // offset of the first available record
 	end       int64                  // end of the readable offsets
+
+	// These are set only in an ordered group: heads for a delivery, and keys for reading keys.
+	heads headCount
+	keys  *keyReader
 }
 
-// claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
-// claim. A returned error is reported to the member and does not close the partition.
-func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, reason error) {
+// purpose is what a fetch claims a partition for.
+type purpose int8
+
+const (
+	forDelivery purpose = iota
+	forKeys
+)
+
+// claim reads the batches that a member could acquire, or those whose keys are needed. ok is false if there are none or if another fetch
+// holds the claim. A returned error is reported to the member and does not close the partition.
+func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim, ok bool, reason error) {
 	log := p.source.Log()
 	log.AwaitDescriptors()
 	epoch, start, end, err := p.source.Readable(fetch.config.CommittedOnly)
@@ -50,15 +62,17 @@ func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, re
 		return claim{}, false, nil
 	}
 
-	p.records.startAt(start)
-	p.noteFailuresLocked()
-	if fetch.config.DelayMs != p.delay.ms {
+	if fetch.config.DelayMs != p.delay.ms || fetch.config.Ordered != (p.records.keys != nil) {
 		p.reconfigureLocked()
 	}
+	p.records.startAt(start)
+	p.noteFailuresLocked()
 	p.noticeLocked()
 
-	from, ok := p.records.next(p.records.window(fetch.config))
-	if !ok || from >= end || p.blockedLocked(from) {
+	// An ordered group can be below the log's start while a member holds a deleted record.
+	claimed, ok := p.planLocked(fetch.config, why)
+	from := claimed.from
+	if !ok || from < start || from >= end || p.blockedLocked(from) {
 		return claim{}, false, nil
 	}
 
@@ -72,6 +86,8 @@ func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, re
 		switch {
 		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
 			return claim{}, false, err // the members keep their locks
+		case p.orderedLocked() && from < log.StartOffset():
+			p.wakeLocked(nil) // the records have just been deleted, and closing would free the keys that members hold
 		case !errors.Is(err, errDownloading): // after a download, onLogChanged wakes a fetch
 			p.closeLocked(err)
 		}
@@ -83,6 +99,9 @@ func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, re
 		acquisition := p.records.acquire(fetch.session.member, from, acquireLimits{locks: p.records.window(fetch.config)}, policy{})
 		acquisition.archive(from, end-1)
 		acquisition.done()
+		if p.orderedLocked() && p.records.firstIncomplete(from) > from {
+			p.wakeLocked(nil) // there may be more to archive
+		}
 	}
 
 	if records.Len() == 0 || p.closed != nil {
@@ -93,8 +112,31 @@ func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, re
 
 	// The fetch keeps the records while it reads other partitions and waits for the confirmation.
 	log.Park(&records, commitlog.ClientReader)
-	return claim{partition: p, records: records, aborted: aborted, from: from, end: end}, true, nil
+	claimed.partition, claimed.records, claimed.aborted, claimed.end = p, records, aborted, end
+	return claimed, true, nil
 }
+
+// planLocked returns a claim without its records. ok is false if there is nothing to read for that purpose.
+func (p *partition) planLocked(c *GroupConfig, why purpose) (planned claim, ok bool) {
+	r := p.records
+	if r.keys == nil {
+		planned.from, ok = r.next(r.window(c))
+		return planned, ok && why == forDelivery
+	}
+
+	r.updateKeys()
+	if why == forKeys {
+		planned.keys = r.keys.newReader(c.Locks)
+		planned.from, ok = r.nextUnread(c.Locks, p.leader.nowMs())
+		return planned, ok
+	}
+	planned.heads = r.keys.countHeads(c.Locks)
+	planned.from = planned.heads.first
+	return planned, planned.heads.available > 0
+}
+
+// orderedLocked reports whether the partition is open and keeps each key in order.
+func (p *partition) orderedLocked() bool { return p.records != nil && p.records.keys != nil }
 
 // unclaim releases the claim. If more is set, records remain, and the fetch queued after w is woken.
 func (p *partition) unclaim(w *waiter, more bool) {
@@ -128,6 +170,9 @@ type locatedBatch struct {
 	from, to int
 }
 
+// minOrderedRound is the least number of records whose headers take reads at a time in an ordered group, where most may be blocked.
+const minOrderedRound = 64
+
 // take acquires records from a claim for the member and releases the claim. It reports whether any records were
 // acquired.
 func (f *fetchState) take(claimed *claim) bool {
@@ -140,11 +185,17 @@ func (f *fetchState) take(claimed *claim) bool {
 		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
 		stoppedEarly bool    // at a batch that had no available records
 	)
+	ordered, round := claimed.heads.available > 0, f.records
+	if ordered {
+		round = max(round, minOrderedRound)
+	}
+
 	// The headers are read in rounds, because reading them is I/O, during which the mutex must not be held.
 	for done := f.records <= 0 || f.bytes <= 0; !done; {
-		spans, err := headers.read(f.records)
+		spans, err := headers.read(round)
 		p.mu.Lock()
-		if err != nil {
+		// Closing after the removal of a segment would free the keys that members hold.
+		if err != nil && (!ordered || !errors.Is(err, commitlog.ErrSegmentRemoved)) {
 			p.closeLocked(err)
 		}
 		if p.closed != nil || len(spans) == 0 {
@@ -158,6 +209,9 @@ func (f *fetchState) take(claimed *claim) bool {
 			acquisition = p.records.acquire(f.session.member, claimed.from, acquireLimits{
 				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs,
 			}, f.config.policy())
+			if ordered {
+				acquisition.limits.share(claimed.heads, p.sessions, f.bytes)
+			}
 		}
 		acquisition.limits.locks = p.records.window(f.config)
 
@@ -175,7 +229,7 @@ func (f *fetchState) take(claimed *claim) bool {
 				from, to = span.from, span.to
 			case taken:
 				to = span.to
-			case from >= 0 && !span.skipped && !span.marker:
+			case from >= 0 && !span.skipped && !span.marker && acquisition.copies == nil:
 				done, stoppedEarly = true, true // do not send batches that other members have acquired
 			}
 			done = done || acquisition.full
@@ -190,7 +244,9 @@ func (f *fetchState) take(claimed *claim) bool {
 		claimed.records.Release()
 	} else {
 		claimed.records.Cut(from, to)
-		claimed.records.OmitEmptyBatches()
+		if !f.thin(&claimed.records, &acquisition) {
+			claimed.records.OmitEmptyBatches()
+		}
 		p.source.Sent(claimed.records.Len())
 
 		out := f.out.part(p.key.topic, p.key.number)
@@ -205,7 +261,10 @@ func (f *fetchState) take(claimed *claim) bool {
 	neverBegan := acquisition.records == nil
 	moreInClaim := stoppedEarly || acquisition.full || neverBegan
 	moreInLog := claimed.records.NextOffset < claimed.end
-	p.unclaim(&f.waiter, moreInClaim || moreInLog)
+	p.unclaim(&f.waiter, !ordered && (moreInClaim || moreInLog))
+	if ordered {
+		p.wakeAfter(nil) // heads may remain, or have been freed by archiving, and this fetch need not be among the waiting ones
+	}
 	return from >= 0
 }
 
@@ -227,13 +286,18 @@ func (r *headerReader) read(records int64) (spans []locatedBatch, err error) {
 			return nil, err
 		}
 
-		b := batchSpan{first: header.BaseOffset, last: header.LastOffset(), marker: header.IsControl(), timestamp: header.MaxTimestamp}
-		b.skipped = header.Count == 0 || (!b.marker && r.isAborted(&header))
-		spans = append(spans, locatedBatch{batchSpan: b, from: r.at, to: end})
+		spans = append(spans, locatedBatch{batchSpan: r.spanOf(&header), from: r.at, to: end})
 		n += int64(header.LastOffsetDelta) + 1
 		r.at = end
 	}
 	return spans, nil
+}
+
+// spanOf describes the batch with the given header.
+func (r *headerReader) spanOf(header *batch.Header) batchSpan {
+	b := batchSpan{first: header.BaseOffset, last: header.LastOffset(), marker: header.IsControl(), timestamp: header.MaxTimestamp}
+	b.skipped = header.Count == 0 || (!b.marker && r.isAborted(header))
+	return b
 }
 
 // isAborted reports whether a batch belongs to one of the aborted transactions.

@@ -7,14 +7,21 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 // scheduled after the fetch arrived or last waited. A fetch with acknowledgements usually has such a write already.
 
 // confirm returns the pending outcome of a write that was scheduled after the change numbered since. If there is no such write, it
-// schedules one, which may be empty.
+// schedules one, which may be empty. In an ordered group, the write also includes every completion so far.
 func (p *partition) confirm(since uint64) AckResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	out := AckResult{Topic: p.key.topic, Number: p.key.number, Err: p.closed}
 	if p.closed == nil {
-		if p.changes <= since {
+		// A record that was deleted or compacted away was archived without a write. It may precede an acquired record with the same key,
+		// and the next leader may still have it. forgetOutcomes marks such records as unwritten.
+		unsent := false
+		if p.records.keys != nil {
+			p.records.forgetOutcomes()
+			unsent = p.records.changed()
+		}
+		if p.changes <= since || unsent {
 			p.writeLocked()
 		}
 		out.outcome = p.awaitWriteLocked()

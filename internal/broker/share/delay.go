@@ -93,9 +93,10 @@ func (l *Leader) Reconfigure(group string) {
 	}
 }
 
-// reconfigureLocked applies the group's current delay and backoff. The state must be loaded.
+// reconfigureLocked applies the group's current delay, backoff and order. The state must be loaded.
 func (p *partition) reconfigureLocked() {
 	c := p.config()
+	p.records.setOrdered(c.Ordered)
 	p.delay.ms = c.DelayMs
 	if c.DelayMs == 0 {
 		p.delay = delay{}

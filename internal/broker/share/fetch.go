@@ -1,9 +1,11 @@
 package share
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -94,7 +96,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	case !req.IsRenewAck:
 		sess.pruneDropped()
 		fetch := &fetchState{
-			leader: l, session: sess, config: &config, mayRead: mayRead, out: out, since: since,
+			leader: l, session: sess, config: &config, mayRead: mayRead, out: out, since: since, meter: conn.Memory(),
 			records: int64(req.MaxRecords), strict: req.ShareAcquireMode == recordLimit, batchSize: int64(req.BatchSize),
 			bytes: min(int(req.MaxBytes), l.opts.MaxBytes), minBytes: int(req.MinBytes),
 		}
@@ -114,6 +116,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		part := out.part(result.Topic, result.Number)
 		if result.Err == nil {
 			p.startLocks(sess.member, part.Acquired, int64(out.LockMs))
+			sess.deliveredMs = l.nowMs()
 		} else {
 			p.undoAcquisition(sess.member, part.Acquired)
 			part.withhold(result.Err)
@@ -197,6 +200,7 @@ type fetchState struct {
 	mayRead func(string) bool
 	out     *Fetch
 	waiter  waiter
+	meter   *memory.Meter // of the request's connection
 
 	strict    bool  // see acquireLimits
 	records   int64 // remaining record limit
@@ -217,7 +221,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 
 	rt := f.leader.opts.Runtime
 	begin := rt.Monotonic()
-	expired, timer := rt.After(maxWait)
+	expired, timer := rt.After(f.limitWait(maxWait))
 	defer timer.Stop()
 	stopWatching := f.session.conn.WatchPeer(func() { f.leader.abandon(f.session) })
 	defer stopWatching()
@@ -257,6 +261,22 @@ func (f *fetchState) run(maxWait time.Duration) {
 	}
 }
 
+// minHolderWaitMs is the shortest wait of limitWait.
+const minHolderWaitMs = 5
+
+// limitWait shortens the wait of a member that holds records of an ordered group. Clients that fetch ahead cannot acknowledge until that
+// fetch returns, and meanwhile their keys stand still. The wait grows with the age of the records, so that long jobs cause few requests.
+func (f *fetchState) limitWait(maxWait time.Duration) time.Duration {
+	holds := func(entry *sessionEntry) bool {
+		return entry.partition != nil && entry.partition.holds(f.session.member)
+	}
+	if !f.config.Ordered || !slices.ContainsFunc(f.session.entries, holds) {
+		return maxWait
+	}
+	ageMs := f.leader.nowMs() - f.session.deliveredMs
+	return min(maxWait, time.Duration(max(ageMs/4, minHolderWaitMs))*time.Millisecond)
+}
+
 // await registers this fetch with all partitions of the session and reports whether any registration is new.
 func (f *fetchState) await() (added bool) {
 	for _, entry := range f.session.entries {
@@ -289,6 +309,10 @@ func (f *fetchState) leave() {
 // poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
 // to wait for MinBytes.
 func (f *fetchState) poll(last bool) (done bool) {
+	if f.config.Ordered && f.records > 0 {
+		f.readKeys()
+	}
+
 	var claims []claim // unless last is set, they are held until together they reach MinBytes
 	bytes, served := 0, false
 	limit := max(f.bytes/max(len(f.session.entries), 1), 1) // split the byte limit evenly among the partitions
@@ -304,8 +328,12 @@ func (f *fetchState) poll(last bool) (done bool) {
 		)
 		p, err := f.resolve(entry)
 		if err == nil {
-			claimed, ok, err = p.claim(f, limit)
+			claimed, ok, err = p.claim(f, limit, forDelivery)
 		}
+		if err == nil && !ok {
+			err = entry.keysErr
+		}
+		entry.keysErr = nil
 		if err != nil {
 			f.passOn(entry)
 			if code := clientError(err); code != nil {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -74,6 +75,8 @@ type GroupConfig struct {
 	BackoffMs, MaxBackoffMs int64
 	// DelayMs is the time after its timestamp before which a record is not delivered (share.delivery.delay.ms).
 	DelayMs int64
+	// Ordered delivers a record only after the earlier ones with its key are complete (share.delivery.order=key).
+	Ordered bool
 }
 
 func (c *GroupConfig) policy() policy {
@@ -92,6 +95,9 @@ type LeaderOptions struct {
 	MaxSessions int
 	// MaxBytes limits the size of the records in one response (fetch.max.bytes).
 	MaxBytes int
+	// WithDecoder calls work when it is the owner's turn to use a codec. ordinary selects the queue for batches of up to
+	// batch.OrdinaryOutput. If WithDecoder is nil, nothing waits.
+	WithDecoder func(owner memory.Owner, ordinary bool, work func())
 	// DeadLetters writes to dead-letter topics.
 	DeadLetters DeadLetterWriter
 	Metrics     *metrics.Share // Metrics and Log may be nil
@@ -131,6 +137,9 @@ func NewLeader(opts LeaderOptions) *Leader {
 	}
 	if opts.Metrics == nil {
 		opts.Metrics = new(metrics.Share)
+	}
+	if opts.WithDecoder == nil {
+		opts.WithDecoder = func(_ memory.Owner, _ bool, work func()) { work() }
 	}
 
 	l := &Leader{

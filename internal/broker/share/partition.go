@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -118,14 +119,17 @@ func (p *partition) withoutLock(f func()) {
 	f()
 }
 
-// acquiredRecords returns the number of acquired records. ok is false until the state is loaded.
-func (p *partition) acquiredRecords() (n int64, ok bool) {
+// recordCounts returns the numbers of acquired and of blocked records. ok is false until the state is loaded.
+func (p *partition) recordCounts() (held, blocked int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.records == nil {
-		return 0, false
+		return 0, 0, false
 	}
-	return p.records.count(acquired), true
+
+	var status adminapi.QueueStatus
+	p.describeKeysLocked(&status, &GroupConfig{}, 0, 0) // the arguments do not affect the count
+	return p.records.count(acquired), status.Blocked, true
 }
 
 // config returns a copy of the group's current settings, which the caller may modify.
@@ -146,6 +150,9 @@ func (p *partition) closeLocked(reason error) {
 		return
 	}
 
+	if p.records != nil {
+		p.records.setOrdered(false) // releases the memory of the keys
+	}
 	p.closed, p.records = reason, nil
 	close(p.ended)
 	if p.timer != nil {

@@ -68,6 +68,8 @@ type records struct {
 	writing      bool // some range has its writing flag set
 	// outcomes has the records that were given up since the partition last passed them on to the Leader.
 	outcomes outcomes
+	// keys is nil unless the group keeps each key in order.
+	keys *keyIndex
 }
 
 // noDeadline is later than any deadline.
@@ -164,10 +166,20 @@ func (r *records) compact() {
 // keptRanges is the largest slice capacity that a partition with no in-flight records retains.
 const keptRanges = 64
 
-// startAt advances the start offset to the log start offset, archiving any records below it.
+// startAt advances the start offset to the log start offset, archiving any records below it. In an ordered group, it stops at a record that
+// a member holds, which must keep blocking its key.
 func (r *records) startAt(offset int64) {
 	if offset <= r.start {
 		return
+	}
+
+	if r.keys != nil {
+		held := slices.IndexFunc(r.ranges, func(s offsetRange) bool { return s.state == acquired && s.first < offset })
+		if held >= 0 {
+			first := r.ranges[held].first
+			r.skip(first, offset-1)
+			offset = first
+		}
 	}
 
 	r.change(r.start, offset-1, func(s *offsetRange) {
@@ -194,15 +206,19 @@ func (r *records) next(maxLocks int64) (offset int64, ok bool) {
 
 // release releases all records that the member has acquired, because its session has ended.
 func (r *records) release(m *member, p policy) (changed bool) {
-	return r.releaseIf(p, func(s *offsetRange) bool { return s.owner == m })
+	p.backoffMs = 0
+	return r.releaseIf(0, p, func(s *offsetRange) bool { return s.owner == m })
 }
 
-// expire releases the records whose locks have expired.
+// expire releases the records whose locks have expired. The backoff applies only in an ordered group.
 func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	if nowMs < r.deadlineMs {
 		return false
 	}
-	changed = r.releaseIf(p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
+	if r.keys == nil {
+		p.backoffMs = 0
+	}
+	changed = r.releaseIf(nowMs, p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
 
 	r.deadlineMs = noDeadline
 	for i := range r.ranges {
@@ -213,12 +229,11 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	return changed
 }
 
-// releaseIf releases the acquired ranges that match, without a backoff.
-func (r *records) releaseIf(p policy, matches func(*offsetRange) bool) (changed bool) {
+// releaseIf releases the acquired ranges that match.
+func (r *records) releaseIf(nowMs int64, p policy, matches func(*offsetRange) bool) (changed bool) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired && matches(s) {
-			p.release(s)
-			r.countIfDropped(s)
+			r.retry(s, nowMs, p)
 			s.owner = nil
 			changed = true
 		}

@@ -37,6 +37,8 @@ type session struct {
 	closing     bool
 	entries     []*sessionEntry // in the order in which the next fetch reads them
 	byPartition map[metadata.PartitionID]*sessionEntry
+	// deliveredMs is when the member last received records.
+	deliveredMs int64
 
 	conn    Conn
 	charged int64 // bytes charged to the connection
@@ -89,6 +91,8 @@ type sessionEntry struct {
 	// lastErr is the last error reported for the partition. A repeated error is only returned after the fetch's wait
 	// time, because some clients would otherwise retry thousands of times per second.
 	lastErr error
+	// keysErr is why the current poll could not read keys. It is reported once the partition has nothing else to deliver.
+	keysErr error
 	// dropped is set for a partition that was removed from the session while the member still has acquired records.
 	dropped bool
 }
@@ -223,10 +227,10 @@ func (l *Leader) RecordCounts() []metrics.ShareRecords {
 	l.mu.Unlock()
 
 	for _, p := range l.openPartitions() {
-		if n, ok := p.acquiredRecords(); ok {
+		if held, blocked, ok := p.recordCounts(); ok {
 			c := counts[p.key]
 			c.Group, c.Topic, c.Partition = p.key.group, p.source.Topic(), p.key.number
-			c.Acquired = n
+			c.Acquired, c.Blocked = held, blocked
 			counts[p.key] = c
 		}
 	}

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -25,7 +26,7 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	}
 
 	// Ready and next start out from the stored offsets. The partition's state replaces them below, if it is loaded and current.
-	status := &adminapi.QueueStatus{Paced: config.BackoffMs > 0 || config.DelayMs > 0, DueEnd: end}
+	status := &adminapi.QueueStatus{Paced: config.BackoffMs > 0 || config.DelayMs > 0 || config.Ordered, DueEnd: end}
 	next := min(max(queue.Start, logStart), end) // the first offset that was never delivered
 	status.Ready = end - next
 	if queue.Lag != nil {
@@ -44,6 +45,7 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 			snapshot.ranges = slices.Clone(snapshot.ranges)
 			snapshot.startAt(logStart)
 			snapshot.describe(status, &config, end)
+			p.describeKeysLocked(status, &config, logStart, end)
 			next = snapshot.end
 			if blocker := p.delay.blocker; blocker != nil && blocker.last >= snapshot.start && p.remainingLocked(blocker) > 0 {
 				next, blocked = max(blocker.first, snapshot.start), true
@@ -62,6 +64,8 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	}
 	status.Ready = max(status.Ready-status.Delayed, 0)
 	status.WindowFull = status.WindowFull && status.Ready > 0
+	status.Blocked = min(status.Blocked, status.Ready) // a record that is not due counts as delayed
+	status.Ready -= status.Blocked
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -80,6 +84,39 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	// A full window is reported only if it holds back records, and mainly because of the retry backoff.
 	holdsBack := end > r.end && r.end-r.start >= r.window(c)
 	s.WindowFull = holdsBack && s.Retrying > s.InFlight+r.count(available)
+}
+
+// describeKeysLocked adds the blocked records of an ordered group to a status from describe. [start, end) are the readable offsets.
+func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
+	index := p.records.keys
+	if index == nil {
+		return
+	}
+
+	p.records.updateKeys()
+	most := int64(0)
+	for _, e := range index.entries {
+		if e.blocked && e.state == available && e.offset >= start {
+			s.Blocked++
+		}
+		if int64(e.blocks) > most {
+			most, s.BlockingOffset = int64(e.blocks), new(e.offset)
+		}
+	}
+
+	// The window is also full whenever a healthy group has a backlog. That is a problem only if a member gets nothing, or if one key is
+	// to blame.
+	holders := map[*member]bool{}
+	for _, held := range p.records.ranges {
+		if held.state == acquired {
+			holders[held.owner] = true
+		}
+	}
+	known := int64(len(index.entries))
+	full := known > c.Locks || (known == c.Locks && index.next < end)
+	harmful := len(holders) < max(p.sessions, 1) || most > known/2
+	mostlyStuck := s.Blocked+s.Retrying > s.InFlight
+	s.WindowFull = full && harmful && mostlyStuck && index.countHeads(c.Locks).available == 0
 }
 
 // offered returns the number of records in [from, end) that are available or were never delivered.
@@ -202,22 +239,36 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 	return all
 }
 
-// problems reports whether waiting records have filled the window, and whether retention deletes records before they are due.
+// problems reports whether waiting or blocked records have filled the window, whether keys cannot be read, and whether retention deletes
+// records before they are due.
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.records == nil || (p.delay.ms == 0 && p.records.count(waiting) == 0) {
+	if p.records == nil || (p.delay.ms == 0 && p.records.keys == nil && p.records.count(waiting) == 0) {
 		return nil
 	}
 
 	c, topic := p.config(), p.source.Topic()
 	var status adminapi.QueueStatus
-	p.records.describe(&status, c, p.source.Log().EndOffset())
+	end := p.source.Log().EndOffset()
+	p.records.describe(&status, c, end)
+	p.describeKeysLocked(&status, c, 0, end)
+
+	add := func(name health.Name, offset *int64) {
+		problem := health.QueueProblem{Name: name, Group: p.key.group, Topic: topic}
+		if offset != nil {
+			problem.At = fmt.Sprintf("offset %d of partition %d", *offset, p.key.number)
+		}
+		all = append(all, problem)
+	}
 	if status.WindowFull {
-		all = append(all, health.QueueProblem{Name: health.QueueWindowFull, Group: p.key.group, Topic: topic})
+		add(health.QueueWindowFull, status.BlockingOffset)
+	}
+	if index := p.records.keys; index != nil && index.stopped() {
+		add(health.QueueKeysUnreadable, &index.unreadable.last)
 	}
 	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {
-		all = append(all, health.QueueProblem{Name: health.QueueRetentionShort, Group: p.key.group, Topic: topic})
+		add(health.QueueRetentionShort, nil)
 	}
 
 	if len(all) > 0 && p.sessions == 0 && !p.verifying {

@@ -33,11 +33,15 @@ type QueueStatus struct {
 	InFlight int64 `json:"inFlight"`
 	Retrying int64 `json:"retrying"` // waiting for the retry backoff
 	Delayed  int64 `json:"delayed"`  // not due yet
+	// Blocked records wait for an earlier one with the same key. The leader knows only the keys of up to twice the window, and counts
+	// later records as Ready. BlockingOffset is the record that blocks the most, or nil if none does.
+	Blocked        int64  `json:"blocked,omitempty"`
+	BlockingOffset *int64 `json:"blockingOffset,omitempty"`
 	// Estimated is set if no fetch has reached the first delayed record. Delayed then assumes that timestamps increase.
 	Estimated  bool  `json:"estimated"`
 	DueEnd     int64 `json:"dueEnd"`     // the offset after the last record that is due
-	Paced      bool  `json:"paced"`      // the group has a backoff or a delay
-	WindowFull bool  `json:"windowFull"` // waiting records keep others from being delivered
+	Paced      bool  `json:"paced"`      // the group has a backoff, a delay or an order
+	WindowFull bool  `json:"windowFull"` // waiting or blocked records keep others from being delivered
 	// A record that was rejected or ran out of attempts is DeadLettered once it is in the dead-letter topic, and Dropped if it never will
 	// be. Both count what this broker has seen since it started or the offsets were reset, and are nil if it is too old to report them.
 	DeadLettered *int64 `json:"deadLettered,omitempty"`

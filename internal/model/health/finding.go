@@ -55,6 +55,7 @@ const (
 	QueueRetentionShort Name = "queue_retention_short"
 	QueueRecordsDropped Name = "queue_records_dropped"
 	QueueWindowFull     Name = "queue_window_full"
+	QueueKeysUnreadable Name = "queue_keys_unreadable"
 	WritesRejected      Name = "writes_rejected"
 	ConnectorFailed     Name = "connector_failed"
 	ConnectUnreachable  Name = "connect_unreachable"
@@ -92,7 +93,7 @@ func Names() []Name {
 		UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
-		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,
+		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull, QueueKeysUnreadable,
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable,
 		StatusUnknown,

@@ -27,38 +27,59 @@ type QueueProblem struct {
 	Topic string `json:"topic"`
 	// Reason is set only for QueueRecordsDropped.
 	Reason DropReason `json:"reason,omitempty"`
+	// At names a record of a group that keeps keys in order, as in "offset 7 of partition 0". For QueueWindowFull, it is the record that
+	// blocks the most others, and for QueueKeysUnreadable the last one of the batch.
+	At string `json:"at,omitempty"`
 }
 
-// Compare orders problems by name, group, topic and reason.
+// Compare orders problems by name, group, topic, reason and record.
 func (p QueueProblem) Compare(o QueueProblem) int {
 	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic),
-		cmp.Compare(p.Reason, o.Reason))
+		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.At, o.At))
 }
 
-// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic and the reason. One that omits
-// the reason needs explicit argument indexes, or package fmt would complain about it.
+// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason and the record.
+// It needs explicit argument indexes, or package fmt would complain about those that it omits.
 var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueRetentionShort: {"may lose delayed records",
 		"The delivery delay of group %[1]s is at least the retention time of topic %[2]s, so records can be deleted before they are due.",
 		"Raise the topic's retention.ms well above the group's share.delivery.delay.ms, or shorten the delay."},
-	QueueRecordsDropped: {"dropped records", "Group %s dropped records of topic %s, because %s.",
+	QueueRecordsDropped: {"dropped records", "Group %[1]s dropped records of topic %[2]s, because %[3]s.",
 		"Set up a working dead-letter topic with brolga group alter GROUP --dead-letter-topic dlq.GROUP. " +
 			"To receive the dropped records again, stop the group and reset its offsets."},
 	QueueWindowFull: {"filled the in-flight window with waiting records",
 		"Group %[1]s receives no new records from a partition of topic %[2]s until its released records have been retried.",
 		"Find out why the members release records. If that is expected, raise share.partition.max.record.locks or shorten the backoff."},
+	QueueKeysUnreadable: {"stopped at a batch whose keys cannot be read",
+		"Group %[1]s keeps each key in order, so it cannot pass the corrupt or oversized batch of topic %[2]s that ends at %[4]s.",
+		"To skip the batch, stop the group and reset that partition to the next offset. To deliver it without order, " +
+			"unset share.delivery.order until the group has passed it."},
 }
+
+// The wording of QueueWindowFull if blocked records fill the window.
+const (
+	blockedCause = "Group %[1]s receives no new records from a partition of topic %[2]s, because too many wait for an earlier record " +
+		"with their key. The most wait for %[4]s."
+	blockedRemedy = "Find out why that record is not accepted, or why its key has so many records. " +
+		"A higher share.partition.max.record.locks lets other keys continue for longer."
+)
 
 func (e *evaluation) checkQueues(problems []QueueProblem) {
 	problems = slices.SortedFunc(slices.Values(problems), QueueProblem.Compare)
 	for name, text := range queueFindings {
 		var groups, topics, causes []string
 		for _, p := range problems {
-			if p.Name == name {
-				groups = append(groups, p.Group)
-				topics = append(topics, p.Topic)
-				causes = append(causes, fmt.Sprintf(text.cause, p.Group, p.Topic, p.Reason))
+			if p.Name != name {
+				continue
 			}
+
+			cause := text.cause
+			if name == QueueWindowFull && p.At != "" {
+				cause, text.remedy = blockedCause, blockedRemedy
+			}
+			groups = append(groups, p.Group)
+			topics = append(topics, p.Topic)
+			causes = append(causes, fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At))
 		}
 		groups = distinct(groups)
 		if len(groups) == 0 {

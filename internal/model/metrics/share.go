@@ -26,8 +26,8 @@ type ShareRecords struct {
 	Group, Topic string
 	Partition    int32
 	Acquired     int64 // currently held by members
-	// DeadLettered and Dropped are those of adminapi.QueueStatus.
-	DeadLettered, Dropped int64
+	// Blocked, DeadLettered and Dropped are those of adminapi.QueueStatus.
+	Blocked, DeadLettered, Dropped int64
 }
 
 func (s *Share) collect(out *emitter) {
@@ -50,6 +50,8 @@ func (s *Share) collect(out *emitter) {
 	if all, ok := s.Records.call(); ok {
 		acquired := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")
+		blocked := out.desc("brolga_share_blocked_records", "Records that wait for an earlier record with the same key.",
+			"group", "topic", "partition")
 		deadLettered := out.desc("brolga_share_dead_lettered_records_total", "Records that a share group wrote to its dead-letter topic.",
 			"group", "topic", "partition")
 		dropped := out.desc("brolga_share_dropped_records_total",
@@ -57,6 +59,7 @@ func (s *Share) collect(out *emitter) {
 		for _, records := range all {
 			labels := []string{records.Group, records.Topic, strconv.Itoa(int(records.Partition))}
 			out.value(acquired, float64(records.Acquired), labels...)
+			out.value(blocked, float64(records.Blocked), labels...)
 			out.counter(deadLettered, records.DeadLettered, labels...)
 			out.counter(dropped, records.Dropped, labels...)
 		}

@@ -378,8 +378,17 @@ groups:
         labels: {severity: warning, finding: queue_window_full}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups filled the in-flight window with waiting records"
-          description: "Find out why the members release records."
+          description: "Find out why the members release records, or which record blocks its key."
           runbook: "docs/operate/runbook.md#brolgaqueuewindowfull"
+
+      - alert: BrolgaQueueKeysUnreadable
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_keys_unreadable"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: queue_keys_unreadable}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups stopped at a batch whose keys cannot be read"
+          description: "Skip the batch, or deliver it without order."
+          runbook: "docs/operate/runbook.md#brolgaqueuekeysunreadable"
 
       - alert: BrolgaTableBlocked
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="table_blocked"}) > 0

@@ -1,0 +1,181 @@
+package share
+
+import (
+	"bytes"
+	"errors"
+	"hash/maphash"
+
+	"github.com/brolga-io/brolga/internal/broker/memory"
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/model/wire"
+)
+
+const (
+	// keyReadBytes limits one read of the log for keys, unless its first batch is larger.
+	keyReadBytes = 1 << 20
+	// keyReadMs is the time after which a poll starts to decode no further batch.
+	keyReadMs = 50
+	// unreadableRetryMs is the time between attempts to decode a batch, each of which may take seconds.
+	unreadableRetryMs = 60_000
+	// maxCopiedBytes limits the copies of records in one keyIndex.
+	maxCopiedBytes = 8 << 20
+	// minKeys is the number of keys that a share partition may have without a charge, so that it advances even if memory is short.
+	minKeys = 4
+)
+
+// readKeys reads keys for the session's partitions whose index does not cover the window. It comes before any acquisition, because the
+// locks could expire while it waits for memory or for a decoder.
+func (f *fetchState) readKeys() {
+	deadlineMs := f.leader.nowMs() + keyReadMs
+	for _, entry := range f.session.entries {
+		if entry.partition == nil || entry.dropped {
+			continue
+		}
+		if f.leader.nowMs() > deadlineMs {
+			f.waiter.wake() // the next poll continues
+			return
+		}
+
+		claimed, ok, err := entry.partition.claim(f, keyReadBytes, forKeys)
+		entry.keysErr = err
+		if ok {
+			f.index(&claimed, deadlineMs)
+		}
+	}
+}
+
+// index adds the keys of a claim to its partition's index, and releases the claim.
+func (f *fetchState) index(claimed *claim, deadlineMs int64) {
+	reader := claimed.keys
+	reader.fetch, reader.next = f, claimed.from
+	reader.reserve(f.meter.Account())
+	reader.read(claimed, deadlineMs)
+	claimed.records.Release()
+
+	p := claimed.partition
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unclaimLocked(&f.waiter, false)
+
+	// The partition may have been closed, or the setting changed, while the mutex was released.
+	if p.closed == nil && p.records.keys == reader.index {
+		for _, e := range reader.found {
+			reader.reserved -= e.size() // the entry takes over this part
+		}
+		p.records.addKeys(reader.found, reader.next)
+		reader.index.unreadable, reader.index.retryMs = reader.unreadable, f.leader.nowMs()+unreadableRetryMs
+
+		// No event may follow, although there are new heads or more keys to read.
+		if reader.index.next > claimed.from {
+			p.wakeLocked(nil)
+		}
+	}
+	reader.account.Release(reader.reserved)
+}
+
+// keyReader reads keys from the log without the partition's mutex.
+type keyReader struct {
+	index *keyIndex // must not be accessed without the mutex
+	seed  maphash.Seed
+	known int // the number of entries in the index
+	// room is the number of records to read, and copyRoom the number of bytes that may still be copied.
+	room, copyRoom int
+
+	fetch    *fetchState
+	account  *memory.Account
+	reserved int64 // bytes charged to account
+
+	found      []keyEntry
+	next       int64      // the first offset that has not been examined
+	unreadable *batchSpan // the batch at next, if it cannot be decoded
+}
+
+// newReader returns a reader that fills the index to twice the window. Otherwise, a large batch would be decoded again whenever the window
+// advances by a record.
+func (x *keyIndex) newReader(locks int64) *keyReader {
+	known := len(x.entries)
+	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: maxCopiedBytes - x.copied}
+}
+
+// reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, and then with minKeys. Since
+// each step asks for everything at once, copies leave room for keys, and keys for sessions.
+func (k *keyReader) reserve(account *memory.Account) {
+	for _, copyRoom := range []int{k.copyRoom, 0} {
+		if size := int64(k.room*keyEntryBytes + copyRoom); account.Retain(size) {
+			k.account, k.reserved, k.copyRoom = account, size, copyRoom
+			return
+		}
+	}
+	account.CountRejection()
+	k.room, k.copyRoom = minKeys-k.known, 0
+}
+
+// errEnough ends the iteration over batches.
+var errEnough = errors.New("enough keys were read")
+
+// read examines the claimed batches until the room or the time is used up. After a failure to read the log, a later poll tries again.
+func (k *keyReader) read(claimed *claim, deadlineMs int64) {
+	meter, source := k.fetch.meter, claimed.partition.source
+	defer meter.Shrink(meter.Reserved())
+	if k.room <= 0 || meter.Reserve(int64(claimed.records.Len())) != nil {
+		return
+	}
+
+	batches, err := claimed.records.Bytes()
+	if err == nil {
+		headers := headerReader{aborted: claimed.aborted}
+		err = batch.ForEach(batches, func(header batch.Header, raw []byte) error {
+			span := headers.spanOf(&header)
+			if !span.skipped && !k.decode(&header, raw) {
+				k.unreadable = new(span)
+				return wire.CorruptMessage
+			}
+			if len(k.found) == k.room {
+				return errEnough
+			}
+
+			k.next = max(k.next, span.last+1)
+			if k.fetch.leader.nowMs() > deadlineMs {
+				return errEnough
+			}
+			return nil
+		})
+	}
+	if err != nil && err != errEnough {
+		source.CheckFailedRead(&claimed.records)
+	}
+}
+
+// decode adds the records of a batch from next on, and reports whether they were readable.
+func (k *keyReader) decode(header *batch.Header, raw []byte) (ok bool) {
+	// Corruption could change a key, and a sparse batch would hide it from the client behind a new CRC.
+	if !batch.CheckCRC(raw) {
+		return false
+	}
+
+	visit := func(record batch.KeyedRecord) bool {
+		if record.Offset < k.next {
+			return true
+		}
+		e := keyEntry{
+			offset: record.Offset, key: record.KeyHash, baseTimestamp: header.BaseTimestamp, account: k.account,
+			hasKey: record.HasKey && !header.IsControl(), // the key of a transaction marker is its type
+		}
+		if len(record.Raw) <= k.copyRoom {
+			e.copy = bytes.Clone(record.Raw)
+			k.copyRoom -= len(e.copy)
+		}
+		k.found, k.next = append(k.found, e), record.Offset+1
+		return len(k.found) < k.room
+	}
+
+	// As for a producer, only decoding reveals the size. A batch that proves to be large starts over in the other queue.
+	for _, ordinary := range []bool{true, false} {
+		if !ok {
+			k.fetch.leader.opts.WithDecoder(k.fetch.meter.Owner(), ordinary, func() {
+				ok = batch.ScanKeys(header, raw, ordinary, k.seed, visit) == nil
+			})
+		}
+	}
+	return ok
+}

@@ -1,0 +1,57 @@
+package share
+
+import (
+	"github.com/brolga-io/brolga/internal/model/batch"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
+)
+
+// The heads of an ordered group are scattered over the log, so whole batches would reach the members many times over. They get sparse
+// batches instead. Like those that compaction leaves, these have the original header and only some of the records.
+
+// maxSparseBytes limits the uncompressed records that one fetch copies from a partition.
+const maxSparseBytes = 1 << 20
+
+// thin replaces records with sparse batches of the acquisition's copies. It leaves them as they are if that saves nothing or is not
+// possible, since whole batches are always a valid response.
+func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced bool) {
+	copies := acquisition.copies
+	size := int64(acquisition.copiedBytes + len(copies)*batch.HeaderSize)
+	if copies == nil || !f.meter.TryOptional(size) {
+		return false
+	}
+
+	var sparse []byte
+	batches := records.Batches()
+	for len(copies) > 0 {
+		header, _, err := batches.Next()
+		if err != nil {
+			break
+		}
+
+		var body []byte
+		header.Count = 0
+		for len(copies) > 0 && copies[0].offset <= header.LastOffset() && copies[0].fits(&header) {
+			body = append(body, copies[0].copy...)
+			header.Count++
+			copies = copies[1:]
+		}
+		if header.Count > 0 {
+			f.leader.opts.WithDecoder(f.meter.Owner(), true, func() { sparse = batch.AppendBatch(sparse, header, body, batch.DefaultLevel) })
+		}
+	}
+	batches.Close()
+
+	meter := f.meter
+	if len(copies) > 0 || len(sparse) >= records.Len() {
+		meter.Release(size)
+		return false
+	}
+	records.Release()
+	*records = commitlog.MemorySlice(sparse, records.FirstOffset, records.NextOffset, func() { meter.Release(size) })
+	return true
+}
+
+// fits reports whether the entry's copy is valid under a header that does not end before it. Compaction can change the base timestamp.
+func (e *keyEntry) fits(header *batch.Header) bool {
+	return e.offset >= header.BaseOffset && e.baseTimestamp == header.BaseTimestamp
+}
