@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // group is an entry of the groups section. A group can have configs before it exists.
@@ -52,6 +53,9 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		p.checkDeadLetters(ctx, entry)
 		if len(diff.details) == 0 {
 			continue
+		}
+		if config.KeepsKeyOrder(entry.Configs) {
+			p.Warnings = append(p.Warnings, resources.KeyOrderWarnings(entry.Name, have[entry.Name].Effective, entry.Configs, diff.Unset)...)
 		}
 
 		change := &Change{Action: Update, Resource: "group", Name: entry.Name, Details: diff.describe(), Line: entry.line}

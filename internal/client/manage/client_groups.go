@@ -146,6 +146,12 @@ func (c *Client) DeadLetterWarning(topic string, newTopic map[string]string) str
 	return resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, newTopic)
 }
 
+// KeyOrderWarnings returns resources.KeyOrderWarnings for a group after a change. Configs that cannot be read count as not set.
+func (c *Client) KeyOrderWarnings(group string, change ConfigChange) []string {
+	all, _ := resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.Configs(c.ctx, kmsg.ConfigResourceTypeGroupConfig, group)
+	return resources.KeyOrderWarnings(group, all[group].Effective, change.Set, change.Unset)
+}
+
 // PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if
 // that would not be enough. The message is empty if there is nothing to do.
 func (c *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {

@@ -103,6 +103,9 @@ type QueuePartition struct {
 	Held      *jsontype.Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *jsontype.Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
 
+	Blocked        *jsontype.Int64 `json:"blocked" doc:"Records that wait for an earlier record with the same key; null if the broker does not report it."`
+	BlockingOffset *jsontype.Int64 `json:"blockingOffset" doc:"The record that blocks the most others; null if none does."`
+
 	DeadLettered *jsontype.Int64 `json:"deadLettered" doc:"Records that the current leader has written to the dead-letter topic since it started; null if unknown."`
 	Dropped      *jsontype.Int64 `json:"dropped" doc:"Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown."`
 }

@@ -356,6 +356,7 @@ func QueueRow(p clusterinfo.TopicPartition, commit sampler.Commit) QueuePartitio
 	if queue := commit.Queue; queue != nil {
 		row.Ready, row.Held = new(jsontype.Int64(queue.Ready)), new(jsontype.Int64(queue.InFlight))
 		row.Waiting, row.Estimated = new(jsontype.Int64(queue.Retrying+queue.Delayed)), queue.Estimated
+		row.Blocked, row.BlockingOffset = new(jsontype.Int64(queue.Blocked)), (*jsontype.Int64)(queue.BlockingOffset)
 		row.DeadLettered, row.Dropped = (*jsontype.Int64)(queue.DeadLettered), (*jsontype.Int64)(queue.Dropped)
 	}
 	return row

@@ -286,7 +286,7 @@ func describeGroup(c action.Call, name string) (any, error) {
 		}
 		if len(queues) > 0 {
 			c.Env.Outln("")
-			c.TrimmedTable([]string{"TOPIC", "PARTITION", "READY", "IN-FLIGHT", "WAITING", "DEAD-LETTERED", "DROPPED", "NOTE"}, queues)
+			c.TrimmedTable([]string{"TOPIC", "PARTITION", "READY", "IN-FLIGHT", "WAITING", "BLOCKED", "DEAD-LETTERED", "DROPPED", "NOTE"}, queues)
 		}
 		if len(configs) > 0 {
 			c.Env.Outln("")

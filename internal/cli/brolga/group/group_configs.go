@@ -36,6 +36,7 @@ func groupAlter(env *process.Env) *cobra.Command {
 		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
 		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
 			"# Keep the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.workers\n\n" +
+			"# Process the records of each key in order\nbrolga group alter workers --set share.delivery.order=key\n\n" +
 			"# A job that runs every hour is not late before two hours have passed\nbrolga group alter reports --set lag.warning.ms=2h\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
 		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], req, deadLetters) },
@@ -92,6 +93,10 @@ func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetter
 			}
 		}
 
+		if dryRun && config.KeepsKeyOrder(req.Set) {
+			change.Warnings = append(change.Warnings, c.Cluster.KeyOrderWarnings(group, req)...)
+		}
+
 		for _, name := range slices.Concat(slices.Sorted(maps.Keys(req.Set)), req.Unset) {
 			entry := configChange{Name: name, Before: lookUp(current, name), After: lookUp(req.Set, name)}
 			before, after := *cmp.Or(entry.Before, new("(default)")), *cmp.Or(entry.After, new("(default)"))
@@ -117,6 +122,9 @@ type groupQueue struct {
 	Ready     int64  `json:"ready"`
 	InFlight  int64  `json:"inFlight"`
 	Waiting   int64  `json:"waiting"`
+	// Blocked records wait for an earlier one with the same key. BlockingOffset is the record that blocks the most, or nil.
+	Blocked        int64  `json:"blocked"`
+	BlockingOffset *int64 `json:"blockingOffset"`
 	// DeadLettered and Dropped are nil if the leader does not report them.
 	DeadLettered *int64 `json:"deadLettered"`
 	Dropped      *int64 `json:"dropped"`
@@ -129,6 +137,7 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 	for _, p := range partitions {
 		queue := groupQueue{
 			Topic: p.Topic, Partition: p.Partition, Ready: int64(*p.Ready), InFlight: int64(*p.Held), Waiting: int64(*p.Waiting),
+			Blocked: int64(*p.Blocked), BlockingOffset: (*int64)(p.BlockingOffset),
 			DeadLettered: (*int64)(p.DeadLettered), Dropped: (*int64)(p.Dropped), Estimated: p.Estimated,
 		}
 		var notes []string
@@ -138,10 +147,13 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 		if queue.Estimated {
 			notes = append(notes, "Ready and waiting are estimates.")
 		}
+		if queue.BlockingOffset != nil {
+			notes = append(notes, fmt.Sprintf("Offset %d blocks the most records.", *queue.BlockingOffset))
+		}
 
 		queues = append(queues, queue)
 		rows = append(rows, action.Row(queue.Topic, queue.Partition, queue.Ready, queue.InFlight, queue.Waiting,
-			queue.DeadLettered, queue.Dropped, strings.Join(notes, " ")))
+			queue.Blocked, queue.DeadLettered, queue.Dropped, strings.Join(notes, " ")))
 	}
 	return queues, rows
 }

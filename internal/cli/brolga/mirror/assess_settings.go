@@ -149,14 +149,9 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 	}
 	groups := where(append(existing.Groups(), without(configured, existing.Groups())...), a.permittedGroups().matches)
 
-	describe := func(c *cluster) (map[string]resources.Configs, error) {
-		return call(c, "describe the group configs", func(ctx context.Context) (map[string]resources.Configs, error) {
-			return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
-		})
-	}
 	var copies map[string]resources.Configs
 	if a.destination != nil {
-		copies, err = describe(a.destination)
+		copies, err = a.destination.groupConfigs(groups...)
 		a.warnOnError("group configs", err)
 	}
 
@@ -166,7 +161,7 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		}
 	}
 
-	originals, err := describe(a.source)
+	originals, err := a.source.groupConfigs(groups...)
 	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
 		return nil
 	}

@@ -315,3 +315,10 @@ func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps
 
 // isRepartitionTopic reports whether Kafka Streams deletes a topic's records as soon as it has processed them.
 func isRepartitionTopic(name string) bool { return strings.HasSuffix(name, "-repartition") }
+
+// groupConfigs returns the configs of groups, by name.
+func (c *cluster) groupConfigs(groups ...string) (map[string]resources.Configs, error) {
+	return call(c, "describe the group configs", func(ctx context.Context) (map[string]resources.Configs, error) {
+		return c.manager.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, groups...)
+	})
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // returnedTopic is what copy-back reports about a topic.
@@ -54,6 +55,10 @@ func (t *tool) copyBack([]string) error {
 		return fmt.Errorf("%w\nNothing was copied.", err)
 	}
 
+	if err := t.warnOfLostOrder(); err != nil {
+		t.env.Errln("Warning: Share groups with share.delivery.order=key may lose their order in the source. They could not be listed: " + err.Error())
+	}
+
 	if !t.cli.DryRun {
 		if err := t.confirmLosses(topics); err != nil {
 			return err
@@ -87,6 +92,32 @@ func (t *tool) copyBack([]string) error {
 		t.env.Outln(dryRunText)
 	} else {
 		t.env.Outln("The copied records have new offsets, so delete any local Kafka Streams state.")
+	}
+	return nil
+}
+
+// warnOfLostOrder names the groups that keep each key in order in the destination, and would not in the source.
+func (t *tool) warnOfLostOrder() error {
+	listed, err := t.destination.groups()
+	if err != nil {
+		return err
+	}
+
+	for _, group := range where(listed.Sorted(), isShareGroup) {
+		name := group.Group
+		local, err := t.destination.groupConfigs(name)
+		if err != nil {
+			return err
+		}
+		if !config.KeepsKeyOrder(local[name].Effective) {
+			continue
+		}
+
+		// A source that is too old for group configs fails the request, and has no order either.
+		if remote, _ := t.source.groupConfigs(name); !config.KeepsKeyOrder(remote[name].Effective) {
+			t.env.Errln("Warning: Share group " + name + " keeps each key in order, and that order would be lost in the source. " +
+				"Apache Kafka has no share.delivery.order; in brolga, set it to key there too.")
+		}
 	}
 	return nil
 }

@@ -71,3 +71,26 @@ func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	}
 	return "Dead letters for topic " + topic + " would be dropped, because " + reason
 }
+
+// KeyOrderWarnings says what would become of a failing key's records in a group that keeps keys in order. The group has the effective
+// configs current, and is about to get those in set and lose those in unset.
+func KeyOrderWarnings(group string, current, set map[string]string, unset []string) []string {
+	lacks := func(key string) bool {
+		value, changed := set[key]
+		if !changed && !slices.Contains(unset, key) {
+			value = current[key]
+		}
+		return value == "" || value == "0"
+	}
+
+	var warnings []string
+	if lacks(DeadLetterTopicKey) {
+		warnings = append(warnings, "Group "+group+" has no dead-letter topic, so a failing key's records would be dropped one after another. "+
+			"To keep them, use brolga group alter --dead-letter-topic.")
+	}
+	if lacks("share.retry.backoff.ms") {
+		warnings = append(warnings, "Group "+group+" has no retry backoff, so a failing key's records would use up their attempts at once, "+
+			"one after another. Set share.retry.backoff.ms.")
+	}
+	return warnings
+}

@@ -193,17 +193,17 @@ func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string)
 // offset then stays at a waiting record while the members continue.
 func (c Commit) completed() int64 {
 	if q := c.Queue; c.paced() {
-		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying)
+		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying-q.Blocked)
 	}
 	return c.Offset
 }
 
-// paced reports whether the group has a backoff or a delay. It is also false while the leader does not report, so completed is
-// comparable only between commits that agree on it.
+// paced reports whether the group has a backoff, a delay or an order. It is also false while the leader does not report, so completed
+// is comparable only between commits that agree on it.
 func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
-// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff or a delay are left
-// out of their difference, because the members cannot have them.
+// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff, a delay or their key are
+// left out of their difference, because the members cannot have them.
 func (c Commit) progress(logEnd int64) (done, end int64) {
 	q := c.Queue
 	switch {
