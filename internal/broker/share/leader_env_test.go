@@ -282,8 +282,10 @@ type fakeSource struct {
 	alone bool // the controller is unreachable
 	// readErr is the result of every Read, if set.
 	readErr error
-	watch   map[int]func()
-	next    int
+	// beforeRead is called at the start of every Read, if set.
+	beforeRead func()
+	watch      map[int]func()
+	next       int
 }
 
 func (s *fakeSource) Topic() string            { return topicName }
@@ -309,8 +311,11 @@ func (s *fakeSource) Readable(committedOnly bool) (epoch int32, start, end int64
 
 func (s *fakeSource) Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error) {
 	s.mu.Lock()
-	err := s.readErr
+	err, before := s.readErr, s.beforeRead
 	s.mu.Unlock()
+	if before != nil {
+		before()
+	}
 	if err != nil {
 		return Records{}, nil, err
 	}
