@@ -39,6 +39,12 @@ func (r Run) paced() Run {
 	return r
 }
 
+// ordered also paces every other seed.
+func (r Run) ordered() Run {
+	r.Ordered, r.Paced = true, r.Seed%2 == 0
+	return r
+}
+
 func (r Run) withOutages() Run {
 	r.Outages = true
 	return r
@@ -78,6 +84,20 @@ func TestTieredPinned(t *testing.T) {
 	for _, r := range []Run{pinned(3).tiered(), pinned(7).tiered()} {
 		for _, f := range r.Do(t, nil).Found {
 			t.Errorf("%v: %s", r, f)
+		}
+	}
+}
+
+// TestOrderPinned has the seeds that catch the mutants named order-sim-*. It stops at the first failure.
+func TestOrderPinned(t *testing.T) {
+	seeds := bySize(0, 0, 30)
+	if seeds == 0 {
+		t.Skip("set BROLGA_TEST_FULL=1")
+	}
+	for seed := uint64(1); seed <= seeds; seed++ {
+		r := pinned(seed).ordered()
+		if found := r.Do(t, nil).Found; len(found) > 0 {
+			t.Fatalf("%v:\n%s", r, list(found))
 		}
 	}
 }

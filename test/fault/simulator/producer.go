@@ -101,7 +101,7 @@ func (p *producer) nextBatch() {
 	for range s.n {
 		value := fmt.Sprintf("v%d", p.c.nextValue)
 		p.c.nextValue++
-		var key []byte
+		key := p.w.orderKey(value)
 		if p.keys > 0 {
 			key = fmt.Appendf(nil, "k%d", p.rng.IntN(p.keys))
 			p.c.keys[value] = string(key)

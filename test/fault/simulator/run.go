@@ -34,6 +34,8 @@ type Run struct {
 	Mirrored bool
 	// Paced gives the share group a retry backoff and a delivery delay.
 	Paced bool
+	// Ordered makes the share group keep each key in order, gives most records a key, and adds the shortened and the compacted topic to it.
+	Ordered bool
 	// Outages adds outages of the controllers: first one alone, and then together with other faults.
 	Outages bool
 
@@ -91,6 +93,9 @@ func (r Run) String() string {
 	}
 	if r.Paced {
 		s += ".paced()"
+	}
+	if r.Ordered {
+		s += ".ordered()"
 	}
 	if r.Outages {
 		s += ".withOutages()"

@@ -34,7 +34,7 @@ func (p *process) buildShares() {
 		Runtime: p.runtime, Image: image, Sender: shareSender{p}, RetryTimeout: shareTimeout,
 	})
 	p.shares = share.NewLeader(share.LeaderOptions{
-		Runtime: p.runtime, States: p.persister, MaxSessions: 100, MaxBytes: 1 << 20, DeadLetters: deadLetters{p},
+		Runtime: p.runtime, States: watchedStates{p.persister, p.w}, MaxSessions: 100, MaxBytes: 1 << 20, DeadLetters: deadLetters{p},
 		Find: func(topic wire.UUID, number int32) (share.Source, error) {
 			part, err := p.replicas.FindByID(p.feed.image, topic, number)
 			if err != nil {
@@ -74,6 +74,9 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 	}
 	if id == shareGroupID {
 		c.DeadLetters, c.CopyDeadLetters = deadTopic, true
+	}
+	if id == shareGroupID && p.w.run.Ordered {
+		c.Ordered, c.Locks = true, orderedLocks
 	}
 	if id == shareGroupID && p.w.run.Paced {
 		c.BackoffMs, c.MaxBackoffMs = shareBackoff.Milliseconds(), shareMaxBackoff.Milliseconds()

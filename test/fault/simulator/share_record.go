@@ -53,6 +53,7 @@ type sharedRecords struct {
 	records      map[history.Partition]map[int64]*sharedRecord
 	sessions     map[sessionAt]*shareSession
 	acquisitions int
+	order        *keyOrder
 
 	dead     map[string]bool // values in the dead-letter topic
 	deadRead int64
@@ -66,6 +67,7 @@ type sessionAt struct {
 func newSharedRecords(w *simulation) *sharedRecords {
 	return &sharedRecords{
 		w: w, records: map[history.Partition]map[int64]*sharedRecord{}, sessions: map[sessionAt]*shareSession{}, dead: map[string]bool{},
+		order: newKeyOrder(),
 	}
 }
 
@@ -218,6 +220,9 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 		rec = &sharedRecord{value: string(got.Value)}
 		r.records[at][got.Offset] = rec
 	}
+	if w.run.Ordered && got.Key != nil && !h.IsControl() {
+		r.checkOrder(at, got.Offset, string(got.Key), when)
+	}
 	switch {
 	case (rec.recordState == accepted || rec.recordState == archived) && rec.since < when.at:
 		w.fail("I30 one lock: %v@%d was delivered to %s at %v, after its final state %d was written at %v",
@@ -280,6 +285,11 @@ func (r *sharedRecords) missing() string {
 	often := r.w.newestImage().TopicByName(recreatedTopic)
 	for _, p := range h.FinalCommitted {
 		if reason := r.checkOutcome(&p); reason != "" {
+			return reason
+		}
+	}
+	if r.w.run.Ordered {
+		if reason := r.stuckKey(); reason != "" {
 			return reason
 		}
 	}

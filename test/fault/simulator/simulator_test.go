@@ -65,6 +65,8 @@ func variants() []variant {
 		{"mirror", Run.mirrored, bySize(1, 2, 200), bySize(0, 1, 6), checks{(*summary).checkMirrors}},
 		{"handover", Run.withHandover, bySize(1, 7, 200), bySize(0, 1, 6), nil},
 		{"paced", Run.paced, bySize(1, 3, 200), bySize(0, 1, 6), nil},
+		{"ordered", Run.ordered, bySize(1, 3, 200), bySize(0, 1, 6), nil},
+		{"ordered-tiered", func(r Run) Run { return r.tiered().ordered() }, bySize(0, 1, 100), bySize(0, 0, 6), nil},
 		{"outage", Run.withOutages, bySize(1, 3, 200), bySize(0, 1, 6), nil},
 	}
 }

@@ -221,7 +221,7 @@ func (t *txnClient) produce(number int32) {
 		builder := batch.NewBuilder(o)
 		value := fmt.Sprintf("x%d", t.c.nextValue)
 		t.c.nextValue++
-		builder.Append(time.Now().UnixMilli(), nil, []byte(value))
+		builder.Append(time.Now().UnixMilli(), t.w.orderKey(value), []byte(value))
 		t.sequence[number]++
 		h := &t.w.seen.h
 		h.Produces = append(h.Produces, history.Produce{Partition: t.w.seen.at(steadyTopic, topic.ID, number),

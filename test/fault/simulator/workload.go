@@ -95,6 +95,10 @@ func (c *clients) load() {
 		c.addShareMember(steadyTopic)
 	}
 	c.addShareMember(steadyTopic, recreatedTopic)
+	if c.w.run.Ordered {
+		c.addShareMember(shortTopic, keyedTopic)
+		c.addShareMember(shortTopic, keyedTopic)
+	}
 	c.addOffsetAdmin()
 	c.addShareOffsetAdmin()
 	c.addStreamsApp()
