@@ -112,7 +112,8 @@ func (p *partition) claim(fetch *fetchState, maxBytes int, why purpose) (_ claim
 
 	// The fetch keeps the records while it reads other partitions and waits for the confirmation.
 	log.Park(&records, commitlog.ClientReader)
-	claimed.partition, claimed.records, claimed.aborted, claimed.end = p, records, aborted, end
+	claimed.partition, claimed.end = p, end
+	claimed.records, claimed.aborted = records, aborted
 	return claimed, true, nil
 }
 

@@ -13,8 +13,11 @@
 // # Record life cycle
 //
 //	ShareFetch        fetch.go         a member's session looks for partitions with available records
+//	                  read_keys.go     if the group keeps keys in order, the keys of the next records are read
 //	                  claim.go         batches are read, and acquire.go locks their available records
 //	                  delay.go         acquisition stops at the first batch that is not due
+//	                  order.go         with key order, only the first incomplete record of each key is acquired
+//	                  sparse.go        and the batches are reduced to those records
 //	                  confirm.go       the response is sent once a write has shown that this broker is still the leader
 //	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
 //	                  writer.go        the response is sent once the coordinator has stored them
@@ -30,6 +33,7 @@
 //   - A record is acquired by at most one member at a time.
 //   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
 //     redelivered after its acceptance was confirmed to the member.
+//   - With key order, a record is delivered only once all earlier records with its key are stored as complete.
 //   - Waits are never persisted. A partition without sessions stays open while it would otherwise forget one.
 //   - A new session never continues the state of a deleted group, and the leader discards that state within a minute (verify.go).
 //   - There is no polling: any event that makes records available wakes the first waiting fetch.

@@ -149,16 +149,21 @@ func (x *keyIndex) stopped() bool { return x.unreadable != nil && x.next <= x.un
 // it does not keep.
 func (r *records) addKeys(found []keyEntry, end int64) {
 	index := r.keys
-	// A record in a gap can still be held or dead-lettered. Its key is unknown and could be any, so the index ends there for now.
+	gapStart := index.next
 	skipTo := func(offset int64) {
-		if index.next < offset {
-			r.skip(index.next, offset-1)
+		if gapStart < offset {
+			r.skip(gapStart, offset-1)
 			index.next = r.firstIncomplete(index.next)
 		}
 	}
 
 	for _, e := range found {
-		if skipTo(e.offset); e.offset != index.next {
+		skipTo(e.offset)
+		gapStart = e.offset + 1
+
+		// A record in a gap can still be held or dead-lettered. Its key is unknown and could be any, so the index ends there for now, and
+		// the later records are read again.
+		if e.offset != index.next {
 			e.account.Release(e.size())
 			continue
 		}

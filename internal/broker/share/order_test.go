@@ -516,3 +516,20 @@ func TestKeysAreChargedToTheUser(t *testing.T) {
 		})
 	}
 }
+
+func TestRecordsAfterAHeldGapAreNotSkipped(t *testing.T) {
+	withOrder(t, func(w *leaderEnv) {
+		w.c.Ordered = false
+		w.produceTransaction(0, "a", false)
+		a := w.consumer("a")
+		w.expect(a.tries(), "0-1:1 ")
+		w.produceKeys("abc")
+
+		// The record is aborted, so the group no longer reads its key.
+		synctest.Wait()
+		w.c.CommittedOnly = true
+		w.setOrdered(true)
+		w.expect(a.tries(accepts(1)), "")
+		w.expect(a.tries(accepts(0)), "2-4:1 ")
+	})
+}

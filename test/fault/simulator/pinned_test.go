@@ -70,6 +70,7 @@ func TestPinned(t *testing.T) {
 		pinned(10422).only(1, 2, 3, 4, 6, 8, 10),
 		pinned(13078).only(0, 2, 3),
 		pinned(2026122900953).tiered(),
+		pinned(129).tiered().ordered(),
 	} {
 		t.Run(r.String(), func(t *testing.T) {
 			for _, f := range r.Do(t, nil).Found {
