@@ -44,3 +44,29 @@ func TestRaisingTheLevelNeedsEveryNode(t *testing.T) {
 	}
 	f.expectCode("rollback", resp.ErrorCode, wire.UnsupportedVersion)
 }
+
+func TestKeyOrderNeedsItsLevel(t *testing.T) {
+	f := newFixture(t)
+	set := func(value string) wire.ErrorCode {
+		resp, err := f.c.IncrementalAlterConfigs(Caller{Broker: NoBroker}, &wire.IncrementalAlterConfigsRequest{
+			Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+				ResourceType: metadata.GroupResource, ResourceName: "g",
+				Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: "share.delivery.order", Value: &value}},
+			}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.Responses[0].ErrorCode
+	}
+
+	for _, level := range []int16{0, metadata.OwnFormatsLevel} {
+		f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: level})
+		f.expectCode("key", set("key"), wire.InvalidConfig)
+		f.expectCode("key with a space", set(" key"), wire.InvalidConfig)
+		f.expectCode("none", set("none"), wire.None)
+	}
+	raise := featureUpdate{Feature: metadata.BrolgaVersion, MaxVersionLevel: metadata.KeyOrderLevel, UpgradeType: upgradeOnly}
+	f.expectCode("raising the level", f.update(false, raise).ErrorCode, wire.None)
+	f.expectCode("key at its level", set("key"), wire.None)
+}

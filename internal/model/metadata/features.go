@@ -32,11 +32,11 @@ const developmentStorageVersion = "brolga.storage.version"
 
 // OwnFormatsFeatures lists, for operators, what is disabled unless Image.HasOwnFormats.
 const OwnFormatsFeatures = "tiered storage, backups, mirroring, balancing, roles and group ACLs, the journal of log.durability=fsync, " +
-	"and the protection against reused schema IDs"
+	"key order in share groups, and the protection against reused schema IDs"
 
-// EnableOwnFormats returns the arguments with which kafka-features raises BrolgaVersion to OwnFormatsLevel.
+// EnableOwnFormats returns the arguments with which kafka-features raises BrolgaVersion to the latest level, which enables all features.
 func EnableOwnFormats() string {
-	return fmt.Sprintf("upgrade --feature %s=%d", BrolgaVersion, OwnFormatsLevel)
+	return fmt.Sprintf("upgrade --feature %s=%d", BrolgaVersion, LatestBrolgaLevel)
 }
 
 // OwnFormatsRequired returns the sentences that tell an operator why something, such as "backups", is disabled and how to enable it.

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	enableFormats = "upgrade --feature brolga.version=6"
+	enableFormats = "upgrade --feature brolga.version=7"
 	createTiered  = "kafka-topics --create --topic tiered --config remote.storage.enable=true --config local.retention.ms=1 " +
 		"--config segment.bytes=1048576"
 	records = 30 // of 100 kB each, in every topic of a node
@@ -211,7 +211,7 @@ func TestLevels(t *testing.T) {
 		n.start(harness.Binary(t))
 		id := n.register("string")
 		n.expectKafkaFormats()
-		n.expect(true, "upgraded to 6", "kafka-features "+enableFormats)
+		n.expect(true, "upgraded to 7", "kafka-features "+enableFormats)
 		n.expectOwnFormats(id)
 	})
 	t.Run("return to Kafka", func(t *testing.T) {
