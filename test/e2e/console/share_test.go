@@ -17,13 +17,32 @@ import (
 func TestShareGroup(t *testing.T) {
 	harness.NotInProfile(t, "the worker must keep its locks, which a leader change would release")
 	t.Parallel()
-	states, archived := `0\s*3\s*1`, `2\s*0`
+	states, archived := `0\s*3\s*1\s*0`, `2\s*0`
 	if harness.Kafka() {
-		states, archived = `–\s*–\s*–`, `–\s*–` // Apache Kafka reports only released records
+		states, archived = `–\s*–\s*–\s*–`, `–\s*–` // Apache Kafka reports only released records
 	}
 	w := newWorld(t, longLocks...)
 	w.queue()
 	runBrowser(t, "share.test.mjs", w.env("STATES="+states, "ARCHIVED="+archived)...)
+}
+
+func TestBlockedRecordsLinkToTheirBlocker(t *testing.T) {
+	harness.NotInProfile(t, "the worker must keep its lock, which a leader change would release")
+	if harness.Kafka() {
+		t.Skip("Kafka does not keep keys in order")
+	}
+	t.Parallel()
+	w := newWorld(t, longLocks...)
+	harness.CreateTopic(t, w.broker.Address, "jobs", 1)
+	worker := harness.NewFranz(t, w.broker.Address)
+	setGroup(t, worker, "workers", "share.auto.offset.reset=earliest", "share.delivery.order=key")
+	for _, value := range []string{"the blocker", "second", "third"} {
+		if err := worker.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Key: []byte("k"), Value: []byte(value)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs")).PollFetches(t.Context())
+	runBrowser(t, "share-order.test.mjs", w.env()...)
 }
 
 // queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the

@@ -10,7 +10,7 @@ test("a share group shows its record states, and its dead letters can be redrive
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "groups/workers", "workers");
     const queue = page.getByRole("table", { name: "Queue by partition" });
-    // Topic, partition, start offset, end offset, ready, in flight, waiting, released, dead-lettered, dropped.
+    // Topic, partition, start offset, end offset, ready, in flight, waiting, blocked, released, dead-lettered, dropped.
     const row = new RegExp(["jobs", "0", "2", "7", process.env.STATES, "1", process.env.ARCHIVED].join("\\s*"));
     await queue.getByRole("row").filter({ hasText: row }).waitFor();
     for (const theme of themes) {

@@ -1841,6 +1841,10 @@ export interface QueuePartition {
   held: Int64 | null;
   /** Records released and awaiting redelivery; null if unknown. */
   again: Int64 | null;
+  /** Records that wait for an earlier record with the same key; null if the broker does not report it. */
+  blocked: Int64 | null;
+  /** The record that blocks the most others; null if none does. */
+  blockingOffset: Int64 | null;
   /** Records that the current leader has written to the dead-letter topic since it started; null if unknown. */
   deadLettered: Int64 | null;
   /** Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown. */

@@ -37,6 +37,7 @@ const labels: Record<string, string> = {
   queue_retention_short: "short retention",
   queue_records_dropped: "drops records",
   queue_window_full: "window full",
+  queue_keys_unreadable: "unreadable keys",
   table_blocked: "table blocked",
   table_behind: "table behind",
 };

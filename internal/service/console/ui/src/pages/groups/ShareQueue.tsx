@@ -13,7 +13,7 @@ import { Note } from "../../parts/Status.tsx";
 const intervalMs = 3000;
 const checkIntervalMs = 300_000; // brokers log each request for configs that they deny
 
-/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, dead-lettered and dropped records. */
+/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, blocked, dead-lettered and dropped records. */
 export function ShareQueue({ group }: { group: Group }) {
   const { id } = useCluster();
 
@@ -65,6 +65,26 @@ export function ShareQueue({ group }: { group: Group }) {
       num: true,
       value: (o) => amount(queueOf(o)?.waiting),
       cell: (o) => estimate(o, "waiting"),
+    },
+    {
+      id: "blocked",
+      title: "Blocked",
+      width: "80px",
+      num: true,
+      value: (o) => amount(queueOf(o)?.blocked),
+      cell: (o) => {
+        const blocking = queueOf(o)?.blockingOffset;
+        return blocking ? (
+          <Link
+            href={`${to.record(id, o.topic, o.partition, blocking)}&message=${o.partition}-${blocking}`}
+            title={`View offset ${blocking}, which blocks the most records`}
+          >
+            {count(queueOf(o)?.blocked)}
+          </Link>
+        ) : (
+          count(queueOf(o)?.blocked)
+        );
+      },
     },
     {
       id: "again",
@@ -126,7 +146,8 @@ export function ShareQueue({ group }: { group: Group }) {
       />
       <p className="muted">
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
-        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned. A
+        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned.
+        Blocked records wait for an earlier record with the same key, and their count links to the record that blocks the most. A
         record that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped;
         each leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
         {queue?.partitions.some((p) => p.dropped === null) &&

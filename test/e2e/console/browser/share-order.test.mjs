@@ -1,0 +1,15 @@
+// Tests the page of a share group that keeps keys in order.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { close, visit, withPage } from "./page.mjs";
+
+after(close);
+
+test("the number of blocked records links to the record that blocks them", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, "groups/workers", "workers");
+    await page.getByRole("table", { name: "Queue by partition" }).getByRole("link", { name: "2", exact: true }).click();
+    await page.getByText("the blocker").first().waitFor();
+    assert.match(page.url(), /message=0-0/);
+  });
+});
