@@ -37,6 +37,7 @@ nav:
   - Tutorials:
       - First steps: tutorials/first-steps.md
       - A tour of the console: tutorials/console-tour.md
+      - Update accounts in order: tutorials/ordered-queue.md
       - Query a topic with SQL: tutorials/sql.md
       - Follow a PostgreSQL table with Debezium: tutorials/debezium.md
       - Following a Kafka course: tutorials/classroom-lab.md
