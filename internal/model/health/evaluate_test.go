@@ -59,7 +59,7 @@ func queue(name Name, groups ...string) func(*Observations) {
 	return func(o *Observations) {
 		o.Queues = Current([]QueueProblem(nil), now)
 		for _, group := range groups {
-			o.Queues.Value = append(o.Queues.Value, QueueProblem{name, group, "jobs", AttemptsExhausted})
+			o.Queues.Value = append(o.Queues.Value, QueueProblem{Name: name, Group: group, Topic: "jobs", Reason: AttemptsExhausted})
 		}
 	}
 }
@@ -211,6 +211,7 @@ var faults = []struct {
 	{facts(BrokerFact{Name: "from_a_later_release"}), "Healthy: 3 brokers, 6 partitions, every replica in sync.", ""},
 	{func(o *Observations) { reassign(o, 1, 2, 3) }, "Healthy: 3 brokers, 6 partitions, 1 being reassigned.", "t-0 to broker 4"},
 	{queue(QueueWindowFull, "b", "a"), "2 share groups filled the in-flight window with waiting records.", "Group a receives no"},
+	{queue(QueueKeysUnreadable, "a"), "Share group a stopped at a batch whose keys cannot be read.", "oversized batch of topic jobs"},
 	{func(o *Observations) { o.Connect.Value[0].Failed = []string{"sink"} }, "Connector sink has failed.", "FAILED"},
 	{func(o *Observations) { o.Connect.Value[0].Error = "connection refused" }, "Kafka Connect is unreachable.", "etl"},
 	{func(o *Observations) { o.Partitions.At = now.Add(-84 * time.Second) }, "The status of partitions is unknown.", "84 seconds ago"},

@@ -33,12 +33,12 @@ func TestQueueStates(t *testing.T) {
 		})
 	}
 	s.check(member.FlushAcks(t.Context()))
-	const describe, header = "brolga group describe workers", "READY IN-FLIGHT WAITING DEAD-LETTERED DROPPED "
-	s.soonExits(0, describe, header+"jobs 0 0 2 1 0 1 CONFIG .* share.retry.backoff.ms 3600000")
+	const describe, header = "brolga group describe workers", "READY IN-FLIGHT WAITING BLOCKED DEAD-LETTERED DROPPED "
+	s.soonExits(0, describe, header+"jobs 0 0 2 1 0 0 1 CONFIG .* share.retry.backoff.ms 3600000")
 	member.Close()
-	s.soonExits(0, describe, header+"jobs 0 2 0 1 0 1 ")
+	s.soonExits(0, describe, header+"jobs 0 2 0 1 0 0 1 ")
 	s.run("brolga group alter workers --unset share.retry.backoff.ms")
-	s.soonExits(0, describe, header+"jobs 0 3 0 0 0 1 ")
+	s.soonExits(0, describe, header+"jobs 0 3 0 0 0 0 1 ")
 	s.prints("brolga group list --json | grep -c finding || true", "0") // the member meant to drop the record
 }
 
@@ -72,10 +72,25 @@ func startQueue(t *testing.T) shell {
 func TestQueueThatDropsRecords(t *testing.T) {
 	s := startQueue(t)
 	s.failAll("workers", kgo.AckRelease, 6)
-	s.soonExits(0, "brolga group describe workers", "The group is dropping records.* DEAD-LETTERED DROPPED jobs 0 0 0 0 0 3 ")
+	s.soonExits(0, "brolga group describe workers", "The group is dropping records.* DEAD-LETTERED DROPPED jobs 0 0 0 0 0 0 3 ")
 	s.exits(0, "brolga group describe workers --json", `"deadLettered": 0, "dropped": 3,`)
 	s.exits(0, "brolga group list", "workers share .* dropping records")
 	s.soonExits(0, "brolga doctor || true", "Group workers dropped records of topic jobs, because their delivery attempts ran out.")
+}
+
+func TestStuckKeyCanBeSeen(t *testing.T) {
+	s := startQueue(t)
+	const alter = "brolga group alter workers --set share.delivery.order=key "
+	s.exits(0, alter+"--dry-run", "no dead-letter topic, so a failing key's records would be dropped one after another.* no retry backoff")
+	s.run("brolga group alter workers --set share.retry.backoff.ms=1h --set share.partition.max.record.locks=100")
+	s.prints(alter+"--dead-letter-topic dlq.jobs 2>&1 | grep -c Warning || true", "0")
+
+	s.failAll("workers", kgo.AckAccept, 3)
+	s.run("seq 150 | brolga produce jobs --key stuck")
+	s.failAll("workers", kgo.AckRelease, 1)
+	s.soonExits(0, "brolga group describe workers", "WAITING BLOCKED .* jobs 0 0 0 1 149 0 0 Offset 3 blocks the most records.")
+	s.exits(0, "brolga group describe workers --json", `"blocked": 149, "blockingOffset": 3,`)
+	s.soonExits(0, "brolga doctor || true", "Group workers receives no new records .* The most wait for offset 3 of partition 0.")
 }
 
 func TestDeadLetterTopicThatCannotWork(t *testing.T) {
@@ -92,7 +107,7 @@ func TestDeadLetterTopicThatCannotWork(t *testing.T) {
 	s.exits(1, alter+"--dead-letter-topic dlq.compact", `it is compacted.* Nothing was changed`)
 
 	s.failAll("workers", kgo.AckReject, 3)
-	s.soonExits(0, "brolga group describe workers", "Warning: Group workers: .* jobs-dlq would be dropped.* DROPPED jobs 0 0 0 0 0 3 ")
+	s.soonExits(0, "brolga group describe workers", "Warning: Group workers: .* jobs-dlq would be dropped.* DROPPED jobs 0 0 0 0 0 0 3 ")
 	s.soonExits(0, "brolga doctor || true", "because their dead letters could not be written")
 
 	const done = "were changed.$" // without a warning
@@ -103,7 +118,7 @@ func TestDeadLetterTopicThatCannotWork(t *testing.T) {
 	s.exits(0, alter+"--dead-letter-topic dlq.jobs --json", `"changed": false`)
 	s.run("echo 4 | brolga produce jobs")
 	s.failAll("workers", kgo.AckReject, 1)
-	s.soonExits(0, "brolga group describe workers", "^GROUP .* DROPPED jobs 0 0 0 0 1 3 ")
+	s.soonExits(0, "brolga group describe workers", "^GROUP .* DROPPED jobs 0 0 0 0 0 1 3 ")
 	s.prints("brolga consume dlq.jobs", "4")
 	s.exits(0, "brolga redrive dlq.jobs --yes", "Warning: Every group that reads a destination topic receives these records")
 

@@ -197,7 +197,7 @@ func BenchmarkDelayedRecords(b *testing.B) {
 		for ; produced < records; produced++ {
 			producer.Produce(b.Context(), &kgo.Record{Topic: "jobs", Value: value}, nil)
 		}
-		want := regexp.MustCompile(fmt.Sprintf(`"waiting": %d,\s+"deadLettered": 0,\s+"dropped": 0,\s+"estimated": false`, records))
+		want := regexp.MustCompile(fmt.Sprintf(`"waiting": %d,[^}]+"deadLettered": 0,\s+"dropped": 0,\s+"estimated": false`, records))
 		waittest.Eventually(b, func() error {
 			r := harness.BrolgaTools().Run(b, "", "brolga", "group", "describe", "later", "--json", "-b", f.Bootstrap())
 			if !want.MatchString(r.Stdout) {

@@ -26,7 +26,7 @@ func TestCopyBack(t *testing.T) {
 	cases := map[string]func(t *testing.T, old, c *cluster, topic, command string){
 		"groups": translatesGroups, "interrupted": survivesKills, "foreign": rejectsForeignWrites, "racing": rejectsARacingProducer,
 		"running": rejectsRunningApplications, "purged": restoresPurgedTombstones, "grown": needsAddedPartitions,
-		"trimmed": reportsDeletedRecords,
+		"trimmed": reportsDeletedRecords, "ordered": warnsOfLostOrder,
 	}
 	for topic := range cases {
 		old.create(topic, 1, map[string][]string{"purged": compacting}[topic]...)
@@ -42,6 +42,16 @@ func TestCopyBack(t *testing.T) {
 			test(t, old, c, topic, command+topic)
 		})
 	}
+}
+
+func warnsOfLostOrder(t *testing.T, _, c *cluster, topic, command string) {
+	r := harness.BrolgaTools().Run(t, "", "brolga", "group", "alter", "billing", "--set", "share.delivery.order=key", "-b", c.Bootstrap())
+	if r.Code != 0 {
+		t.Fatal(r.Stderr)
+	}
+	member := c.Client(t, kgo.ShareGroup("billing"), kgo.ConsumeTopics(topic))
+	defer member.Close()
+	c.AwaitMirror(t, 0, command+" --dry-run", "Share group billing keeps each key in order, and that order would be lost in the source")
 }
 
 func translatesGroups(t *testing.T, old, c *cluster, topic, command string) {

@@ -53,6 +53,8 @@ var deliberateDelays = []string{
 	"test/e2e/apps/backup_test.go TestBankSurvivesLossOfEveryDisk",     // varies the moment of a kill
 	"test/e2e/compat/crash_test.go TestAcknowledgedRecordsSurviveKill", // varies the moment of a kill
 	"test/e2e/compat/share_waits_test.go BenchmarkDelayedRecords",      // measures CPU time
+	"test/e2e/compat/share_order_test.go doJob",                        // simulates work
+	"test/e2e/compat/share_order_test.go TestKeyOrderUnderTorture",     // sets the length of a freeze
 	"test/framework/harness/slow_store.go startSlowStore",              // injects latency
 	"test/e2e/allfeatures/outage_test.go TestNothingWaitsSilently",     // sets the length of an outage
 	"test/e2e/tables/bench_test.go produceP99",                         // paces a load

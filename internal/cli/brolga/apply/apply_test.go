@@ -139,6 +139,8 @@ groups:
 	c.run("apply - --prune configs --yes", fewer, 0, "dlq.jobs -> (default)", "Applied 1 change.")
 	c.run("apply - --prune groups --yes", fewer, 0, "~ group b\n", "1000 -> (default)", "Applied 1 change.")
 	c.run("diff - --prune groups", fewer, 0)
+	c.run("apply -", "groups: [{name: c, configs: {share.delivery.order: key}}]", 0, "(default) -> key", "dropped one after another")
+	c.run("export", "", 0, "share.delivery.order: key")
 }
 
 func TestDeadLetterWarnings(t *testing.T) {

@@ -19,7 +19,7 @@ func TestOlderLeaderLeavesTheOutcomesUnknown(t *testing.T) {
 	if q := queues[0]; q.DeadLettered != nil || q.Dropped != nil {
 		t.Errorf("got %+v, want unknown counts", q)
 	}
-	if got, want := strings.Join(rows[0], " "), "jobs 0 1 0 0 - - Dead-lettered and dropped are unknown"; !strings.HasPrefix(got, want) {
+	if got, want := strings.Join(rows[0], " "), "jobs 0 1 0 0 0 - - Dead-lettered and dropped are unknown"; !strings.HasPrefix(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
