@@ -26,6 +26,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/test/framework/fleet"
 	"github.com/brolga-io/brolga/test/framework/harness"
@@ -392,6 +393,39 @@ func TestAlertsForQueues(t *testing.T) {
 		})
 	}
 	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull")
+}
+
+func TestAlertForUnreadableKeys(t *testing.T) {
+	s := alertSite(t, 1)
+	s.start("share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1")
+	s.brolga("topics --create --topic t")
+	s.produce("t", 1, 10)
+	s.produce("t", 1, 10)
+
+	// The first record gets a negative length, under a valid CRC.
+	s.Node(1).Stop(t)
+	path := s.glob(s.Node(1).Dir + "/data/t-0/*.log")[0]
+	segment, err := os.ReadFile(path)
+	s.must(err)
+	header, first, _, err := batch.Next(segment)
+	s.must(err)
+	first[batch.HeaderSize] = 1
+	batch.PutHeader(first, header)
+	s.must(os.WriteFile(path, segment, 0o600))
+	s.Node(1).Start(t)
+
+	s.watch()
+	s.brolga("group alter g --set share.auto.offset.reset=earliest --set share.delivery.order=key")
+	member := s.Client(t, kgo.ShareGroup("g"), kgo.ConsumeTopics("t"))
+	s.fires("BrolgaQueueKeysUnreadable")
+
+	// This is the runbook's way past the batch.
+	member.Close()
+	s.brolga("group reset-offsets g --topic t:0 --to-offset 1 --yes")
+	records := s.Client(t, kgo.ShareGroup("g"), kgo.ConsumeTopics("t")).PollFetches(t.Context()).Records()
+	if len(records) != 1 || records[0].Offset != 1 {
+		t.Errorf("got %v, want the record at offset 1", records)
+	}
 }
 
 // startTiered starts a node with the tiered topic t, and returns the directory of its object store.

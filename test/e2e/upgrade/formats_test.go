@@ -225,3 +225,24 @@ func TestLevels(t *testing.T) {
 		n.read("orders")
 	})
 }
+
+// TestKeyOrderWaitsForEveryNode verifies that the setting is rejected while a node of the first release, which lacks it, could return.
+func TestKeyOrderWaitsForEveryNode(t *testing.T) {
+	harness.FullOnly(t)
+	t.Parallel()
+	const alter, raise = "brolga group alter g --set share.delivery.order=key", "kafka-features upgrade --feature brolga.version=7"
+	f := fleet.New(t, 3)
+	startAll(t, f, olderBinary(t, releases(t)[0]))
+
+	f.Server.Binary = harness.Binary(t)
+	for _, n := range f.Nodes {
+		expect(t, f, false, "share.delivery.order", alter)
+		expect(t, f, false, "", raise)
+		n.Stop(t)
+		n.Start(t)
+		f.AwaitBrokers(t, len(f.Nodes))
+	}
+	expect(t, f, false, "upgrade --feature brolga.version=7", alter)
+	expect(t, f, true, "upgraded to 7", raise)
+	expect(t, f, true, "changed", alter)
+}
