@@ -57,7 +57,7 @@ type acquirer struct {
 	full bool
 	seen int64 // offsets below this have been processed
 
-	// copies has the entries of all acquired records, or is nil if they must be sent from the log. copiedBytes is their size.
+	// copies has the entries of the acquired records, or is nil if they must be sent from the log. copiedBytes is their size.
 	copies      []keyEntry
 	copiedBytes int
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/batch"
@@ -454,6 +455,29 @@ func TestOnlyAcquiredRecordsAreSent(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAcquiredRecordsAreSentIfTheOrderEndsDuringAFetch(t *testing.T) {
+	withOrder(t, func(w *leaderEnv) {
+		// The batches are so large that their headers need several reads, between which the fetch does not hold the mutex.
+		for _, key := range strings.Repeat("a", 2*minOrderedRound) + "b" {
+			b := batch.NewBuilder(batch.NoProducer())
+			b.Append(1000, []byte{byte(key)}, make([]byte, 4000))
+			w.appendBatch(b.Build(nil))
+		}
+		w.inject.Store(new(vfstest.Injector(func(vfstest.Op, string) error {
+			if held, _, _ := w.l.openPartitions()[0].recordCounts(); held > 0 && w.c.Ordered {
+				w.c.Ordered = false
+				w.l.Reconfigure("g")
+			}
+			return nil
+		})))
+		defer w.inject.Store(nil)
+
+		a := w.waiter("a")
+		a.max = 10
+		w.expect(a.poll(), "0-0:1 64-64:1 ") // poll checks that the response has these records
+	})
 }
 
 func TestHugeCompressedKeysAreComparedInTheHeavyQueue(t *testing.T) {

@@ -16,7 +16,8 @@ const maxSparseBytes = 1 << 20
 func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced bool) {
 	copies := acquisition.copies
 	size := int64(acquisition.copiedBytes + len(copies)*batch.HeaderSize)
-	if copies == nil || !f.meter.TryOptional(size) {
+	// If the setting was removed during the acquisition, its later records have no copies.
+	if int64(len(copies)) < acquisition.taken || !f.meter.TryOptional(size) {
 		return false
 	}
 
