@@ -29,6 +29,8 @@ type leaderEnv struct {
 	stop    chan struct{}
 	deleted bool                              // the topic has been deleted
 	inject  *atomic.Pointer[vfstest.Injector] // called before each file operation, if set
+
+	configMu sync.Mutex // see configure
 }
 
 var testTopic = wire.UUID{1}
@@ -81,8 +83,21 @@ func (w *leaderEnv) start() {
 			}
 			return w.source, nil
 		},
-		States: w.states, Group: func(string) GroupConfig { return w.c }, MaxSessions: 3, MaxBytes: 1 << 20, DeadLetters: w.dead,
+		States: w.states, Group: w.config, MaxSessions: 3, MaxBytes: 1 << 20, DeadLetters: w.dead,
 	})
+}
+
+func (w *leaderEnv) config(string) GroupConfig {
+	w.configMu.Lock()
+	defer w.configMu.Unlock()
+	return w.c
+}
+
+// configure changes the group's settings while timers may read them.
+func (w *leaderEnv) configure(change func(*GroupConfig)) {
+	w.configMu.Lock()
+	defer w.configMu.Unlock()
+	change(&w.c)
 }
 
 // restart simulates a crash, in which pending writes are lost.

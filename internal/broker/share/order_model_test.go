@@ -66,7 +66,7 @@ func (m *orderModel) step() {
 		m.restart()
 		m.join()
 	case n < 96:
-		m.c.CommittedOnly = !m.c.CommittedOnly
+		m.configure(func(c *GroupConfig) { c.CommittedOnly = !c.CommittedOnly })
 	default:
 		m.setOrdered(false)
 		m.setOrdered(true)
@@ -128,6 +128,8 @@ func (m *orderModel) work(member *consumer, kinds ...ackType) {
 }
 
 func (m *orderModel) check(offset int64) {
+	m.states.mu.Lock()
+	defer m.states.mu.Unlock()
 	for earlier, key := range m.keys {
 		if earlier >= offset || key != m.keys[offset] || key == '-' {
 			continue
@@ -155,6 +157,8 @@ func (m *orderModel) drain() {
 			m.t.Fatalf("%d was never delivered", offset)
 		}
 	}
+	m.states.mu.Lock()
+	defer m.states.mu.Unlock()
 	if m.states.start != end {
 		m.t.Errorf("the stored start offset is %d, want %d", m.states.start, end)
 	}

@@ -54,7 +54,7 @@ func (w *leaderEnv) deleteBefore(offset int64) {
 
 func (w *leaderEnv) setOrdered(ordered bool) {
 	synctest.Wait()
-	w.c.Ordered = ordered
+	w.configure(func(c *GroupConfig) { c.Ordered = ordered })
 	w.l.Reconfigure("g")
 }
 
@@ -467,7 +467,7 @@ func TestAcquiredRecordsAreSentIfTheOrderEndsDuringAFetch(t *testing.T) {
 		}
 		w.inject.Store(new(vfstest.Injector(func(vfstest.Op, string) error {
 			if held, _, _ := w.l.openPartitions()[0].recordCounts(); held > 0 && w.c.Ordered {
-				w.c.Ordered = false
+				w.configure(func(c *GroupConfig) { c.Ordered = false })
 				w.l.Reconfigure("g")
 			}
 			return nil

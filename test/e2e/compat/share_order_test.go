@@ -291,7 +291,9 @@ func BenchmarkKeyOrder(b *testing.B) {
 		workers       orderedWorkers
 		keys, records int
 	}
-	perPoll := func(n int) []string { return []string{"share.acquire.mode=record_limit", fmt.Sprint("max.poll.records=", n)} }
+	perPoll := func(n int) []string {
+		return []string{"share.acquire.mode=record_limit", fmt.Sprint("max.poll.records=", n)}
+	}
 	loads := map[string]load{
 		"java/50-workers":            {orderedWorkers{client: "java", count: 50}, 1000, 30_000},
 		"java/50-workers-5-per-poll": {orderedWorkers{client: "java", count: 50, javaSettings: perPoll(5)}, 1000, 30_000},

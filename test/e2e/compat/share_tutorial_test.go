@@ -50,7 +50,8 @@ func TestOrderedQueueTutorial(t *testing.T) {
 	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		switch language, text := block[1], block[2]; language {
 		case "python":
-			if err := os.WriteFile(filepath.Join(dir, "worker.py"), []byte(strings.ReplaceAll(text, "localhost:9092", b.Address)), 0o600); err != nil {
+			text = strings.ReplaceAll(text, "localhost:9092", b.Address)
+			if err := os.WriteFile(filepath.Join(dir, "worker.py"), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		case "sh":

@@ -56,7 +56,8 @@ func (t *tool) copyBack([]string) error {
 	}
 
 	if err := t.warnOfLostOrder(); err != nil {
-		t.env.Errln("Warning: Share groups with share.delivery.order=key may lose their order in the source. They could not be listed: " + err.Error())
+		t.env.Errln("Warning: Share groups with share.delivery.order=key may lose their order in the source. " +
+			"They could not be listed: " + err.Error())
 	}
 
 	if !t.cli.DryRun {
