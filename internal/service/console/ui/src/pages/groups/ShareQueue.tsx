@@ -147,9 +147,9 @@ export function ShareQueue({ group }: { group: Group }) {
       <p className="muted">
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
         records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned.
-        Blocked records wait for an earlier record with the same key, and their count links to the record that blocks the most. A
-        record that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped;
-        each leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
+        Blocked records wait for an earlier record with the same key, and their count links to the record that blocks the most. A record
+        that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped; each
+        leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
         {queue?.partitions.some((p) => p.dropped === null) &&
           "A dash means unknown: most counts require a current brolga broker as the leader."}{" "}
         {queue && !queue.deadLetters && "To keep dropped records in future, run brolga group alter GROUP --dead-letter-topic dlq.GROUP."}{" "}
