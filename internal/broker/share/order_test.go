@@ -362,7 +362,7 @@ func (w *leaderEnv) expectFindings(want string) {
 	synctest.Wait()
 	got := ""
 	for _, p := range w.l.Problems(func(string) int64 { return -1 }) {
-		got += string(p.Name) + " at " + p.At
+		got += string(p.Name) + " at " + p.At.String()
 	}
 	w.expect(got, want)
 }

@@ -1,7 +1,6 @@
 package share
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -257,7 +256,7 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 	add := func(name health.Name, offset *int64) {
 		problem := health.QueueProblem{Name: name, Group: p.key.group, Topic: topic}
 		if offset != nil {
-			problem.At = fmt.Sprintf("offset %d of partition %d", *offset, p.key.number)
+			problem.At = health.Record{Topic: topic, Partition: p.key.number, Offset: *offset}
 		}
 		all = append(all, problem)
 	}

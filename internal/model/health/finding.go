@@ -145,6 +145,7 @@ type Finding struct {
 	Brokers  []int32
 	Topics   []string // internal topics come last in findings about the ISR
 	Groups   []string
+	Records  []Record
 	Mirror   string // the first affected mirror
 	Producer *int64 // the producer of a blocking transaction
 	// Quotas has the entities of the affected quotas, like BrokerFact.Quota. It may have duplicates.

@@ -27,15 +27,27 @@ type QueueProblem struct {
 	Topic string `json:"topic"`
 	// Reason is set only for QueueRecordsDropped.
 	Reason DropReason `json:"reason,omitempty"`
-	// At names a record of a group that keeps keys in order, as in "offset 7 of partition 0". For QueueWindowFull, it is the record that
-	// blocks the most others, and for QueueKeysUnreadable the last one of the batch.
-	At string `json:"at,omitempty"`
+	// At is set only for a group that keeps keys in order. For QueueWindowFull, it is the record that blocks the most others, and for
+	// QueueKeysUnreadable the last one of the batch.
+	At Record `json:"at,omitzero"`
 }
 
-// Compare orders problems by name, group, topic, reason and record.
+// Record is the position of a record. The zero value stands for none.
+type Record struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+}
+
+// String returns a phrase such as "offset 7 of partition 0".
+func (r Record) String() string {
+	return fmt.Sprintf("offset %d of partition %d", r.Offset, r.Partition)
+}
+
+// Compare orders problems by name, group, topic, reason and partition.
 func (p QueueProblem) Compare(o QueueProblem) int {
 	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic),
-		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.At, o.At))
+		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.At.Partition, o.At.Partition))
 }
 
 // queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason and the record.
@@ -68,14 +80,16 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 	problems = slices.SortedFunc(slices.Values(problems), QueueProblem.Compare)
 	for name, text := range queueFindings {
 		var groups, topics, causes []string
+		var blockers []Record
 		for _, p := range problems {
 			if p.Name != name {
 				continue
 			}
 
 			cause := text.cause
-			if name == QueueWindowFull && p.At != "" {
+			if name == QueueWindowFull && p.At != (Record{}) {
 				cause, text.remedy = blockedCause, blockedRemedy
+				blockers = append(blockers, p.At)
 			}
 			groups = append(groups, p.Group)
 			topics = append(topics, p.Topic)
@@ -91,6 +105,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			Count:   len(groups),
 			Groups:  groups,
 			Topics:  distinct(topics),
+			Records: blockers,
 			Cause:   joinSentences(causes),
 			Remedy:  text.remedy,
 			Summary: pluralize(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,

@@ -105,6 +105,11 @@ func (k *cluster) finding(finding health.Finding, bootstrap []string) manage.Fin
 	if page != "" {
 		addAffected(&result, "page", []string{page})
 	}
+	var records []string
+	for _, r := range finding.Records {
+		records = append(records, fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset))
+	}
+	addAffected(&result, "record", slices.Compact(records))
 	addAffected(&result, "quota", quotaQueries(finding.Quotas))
 	addAffected(&result, "broker", finding.Brokers)
 	addAffected(&result, "topic", finding.Topics)

@@ -4,13 +4,15 @@ package console
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/framework/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/test/framework/harness"
 )
 
 // TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
@@ -35,8 +37,9 @@ func TestBlockedRecordsLinkToTheirBlocker(t *testing.T) {
 	w := newWorld(t, longLocks...)
 	harness.CreateTopic(t, w.broker.Address, "jobs", 1)
 	worker := harness.NewFranz(t, w.broker.Address)
-	setGroup(t, worker, "workers", "share.auto.offset.reset=earliest", "share.delivery.order=key")
-	for _, value := range []string{"the blocker", "second", "third"} {
+	setGroup(t, worker, "workers", "share.auto.offset.reset=earliest", "share.delivery.order=key",
+		"share.partition.max.record.locks=100")
+	for _, value := range append([]string{"the blocker"}, slices.Repeat([]string{"blocked"}, 120)...) { // more than the window
 		if err := worker.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Key: []byte("k"), Value: []byte(value)}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}

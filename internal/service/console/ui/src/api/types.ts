@@ -268,7 +268,7 @@ export interface Finding {
 }
 
 export interface Affected {
-  /** broker, topic, group, quota (named by its entity as a URL query), or page for a page of the console. */
+  /** broker, topic, group, record (topic/partition/offset), quota (its entity as a URL query) or page (of the console). */
   kind: string;
   name: string;
 }

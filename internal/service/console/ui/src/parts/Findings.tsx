@@ -139,6 +139,11 @@ function describe(cluster: string, { kind, name }: Affected): [href: string, ico
   if (kind === "broker") return [to.broker(cluster, Number(name)), "brokers", `Broker ${name}`];
   if (kind === "topic") return [to.topic(cluster, name, "partitions"), "topics", name];
   if (kind === "group") return [to.group(cluster, name), "groups", name];
+  if (kind === "record") {
+    const [topic = "", partition, offset = ""] = name.split("/");
+    const href = `${to.record(cluster, topic, Number(partition), offset)}&message=${partition}-${offset}`;
+    return [href, "topics", `View offset ${offset} of ${topic}-${partition}`];
+  }
   if (kind === "quota") {
     return [`${to.cluster(cluster, "quotas")}?${name}`, "quotas", `Quota of ${describeEntity(entityOfQuery(new URLSearchParams(name)))}`];
   }
