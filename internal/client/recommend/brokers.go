@@ -114,10 +114,14 @@ func (c *check) checkDefaultMinISR(node Node) {
 		Summary: "The broker configuration has " + minISRKey + "=1",
 		Risk:    "Even with acks=all, a record can be acknowledged while only one broker has it.",
 		Remedy: "Set it to 2, but first give all topics three replicas, and make that the default. " +
-			"With fewer, restarting a broker would stop their producers.",
+			"With fewer, restarting a broker would stop their producers. Once that is done, check again for the command.",
 	}
-	if node.Number(defaultFactorKey) != 2 { // the remedy of checkDefaultFactors raises only a default of 1
-		found.Commands = append(c.addReplicas(recommendedFactor, c.topics), c.setConfig(node, minISRKey, "2")...)
+	if node.Number(defaultFactorKey) >= recommendedFactor && node.Number(offsetsFactorKey) >= recommendedFactor {
+		found.Commands = c.addReplicas(recommendedFactor, c.topics)
+		// Unlike the balancer's command, a reassignment returns at once, and may cover only some of the partitions.
+		if c.hasBalancer || len(found.Commands) == 0 {
+			found.Commands = append(found.Commands, c.setConfig(node, minISRKey, "2")...)
+		}
 	}
 	c.add(found)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/model/exposure"
@@ -66,12 +67,25 @@ func TestChecks(t *testing.T) {
 			safeCluster(5, nil).withTopic("t", 4, 2).with(func(c *Cluster) { c.hasBalancer = false }),
 			map[string][]string{
 				"min_isr_above_factor": {plan("2,1,3,4,5"), execute, wait},
-				"single_replica":       {plan("2,1,3,4"), execute, wait},
+				"single_replica":       {plan("2,1,3,4,5"), execute, wait},
 			},
 		},
 		"new topics would have too few replicas for a higher minimum": {
 			safeCluster(3, map[string]string{minISRKey: "1", defaultFactorKey: "2"}),
 			map[string][]string{"default_min_isr": nil},
+		},
+		"the offsets topic would have too few replicas for a higher minimum": {
+			safeCluster(3, map[string]string{minISRKey: "1", offsetsFactorKey: "2"}),
+			map[string][]string{"default_min_isr": nil},
+		},
+		"the minimum is not raised during a reassignment": {
+			safeCluster(3, map[string]string{minISRKey: "1"}).withTopic("t", 1, 1, 2).with(func(c *Cluster) {
+				c.hasBalancer = false
+				for i := range c.Nodes {
+					c.Nodes[i].entries = []kmsg.DescribeConfigsResponseResourceConfig{} // the brokers are running
+				}
+			}),
+			map[string][]string{"default_min_isr": {plan("1,2,3"), execute, wait}},
 		},
 		"the offsets topic cannot be created": {safeCluster(2, nil), map[string][]string{"offsets_factor_too_high": nil}},
 		"the offsets topic exists":            {safeCluster(2, nil).withTopic("__consumer_offsets", 2, 1, 2), map[string][]string{}},

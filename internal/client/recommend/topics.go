@@ -62,11 +62,20 @@ func hasFewerReplicas(topic *clusterinfo.Topic, n int) bool {
 	return slices.ContainsFunc(topic.Partitions, func(p clusterinfo.Partition) bool { return len(p.Replicas) < n })
 }
 
+func (c *check) isBelowMinISR(topic *clusterinfo.Topic) bool {
+	return hasFewerReplicas(topic, c.topicConfigs[topic.Name].minISR)
+}
+
+// factorForMinISR returns the replication factor that repairs a topic for which isBelowMinISR holds. One replica more than the minimum
+// lets a broker restart, and no partition may lose one.
+func (c *check) factorForMinISR(topic *clusterinfo.Topic) int {
+	return min(c.Brokers, max(recommendedFactor, c.topicConfigs[topic.Name].minISR+1, topic.ReplicationFactor))
+}
+
 // checkMinISR reports topics whose min.insync.replicas exceeds their replication factor. The remedy adds replicas, and lowers the
 // config only to the number of brokers.
 func (c *check) checkMinISR() {
-	exceeds := func(topic *clusterinfo.Topic) bool { return hasFewerReplicas(topic, c.topicConfigs[topic.Name].minISR) }
-	c.addForTopics(exceeds, func(topics []*clusterinfo.Topic, names string) Recommendation {
+	c.addForTopics(c.isBelowMinISR, func(topics []*clusterinfo.Topic, names string) Recommendation {
 		found := Recommendation{
 			Name: "min_isr_above_factor", Serious: true,
 			Summary: minISRKey + " exceeds the replication factor of " + names,
@@ -77,11 +86,9 @@ func (c *check) checkMinISR() {
 		byFactor := map[int][]*clusterinfo.Topic{}
 		var lowering []string
 		for _, topic := range topics {
-			minISR := c.topicConfigs[topic.Name].minISR
-			// One replica more than the minimum lets a broker restart. No partition may lose one.
-			factor := min(c.Brokers, max(recommendedFactor, minISR+1, topic.ReplicationFactor))
+			factor := c.factorForMinISR(topic)
 			byFactor[factor] = append(byFactor[factor], topic)
-			if minISR > c.Brokers {
+			if c.topicConfigs[topic.Name].minISR > c.Brokers {
 				lowering = append(lowering, c.alterTopic(topic, fmt.Sprint(minISRKey, "=", c.Brokers)))
 				found.Remedy = "Add brokers, and then replicas. If the cluster is to stay this small, lower the config to the number of brokers."
 			}
@@ -188,7 +195,11 @@ func (c *check) reassign(factor int, topics []*clusterinfo.Topic) []string {
 	var moves []move
 	for _, topic := range topics {
 		// A reassignment can also remove replicas, so it must not undo the remedy of checkMinISR.
-		factor := max(factor, c.topicConfigs[topic.Name].minISR)
+		factor := factor
+		if c.isBelowMinISR(topic) {
+			factor = c.factorForMinISR(topic)
+		}
+
 		for number, p := range topic.Partitions {
 			replicas := slices.Clone(p.Replicas)
 			for i := range c.registered {
