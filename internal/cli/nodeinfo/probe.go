@@ -153,7 +153,8 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, ste
 	overhead := min(max(step, time.Second), 15*time.Minute) // the range that the library accepts
 	opts := append(slices.Clip(security),                   // concurrent probes share security
 		kgo.SeedBrokers(p.address), kgo.DisableClientMetrics(), kgo.WithContext(ctx),
-		kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0))
+		kgo.DialTimeout(probeStepTimeout), kgo.RequestTimeoutOverhead(overhead), kgo.RequestRetries(0),
+		kgo.ClientID("brolga-doctor")) // so that a denied attempt to identify the broker makes no failing client
 	client, err := kgo.NewClient(opts...)
 	if err != nil {
 		return err
