@@ -58,7 +58,7 @@ func export(c *native.Call, only []string) error {
 	}
 
 	if !c.JSON {
-		_, err = c.Stdout.Write(text)
+		_, err = c.Env.Stdout.Write(text) // which escapes control characters only on a terminal
 		return err
 	}
 
