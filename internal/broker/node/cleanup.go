@@ -20,7 +20,8 @@ func (n *Node) explainCleanup(image *metadata.Image, topic *metadata.Topic) (out
 		// An unused log stays unloaded. Retention loads all others at each check anyway.
 		replica, err := n.replicas.Find(image, topic.Name, number)
 		remote, _ := image.RemoteLog(topic.ID, number)
-		if err == nil && replica.Log() != nil && remote.Empty() && replica.Log().Size() == 0 {
+		emptyLocally := err == nil && replica.Log() != nil && replica.Log().Size() == 0
+		if emptyLocally && remote.Empty() {
 			continue
 		}
 
@@ -31,7 +32,8 @@ func (n *Node) explainCleanup(image *metadata.Image, topic *metadata.Topic) (out
 		}
 
 		if image.RetentionSuspended(topic.ID) || image.MirrorSuspendsRetention(topic.ID) {
-			note(0, "Retention is suspended after a restore or for a mirror. See brolga restore status or brolga mirror status.")
+			note(0, "No limit applies yet, because retention is suspended after a restore or for a mirror. "+
+				"See brolga restore status or brolga mirror status.")
 		}
 		tp := commitlog.TopicPartition{Topic: topic.Name, Partition: number}
 		highWatermark, _ := n.watermark(tp) // without one, there is no log to explain either

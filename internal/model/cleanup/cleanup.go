@@ -87,6 +87,11 @@ func After(timeMs, delayMs int64) int64 {
 // is none. prefix is "local." for the local copy of a tiered segment, and otherwise empty.
 func (note Note) Limits(prefix string, limitMs, limitBytes, largestMs, nowMs int64) {
 	oldest := "The oldest " + strings.ReplaceAll(prefix, ".", " ") + "segment"
+	const millennium = 1000 * 365 * 24 * 3_600_000
+	if limitMs > millennium {
+		limitMs = -1 // such as the largest number, with which people mean "forever"
+	}
+
 	if limitMs >= 0 {
 		note(After(largestMs, limitMs), "%s expires at {time}, when its newest record is older than %sretention.ms=%d.", oldest, prefix, limitMs)
 		note.IfFuture(largestMs, nowMs)

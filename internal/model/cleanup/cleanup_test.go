@@ -31,3 +31,13 @@ func TestTheLargestSettingIsNotInThePast(t *testing.T) {
 		t.Errorf("got %d", got)
 	}
 }
+
+func TestTheLargestRetentionHasNoDate(t *testing.T) {
+	t.Parallel()
+	var outlook Outlook
+	outlook.For(0).Limits("", math.MaxInt64, -1, 0, 0)
+	want := []string{"1 partition (0): The oldest segment does not expire, because neither retention.ms nor retention.bytes limits it."}
+	if diff := cmp.Diff(want, outlook.Lines()); diff != "" {
+		t.Error(diff)
+	}
+}

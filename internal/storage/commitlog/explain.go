@@ -57,12 +57,17 @@ func (l *Log) explainCompaction(note cleanup.Note, checkpoint, highWatermark, no
 	}
 
 	if cleanable.Due(cfg) {
-		note(0, "Compaction is due. An idle cleaner starts within log.cleaner.backoff.ms; a busy one may need more log.cleaner.threads.")
+		note(0, "Compaction is due, and waits for a cleaner. An idle one starts within log.cleaner.backoff.ms; "+
+			"a busy one may need more log.cleaner.threads.")
 		return nil
 	}
 	if cleanable.DirtyBytes > 0 {
 		note(0, "Compaction waits until the uncompacted share of the closed segments exceeds min.cleanable.dirty.ratio=%v, "+
 			"or a record in them is older than max.compaction.lag.ms.", cfg.MinCleanableDirtyRatio)
+	}
+
+	if cleanable.CleanBytes > 0 {
+		note(0, "The compacted segments keep any tombstones until the first compaction after delete.retention.ms=%d.", cfg.DeleteRetentionMs)
 	}
 
 	// The rest explains why the range ends where it does.
