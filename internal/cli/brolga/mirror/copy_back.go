@@ -117,7 +117,7 @@ func (t *tool) warnOfLostOrder() error {
 		// A source that is too old for group configs fails the request, and has no order either.
 		if remote, _ := t.source.groupConfigs(name); !config.KeepsKeyOrder(remote[name].Effective) {
 			t.env.Errln("Warning: Share group " + name + " keeps each key in order, and that order would be lost in the source. " +
-				"Apache Kafka has no share.delivery.order; in brolga, set it to key there too.")
+				"It needs share.delivery.order=key there, which Apache Kafka does not support.")
 		}
 	}
 	return nil
