@@ -119,7 +119,8 @@ var clientErrorKinds = map[wire.ErrorCode]clientErrorKind{
 
 	sessionExpired: {never, "", "Look for crashes, pauses and exits without close(), or raise the session timeout."},
 	wire.OffsetOutOfRange: {never, "OffsetOutOfRangeException",
-		"Unless auto.offset.reset is earliest, it fails or skips the retained records too. Raise retention.ms or retention.bytes."},
+		"Unless auto.offset.reset is earliest, it fails or skips the retained records too. Raise retention.ms or retention.bytes. " +
+			"Retention goes by the records' timestamps, so also check that those are current and in milliseconds."},
 
 	wire.UnknownTopicOrPartition: {persistent, "UnknownTopicOrPartitionException, UNKNOWN_TOPIC_OR_PART",
 		"The topic does not exist. Create it, or correct its name in the client."},

@@ -46,6 +46,12 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		add(health.AddressUnresolvable, self, "Broker %d advertises %s, which it cannot resolve.", self, strings.Join(*hosts, ", "))
 	}
 
+	for broker := range n.Image().Brokers() {
+		if broker.Fenced && broker.InControlledShutdown {
+			add(health.StoppedCleanly, broker.ID, "Broker %d was asked to shut down, as in a planned restart.", broker.ID)
+		}
+	}
+
 	followers := n.replicas.Followers()
 	status.FollowerDelaysMs = map[int32]int64{}
 	for _, id := range slices.Sorted(maps.Keys(followers)) {
@@ -56,6 +62,10 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		if comparison := compareDelay(stats, followers); comparison != "" {
 			add(health.FollowerSlow, id, "In the last minute, records on broker %d have repeatedly waited %d ms for broker %d, %s.",
 				self, stats.DelayMs, id, comparison)
+		}
+
+		if stats.FetchErr != nil {
+			add(health.FetchFailing, self, "In the last minute, broker %d has failed to fetch from broker %d: %v.", self, id, stats.FetchErr)
 		}
 
 		side := "leader"

@@ -265,13 +265,15 @@ func (f *fetcher) handleResponse(err error) {
 	f.syncAppended()
 }
 
-// logFailure logs a failed fetch, only once per series of consecutive failures.
+// logFailure logs the first of a series of failed fetches. It records the later ones, which cannot be just a broken connection.
 func (f *fetcher) logFailure(err error) {
 	if sched.Closed(f.stop) {
 		return
 	}
 	if f.failed.attempts == 1 {
 		f.set.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)
+	} else {
+		f.set.recordFetchFailure(f.key.leader, err)
 	}
 }
 

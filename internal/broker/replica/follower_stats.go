@@ -15,6 +15,8 @@ const (
 	minIntervals = 4
 	// throttledForMs is how long a throttle is reported after it has held records back. It is well above maxThrottleDelay.
 	throttledForMs = 10_000
+	// failedForMs is how long a failed fetch is reported. It exceeds the time that the next attempt takes to time out.
+	failedForMs = 60_000
 )
 
 // FollowerStats is what a broker has recently measured about a follower. That may be the broker itself, for which it knows only Throttle.
@@ -26,6 +28,8 @@ type FollowerStats struct {
 	UsualMs int64
 	// Throttle is the rate, in bytes per second, of this broker's replication throttle if that is holding the follower back, or else -1.
 	Throttle int64
+	// FetchErr is set if this broker has repeatedly failed to fetch from the other one, as its leader, within the last minute.
+	FetchErr error
 }
 
 // followerHistory holds the measurements for FollowerStats. Times are those of Set.monotonicMs. The zero value is ready to use.
@@ -40,6 +44,9 @@ type followerRecord struct {
 	delays [keptIntervals]struct{ untilMs, longestMs int64 }
 	// throttledUntilMs is when throttleRate stops being reported.
 	throttledUntilMs, throttleRate int64
+	// failedUntilMs is when fetchErr stops being reported.
+	failedUntilMs int64
+	fetchErr      error
 }
 
 // lock locks the history and returns the record of a follower. The caller must unlock mu.
@@ -71,6 +78,13 @@ func (s *Set) recordThrottled(id int32, by *throttle) {
 	record := s.followers.lock(id)
 	defer s.followers.mu.Unlock()
 	record.throttledUntilMs, record.throttleRate = s.monotonicMs()+throttledForMs, by.rate()
+}
+
+// recordFetchFailure records that a fetch from a leader has failed.
+func (s *Set) recordFetchFailure(leader int32, err error) {
+	record := s.followers.lock(leader)
+	defer s.followers.mu.Unlock()
+	record.failedUntilMs, record.fetchErr = s.monotonicMs()+failedForMs, err
 }
 
 // Followers returns the measurements of each follower, by broker ID.
@@ -108,6 +122,9 @@ func (r *followerRecord) stats(nowMs int64) FollowerStats {
 	}
 	if nowMs < r.throttledUntilMs {
 		stats.Throttle = r.throttleRate
+	}
+	if nowMs < r.failedUntilMs {
+		stats.FetchErr = r.fetchErr
 	}
 	return stats
 }

@@ -82,6 +82,7 @@ func Evaluate(observed Observations) Report {
 			e.checkQuorum(quorum, states, serviceWithoutQuorum(brokers, partitions.Degraded, partitionsKnown))
 		}
 		e.checkPartitions(partitions.Degraded, facts)
+		e.addCauses(facts)
 		e.checkFacts(facts)
 		e.checkLogDirs(dirs)
 		e.checkMemory(memory)

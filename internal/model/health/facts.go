@@ -8,8 +8,8 @@ import (
 
 // BrokerFact is something that a broker has measured or experienced, and that no observer can see from the outside.
 type BrokerFact struct {
-	// Name is a key of factFindings, or UnderReplicated for a replication throttle that is holding back the replicas on Broker. Facts with
-	// other names, which a later release may report, are ignored.
+	// Name is a key of factFindings or of factCauses, or UnderReplicated for a replication throttle that is holding back the replicas on
+	// Broker. Facts with other names, which a later release may report, are ignored.
 	Name Name `json:"name"`
 	// Broker is the broker that the fact is about. For a follower, that is not the one that reports it.
 	Broker int32 `json:"broker"`
@@ -17,6 +17,28 @@ type BrokerFact struct {
 	Detail string `json:"detail"`
 	// Quota is set for ClientThrottled. It maps each entity type of the quota to its name, which is empty for the default.
 	Quota map[string]string `json:"quota,omitempty"`
+}
+
+// Names of facts that are not findings.
+const (
+	StoppedCleanly Name = "stopped_cleanly" // Broker is fenced after a controlled shutdown
+	FetchFailing   Name = "fetch_failing"   // Broker cannot fetch from a leader
+)
+
+// factCauses maps those facts to the finding whose cause they extend, if it affects their broker.
+var factCauses = map[Name]Name{StoppedCleanly: BrokerDown, FetchFailing: UnderReplicated}
+
+// addCauses extends the causes of the findings so far.
+func (e *evaluation) addCauses(facts []BrokerFact) {
+	causes := map[*Finding][]string{}
+	for _, fact := range facts {
+		if finding := e.Find(factCauses[fact.Name]); finding != nil && slices.Contains(finding.Brokers, fact.Broker) {
+			causes[finding] = append(causes[finding], fact.Detail)
+		}
+	}
+	for finding, sentences := range causes {
+		finding.Cause += " " + joinSentences(sentences)
+	}
 }
 
 // factFindings has the wording of the findings that consist of facts. A summary is formatted with the affected brokers.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -71,5 +72,35 @@ func TestThrottledClientOffersTheCommandThatShowsItsQuota(t *testing.T) {
 	want := strings.Fields("kafka-configs --describe --entity-type clients --entity-name=--group --entity-type users --entity-default")
 	if got := Evaluate(o).Find(ClientThrottled).Command; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFactsExtendOnlyTheFindingsOfTheirBroker(t *testing.T) {
+	t.Parallel()
+	o := healthy()
+	degrade(&o, 1, 1, 2)
+	o.Brokers.Value.List[2] = Broker{ID: 3, Fenced: true}
+	facts(
+		BrokerFact{Name: FetchFailing, Broker: 3, Detail: "Timeout."}, BrokerFact{Name: FetchFailing, Broker: 2, Detail: "In sync."},
+		BrokerFact{Name: StoppedCleanly, Broker: 3, Detail: "Clean."}, BrokerFact{Name: StoppedCleanly, Broker: 3, Detail: "Clean."},
+	)(&o)
+
+	report := Evaluate(o)
+	for name, want := range map[Name]string{UnderReplicated: "-0. Timeout.", BrokerDown: "controller. Clean."} {
+		if got := report.Find(name).Cause; !strings.HasSuffix(got, want) {
+			t.Errorf("the cause of %s is %q, want it to end with %q", name, got, want)
+		}
+	}
+}
+
+func TestAdviceForABacklogInOnePartition(t *testing.T) {
+	t.Parallel()
+	for second, wantSkew := range map[int64]bool{80: true, 4000: false} {
+		group := Group{Name: "g", Limit: time.Minute, Members: 3, Waits: []Wait{
+			{Topic: "t", Partition: 4, End: second, Duration: time.Hour}, {Topic: "t", Partition: 5, End: 7500, Duration: time.Hour},
+		}}
+		if remedy := group.Finding().Remedy; strings.Contains(remedy, "backlog is in t-5") != wantSkew {
+			t.Errorf("with backlogs of %d and 7500, the remedy is %q", second, remedy)
+		}
 	}
 }

@@ -160,6 +160,18 @@ func (g Group) advice(name Name) string {
 	case len(late) == 1:
 		return "Only one partition is late, and consumers cannot share it: spread the keys over more partitions, or speed up its consumer. "
 	}
+
+	// A consumer that cannot keep up with one partition is late in its others too.
+	var total int64
+	for _, w := range late {
+		total += w.End - w.Offset
+	}
+	for _, w := range late {
+		if w.End-w.Offset > total*9/10 {
+			return fmt.Sprintf("Over 90%% of the backlog is in %s-%d, and consumers cannot share a partition: "+
+				"spread the keys over more partitions, or speed up its consumer. ", w.Topic, w.Partition)
+		}
+	}
 	return "Speed up the consumers, or run more of them if there are fewer than partitions. "
 }
 
