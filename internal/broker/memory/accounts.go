@@ -174,6 +174,16 @@ func (a *Account) Retain(n int64) bool {
 	return !a.retainsFullHeap() && a.retain(n, optionalMargin)
 }
 
+// RetainSpare is Retain for memory that only widens a window. It stops at a third of the memory instead of half, so that the user can
+// still open sessions.
+func (a *Account) RetainSpare(n int64) bool {
+	if a == nil {
+		return true
+	}
+	left := a.room(a.overloadsHeap())
+	return left.forRetained+left.ownRequests-n >= 2*(a.retained.Load()+n) && a.Retain(n)
+}
+
 // retain charges n bytes for a connection or a session, and reports whether they fit.
 func (a *Account) retain(n, margin int64) bool {
 	// Checking after the charge keeps concurrent calls from taking the same bytes.

@@ -12,6 +12,8 @@ type batchSpan struct {
 	marker bool
 	// timestamp is the largest timestamp of the batch, or negative if it has none.
 	timestamp int64
+	// count is the number of records, which compaction can reduce.
+	count int32
 }
 
 // acquireLimits limits the records that a member acquires in one fetch.
@@ -120,9 +122,11 @@ func (r *records) wasDelivered(offset int64) bool {
 // archive archives offsets that have no deliverable record.
 func (a *acquirer) archive(first, last int64) {
 	r := a.records
-	if first > last {
+	// An ordered group passes the same complete markers in every fetch, and splitting their ranges each time would be costly.
+	if first > last || r.firstIncomplete(first) > last {
 		return
 	}
+
 	r.extend(min(last+1, r.start+a.limits.locks))
 	r.change(first, last, func(s *offsetRange) {
 		if s.state == available {

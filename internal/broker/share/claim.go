@@ -186,7 +186,8 @@ func (f *fetchState) take(claimed *claim) bool {
 		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
 		stoppedEarly bool    // at a batch that had no available records
 	)
-	ordered, round := claimed.heads.available > 0, f.records
+	ordered := claimed.heads.available > 0 // the setting as of the claim, which an ordered group gets only if a head is available
+	round := f.records
 	if ordered {
 		round = max(round, minOrderedRound)
 	}
@@ -297,6 +298,7 @@ func (r *headerReader) read(records int64) (spans []locatedBatch, err error) {
 // spanOf describes the batch with the given header.
 func (r *headerReader) spanOf(header *batch.Header) batchSpan {
 	b := batchSpan{first: header.BaseOffset, last: header.LastOffset(), marker: header.IsControl(), timestamp: header.MaxTimestamp}
+	b.count = header.Count
 	b.skipped = header.Count == 0 || (!b.marker && r.isAborted(header))
 	return b
 }

@@ -26,6 +26,8 @@ type keyIndex struct {
 	// unreadable is the last batch whose keys could not be read, or nil. Reading it is tried again at retryMs.
 	unreadable *batchSpan
 	retryMs    int64
+	// starved is set if the last read took fewer keys than it wanted, for lack of memory.
+	starved bool
 }
 
 // keyEntry is an incomplete record.
@@ -37,10 +39,11 @@ type keyEntry struct {
 	baseTimestamp int64
 	account       *memory.Account // is charged for the entry; nil for the first minKeys when memory is short
 
-	blocks  int32 // for a head, the number of its successors
-	state   state // as of the last call of updateKeys
-	hasKey  bool  // a record without a key is a head that blocks nothing
-	blocked bool
+	batchCount int32 // the number of records that its batch had
+	blocks     int32 // for a head, the number of its successors
+	state      state // as of the last call of updateKeys
+	hasKey     bool  // a record without a key is a head that blocks nothing
+	blocked    bool
 }
 
 // keyEntryBytes is the memory of a keyEntry without its copy. It includes spare capacity, keyIndex.heads and the record's offsetRange.
@@ -55,11 +58,25 @@ func (r *records) setOrdered(ordered bool) {
 	case ordered && r.keys == nil:
 		r.keys = &keyIndex{seed: maphash.MakeSeed()}
 	case !ordered && r.keys != nil:
-		for _, e := range r.keys.entries {
-			e.account.Release(e.size())
-		}
+		r.keys.forget(r.keys.entries)
 		r.keys = nil
 	}
+}
+
+// forget releases the memory of entries that are about to be removed.
+func (x *keyIndex) forget(entries []keyEntry) {
+	for _, e := range entries {
+		e.account.Release(e.size())
+		x.copied -= len(e.copy)
+	}
+}
+
+// readAgain removes the entries from the i-th on, so that their keys are read from the log again.
+func (x *keyIndex) readAgain(i int) {
+	x.next, x.unreadable = x.entries[i].offset, nil
+	x.forget(x.entries[i:])
+	x.entries = slices.Delete(x.entries, i, len(x.entries))
+	x.link()
 }
 
 // updateKeys removes the complete records from the index, which unblocks their successors, and notes the state of the others.
@@ -215,7 +232,7 @@ func (a *acquirer) takeHeads(span batchSpan) {
 		return cmp.Compare(e.offset, offset)
 	})
 
-	for _, e := range entries[from:] {
+	for i, e := range entries[from:] {
 		if a.full || e.offset > min(span.last, a.limits.lastHead) {
 			break
 		}
@@ -223,6 +240,14 @@ func (a *acquirer) takeHeads(span batchSpan) {
 		s := &r.ranges[r.find(e.offset)]
 		if e.blocked || s.state != available {
 			continue
+		}
+
+		// Compaction may have removed this record. librdkafka never acknowledges a response without any of its acquired records, so the
+		// key would wait for the lock to expire, once for each attempt.
+		if e.batchCount != span.count {
+			r.keys.readAgain(from + i)
+			a.full = true
+			break
 		}
 
 		// The first record decides whether the member gets copies. If so, a record without one is left to the next fetch.
@@ -238,7 +263,7 @@ func (a *acquirer) takeHeads(span batchSpan) {
 		}
 
 		a.take(e.offset, e.offset, false)
-		a.full = reduced || allowed == 1
+		a.full = reduced || allowed == 1 // a throttled redelivery goes alone, and this record may have used up the allowance
 	}
 	a.full = a.full || span.last >= a.limits.lastHead
 }

@@ -508,7 +508,7 @@ func TestKeysAreChargedToTheUser(t *testing.T) {
 	}{
 		"keys and copies": {memory: 64 << 20, sent: 2, least: 10*keyEntryBytes + 1, most: 20 * keyEntryBytes},
 		"only keys":       {memory: 4 << 20, sent: 10, least: 10 * keyEntryBytes, most: 10 * keyEntryBytes},
-		"a few keys":      {memory: 100 << 10, sent: 10},
+		"a few keys":      {memory: 100 << 10, sent: 10, most: 10 * keyEntryBytes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withOrder(t, func(w *leaderEnv) {
@@ -555,5 +555,54 @@ func TestRecordsAfterAHeldGapAreNotSkipped(t *testing.T) {
 		w.setOrdered(true)
 		w.expect(a.tries(accepts(1)), "")
 		w.expect(a.tries(accepts(0)), "2-4:1 ")
+	})
+}
+
+func TestRecordsThatCompactionRemovesFromABatchAreNotAcquired(t *testing.T) {
+	var r records
+	r.setOrdered(true)
+	var found []keyEntry
+	for offset := range int64(3) {
+		found = append(found, keyEntry{offset: offset, key: 1, hasKey: true, batchCount: 3})
+	}
+	r.addKeys(found, 3)
+	acquire := func() []Acquired {
+		r.updateKeys()
+		a := r.acquire(&member{}, r.start, acquireLimits{records: 10, locks: 10, lastHead: 2}, policy{deliveries: 5})
+		a.batch(batchSpan{first: 0, last: 2, count: 1}) // only offset 2 is left
+		return a.done()
+	}
+
+	if got := acquire(); len(got) > 0 {
+		t.Fatalf("%v was acquired from outdated keys", got)
+	}
+	if r.keys.next != 0 {
+		t.Fatalf("the keys are read from offset %d, want 0", r.keys.next)
+	}
+	r.addKeys([]keyEntry{{offset: 2, key: 1, hasKey: true, batchCount: 1}}, 3)
+	if got, want := acquire(), []Acquired{{First: 2, Last: 2, Count: 1}}; !slices.Equal(got, want) {
+		t.Errorf("%v was acquired, want %v", got, want)
+	}
+}
+
+func TestKeysLeaveRoomForSessionsAndAShortWindowIsReported(t *testing.T) {
+	withOrder(t, func(w *leaderEnv) {
+		const total = 600 << 10
+		accounts := memory.New(memory.Limits{Total: func() int64 { return total }})
+		a := w.consumer("a")
+		a.meter = accounts.Open(memory.Owner{}, nil)
+		w.produceKeys(strings.Repeat("a", 1900))
+		w.expect(a.tries(), "0-0:1 ")
+		for range 20 {
+			a.tries() // each fetch tries to read more keys
+		}
+
+		if used := accounts.Used(); used < total/4 || used > total/3 {
+			t.Errorf("%d bytes are charged, want nearly a third of %d", used, total)
+		}
+		if !a.meter.Account().Retain(total / 8) {
+			t.Error("there is no memory for another session")
+		}
+		w.expectFindings(string(health.QueueWindowFull) + " at offset 0 of partition 0")
 	})
 }

@@ -63,6 +63,7 @@ func (f *fetchState) index(claimed *claim, deadlineMs int64) {
 			reader.reserved -= e.size() // the entry takes over this part
 		}
 		p.records.addKeys(reader.found, reader.next)
+		reader.index.starved = reader.starved
 		reader.index.unreadable, reader.index.retryMs = reader.unreadable, f.leader.nowMs()+unreadableRetryMs
 
 		// No event may follow, although there are new heads or more keys to read.
@@ -84,6 +85,7 @@ type keyReader struct {
 	fetch    *fetchState
 	account  *memory.Account
 	reserved int64 // bytes charged to account
+	starved  bool  // see keyIndex
 
 	found      []keyEntry
 	next       int64      // the first offset that has not been examined
@@ -97,15 +99,21 @@ func (x *keyIndex) newReader(locks int64) *keyReader {
 	return &keyReader{index: x, seed: x.seed, known: known, room: 2*int(locks) - known, copyRoom: maxCopiedBytes - x.copied}
 }
 
-// reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, and then with minKeys. Since
-// each step asks for everything at once, copies leave room for keys, and keys for sessions.
+// reserve charges the most that the reader may keep. If that does not fit, the reader does without copies, then with fewer keys, and
+// finally with minKeys. Since the first step asks for everything at once, copies leave room for keys.
 func (k *keyReader) reserve(account *memory.Account) {
-	for _, copyRoom := range []int{k.copyRoom, 0} {
-		if size := int64(k.room*keyEntryBytes + copyRoom); account.Retain(size) {
-			k.account, k.reserved, k.copyRoom = account, size, copyRoom
+	for k.room > 0 {
+		if size := int64(k.room*keyEntryBytes + k.copyRoom); account.RetainSpare(size) {
+			k.account, k.reserved = account, size
 			return
 		}
+
+		if k.copyRoom == 0 {
+			k.room, k.starved = k.room/2, true
+		}
+		k.copyRoom = 0
 	}
+
 	account.CountRejection()
 	k.room, k.copyRoom = minKeys-k.known, 0
 }
@@ -158,7 +166,7 @@ func (k *keyReader) decode(header *batch.Header, raw []byte) (ok bool) {
 			return true
 		}
 		e := keyEntry{
-			offset: record.Offset, key: record.KeyHash, baseTimestamp: header.BaseTimestamp, account: k.account,
+			offset: record.Offset, key: record.KeyHash, baseTimestamp: header.BaseTimestamp, account: k.account, batchCount: header.Count,
 			hasKey: record.HasKey && !header.IsControl(), // the key of a transaction marker is its type
 		}
 		if len(record.Raw) <= k.copyRoom {

@@ -112,7 +112,8 @@ func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, 
 		}
 	}
 	known := int64(len(index.entries))
-	full := known > c.Locks || (known == c.Locks && index.next < end)
+	atLimit := known == c.Locks || index.starved // a lack of memory makes the window smaller
+	full := known > c.Locks || (atLimit && index.next < end)
 	harmful := len(holders) < max(p.sessions, 1) || most > known/2
 	mostlyStuck := s.Blocked+s.Retrying > s.InFlight
 	s.WindowFull = full && harmful && mostlyStuck && index.countHeads(c.Locks).available == 0

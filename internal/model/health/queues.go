@@ -73,7 +73,7 @@ const (
 	blockedCause = "Group %[1]s receives no new records from a partition of topic %[2]s, because too many wait for an earlier record " +
 		"with their key. The most wait for %[4]s."
 	blockedRemedy = "Find out why that record is not accepted, or why its key has so many records. " +
-		"A higher share.partition.max.record.locks lets other keys continue for longer."
+		"A higher share.partition.max.record.locks lets other keys continue for longer, unless the node is at a memory limit."
 )
 
 func (e *evaluation) checkQueues(problems []QueueProblem) {
