@@ -16,7 +16,12 @@ type KeyedRecord struct {
 // needs no more memory than the decompressor. It does not check the CRC.
 //
 // If ordinary is set, the records may decompress to at most OrdinaryOutput. Otherwise, the limits are those of Walker.OpenStored.
-func ScanKeys(header *Header, b []byte, ordinary bool, seed maphash.Seed, visit func(KeyedRecord) bool) (err error) {
+func ScanKeys(header *Header, b []byte, ordinary bool, seed maphash.Seed, visit func(KeyedRecord) bool) error {
+	return scanKeys(header, b, ordinary, seed, windowSize, visit)
+}
+
+// scanKeys is ScanKeys, except that Raw is empty only for records of more than maxBuffered bytes.
+func scanKeys(header *Header, b []byte, ordinary bool, seed maphash.Seed, maxBuffered int, visit func(KeyedRecord) bool) (err error) {
 	var walker Walker
 	if ordinary {
 		err = walker.open(header, b, OrdinaryOutput)
@@ -27,6 +32,9 @@ func ScanKeys(header *Header, b []byte, ordinary bool, seed maphash.Seed, visit 
 		return err
 	}
 	defer walker.Close()
+	if walker.window != nil {
+		walker.window.maxBuffered = maxBuffered
+	}
 
 	var key maphash.Hash
 	key.SetSeed(seed)

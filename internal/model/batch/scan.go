@@ -22,7 +22,7 @@ func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 			return walkRecord(body, info), nil
 		}
 
-		if sizeKnown && size > windowSize {
+		if sizeKnown && int(size) > max(windowSize, w.maxBuffered) {
 			w.pos += lengthBytes
 			scanner := recordScanner{window: w, left: int(size)}
 			ok := scanner.record(info)

@@ -28,6 +28,8 @@ type window struct {
 	stored    bool // see Walker.OpenStored
 	// streamedKey receives the key of a record that scan streams, unless it is nil.
 	streamedKey *maphash.Hash
+	// maxBuffered is the size in bytes up to which scan buffers a record, if it is above windowSize.
+	maxBuffered int
 }
 
 var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, windowSize)} }}
