@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -44,7 +46,30 @@ const (
 	// Bounds of the retry backoff.
 	minDeadLetterBackoff = 100 * time.Millisecond
 	maxDeadLetterBackoff = 30 * time.Second
+	// copyReservation is charged in bytes while a partition reads records, whose size is not known yet.
+	copyReservation = batch.OrdinaryOutput
 )
+
+// copyMemory limits the bytes of copied records in the process, however many partitions have dead letters. A dead-letter topic can hold
+// only half of it, so that one that is unavailable does not stop the others.
+var copyMemory = fair.NewSemaphore[string](4*copyReservation, 2*copyReservation)
+
+// copyCharge is the part of copyMemory that one partition holds for a dead-letter topic.
+type copyCharge struct {
+	topic string
+	held  int64
+}
+
+// resize changes the charge to n bytes, or returns false if they are not available.
+func (c *copyCharge) resize(n int64) bool {
+	if n <= c.held {
+		copyMemory.Release(c.topic, c.held-n)
+	} else if !copyMemory.TryAcquire(c.topic, n-c.held) {
+		return false
+	}
+	c.held = n
+	return true
+}
 
 // sendDeadLettersLocked starts sending archiving records to the dead-letter topic. They stay in the archiving state in
 // the coordinator's log until they are written, so that a new leader resumes. Delivery to the dead-letter topic is at
@@ -116,10 +141,14 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		return pending.last, false // the dead-letter topic is no longer configured
 	}
 
+	charge := &copyCharge{topic: config.DeadLetters}
+	defer charge.resize(0)
+
 	timestamp := wallMs()
-	letters, last, err := p.deadLetterBatch(pending, config, timestamp)
+	letters, last, err := p.deadLetterBatch(pending, config, timestamp, charge)
 	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
 	for err == nil {
+		charge.resize(min(charge.held, int64(len(letters)))) // the write may take long, and needs only the batch
 		err = p.leader.opts.DeadLetters.WriteDeadLetters(config.DeadLetters, p.key.number, letters)
 		if err == nil {
 			p.leader.opts.Metrics.DeadLetters.Add(last - pending.first + 1)
@@ -146,7 +175,7 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		}
 
 		// The timestamp, the range or the copying has changed, so the batch is rebuilt.
-		letters, last, err = p.deadLetterBatch(pending, config, timestamp)
+		letters, last, err = p.deadLetterBatch(pending, config, timestamp, charge)
 	}
 
 	if errors.Is(err, errClosedWhileReading) {
@@ -162,10 +191,11 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 
 // deadLetterBatch builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
 // the records contain only headers that point to the originals.
-func (p *partition) deadLetterBatch(pending offsetRange, config *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
+func (p *partition) deadLetterBatch(pending offsetRange, config *GroupConfig, nowMs int64, charge *copyCharge) ([]byte, int64, error) {
 	records := map[int64]batch.Record{}
 	if config.CopyDeadLetters {
-		if pending.last, err = p.readRecords(pending.first, pending.last, records); err != nil {
+		var err error
+		if pending.last, err = p.readRecords(pending.first, pending.last, records, charge); err != nil {
 			return nil, pending.last, err
 		}
 	}
@@ -177,7 +207,7 @@ func (p *partition) deadLetterBatch(pending offsetRange, config *GroupConfig, no
 
 	builder := batch.NewBuilder(batch.NoProducer())
 	for offset := pending.first; offset <= pending.last; offset++ {
-		original := records[offset] // null key and value if the record has been deleted from the log
+		original := records[offset] // null key and value if the record has been deleted from the log or is too large
 		headers := append(slices.Clip(original.Headers),
 			batch.RecordHeader{Key: headerTopic, Value: []byte(p.source.Topic())},
 			batch.RecordHeader{Key: headerPartition, Value: strconv.AppendInt(nil, int64(p.key.number), 10)},
@@ -195,19 +225,23 @@ var errClosedWhileReading = errors.New("the share partition was closed")
 
 // readWithRetries returns batches from the source and the offset after them. It retries for as long as the records exist but are
 // unreadable: the object store may be down, or the log may have been closed because another broker is taking over. It gives up when the
-// share partition is closed.
-func (p *partition) readWithRetries(offset, end int64) (b []byte, next int64, _ error) {
+// share partition is closed. It also waits until it can raise charge to copyReservation.
+func (p *partition) readWithRetries(offset, end int64, charge *copyCharge) (b []byte, next int64, _ error) {
 	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
 	for {
-		records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
-		if err == nil && records.Len() > 0 {
-			b, err = records.Bytes()
-			records.Release()
+		if charge.resize(copyReservation) {
+			records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
+			if err == nil && records.Len() > 0 {
+				b, err = records.Bytes()
+				records.Release()
+			}
+			// Records below the log start offset will never become readable.
+			if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
+				return b, records.NextOffset, err
+			}
 		}
-		// Records below the log start offset will never become readable.
-		if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
-			return b, records.NextOffset, err
-		}
+
+		charge.resize(0) // an unreadable partition must not hold up the others
 		if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
 			return nil, offset, errClosedWhileReading
 		}
@@ -216,12 +250,12 @@ func (p *partition) readWithRetries(offset, end int64) (b []byte, next int64, _ 
 
 // readRecords reads the records in [first, last], stopping early at the size limit, and returns the last offset
 // covered.
-func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) (int64, error) {
+func (p *partition) readRecords(first, last int64, into map[int64]batch.Record, charge *copyCharge) (int64, error) {
 	log := p.source.Log()
 	next := max(first, log.StartOffset())
 
 	for bytes := 0; next <= last; {
-		b, after, err := p.readWithRetries(next, log.EndOffset())
+		b, after, err := p.readWithRetries(next, log.EndOffset(), charge)
 		if errors.Is(err, commitlog.ErrOffsetOutOfRange) {
 			next = log.StartOffset() // retention has deleted records in the meantime
 			continue
@@ -235,20 +269,28 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 				return nil
 			}
 
-			reader, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
-			if err != nil {
-				return err
-			}
-			for reader.Next() {
-				rec := reader.Record()
-				if rec.Offset < next || rec.Offset > last || bytes >= maxDeadLetterBytes {
-					continue
+			keep := func(record batch.Record, size int, tooLarge bool) bool {
+				if tooLarge {
+					p.leader.opts.Log.Warn("A record is too large to copy; its dead letter only identifies it", "group", p.key.group,
+						"topic", p.source.Topic(), "partition", p.key.number, "offset", record.Offset)
 				}
-				into[rec.Offset] = rec
-				next = rec.Offset + 1
-				bytes += len(rec.Key) + len(rec.Value)
+				into[record.Offset], next = record, record.Offset+1
+				bytes += size
+				return bytes < maxDeadLetterBytes
 			}
-			return reader.Err()
+
+			// Only decoding reveals the size. A batch that proves to be large continues in the other queue. No user is waiting for dead
+			// letters, so they all share the turns of one owner.
+			var err error
+			for _, ordinary := range []bool{true, false} {
+				p.leader.opts.WithDecoder(memory.Owner{}, ordinary, func() {
+					err = batch.CopyRecords(&header, raw, ordinary, next, last, keep)
+				})
+				if err == nil {
+					break
+				}
+			}
+			return err
 		})
 		if err != nil {
 			return last, err
