@@ -50,12 +50,9 @@ const (
 	copyReservation = batch.OrdinaryOutput
 )
 
-// copyMemory limits the bytes of copied records in the process, however many partitions have dead letters. A dead-letter topic can hold
-// only half of it, so that one that is unavailable does not stop the others.
-var copyMemory = fair.NewSemaphore[string](4*copyReservation, 2*copyReservation)
-
-// copyCharge is the part of copyMemory that one partition holds for a dead-letter topic.
+// copyCharge is the part of Leader.copyMemory that one partition holds for a dead-letter topic.
 type copyCharge struct {
+	pool  *fair.Semaphore[string]
 	topic string
 	held  int64
 }
@@ -63,8 +60,8 @@ type copyCharge struct {
 // resize changes the charge to n bytes, or returns false if they are not available.
 func (c *copyCharge) resize(n int64) bool {
 	if n <= c.held {
-		copyMemory.Release(c.topic, c.held-n)
-	} else if !copyMemory.TryAcquire(c.topic, n-c.held) {
+		c.pool.Release(c.topic, c.held-n)
+	} else if !c.pool.TryAcquire(c.topic, n-c.held) {
 		return false
 	}
 	c.held = n
@@ -141,7 +138,7 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		return pending.last, false // the dead-letter topic is no longer configured
 	}
 
-	charge := &copyCharge{topic: config.DeadLetters}
+	charge := &copyCharge{pool: p.leader.copyMemory, topic: config.DeadLetters}
 	defer charge.resize(0)
 
 	timestamp := wallMs()

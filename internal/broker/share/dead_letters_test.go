@@ -65,20 +65,20 @@ func TestDeadLettersWaitForMemory(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-0:1 ")
 
-		others := copyCharge{topic: "dlq"}
+		others := copyCharge{pool: w.l.copyMemory, topic: "dlq"}
 		if !others.resize(2 * copyReservation) {
 			t.Fatal("the topic's share is in use")
 		}
 		w.dead.failWith(wire.NotLeaderOrFollower)
 		w.expect(a.ack(ackRange{0, 0, reject}), "")
 		time.Sleep(time.Minute)
-		if used := copyMemory.Used(); used != others.held {
+		if used := w.l.copyMemory.Used(); used != others.held {
 			t.Errorf("%d bytes are charged while the partition waits for memory, want %d", used, others.held)
 		}
 
 		others.resize(0)
 		time.Sleep(time.Minute)
-		if used := copyMemory.Used(); used == 0 || used > 1000 {
+		if used := w.l.copyMemory.Used(); used == 0 || used > 1000 {
 			t.Errorf("%d bytes are charged while one small dead letter is retried", used)
 		}
 
@@ -87,7 +87,7 @@ func TestDeadLettersWaitForMemory(t *testing.T) {
 		if n := w.dead.count(); n != 1 {
 			t.Errorf("%d letters, want 1", n)
 		}
-		if used := copyMemory.Used(); used != 0 {
+		if used := w.l.copyMemory.Used(); used != 0 {
 			t.Errorf("%d bytes are still charged", used)
 		}
 	})

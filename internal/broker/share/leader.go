@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
@@ -112,6 +113,9 @@ type Leader struct {
 	running sync.WaitGroup
 	// changes numbers the changes of all partitions, so that a fetch can tell which of them came after it.
 	changes atomic.Uint64
+	// copyMemory limits the bytes of records that are being copied to dead-letter topics. One topic can hold only half of it, so that one
+	// that is unavailable does not stop the others.
+	copyMemory *fair.Semaphore[string]
 
 	mu         sync.Mutex
 	partitions map[partitionKey]*partition
@@ -144,7 +148,7 @@ func NewLeader(opts LeaderOptions) *Leader {
 
 	l := &Leader{
 		opts: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
-		failures: map[partitionKey]failures{},
+		failures: map[partitionKey]failures{}, copyMemory: fair.NewSemaphore[string](4*copyReservation, 2*copyReservation),
 	}
 	l.scheduleVerification()
 	return l
