@@ -56,7 +56,11 @@ func (n *Node) queueProblems() []health.QueueProblem {
 	})
 
 	slices.SortFunc(all, health.QueueProblem.Compare)
-	all = slices.Compact(all)
+	// One problem stands for all partitions of a topic, so that they do not crowd out those of other groups.
+	all = slices.CompactFunc(all, func(a, b health.QueueProblem) bool {
+		a.At = b.At
+		return a == b
+	})
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]
 }
 
