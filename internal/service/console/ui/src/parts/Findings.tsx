@@ -66,7 +66,9 @@ function Card({ finding, consequences, labels }: { finding: Finding; consequence
           <summary>What to do</summary>
           {finding.fix && <p>{finding.fix}</p>}
           <CommandLine text={finding.command ?? ""} />
-          {finding.steps?.map((step) => (step.startsWith("#") ? <p key={step}>{step.slice(2)}</p> : <CommandLine key={step} text={step} />))}
+          {finding.steps?.map((step) =>
+            step.startsWith("#") ? <p key={step}>{step.slice(2)}</p> : <CommandLine key={step} text={step} />,
+          )}
         </details>
       )}
     </li>
