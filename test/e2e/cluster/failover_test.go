@@ -43,7 +43,8 @@ func produce(t *testing.T, f *fleet.Fleet, topic string) *producer {
 		last := time.Now()
 		for i := 0; ctx.Err() == nil; i++ {
 			value := fmt.Sprint(p.prefix, i)
-			err := client.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
+			// stop must not cancel a record that is being sent. It could be written without being acknowledged.
+			err := client.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr()
 			switch {
 			case err == nil:
 				p.acked = append(p.acked, value)
