@@ -170,7 +170,8 @@ func notRun() map[string]string {
 		"getOverview": "see TestDemo", "controlLab": "see TestDemo", "controlDemo": "see TestDemo",
 		"addCluster":      "its command starts another console",
 		"changeBalancing": "it needs an operation that is still running", "finishRestore": "it needs a restored cluster",
-		"listMirrors": "it needs a source cluster",
+		"listMirrors":         "it needs a source cluster",
+		"listRecommendations": "it has only steps, which are doctor's; see TestRemediesRepairWithoutWeakening",
 	}
 }
 
