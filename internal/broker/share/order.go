@@ -3,6 +3,7 @@ package share
 import (
 	"cmp"
 	"hash/maphash"
+	"maps"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/memory"
@@ -28,6 +29,9 @@ type keyIndex struct {
 	retryMs    int64
 	// starved is set if the last read took fewer keys than it wanted, for lack of memory.
 	starved bool
+	// held has the entries that readAgain has removed while their records were acquired or being dead-lettered, by offset. If compaction
+	// has removed such a record, its key is known only from here. They are not charged, because the window limits their number.
+	held map[int64]keyEntry
 }
 
 // keyEntry is an incomplete record.
@@ -56,7 +60,7 @@ func (e *keyEntry) size() int64 { return int64(keyEntryBytes + len(e.copy)) }
 func (r *records) setOrdered(ordered bool) {
 	switch {
 	case ordered && r.keys == nil:
-		r.keys = &keyIndex{seed: maphash.MakeSeed()}
+		r.keys = &keyIndex{seed: maphash.MakeSeed(), held: map[int64]keyEntry{}}
 	case !ordered && r.keys != nil:
 		r.keys.forget(r.keys.entries)
 		r.keys = nil
@@ -75,6 +79,12 @@ func (x *keyIndex) forget(entries []keyEntry) {
 func (x *keyIndex) readAgain(i int) {
 	x.next, x.unreadable = x.entries[i].offset, nil
 	x.forget(x.entries[i:])
+	for _, e := range x.entries[i:] {
+		if e.state == acquired || e.state == archiving {
+			e.copy, e.account = nil, nil
+			x.held[e.offset] = e
+		}
+	}
 	x.entries = slices.Delete(x.entries, i, len(x.entries))
 	x.link()
 }
@@ -171,6 +181,11 @@ func (r *records) addKeys(found []keyEntry, end int64) {
 		if gapStart < offset {
 			r.skip(gapStart, offset-1)
 			index.next = r.firstIncomplete(index.next)
+			// A held record stays in its gap. With its key, it blocks only its successors.
+			for e, ok := index.held[index.next]; ok && e.offset < offset; e, ok = index.held[index.next] {
+				index.entries = append(index.entries, e)
+				index.next = r.firstIncomplete(index.next + 1)
+			}
 		}
 	}
 
@@ -189,6 +204,7 @@ func (r *records) addKeys(found []keyEntry, end int64) {
 		index.next++
 	}
 	skipTo(end)
+	maps.DeleteFunc(index.held, func(offset int64, _ keyEntry) bool { return offset < index.next })
 
 	r.compact()
 	index.link()

@@ -606,3 +606,29 @@ func TestKeysLeaveRoomForSessionsAndAShortWindowIsReported(t *testing.T) {
 		w.expectFindings(string(health.QueueWindowFull) + " at offset 0 of partition 0")
 	})
 }
+
+func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
+	var r records
+	r.setOrdered(true)
+	entry := func(offset int64, key uint64, batchCount int32) keyEntry {
+		return keyEntry{offset: offset, key: key, hasKey: true, batchCount: batchCount}
+	}
+	acquire := func(count int32) []Acquired {
+		r.updateKeys()
+		a := r.acquire(&member{}, r.start, acquireLimits{records: 10, locks: 10, lastHead: 3}, policy{deliveries: 5})
+		a.batch(batchSpan{first: 0, last: 3, count: count})
+		return a.done()
+	}
+
+	// Offset 1 is held, and then removed from its batch. Offset 2 has the same key.
+	r.addKeys([]keyEntry{entry(0, 1, 4), entry(1, 2, 4), entry(2, 2, 4), entry(3, 3, 4)}, 4)
+	r.extend(4)
+	holder := r.acquire(&member{}, 0, acquireLimits{}, policy{})
+	holder.take(1, 1, false)
+	acquire(3)
+
+	r.addKeys([]keyEntry{entry(0, 1, 3), entry(2, 2, 3), entry(3, 3, 3)}, 4)
+	if got, want := acquire(3), []Acquired{{First: 0, Last: 0, Count: 1}, {First: 3, Last: 3, Count: 1}}; !slices.Equal(got, want) {
+		t.Errorf("%v was acquired, want %v", got, want)
+	}
+}
