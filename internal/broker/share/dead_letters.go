@@ -48,6 +48,10 @@ const (
 	maxDeadLetterBackoff = 30 * time.Second
 	// copyReservation is charged in bytes while a partition reads records, whose size is not known yet.
 	copyReservation = batch.OrdinaryOutput
+	// maxKeptDeadLetterBytes is the largest batch that is kept between attempts. A larger one is read from the log again.
+	maxKeptDeadLetterBytes = 256 << 10
+	// copyMemoryPoll is how often a partition asks for that memory. It is short, because others hold it only for one read and one write.
+	copyMemoryPoll = 20 * time.Millisecond
 )
 
 // copyCharge is the part of Leader.copyMemory that one partition holds for a dead-letter topic.
@@ -162,16 +166,23 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		case tooLarge && config.CopyDeadLetters:
 			config.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
+			// An unavailable partition must not hold up the dead letters for others, so it keeps only a small batch, without a charge.
+			charge.resize(0)
+			if len(letters) > maxKeptDeadLetterBytes {
+				letters = nil
+			}
 			if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
 				return last, false
 			}
-			err = nil
-			continue
+			if letters != nil {
+				err = nil
+				continue
+			}
 		default:
 			continue // a permanent error, which ends the loop
 		}
 
-		// The timestamp, the range or the copying has changed, so the batch is rebuilt.
+		// The batch is rebuilt, because it was given up during the wait, or the timestamp, the range or the copying has changed.
 		letters, last, err = p.deadLetterBatch(pending, config, timestamp, charge)
 	}
 
@@ -226,6 +237,7 @@ var errClosedWhileReading = errors.New("the share partition was closed")
 func (p *partition) readWithRetries(offset, end int64, charge *copyCharge) (b []byte, next int64, _ error) {
 	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
 	for {
+		wait := copyMemoryPoll
 		if charge.resize(copyReservation) {
 			records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
 			if err == nil && records.Len() > 0 {
@@ -236,10 +248,11 @@ func (p *partition) readWithRetries(offset, end int64, charge *copyCharge) (b []
 			if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
 				return b, records.NextOffset, err
 			}
+			wait = backoff.Next()
 		}
 
 		charge.resize(0) // an unreadable partition must not hold up the others
-		if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
+		if !p.leader.opts.Runtime.SleepUnless(p.ended, wait) {
 			return nil, offset, errClosedWhileReading
 		}
 	}

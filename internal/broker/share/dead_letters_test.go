@@ -78,8 +78,8 @@ func TestDeadLettersWaitForMemory(t *testing.T) {
 
 		others.resize(0)
 		time.Sleep(time.Minute)
-		if used := w.l.copyMemory.Used(); used == 0 || used > 1000 {
-			t.Errorf("%d bytes are charged while one small dead letter is retried", used)
+		if used := w.l.copyMemory.Used(); used != 0 {
+			t.Errorf("%d bytes are charged while a dead letter waits for its next attempt", used)
 		}
 
 		w.dead.failWith(nil)
