@@ -48,13 +48,11 @@ const (
 	maxDeadLetterBackoff = 30 * time.Second
 	// copyReservation is charged in bytes while a partition reads records, whose size is not known yet.
 	copyReservation = batch.OrdinaryOutput
-	// maxKeptDeadLetterBytes is the largest batch that is kept between attempts. A larger one is read from the log again.
-	maxKeptDeadLetterBytes = 256 << 10
 	// copyMemoryPoll is how often a partition asks for that memory. It is short, because others hold it only for one read and one write.
 	copyMemoryPoll = 20 * time.Millisecond
 )
 
-// copyCharge is the part of Leader.copyMemory that one partition holds for a dead-letter topic.
+// copyCharge is the part of Leader.copyMemory or Leader.keptMemory that one partition holds for a dead-letter topic.
 type copyCharge struct {
 	pool  *fair.Semaphore[string]
 	topic string
@@ -144,6 +142,8 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 
 	charge := &copyCharge{pool: p.leader.copyMemory, topic: config.DeadLetters}
 	defer charge.resize(0)
+	kept := &copyCharge{pool: p.leader.keptMemory, topic: config.DeadLetters}
+	defer kept.resize(0)
 
 	timestamp := wallMs()
 	letters, last, err := p.deadLetterBatch(pending, config, timestamp, charge)
@@ -166,9 +166,9 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		case tooLarge && config.CopyDeadLetters:
 			config.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
-			// An unavailable partition must not hold up the dead letters for others, so it keeps only a small batch, without a charge.
+			// An unavailable partition must not hold up the dead letters for others, so its batch moves to the other budget.
 			charge.resize(0)
-			if len(letters) > maxKeptDeadLetterBytes {
+			if !kept.resize(int64(len(letters))) {
 				letters = nil
 			}
 			if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
@@ -183,6 +183,7 @@ func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written b
 		}
 
 		// The batch is rebuilt, because it was given up during the wait, or the timestamp, the range or the copying has changed.
+		kept.resize(0)
 		letters, last, err = p.deadLetterBatch(pending, config, timestamp, charge)
 	}
 

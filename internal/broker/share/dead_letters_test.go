@@ -81,14 +81,41 @@ func TestDeadLettersWaitForMemory(t *testing.T) {
 		if used := w.l.copyMemory.Used(); used != 0 {
 			t.Errorf("%d bytes are charged while a dead letter waits for its next attempt", used)
 		}
+		if kept := w.l.keptMemory.Used(); kept == 0 || kept > 1000 {
+			t.Errorf("%d bytes are charged for keeping one small dead letter", kept)
+		}
 
 		w.dead.failWith(nil)
 		time.Sleep(time.Minute)
 		if n := w.dead.count(); n != 1 {
 			t.Errorf("%d letters, want 1", n)
 		}
-		if used := w.l.copyMemory.Used(); used != 0 {
+		if used := w.l.copyMemory.Used() + w.l.keptMemory.Used(); used != 0 {
 			t.Errorf("%d bytes are still charged", used)
+		}
+	})
+}
+
+func TestDeadLetterThatCannotBeKeptIsReadAgain(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		w.c.DeadLetters, w.c.CopyDeadLetters = "dlq", true
+		w.produceKeys("k")
+		a := w.consumer("a")
+		w.expect(a.tries(), "0-0:1 ")
+
+		others := copyCharge{pool: w.l.keptMemory, topic: "dlq"}
+		others.resize(copyReservation)
+		w.dead.failWith(wire.NotLeaderOrFollower)
+		w.expect(a.ack(ackRange{0, 0, reject}), "")
+		time.Sleep(time.Minute)
+		w.dead.failWith(nil)
+		time.Sleep(time.Minute)
+
+		if n := w.dead.count(); n != 1 {
+			t.Fatalf("%d letters, want 1", n)
+		}
+		if letter := w.dead.letters[0]; !strings.HasPrefix(letter, "dlq: k=value 0 ") {
+			t.Errorf("the letter is %q, want the record's key and value", letter)
 		}
 	})
 }

@@ -116,6 +116,8 @@ type Leader struct {
 	// copyMemory limits the bytes of records that are being copied to dead-letter topics. One topic can hold only half of it, so that one
 	// that is unavailable does not stop the others.
 	copyMemory *fair.Semaphore[string]
+	// keptMemory is the same for batches that wait for their next attempt. One that does not fit is read from the log again.
+	keptMemory *fair.Semaphore[string]
 
 	mu         sync.Mutex
 	partitions map[partitionKey]*partition
@@ -149,6 +151,7 @@ func NewLeader(opts LeaderOptions) *Leader {
 	l := &Leader{
 		opts: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{}, copyMemory: fair.NewSemaphore[string](4*copyReservation, 2*copyReservation),
+		keptMemory: fair.NewSemaphore[string](2*copyReservation, copyReservation),
 	}
 	l.scheduleVerification()
 	return l
