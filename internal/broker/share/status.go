@@ -86,6 +86,7 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 }
 
 // describeKeysLocked adds the blocked records of an ordered group to a status from describe. [start, end) are the readable offsets.
+// It first removes the complete records from the index, because their successors would otherwise still count as blocked.
 func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
 	index := p.records.keys
 	if index == nil {

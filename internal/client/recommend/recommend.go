@@ -26,7 +26,7 @@ type Recommendation struct {
 	Topics  []string
 }
 
-// Checker applies the checks. Its functions adapt the remedies to whoever runs them.
+// Checker applies the checks. Its functions adapt the remedies to the caller, which is doctor or the console.
 type Checker struct {
 	// Command returns one of brolga's commands, such as "topic alter", and Tool one of Kafka's tools, with the options that connect to
 	// the cluster. The name may include arguments, which are already quoted.
