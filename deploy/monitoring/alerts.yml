@@ -461,6 +461,15 @@ groups:
           description: "Start the Connect workers, or correct console.connect.urls."
           runbook: "docs/operate/runbook.md#kafkaconnectunreachable"
 
+      - alert: BrolgaNotificationsFailing
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="notifications_failing"}) > 0
+        for: 5m
+        labels: {severity: warning, finding: notifications_failing}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: The console cannot deliver its notifications"
+          description: "Check console.webhook.url, the receiver and the network between them."
+          runbook: "docs/operate/runbook.md#brolganotificationsfailing"
+
       - alert: BrolgaStatusUnknown
         expr: brolga_health_finding{finding="status_unknown"} > 0
         for: 5m

@@ -190,10 +190,11 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 
 	if len(lagging) > 0 {
 		e.add(Finding{
-			Name:    ControllerDown,
-			Count:   len(lagging),
-			Summary: nodesAre("controller", lagging) + " down or lagging",
-			Command: []string{"kafka-metadata-quorum", "describe", "--replication"},
+			Name:        ControllerDown,
+			Count:       len(lagging),
+			Controllers: lagging,
+			Summary:     nodesAre("controller", lagging) + " down or lagging",
+			Command:     []string{"kafka-metadata-quorum", "describe", "--replication"},
 			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
 				capitalize(nodesAre("controller", lagging)), len(quorum.Voters)/2+1, len(quorum.Voters)),
 			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", lagging), quorum.Leader),

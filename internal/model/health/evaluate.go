@@ -67,7 +67,7 @@ func Evaluate(observed Observations) Report {
 	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected, ClientsFailing)
 	connect, _ := useSample(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)
 
-	e.Checked = append(e.Checked, StatusUnknown)
+	e.Checked = append(e.Checked, StatusUnknown, NotificationsFailing)
 	if brokers.Probed {
 		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated)
 	}
@@ -100,6 +100,7 @@ func Evaluate(observed Observations) Report {
 		e.checkFailingClients(rejections)
 	}
 	e.checkConnect(connect)
+	e.checkNotifiers(observed.Notifiers)
 	e.checkStale()
 
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })

@@ -91,6 +91,10 @@ var faults = []struct {
 		allWell + " Groups were not checked for late consumers, because no broker has a built-in console that watches them.", ""},
 	{func(o *Observations) { fail(o, 2, FailedRefused); o.Quorum.Value.Voters[1].Behind = time.Minute },
 		"Broker 2 is down.", "kafka2:9092 refused the connection"},
+	{func(o *Observations) {
+		o.Notifiers = []Notifier{{}, {Failure: "The webhook responded with status 404."}}
+	},
+		"Notifications are not being delivered.", "status 404"},
 	{func(o *Observations) { fail(o, 2, FailedReset) }, "Broker 2 is down.", "may be starting"},
 	{func(o *Observations) { fail(o, 2, FailedTimeout).Leaders = 2 }, "Broker 2 is down.", "2 partitions are unavailable"},
 	{func(o *Observations) { o.Brokers.Value.List[1] = Broker{ID: 2, Fenced: true} }, "Broker 2 is down.", "heartbeats"},
@@ -330,7 +334,7 @@ func TestExpiredSamplesAreNotChecked(t *testing.T) {
 	o := healthy()
 	o.Now = now.Add(time.Minute)
 	r := Evaluate(o)
-	if want := []Name{StatusUnknown}; !slices.Equal(r.Checked, want) {
+	if want := []Name{StatusUnknown, NotificationsFailing}; !slices.Equal(r.Checked, want) {
 		t.Errorf("checked %v, want %v", r.Checked, want)
 	}
 	if len(r.Stale) != 9 {
@@ -338,6 +342,24 @@ func TestExpiredSamplesAreNotChecked(t *testing.T) {
 	}
 	if r.Critical() {
 		t.Errorf("the report is critical: %+v", r.Findings)
+	}
+}
+
+func TestAlertAfterEqualsTheRules(t *testing.T) {
+	rules, err := os.ReadFile("../../../deploy/monitoring/alerts.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// TestEveryFindingHasAlertRuleAndDocumentation makes sure that none is missing.
+	for _, rule := range regexp.MustCompile(`(?: +for: (.*)\n)? +labels: .* finding: (\w+)`).FindAllStringSubmatch(string(rules), -1) {
+		want, _ := time.ParseDuration(rule[1]) // 0 without a "for"
+		if got := Name(rule[2]).AlertAfter(); got != want {
+			t.Errorf("%s is sent after %s, but its rule fires after %s", rule[2], got, want)
+		}
+	}
+	if got, want := GroupLateWithoutMembers.AlertAfter(), GroupLate.AlertAfter(); got != want {
+		t.Errorf("%s is sent after %s, but the rule that it shares fires after %s", GroupLateWithoutMembers, got, want)
 	}
 }
 

@@ -66,7 +66,8 @@ const (
 	GroupLagUnconfirmed     Name = "group_lag_unconfirmed"
 	GroupAbandoned          Name = "group_abandoned"
 
-	ClientsFailing Name = "clients_failing"
+	ClientsFailing       Name = "clients_failing"
+	NotificationsFailing Name = "notifications_failing"
 
 	TableBlocked            Name = "table_blocked"
 	TableBehind             Name = "table_behind"
@@ -95,7 +96,7 @@ func Names() []Name {
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull, QueueKeysUnreadable,
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
-		WritesRejected, ConnectorFailed, ConnectUnreachable,
+		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,
 		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, ClientsFailing, ReplicasMoving,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
@@ -141,13 +142,14 @@ type Finding struct {
 	Command []string
 
 	// Count is the number of affected brokers, partitions, directories, groups or connectors.
-	Count    int
-	Brokers  []int32
-	Topics   []string // internal topics come last in findings about the ISR
-	Groups   []string
-	Records  []Record
-	Mirror   string // the first affected mirror
-	Producer *int64 // the producer of a blocking transaction
+	Count       int
+	Brokers     []int32
+	Controllers []int32
+	Topics      []string // internal topics come last in findings about the ISR
+	Groups      []string
+	Records     []Record
+	Mirror      string // the first affected mirror
+	Producer    *int64 // the producer of a blocking transaction
 	// Quotas has the entities of the affected quotas, like BrokerFact.Quota. It may have duplicates.
 	Quotas []map[string]string
 

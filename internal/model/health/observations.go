@@ -39,6 +39,9 @@ type Observations struct {
 	Rejections   Sample[[]Rejection]
 	Connect      Sample[[]ConnectCluster]
 
+	// Notifiers has the consoles that post findings to a webhook.
+	Notifiers []Notifier
+
 	// GroupsUnwatched is set if there are groups, but nobody has followed their progress for long enough to find a problem.
 	GroupsUnwatched bool
 	// GroupsTruncated is set if more groups are late than Groups lists.
