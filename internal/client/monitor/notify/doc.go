@@ -1,0 +1,22 @@
+// Package notify posts the findings of package health to a webhook: once when a finding has lasted as long as its alerting rule requires,
+// and again when it has ended.
+//
+// # No queue
+//
+// With each sample, a Notifier compares the findings with the last message that was delivered about each, and posts the differences.
+// A message that fails is simply still a difference at the next attempt, so nothing piles up while the receiver is down.
+//
+// # Timers
+//
+// Each resource of a finding has its own timer. In a rolling restart some broker is always down, but none for long.
+//
+// # One sender
+//
+// Every built-in console runs the timers, and publishes its state in its broker's status, which the others read directly, without a
+// quorum. The one that has been watching for the longest sends, unless its messages fail. All keep the newest record of each message,
+// so a successor neither repeats a finding nor forgets to resolve it. Nothing is stored on disk.
+//
+// # Concurrency
+//
+// One goroutine calls Run. The other methods may be called from any.
+package notify

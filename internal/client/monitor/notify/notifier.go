@@ -1,0 +1,217 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// A finding that keeps changing is reported less and less often: each message of a streak adds a step to the time that the next one must
+// wait. That never delays the first message about a finding, or the first after it was resolved.
+const (
+	resolveStep = time.Minute     // how long the finding must have been absent
+	updateStep  = 2 * time.Minute // the time between messages about further resources
+	maxSteps    = 15
+	streakGap   = time.Hour // the time without messages that ends a streak
+)
+
+// The pause after a failed attempt doubles from minRetry to maxRetry.
+const minRetry, maxRetry = 10 * time.Second, 2 * time.Minute
+
+// Sample is one evaluation of the health model, with its input.
+type Sample struct {
+	health.Observations
+	health.Report
+	ClusterID string // "" if the cluster has never responded
+}
+
+// Notifier posts the findings of one cluster to a webhook.
+type Notifier struct {
+	url       *url.URL
+	cluster   string
+	samples   chan Sample
+	published atomic.Pointer[health.Notifier] // a copy of state
+
+	// Only Run uses the other fields.
+	state   health.Notifier
+	timers  map[problem]timer
+	watches map[health.Name]watch
+	backoff sched.Backoff
+	retryAt time.Time
+}
+
+// New returns the notifier for the cluster with the given display name, or nil if webhook is empty. broker is the broker that hosts the
+// console, or nil for a standalone one. The error does not repeat the URL.
+func New(webhook, cluster string, broker *int32) (*Notifier, error) {
+	if webhook == "" {
+		return nil, nil
+	}
+	parsed, ok := web.ParseURL(webhook)
+	if !ok {
+		return nil, errors.New("expected http[s]://host/path")
+	}
+
+	return &Notifier{
+		url: parsed, cluster: cluster, samples: make(chan Sample, 1),
+		state:   health.Notifier{Broker: broker, Sent: map[health.Name]health.Notification{}},
+		watches: map[health.Name]watch{},
+		backoff: sched.Backoff{Min: minRetry, Max: maxRetry},
+	}, nil
+}
+
+// Host returns the host and the port of the webhook. The rest of its URL is a secret.
+func (n *Notifier) Host() string { return n.url.Host }
+
+// Status returns the notifier's state as of its last sample. It returns nothing before the first, or if n is nil.
+func (n *Notifier) Status() []health.Notifier {
+	if n == nil || n.published.Load() == nil {
+		return nil
+	}
+	return []health.Notifier{*n.published.Load()}
+}
+
+// Test posts a test message, whether or not this console is the one that sends. The error is a sentence for the user.
+func (n *Notifier) Test(ctx context.Context, clusterID string) error {
+	return n.post(ctx, "Test", message{Status: "test", ClusterID: clusterID, Summary: "notifications reach this webhook"})
+}
+
+// Observe passes a sample to Run. It never blocks: a sample is dropped while another is waiting for a slow receiver.
+func (n *Notifier) Observe(s Sample) {
+	select {
+	case n.samples <- s:
+	default:
+	}
+}
+
+// Run processes samples until ctx ends.
+func (n *Notifier) Run(ctx context.Context, log *slog.Logger) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case s := <-n.samples:
+			n.process(ctx, s, log)
+		}
+	}
+}
+
+func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
+	n.state.SinceMs = cmp.Or(n.state.SinceMs, s.Now.UnixMilli())
+	n.advanceTimers(s)
+	maySend := n.coordinate(s.Notifiers) && !s.Now.Before(n.retryAt)
+
+	var failure error
+	for _, name := range health.Names() {
+		n.advanceWatch(s, name)
+		next, due := n.nextNotification(s, name)
+		if !due || !maySend {
+			continue
+		}
+
+		// The others are still tried, so that one message that the receiver rejects does not block them.
+		if err := n.deliver(ctx, s, name, next); err != nil {
+			failure = err
+			continue
+		}
+		log.Info("Sent a notification", "finding", name, "resolved", next.Resolved)
+		n.record(name, next)
+	}
+
+	if failure != nil && ctx.Err() == nil {
+		log.Warn("Failed to send a notification", "err", failure)
+		n.state.Failure, n.retryAt = failure.Error(), s.Now.Add(n.backoff.Next())
+	}
+
+	published := n.state
+	published.Sent = maps.Clone(published.Sent)
+	n.published.Store(&published)
+}
+
+// record notes that a console has delivered a message, which shows that the webhook works.
+func (n *Notifier) record(name health.Name, sent health.Notification) {
+	n.state.Sent[name], n.state.Failure = sent, ""
+	n.backoff.Reset()
+}
+
+// coordinate adopts the messages that other built-in consoles have delivered, and reports whether this one is the sender.
+func (n *Notifier) coordinate(all []health.Notifier) (isSender bool) {
+	if n.state.Broker == nil {
+		return true
+	}
+
+	isSender = true
+	for _, peer := range all {
+		if peer.Broker == nil || *peer.Broker == *n.state.Broker {
+			continue
+		}
+		for name, sent := range peer.Sent {
+			if sent.AtMs > n.state.Sent[name].AtMs {
+				n.record(name, sent)
+			}
+		}
+
+		// A console whose messages fail makes way for the others, because the fault may be in its own network or its own URL.
+		order := cmp.Or(cmp.Compare(min(len(peer.Failure), 1), min(len(n.state.Failure), 1)),
+			cmp.Compare(peer.SinceMs, n.state.SinceMs), cmp.Compare(*peer.Broker, *n.state.Broker))
+		isSender = isSender && order > 0
+	}
+	return isSender
+}
+
+// nextNotification returns the message about a finding that is due, if any.
+func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Notification, due bool) {
+	last, finding := n.state.Sent[name], s.Find(name)
+	firing := last.AtMs > 0 && !last.Resolved
+	quietFor := s.Now.Sub(time.UnixMilli(last.AtMs))
+	steps := time.Duration(min(last.Streak, maxSteps))
+
+	next = last
+	next.AtMs, next.Streak = max(s.Now.UnixMilli(), last.AtMs+1), last.Streak+1
+	if quietFor > streakGap {
+		next.Streak, steps = 1, 1
+	}
+
+	if finding == nil {
+		next.Resolved = true
+		return next, firing && s.Now.Sub(n.watches[name].possibleAt) >= steps*resolveStep
+	}
+
+	all, subjects := resources(finding)
+	isNews := func(subject string) bool {
+		t := n.timers[problem{name, subject}]
+		relapsed := t.witnessed && t.since.UnixMilli() > last.AtMs
+		unreported := subject != "" && (relapsed || !slices.Contains(last.Resources, subject))
+		return s.Now.Sub(t.since) >= name.AlertAfter() && (!firing || (unreported && quietFor >= steps*updateStep))
+	}
+	next.Resolved, next.Summary, next.Resources = false, wording.Clip(finding.Summary, maxText), all
+	return next, name.Severity() != health.Notice && slices.ContainsFunc(subjects, isNews)
+}
+
+// deliver posts the message that next describes.
+func (n *Notifier) deliver(ctx context.Context, s Sample, name health.Name, next health.Notification) error {
+	m := message{
+		Status: "resolved", ClusterID: s.ClusterID, Finding: name, Severity: name.Severity(), Summary: next.Summary, Resources: next.Resources,
+	}
+	if m.Severity == health.Unknown {
+		m.Severity = health.Warning // as in its rule
+	}
+
+	if next.Resolved {
+		return n.post(ctx, "RESOLVED", m)
+	}
+	finding := s.Find(name)
+	m.Status, m.Cause, m.Remedy = "firing", wording.Clip(finding.Cause, maxText), wording.Clip(finding.Remedy, maxText)
+	return n.post(ctx, strings.ToUpper(string(m.Severity)), m)
+}
