@@ -80,8 +80,8 @@ func errNoStorage() error {
 	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
-// replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables, certificates, quotas and
-// advertised addresses that the caller may not describe.
+// replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables, certificates, quotas,
+// notifications and advertised addresses that the caller may not describe.
 func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus, _ error) {
 	if a.ReplicaStatus != nil {
 		status = a.ReplicaStatus()
@@ -100,6 +100,9 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 		status.Facts = slices.DeleteFunc(status.Facts, func(fact health.BrokerFact) bool {
 			return fact.Name == health.ClientThrottled || fact.Name == health.AddressUnresolvable
 		})
+	}
+	if len(status.Notifiers) > 0 && !a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {
+		status.Notifiers[0].Sent = nil
 	}
 	return status, nil
 }

@@ -18,6 +18,9 @@ import (
 // of Health. A node does not know the state of groups that other brokers coordinate.
 func (n *Node) ObserveClientsWith(add func(*health.Observations)) { n.observeClients.Store(&add) }
 
+// ReportNotifiersWith sets the function that provides adminapi.ReplicaStatus.Notifiers. It must return a new slice each time.
+func (n *Node) ReportNotifiersWith(status func() []health.Notifier) { n.notifiers.Store(&status) }
+
 // ExportLagWith sets the function that provides the lag of groups for the node's metrics.
 func (n *Node) ExportLagWith(lags metrics.GroupLags) {
 	if n.metricsHTTP != nil {
@@ -59,6 +62,7 @@ func (n *Node) Health() health.Report {
 	observed.Memory = health.Current(status.Memory, now)
 	observed.Queues = health.Current(status.Queues, now)
 	observed.Tables = health.Current(status.Tables, now)
+	observed.Notifiers = status.Notifiers
 
 	if observed.Quorum.Value.Leader < 0 {
 		observed.Brokers.At, observed.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
@@ -110,7 +114,7 @@ func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 }
 
 // replicaStatus returns the problems that only this node knows about. Besides those of its replicas, they concern its memory,
-// certificates, share groups, tables and mirrors.
+// certificates, share groups, tables, mirrors and notifications.
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 	status.Memory = n.memory.check()
 	status.Certificates = n.security.Certificates()
@@ -155,6 +159,10 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 			Name: health.SchemasLost, Broker: n.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
 			Detail: "topic " + metadata.SchemasTopic + " " + loss,
 		})
+	}
+
+	if notifiers := n.notifiers.Load(); notifiers != nil {
+		status.Notifiers = (*notifiers)()
 	}
 
 	n.addFacts(&status)

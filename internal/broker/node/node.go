@@ -65,6 +65,8 @@ type Node struct {
 	brokerConfigs atomic.Pointer[brokerConfigs]
 	// observeClients is set by ObserveClientsWith.
 	observeClients atomic.Pointer[func(*health.Observations)]
+	// notifiers is set by ReportNotifiersWith.
+	notifiers atomic.Pointer[func() []health.Notifier]
 	// exportsLagSinceMs is set by ExportLagWith.
 	exportsLagSinceMs atomic.Int64
 

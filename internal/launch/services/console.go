@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brolga-io/brolga/internal/client/connectors"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -22,6 +23,7 @@ const (
 	consoleUsersKey    = "console.users.file"
 	consoleRegistryKey = "console.schema.registry.url"
 	connectKey         = "console.connect.urls"
+	webhookKey         = "console.webhook.url"
 	protobufKey        = "console.protobuf.types"
 	userClaimKey       = "sasl.oauthbearer.sub.claim.name"
 	lagWarningKey      = "group.lag.warning.ms"
@@ -99,7 +101,7 @@ func Console() *host.Service {
 func consoleDefs() []config.Def {
 	// These keys of a broker can also be given without the prefix, as for the other services, and as the broker's variables.
 	defs := host.BrokerDefs(host.AuditKey, "console.allowed.hosts", "console.oidc.*", "console.read.only", consoleUsersKey,
-		connectKey, protobufKey, consoleRegistryKey)
+		connectKey, protobufKey, consoleRegistryKey, webhookKey)
 	for i, def := range defs {
 		variable := "KAFKA_" + strings.ToUpper(strings.ReplaceAll(def.Name, ".", "_"))
 		defs[i].Synonyms = []string{strings.TrimPrefix(def.Name, "console."), variable}
@@ -142,8 +144,8 @@ func startConsole(h *host.Host) error {
 		return err
 	}
 
-	// A console that is not listening does not observe the cluster.
-	if len(h.URLs) > 0 {
+	// A console that is not listening observes the cluster only for its notifications.
+	if len(h.URLs) > 0 || h.Settings.String(webhookKey) != "" {
 		h.Broker.ObserveClientsWith(server.ObserveClients)
 		h.Broker.ExportLagWith(server.BrokerLags)
 	}
@@ -213,6 +215,14 @@ func addClusterServices(cluster *console.ClusterOptions, settings host.Settings)
 		return fmt.Errorf("Invalid value for --protobuf-type or configuration %s: %w", protobufKey, err)
 	}
 	cluster.Types = append(cluster.Types, types...)
+	return nil
+}
+
+// addNotifier makes the console post the findings of a cluster to its webhook, if it has one.
+func addNotifier(cluster *console.ClusterOptions, settings host.Settings) (err error) {
+	if cluster.Notifier, err = notify.New(settings.String(webhookKey), cluster.Name, cluster.HostBroker); err != nil {
+		return settings.Invalid(webhookKey, err)
+	}
 	return nil
 }
 

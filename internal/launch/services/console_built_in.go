@@ -58,11 +58,18 @@ func prepareConsole(h *host.Host, listeners *security.Listeners) (c builtInConso
 	}
 	c.opts.Locked = c.access.Mode == config.ConsoleLocked
 
-	c.own = console.ClusterOptions{Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: c.access.Mechanisms}
+	c.own = console.ClusterOptions{Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: c.access.Mechanisms, HostBroker: new(cfg.NodeID())}
 	// A read-only cluster may be this node's own under another name.
 	c.own.ReadOnly = c.opts.HasReadOnlyCluster() && !cfg.IsSet("console.read.only")
-	err = addClusterServices(&c.own, h.Settings)
-	return c, err
+	if err := cmp.Or(addClusterServices(&c.own, h.Settings), addNotifier(&c.own, h.Settings)); err != nil {
+		return c, err
+	}
+
+	watchesCluster := !c.opts.Locked && c.access.Listener != ""
+	if c.own.Notifier != nil && cfg.HasRole(config.RoleBroker) && !watchesCluster {
+		return c, h.Settings.Invalid(webhookKey, "this node's console is locked or cannot connect to it. Give it a login, or use brolga console")
+	}
+	return c, nil
 }
 
 // addSSO adds single sign-on to the access rule, which the node's other services keep as it is.
@@ -96,6 +103,7 @@ func checkConsole(h *host.Host, listeners *security.Listeners) error {
 	}
 	if c.access.Listener != "" && h.Broker.Config.HasRole(config.RoleBroker) {
 		c.own.Bootstrap = []string{"localhost:9092"} // a placeholder, because the port may not be known yet
+		c.own.Notifier = nil                         // it needs the collector, which only a running node has
 		c.opts.Clusters = slices.Insert(c.opts.Clusters, 0, c.own)
 	}
 
@@ -122,10 +130,14 @@ func builtInConsoleOptions(h *host.Host) (console.Options, error) {
 	}
 
 	if broker.Advertised(access.Listener) != "" {
+		broker.ReportNotifiersWith(c.own.Notifier.Status)
 		opts.Clusters = slices.Insert(opts.Clusters, 0, c.ownCluster(broker))
 		return opts, nil
 	}
 
+	if c.own.Notifier != nil {
+		h.Log.Warn("console.webhook.url has no effect on this node; only the consoles of brokers send notifications")
+	}
 	if !opts.Locked {
 		h.Log.Warn("The console cannot connect to this broker: it needs a listener that does not require client certificates and, if the " +
 			"listener uses SASL, offers PLAIN or SCRAM")
@@ -140,7 +152,7 @@ func (c *builtInConsole) ownCluster(broker *host.Broker) console.ClusterOptions 
 	own, access, nodeID := c.own, c.access, broker.Config.NodeID()
 	own.Protocol = broker.Config.ListenerProtocol(access.Listener).String()
 	own.Version = "brolga " + version.Current().Version + ", compatible with Kafka " + version.Kafka
-	own.LocalBrokers, own.HostBroker = []int32{nodeID}, &nodeID
+	own.LocalBrokers = []int32{nodeID}
 	own.Authorizer = broker.Security().Authorizer()
 	own.Unrestricted = own.Authorizer == nil
 	own.SavedSearches = func() map[string]string { return broker.Image().SavedSearches() }

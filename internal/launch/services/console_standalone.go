@@ -61,9 +61,16 @@ func standaloneConsoleOptions(h *host.Host) (opts console.Options, err error) {
 		return opts, err
 	}
 
+	if len(opts.Clusters) == 0 && settings.String(webhookKey) != "" {
+		return opts, settings.Invalid(webhookKey, "it needs bootstrap.servers, because clusters that are added in the console send nothing")
+	}
+
 	sendsLogin := false
 	for i := range opts.Clusters {
 		cluster := &opts.Clusters[i]
+		if err := addNotifier(cluster, settings); err != nil {
+			return opts, err
+		}
 		if opts.SSO.Enabled() && len(cluster.Mechanisms) > 1 { // sasl.mechanism is not set
 			cluster.Mechanisms = append(slices.Clone(cluster.Mechanisms), auth.OAuthBearer)
 		}

@@ -24,6 +24,9 @@ type ReplicaStatus struct {
 	// Facts lists what else the broker has measured or experienced. Those about quotas and advertised addresses require DESCRIBE_CONFIGS on
 	// the cluster.
 	Facts []health.BrokerFact `json:"facts,omitempty"`
+	// Notifiers has the broker's built-in console, if that has a webhook. Its messages name groups and topics, so they require
+	// CLUSTER_ACTION.
+	Notifiers []health.Notifier `json:"notifiers,omitempty"`
 	// FollowerDelaysMs is how long records on this broker have waited for each in-sync follower in the last minute, by broker ID. It omits
 	// the followers that have received too few records.
 	FollowerDelaysMs map[int32]int64 `json:"followerDelaysMs,omitempty"`

@@ -77,6 +77,8 @@ var brolgaKeys = []Def{
 		Doc: "Schema registry of the console, which replaces a broker's built-in one: http[s]://[user:password@]host:port."},
 	{Name: "console.users.file", Type: String, Null: true, Importance: Medium, Own: true,
 		Doc: "File of console users, with one name and password hash per line; ignored if users log in with SASL credentials."},
+	{Name: "console.webhook.url", Type: Password, Null: true, Importance: Medium, Own: true,
+		Doc: "URL to which the console posts critical findings and warnings as JSON, such as a Slack or Mattermost webhook."},
 	{Name: "controller.quorum.first.start.voters", Type: String, Default: "auto",
 		Rule: Rule{Kind: OneOf, Values: []string{"auto", "all", "majority"}}, Importance: Low, Own: true,
 		Doc: "Voters that must be running to create a cluster with a given ID; auto is majority after a manual format, and otherwise all."},

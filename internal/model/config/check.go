@@ -11,11 +11,20 @@ func (s *Static) check() error {
 	// The order matters, because a step uses the roles, voters and listeners that earlier steps have stored in s.
 	for _, step := range []func() error{
 		s.checkRoles, s.checkQuorum, s.checkListeners, s.checkAdvertised,
-		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkRules,
+		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkWebhook, s.checkRules,
 	} {
 		if err := step(); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkWebhook rejects a webhook on a broker that would never call it.
+func (s *Static) checkWebhook() error {
+	if s.String("console.webhook.url") != "" && s.String("console.listener") == "none" && s.HasRole(RoleBroker) {
+		return invalid("console.webhook.url requires the built-in console, which console.listener=none disables. ",
+			"If you run a standalone console, set it there instead.")
 	}
 	return nil
 }

@@ -47,6 +47,9 @@ func (k *cluster) row() view.Cluster {
 		}
 	}
 
+	if k.Notifier != nil {
+		row.Webhook = k.Notifier.Host()
+	}
 	row.Version, row.Transactions = k.VersionGuess(), k.ListsTransactions.Load()
 	row.Connect, row.SchemaRegistry, row.Defaults = len(k.Connect) > 0, k.Records.Registry != nil, k.Deserializers
 	return row

@@ -109,6 +109,10 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 		if err != nil {
 			return nil, err
 		}
+		if opts.Notifier != nil && !s.isCollected(cluster) {
+			return nil, fmt.Errorf("console.webhook.url cannot work, because the console has no identity of its own in cluster %s: "+
+				"a standalone console needs --history-config, and a built-in one needs the node's principal in super.users", opts.Name)
+		}
 		if cluster.HasCredentials && !cluster.perUser() && opts.Source != sampler.SourceAdded && !s.opts.DynamicClusters {
 			cs.withCredentials = append(cs.withCredentials, cluster)
 		}
@@ -286,7 +290,7 @@ func (cs *clusters) open(opts ClusterOptions) (*cluster, error) {
 	// The history file belongs to the collector if there is one, and otherwise to a cluster whose connections all users share.
 	if opts.CollectAs != nil {
 		collectorOpts := *opts.CollectAs
-		collectorOpts.HistoryFile = cs.server.historyFile(opts)
+		collectorOpts.HistoryFile, collectorOpts.Notifier = cs.server.historyFile(opts), opts.Notifier
 		collector, err := cs.server.openCluster(cs.ctx, id, collectorOpts)
 		if err != nil {
 			return nil, err

@@ -70,6 +70,8 @@ func (t *routeTable) clusters() {
 	t.get(c+"/overview", "getOverview", "Get the cluster's health and summary statistics.", noInput((*call).overview))
 	t.get(c+"/recommendations", "listRecommendations", "Check the cluster for risky settings, as brolga doctor does.",
 		noInput((*call).recommendations))
+	t.post(c+"/test-notification", "testNotification", "Post a test message to the webhook of console.webhook.url.",
+		changeWithoutBody((*call).testNotification))
 	t.get(c+"/history", "getClusterHistory", "Get the recent history of throughput, consumer lag and request latency.",
 		withQuery((*call).clusterHistory))
 	t.get(c+"/events", "listEvents", "List recent cluster events, newest first.", withQuery((*call).listEvents))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,20 +19,21 @@ import (
 
 // Server is the web console.
 type Server struct {
-	opts        Options
-	log         *slog.Logger
-	now         func() time.Time
-	routes      func() *http.ServeMux // built lazily on the first request
-	pages       *ui.Pages
-	logins      *login.Store[*userViews]
-	ssoFailures *ratelimit.Limiter
-	clusters    *clusters
-	streams     *streams
-	inFlight    *fair.Semaphore[string]
-	memory      *fair.Semaphore[string]
-	reads       *budget.Reads
-	backupReads atomic.Int32 // see maxBackupReads
-	tableReads  atomic.Int32 // see maxTableReads
+	opts         Options
+	log          *slog.Logger
+	now          func() time.Time
+	routes       func() *http.ServeMux // built lazily on the first request
+	pages        *ui.Pages
+	logins       *login.Store[*userViews]
+	ssoFailures  *ratelimit.Limiter
+	testMessages *ratelimit.Limiter
+	clusters     *clusters
+	streams      *streams
+	inFlight     *fair.Semaphore[string]
+	memory       *fair.Semaphore[string]
+	reads        *budget.Reads
+	backupReads  atomic.Int32 // see maxBackupReads
+	tableReads   atomic.Int32 // see maxTableReads
 
 	sharedSearches sharedSearches
 
@@ -60,6 +62,7 @@ func New(opts Options) (*Server, error) {
 	}
 
 	s.ssoFailures = ratelimit.New(s.now, loggedFailuresPerMinute/time.Minute.Seconds(), time.Minute)
+	s.testMessages = ratelimit.New(s.now, testMessagesPerMinute/time.Minute.Seconds(), time.Minute)
 	s.memory, s.reads = fair.NewSemaphore[string](requestMemory, userMemory), budget.NewReads(budget.DefaultReadMemory)
 	s.streams = newStreams()
 	s.sharedSearches.changes = ratelimit.New(opts.Now, searchChangesPerSecond, searchChangeWindow)
@@ -87,11 +90,14 @@ func (s *Server) Listen(a web.Address) (url string, err error) {
 	const readTimeout = 2 * time.Minute // enough for a large body over a slow link
 	a.Path = s.opts.BasePath
 	s.http, err = web.Listen(a, web.Options{TLS: s.opts.TLS, MaxConns: s.opts.MaxConns, ReadTimeout: readTimeout, Log: s.log})
+	// A broker continues without its console's port, and must still send its notifications.
+	if err == nil || slices.ContainsFunc(s.opts.Clusters, func(c ClusterOptions) bool { return c.Notifier != nil }) {
+		s.clusters.start()
+	}
 	if err != nil {
 		return "", err
 	}
 
-	s.clusters.start()
 	if s.logins.SSO != nil && !s.opts.Locked {
 		s.logins.Go(s.logins.CheckSSO)
 	}

@@ -325,7 +325,8 @@ func TestAlertsForConnectAndSchemas(t *testing.T) {
 		fmt.Fprintf(w, `{"sink": {"status": {"connector": {"state": "RUNNING"}, "tasks": [{"id": 0, "state": %q}]}}}`, state.Load())
 	}))
 	defer connect.Close()
-	s.start("console.listener="+s.newURL(), "console.connect.urls="+connect.URL, "schema.registry.listener="+s.newURL())
+	s.start("console.listener="+s.newURL(), "console.connect.urls="+connect.URL, "schema.registry.listener="+s.newURL(),
+		"console.webhook.url="+s.newURL()) // nothing listens there
 	s.watch()
 	s.brolga("topics --create --topic _schemas --config cleanup.policy=delete")
 	resp, err := http.Post(s.Node(1).Get("schema.registry.listener")+"/subjects/s/versions", "application/json",
@@ -340,7 +341,7 @@ func TestAlertsForConnectAndSchemas(t *testing.T) {
 	s.must(err)
 	resp.Body.Close()
 	s.brolga("topics --delete --topic _schemas")
-	s.firesWithin(2*time.Minute, "KafkaConnectUnreachable", "BrolgaSchemasLost")
+	s.firesWithin(2*time.Minute, "KafkaConnectUnreachable", "BrolgaSchemasLost", "BrolgaNotificationsFailing")
 }
 
 func TestAlertsForGroups(t *testing.T) {

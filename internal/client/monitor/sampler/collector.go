@@ -55,6 +55,9 @@ func (s *Sampler) startCollector() {
 		})
 	}
 
+	if s.Notifier != nil {
+		s.running.Go(func() { s.Notifier.Run(s.ctx, s.Log) })
+	}
 	s.running.Go(func() { s.runSamples(s.ctx) })
 	s.running.Go(func() { s.watchBrokers(s.ctx) })
 }

@@ -251,7 +251,11 @@ func (s *Sampler) observations(ctx context.Context) health.Observations {
 		observed.Memory = health.Current(status.Memory, observed.Now)
 		observed.Queues = health.Current(status.Queues, observed.Now)
 		observed.Tables = health.Current(status.Tables, observed.Now)
+		observed.Notifiers = status.Notifiers
 		countLeaders(observed.Brokers.Value.List, meta)
+	}
+	if s.HostBroker == nil { // otherwise the broker has reported it
+		observed.Notifiers = append(observed.Notifiers, s.Notifier.Status()...)
 	}
 
 	observed.Partitions.MaxAge = maxSampleAge
@@ -400,6 +404,7 @@ func (p *Probe) replicaStatus() (all adminapi.ReplicaStatus) {
 			all.Memory = append(all.Memory, e.replicas.Memory...)
 			all.Queues = append(all.Queues, e.replicas.Queues...)
 			all.Tables = append(all.Tables, e.replicas.Tables...)
+			all.Notifiers = append(all.Notifiers, e.replicas.Notifiers...)
 			all.Certificates = append(all.Certificates, e.replicas.Certificates...)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
@@ -40,12 +41,16 @@ func (s *Sampler) Since(f health.Finding) time.Time {
 	return o.first[f.Name]
 }
 
-// recordIncidents notes the start of each finding, whether or not a page is open, and adds events for the problems of groups.
+// recordIncidents notes the start of each finding, whether or not a page is open, passes the findings to the Notifier, and adds events
+// for the problems of groups.
 func (s *Sampler) recordIncidents(ctx context.Context) {
 	s.AwaitRefresh(ctx, s.Probes)
 	observed := s.observations(ctx)
 	report := health.Evaluate(observed)
 
+	if s.Notifier != nil {
+		s.Notifier.Observe(notify.Sample{Observations: observed, Report: report, ClusterID: s.ClusterID()})
+	}
 	for _, f := range report.Findings {
 		s.Since(f) // records the time if the finding is new and has no start time
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/connpool"
+	"github.com/brolga-io/brolga/internal/client/monitor/notify"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/client/records/budget"
 	"github.com/brolga-io/brolga/internal/client/records/codec"
@@ -75,6 +76,8 @@ type Options struct {
 	CollectAs *Options
 	// Collector is the sampler opened with CollectAs. If it is nil, this sampler collects its own history.
 	Collector *Sampler
+	// Notifier, if set, gets the findings of the collector, which must have the same one.
+	Notifier *notify.Notifier
 	// HostBroker is the ID of the broker that runs in this process, if any.
 	HostBroker *int32
 	// SavedSearches returns the configs in the cluster metadata that hold the saved searches. The result must not be

@@ -122,6 +122,14 @@ func (s *Sampler) scaledInterval(perPartition, limit time.Duration) func() time.
 // small clusters.
 func (s *Sampler) MinInterval() time.Duration { return s.Meta.floor() }
 
+// ClusterID returns the Kafka cluster ID, or "" if the cluster has never responded.
+func (s *Sampler) ClusterID() string {
+	if m := s.Meta.Newest.Load(); m != nil {
+		return m.ClusterID
+	}
+	return ""
+}
+
 func (s *Sampler) partitionCount() int {
 	if m := s.Meta.Newest.Load(); m != nil {
 		return m.Partitions

@@ -23,6 +23,7 @@ type Cluster struct {
 	Transactions     bool                  `json:"transactions" doc:"Whether the brokers support listing transactions."`
 	Connect          bool                  `json:"connect" doc:"Whether any Kafka Connect clusters are configured."`
 	SchemaRegistry   bool                  `json:"schemaRegistry" doc:"Whether a schema registry is configured."`
+	Webhook          string                `json:"webhook,omitempty" doc:"Host of the webhook that receives the cluster's findings, if there is one."`
 	Defaults         records.Deserializers `json:"defaults" doc:"The deserializers that apply if a request names none."`
 }
 

@@ -123,6 +123,8 @@ export interface Cluster {
   connect: boolean;
   /** Whether a schema registry is configured. */
   schemaRegistry: boolean;
+  /** Host of the webhook that receives the cluster's findings, if there is one. */
+  webhook?: string;
   /** The deserializers that apply if a request names none. */
   defaults: Deserializers;
 }
@@ -3765,6 +3767,7 @@ export const routes = {
   removeCluster: { method: "DELETE", path: "/clusters/{cluster}", form: "application/json", changes: true },
   getOverview: { method: "GET", path: "/clusters/{cluster}/overview", form: "application/json", changes: false },
   listRecommendations: { method: "GET", path: "/clusters/{cluster}/recommendations", form: "application/json", changes: false },
+  testNotification: { method: "POST", path: "/clusters/{cluster}/test-notification", form: "application/json", changes: true },
   getClusterHistory: { method: "GET", path: "/clusters/{cluster}/history", form: "application/json", changes: false },
   listEvents: { method: "GET", path: "/clusters/{cluster}/events", form: "application/json", changes: false },
   getConnect: { method: "GET", path: "/clusters/{cluster}/connect", form: "application/json", changes: false },
@@ -3912,6 +3915,8 @@ export interface Api {
   getOverview: { params: { cluster: string }; query: undefined; body: undefined; answer: Overview };
   /** Check the cluster for risky settings, as brolga doctor does. */
   listRecommendations: { params: { cluster: string }; query: undefined; body: undefined; answer: Recommendations };
+  /** Post a test message to the webhook of console.webhook.url. */
+  testNotification: { params: { cluster: string }; query: DryRun; body: undefined; answer: Done };
   /** Get the recent history of throughput, consumer lag and request latency. */
   getClusterHistory: { params: { cluster: string }; query: HistoryQuery; body: undefined; answer: ClusterHistory };
   /** List recent cluster events, newest first. */

@@ -23,6 +23,8 @@ export interface ClusterContext {
   schemaRegistry: boolean;
   /** The bootstrap servers inside the brokers' containers, if the commands use other addresses. */
   containerServers?: string;
+  /** The host of the webhook that receives the cluster's findings, if there is one. */
+  webhook?: string;
   /** The deserializers that apply unless the user selects others. */
   defaults: Deserializers;
   limits: Limits;

@@ -49,6 +49,7 @@ function Shell({ meta }: { meta: Meta }) {
   const connect = row?.connect ?? false;
   const schemaRegistry = row?.schemaRegistry ?? false;
   const containerServers = row?.containerServers;
+  const webhook = row?.webhook;
   const { keyDeserializer, valueDeserializer } = row?.defaults ?? {};
 
   // The path is /clusters/ID/PAGE/NAME/TAB.
@@ -65,11 +66,12 @@ function Shell({ meta }: { meta: Meta }) {
       connect,
       schemaRegistry,
       containerServers,
+      webhook,
       defaults: { keyDeserializer, valueDeserializer },
       limits: meta.limits,
       denied,
     }),
-    [id, readOnly, transactions, connect, schemaRegistry, containerServers, keyDeserializer, valueDeserializer, meta, denied],
+    [id, readOnly, transactions, connect, schemaRegistry, containerServers, webhook, keyDeserializer, valueDeserializer, meta, denied],
   );
 
   // Reset focus and scroll position on navigation, for keyboard and screen reader users. Switching tabs does not

@@ -18,6 +18,7 @@ import { GroupFinding, Trend } from "../../parts/Trend.tsx";
 import { useLiveness } from "../../shell/Health.tsx";
 import { ConnectCard } from "./ConnectCard.tsx";
 import { EventList } from "./EventList.tsx";
+import { TestNotification } from "./TestNotification.tsx";
 import css from "./Overview.module.css";
 import { Name } from "../../parts/Name.tsx";
 import { Address, firstAddress } from "../brokers/Address.tsx";
@@ -39,6 +40,7 @@ export function OverviewPage() {
       aside={live.data && <span className="muted">{live.data.version}</span>}
       actions={
         <>
+          <TestNotification />
           <Link className="btn" href={to.cluster(id, "recommendations")}>
             Recommendations
           </Link>
