@@ -35,6 +35,9 @@ func TestMistakesInValuesAreRejected(t *testing.T) {
 		{`{"tables": {"sharedSubjects": ["a"]}}`, "requires tables.url"},
 		{`{"tables": {"allowedTopics": ["a"]}}`, "requires tables.url"},
 		{`{"tableWriter": {"enabled": true, "topics": ["a"]}}`, "tables.url in its config"},
+		{`{"config": {"console.webhook.url": "http://a/b"}}`, "see the values under console.webhookSecret"},
+		{`{"extraEnv": [{"name": "KAFKA_CONSOLE_WEBHOOK_URL", "value": "http://a/b"}]}`, "set console.webhookSecret instead"},
+		{`{"console": {"enabled": false, "webhookSecret": "hook"}}`, "console.webhookSecret requires console.enabled"},
 		{`{"replicas": 0}`, "/replicas"},
 		{`{"tls": {"enabled": "no"}}`, "/tls/enabled"},
 		{`{"persistence": {"size": 10}}`, "/persistence/size"},
@@ -124,6 +127,27 @@ func TestMirrorCredentialsReachOnlyBrokers(t *testing.T) {
 	} {
 		if n := strings.Count(out, want); n != 1 {
 			t.Errorf("%s occurs %d times, want once", want, n)
+		}
+	}
+}
+
+func TestWebhookReachesOnlyTheConsole(t *testing.T) {
+	const hook = `"console": {"webhookSecret": "hook"}, "schemaRegistry": {"enabled": true}`
+	for layout, want := range map[string]string{
+		`"replicas": 1`: "StatefulSet metadata: name: brolga ",
+		`"replicas": 3`: "Deployment metadata: name: brolga-console ",
+		`"standaloneServices": false, "controllers": {"dedicated": true}`: "StatefulSet metadata: name: brolga ",
+	} {
+		out, err := run("{"+hook+", "+layout+"}", tool(t, "helm"), "template", "brolga", chart, "--values", "-")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		objects := slices.DeleteFunc(strings.Split(strings.Join(strings.Fields(out), " "), "--- "), func(object string) bool {
+			return !strings.Contains(object, `KAFKA_CONSOLE_WEBHOOK_URL valueFrom: secretKeyRef: {name: "hook", key: url}`)
+		})
+		if len(objects) != 1 || !strings.Contains(objects[0], want) {
+			t.Errorf("with %s, the URL is in %.200q, want only in %q", layout, objects, want)
 		}
 	}
 }

@@ -65,6 +65,15 @@ restarts no pod. `brolga kubernetes run` adds the settings that differ between p
 {{- include "brolga.variables" $config -}}
 {{- end -}}
 
+{{/* The variable with the URL of the console's webhook, for the container that runs the console. */}}
+{{- define "brolga.webhookEnv" -}}
+{{- with .Values.console.webhookSecret -}}
+- name: KAFKA_CONSOLE_WEBHOOK_URL
+  valueFrom:
+    secretKeyRef: {name: {{ . | quote }}, key: url}
+{{- end -}}
+{{- end -}}
+
 {{/* The KAFKA_ variables for a dictionary of server properties. */}}
 {{- define "brolga.variables" -}}
 {{- range $key, $value := . }}

@@ -99,6 +99,9 @@ spec:
             {{- end }}
           env:
             {{- include "brolga.variables" $config | trim | nindent 12 }}
+            {{- if and $console .Values.console.webhookSecret }}
+            {{- include "brolga.webhookEnv" . | nindent 12 }}
+            {{- end }}
             {{- with concat $env ($service.extraEnv | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -138,6 +138,9 @@ spec:
                   fieldPath: metadata.labels['{{ .Values.rack.topologyKey }}']
             {{- end }}
             {{- include "brolga.configEnv" (dict "root" . "broker" $broker) | trim | nindent 12 }}
+            {{- if and $broker $builtIn .Values.console.webhookSecret }}
+            {{- include "brolga.webhookEnv" . | nindent 12 }}
+            {{- end }}
             {{- if and (or $broker .Values.diagnosticMode) .Values.storage.existingSecret }}
             {{- $secret := .Values.storage.existingSecret }}
             {{- $azure := eq (include "brolga.storeKind" .) "azure" }}

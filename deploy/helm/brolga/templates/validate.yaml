@@ -81,8 +81,14 @@
   "sasl.enabled.mechanisms" "auth" "sasl.mechanism.inter.broker.protocol" "auth" "sasl.mechanism.controller.protocol" "auth"
   "authorizer.class.name" "auth" "super.users" "auth.superUsers"
   "console.listener" "console" "metrics.listener" "networkPolicy.monitoring" "schema.registry.listener" "schemaRegistry"
+  "console.webhook.url" "console.webhookSecret"
   "http.proxy.listener" "httpProxy" "http.proxy.allowed.origins" "httpProxy.config" "tables.url" "tables" "tables.listener" "tables"
 -}}
+{{- if and .Values.console.webhookSecret (not .Values.console.enabled) }}{{ fail "console.webhookSecret requires console.enabled" }}{{ end -}}
+{{- range .Values.extraEnv -}}
+{{- /* A broker without a console would refuse to start. */ -}}
+{{- if eq .name "KAFKA_CONSOLE_WEBHOOK_URL" }}{{ fail "extraEnv: set console.webhookSecret instead of KAFKA_CONSOLE_WEBHOOK_URL" }}{{ end -}}
+{{- end -}}
 {{- range $key, $value := .Values.config -}}
 {{- with get $managed $key }}{{ fail (printf "config: %s is determined by the chart; see the values under %s" $key .) }}{{ end -}}
 {{- if and (or (hasSuffix "replication.factor" $key) (hasSuffix "min.isr" $key) (eq $key "min.insync.replicas")) (gt (int $value) $replicas) -}}
