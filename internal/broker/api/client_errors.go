@@ -91,7 +91,8 @@ var clientErrorKinds = map[wire.ErrorCode]clientErrorKind{
 		"Send the time in milliseconds, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms."},
 	wire.InvalidRequiredAcks:        {repeated, "InvalidRequiredAcksException", "Set acks to all, 1 or 0."},
 	wire.UnsupportedCompressionType: {repeated, "UnsupportedCompressionTypeException", "Upgrade the client, or change compression.type."},
-	wire.PolicyViolation:            {repeated, "PolicyViolationException", "The topic is reserved by a mirror, or a limit was reached."},
+	wire.PolicyViolation: {repeated, "PolicyViolationException",
+		"The topic is protected by deletion.protection.enable or reserved by a mirror, or a limit was reached."},
 
 	wire.ProducerFenced:            {persistent, "ProducerFencedException, _FENCED", fencedAdvice},
 	wire.InvalidProducerEpoch:      {persistent, "InvalidProducerEpochException, _FENCED", fencedAdvice},

@@ -12,7 +12,7 @@ import (
 //
 // Moves the log start offset of partitions; -1 stands for the high watermark. The new start offsets are on disk before
 // the response. The response waits until every live replica has deleted the records, or until the client's timeout
-// expires. Internal topics and compact-only topics are rejected. If a partition is listed more than once under one
+// expires. Internal, compact-only and protected topics are rejected. If a partition is listed more than once under one
 // topic, the last entry wins. If the topic itself is repeated, each of its lists is applied, and the last result is returned.
 func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.DeleteRecordsResponse {
 	resp := &wire.DeleteRecordsResponse{}

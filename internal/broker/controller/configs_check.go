@@ -56,9 +56,7 @@ func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 			return reject(wire.InvalidRequest, "Default group resources are not allowed.")
 		}
 		if config.KeepsKeyOrder(alt.after()) && d.image.BrolgaLevel() < metadata.KeyOrderLevel {
-			return reject(wire.InvalidConfig, "%s=key requires that every node supports it. Upgrade all of them, and then run: "+
-				"kafka-features --bootstrap-server HOST:PORT upgrade --feature %s=%d. After that, the cluster cannot return to "+
-				"an earlier release or to Apache Kafka.", config.DeliveryOrderKey, metadata.BrolgaVersion, metadata.KeyOrderLevel)
+			return levelRequired(config.DeliveryOrderKey+"=key", metadata.KeyOrderLevel)
 		}
 		return invalidConfig(wire.InvalidConfig, config.ValidateGroup(alt.after(), d.cluster().Lookup))
 	case metadata.ClientMetricsResource:
@@ -74,12 +72,25 @@ func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 	return unknownResourceType(alt.resource.Type)
 }
 
+// levelRequired rejects a setting that nodes which lack the given level of metadata.BrolgaVersion would ignore.
+func levelRequired(setting string, level int16) *apiError {
+	return reject(wire.InvalidConfig, "%s requires that every node supports it. Upgrade all of them, and then run: "+
+		"kafka-features --bootstrap-server HOST:PORT upgrade --feature %s=%d. After that, the cluster cannot return to "+
+		"an earlier release or to Apache Kafka.", setting, metadata.BrolgaVersion, level)
+}
+
 // checkChange enforces the rules that the config definitions cannot express.
 func (d *decision) checkChange(caller Caller, alt *alteration, change configChange) *apiError {
 	broker := alt.resource.Type == metadata.BrokerResource
 	clusterWideOnly := change.key == durabilityKey || (strings.HasPrefix(change.key, "balancer.") && change.value != nil)
+	// Even false counts, because Kafka rejects changes to the configs of a topic that has an unknown one.
+	setsProtection := change.key == config.DeletionProtectionKey && change.value != nil
 
 	switch {
+	case broker && setsProtection:
+		return reject(wire.InvalidConfig, config.NoDefaultProtectionMessage)
+	case setsProtection && d.image.BrolgaLevel() < metadata.DeletionProtectionLevel:
+		return levelRequired(change.key, metadata.DeletionProtectionLevel)
 	case broker && change.key == minISRKey && d.image.ELREnabled() && alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
 	case broker && change.key == minISRKey && d.image.ELREnabled() && change.value == nil:

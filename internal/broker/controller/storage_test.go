@@ -187,7 +187,7 @@ func TestDisablingTieringRequiresConfirmationAndRemovesPointers(t *testing.T) {
 	}
 	disable()
 	f.inject(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion})
-	if got := f.alterTopic("t", "remote.storage.enable", "true"); !strings.Contains(got, "--feature brolga.version=7") {
+	if got := f.alterTopic("t", "remote.storage.enable", "true"); !strings.Contains(got, "--feature brolga.version=8") {
 		t.Errorf("enabling at level 0: %q", got)
 	}
 }

@@ -1,12 +1,14 @@
 package controller
 
 import (
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // DeleteTopics deletes topics and their configs, in one batch. Topics are identified by name or, from version 6, by ID
-// (KIP-516). Results are in request order, with a single result for a duplicated name or ID.
+// (KIP-516). Results are in request order, with a single result for a duplicated name or ID. A topic with
+// deletion.protection.enable gets POLICY_VIOLATION, whoever asks, and does not keep the others from being deleted.
 func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, error) {
 	return decide(c, func(d *decision) (*wire.DeleteTopicsResponse, error) {
 		d.caller = caller
@@ -122,6 +124,9 @@ func (d *decision) deleteTopic(
 	if counts.resolved[topic] > 1 {
 		return deleteResult(&topic.Name, topic.ID,
 			reject(wire.InvalidRequest, "The provided topic name maps to an ID that was already supplied."))
+	}
+	if config.IsDeletionProtected(d.image.Config(metadata.TopicResource, topic.Name)) {
+		return deleteResult(&topic.Name, topic.ID, reject(wire.PolicyViolation, config.DeletionProtectedMessage))
 	}
 	if apiErr := d.chargeMutations(topic.PartitionCount()); apiErr != nil {
 		return deleteResult(&topic.Name, topic.ID, apiErr)

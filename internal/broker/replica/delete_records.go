@@ -14,11 +14,15 @@ const ToHighWatermark int64 = -1
 // start offset. Consumers immediately stop seeing the records below it. The segments are deleted later, and followers
 // receive the new start offset in their next fetch. Call SaveStartOffsets before responding to the client, because until then
 // a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
-// ErrCompactedOnly. On a tiered partition, it blocks until the controller has committed the offset.
+// ErrCompactedOnly, and for a protected one ErrDeletionProtected. On a tiered partition, it blocks until the controller has committed
+// the offset.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil {
 		return unknownOffset, err
+	}
+	if leader.protected {
+		return unknownOffset, ErrDeletionProtected
 	}
 	if leader.mirror.checkWritable() != nil {
 		return unknownOffset, ErrMirrorTopic

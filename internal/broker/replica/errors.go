@@ -29,6 +29,8 @@ const (
 	ErrCorrupt = wire.CorruptMessage
 	// ErrCompactedOnly indicates that the topic's cleanup policy does not allow deleting records by offset.
 	ErrCompactedOnly = wire.PolicyViolation
+	// ErrDeletionProtected indicates that the topic has deletion.protection.enable=true.
+	ErrDeletionProtected = wire.PolicyViolation
 )
 
 // Errors re-exported from commitlog, so that callers need not import it.

@@ -80,6 +80,7 @@ type leadership struct {
 	compression    *compression             // nil for compression.type=producer
 	schemas        *config.SchemaValidation // nil unless keys or values are validated
 	unreplicated   bool                     // there is no other replica
+	protected      bool                     // deletion.protection.enable
 	// epochStart is the log end offset at the start of the epoch. It is set only if there are other replicas.
 	epochStart int64
 	mirror     *mirrorRole // nil unless the partition is or was mirrored

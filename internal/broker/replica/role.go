@@ -36,6 +36,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 		minISR:         minISR(&settings.TopicSettings, len(meta.Replicas)),
 		compression:    compressionOf(&settings.TopicSettings),
 		unreplicated:   len(meta.Replicas) == 1,
+		protected:      settings.DeletionProtected,
 	}
 	if settings.Schemas.Keys || settings.Schemas.Values {
 		next.schemas = &settings.Schemas

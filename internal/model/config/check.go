@@ -11,7 +11,8 @@ func (s *Static) check() error {
 	// The order matters, because a step uses the roles, voters and listeners that earlier steps have stored in s.
 	for _, step := range []func() error{
 		s.checkRoles, s.checkQuorum, s.checkListeners, s.checkAdvertised,
-		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkWebhook, s.checkRules,
+		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkRules,
+		s.checkWebhook, s.checkNoDefaultProtection,
 	} {
 		if err := step(); err != nil {
 			return err

@@ -39,6 +39,7 @@ type TopicSettings struct {
 	MinCompactionLagMs              int64
 	MaxCompactionLagMs              int64
 	DeleteRetentionMs               int64
+	DeletionProtected               bool // deletion.protection.enable
 	MinInsyncReplicas               int32
 	UncleanLeaderElection           bool
 	LeaderThrottledReplicas         []string // partition:broker pairs, or *
@@ -132,6 +133,7 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 		MinCompactionLagMs:          r.long("min.compaction.lag.ms"),
 		MaxCompactionLagMs:          r.long("max.compaction.lag.ms"),
 		DeleteRetentionMs:           r.long("delete.retention.ms"),
+		DeletionProtected:           IsDeletionProtected(overrides),
 		MinInsyncReplicas:           int32(r.long("min.insync.replicas")),
 		UncleanLeaderElection:       r.bool("unclean.leader.election.enable"),
 		LeaderThrottledReplicas:     r.list("leader.replication.throttled.replicas"),

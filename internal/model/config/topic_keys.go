@@ -40,6 +40,8 @@ var topicKeys = []Def{
 	{Name: "delete.retention.ms", Type: Long, Default: "86400000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,
 		Synonyms: []string{"log.cleaner.delete.retention.ms"},
 		Doc:      "Retention time in milliseconds for tombstones after compaction."},
+	{Name: DeletionProtectionKey, Type: Boolean, Default: "false", Importance: Medium, Own: true,
+		Doc: "Whether requests to delete the topic or its records are rejected. Retention and compaction still delete records."},
 	{Name: "errors.deadletterqueue.group.enable", Type: Boolean, Default: "false", Importance: Medium,
 		Doc: "Whether share groups may use this topic as a dead-letter topic."},
 	{Name: "file.delete.delay.ms", Type: Long, Default: "60000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,

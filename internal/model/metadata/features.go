@@ -23,8 +23,10 @@ const (
 	OwnFormatsLevel int16 = 6
 	// KeyOrderLevel allows share.delivery.order=key, which earlier releases would ignore.
 	KeyOrderLevel int16 = 7
+	// DeletionProtectionLevel allows deletion.protection.enable, which earlier releases would ignore.
+	DeletionProtectionLevel int16 = 8
 	// LatestBrolgaLevel is the highest level that this release supports. New clusters start with it.
-	LatestBrolgaLevel = KeyOrderLevel
+	LatestBrolgaLevel = DeletionProtectionLevel
 )
 
 // developmentStorageVersion is a second feature that development builds finalized.
@@ -32,7 +34,7 @@ const developmentStorageVersion = "brolga.storage.version"
 
 // OwnFormatsFeatures lists, for operators, what is disabled unless Image.HasOwnFormats.
 const OwnFormatsFeatures = "tiered storage, backups, mirroring, balancing, roles and group ACLs, the journal of log.durability=fsync, " +
-	"key order in share groups, and the protection against reused schema IDs"
+	"key order in share groups, deletion protection, and the protection against reused schema IDs"
 
 // EnableOwnFormats returns the arguments with which kafka-features raises BrolgaVersion to the latest level, which enables all features.
 func EnableOwnFormats() string {

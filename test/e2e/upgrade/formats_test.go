@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	enableFormats = "upgrade --feature brolga.version=7"
+	enableFormats = "upgrade --feature brolga.version=8"
 	createTiered  = "kafka-topics --create --topic tiered --config remote.storage.enable=true --config local.retention.ms=1 " +
 		"--config segment.bytes=1048576"
 	records = 30 // of 100 kB each, in every topic of a node
@@ -211,7 +211,7 @@ func TestLevels(t *testing.T) {
 		n.start(harness.Binary(t))
 		id := n.register("string")
 		n.expectKafkaFormats()
-		n.expect(true, "upgraded to 7", "kafka-features "+enableFormats)
+		n.expect(true, "upgraded to 8", "kafka-features "+enableFormats)
 		n.expectOwnFormats(id)
 	})
 	t.Run("return to Kafka", func(t *testing.T) {
@@ -226,18 +226,21 @@ func TestLevels(t *testing.T) {
 	})
 }
 
-// TestKeyOrderWaitsForEveryNode verifies that the setting is rejected while a node of the first release, which lacks it, could return.
-func TestKeyOrderWaitsForEveryNode(t *testing.T) {
+// TestNewSettingsWaitForEveryNode verifies that they are rejected while a node of the first release, which lacks them, could return.
+func TestNewSettingsWaitForEveryNode(t *testing.T) {
 	harness.FullOnly(t)
 	t.Parallel()
 	const alter, raise = "brolga group alter g --set share.delivery.order=key", "kafka-features upgrade --feature brolga.version=7"
+	const protect = "brolga topic create orders --config deletion.protection.enable=true"
 	f := fleet.New(t, 3)
 	startAll(t, f, olderBinary(t, releases(t)[0]))
 
 	f.Server.Binary = harness.Binary(t)
 	for _, n := range f.Nodes {
 		expect(t, f, false, "share.delivery.order", alter)
+		expect(t, f, false, "deletion.protection.enable", protect)
 		expect(t, f, false, "", raise)
+		expect(t, f, false, "", "kafka-features "+enableFormats)
 		n.Stop(t)
 		n.Start(t)
 		f.AwaitBrokers(t, len(f.Nodes))
@@ -245,4 +248,9 @@ func TestKeyOrderWaitsForEveryNode(t *testing.T) {
 	expect(t, f, false, "upgrade --feature brolga.version=7", alter)
 	expect(t, f, true, "upgraded to 7", raise)
 	expect(t, f, true, "changed", alter)
+
+	expect(t, f, false, enableFormats, protect)
+	expect(t, f, true, "upgraded to 8", "kafka-features "+enableFormats)
+	expect(t, f, true, "created", protect)
+	expect(t, f, false, "protected by deletion.protection.enable", "kafka-topics --delete --topic orders")
 }

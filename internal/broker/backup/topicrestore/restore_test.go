@@ -25,6 +25,7 @@ func TestRestoreCopiesRecordsAndConfigs(t *testing.T) {
 	id := f.topic("t", 2)
 	for key, value := range map[string]string{
 		"retention.ms": "5", "leader.replication.throttled.replicas": "0:1", "removed.key": "x", "table.enable": "true",
+		"deletion.protection.enable": "true",
 	} {
 		f.apply(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: "t", Name: key, Value: &value})
 	}
@@ -48,7 +49,7 @@ func TestRestoreCopiesRecordsAndConfigs(t *testing.T) {
 		t.Errorf(`restored the backup %q, want "second"`, result.Backup.Name)
 	}
 	r := f.created[0]
-	if want := map[string]string{"retention.ms": "5"}; !maps.Equal(r.Configs, want) {
+	if want := map[string]string{"retention.ms": "5", "deletion.protection.enable": "true"}; !maps.Equal(r.Configs, want) {
 		t.Errorf("got the configs %v, want %v", r.Configs, want)
 	}
 	if len(result.Warnings) != 2 {
