@@ -344,6 +344,7 @@ type topicConfigs struct {
 	// overrides is the value for metadata.MirrorTopic.Overrides.
 	overrides string
 	table     bool // table.enable is set in the source
+	protected bool // deletion.protection.enable is set in the source
 	err       error
 }
 
@@ -409,5 +410,8 @@ func configsOf(described *wire.DescribeConfigsResponseDescribeConfigsResult) top
 	}
 
 	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
-	return topicConfigs{values: values, overrides: overrides, table: config.IsTrue(explicit["table.enable"]), err: err}
+	return topicConfigs{
+		values: values, overrides: overrides, err: err,
+		table: config.IsTrue(explicit["table.enable"]), protected: config.IsDeletionProtected(explicit),
+	}
 }

@@ -89,6 +89,10 @@ func (c *client) preview(image *metadata.Image, meta *sourceMetadata, def *contr
 			result.Warnings = append(result.Warnings,
 				topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
 		}
+		if configs[name].protected {
+			result.Warnings = append(result.Warnings,
+				topicIssue(name, "its deletion.protection.enable is not copied; to protect the copy, set that config in this cluster too"))
+		}
 	}
 
 	groups, _ := c.listGroups(meta.addresses, nil) // after a failure, no filter is known to match

@@ -296,6 +296,15 @@ func TestMirrorSaysThatTableConfigsAreNotCopied(t *testing.T) {
 	s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its table.* configs are not copied")
 }
 
+func TestMirrorSaysThatDeletionProtectionIsNotCopied(t *testing.T) {
+	s := newScene(t)
+	s.do(s.source, "brolga topic alter t --set deletion.protection.enable=true")
+	s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
+
+	s.do(s.dest, "brolga topic alter t --set deletion.protection.enable=true")
+	s.see(s.dest, "brolga topic delete t --yes", "protected by deletion.protection.enable")
+}
+
 // Kafka logs each group whose configs it denies, and the principal of an older mirror has no permission for any.
 func TestDeniedGroupConfigsAreNotRequestedForEveryGroup(t *testing.T) {
 	s := newScene(t)
