@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
@@ -133,14 +134,25 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		delete(have, t.Name)
 	}
 
+	var pruned []string
 	for _, name := range sortedKeys(have) {
 		// By convention, such names belong to tools such as Kafka Connect, whose state a file does not describe.
 		if !strings.HasPrefix(name, "_") && p.prunes(Topics, name) {
-			change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
-			p.add(deleteTopics, change, func(ctx context.Context) error { return p.target.deleteTopic(ctx, have[name]) })
+			pruned = append(pruned, name)
 		}
 	}
-	return nil
+
+	// DeleteTopics has no validate-only mode. Without the configs, a protected topic would stop the plan halfway.
+	configs, err = p.target.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, pruned...)
+	for _, name := range pruned {
+		if config.IsDeletionProtected(configs[name].Dynamic) {
+			p.problems.addf(p.file.sections[Topics], "cannot delete topic %s, which is protected by deletion.protection.enable=true; "+
+				"add the topic to the file, or remove that config first", name)
+		}
+		change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
+		p.add(deleteTopics, change, func(ctx context.Context) error { return p.target.deleteTopic(ctx, have[name]) })
+	}
+	return err
 }
 
 func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {

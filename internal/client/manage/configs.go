@@ -194,7 +194,7 @@ func ruleText(rule config.Rule) string {
 // configSubjects maps each category of topic, group and broker configs to its name prefixes. The longest matching
 // prefix wins, so log.retention.ms is listed under Retention rather than Files.
 var configSubjects = map[string][]string{
-	"Retention": {"cleanup.policy", "delete.records.", "retention.", "delete.retention.", "file.delete.",
+	"Retention": {"cleanup.policy", "delete.records.", "retention.", "delete.retention.", "deletion.", "file.delete.",
 		"log.cleanup.", "log.retention.", "log.delete.", "log.segment.delete."},
 	"Compaction": {"min.cleanable.", "min.compaction.", "max.compaction.", "log.cleaner."},
 	"Records":    {"max.message.", "max.decompressed.message.", "message.", "compression.", "log.message.", "errors.", "log.record."},

@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/records"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // newStartOffsets returns the new and the current start offset of each selected partition.
@@ -131,6 +133,9 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 	if err := manager.CheckTopic(op, auth.Delete, topic.Name); err != nil {
 		return DeletedRecords{}, err
 	}
+	if err := op.ProtectedTopics(topic.Name)[topic.Name]; err != nil {
+		return DeletedRecords{}, err
+	}
 
 	targets, from, err := op.newStartOffsets(topic, req)
 	if err != nil {
@@ -155,7 +160,9 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 	deleted := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
-		if resp, ok := responses.Lookup(topic.Name, p); ok && resp.Err != nil {
+		if resp, ok := responses.Lookup(topic.Name, p); errors.Is(resp.Err, kerr.PolicyViolation) {
+			row.Problem = config.DeleteRecordsPolicyMessage
+		} else if resp.Err != nil {
 			row.Problem = op.itemProblem(topic.Name, resp.Err)
 		} else if !op.DryRun && !ok {
 			row.Problem = kerr.LeaderNotAvailable.Description

@@ -40,6 +40,7 @@ type Topic struct {
 	TopicRow
 	ID               string          `json:"id"`
 	Tiered           bool            `json:"tiered" doc:"remote.storage.enable; false if unknown."`
+	Protected        bool            `json:"protected" doc:"deletion.protection.enable; false if unknown."`
 	MinISR           int             `json:"minIsr" doc:"min.insync.replicas; 0 if unknown."`
 	PartitionList    []Partition     `json:"partitionList"`
 	GroupNames       []string        `json:"groupNames"`

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
@@ -111,6 +112,11 @@ func (op *Operation) ChangeTopicConfigs(name string, change ConfigChange) (jsont
 
 	if !op.DryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", configs, topic.Name)
+		// The brokers' audit event names the config, but may not know the console's user. The console's event has this message.
+		value, set := change.Set[config.DeletionProtectionKey]
+		if (set && !config.IsTrue(value)) || slices.Contains(change.Unset, config.DeletionProtectionKey) {
+			done.Message += " deletion.protection.enable is off, so the topic can be deleted."
+		}
 		op.LogChange(history.Event{Topic: topic.Name, Sentence: done.Message})
 		manager.TopicConfigs.Invalidate(topic.Name)
 	}
@@ -322,8 +328,9 @@ func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 		}
 	}
 
-	// DeleteTopics has no validate-only mode, so a dry run checks the permission instead.
+	// DeleteTopics has no validate-only mode, so a dry run checks the protection and the permission instead.
 	if op.DryRun && len(existing) > 0 {
+		maps.Copy(problems, op.ProtectedTopics(existing...))
 		for name, authorized := range manager.TopicOperations(op, existing...) {
 			if authorized.Denies(auth.Delete) {
 				problems[name] = failure.NeedOnTopic("DELETE", name)
@@ -356,6 +363,22 @@ func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 	}
 	result.Message = BulkMessage(op.DryRun, "topic", "deleted", len(names), len(problems))
 	return result, nil
+}
+
+// ProtectedTopics returns a POLICY_VIOLATION for each of the topics that is protected from deletion. It leaves out those whose configs
+// cannot be described, because deleting does not require that permission, and the brokers enforce the protection anyway.
+func (op *Operation) ProtectedTopics(names ...string) map[string]error {
+	described, _ := op.Manager.DescribeConfigs(op, kmsg.ConfigResourceTypeTopic, names, []string{config.DeletionProtectionKey})
+	protected := map[string]error{}
+	for name, entries := range described {
+		// A server that ignores the requested names returns other configs too.
+		for _, entry := range entries {
+			if entry.Name == config.DeletionProtectionKey && entry.Value != nil && config.IsTrue(*entry.Value) {
+				protected[name] = failure.Rejection{Code: kerr.PolicyViolation, Message: config.DeletionProtectedMessage}
+			}
+		}
+	}
+	return protected
 }
 
 // RemoveTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.

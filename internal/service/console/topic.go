@@ -97,7 +97,7 @@ func (c *call) addTopicConfigs(cluster *cluster, v *manage.Topic) {
 	cluster.addPolicies(c, row)
 	v.TopicRow = row[0]
 	configs := cluster.TopicConfigs.Get(c, cluster.Now(), []string{v.Name})[v.Name]
-	v.MinISR, v.Tiered = configs.MinISR, configs.Tiered
+	v.MinISR, v.Tiered, v.Protected = configs.MinISR, configs.Tiered, configs.Protected
 }
 
 // electLeaders triggers a preferred leader election, or an unclean election if in.Unclean is set.
@@ -283,7 +283,7 @@ func (c *call) deleteTopic() (jsontype.Done, error) {
 	if c.DryRun {
 		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", topic.Name)
 		done.Risks = manage.RiskSentences(resources.RiskTopicDeletion)
-		return done, nil
+		return done, c.ProtectedTopics(topic.Name)[topic.Name]
 	}
 
 	problems := map[string]error{}

@@ -54,6 +54,7 @@ var toolClasses = map[string]string{
 	"kafka-consumer-groups":   "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 	"kafka-get-offsets":       "org.apache.kafka.tools.GetOffsetShell",
 	"kafka-configs":           "org.apache.kafka.tools.ConfigCommand",
+	"kafka-delete-records":    "org.apache.kafka.tools.DeleteRecordsCommand",
 	"kafka-dump-log":          "org.apache.kafka.tools.DumpLogSegments",
 	"kafka-acls":              "org.apache.kafka.tools.AclCommand",
 }

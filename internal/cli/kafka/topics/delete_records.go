@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -130,6 +131,9 @@ func logDeleteError(a *adminclient.Client, tp clusterinfo.TopicPartition, code w
 		a.Env.Log("ERROR", fmt.Sprintf("%s DeleteRecords request for topic partition %s failed due to an unexpected error %s",
 			a.Name, tp, code.Name()),
 			"org.apache.kafka.clients.admin.internals.DeleteRecordsHandler")
+	}
+	if code == wire.PolicyViolation { // Kafka's tool gives no reason
+		a.Env.Errln(config.DeleteRecordsPolicyMessage)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // TopicConfigs caches the topic configs that the topic list needs. A background goroutine requests missing entries, so
@@ -25,6 +27,7 @@ type TopicConfig struct {
 	Cleanup     string // cleanup.policy
 	MinISR      int    // min.insync.replicas, or 0 if unknown
 	Tiered      bool   // remote.storage.enable
+	Protected   bool   // deletion.protection.enable
 	RetentionMs string // retention.ms
 	until       time.Time
 }
@@ -121,7 +124,7 @@ func (s *Sampler) runTopicConfigs(ctx context.Context) {
 func (s *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 	requestCtx, cancel := context.WithTimeout(ctx, topicConfigTimeout)
 	defer cancel()
-	keys := []string{cleanupPolicyKey, minISRKey, tieredKey, retentionKey}
+	keys := []string{cleanupPolicyKey, minISRKey, tieredKey, retentionKey, config.DeletionProtectionKey}
 	all, err := s.DescribeConfigs(requestCtx, kmsg.ConfigResourceTypeTopic, topics, keys)
 	if err != nil {
 		s.Log.Debug("Failed to describe topic configs", "err", err)
@@ -135,6 +138,8 @@ func (s *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 			case entry.Value == nil:
 			case entry.Name == tieredKey:
 				cached.Tiered = *entry.Value == "true"
+			case entry.Name == config.DeletionProtectionKey:
+				cached.Protected = config.IsTrue(*entry.Value)
 			case entry.Name == retentionKey:
 				cached.RetentionMs = *entry.Value
 			case entry.Name == minISRKey:

@@ -593,6 +593,8 @@ export interface Topic {
   id: string;
   /** remote.storage.enable; false if unknown. */
   tiered: boolean;
+  /** deletion.protection.enable; false if unknown. */
+  protected: boolean;
   /** min.insync.replicas; 0 if unknown. */
   minIsr: number;
   partitionList: Partition[];

@@ -171,6 +171,13 @@ function Summary({ topic }: { topic: Topic }) {
       <Status level={health.level} pill>
         {health.label}
       </Status>
+      {topic.protected && (
+        <Link href={`${to.topic(id, topic.name, "config")}?config=deletion.protection`} title="deletion.protection.enable is true">
+          <Status level="info" pill>
+            protected from deletion
+          </Status>
+        </Link>
+      )}
       {plural(topic.partitions, "partition")} × {plural(topic.replicationFactor, "replica")} ·{" "}
       <Sampled staleSince={topic.staleSince}>{records}</Sampled>
       {topic.bytes !== "-1" && `${bytes(topic.bytes)}${topic.tiered ? " local, tiered" : ""} · `}

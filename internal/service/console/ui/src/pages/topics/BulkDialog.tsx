@@ -7,6 +7,7 @@ import { useLoad } from "../../lib/load.ts";
 import { toast } from "../../lib/toast.ts";
 import { parseAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
+import { ItemResults } from "../../parts/ItemResults.tsx";
 import { ConfigLine, unitOf } from "./CreateTopic.tsx";
 
 interface Props {
@@ -50,21 +51,28 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
         onDone();
       }}
     >
-      <p>{effects[action]}</p>
-      <ul>
-        {topics.slice(0, 10).map((t) => (
-          <li key={t}>{t}</li>
-        ))}
-        {topics.length > 10 && <li>and {topics.length - 10} more</li>}
-      </ul>
-      {action === "config" && (
-        <ConfigLine
-          docs={defaults?.configs ?? []}
-          name={name}
-          value={value}
-          onChange={(n, v) => setConfig([n, v])}
-          onRemove={() => setConfig(["", ""])}
-        />
+      {({ result }) => (
+        <>
+          <p>{effects[action]}</p>
+          <ul>
+            {topics.slice(0, 10).map((t) => (
+              <li key={t}>{t}</li>
+            ))}
+            {topics.length > 10 && <li>and {topics.length - 10} more</li>}
+          </ul>
+          {result?.results.some((r) => !r.ok) && (
+            <ItemResults label="Topics that cannot be changed" results={result.results.filter((r) => !r.ok)} good="" />
+          )}
+          {action === "config" && (
+            <ConfigLine
+              docs={defaults?.configs ?? []}
+              name={name}
+              value={value}
+              onChange={(n, v) => setConfig([n, v])}
+              onRemove={() => setConfig(["", ""])}
+            />
+          )}
+        </>
       )}
     </ChangeDialog>
   );
