@@ -53,6 +53,18 @@ func (c *cluster) expectJobs(group string, want ...string) {
 // reportRemedies are those for what a mirror does not copy, or cannot check.
 var reportRemedies = []remedy{
 	{
+		name: "protect a copy from deletion", records: "0:a 1:b", offset: 1,
+		advice: []string{"to protect the copy, set that config in this cluster too"},
+		follow: func(s *scene) {
+			const protect = "brolga topic alter t --set deletion.protection.enable=true"
+			s.do(s.source, protect)
+			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
+			s.do(s.dest, protect)
+			s.do(s.dest, promoteT)
+			s.see(s.dest, "brolga topic delete t --dry-run", "protected by deletion.protection.enable")
+		},
+	},
+	{
 		name: "deliver queued records and set group configs without the source", records: "0:a 1:b", offset: 1, whole: true,
 		advice: []string{"run brolga group alter … --set … before it starts here"},
 		follow: func(s *scene) {
@@ -294,15 +306,6 @@ func TestMirrorSaysThatTableConfigsAreNotCopied(t *testing.T) {
 	s := newScene(t)
 	s.do(s.source, "brolga topic alter t --set table.enable=true")
 	s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its table.* configs are not copied")
-}
-
-func TestMirrorSaysThatDeletionProtectionIsNotCopied(t *testing.T) {
-	s := newScene(t)
-	s.do(s.source, "brolga topic alter t --set deletion.protection.enable=true")
-	s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
-
-	s.do(s.dest, "brolga topic alter t --set deletion.protection.enable=true")
-	s.see(s.dest, "brolga topic delete t --yes", "protected by deletion.protection.enable")
 }
 
 // Kafka logs each group whose configs it denies, and the principal of an older mirror has no permission for any.
