@@ -20,6 +20,8 @@ const (
 	// minWait is the shortest wait that is reported, unless the limit is very short. Confirming a wait takes a fetch, which this spares
 	// the consumers that commit every five seconds, as they do by default.
 	minWait = 10 * time.Second
+	// minSteady is how old a backlog must be to be called steady. Its growth leaves out the jump with which it began.
+	minSteady = time.Minute
 	// abandonedAfter is how long a late group must have had neither members nor commits to be only a notice.
 	abandonedAfter = 24 * time.Hour
 	// maxRestartDelay exceeds both the longest restart backoff of Kubernetes and the default max.poll.interval.ms.
@@ -69,17 +71,20 @@ func (g *Group) Wait(scope Scope) time.Duration {
 	return 0
 }
 
-// Trend returns the direction of the group's total lag over the last half of its limit. It is steady if no record in scope waits.
+// Trend returns the direction of the group's total lag over the last half of its limit. It is unknown unless a record in scope waits:
+// a younger lag may be gone with the next commit, or be the start of a backlog.
 func (g *Group) Trend(scope Scope) Trend {
-	switch growth := g.Progress.Report.Growth; {
-	case len(g.Commits) == 0:
+	switch wait, growth := g.Wait(scope), g.Progress.Report.Growth; {
+	case wait == 0:
 		return TrendUnknown
-	case g.Wait(scope) == 0 || growth == 0:
-		return TrendSteady
 	case growth > 0:
 		return TrendGrowing
+	case growth < 0:
+		return TrendFalling
+	case wait < minSteady:
+		return TrendUnknown
 	}
-	return TrendFalling
+	return TrendSteady
 }
 
 // window returns half of the limit, or of the default if there is none.

@@ -368,8 +368,36 @@ func TestWaitOfASlowGroupIsNearlyExact(t *testing.T) {
 			t.Fatalf("got %v, want %v", s.group.Wait(Scope{Topic: "a"}), exact)
 		}
 	}
-	if s.group.Trend(Scope{Topic: "a"}) != TrendGrowing || s.group.Trend(Scope{Topic: "b"}) != TrendSteady {
+	if s.group.Trend(Scope{Topic: "a"}) != TrendGrowing || s.group.Trend(Scope{Topic: "b"}) != TrendUnknown {
 		t.Errorf("trends %s and %s", s.group.Trend(Scope{Topic: "a"}), s.group.Trend(Scope{Topic: "b"}))
+	}
+}
+
+func TestTrendIsUnknownUntilItIsMeasured(t *testing.T) {
+	t.Parallel()
+	s := &simulation{}
+	for _, phase := range []struct {
+		name                    string
+		seconds, write, consume int // the last two are per second
+		want                    Trend
+	}{
+		{"without lag", 5, 0, 0, TrendUnknown},
+		{"at a jump from 0 to 18", 1, 18, 0, TrendUnknown},
+		{"soon after the jump", 30, 0, 0, TrendUnknown},
+		{"a minute after the jump", 30, 0, 0, TrendSteady},
+		{"while consuming", 5, 0, 1, TrendFalling},
+		{"while producing", 5, 2, 0, TrendGrowing},
+		{"at a drop to 0", 1, 0, everything, TrendUnknown},
+	} {
+		for range phase.seconds {
+			s.now++
+			s.write(&s.a, phase.write, 0)
+			s.a.consume(phase.consume)
+			s.observe(DefaultLagWarning)
+		}
+		if got := s.group.Trend(AllTopics); got != phase.want {
+			t.Errorf("%s: got %s, want %s", phase.name, got, phase.want)
+		}
 	}
 }
 
