@@ -215,6 +215,9 @@ func (op *Operation) CreateTopic(topic resources.NewTopic) (jsontype.Done, error
 
 	line := manager.BrolgaCommand("topic", "create").On(topic.Name).AddIf(topic.Partitions > 0, "--partitions", fmt.Sprint(topic.Partitions))
 	line.AddIf(topic.ReplicationFactor > 0, "--replication-factor", fmt.Sprint(topic.ReplicationFactor))
+	if created.ReplicationFactor > 0 {
+		topic.ReplicationFactor = created.ReplicationFactor // the warnings also apply to the default
+	}
 	done := jsontype.Done{Command: line.addMap("--config", topic.Configs).String(), DryRun: op.DryRun, Warnings: topicWarnings(topic)}
 	if op.DryRun {
 		done.Message = fmt.Sprintf("Topic %s will be created.", topic.Name)
@@ -271,8 +274,8 @@ func topicWarnings(topic resources.NewTopic) []string {
 
 	isr, err := strconv.Atoi(topic.Configs["min.insync.replicas"])
 	if err == nil && topic.ReplicationFactor > 0 && isr > int(topic.ReplicationFactor) {
-		all = append(all, fmt.Sprintf("min.insync.replicas is %d but the replication factor is %d, so writes with acks=all would fail.",
-			isr, topic.ReplicationFactor))
+		all = append(all, fmt.Sprintf("min.insync.replicas is %d but the replication factor is %d. "+
+			"Writes with acks=all will have fewer copies than that, or fail on older versions of Kafka.", isr, topic.ReplicationFactor))
 	}
 	return all
 }
