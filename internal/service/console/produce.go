@@ -114,7 +114,12 @@ func (c *call) newRecords(cluster *cluster, topic *clusterinfo.Topic, in view.Pr
 
 		for range copies {
 			copied := *record
-			copied.Partition = cluster.Records.ChoosePartition(topic, message.Partition, record.Key)
+			if c.DryRun && message.Partition == nil && record.Key == nil {
+				// The form sends dry runs as the user types. If they took turns, the real records would skip partitions.
+				copied.Partition = int32(len(batch) % len(topic.Partitions))
+			} else {
+				copied.Partition = cluster.Records.ChoosePartition(topic, message.Partition, record.Key)
+			}
 			batch = append(batch, &copied)
 		}
 	}

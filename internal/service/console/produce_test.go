@@ -89,3 +89,17 @@ func TestReusedRecordPartsAreIdentical(t *testing.T) {
 	w.rejected("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &records.RecordRef{Offset: 99}}}}, 404,
 		"NOT_FOUND")
 }
+
+func TestDryRunsDoNotDisturbTheRoundRobin(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	w.topic("t", 2)
+	in := view.Produce{Messages: []view.NewMessage{{Value: new("v")}}}
+
+	first := get[records.Produced](w, "POST", "topics/t/messages", in).Records[0].Partition
+	get[records.Produced](w, "POST", "topics/t/messages?dryRun=true", in)
+	second := get[records.Produced](w, "POST", "topics/t/messages", in).Records[0].Partition
+	if first == second {
+		t.Errorf("both records are in partition %d", first)
+	}
+}
