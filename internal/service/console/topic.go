@@ -198,6 +198,7 @@ func electionProblem(r kadm.ElectLeadersResult) string {
 }
 
 // topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
+// The brokers omit them for a user who may not describe configs. They are unknown then, because the cluster may have changed any of them.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	meta, err := c.cluster.Metadata(c)
 	if err != nil {
@@ -208,8 +209,8 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 		return view.TopicDefaults{}, err
 	}
 
-	defaults := view.TopicDefaults{Brokers: meta.Online(), Partitions: max(1, validated.NumPartitions),
-		ReplicationFactor: max(1, validated.ReplicationFactor)}
+	defaults := view.TopicDefaults{Brokers: meta.Online(), Partitions: max(0, validated.NumPartitions),
+		ReplicationFactor: max(0, validated.ReplicationFactor)}
 	inForce := map[string]*string{}
 	for _, cfg := range validated.Configs {
 		inForce[cfg.Name] = cfg.Value
@@ -219,11 +220,11 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 			continue
 		}
 		doc := manage.NewConfigDoc(def)
-		if value, ok := inForce[def.Name]; ok {
-			doc.Default = value
-		} else if len(inForce) > 0 {
-			continue // this cluster does not support the config
+		value, supported := inForce[def.Name]
+		if !supported && len(inForce) > 0 {
+			continue
 		}
+		doc.Default = value
 		defaults.Configs = append(defaults.Configs, doc)
 	}
 

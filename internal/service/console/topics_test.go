@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
@@ -166,6 +168,32 @@ func BenchmarkTopicPage(b *testing.B) {
 		rows, _ := k.topicRows(m, view.TopicQuery{Search: "topic", Sort: "bytes", Desc: true})
 		if _, err := encode(view.TopicPage{Topics: pageOf(rows, 0, 100)}); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+func TestDefaultsThatTheBrokersOmitAreUnknown(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	w.fake.ControlKey(int16(kmsg.CreateTopics), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.CreateTopicsResponse)
+		resp.Topics = append(resp.Topics, kmsg.NewCreateTopicsResponseTopic())
+		return resp, nil, true
+	})
+
+	defaults := get[view.TopicDefaults](w, "GET", "topic-defaults", nil)
+	if defaults.Partitions != 0 {
+		t.Errorf("got %d partitions, want 0", defaults.Partitions)
+	}
+	if defaults.ReplicationFactor != 0 {
+		t.Errorf("got a replication factor of %d, want 0", defaults.ReplicationFactor)
+	}
+	if len(defaults.Configs) == 0 {
+		t.Error("no configs are offered")
+	}
+	for _, doc := range defaults.Configs {
+		if doc.Default != nil {
+			t.Errorf("%s has the default %q, want none", doc.Name, *doc.Default)
 		}
 	}
 }

@@ -41,8 +41,8 @@ type CloneTopic struct {
 // TopicDefaults contains the defaults for a new topic.
 type TopicDefaults struct {
 	Brokers           int                `json:"brokers" doc:"Number of online brokers, which is the maximum replication factor."`
-	Partitions        int32              `json:"partitions" doc:"num.partitions."`
-	ReplicationFactor int16              `json:"replicationFactor" doc:"default.replication.factor."`
+	Partitions        int32              `json:"partitions" doc:"num.partitions; 0 if unknown."`
+	ReplicationFactor int16              `json:"replicationFactor" doc:"default.replication.factor; 0 if unknown."`
 	Configs           []manage.ConfigDoc `json:"configs" doc:"All topic configs with their defaults in this cluster."`
 }
 

@@ -499,9 +499,9 @@ export interface TopicRow {
 export interface TopicDefaults {
   /** Number of online brokers, which is the maximum replication factor. */
   brokers: number;
-  /** num.partitions. */
+  /** num.partitions; 0 if unknown. */
   partitions: number;
-  /** default.replication.factor. */
+  /** default.replication.factor; 0 if unknown. */
   replicationFactor: number;
   /** All topic configs with their defaults in this cluster. */
   configs: ConfigDoc[];

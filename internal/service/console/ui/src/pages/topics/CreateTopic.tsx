@@ -4,7 +4,7 @@ import { get } from "../../api/client.ts";
 import type { ConfigDoc, NewTopic, TopicDefaults } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
-import { parseAmount, formatAmount } from "../../lib/units.ts";
+import { formatAmount, isUnlimited, parseAmount } from "../../lib/units.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
@@ -19,6 +19,40 @@ function nameProblem(name: string): string | undefined {
   return undefined;
 }
 
+const countProblem = (text: string) => (text === "" || /^0*[1-9]\d*$/.test(text) ? undefined : "Must be a positive integer.");
+
+/** A number without a unit is refused, because 7 would mean 7 ms to the broker and 7 days to the user. */
+function retentionProblem(text: string): string | undefined {
+  const typed = text.trim();
+  const understood = typed === "" || typed === "-1" || parseAmount(typed, "ms") !== typed;
+  return understood ? undefined : "Enter a time with its unit, such as 12 hours, or -1 for no limit.";
+}
+
+const retentionText = (ms?: string) => (ms === "-1" || isUnlimited(ms, "ms") ? "no limit" : ms && (formatAmount(ms, "ms") ?? `${ms} ms`));
+
+/** Labels what a blank field means. A cluster does not tell every user its defaults. */
+const asDefault = (value?: string | number) => (value ? `${value} (default)` : "Cluster default");
+
+const countInput = (value: string, set: (value: string) => void, fallback?: string | number) => (
+  <input
+    className="input"
+    inputMode="numeric"
+    placeholder={asDefault(fallback)}
+    value={value}
+    onChange={(e) => set(e.target.value.trim())}
+  />
+);
+
+/** The values of cleanup.policy, and what they do. */
+const policies: Record<string, string> = {
+  delete: "Deletes records after the retention time",
+  compact: "Keeps the latest record of each key",
+  "compact,delete": "Compacts, and deletes old records too",
+};
+
+/** The configs that "Add config" does not offer. */
+const withOwnField = ["retention.ms", "cleanup.policy", "min.insync.replicas"];
+
 /** Creates a topic. Each field shows its constraints and its default value. */
 export function CreateTopic({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
@@ -26,34 +60,51 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [name, setName] = useState("");
   const [partitions, setPartitions] = useState("");
   const [factor, setFactor] = useState("");
+  const [minIsr, setMinIsr] = useState("");
+  const [retention, setRetention] = useState("");
+  const [policy, setPolicy] = useState("");
   const [configs, setConfigs] = useState<[string, string][]>([]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
 
-  const nameError = nameProblem(name);
-  const isPositiveInteger = Number.isInteger(Number(partitions)) && Number(partitions) > 0;
-  const partitionsError = partitions && !isPositiveInteger ? "Must be a positive integer." : undefined;
+  const docs = defaults?.configs ?? [];
+  const defaultOf = (config: string) => docs.find((d) => d.name === config)?.default ?? undefined;
+  const defaultPolicy = defaultOf("cleanup.policy")?.split(/, */).sort().join(",");
 
-  const filledIn = configs.filter(([key, value]) => key && value);
-  // -1 selects the broker's default.
+  const errors = {
+    name: nameProblem(name),
+    partitions: countProblem(partitions),
+    factor: countProblem(factor),
+    minIsr: countProblem(minIsr),
+    retention: retentionProblem(retention),
+  };
+
+  // A blank field sets nothing, so that the topic follows the cluster's default. For the counts, -1 selects it.
+  const overrides: [string, string][] = [
+    ["retention.ms", parseAmount(retention.trim(), "ms")],
+    ["cleanup.policy", policy],
+    ["min.insync.replicas", minIsr],
+    ...configs.map(([key, value]): [string, string] => [key, parseAmount(value, unitOf(docs, key))]),
+  ];
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
-    configs: Object.fromEntries(filledIn.map(([key, value]) => [key, parseAmount(value, unitOf(defaults?.configs, key))])),
+    configs: Object.fromEntries(overrides.filter(([key, value]) => key && value)),
   };
+  const valid = name !== "" && !Object.values(errors).some(Boolean);
 
   return (
     <ChangeDialog
       title="Create topic"
       action="Create"
       onClose={onClose}
-      change={name && !nameError && !partitionsError ? { method: "POST", path: api(id, "/topics"), body } : undefined}
-      fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]}
+      change={valid ? { method: "POST", path: api(id, "/topics"), body } : undefined}
+      fields={["name", "partitions", "replicationFactor", ...overrides.map(([k]) => `configs.${k}`)]}
       onDone={() => setTimeout(() => navigate(to.topic(id, name)))} // after onClose, which navigates too
     >
       {(dryRun) => (
         <>
-          <Field label="Name" error={nameError ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
+          <Field label="Name" error={errors.name ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
             <input
               className="input"
               data-first
@@ -66,29 +117,50 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           <div className="fields">
             <Field
               label="Partitions"
-              error={partitionsError ?? fieldError(dryRun, "partitions")}
-              hint={defaults ? `Default: ${defaults.partitions}. Can be increased later, but not decreased` : undefined}
+              error={errors.partitions ?? fieldError(dryRun, "partitions")}
+              hint="Can be increased, but not decreased"
             >
-              <input
-                className="input"
-                inputMode="numeric"
-                placeholder={String(defaults?.partitions ?? 1)}
-                value={partitions}
-                onChange={(e) => setPartitions(e.target.value)}
-              />
+              {countInput(partitions, setPartitions, defaults?.partitions)}
             </Field>
             <Field
               label="Replication factor"
-              error={fieldError(dryRun, "replicationFactor")}
-              hint={defaults ? `Default: ${defaults.replicationFactor}. Maximum: ${defaults.brokers}` : undefined}
+              error={errors.factor ?? fieldError(dryRun, "replicationFactor")}
+              hint={defaults && `Copies of each partition, at most ${defaults.brokers}`}
+            >
+              {countInput(factor, setFactor, defaults?.replicationFactor)}
+            </Field>
+            <Field
+              label="Minimum in-sync replicas"
+              error={errors.minIsr ?? fieldError(dryRun, "configs.min.insync.replicas")}
+              hint="Needed for a write with acks=all"
+            >
+              {countInput(minIsr, setMinIsr, defaultOf("min.insync.replicas"))}
+            </Field>
+          </div>
+          <div className="fields">
+            <Field
+              label="Retention"
+              error={errors.retention ?? fieldError(dryRun, "configs.retention.ms")}
+              hint={
+                (policy || defaultPolicy) === "compact" ? "Has no effect with the policy compact" : "Such as 12 hours, or -1 for no limit"
+              }
             >
               <input
                 className="input"
-                inputMode="numeric"
-                placeholder={String(defaults?.replicationFactor ?? 1)}
-                value={factor}
-                onChange={(e) => setFactor(e.target.value)}
+                placeholder={asDefault(retentionText(defaultOf("retention.ms")))}
+                value={retention}
+                onChange={(e) => setRetention(e.target.value)}
               />
+            </Field>
+            <Field
+              label="Cleanup policy"
+              error={fieldError(dryRun, "configs.cleanup.policy")}
+              hint={policies[policy || defaultPolicy || ""]}
+            >
+              <select className="input" value={policy} onChange={(e) => setPolicy(e.target.value)}>
+                <option value="">{asDefault(defaultPolicy)}</option>
+                {Object.keys(policies).map((p) => (p !== defaultPolicy || p === policy) && <option key={p}>{p}</option>)}
+              </select>
             </Field>
           </div>
           <p className="muted">
@@ -98,7 +170,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           {configs.map(([key, value], i) => (
             <ConfigLine
               key={i}
-              docs={defaults?.configs ?? []}
+              docs={docs.filter((d) => !withOwnField.includes(d.name))}
               name={key}
               value={value}
               error={key ? fieldError(dryRun, `configs.${key}`) : undefined}
