@@ -28,7 +28,7 @@ import { SkipDialog } from "./SkipDialog.tsx";
 import { StreamsTopology } from "./StreamsTopology.tsx";
 import { UndoReset } from "./UndoReset.tsx";
 
-/** The page of a group: lag, diagnosis, members and offsets. */
+/** The page of a group: lag, offsets, diagnosis and members. */
 export default function GroupPage({ group: groupId }: { group: string }) {
   const { id, denied } = useCluster();
   const [, navigate] = useLocation();
@@ -83,26 +83,21 @@ export default function GroupPage({ group: groupId }: { group: string }) {
         {(group) => (
           <>
             <Summary group={group} />
-            {needsDiagnosis(group) && (
-              <Section title="Lag diagnosis">
-                <Findings findings={group.why} />
+            {group.type === "share" ? (
+              <ShareQueue group={group} />
+            ) : (
+              <Section title="Offsets">
+                <GroupOffsets group={group} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
+              </Section>
+            )}
+            <Diagnosis group={group} />
+            {group.members !== 0 && (
+              <Section title="Members" aside={group.members > 0 ? count(group.members) : undefined}>
+                <Members group={group} />
               </Section>
             )}
             {group.type === "streams" && <StreamsTopology group={group.name} />}
             <LagChart group={group} />
-            <Section
-              title="Members"
-              aside={<span className="muted">{group.members === 0 ? "no active members" : group.members > 0 && count(group.members)}</span>}
-            >
-              <Members group={group} />
-            </Section>
-            {group.type === "share" ? (
-              <ShareQueue group={group} />
-            ) : (
-              <Section title="Partitions">
-                <GroupOffsets group={group} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
-              </Section>
-            )}
           </>
         )}
       </Show>
@@ -130,10 +125,22 @@ export default function GroupPage({ group: groupId }: { group: string }) {
   );
 }
 
-/** Returns whether the findings say more than that the group has no lag, or is merely behind. */
-function needsDiagnosis({ lag, why }: Group): boolean {
+/** Shows the findings, unless they say only that the group has no lag, is merely behind, or has no members, as the heading does. */
+function Diagnosis({ group }: { group: Group }) {
+  const headingSaysEmpty = group.state === "Empty" && !group.finding;
+  // The finding about members also has the remedy for offsets that are no longer in the log.
+  const hasLostOffsets = group.offsets.some((o) => o.problem);
+  const why = group.why.filter((f) => f.code !== "no_members" || !headingSaysEmpty || hasLostOffsets);
+
   const hasProblem = why.some((f) => f.status === "warning" || f.status === "bad");
-  return hasProblem || (lag !== "0" && why[0]?.code !== "behind");
+  const explainsLag = group.lag !== "0" && why.length > 0 && why[0]?.code !== "behind";
+  if (!hasProblem && !explainsLag) return null;
+
+  return (
+    <Section title="Lag diagnosis">
+      <Findings findings={why} />
+    </Section>
+  );
 }
 
 /** Labels for group types. */
@@ -150,12 +157,21 @@ function lagText({ lag, staleSince }: Group): string {
 }
 
 function Summary({ group }: { group: Group }) {
+  const lag = (
+    <span className="row">
+      <Sampled staleSince={group.staleSince}>{lagText(group)}</Sampled>
+      {group.trend !== "unknown" && (
+        <small>
+          <Trend trend={group.trend} />
+        </small>
+      )}
+    </span>
+  );
   return (
     <Facts
       facts={[
-        [<Term name="lag">Lag</Term>, <Sampled staleSince={group.staleSince}>{lagText(group)}</Sampled>, "lag"],
+        [<Term name="lag">Lag</Term>, lag, "lag"],
         [<Term name="timeBehind">Time lag</Term>, duration(group.timeBehind), "behind"],
-        ["Trend", <Trend trend={group.trend} />],
         ["Produce rate", rate(group.in)],
         [group.type === "share" ? "Acknowledgement rate" : "Commit rate", rate(group.out)],
       ]}
