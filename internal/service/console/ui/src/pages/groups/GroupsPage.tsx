@@ -1,10 +1,11 @@
-import { useState } from "react";
-import { address, get } from "../../api/client.ts";
+import { useEffect, useState } from "react";
+import { address, ApiError, get } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { GroupPage, GroupSort } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { useRetained } from "../../lib/retained.ts";
+import { toast } from "../../lib/toast.ts";
 import { useQuery } from "../../lib/url.ts";
 import { useWindow, useWindowRows } from "../../lib/window.ts";
 import { BulkDelete } from "../../parts/BulkDelete.tsx";
@@ -22,6 +23,7 @@ export default function GroupsPage() {
   const { id, readOnly, limits } = useCluster();
   const [query, set] = useQuery();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
+  const [loadingAll, setLoadingAll] = useState<AbortController>(); // set while "Select all" loads the names
   const [deleting, setDeleting] = useState<string[]>();
 
   const filter = {
@@ -38,21 +40,39 @@ export default function GroupsPage() {
   const total = useRetained(live.data?.matched ?? 0, live.data !== undefined);
   const states = [...new Set([...(live.data?.states ?? []), "late", ...(filter.state ? [filter.state] : [])])];
 
+  // A change of the selection or the filter cancels "Select all", whose late response would select groups that the user did not mean.
+  useEffect(() => () => loadingAll?.abort(), [loadingAll]);
+  useEffect(() => setLoadingAll(undefined), [key]);
+  const select = (names: Iterable<string>) => {
+    setLoadingAll(undefined);
+    setSelected(new Set(names));
+  };
   const toggle = (name: string) => {
     const next = new Set(selected);
     if (!next.delete(name)) next.add(name);
-    setSelected(next);
+    select(next);
   };
 
   // The table holds only the rows that have been scrolled to, so the names are requested page by page.
   const selectAll = async () => {
+    if (loadingAll) return;
+    const stop = new AbortController();
+    setLoadingAll(stop);
+
     const names: string[] = [];
-    while (names.length < maxBulkDelete) {
-      const page = (await get<GroupPage>(api(id, "/groups"), { ...filter, offset: names.length, limit: limits.pageSize })).groups;
-      if (page.length === 0) break;
-      names.push(...page.map((g) => g.name));
+    try {
+      while (names.length < maxBulkDelete) {
+        const range = { offset: names.length, limit: limits.pageSize };
+        const page = (await get<GroupPage>(api(id, "/groups"), { ...filter, ...range }, stop.signal)).groups;
+        if (page.length === 0) break;
+        names.push(...page.map((g) => g.name));
+      }
+      select(names.slice(0, maxBulkDelete));
+    } catch (e) {
+      if (stop.signal.aborted) return;
+      setLoadingAll(undefined);
+      toast("bad", `Failed to select all groups: ${ApiError.of(e).message}`);
     }
-    setSelected(new Set(names.slice(0, maxBulkDelete)));
   };
 
   return (
@@ -78,13 +98,18 @@ export default function GroupsPage() {
             <span>{plural(selected.size, "group")} selected</span>
             {selected.size < total && (
               <button type="button" className="btn small" onClick={() => void selectAll()}>
-                Select all {count(total)}
+                {loadingAll ? "Selecting…" : `Select all ${count(total)}`}
               </button>
             )}
-            <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...selected].sort())}>
+            <button
+              type="button"
+              className="btn small danger"
+              disabled={readOnly || loadingAll !== undefined}
+              onClick={() => setDeleting([...selected].sort())}
+            >
               Delete…
             </button>
-            <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>
+            <button type="button" className="btn small quiet" onClick={() => select([])}>
               Clear selection
             </button>
           </span>
@@ -123,7 +148,7 @@ export default function GroupsPage() {
           change={{ method: "POST", path: api(id, "/groups/delete"), body: { groups: deleting } }}
           warning="These groups and their committed offsets will be permanently deleted. Consumers that use these group IDs again will start at the position set by auto.offset.reset."
           onClose={() => setDeleting(undefined)}
-          onDone={() => setSelected(new Set())}
+          onDone={() => select([])}
         />
       )}
     </Page>

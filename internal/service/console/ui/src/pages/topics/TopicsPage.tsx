@@ -100,13 +100,13 @@ export function TopicsPage() {
         {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected topics">
             <span>{plural(selected.size, "topic")} selected</span>
-            <button type="button" className="btn small" onClick={() => setBulk("config")}>
+            <button type="button" className="btn small" disabled={cluster.readOnly} onClick={() => setBulk("config")}>
               Change config
             </button>
-            <button type="button" className="btn small" onClick={() => setBulk("purge")}>
+            <button type="button" className="btn small" disabled={cluster.readOnly} onClick={() => setBulk("purge")}>
               Purge
             </button>
-            <button type="button" className="btn small danger" onClick={() => setBulk("delete")}>
+            <button type="button" className="btn small danger" disabled={cluster.readOnly} onClick={() => setBulk("delete")}>
               Delete
             </button>
             <button type="button" className="btn small quiet" onClick={clearSelection}>
