@@ -37,3 +37,6 @@ export const decodeSegment = (segment: string) => segment.replace(reservedEscape
 
 /** Escapes the percent signs that the router has decoded, so that its path can be navigated to. */
 export const encodePercent = (path: string) => path.replace(percentOrEscape, (found) => (found === "%" ? "%25" : found));
+
+/** Removes the trailing and repeated slashes from the part of a path that follows the console's base path. */
+export const tidyPath = (path: string, base: string) => `${base}/${path.slice(base.length).split("/").filter(Boolean).join("/")}`;

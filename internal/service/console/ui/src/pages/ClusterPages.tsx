@@ -1,5 +1,6 @@
 import { lazy, Suspense } from "react";
-import { Route, Switch } from "wouter";
+import { Redirect, Route, Switch } from "wouter";
+import { to, useCluster } from "../lib/cluster.ts";
 import { decodeSegment } from "../lib/url.ts";
 import { Empty } from "../parts/Plain.tsx";
 import { OverviewPage } from "./overview/OverviewPage.tsx";
@@ -32,9 +33,13 @@ const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
 /** Routes to the pages of a cluster. The page of one item has that item as its key, so that no state carries over to the next. */
 export function ClusterPages() {
+  const { id } = useCluster();
   return (
     <Suspense fallback={null}>
       <Switch>
+        <Route path="/clusters/:id">
+          <Redirect to={to.cluster(id)} replace />
+        </Route>
         <Route path="/clusters/:id/overview">
           <OverviewPage />
         </Route>
