@@ -1,7 +1,7 @@
 // Regression tests for bugs found in everyday use.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertCommand, base, close, shot, visit, withPage } from "./page.mjs";
+import { assertCommand, base, close, produceForm, shot, visit, withPage } from "./page.mjs";
 import { interrupt, killTools, run, tool } from "./tool.mjs";
 
 after(close);
@@ -120,9 +120,9 @@ test("overview counts match the other pages", { timeout: 180_000 }, async (t) =>
 test("the equivalent command includes every line", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/tail/messages?produce=1", "tail");
-    const dialog = page.getByRole("dialog");
-    await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("one\ntwo\nthree");
-    await dialog.getByLabel("One record per line").check();
-    await assertCommand(dialog, /"one".*"two".*"three".* \| brolga produce tail/);
+    const form = produceForm(page);
+    await form.getByRole("textbox", { name: "Value", exact: true }).fill("one\ntwo\nthree");
+    await form.getByLabel("One record per line").check();
+    await assertCommand(form, /"one".*"two".*"three".* \| brolga produce tail/);
   });
 });

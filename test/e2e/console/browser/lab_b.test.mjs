@@ -1,38 +1,34 @@
 // Runs part B of the lab using only the console.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertCommand, close, visit, withPage } from "./page.mjs";
+import { assertCommand, close, produceForm, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
 
-/** Produces copies of a record through the produce dialog. */
+/** Produces copies of a record through the form, and waits until the list marks them. */
 async function produce(page, { key, value, copies }) {
-  await page.getByRole("button", { name: "Produce", exact: true }).click();
-  const dialog = page.getByRole("dialog");
-  await dialog.getByRole("textbox", { name: "Key", exact: true }).fill(key ?? "");
-  await dialog.getByRole("textbox", { name: "Value", exact: true }).fill(value);
-  await dialog.getByLabel("Copies").fill(String(copies));
-  await assertCommand(dialog, "brolga produce");
-  await dialog.getByRole("button", { name: `Send ${copies} records` }).click();
-  await dialog.waitFor({ state: "detached" });
+  const form = produceForm(page);
+  await form.getByRole("textbox", { name: "Key", exact: true }).fill(key ?? "");
+  await form.getByRole("textbox", { name: "Value", exact: true }).fill(value);
+  await form.getByLabel("Copies").fill(String(copies));
+  await assertCommand(form, "brolga produce");
+  await form.getByRole("button", { name: `Send ${copies} records` }).click();
+  await page
+    .locator("[data-marked]", { hasText: value })
+    .nth(copies - 1)
+    .waitFor();
 }
 
-/** Returns the rows of the record table as {partition, offset, key, value}. */
+/** Returns the rows of the table next to the form as {partition, offset, key, value}. */
 async function messages(page) {
   return page
     .locator('[role=table][aria-label=Records] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
     .evaluateAll((rows) =>
       rows
         .map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent))
-        .map(([partition, offset, , key, value]) => ({ partition, offset, key, value })),
+        .map(([partition, offset, key, value]) => ({ partition: partition.replace("new", ""), offset, key, value })),
     );
-}
-
-async function refreshed(page, n) {
-  await page.getByRole("button", { name: "Refresh" }).click();
-  await page.getByText(`${n} records in`, { exact: false }).first().waitFor();
-  return messages(page);
 }
 
 test("part B: create a topic and produce records with and without a key", { timeout: 180_000 }, async (t) => {
@@ -56,18 +52,18 @@ test("part B: create a topic and produce records with and without a key", { time
     await page.getByRole("table", { name: "Partitions" }).getByText("in sync").first().waitFor();
     await page.getByRole("link", { name: "Config", exact: true }).click();
     await page.getByText("retention.ms", { exact: true }).waitFor();
-    await page.getByRole("link", { name: "Records", exact: true }).click();
+    await page.getByRole("button", { name: "Produce", exact: true }).click(); // which also returns to the records
 
     // 2, 3. Ten records without a key are spread across the five partitions.
     await produce(page, { value: "hello", copies: 10 });
-    const keyless = await refreshed(page, 10);
+    const keyless = await messages(page);
     assert.equal(keyless.length, 10);
     assert.deepEqual([...new Set(keyless.map((m) => m.partition))].sort(), ["0", "1", "2", "3", "4"]);
     assert.ok(keyless.every((m) => m.key === "null" && m.value === "hello"));
 
     // 4, 5. Ten records with a key go to the partition that the Java client selects (murmur2 % 5).
     await produce(page, { key: "my key", value: "keyed", copies: 10 });
-    const all = await refreshed(page, 20);
+    const all = await messages(page);
     const keyed = all.filter((m) => m.key === "my key");
     assert.equal(keyed.length, 10);
     assert.deepEqual([...new Set(keyed.map((m) => m.partition))], [process.env.KEY_PARTITION]);
@@ -76,18 +72,11 @@ test("part B: create a topic and produce records with and without a key", { time
 
 test("the produce form keeps its contents, and a record can be opened", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    await visit(page, "topics/mytopic/messages", "mytopic");
-    await produce(page, { key: "k", value: '{"id":9007199254740993,"name":"<b>x</b>"}', copies: 1 + 1 });
+    await visit(page, "topics/mytopic/messages?produce=1", "mytopic");
+    await produce(page, { key: "k", value: '{"id":9007199254740993,"name":"<b>x</b>"}', copies: 2 });
+    await page.getByRole("button", { name: "Close the form" }).click();
     await page.getByRole("button", { name: "Produce", exact: true }).click();
-    assert.match(
-      await page
-        .getByRole("dialog", { name: /^Produce/ })
-        .getByRole("textbox", { name: "Value", exact: true })
-        .inputValue(),
-      /9007199254740993/,
-    );
-    await page.keyboard.press("Escape");
-    await page.getByRole("button", { name: "Refresh" }).click();
+    assert.match(await produceForm(page).getByRole("textbox", { name: "Value", exact: true }).inputValue(), /9007199254740993/);
     await page.getByRole("table", { name: "Records" }).getByText("9007199254740993").first().waitFor();
     await page
       .getByRole("button", { name: /^Open partition/ })

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, test } from "node:test";
 import { murmur2 } from "./murmur2.mjs";
-import { close, shot, visit, withPage } from "./page.mjs";
+import { close, produceForm, shot, visit, withPage } from "./page.mjs";
 import { interrupt, killTools, offered, run, tool } from "./tool.mjs";
 
 after(close);
@@ -44,13 +44,11 @@ test("steps detect a topic and records created in the console", { timeout: 150_0
     await waitForCompleted(page, 1);
     await open(page, "Produce without a key");
     await page.getByRole("link", { name: "produce here" }).click();
-    const produce = page.getByRole("dialog");
+    const produce = produceForm(page);
     await produce.getByRole("textbox", { name: "Value", exact: true }).fill("hello");
     await produce.getByLabel("Copies").fill("10");
     await produce.getByRole("button", { name: "Send 10 records" }).click();
-    const places = page.getByRole("list", { name: "Produced records by partition" });
-    await places.waitFor();
-    assert.equal(await places.getByRole("listitem").count(), 5);
+    await page.getByText("10 records written to partitions 0, 1, 2, 3, 4.").waitFor();
 
     await page.getByRole("link", { name: "Learn", exact: true }).click();
     await waitForCompleted(page, 2);

@@ -108,6 +108,9 @@ export async function assertCommand(place, text) {
   await place.page().keyboard.press("Escape");
 }
 
+/** Returns the form next to a topic's records. */
+export const produceForm = (page) => page.getByRole("complementary", { name: "Produce" });
+
 /** Waits until nothing on the page is loading. That includes the fonts and the list of clusters, which change the layout. */
 export const settled = (page) =>
   page.waitForFunction(

@@ -1,7 +1,7 @@
 // Tests producing records: input is sent as typed, and unedited parts are preserved.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertCommand, base, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertCommand, assertFits, base, close, inTheme, produceForm, shot, themes, visit, withPage } from "./page.mjs";
 
 after(close);
 
@@ -18,45 +18,165 @@ async function callApi(path, body) {
   return response;
 }
 
-const create = (name, configs = {}) => callApi("topics", { name, partitions: 1, replicationFactor: 1, configs });
+const create = (name, configs = {}, partitions = 1) => callApi("topics", { name, partitions, replicationFactor: 1, configs });
 const bytes = async (topic, offset, part) =>
   Buffer.from(await (await callApi(`topics/${topic}/messages/0/${offset}/${part}`)).arrayBuffer());
 const message = async (topic, offset) => (await callApi(`topics/${topic}/messages/0/${offset}`)).json();
+
+const field = (page, name) => produceForm(page).getByRole("textbox", { name, exact: true });
+const confirmation = (page, text) => page.getByRole("status").filter({ hasText: text });
+const newRows = (page) => page.getByRole("row").filter({ has: page.getByText("new", { exact: true }) });
+const isFocused = (place) => place.evaluate((e) => e === document.activeElement);
+const isSend = (url) => url.pathname.endsWith("/messages") && url.search === "";
+
+test("ten records are sent with the keyboard, and each is confirmed once and marked", { timeout: 180_000 }, async (t) => {
+  await create("ten", {}, 5);
+  await withPage(t, { axe: true, context: { viewport: { width: 1366, height: 768 } } }, async (page) => {
+    await visit(page, "topics/ten/messages", "ten");
+    const open = page.getByRole("button", { name: "Produce", exact: true });
+    await open.click();
+    await produceForm(page).locator("textarea:focus").waitFor();
+
+    const partitions = [];
+    for (let i = 0; i < 10; i++) {
+      await page.keyboard.press("Control+a");
+      await page.keyboard.type(`pizza ${i}`);
+      await page.keyboard.press("Control+Enter");
+      await newRows(page).getByText(`pizza ${i}`).waitFor();
+      assert.equal(await newRows(page).count(), 1);
+      const [partition, offset] = (await newRows(page).getByRole("cell").allTextContents()).map((text) => text.replace("new", ""));
+      await confirmation(page, `1 record written to partition ${partition} at offset ${offset}.`).waitFor();
+      partitions.push(partition);
+    }
+    assert.equal(partitions.sort().join(""), "0011223344");
+    assert.equal(await page.getByText("written").count(), 1);
+
+    await field(page, "Key").fill("my key");
+    await page.keyboard.press("Enter");
+    const key = newRows(page).getByRole("cell", { name: "my key" });
+    assert.ok(await key.evaluate((e) => e.scrollWidth <= e.clientWidth), "the key is cut off");
+    for (const theme of themes) {
+      await inTheme(page, theme);
+      await assertAccessible(page, `produced, ${theme}`);
+      await shot(page, `produced-${theme}`);
+    }
+
+    // An open record takes the place of the form for a while.
+    await key.click();
+    await produceForm(page).waitFor({ state: "hidden" });
+    await page.getByRole("button", { name: "Close record" }).click();
+    await field(page, "Key").press("Escape");
+    await produceForm(page).waitFor({ state: "detached" });
+    assert.ok(await isFocused(open));
+
+    await open.click();
+    await assertFits(page, "produced");
+  });
+});
+
+test("the confirmation says when the list lacks the new record", { timeout: 180_000 }, async (t) => {
+  await create("paged");
+  await callApi("topics/paged/messages", { messages: [{ value: "old" }], copies: 60 });
+  await withPage(t, {}, async (page) => {
+    const send = async (value) => {
+      await field(page, "Value").fill(value);
+      await page.keyboard.press("Control+Enter");
+    };
+    for (const view of ["from=oldest", "q=old"]) {
+      await visit(page, `topics/paged/messages?produce=1&${view}`, "paged");
+      await send("hidden");
+      await confirmation(page, "Not in this list.").getByRole("button", { name: "Show newest" }).click();
+      await newRows(page).getByText("hidden").waitFor();
+      await confirmation(page, "Not in this list.").waitFor({ state: "detached" });
+    }
+
+    await page.getByRole("button", { name: "Older" }).click();
+    await page.getByRole("button", { name: "Open partition 0 offset 0" }).waitFor();
+    await send("from the second page");
+    await newRows(page).getByText("from the second page").waitFor();
+
+    // The table renders only the rows near the visible ones, so it must scroll to this one.
+    for (const view of ["from=oldest&limit=100", "from=live"]) {
+      await visit(page, `topics/paged/messages?produce=1&${view}`, "paged");
+      await send(view);
+      await newRows(page).getByText(view).waitFor();
+    }
+  });
+});
+
+test("records that are sent faster than the server responds keep their order, and stop at a failure", { timeout: 180_000 }, async (t) => {
+  await create("fast");
+  await withPage(t, { allow: /ERR_FAILED/ }, async (page) => {
+    await visit(page, "topics/fast/messages?produce=1", "fast");
+    const sendThree = async (answerFirst) => {
+      const held = new Promise((resolve) => page.route(isSend, resolve, { times: 1 }));
+      for (const value of ["a", "b", "c"]) {
+        await field(page, "Value").fill(value);
+        await page.keyboard.press("Control+Enter");
+      }
+      await answerFirst(await held);
+    };
+
+    await sendThree((route) => route.continue());
+    await confirmation(page, "at offset 2.").waitFor();
+    assert.deepEqual(await Promise.all([0, 1, 2].map(async (offset) => (await message("fast", offset)).value.data)), ["a", "b", "c"]);
+
+    await sendThree((route) => route.abort());
+    await produceForm(page).getByRole("alert").getByText("may or may not have been written. Canceled 2 later requests.").waitFor();
+    assert.equal(await confirmation(page, "written").count(), 0);
+
+    await page.keyboard.press("Control+Enter");
+    await confirmation(page, "at offset 3.").waitFor();
+    assert.equal(await produceForm(page).getByRole("alert").count(), 0);
+  });
+});
+
+test("a record that the broker rejects stays in the form, with the reason", { timeout: 180_000 }, async (t) => {
+  await create("compacted", { "cleanup.policy": "compact" });
+  await withPage(t, { allow: /status of 5/ }, async (page) => {
+    await visit(page, "topics/compacted/messages?produce=1", "compacted");
+    await field(page, "Value").fill("without a key");
+    await page.keyboard.press("Control+Enter");
+    await produceForm(page).getByRole("alert").waitFor();
+    await shot(page, "produce-rejected");
+    assert.equal(await field(page, "Value").inputValue(), "without a key");
+  });
+});
 
 test("typed, empty and null keys are produced correctly", { timeout: 180_000 }, async (t) => {
   await create("keys");
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/keys/messages?produce=1", "keys");
-    const dialog = page.getByRole("dialog");
-    const key = dialog.getByRole("textbox", { name: "Key", exact: true });
-    const padding = await dialog.getByRole("combobox", { name: "Send an empty key as" }).evaluate((e) => getComputedStyle(e).paddingRight);
-    assert.ok(Number.parseFloat(padding) > 20, `a padding of ${padding} leaves no room for the arrow`);
-    const send = async () => {
-      await dialog.getByRole("button", { name: "Send 1 record" }).click();
-      await dialog.waitFor({ state: "detached" });
+    const form = produceForm(page);
+    const send = async (offset) => {
+      await form.getByRole("button", { name: "Send 1 record" }).click();
+      await confirmation(page, `at offset ${offset}.`).waitFor();
     };
-    await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("v");
-    await key.click();
+    await field(page, "Value").fill("v");
+    await field(page, "Key").click();
     await page.keyboard.type("typed");
-    await assertCommand(dialog, /"key":"typed"/);
-    await send();
+    await assertCommand(form, /"key":"typed"/);
+    await send(0);
 
-    await page.getByRole("button", { name: "Produce", exact: true }).click();
-    await key.fill("");
-    await dialog.getByRole("combobox", { name: "Send an empty key as" }).selectOption("empty");
-    await send();
-    await page.getByRole("button", { name: "Produce", exact: true }).click();
-    await dialog.getByRole("combobox", { name: "Send an empty key as" }).selectOption("null");
-    await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("");
-    await dialog.getByRole("combobox", { name: "Send an empty value as" }).selectOption("null");
+    await field(page, "Key").fill("");
+    await form.getByLabel("Send an empty key").check();
+    await send(1);
+
+    await form.getByLabel("Send an empty key").uncheck();
+    await field(page, "Value").fill("");
+    await send(2);
+
+    await form.getByLabel("One record per line").check(); // a tombstone has no lines
+    await form.getByLabel("Send a tombstone").check();
     await shot(page, "produce-null");
-    await send();
-    const sent = await Promise.all([0, 1, 2].map((offset) => message("keys", offset)));
+    await send(3);
+    const sent = await Promise.all([0, 1, 2, 3].map((offset) => message("keys", offset)));
     assert.deepEqual(
       sent.map((m) => [m.key.data, m.key.null, m.value.data, m.value.null]),
       [
         ["typed", false, "v", false],
         ["", false, "v", false],
+        ["", true, "", false],
         ["", true, "", true],
       ],
     );

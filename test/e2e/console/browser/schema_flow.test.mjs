@@ -1,7 +1,7 @@
 // Tests the main path through the schema features: register, produce, read, check and evolve.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, close, produceForm, shot, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
@@ -22,13 +22,14 @@ test("a schema is registered, used and evolved", { timeout: 180_000 }, async (t)
 
     await page.getByRole("link", { name: "View topic" }).click();
     await page.getByRole("button", { name: "Produce", exact: true }).click();
-    const value = dialog.getByLabel("Value", { exact: true });
-    await dialog.locator("textarea", { hasText: '"note"' }).waitFor(); // the generated example
+    const form = produceForm(page);
+    const value = form.getByLabel("Value", { exact: true });
+    await form.locator("textarea", { hasText: '"note"' }).waitFor(); // the generated example
     await value.fill('{"id": "seven", "note": null}');
-    await dialog.getByText("The value does not match the schema.").waitFor();
-    assert.ok(await dialog.getByRole("button", { name: "Send 1 record" }).isDisabled());
+    await form.getByText("The value does not match the schema.").waitFor();
+    assert.ok(await form.getByRole("button", { name: "Send 1 record" }).isDisabled());
     await value.fill('{"id": 7, "note": null}');
-    await dialog.getByRole("button", { name: "Send 1 record" }).click();
+    await form.getByRole("button", { name: "Send 1 record" }).click();
     await page.getByRole("table", { name: "Records" }).getByText('{"id":7,"note":null}').click();
     await run("console-consumer", ["--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", "1"]);
     const restored = process.env.BROLGA_TEST_PROFILE === "restored"; // a restore skips at least a million IDs

@@ -1,7 +1,7 @@
 // Tests the schema pages: large lists, references, Protobuf, editing records, deletion, and read-only and external registries.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { assertAccessible, assertFits, base, close, inTheme, settled, shot, themes, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, base, close, inTheme, produceForm, settled, shot, themes, visit, withPage } from "./page.mjs";
 
 after(close);
 
@@ -95,13 +95,14 @@ flow("a record with its schema ID in a header is decoded and edited", async (pag
   assert.deepEqual([record.headers.map((h) => h.name), record.value.schema.inHeader], [["__value_schema_id"], true]);
 });
 
-flow("the example follows the selected Protobuf message", async (page, dialog) => {
+flow("the example follows the selected Protobuf message", async (page) => {
+  const form = produceForm(page);
   await visit(page, "topics/orders/messages?produce=1", "orders");
-  await dialog.locator("textarea", { hasText: '"total"' }).waitFor();
+  await form.locator("textarea", { hasText: '"total"' }).waitFor();
   await review(page, "schema-produce");
-  await dialog.getByLabel("Message").selectOption("shop.Refund");
-  await dialog.locator("textarea", { hasText: '"reason"' }).waitFor();
-  await dialog.getByRole("button", { name: "Send 1 record" }).click();
+  await form.getByLabel("Message").selectOption("shop.Refund");
+  await form.locator("textarea", { hasText: '"reason"' }).waitFor();
+  await form.getByRole("button", { name: "Send 1 record" }).click();
   await page.getByRole("table", { name: "Records" }).getByText('{"reason":').waitFor();
 });
 

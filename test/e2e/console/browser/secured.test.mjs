@@ -1,7 +1,20 @@
 // Tests a cluster with authentication and ACLs.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, assertCommand, assertFits, base, close, inTheme, settled, shot, themes, visit, withPage } from "./page.mjs";
+import {
+  assertAccessible,
+  assertCommand,
+  assertFits,
+  base,
+  close,
+  produceForm,
+  inTheme,
+  settled,
+  shot,
+  themes,
+  visit,
+  withPage,
+} from "./page.mjs";
 
 after(close);
 
@@ -69,6 +82,10 @@ test("denied actions are disabled and name the missing ACL", { timeout: 90_000 }
     assert.equal(await page.getByRole("button", { name: "Produce", exact: true }).isDisabled(), true);
     await page.getByRole("button", { name: "More" }).click();
     assert.equal(await page.getByRole("menuitem", { name: /^Purge.*You need DELETE on topic orders/ }).isDisabled(), true);
+
+    await visit(page, place("topics/orders/messages?produce=1"), "orders");
+    await produceForm(page).getByText("You need WRITE on topic orders.").waitFor();
+    assert.equal(await produceForm(page).getByRole("button", { name: "Send 1 record" }).isDisabled(), true);
   });
 });
 

@@ -29,6 +29,11 @@ export function dismiss(id: number): void {
   set(toasts.filter((t) => t.id !== id));
 }
 
+/** Removes the notifications of successful actions. */
+export function dismissConfirmations(): void {
+  set(toasts.filter((t) => t.level !== "good"));
+}
+
 export function useToasts(): Toast[] {
   return useSyncExternalStore(
     (listener) => {

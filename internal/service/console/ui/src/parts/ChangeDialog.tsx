@@ -47,7 +47,7 @@ export interface DryRun<T> {
 const transientCodes = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
 
 /** Returns whether the dry run shows that the server would reject the change. */
-const rejected = (dryRun: DryRun<Done & { blocked?: string }>) =>
+export const rejected = (dryRun: DryRun<Done & { blocked?: string }>) =>
   Boolean(dryRun.result?.blocked) || (dryRun.error !== undefined && !transientCodes.includes(dryRun.error.code));
 
 /** The retry interval of a rejected dry run. It may succeed later, for example after a group's members leave. */

@@ -29,6 +29,8 @@ interface Props<T> {
   row: (index: number) => T | undefined;
   rowKey: (row: T) => string;
   selected?: (row: T) => boolean;
+  /** Highlights a row that has just been added. */
+  marked?: (row: T) => boolean;
   /** Called when the range of visible rows changes. */
   onRange?: (first: number, last: number) => void;
   sort?: Sort;
@@ -142,6 +144,7 @@ function VirtualTable<T>(props: Props<T>) {
                   className={`${css.row} ${row && props.selected?.(row) ? css.selected : ""} ${props.onRow ? css.opens : ""}`}
                   onClick={row && props.onRow ? (e) => onRowClick(e, row) : undefined}
                   style={{ minHeight: rowHeight }}
+                  data-marked={(row && props.marked?.(row)) || undefined}
                   data-index={item.index}
                   ref={virtual.measureElement}
                 >

@@ -1,11 +1,19 @@
+import type { ReactNode } from "react";
 import { bytes } from "../../lib/format.ts";
 import { Icon } from "../../parts/Icon.tsx";
 import css from "./Messages.module.css";
 import { bytesOfPart, emptyPart, type Part } from "./part.ts";
 import type { DraftHeader } from "./produceDraft.ts";
 
+interface Props {
+  headers: DraftHeader[];
+  onChange: (headers: DraftHeader[]) => void;
+  /** Shown next to the button that adds a header. */
+  children?: ReactNode;
+}
+
 /** Edits the headers of a record to produce. */
-export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; onChange: (headers: DraftHeader[]) => void }) {
+export function HeaderFields({ headers, onChange, children }: Props) {
   const replace = (i: number, entry: DraftHeader) => onChange(headers.map((header, j) => (j === i ? entry : header)));
 
   return (
@@ -58,10 +66,11 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
           </div>
         );
       })}
-      <div>
+      <div className={css.panelHead}>
         <button type="button" className="btn small" onClick={() => onChange([...headers, { name: "", value: emptyPart }])}>
           <Icon name="plus" size={14} /> Add header
         </button>
+        {children}
       </div>
     </div>
   );

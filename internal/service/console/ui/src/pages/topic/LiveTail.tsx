@@ -1,29 +1,21 @@
 import { useEffect, useRef, useState } from "react";
 import { ApiError } from "../../api/client.ts";
 import { follow } from "../../api/live.ts";
-import type { Message, TailEvent, TailStatus } from "../../api/types.ts";
+import type { TailEvent, TailStatus } from "../../api/types.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { count, rate } from "../../lib/format.ts";
 import { Ring } from "../../lib/message.ts";
 import { Icon } from "../../parts/Icon.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
-import type { View } from "./messageQuery.ts";
-import { MessageTable } from "./MessageTable.tsx";
+import { type ListProps, MessageTable } from "./MessageTable.tsx";
 
 /** The maximum number of records that a live tail retains. */
 const maxRecords = 100_000;
 
-interface Props {
-  topic: string;
-  view: View;
-  selected: string;
-  onOpen: (m: Message) => void;
-  onClose: () => void;
-}
-
 /** Shows new records as they arrive, newest first, and counts dropped records. */
-export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
+export function LiveTail(list: ListProps) {
+  const { topic, view } = list;
   const { id } = useCluster();
   // The ring is changed in place, and rerender shows the changes at most once per frame.
   const ring = useRef(new Ring(maxRecords));
@@ -91,15 +83,7 @@ export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
           {error.message} {error.hint}
         </Note>
       )}
-      <MessageTable
-        view={view}
-        total={ring.current.length}
-        row={(i) => ring.current.newest(i)}
-        selected={selected}
-        onOpen={onOpen}
-        onClose={onClose}
-        empty="Waiting for new records…"
-      />
+      <MessageTable {...list} total={ring.current.length} row={(i) => ring.current.newest(i)} empty="Waiting for new records…" />
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { get, seg } from "../../api/client.ts";
-import type { Message, MessagePage } from "../../api/types.ts";
+import type { MessagePage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
@@ -8,26 +8,32 @@ import { markRead } from "../../lib/read.ts";
 import { Show } from "../../parts/Page.tsx";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
-import { apiQuery, type View } from "./messageQuery.ts";
-import { MessageTable } from "./MessageTable.tsx";
+import { apiQuery } from "./messageQuery.ts";
+import { type ListProps, MessageTable } from "./MessageTable.tsx";
 
-interface Props {
-  topic: string;
-  view: View;
-  selected: string;
-  onOpen: (m: Message) => void;
-  onClose: () => void;
-  onProduce: () => void;
+interface Props extends ListProps {
+  /** The number of produce requests so far. The page is reloaded when it changes. */
+  turn: number;
+  onProduce?: () => void;
 }
 
 /** Shows the records of a topic one page at a time. */
-export function MessagePages({ topic, view, selected, onOpen, onClose, onProduce }: Props) {
+export function MessagePages({ turn, onProduce, ...list }: Props) {
+  const { topic, view } = list;
   const { id, denied } = useCluster();
   const [cursor, setCursor] = useState("");
   // The cursor identifies the request, because the topic and the view are part of this component's key.
   const loaded = useLoad(`messages/${cursor}`, (signal) =>
     get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal),
   );
+
+  // The rows stay in place during the reload, so that the list does not flash with each record that is sent.
+  const [loadedTurn, setLoadedTurn] = useState(turn);
+  if (loadedTurn !== turn) {
+    setLoadedTurn(turn);
+    if (view.position === "newest") setCursor("");
+    loaded.reload();
+  }
 
   // Reading from the beginning completes a step of the tutorial.
   const readFromStart = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
@@ -55,12 +61,9 @@ export function MessagePages({ topic, view, selected, onOpen, onClose, onProduce
             </div>
             {page.progress.warning && <Note level="warning">{page.progress.warning}</Note>}
             <MessageTable
-              view={view}
+              {...list}
               total={page.messages.length}
               row={(i) => page.messages[i]}
-              selected={selected}
-              onOpen={onOpen}
-              onClose={onClose}
               empty={<EmptyTopic page={page} onProduce={denied("topic", "WRITE") ? undefined : onProduce} />}
             />
           </>

@@ -8,6 +8,7 @@ import { messageId, oneLine } from "../../lib/message.ts";
 import { useSettings } from "../../lib/settings.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { CopyButton } from "../../parts/Command.tsx";
+import { Dialog } from "../../parts/Dialog.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
@@ -16,7 +17,7 @@ import type { Deserializers } from "./deserializers.ts";
 import css from "./Messages.module.css";
 import { OutcomeBadge } from "./MessageTable.tsx";
 import { PayloadView } from "./PayloadView.tsx";
-import { ProduceDialog } from "./ProduceDialog.tsx";
+import { ProduceForm } from "./ProduceForm.tsx";
 import { RecordsCommand } from "./RecordsCommand.tsx";
 import { RedriveDialog } from "./RedriveDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
@@ -32,11 +33,11 @@ interface Props {
   /** The record's messageId. */
   selected: string;
   onClose: () => void;
-  onWritten: (result: Produced) => void;
+  onSent: (result: Produced | undefined) => void;
 }
 
 /** Shows the details of a record next to the list. */
-export function MessagePanel({ topic, partitions, deserializers, selected, onClose, onWritten }: Props) {
+export function MessagePanel({ topic, partitions, deserializers, selected, onClose, onSent }: Props) {
   const { id, denied, readOnly } = useCluster();
   const [maxBytes, setMaxBytes] = useState(initialBytes);
   const [dialog, setDialog] = useState<"resend" | "edit">();
@@ -50,6 +51,10 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
     get<Message>(path, { maxBytes, ...deserializers }, signal),
   );
   const showMore = maxBytes < fullBytes ? () => setMaxBytes(fullBytes) : undefined;
+  const onEditSent = (result: Produced | undefined) => {
+    onSent(result);
+    if (result?.failed === 0) setDialog(undefined);
+  };
 
   return (
     <aside className={css.panel} aria-label="Record">
@@ -94,13 +99,9 @@ export function MessagePanel({ topic, partitions, deserializers, selected, onClo
             {redrive && <RedriveDialog topic={topic} request={redrive} onClose={() => setRedrive(undefined)} />}
             {dialog === "resend" && <ResendDialog topic={topic} message={message} onClose={() => setDialog(undefined)} />}
             {dialog === "edit" && (
-              <ProduceDialog
-                topic={topic}
-                partitions={partitions}
-                template={message}
-                onClose={() => setDialog(undefined)}
-                onDone={onWritten}
-              />
+              <Dialog title={`Edit and send to ${topic}`} wide onClose={() => setDialog(undefined)}>
+                <ProduceForm topic={topic} partitions={partitions} template={message} onSent={onEditSent} />
+              </Dialog>
             )}
           </>
         )}

@@ -6,16 +6,8 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural } from "../../lib/format.ts";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
-import { apiQuery, type View } from "./messageQuery.ts";
-import { MessageTable } from "./MessageTable.tsx";
-
-interface Props {
-  topic: string;
-  view: View;
-  selected: string;
-  onOpen: (m: Message) => void;
-  onClose: () => void;
-}
+import { apiQuery } from "./messageQuery.ts";
+import { type ListProps, MessageTable } from "./MessageTable.tsx";
 
 /** The results of a search so far. */
 interface ScanState {
@@ -29,7 +21,8 @@ interface ScanState {
 const initialState: ScanState = { messages: [], done: false };
 
 /** Runs a server-side search and shows matches and progress as they arrive. */
-export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
+export function MessageScan(list: ListProps) {
+  const { topic, view } = list;
   const { id } = useCluster();
   const [found, setFound] = useState(initialState);
   const [cursor, setCursor] = useState("");
@@ -114,15 +107,7 @@ export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
           Failed to evaluate the filter on {plural(progress.errors, "record")}: {progress.problem}
         </Note>
       )}
-      <MessageTable
-        view={view}
-        total={found.messages.length}
-        row={(i) => found.messages[i]}
-        selected={selected}
-        onOpen={onOpen}
-        onClose={onClose}
-        empty={emptyText(found)}
-      />
+      <MessageTable {...list} total={found.messages.length} row={(i) => found.messages[i]} empty={emptyText(found)} />
     </div>
   );
 }

@@ -1,5 +1,5 @@
-import { createContext, type ReactNode, useContext, useEffect, useState } from "react";
-import type { Message, Payload } from "../../api/types.ts";
+import { createContext, type ReactNode, useContext, useEffect, useEffectEvent, useState } from "react";
+import type { Message, Payload, Produced } from "../../api/types.ts";
 import { bytes, time, type Zone } from "../../lib/format.ts";
 import { typing } from "../../lib/keys.ts";
 import { messageId, oneLine } from "../../lib/message.ts";
@@ -10,17 +10,31 @@ import { Note } from "../../parts/Status.tsx";
 import { schemaName } from "../schemas/schemas.ts";
 import css from "./Messages.module.css";
 import type { View } from "./messageQuery.ts";
+import { wrote } from "./written.ts";
 
-interface Props {
+/** What every list of records has, whether it is paged, a search or a live tail. */
+export interface ListProps {
+  topic: string;
   view: View;
-  total: number;
-  row: (i: number) => Message | undefined;
   /** The messageId of the open record, or "" if there is none. */
   selected: string;
+  /** Whether a panel takes up part of the width, which leaves room for only the main columns. */
+  narrow: boolean;
   onOpen: (m: Message) => void;
   onClose: () => void;
+  /** The result of the last produce request, whose records are marked as new. */
+  written?: Produced;
+  /** Is told how many of those records the list has. */
+  onListed: (count: number) => void;
+}
+
+interface Props extends ListProps {
+  total: number;
+  row: (i: number) => Message | undefined;
   empty: ReactNode;
 }
+
+type Reveal = (row: { index: number }) => void;
 
 /** Is told when a table has a record whose headers mark it as a dead letter. */
 export const OnDeadLetter = createContext<(found: true) => void>(() => undefined);
@@ -29,9 +43,11 @@ export const OnDeadLetter = createContext<(found: true) => void>(() => undefined
 export function MessageTable(props: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
-  const reveal = useArrowKeys(props);
+  const [reveal, setReveal] = useState<{ index: number }>();
+  useArrowKeys(props, setReveal);
+  useNewRows(props, setReveal);
 
-  const wideShape = props.selected ? {} : { minWidth: 720 + 120 * props.view.fields.length };
+  const wideShape = props.narrow ? {} : { minWidth: 720 + 120 * props.view.fields.length };
   const shape = phone ? { rowHeight: 52, headless: true } : wideShape;
 
   // A live tail can hold 100,000 records, too many to inspect on each render.
@@ -57,6 +73,7 @@ export function MessageTable(props: Props) {
         rowKey={messageId}
         rowHeight={32}
         selected={(m) => messageId(m) === props.selected}
+        marked={(m) => isNew(m, props.written)}
         onRow={props.onOpen}
         reveal={reveal}
         empty={props.empty}
@@ -67,10 +84,30 @@ export function MessageTable(props: Props) {
   );
 }
 
-/** Handles keyboard navigation while a record is open. Returns the row to scroll into view. */
-function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index: number } | undefined {
-  const [reveal, setReveal] = useState<{ index: number }>();
+const isNew = (message: Message | undefined, written?: Produced) => Boolean(message && written && wrote(written, message));
 
+/** Counts the rows of the records that were just produced, and scrolls to the first when it appears. */
+function useNewRows({ total, row, written, onListed }: Props, reveal: Reveal): void {
+  // A live tail has its newest records first, and can hold too many to inspect on each render.
+  const inspected = written ? Math.min(total, written.written + 5000) : 0;
+  const indexes = Array.from({ length: inspected }, (_, i) => i).filter((i) => isNew(row(i), written));
+
+  const listed = indexes.length;
+  useEffect(() => {
+    onListed(listed);
+    return () => onListed(0);
+  }, [listed, onListed]);
+
+  // The index is not a dependency, so that a live tail does not scroll along as the row moves down.
+  const revealFirst = useEffectEvent(() => reveal({ index: indexes[0]! }));
+  const found = listed > 0;
+  useEffect(() => {
+    if (found) revealFirst();
+  }, [found, written]);
+}
+
+/** Handles keyboard navigation while a record is open. */
+function useArrowKeys({ total, row, selected, onOpen, onClose }: Props, reveal: Reveal): void {
   // The effect has no dependency list, so that the listener sees the current rows.
   useEffect(() => {
     if (!selected) return;
@@ -91,14 +128,13 @@ function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index
       const next = at < total ? at + step : 0;
       const message = row(next);
       if (!message) return;
-      setReveal({ index: next });
+      reveal({ index: next });
       onOpen(message);
     };
 
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
   });
-  return reveal;
 }
 
 function OpenButton({ message, onOpen, at }: { message: Message; onOpen: (message: Message) => void; at?: string }) {
@@ -114,7 +150,9 @@ function OpenButton({ message, onOpen, at }: { message: Message; onOpen: (messag
   );
 }
 
-function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>[] {
+const newBadge = <span className={`${css.outcome} ${css.new}`}>new</span>;
+
+function columns(zone: Zone, { view, narrow, onOpen, written }: Props): Column<Message>[] {
   const value: Column<Message> = {
     id: "value",
     title: "Value",
@@ -122,9 +160,20 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)",
     cell: (m) => <Value message={m} q={view.q} />,
   };
-  const keyWidth = `fit-content(${selected ? 140 : 320}px)`;
+  const keyWidth = `fit-content(${narrow ? 140 : 320}px)`;
   const all: Column<Message>[] = [
-    { id: "partition", title: "Partition", width: "64px", num: true, cell: (m) => m.partition },
+    {
+      id: "partition",
+      title: "Partition",
+      width: "72px",
+      num: true,
+      cell: (m) => (
+        <>
+          {isNew(m, written) && newBadge}
+          {m.partition}
+        </>
+      ),
+    },
     { id: "offset", title: "Offset", width: "80px", num: true, cell: (m) => <OpenButton message={m} onOpen={onOpen} /> },
     { id: "time", title: "Time", width: "196px", cell: (m) => time(m.timestamp, zone) },
     { id: "key", title: "Key", preview: true, width: keyWidth, cell: (m) => <Line payload={m.key} q={view.q} /> },
@@ -149,12 +198,11 @@ function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
-  // The panel of an open record takes up part of the width.
-  return selected ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
+  return narrow ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
 }
 
 /** Returns a two-line layout for narrow screens, with the value first. */
-function compactColumns(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
+function compactColumns(zone: Zone, { view, onOpen, written }: Props): Column<Message>[] {
   return [
     {
       id: "message",
@@ -164,6 +212,7 @@ function compactColumns(zone: Zone, { view, onOpen }: Props): Column<Message>[] 
       cell: (m) => (
         <>
           <div className="clip">
+            {isNew(m, written) && newBadge}
             <Value message={m} q={view.q} />
           </div>
           <div className={`clip ${css.second}`}>

@@ -14,18 +14,12 @@ import { rememberedFields } from "./fieldNames.ts";
 import css from "./Messages.module.css";
 import { apiQuery, readView } from "./messageQuery.ts";
 import { MessageScan } from "./MessageScan.tsx";
+import { ProducePanel } from "./ProducePanel.tsx";
+import { ProduceResult } from "./ProduceResult.tsx";
 import { RecordsCommand } from "./RecordsCommand.tsx";
 
-interface Props {
-  topic: string;
-  partitions: number;
-  /** The result of the last produce request. The list is reloaded when it changes. */
-  written?: Produced;
-  onWritten: (result: Produced) => void;
-}
-
-/** The Records tab of a topic: paged list, search or live tail. */
-export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
+/** The Records tab of a topic: paged list, search or live tail, next to an open record or the produce form. */
+export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
   const { id } = useCluster();
   const [query, setQuery] = useQuery();
   const [generation, setGeneration] = useState(0); // incremented by Refresh
@@ -45,18 +39,24 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
     else setQuery({ message: null }, true);
   };
 
-  // The list starts again whenever its key changes. A produce request changes it too, except for a live tail, which receives the records.
-  const [seen, setSeen] = useState({ written, turn: 0 });
-  if (seen.written !== written) setSeen({ written, turn: seen.turn + 1 });
-  const listKey = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.turn]);
+  const producing = Boolean(query.get("produce"));
+  const [sent, setSent] = useState<{ result?: Produced; turn: number }>({ turn: 0 });
+  const [listed, setListed] = useState(0); // how many of the records that were last sent are in the list
+  const onSent = (result: Produced | undefined) => setSent(({ turn }) => ({ result, turn: turn + 1 }));
+
+  // The list starts again whenever its key changes.
+  const listKey = JSON.stringify([id, topic, view, generation]);
 
   const exportUrl = (format: "ndjson" | "csv", raw = false) =>
     address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw }); // a limit of 0 exports all
-  const listProps = { topic, view, selected, onOpen: open, onClose: close };
+  const narrow = selected !== "" || producing;
+  const listProps = { topic, view, selected, narrow, onOpen: open, onClose: close, written: sent.result, onListed: setListed };
   const list = () => {
     if (view.position === "live") return <LiveTail key={listKey} {...listProps} />;
-    if (view.q || view.filter) return <MessageScan key={listKey} {...listProps} />;
-    return <MessagePages key={listKey} {...listProps} onProduce={() => setQuery({ produce: "1" })} />;
+    if (view.q || view.filter) return <MessageScan key={listKey + sent.turn} {...listProps} />;
+    return (
+      <MessagePages key={listKey} {...listProps} turn={sent.turn} onProduce={producing ? undefined : () => setQuery({ produce: "1" })} />
+    );
   };
 
   return (
@@ -85,7 +85,24 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         }
       />
       <div className={`${css.split} ${selected ? css.withPanel : ""}`}>
-        {list()}
+        <div>
+          <div role="status">
+            {sent.result && <ProduceResult key={sent.turn} topic={topic} view={view} result={sent.result} listed={listed} />}
+          </div>
+          <div className="stack">
+            {list()}
+            <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />
+          </div>
+        </div>
+        {producing && (
+          <ProducePanel
+            topic={topic}
+            partitions={partitions}
+            hidden={selected !== ""}
+            onSent={onSent}
+            onClose={() => setQuery({ produce: null })}
+          />
+        )}
         {selected && (
           <MessagePanel
             key={selected}
@@ -94,11 +111,10 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
             deserializers={view.deserializers}
             selected={selected}
             onClose={close}
-            onWritten={onWritten}
+            onSent={onSent}
           />
         )}
       </div>
-      <RecordsCommand topic={topic} query={{ ...apiQuery(view), follow: view.position === "live" }} />
       {copying && <CopyDialog topic={topic} view={view} onClose={() => setCopying(false)} />}
     </div>
   );

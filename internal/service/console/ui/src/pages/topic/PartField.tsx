@@ -1,21 +1,18 @@
 import { type ReactElement, useState } from "react";
 import { bytes } from "../../lib/format.ts";
-import { Field } from "../../parts/Field.tsx";
+import { Check, Field } from "../../parts/Field.tsx";
 import css from "./Messages.module.css";
 import { bytesOfPart, emptyPart, maxBinaryBytes, maxTextBytes, type Part, partOfBytes, toggleHex } from "./part.ts";
 import { SchemaPicker } from "./SchemaPicker.tsx";
 
 interface Props {
-  label: string;
+  label: "Key" | "Value";
   part: Part;
   onChange: (part: Part) => void;
-  /** Describes the meaning of null, such as "no key". */
-  nullMeaning: string;
   hint?: string;
   error?: string;
   /** The height of a multi-line input. If omitted, the input has a single line. */
   rows?: number;
-  first?: boolean;
   /** The download URL of a part that is too large for the form. */
   source?: string;
   /** Turns serialization with a schema on or off. Absent if the cluster has no schema registry. */
@@ -23,7 +20,7 @@ interface Props {
 }
 
 /** Edits the key or value of a record as text or hex, and distinguishes null from empty. */
-export function PartField({ label, part, onChange, nullMeaning, hint, error, rows, first, source, onToggleSchema }: Props) {
+export function PartField({ label, part, onChange, hint, error, rows, source, onToggleSchema }: Props) {
   const lines = rows !== undefined || Boolean(part.schema);
   if (part.long) return <LargePart label={label} part={part} onChange={onChange} source={source} lines={lines} />;
 
@@ -31,14 +28,16 @@ export function PartField({ label, part, onChange, nullMeaning, hint, error, row
   const data = bytesOfPart(part);
   const edit = (text: string) => onChange({ ...part, text, kept: undefined, example: undefined });
 
-  const emptyMeaning = part.none ? `null: ${nullMeaning}` : "empty: 0 bytes";
+  const isKey = label === "Key";
+  const nullMeaning = isKey ? "No key (null)" : "Tombstone (null)";
+  const blankMeaning = part.none ? nullMeaning : `Empty ${label.toLowerCase()} (0 bytes)`;
   const inputProps = {
     className: `input ${part.hex || lines ? "mono" : ""}`,
     value: part.text,
     spellCheck: false,
     autoComplete: "off",
-    placeholder: part.hex ? "00 ff …" : emptyMeaning,
-    "data-first": first || undefined,
+    placeholder: part.hex ? "00 ff …" : blankMeaning,
+    "data-first": !isKey || undefined,
     onChange: (e: { target: { value: string } }) => edit(e.target.value),
   };
   const input: ReactElement<object> = lines ? <textarea rows={rows ?? 3} {...inputProps} /> : <input {...inputProps} />;
@@ -46,15 +45,12 @@ export function PartField({ label, part, onChange, nullMeaning, hint, error, row
   const aside = (
     <span className={css.aside}>
       {part.text === "" ? (
-        <select
-          className="input small"
-          aria-label={`Send an empty ${label.toLowerCase()} as`}
-          value={part.none ? "null" : "empty"}
-          onChange={(e) => onChange({ ...part, none: e.target.value === "null", kept: undefined })}
-        >
-          <option value="null">null ({nullMeaning})</option>
-          <option value="empty">empty (0 bytes)</option>
-        </select>
+        // The box selects the unusual meaning of a blank field, which is zero bytes for a key and null for a value.
+        <Check
+          label={isKey ? "Send an empty key" : "Send a tombstone"}
+          checked={part.none !== isKey}
+          onChange={(checked) => onChange({ ...part, none: checked !== isKey, kept: undefined })}
+        />
       ) : (
         data && !part.schema && <span className="muted">{bytes(data.length)}</span>
       )}

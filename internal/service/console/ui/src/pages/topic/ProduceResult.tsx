@@ -1,42 +1,67 @@
+import { Fragment, useEffect, useState } from "react";
 import { Link } from "wouter";
-import type { Produced, WrittenRange } from "../../api/types.ts";
+import type { Produced } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
+import { useQuery } from "../../lib/url.ts";
 import { Icon } from "../../parts/Icon.tsx";
-import { Note } from "../../parts/Status.tsx";
-import { Term } from "../../parts/Term.tsx";
+import css from "./Messages.module.css";
+import type { View } from "./messageQuery.ts";
 
 /** The maximum number of partitions listed individually. */
-const maxListed = 32;
+const maxListed = 12;
+/** How long the list has to show new records before the line says that it does not. */
+const graceMs = 1000;
 
-/** Shows the partitions and offsets of the records that were just produced. */
-export function ProduceResult({ topic, result, onClose }: { topic: string; result: Produced; onClose: () => void }) {
+interface Props {
+  topic: string;
+  view: View;
+  result: Produced;
+  /** How many of the records are in the list. */
+  listed: number;
+}
+
+/** Says in one line where records were just written, and whether the list lacks them. Each result needs its own instance. */
+export function ProduceResult({ topic, view, result, listed }: Props) {
   const { id } = useCluster();
-  const linkTo = (range: WrittenRange) => `${to.topic(id, topic)}?from=offset&partitions=${range.partition}&offset=${range.first}`;
+  const [query, setQuery] = useQuery();
+  const [waited, setWaited] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setWaited(true), graceMs);
+    return () => clearTimeout(timer);
+  }, []);
+
+  const ranges = result.partitions;
+  const only = ranges.length === 1 ? ranges[0] : undefined;
+  const offsets = only && (only.count === 1 ? `offset ${count(only.first)}` : `offsets ${count(only.first)} to ${count(only.last)}`);
+  const links = ranges.map(({ partition, first }, i) => (
+    <Fragment key={partition}>
+      {i > 0 && ", "}
+      <Link href={to.record(id, topic, partition, first) + (query.has("produce") ? "&produce=1" : "")}>
+        {only ? `partition ${partition} at ${offsets}` : partition}
+      </Link>
+    </Fragment>
+  ));
+
+  const missing = waited ? result.written - listed : 0;
+  const narrowed = view.position !== "newest" || view.partitions.length > 0 || Boolean(view.q || view.filter || view.until);
+  const showNewest = () => setQuery({ from: null, offset: null, time: null, until: null, partitions: null, q: null, filter: null });
+
   return (
-    <Note level={result.failed > 0 ? "warning" : "good"}>
-      <div className="row">
-        <span>
-          {plural(result.written, "record")} written to {plural(result.partitions.length, "partition")}
-          {result.failed > 0 && `, ${count(result.failed)} failed: ${result.problem ?? ""}`}:
+    <p className={css.result} data-failed={result.failed > 0 || undefined}>
+      <Icon name={result.failed > 0 ? "warn" : "good"} size={14} /> {result.failed > 0 && "Only "}
+      {plural(result.written, "record")} written to{" "}
+      {ranges.length > maxListed ? plural(ranges.length, "partition") : [only ? "" : "partitions ", ...links]}.{" "}
+      {missing > 0 && (
+        <span className="muted">
+          {listed > 0 ? `The list shows ${count(listed)} of them.` : "Not in this list."}{" "}
+          {narrowed && (
+            <button type="button" className="btn small" onClick={showNewest}>
+              Show newest
+            </button>
+          )}
         </span>
-        <button type="button" className="btn quiet small" aria-label="Dismiss produce result" onClick={onClose}>
-          <Icon name="close" size={14} />
-        </button>
-      </div>
-      <ul className="places" aria-label="Produced records by partition">
-        {result.partitions.slice(0, maxListed).map((range) => (
-          <li key={range.partition}>
-            <Link href={linkTo(range)}>partition {range.partition}</Link>:{" "}
-            {range.first === range.last ? `offset ${count(range.first)}` : `offsets ${count(range.first)} to ${count(range.last)}`}
-            {range.count > 1 && <span className="muted"> ({count(range.count)})</span>}
-          </li>
-        ))}
-      </ul>
-      {result.partitions.length > maxListed && <p className="muted">and {result.partitions.length - maxListed} more</p>}
-      <span className="muted">
-        Learn how the <Term name="key">key</Term> determines the <Term name="partition">partition</Term>.
-      </span>
-    </Note>
+      )}
+    </p>
   );
 }

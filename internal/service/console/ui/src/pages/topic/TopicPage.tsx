@@ -2,7 +2,7 @@ import { lazy, Suspense, useState } from "react";
 import { Link, Redirect, useLocation } from "wouter";
 import { useLive } from "../../api/live.ts";
 import { seg } from "../../api/client.ts";
-import type { Produced, Topic } from "../../api/types.ts";
+import type { Topic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural, rate, retention } from "../../lib/format.ts";
 import { useQuery } from "../../lib/url.ts";
@@ -22,10 +22,9 @@ import { DeleteRecordsDialog } from "./DeleteRecordsDialog.tsx";
 import { GroupsTab } from "./GroupsTab.tsx";
 import { MessagesTab } from "./MessagesTab.tsx";
 import { PartitionsTab } from "./PartitionsTab.tsx";
-import { ProduceDialog } from "./ProduceDialog.tsx";
 import { DataFlowTab } from "./DataFlowTab.tsx";
 import { OnDeadLetter } from "./MessageTable.tsx";
-import { ProduceResult } from "./ProduceResult.tsx";
+import { focusProduceForm } from "./ProducePanel.tsx";
 
 const StatisticsTab = lazy(() => import("./StatisticsTab.tsx"));
 const SchemasTab = lazy(() => import("./SchemasTab.tsx"));
@@ -39,7 +38,6 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const { id, readOnly, schemaRegistry, denied } = useCluster();
   const [query, setQuery] = useQuery();
   const [open, setOpen] = useState<Open>();
-  const [written, setWritten] = useState<Produced>();
   const [deletions, setDeletions] = useState(0); // the key of the tabs that list records, so that they reload
   const [hasDeadLetters, setHasDeadLetters] = useState(false);
 
@@ -47,6 +45,14 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const details = live.data;
   const tabUrl = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
+
+  // The form is next to the records, where an open record takes its place.
+  const producing = tab === "messages" && Boolean(query.get("produce")) && !query.get("message");
+  const produce = () => {
+    if (tab !== "messages") navigate(`${tabUrl("messages")}?produce=1`);
+    else if (!producing) setQuery({ produce: "1", message: null });
+    requestAnimationFrame(focusProduceForm);
+  };
 
   if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
     return <NotFound title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
@@ -61,9 +67,11 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           {!readOnly && denied("topic", "WRITE") && <span className="muted">{denied("topic", "WRITE")}</span>}
           <button
             type="button"
-            className="btn primary"
+            className={producing ? "btn" : "btn primary"}
+            aria-controls="produce"
+            aria-expanded={producing}
             {...disabledBy(denied("topic", "WRITE"))}
-            onClick={() => setQuery({ produce: "1" })}
+            onClick={produce}
           >
             Produce
           </button>
@@ -108,10 +116,9 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           { name: "Statistics", to: tabUrl("statistics") },
         ]}
       />
-      {written && <ProduceResult topic={topic} result={written} onClose={() => setWritten(undefined)} />}
       {tab === "messages" && (
         <OnDeadLetter value={setHasDeadLetters}>
-          <MessagesTab key={deletions} topic={topic} partitions={details?.partitions ?? 0} written={written} onWritten={setWritten} />
+          <MessagesTab key={deletions} topic={topic} partitions={details?.partitions ?? 0} />
         </OnDeadLetter>
       )}
       {tab === "statistics" && (
@@ -140,14 +147,6 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "access" && <AccessCheck topic={topic} />}
       {tab === "flow" && <DataFlowTab topic={topic} />}
       {tab === "producers" && <Redirect to={tabUrl("flow")} replace />}
-      {query.get("produce") && (
-        <ProduceDialog
-          topic={topic}
-          partitions={details?.partitions ?? 0}
-          onClose={() => setQuery({ produce: null })}
-          onDone={setWritten}
-        />
-      )}
       {open && details && (
         <Dialogs open={open} topic={details} onClose={() => setOpen(undefined)} onDeleted={() => setDeletions(deletions + 1)} />
       )}

@@ -89,7 +89,8 @@ export function messagesOf(draft: Draft): NewMessage[] | undefined {
     keep: draft.from && keep,
   };
 
-  if (!draft.eachLine || draft.value.kept || draft.value.hex) return [message];
+  const isTombstone = bytesOfPart(draft.value) === null;
+  if (!draft.eachLine || draft.value.kept || draft.value.hex || isTombstone) return [message];
   return draft.value.text
     .split("\n")
     .filter((line) => line !== "")

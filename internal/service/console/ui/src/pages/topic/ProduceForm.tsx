@@ -1,0 +1,220 @@
+import { type FormEvent, type KeyboardEvent, useEffect, useMemo, useRef, useState } from "react";
+import { address, ApiError, get, post, seg } from "../../api/client.ts";
+import type { Compression, Message, PayloadPart, Produce, Produced, TopicSubjects } from "../../api/types.ts";
+import { api, useCluster } from "../../lib/cluster.ts";
+import { plural } from "../../lib/format.ts";
+import { parseJson } from "../../lib/json.ts";
+import { useLoad } from "../../lib/load.ts";
+import { toast } from "../../lib/toast.ts";
+import { type Change, fieldError, rejected, useDryRun } from "../../parts/ChangeDialog.tsx";
+import { Command } from "../../parts/Command.tsx";
+import { Check, Field } from "../../parts/Field.tsx";
+import { Note } from "../../parts/Status.tsx";
+import { readDeserializers } from "./deserializers.ts";
+import { HeaderFields } from "./HeaderFields.tsx";
+import css from "./Messages.module.css";
+import { emptyPart, noPart, type Part, partOf, withSchema } from "./part.ts";
+import { PartField } from "./PartField.tsx";
+import { type Draft, draftOf, saveDraft, messagesOf } from "./produceDraft.ts";
+
+interface Props {
+  topic: string;
+  partitions: number;
+  /** An existing record that provides the initial contents of the form. */
+  template?: Message;
+  /** Receives the result of each request, or undefined if nothing is known to have been written. */
+  onSent: (result: Produced | undefined) => void;
+}
+
+/** The request fields whose errors are shown next to their inputs. */
+const inlineFields = ["messages.0.key", "messages.0.value", "copies"];
+
+/** Produces one or more records. The form keeps its contents after sending, and for the next use. */
+export function ProduceForm({ topic, partitions, template, onSent }: Props) {
+  const { id, limits, schemaRegistry, denied } = useCluster();
+  const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
+  const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(topic, { ...d, ...p }));
+
+  const subjects = useLoad(`topic-subjects/${id}/${topic}/${schemaRegistry}`, async (signal) =>
+    schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined,
+  ).data;
+  const { protoSubject, valueMessage } = readDeserializers(id, topic, new URLSearchParams(location.search));
+  // The subjects arrive after the form has opened. A template keeps the schemas of its record.
+  useEffect(() => {
+    if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects, Boolean(valueMessage)));
+  }, [subjects, template, valueMessage]);
+
+  const toggleSchema = (part: PayloadPart) =>
+    schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects?.[`${part}Subject`] ?? "", template) }) : undefined;
+
+  const messages = useMemo(() => messagesOf(draft), [draft]);
+  const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
+  const total = (messages?.length ?? 0) * copies;
+  const problem = total > limits.produceMessages ? `At most ${limits.produceMessages} records per request.` : undefined;
+  const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression, protoSubject, valueMessage };
+  const path = api(id, `/topics/${seg(topic)}/messages`);
+  const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
+
+  const forbidden = denied("topic", "WRITE");
+  const change: Change | undefined = forbidden || problem || total === 0 ? undefined : { method: "POST", path, body };
+  const dryRun = useDryRun<Produced>(change);
+  // The rejection of earlier contents must not hold up a user who corrects them and sends at once.
+  const sendable = change !== undefined && !(rejected(dryRun) && dryRun.of === JSON.stringify(change));
+  const { send, sending, failure } = useSender(path, onSent);
+  // A transient failure of the dry run is not shown, because it would remain after a successful send.
+  const refusal = rejected(dryRun) && !inlineFields.includes(dryRun.error?.field ?? "") ? dryRun.error : undefined;
+  const error = failure ?? (refusal && `${refusal.message} ${refusal.hint}`);
+
+  const submit = (e: FormEvent) => {
+    e.preventDefault();
+    const isDoubleClick = template !== undefined && sending; // an edited record is sent once
+    if (sendable && !isDoubleClick) void send(body);
+  };
+  const onKeyDown = (e: KeyboardEvent<HTMLFormElement>) => {
+    if (e.key !== "Enter") return;
+    const isNewline = e.target instanceof HTMLTextAreaElement && !e.ctrlKey && !e.metaKey;
+    if (e.repeat && !isNewline)
+      e.preventDefault(); // a key that is held down sends only once
+    else if (e.ctrlKey || e.metaKey) submit(e);
+  };
+
+  return (
+    <form className={css.form} onSubmit={submit} onKeyDown={onKeyDown}>
+      {template && (
+        <p className="muted">Unedited fields will be sent byte for byte. Binary data without a schema is shown and edited in hex.</p>
+      )}
+      <PartField
+        label="Key"
+        part={draft.key}
+        onChange={(key) => patch({ key })}
+        error={fieldError(dryRun, "messages.0.key")}
+        onToggleSchema={toggleSchema("key")}
+        source={source("key")}
+        hint={draft.partition === "" ? "Records with the same key go to the same partition" : undefined}
+      />
+      <PartField
+        label="Value"
+        part={draft.value}
+        onChange={(value) => patch({ value })}
+        rows={template || draft.value.schema ? 8 : 3}
+        source={source("value")}
+        hint={valueHint(draft, valueMessage)}
+        error={fieldError(dryRun, "messages.0.value")}
+        onToggleSchema={toggleSchema("value")}
+      />
+      <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })}>
+        {!template && <Check label="One record per line" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
+      </HeaderFields>
+      <div className={css.options}>
+        <Field label="Partition">
+          <select className="input" value={draft.partition} onChange={(e) => patch({ partition: e.target.value })}>
+            <option value="">Automatic</option>
+            {Array.from({ length: partitions }, (_, p) => (
+              <option key={p}>{p}</option>
+            ))}
+          </select>
+        </Field>
+        <Field label="Compression">
+          <select className="input" value={draft.compression} onChange={(e) => patch({ compression: e.target.value })}>
+            {["none", "gzip", "snappy", "lz4", "zstd"].map((c) => (
+              <option key={c}>{c}</option>
+            ))}
+          </select>
+        </Field>
+        <Field label="Copies" error={problem ?? fieldError(dryRun, "copies")}>
+          <input className="input" inputMode="numeric" value={draft.copies} onChange={(e) => patch({ copies: e.target.value })} />
+        </Field>
+      </div>
+      {forbidden && <Note level="info">{forbidden}</Note>}
+      {error && <Note level="bad">{error}</Note>}
+      {dryRun.result?.warnings.map((warning) => (
+        <Note key={warning} level="warning">
+          {warning}
+        </Note>
+      ))}
+      <div className={css.send}>
+        <button type="submit" className="btn primary" disabled={!sendable} aria-keyshortcuts="Control+Enter Meta+Enter">
+          Send {plural(total, "record")}
+        </button>
+        <span className="muted grow nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
+        <span>
+          <Command text={dryRun.result?.command ?? ""} />
+        </span>
+      </div>
+    </form>
+  );
+}
+
+/** Sends requests one after the other, so that a fast typist neither loses records nor reorders them. A failure cancels those that wait. */
+function useSender(path: string, onSent: Props["onSent"]) {
+  const queue = useRef<Produce[]>([]).current;
+  const [sending, setSending] = useState(false);
+  const [failure, setFailure] = useState<string>();
+  const mounted = useRef(true);
+  useEffect(() => {
+    mounted.current = true;
+    return () => {
+      mounted.current = false;
+    };
+  }, []);
+
+  const send = async (body: Produce) => {
+    queue.push(body);
+    if (queue.length > 1) return; // the call that is in progress sends it
+
+    setSending(true);
+    setFailure(undefined);
+    let problem = "";
+    while (queue.length > 0 && !problem) {
+      try {
+        const result = await post<Produced>(path, queue[0]);
+        if (result.failed > 0) problem = `${plural(result.failed, "record")} failed: ${result.problem}`;
+        onSent(result);
+      } catch (thrown) {
+        const { code, message, hint } = ApiError.of(thrown);
+        problem = `${message} ${code === "UNREACHABLE" ? "The records may or may not have been written." : hint}`;
+        onSent(undefined);
+      }
+      queue.shift();
+    }
+
+    const canceled = queue.splice(0).length;
+    if (canceled > 0) problem += ` Canceled ${plural(canceled, "later request")}.`;
+    if (problem && !mounted.current) toast("bad", problem); // the user has closed the form meanwhile
+    setFailure(problem || undefined);
+    setSending(false);
+  };
+
+  return { send, sending, failure };
+}
+
+/** Says how the value will be sent, if it is serialized or looks like JSON. */
+function valueHint({ value, eachLine }: Draft, valueMessage: string | undefined): string | undefined {
+  if (value.schema) return "JSON, which is validated and serialized with the schema";
+  if (valueMessage) return `JSON, which is serialized as ${valueMessage} without a schema ID`;
+  if (value.hex || eachLine || !/^\s*[[{]/.test(value.text)) return undefined;
+  return parseJson(value.text) ? "Valid JSON" : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type";
+}
+
+/** Selects the topic's subjects for the parts that the user has not filled in yet, unless they are Protobuf without a schema ID. */
+function withDefaultSchemas(draft: Draft, subjects: TopicSubjects, hasProtobufType: boolean): Draft {
+  const choose = (part: Part, subject: string) => {
+    const untouched = part.schema === undefined && part.text === "";
+    const usable = subjects.subjects.some((s) => s.name === subject && !s.problem);
+    return untouched && usable ? withSchema(part, subject) : part;
+  };
+
+  return {
+    ...draft,
+    key: choose(draft.key, subjects.keySubject),
+    value: hasProtobufType || subjects.valueNamed ? { ...draft.value, schema: undefined } : choose(draft.value, subjects.valueSubject),
+  };
+}
+
+/** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */
+function toggled(part: Part, name: PayloadPart, subject: string, template?: Message): Part {
+  const original = template?.[name];
+  if (original?.editable) return partOf(part.schema ? { ...original, editable: undefined } : original, name === "value");
+  if (!part.schema) return withSchema(part, subject);
+  return { ...(name === "key" ? noPart : emptyPart), text: part.example ? "" : part.text, schema: null };
+}
