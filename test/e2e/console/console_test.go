@@ -79,6 +79,12 @@ func TestProduce(t *testing.T) {
 	runBrowser(t, "produce.test.mjs", newWorld(t).env()...)
 }
 
+func TestScreensOfTheLab(t *testing.T) {
+	harness.NotInProfile(t, "it expects one replica and its own defaults")
+	t.Parallel()
+	runBrowser(t, "screens.test.mjs", newWorld(t, "log.retention.hours=72", "log.cleanup.policy=delete,compact").env()...)
+}
+
 func TestTabs(t *testing.T) {
 	t.Parallel()
 	runBrowser(t, "tabs.test.mjs", newWorld(t).env()...)

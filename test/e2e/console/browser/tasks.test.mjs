@@ -40,7 +40,7 @@ const tasks = [
     0,
     async (p, page) => {
       await open(p, page, "Pizza");
-      await page.getByText("The group has no active members.").waitFor();
+      await page.getByText("no members", { exact: true }).waitFor();
     },
   ],
   [
