@@ -47,7 +47,7 @@ export function MessageTable(props: Props) {
   useArrowKeys(props, setReveal);
   useNewRows(props, setReveal);
 
-  const wideShape = props.narrow ? {} : { minWidth: 720 + 120 * props.view.fields.length };
+  const wideShape = props.selected ? {} : { minWidth: (props.narrow ? 480 : 720) + 120 * props.view.fields.length };
   const shape = phone ? { rowHeight: 52, headless: true } : wideShape;
 
   // A live tail can hold 100,000 records, too many to inspect on each render.
@@ -152,7 +152,7 @@ function OpenButton({ message, onOpen, at }: { message: Message; onOpen: (messag
 
 const newBadge = <span className={`${css.outcome} ${css.new}`}>new</span>;
 
-function columns(zone: Zone, { view, narrow, onOpen, written }: Props): Column<Message>[] {
+function columns(zone: Zone, { view, selected, narrow, onOpen, written }: Props): Column<Message>[] {
   const value: Column<Message> = {
     id: "value",
     title: "Value",
@@ -198,7 +198,8 @@ function columns(zone: Zone, { view, narrow, onOpen, written }: Props): Column<M
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
-  return narrow ? [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value] : all;
+  if (selected) return [...all.filter((c) => ["partition", "offset", "key"].includes(c.id)), value];
+  return narrow ? all.filter((c) => c.id !== "time" && c.id !== "size") : all;
 }
 
 /** Returns a two-line layout for narrow screens, with the value first. */

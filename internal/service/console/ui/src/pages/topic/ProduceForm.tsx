@@ -125,21 +125,23 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
           <input className="input" inputMode="numeric" value={draft.copies} onChange={(e) => patch({ copies: e.target.value })} />
         </Field>
       </div>
-      {forbidden && <Note level="info">{forbidden}</Note>}
-      {error && <Note level="bad">{error}</Note>}
-      {dryRun.result?.warnings.map((warning) => (
-        <Note key={warning} level="warning">
-          {warning}
-        </Note>
-      ))}
-      <div className={css.send}>
-        <button type="submit" className="btn primary" disabled={!sendable} aria-keyshortcuts="Control+Enter Meta+Enter">
-          Send {plural(total, "record")}
-        </button>
-        <span className="muted grow nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
-        <span>
-          <Command text={dryRun.result?.command ?? ""} />
-        </span>
+      <div className={css.formFoot}>
+        {forbidden && <Note level="info">{forbidden}</Note>}
+        {error && <Note level="bad">{error}</Note>}
+        {dryRun.result?.warnings.map((warning) => (
+          <Note key={warning} level="warning">
+            {warning}
+          </Note>
+        ))}
+        <div className={css.send}>
+          <button type="submit" className="btn primary" disabled={!sendable} aria-keyshortcuts="Control+Enter Meta+Enter">
+            Send {plural(total, "record")}
+          </button>
+          <span className="muted grow nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
+          <span>
+            <Command text={dryRun.result?.command ?? ""} />
+          </span>
+        </div>
       </div>
     </form>
   );
