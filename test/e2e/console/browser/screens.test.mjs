@@ -69,8 +69,11 @@ test("a group's page starts with its offsets, and says once that it has no membe
     assert.equal(await page.getByRole("main").getByRole("heading", { level: 2 }).first().innerText(), "Offsets");
     assert.deepEqual((await page.getByRole("main").innerText()).match(/no (active )?members/gi), ["no members"]);
 
-    await run("console-producer", ["--topic", "mailbox"], ["two"]);
-    await lag.getByText("growing").waitFor();
+    // The lag must grow between two samples, and which records the first one includes is a matter of timing.
+    while (!(await lag.getByText("growing").isVisible())) {
+      await run("console-producer", ["--topic", "mailbox"], ["more"]);
+      await page.waitForTimeout(1000);
+    }
     for (const theme of themes) {
       await inTheme(page, theme);
       await assertAccessible(page, `a growing lag, ${theme}`);
