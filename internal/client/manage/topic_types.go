@@ -41,6 +41,7 @@ type Topic struct {
 	ID               string          `json:"id"`
 	Tiered           bool            `json:"tiered" doc:"remote.storage.enable; false if unknown."`
 	Protected        bool            `json:"protected" doc:"deletion.protection.enable; false if unknown."`
+	Protectable      bool            `json:"protectable" doc:"Whether the brokers are brolga's, which have that config."`
 	MinISR           int             `json:"minIsr" doc:"min.insync.replicas; 0 if unknown."`
 	PartitionList    []Partition     `json:"partitionList"`
 	GroupNames       []string        `json:"groupNames"`

@@ -59,7 +59,7 @@ func (c *call) topic() (manage.Topic, error) {
 	markTopic(cluster.Freshness(), topic, &result)
 	c.addTopicConfigs(cluster, &result)
 	c.addReassignments(cluster, topic, &result)
-	result.DeletionDisabled = cluster.NoDeletion.Load()
+	result.DeletionDisabled, result.Protectable = cluster.NoDeletion.Load(), cluster.IsBrolga()
 	return result, nil
 }
 

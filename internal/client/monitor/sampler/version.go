@@ -26,6 +26,9 @@ func (s *Sampler) VersionGuess() string {
 	return ""
 }
 
+// IsBrolga reports whether the brokers are known to be brolga's.
+func (s *Sampler) IsBrolga() bool { return s.isBrolga.Load() }
+
 // awaitVersion retries version detection until it succeeds or ctx is canceled.
 func (s *Sampler) awaitVersion(ctx context.Context) {
 	const pause = 2 * time.Second

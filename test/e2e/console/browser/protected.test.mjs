@@ -30,5 +30,17 @@ test("a protected topic is marked, and cannot be deleted or purged", { timeout: 
     await dialog.getByText(reason).waitFor();
     await dialog.getByLabel("Type orders to confirm").fill("orders");
     assert.equal(await dialog.getByRole("button", { name: "Delete", exact: true }).isDisabled(), true);
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+
+    const mark = page.getByRole("link", { name: "protected from deletion" });
+    for (const [item, action, state] of [
+      ["Remove protection…", "Remove", "detached"],
+      ["Protect from deletion…", "Protect", "visible"],
+    ]) {
+      await page.getByRole("button", { name: "More" }).click();
+      await page.getByRole("menuitem", { name: item }).click();
+      await dialog.getByRole("button", { name: action, exact: true }).click();
+      await mark.waitFor({ state });
+    }
   });
 });

@@ -595,6 +595,8 @@ export interface Topic {
   tiered: boolean;
   /** deletion.protection.enable; false if unknown. */
   protected: boolean;
+  /** Whether the brokers are brolga's, which have that config. */
+  protectable: boolean;
   /** min.insync.replicas; 0 if unknown. */
   minIsr: number;
   partitionList: Partition[];

@@ -31,7 +31,7 @@ const SchemasTab = lazy(() => import("./SchemasTab.tsx"));
 const TableTab = lazy(() => import("./TableTab.tsx"));
 const DeadLettersTab = lazy(() => import("./DeadLettersTab.tsx"));
 
-type Open = "partitions" | "clone" | "purge" | "records" | "delete";
+type Open = "partitions" | "clone" | "protect" | "unprotect" | "purge" | "records" | "delete";
 
 /** The page of a topic, with its actions and tabs. */
 export default function TopicPage({ topic, tab }: { topic: string; tab: string }) {
@@ -52,6 +52,12 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
     if (tab !== "messages") navigate(`${tabUrl("messages")}?produce=1`);
     else if (!producing) setQuery({ produce: "1", message: null });
     requestAnimationFrame(focusProduceForm);
+  };
+
+  const protection = {
+    name: details?.protected ? "Remove protection…" : "Protect from deletion…",
+    run: () => setOpen(details?.protected ? "unprotect" : "protect"),
+    denied: denied("topic", "ALTER_CONFIGS"),
   };
 
   if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
@@ -81,6 +87,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
               { name: "Add partitions…", run: () => setOpen("partitions"), denied: denied("topic", "ALTER") },
               { name: "Clone…", run: () => setOpen("clone"), denied: denied("topic", "DESCRIBE_CONFIGS") },
               { name: "Dead letters", run: () => navigate(tabUrl("dead-letters")) },
+              ...(details?.protectable ? [protection] : []),
               { name: "Delete records…", run: () => setOpen("records"), denied: denied("topic", "DELETE") },
               { name: "Purge…", run: () => setOpen("purge"), denied: denied("topic", "DELETE"), danger: true },
               {
@@ -234,6 +241,29 @@ function Dialogs({ open, topic, onClose, onDeleted }: { open: Open; topic: Topic
           >
             <input className="input" data-first value={value} onChange={(e) => setValue(e.target.value.trim())} />
           </Field>
+        </ChangeDialog>
+      );
+    case "protect":
+      return (
+        <ChangeDialog
+          title={`Protect ${topic.name}`}
+          action="Protect"
+          onClose={onClose}
+          change={{ method: "PATCH", path: `${path}/configs`, body: { set: { "deletion.protection.enable": "true" } } }}
+        >
+          <p>Requests to delete this topic or its records will be rejected. Retention and compaction will still delete records.</p>
+        </ChangeDialog>
+      );
+    case "unprotect":
+      return (
+        <ChangeDialog
+          title={`Remove the protection of ${topic.name}`}
+          action="Remove"
+          danger
+          onClose={onClose}
+          change={{ method: "PATCH", path: `${path}/configs`, body: { unset: ["deletion.protection.enable"] } }}
+        >
+          <p>Anyone with permission will be able to delete this topic and its records.</p>
         </ChangeDialog>
       );
     case "records":
