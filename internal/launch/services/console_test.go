@@ -18,6 +18,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/launch/host"
+	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -394,6 +395,20 @@ func TestHashPasswordReadsOneLine(t *testing.T) {
 		}
 		if (err != nil) != (want == "") {
 			t.Errorf("input %q: got the error %v, want the password %q", input, err, want)
+		}
+	}
+}
+
+func TestConsoleDoesNotClaimToIgnoreItsOwnVariables(t *testing.T) {
+	for _, def := range consoleDefs() {
+		for _, name := range def.Synonyms {
+			if !strings.HasPrefix(name, "KAFKA_") {
+				continue
+			}
+			ui, _ := kafkaui.Load([]string{name + "=value"})
+			if warnings, err := ui.Check(); len(warnings) > 0 || err != nil {
+				t.Errorf("%s: %v %v", name, warnings, err)
+			}
 		}
 	}
 }
