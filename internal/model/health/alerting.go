@@ -1,8 +1,12 @@
 package health
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
 // AlertAfter returns how long a finding must last before an operator is told. A test keeps it equal to the "for" clause of the finding's
@@ -30,32 +34,69 @@ func (n Name) AlertAfter() time.Duration {
 	}
 }
 
-// Conclusive reports whether a resource that a finding does not name is known to be free of that problem. That takes more than a current
-// sample: a broker that is down does not report its full disk, and a disk that is full is no longer reported as low.
-func (r Report) Conclusive(name Name) bool {
-	// Most findings are what the brokers say about themselves.
-	hiddenBy := []Name{BrokerDown, BrokerUnreachable}
-	switch name {
-	case BrokerDown, NoQuorum, StatusUnknown, ConnectUnreachable:
-		hiddenBy = nil
-	case OfflinePartitions, UnderReplicated: // the metadata stops changing
-		hiddenBy = []Name{NoQuorum}
-	case UnderMinISR, GroupBlocked, GroupLate, GroupLateWithoutMembers:
-		hiddenBy = []Name{NoQuorum, OfflinePartitions}
-	case ConnectorFailed:
-		hiddenBy = []Name{ConnectUnreachable}
-	case ControllerDown, BrokerIsolated:
-		hiddenBy = append(hiddenBy, NoQuorum)
-	case DiskFull:
-		hiddenBy = append(hiddenBy, LogDirOffline)
-	case DiskLow:
-		hiddenBy = append(hiddenBy, LogDirOffline, DiskFull)
-	case CertificateExpiring:
-		hiddenBy = append(hiddenBy, CertificateExpired)
-	default:
-	}
+// MaxResources limits each kind in Finding.Resources.
+const MaxResources = 100
 
-	hides := func(f Finding) bool { return f.Name == ClusterUnreachable || slices.Contains(hiddenBy, f.Name) }
+// Resources returns what a finding affects, such as "broker 2" and "topic orders". Those of the first kind are its subjects, which have
+// the problem; the others only suffer from it. A finding without resources has the subject "cluster".
+func (f Finding) Resources() (all, subjects []string) {
+	kinds := [][]string{label("broker", f.Brokers), label("controller", f.Controllers), label("group", f.Groups), label("topic", f.Topics)}
+	for _, kind := range kinds {
+		if len(kind) > 0 {
+			return slices.Concat(kinds...), kind
+		}
+	}
+	return nil, []string{"cluster"}
+}
+
+func label[T any](kind string, names []T) (labeled []string) {
+	const maxBytes = 300 // a group ID can have 32 KiB
+	for _, name := range names[:min(len(names), MaxResources)] {
+		labeled = append(labeled, wording.Clip(fmt.Sprint(kind, " ", name), maxBytes))
+	}
+	return labeled
+}
+
+// hiddenBy returns the findings that can keep this one from being seen, besides ClusterUnreachable.
+func (n Name) hiddenBy() []Name {
+	switch n {
+	case ClusterUnreachable, NoQuorum, StatusUnknown, ConnectUnreachable, NotificationsFailing:
+		return nil
+	case BrokerDown:
+		return []Name{BrokerUnreachable, BrokerIsolated} // it is still down to another observer
+	case OfflinePartitions, UnderReplicated:
+		return []Name{NoQuorum} // the metadata stops changing
+	case UnderMinISR, GroupBlocked:
+		return []Name{NoQuorum, OfflinePartitions}
+	case GroupLate, GroupLateWithoutMembers:
+		return []Name{NoQuorum, OfflinePartitions, GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned}
+	case ConnectorFailed:
+		return []Name{ConnectUnreachable}
+	case ControllerDown, BrokerIsolated:
+		return []Name{BrokerDown, BrokerUnreachable, BrokerIsolated, NoQuorum}
+	case DiskFull, DiskLow:
+		return []Name{BrokerDown, BrokerUnreachable, LogDirOffline, DiskFull}
+	case CertificateExpiring:
+		return []Name{BrokerDown, BrokerUnreachable, CertificateExpired}
+	default: // what the brokers say about themselves
+		return []Name{BrokerDown, BrokerUnreachable}
+	}
+}
+
+// Conclusive reports whether the resources that a finding had earlier are free of it, unless it still names them. That takes more than a
+// current sample: a broker that is down does not report its full disk, and a disk that is full is no longer reported as low.
+func (r Report) Conclusive(name Name, earlier []string) bool {
+	hides := func(f Finding) bool {
+		if f.Name == name || !slices.Contains(append(name.hiddenBy(), ClusterUnreachable), f.Name) {
+			return false
+		}
+
+		// Broker 3 cannot hide the disk of broker 2, but may have led any topic.
+		_, subjects := f.Resources()
+		kind, _, _ := strings.Cut(subjects[0], " ")
+		sameKind := len(earlier) > 0 && strings.HasPrefix(earlier[0], kind)
+		return !sameKind || slices.ContainsFunc(subjects, func(subject string) bool { return slices.Contains(earlier, subject) })
+	}
 	return slices.Contains(r.Checked, name) && !slices.ContainsFunc(r.Findings, hides)
 }
 
@@ -80,7 +121,8 @@ type Notification struct {
 	Streak int `json:"streak"`
 	// Resolved is set if the message said that the finding has ended.
 	Resolved bool `json:"resolved,omitempty"`
-	// Summary and Resources are those of the finding. A resource is a kind and a name, such as "broker 2".
+	// Summary, Count and Resources are those of the finding.
+	Count     int      `json:"count"`
 	Summary   string   `json:"summary"`
 	Resources []string `json:"resources"`
 }

@@ -30,6 +30,9 @@ const (
 // The pause after a failed attempt doubles from minRetry to maxRetry.
 const minRetry, maxRetry = 10 * time.Second, 2 * time.Minute
 
+// maxText limits the bytes of a summary, a cause and a remedy.
+const maxText = 2000
+
 // Sample is one evaluation of the health model, with its input.
 type Sample struct {
 	health.Observations
@@ -143,6 +146,11 @@ func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 func (n *Notifier) record(name health.Name, sent health.Notification) {
 	n.state.Sent[name], n.state.Failure = sent, ""
 	n.backoff.Reset()
+
+	// This console may have been stalled, or cut off from what another one has reported. Its earlier samples cannot resolve that.
+	w := n.watches[name]
+	w.absentSince = time.Time{}
+	n.watches[name] = w
 }
 
 // coordinate adopts the messages that other built-in consoles have delivered, and reports whether this one is the sender.
@@ -162,12 +170,18 @@ func (n *Notifier) coordinate(all []health.Notifier) (isSender bool) {
 			}
 		}
 
-		// A console whose messages fail makes way for the others, because the fault may be in its own network or its own URL.
-		order := cmp.Or(cmp.Compare(min(len(peer.Failure), 1), min(len(n.state.Failure), 1)),
-			cmp.Compare(peer.SinceMs, n.state.SinceMs), cmp.Compare(*peer.Broker, *n.state.Broker))
-		isSender = isSender && order > 0
+		isSender = isSender && compareSenders(n.state, peer) < 0
 	}
 	return isSender
+}
+
+// compareSenders orders built-in consoles by their claim to send. One whose messages fail comes last, because the fault may be in its own
+// network or its own URL.
+func compareSenders(a, b health.Notifier) int {
+	if (a.Failure == "") != (b.Failure == "") {
+		return cmp.Compare(a.Failure, b.Failure) // the empty one is less
+	}
+	return cmp.Or(cmp.Compare(a.SinceMs, b.SinceMs), cmp.Compare(*a.Broker, *b.Broker))
 }
 
 // nextNotification returns the message about a finding that is due, if any.
@@ -184,19 +198,36 @@ func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Not
 	}
 
 	if finding == nil {
+		absentSince := n.watches[name].absentSince
 		next.Resolved = true
-		return next, firing && s.Now.Sub(n.watches[name].possibleAt) >= steps*resolveStep
+		return next, firing && !absentSince.IsZero() && s.Now.Sub(absentSince) >= steps*resolveStep
 	}
 
-	all, subjects := resources(finding)
-	isNews := func(subject string) bool {
-		t := n.timers[problem{name, subject}]
-		relapsed := t.witnessed && t.since.UnixMilli() > last.AtMs
-		unreported := subject != "" && (relapsed || !slices.Contains(last.Resources, subject))
-		return s.Now.Sub(t.since) >= name.AlertAfter() && (!firing || (unreported && quietFor >= steps*updateStep))
+	next.Resolved, next.Summary, next.Count = false, wording.Clip(finding.Summary, maxText), finding.Count
+	next.Resources, _ = finding.Resources()
+	lasted, spread := n.assess(s.Now, finding, last)
+	isUpdateDue := spread && quietFor >= steps*updateStep
+	return next, name.Severity() != health.Notice && lasted && (!firing || isUpdateDue)
+}
+
+// assess reports whether any subject of a finding has had it for as long as its rule requires, and whether one of those is news after
+// the last message.
+func (n *Notifier) assess(now time.Time, finding *health.Finding, last health.Notification) (lasted, spread bool) {
+	all, subjects := finding.Resources()
+	listsAll := len(all) > 0 && len(subjects) < health.MaxResources
+	for _, subject := range subjects {
+		t := n.timers[problem{finding.Name, subject}]
+		if now.Sub(t.since) < finding.Name.AlertAfter() {
+			continue
+		}
+
+		isNew := finding.Count > last.Count
+		if listsAll {
+			isNew = !slices.Contains(last.Resources, subject) || t.beganAt.UnixMilli() > last.AtMs
+		}
+		lasted, spread = true, spread || isNew
 	}
-	next.Resolved, next.Summary, next.Resources = false, wording.Clip(finding.Summary, maxText), all
-	return next, name.Severity() != health.Notice && slices.ContainsFunc(subjects, isNews)
+	return lasted, spread
 }
 
 // deliver posts the message that next describes.

@@ -34,6 +34,7 @@ type world struct {
 	down, outOfSync, fullDisks, laggingVoters []int32
 	noQuorum                                  bool
 	groups                                    []health.Group
+	denied                                    bool // the console may not describe the cluster
 
 	mu       sync.Mutex
 	status   int // of the receiver's responses
@@ -151,6 +152,7 @@ func (w *world) sample() Sample {
 		Partitions: health.Current(health.Partitions{Degraded: []health.Partition{partition}}, w.now),
 		Groups:     health.Current(w.groups, w.now),
 	}
+	observed.Quorum.Denied, observed.LogDirs.Denied = w.denied, w.denied
 	for _, console := range w.consoles {
 		observed.Notifiers = append(observed.Notifiers, console.Status()...)
 	}
@@ -178,7 +180,7 @@ func TestFindingIsSentAfterItsRulesTimeAndWhenItHasEnded(t *testing.T) {
 	w.outOfSync = nil
 	w.pass(time.Hour)
 	w.expect("5m0s firing broker_down [broker 2]", "10m0s firing under_replicated [broker 2 topic t]",
-		"1h0m45s resolved broker_down [broker 2]", "1h0m45s resolved under_replicated [broker 2 topic t]")
+		"1h1m0s resolved broker_down [broker 2]", "1h1m0s resolved under_replicated [broker 2 topic t]")
 
 	m := w.messages[0]
 	if got, want := fmt.Sprint(m.Cluster, " ", m.ClusterID, " ", m.Severity), "prod id critical"; got != want {
@@ -229,7 +231,7 @@ func TestOneBuiltInConsoleSendsAndAnotherTakesOver(t *testing.T) {
 	w.kill(2)
 	w.noQuorum = true
 	w.pass(time.Hour)
-	w.expect("0s firing group_late [group g topic t]", "1m45s resolved group_late [group g topic t]",
+	w.expect("0s firing group_late [group g topic t]", "2m0s resolved group_late [group g topic t]",
 		"4m0s firing no_quorum []", "6m0s firing broker_down [broker 1 broker 2]")
 }
 
@@ -248,9 +250,12 @@ func TestRollingRestartDoesNotRepeatAnOpenFinding(t *testing.T) {
 
 func TestFindingThatCannotBeCheckedIsNotResolved(t *testing.T) {
 	for name, blind := range map[string]func(*world){
-		"its broker is down": func(w *world) { w.kill(2) },
-		"no broker responds": func(w *world) { w.down = []int32{1, 2, 3} },
-		"there is no quorum": func(w *world) { w.noQuorum, w.laggingVoters, w.groups = true, nil, nil },
+		"permissions are lost":             func(w *world) { w.denied, w.groups = true, nil },
+		"the group is late in another way": func(w *world) { w.groups[0].Members = 0 },
+		"the group is catching up":         func(w *world) { w.groups[0].CatchingUp = true },
+		"its broker is down":               func(w *world) { w.kill(2) },
+		"no broker responds":               func(w *world) { w.down = []int32{1, 2, 3} },
+		"there is no quorum":               func(w *world) { w.noQuorum, w.laggingVoters, w.groups = true, nil, nil },
 	} {
 		w := newWorld(t)
 		w.fullDisks, w.laggingVoters, w.groups = []int32{2}, []int32{3000}, []health.Group{w.late("g")}
@@ -261,6 +266,38 @@ func TestFindingThatCannotBeCheckedIsNotResolved(t *testing.T) {
 			t.Errorf("%s:\n%s", name, all)
 		}
 	}
+}
+
+func TestOnlyItsOwnBrokerHidesADisk(t *testing.T) {
+	w := newWorld(t)
+	w.kill(3)
+	for _, full := range [][]int32{{2}, nil, {2}} {
+		w.fullDisks = full
+		w.pass(90 * time.Second)
+	}
+	w.expect("0s firing disk_full [broker 2]", "2m30s resolved disk_full [broker 2]", "3m0s firing disk_full [broker 2]")
+}
+
+func TestStalledSenderDoesNotResolveItsOwnOutageAtOnce(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	stalled := w.consoles[1]
+	w.kill(1)
+	w.pass(6 * time.Minute)
+	w.down, w.consoles[1] = nil, stalled
+	w.pass(time.Hour)
+	w.expect("5m0s firing broker_down [broker 1]", "7m0s resolved broker_down [broker 1]")
+}
+
+func TestGroupThatIsMissingFromOneSampleIsNotNews(t *testing.T) {
+	w := newWorld(t)
+	late := []health.Group{w.late("g")}
+	for range 2 {
+		w.groups = late
+		w.pass(time.Hour)
+		w.groups = nil
+		w.pass(interval)
+	}
+	w.expect("0s firing group_late [group g topic t]")
 }
 
 func TestRestartedConsoleDoesNotResolveAGroupThatIsStillWaiting(t *testing.T) {
@@ -277,7 +314,7 @@ func TestRestartedConsoleDoesNotResolveAGroupThatIsStillWaiting(t *testing.T) {
 	w.pass(8*time.Minute + 45*time.Second)
 	w.groups = nil
 	w.pass(time.Hour)
-	w.expect("0s firing group_late [group g topic t]", "10m45s resolved group_late [group g topic t]")
+	w.expect("0s firing group_late [group g topic t]", "11m0s resolved group_late [group g topic t]")
 }
 
 func TestFlappingFindingDoesNotFlood(t *testing.T) {
@@ -312,6 +349,12 @@ func TestThousandGroupsDoNotFlood(t *testing.T) {
 
 	if len(w.log) != 3 {
 		t.Errorf("got %d messages, want 3", len(w.log))
+	}
+
+	w.groups = append(w.groups, w.late("beyond the first hundred"))
+	w.pass(10 * time.Minute)
+	if got, want := w.messages[len(w.messages)-1].Summary, "1001 groups are late"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 	for _, m := range w.messages {
 		if body, _ := json.Marshal(m); len(body) > 64<<10 {

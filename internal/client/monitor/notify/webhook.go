@@ -46,6 +46,7 @@ func (n *Notifier) post(ctx context.Context, label string, m message) error {
 
 	request, _ := http.NewRequestWithContext(ctx, http.MethodPost, n.url.String(), bytes.NewReader(body)) // New has checked the URL
 	request.Header.Set("Content-Type", "application/json")
+	request.Close = true // package http would log what the receiver sends on an idle connection, which may be an echo of the URL
 	client := http.Client{
 		Timeout:       postTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -71,7 +72,7 @@ func describe(err error) string {
 	if certificate, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return certificate.Error()
 	}
-	return "no valid response arrived within " + wording.FormatDuration(postTimeout)
+	return "its response was invalid, or took over " + wording.FormatDuration(postTimeout)
 }
 
 // inert formats text that may contain names chosen by clients, so that a chat shows it without mentions and links. Inline code is not
