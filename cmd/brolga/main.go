@@ -14,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
+	"github.com/brolga-io/brolga/internal/launch/host"
 	"github.com/brolga-io/brolga/internal/launch/kubernetes"
 	"github.com/brolga-io/brolga/internal/launch/lab"
 	"github.com/brolga-io/brolga/internal/launch/services"
@@ -26,7 +27,7 @@ func main() {
 	env.ServerConfig = daemon.Load
 	env.ForMachine = daemon.ForMachine
 	env.InspectNode = node.Inspect
-	if container.InContainer() {
+	if host.InContainer() {
 		env.ContainerConfig = containerConfig
 		health.RecordStart(os.Args)
 	}

@@ -3,18 +3,7 @@ package container
 import (
 	"errors"
 	"io"
-	"io/fs"
-	"os"
 )
-
-// entryPoint exists in every container of the image.
-const entryPoint = "/etc/confluent/docker/run"
-
-// InContainer reports whether this process runs in a container of brolga's image.
-func InContainer() bool {
-	_, err := os.Stat(entryPoint)
-	return !errors.Is(err, fs.ErrNotExist)
-}
 
 // ServerSettings returns the properties that the KAFKA_ variables set, without any defaults, and the log levels in the
 // format of Options.Levels. It ignores the variables of other images.

@@ -153,7 +153,12 @@ func (h *Host) Listen(audience Audience, listen func(web.Address) (string, error
 	} else {
 		h.Broker.URLs[h.Service.ListenerKey] = h.URLs[0]
 	}
-	h.Log.Info(subject + " is available at " + strings.Join(h.URLs, ", "))
+
+	message := subject + " is available at " + strings.Join(h.URLs, ", ")
+	if InContainer() {
+		message += containerPortNote(h.URLs[0])
+	}
+	h.Log.Info(message)
 	return nil
 }
 
