@@ -87,11 +87,15 @@ func (apps applications) ofClient(id string) string {
 	return stem
 }
 
-// links returns the edges between a topic and its applications.
+// links returns the edges between a topic and its applications. The console and the table writers are not applications.
 func (apps applications) links(topic *view.TopicFlow) []view.FlowLink {
 	links := slices.Concat(apps.clientLinks(topic.Topic.Name, topic.Producers, true),
 		apps.clientLinks(topic.Topic.Name, topic.Consumers, false))
 	for _, group := range topic.Groups {
+		if group.Name == adminapi.TableGroup {
+			continue
+		}
+
 		link := view.FlowLink{Application: apps[group.Name], Topic: topic.Topic.Name, Group: group.Name, Lag: &group.Lag, Trend: group.Trend}
 		measured := len(group.Clients) > 0 && group.OmittedClients == 0
 		for _, c := range group.Clients {
@@ -122,13 +126,9 @@ func mergeReader(link *view.FlowLink, reader view.FlowLink, measured bool) {
 		return
 	}
 
-	switch {
-	case measured:
+	if measured {
 		link.Records += reader.Records
-	case link.Group == adminapi.TableGroup && !reader.Partial:
-		// Table writers commit once per round, and the commit rate then peaks far above what they read.
-		link.Records = reader.Records
-	default:
+	} else {
 		link.Records = max(link.Records, reader.Records)
 	}
 
@@ -168,7 +168,8 @@ func (apps applications) attributeDeadLetters(links []view.FlowLink, sources map
 // clientLinks returns a link for each application among the clients, and for each client that belongs to none.
 func (apps applications) clientLinks(topic string, clients []view.FlowClient, writes bool) (links []view.FlowLink) {
 	for _, c := range clients {
-		if c.ClientID == adminapi.ConsoleClientID {
+		isTableWriter := c.ClientID == adminapi.TableGroup && !writes
+		if c.ClientID == adminapi.ConsoleClientID || isTableWriter {
 			continue
 		}
 

@@ -96,14 +96,13 @@ func TestARestartingConsumerHasOneLink(t *testing.T) {
 	}
 }
 
-func TestRareCommitsDoNotInflateTheRateOfTableWriters(t *testing.T) {
+func TestTableWritersAreNoApplication(t *testing.T) {
+	t.Parallel()
 	const name = adminapi.TableGroup
-	for want, partial := range map[float64]bool{10: false, 120: true} {
-		reader := view.FlowClient{ClientID: name, Rate: &view.FlowRate{Records: 10}, Partial: partial}
-		flow := view.TopicFlow{Consumers: []view.FlowClient{reader}, Groups: []view.FlowGroup{{Name: name, Committed: 120}}}
-		if got := (applications{name: name}).links(&flow); len(got) != 1 || got[0].Records != want {
-			t.Errorf("got %+v, want one link with the rate %v", got, want)
-		}
+	reader := view.FlowClient{ClientID: name, Rate: &view.FlowRate{Records: 10}}
+	flow := view.TopicFlow{Consumers: []view.FlowClient{reader}, Groups: []view.FlowGroup{{Name: name, Committed: 120}}}
+	if got := (applications{name: name}).links(&flow); len(got) != 0 {
+		t.Errorf("got the links %+v, want none", got)
 	}
 }
 

@@ -67,7 +67,7 @@ export default function DataFlowPage() {
         {(flow) => (
           <>
             {/* Without topics, Flows shows only its notes about missing data. */}
-            <Flows flow={graph ? { ...flow, topics: [] } : flow} rows={4} hideConsole />
+            <Flows flow={graph ? { ...flow, topics: [] } : flow} rows={4} hideOwn />
             <Suspense fallback={<p className="muted">Loading…</p>}>
               {graph && matched > 0 && <FlowGraph flow={flow} search={searchText} />}
             </Suspense>

@@ -26,9 +26,19 @@ export function useDataFlow(query: DataFlowQuery): Loaded<DataFlow> {
   return loaded.error ? { ...loaded, data: undefined } : loaded;
 }
 
+/** The group and the client ID of the table writers. */
+const tableWriter = "brolga-tables";
+
+/** Leaves out the console and the table writers, which are not the user's applications. */
+const withoutOwnReaders = (t: TopicFlow): TopicFlow => ({
+  ...t,
+  consumers: t.consumers.filter((c) => !c.console && c.clientId !== tableWriter),
+  groups: t.groups.filter((g) => g.name !== tableWriter),
+});
+
 /** Says what is missing, and shows each topic between its producers and consumers. Lists are collapsed to the given number of rows. */
-export function Flows({ flow, rows, hideConsole }: { flow: DataFlow; rows: number; hideConsole?: boolean }) {
-  const listed = (t: TopicFlow) => ({ ...t, consumers: t.consumers.filter((c) => !(hideConsole && c.console)) });
+export function Flows({ flow, rows, hideOwn }: { flow: DataFlow; rows: number; hideOwn?: boolean }) {
+  const listed = (t: TopicFlow) => (hideOwn ? withoutOwnReaders(t) : t);
 
   return (
     <div className={css.flows}>
