@@ -1,5 +1,8 @@
 // Tests the Lab page of a three-broker "brolga lab": stopping and starting a broker updates leaders and the ISR.
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, test } from "node:test";
 import { assertAccessible, assertCommand, assertFits, close, inTheme, settled, shot, themes, visit, withPage } from "./page.mjs";
 import { killTools, run } from "./tool.mjs";
@@ -56,6 +59,27 @@ async function numbersAgree(context) {
   await page.close();
 }
 
+// This comes first, because the controller holds the election by itself shortly after a broker has restarted.
+test("an election is offered while the preferred leader is in sync and does not lead", slow, async (t) => {
+  await run("topics", ["--create", "--topic", "swapped", "--replica-assignment", "1:2"]);
+  const swap = JSON.stringify({ version: 1, partitions: [{ topic: "swapped", partition: 0, replicas: [2, 1] }] });
+  const directory = mkdtempSync(join(tmpdir(), "swap-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, "swap.json"), swap);
+  await run("reassign-partitions", ["--execute", "--reassignment-json-file", join(directory, "swap.json")]);
+
+  await withPage(t, { axe: true }, async (page) => {
+    await visit(page, "topics/swapped/partitions", "swapped");
+    const offer = page.getByText("1 partition can return to the preferred leader");
+    await offer.waitFor();
+    await page.getByRole("button", { name: "Elect leaders…" }).click();
+    await assertAccessible(page, "elect leaders");
+    await page.getByRole("dialog").getByRole("button", { name: "Elect", exact: true }).click();
+    await offer.waitFor({ state: "detached" });
+  });
+  await run("topics", ["--delete", "--topic", "swapped"]);
+});
+
 test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
   await run("topics", ["--create", "--topic", topic, "--partitions", "3", "--replication-factor", "3"]);
   // The first group creates an internal topic.
@@ -75,6 +99,7 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
     await until(page, "broker 2 left the ISR", (rows) =>
       rows.every((p) => p.leader !== 2 && p.leader > 0 && !p.isr.includes(2) && p.isr.length === 2),
     );
+    assert.equal(await page.getByText(/preferred leader|Elect leaders/).count(), 0, "no election can succeed");
 
     // The health summary appears once, and the ISR changes are grouped under one event.
     await page.getByRole("link", { name: "Overview", exact: true }).click();

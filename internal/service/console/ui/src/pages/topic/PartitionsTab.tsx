@@ -3,7 +3,7 @@ import { Link } from "wouter";
 import { seg } from "../../api/client.ts";
 import type { Elected, Partition, Topic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { bytes, count, rate } from "../../lib/format.ts";
+import { bytes, count, plural, rate } from "../../lib/format.ts";
 import { amount } from "../../lib/order.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
@@ -15,6 +15,7 @@ import { Term } from "../../parts/Term.tsx";
 import { TopicStorage } from "../storage/Tables.tsx";
 import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
 import { Cleanup } from "./Cleanup.tsx";
+import { possibleElections } from "./elections.ts";
 import { Placement } from "./Placement.tsx";
 
 /** Shows the leader, replicas, ISR and offsets of each partition, with live updates. */
@@ -23,7 +24,7 @@ export function PartitionsTab({ topic }: { topic: Topic }) {
   const [electing, setElecting] = useState(false);
   const blockers = useBlockers(topic.name);
 
-  const notPreferred = topic.partitionList.filter((p) => !p.preferred).length;
+  const { preferred, unclean } = possibleElections(topic.partitionList);
   return (
     <div className="stack">
       <div className="row">
@@ -31,10 +32,12 @@ export function PartitionsTab({ topic }: { topic: Topic }) {
           <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and <Term name="isr">ISR</Term>
           {topic.minIsr > 0 && <>; min.insync.replicas is {topic.minIsr}</>}
         </span>
-        <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
-          Elect leaders…
-        </button>
-        {notPreferred > 0 && <Status level="info">{notPreferred} without their preferred leader</Status>}
+        {preferred.length > 0 && <Status level="info">{plural(preferred.length, "partition")} can return to the preferred leader</Status>}
+        {preferred.length + unclean.length > 0 && (
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
+            Elect leaders…
+          </button>
+        )}
       </div>
       <BlockingTransactions topic={topic.name} blockers={blockers} />
       <Placement partitions={topic.partitionList} />
@@ -143,22 +146,28 @@ function State({ partition, blocker }: { partition: Partition; blocker?: Blocker
 function Elect({ topic, onClose }: { topic: Topic; onClose: () => void }) {
   const { id } = useCluster();
   const [unclean, setUnclean] = useState(false);
+  // The dialog keeps the partitions that it opened with, so that a live update does not alter the change.
+  const [possible] = useState(() => possibleElections(topic.partitionList));
+  const partitions = unclean ? possible.unclean : possible.preferred;
+  const path = api(id, `/topics/${seg(topic.name)}/elect-leaders`);
   return (
     <ChangeDialog<Elected>
       title="Elect leaders"
       action="Elect"
       danger={unclean}
       onClose={onClose}
-      change={{ method: "POST", path: api(id, `/topics/${seg(topic.name)}/elect-leaders`), body: { unclean } }}
+      change={partitions.length > 0 ? { method: "POST", path, body: { unclean, partitions } } : undefined}
     >
       <p>
         Leadership of each partition will move to its <Term name="preferredLeader">preferred leader</Term> if that replica is in sync.
       </p>
-      <Check
-        label="Unclean election: allow an out-of-sync replica to lead if no in-sync replica is available"
-        checked={unclean}
-        onChange={setUnclean}
-      />
+      {possible.unclean.length > 0 && (
+        <Check
+          label="Unclean election: allow an out-of-sync replica to lead if no in-sync replica is available"
+          checked={unclean}
+          onChange={setUnclean}
+        />
+      )}
       {unclean && <Note level="bad">Records that exist only on the offline replicas will be permanently lost.</Note>}
     </ChangeDialog>
   );
