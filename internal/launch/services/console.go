@@ -169,6 +169,7 @@ func consoleOptions(h *host.Host) console.Options {
 		Hosts:     append(hosts, h.Listeners[0].Host),
 		ReadOnly:  settings.Bool("console.read.only"),
 		UsersFile: settings.String(consoleUsersKey),
+		Container: host.DockerContainer(),
 		SSO: sso.Config{
 			Issuer:       settings.String("console.oidc.issuer.url"),
 			ClientID:     settings.String("console.oidc.client.id"),

@@ -40,15 +40,40 @@ func (c *call) connect() (view.Connect, error) {
 	if len(cluster.PublishedAddresses()) > 0 {
 		host = cluster.UserBootstrap()
 	}
-	result.Bootstrap = host
-	// The first two words are -b and the address, for which the snippets have a placeholder.
-	result.Snippets = snippets(host, inside, manage.CommandLine(cluster.ConnectionFlags("-b")[2:]...))
+	if cluster.Login != nil { // the other listeners may need another login
+		host, inside = cluster.UserBootstrap(), ""
+	}
+	result.Bootstrap, result.Addresses = host, []view.ClientAddress{clientAddress(host)}
+	if inside != "" && inside != host {
+		result.Addresses = append(result.Addresses, clientAddress(inside))
+	}
 
 	if cluster.Login != nil {
-		result.Bootstrap = cluster.UserBootstrap()
 		result.Snippets = loginSnippets(cluster)
+		return result, nil
 	}
+
+	// The first two words are -b and the address. The others name a client.properties, which the console's container lacks.
+	security := manage.CommandLine(cluster.ConnectionFlags("-b")[2:]...)
+	if id := c.server.opts.Container; id != "" && security == "" {
+		result.Docker = &view.DockerExec{Container: id, Flags: manage.CommandLine("-b", strings.Join(cluster.Bootstrap, ","))}
+	}
+	result.Snippets = append(toolSnippets(result.Docker, host, inside, security), languageSnippets(host)...)
 	return result, nil
+}
+
+// clientAddress labels a list of bootstrap servers with the clients that can reach the first, judging by its name or address alone.
+func clientAddress(servers string) view.ClientAddress {
+	first, _, _ := strings.Cut(servers, ",")
+	host, _, _ := net.SplitHostPort(first)
+
+	clients := "From any machine that can reach it"
+	if isLoopback(host) {
+		clients = "From the broker's machine"
+	} else if sampler.IsUnqualified(host) {
+		clients = "From its network, such as other containers"
+	}
+	return view.ClientAddress{Servers: servers, Clients: clients}
 }
 
 // addresses returns the bootstrap addresses for clients on the host and for clients in containers.
@@ -85,14 +110,31 @@ func reachability(host string) string {
 	return "reachable by any client that can resolve this address and connect to it."
 }
 
-// snippets returns examples for the command-line tools and six programming languages.
-func snippets(host, inside, security string) []view.Snippet {
-	fill := func(text, address string) string {
-		return strings.ReplaceAll(strings.TrimPrefix(text, "\n"), "BOOTSTRAP", address)
+// fill puts an address into a snippet.
+func fill(snippet, address string) string {
+	return strings.ReplaceAll(strings.TrimPrefix(snippet, "\n"), "BOOTSTRAP", address)
+}
+
+// toolSnippets returns examples for the command-line tools. If docker is not nil, the first needs no brolga on the user's machine.
+func toolSnippets(docker *view.DockerExec, host, inside, security string) []view.Snippet {
+	at := func(address string) string { return fill(snippetTools, strings.TrimSpace(address+" "+security)) }
+	installed := view.Snippet{ID: "host", Title: "Command line", Language: "sh", Text: at(host)}
+
+	switch {
+	case docker != nil:
+		// Only the command that reads a pipe gets -i. The others would swallow the lines that are pasted after them.
+		text := strings.NewReplacer("| brolga", "| docker exec -i "+docker.Container+" brolga",
+			"brolga", "docker exec "+docker.Container+" brolga", "-b BOOTSTRAP", docker.Flags).Replace(snippetTools)
+		return []view.Snippet{{ID: "docker", Title: "Docker", Language: "sh", Text: strings.TrimPrefix(text, "\n")}, installed}
+	case inside != host:
+		return []view.Snippet{installed, {ID: "container", Title: "In a container", Language: "sh", Text: at(inside)}}
 	}
+	return []view.Snippet{installed}
+}
+
+// languageSnippets returns examples for six programming languages.
+func languageSnippets(host string) []view.Snippet {
 	return []view.Snippet{
-		{ID: "host", Title: "On this machine", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(host+" "+security))},
-		{ID: "container", Title: "In a container", Language: "sh", Text: fill(snippetTools, strings.TrimSpace(inside+" "+security))},
 		{ID: "java", Title: "Java", Language: "java", Text: fill(snippetJava, host)},
 		{ID: "python", Title: "Python", Language: "python", Text: fill(snippetPython, host)},
 		{ID: "node", Title: "Node.js", Language: "javascript", Text: fill(snippetNode, host)},

@@ -57,6 +57,8 @@ type Options struct {
 	LagWarning time.Duration
 	// UIDir is a directory from which the UI is served instead of the embedded files.
 	UIDir string
+	// Container is the ID of the Docker container of brolga's image in which the console runs, or "".
+	Container string
 	// Lab controls the brokers of a lab. It is nil outside a lab.
 	Lab LabControl
 	// Unhealthy and Unready return the reason why the liveness or readiness check fails, or "" if it passes. Either may

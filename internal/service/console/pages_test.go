@@ -112,8 +112,8 @@ func TestOverviewAndBrokers(t *testing.T) {
 	w.rejected("GET", "brokers/77", nil, 404, "NOT_FOUND")
 	w.rejected("GET", "brokers/x", nil, 404, "NOT_FOUND")
 	connect := get[view.Connect](w, "GET", "connect", nil)
-	if len(connect.Snippets) != 8 {
-		t.Errorf("got %d snippets, want 8", len(connect.Snippets))
+	if len(connect.Snippets) != 7 {
+		t.Errorf("got %d snippets, want 7", len(connect.Snippets))
 	} else if !strings.Contains(connect.Snippets[0].Text, connect.Bootstrap) {
 		t.Errorf("the first snippet lacks %q: %s", connect.Bootstrap, connect.Snippets[0].Text)
 	}

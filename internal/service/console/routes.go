@@ -76,6 +76,7 @@ func (t *routeTable) clusters() {
 		withQuery((*call).clusterHistory))
 	t.get(c+"/events", "listEvents", "List recent cluster events, newest first.", withQuery((*call).listEvents))
 	t.get(c+"/connect", "getConnect", "Get the addresses and code examples for connecting a client.", noInput((*call).connect))
+	t.get(c+"/features", "getFeatures", "List the optional features that the cluster uses.", noInput((*call).features))
 }
 
 func (t *routeTable) topics() {

@@ -3,6 +3,7 @@
 package docker
 
 import (
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -44,6 +45,7 @@ func TestOneBroker(t *testing.T) {
 	commandLine(l)
 	committedOffsets(l)
 	checkPrintedAddresses(p)
+	runFirstSnippet(t)
 	postRecord(t, "http://localhost:8082/topics/posted", "json", `{"records": [{"value": 1}]}`)
 
 	p.do("down")
@@ -76,6 +78,9 @@ func start(l lab) {
 	if !regexp.MustCompile(ready).MatchString(logs) {
 		l.Errorf("the log ends in\n%s", logs)
 	}
+	if !strings.Contains(logs, "http://localhost:8080 (8080 is the port inside the container") {
+		l.Errorf("the log does not say whose port 8080 is:\n%s", logs)
+	}
 	if strings.Contains(logs, " WARN ") || strings.Contains(logs, " ERROR ") {
 		l.Errorf("the log of a first start has warnings:\n%s", logs)
 	}
@@ -92,6 +97,22 @@ func start(l lab) {
 			" && nc -z localhost 9092 && echo ready")
 	if who.stdout != "appuser\n/home/appuser\n2\nready\n" {
 		l.Errorf("in the container: %q %q", who.stdout, who.stderr)
+	}
+}
+
+// runFirstSnippet runs the commands of the console's first screen on the host, where they must need only Docker.
+func runFirstSnippet(t *testing.T) {
+	var connect struct{ Snippets []struct{ Text string } }
+	if err := json.Unmarshal([]byte(page(t, "http://127.0.0.1:8080/api/v1/clusters/brolga/connect")), &connect); err != nil {
+		t.Fatal(err)
+	}
+
+	script := connect.Snippets[0].Text
+	if !strings.HasPrefix(script, "docker exec ") {
+		t.Fatalf("the first snippet is\n%s", script)
+	}
+	if out := must(t, "sh", "-ec", script); !strings.HasSuffix(strings.TrimSpace(out), "hello") {
+		t.Errorf("the first snippet printed %q", out)
 	}
 }
 

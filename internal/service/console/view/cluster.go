@@ -32,6 +32,21 @@ type ClusterList struct {
 	Clusters []Cluster `json:"clusters"`
 }
 
+// Feature is an optional feature, named like its page.
+type Feature string
+
+// Values implements Enum.
+func (Feature) Values() []string {
+	return []string{
+		"access", "backups", "balancing", "client-metrics", "connect", "data-flow", "mirrors", "quotas", "schemas", "storage", "transactions",
+	}
+}
+
+// Features says which optional features a cluster uses.
+type Features struct {
+	InUse []Feature `json:"inUse" doc:"Omits the features that the user may not see, and those whose check has failed."`
+}
+
 // ConsolePermissions contains the user's permissions on the console itself.
 type ConsolePermissions struct {
 	AddCluster bool   `json:"addCluster"`

@@ -108,13 +108,27 @@ type GroupLag struct {
 type Connect struct {
 	Flags      string               `json:"flags" doc:"The connection options of brolga's commands, quoted for a shell."`
 	Bootstrap  string               `json:"bootstrap" doc:"Bootstrap servers for clients on the user's machine."`
+	Addresses  []ClientAddress      `json:"addresses" doc:"The bootstrap servers, followed by those for containers if they differ."`
+	Docker     *DockerExec          `json:"docker,omitempty" doc:"Set if brolga's commands can run in the console's Docker container."`
 	Advertised []sampler.Advertised `json:"advertised" doc:"The advertised listeners of the brokers."`
 	Snippets   []Snippet            `json:"snippets"`
 }
 
+// ClientAddress is a value for bootstrap.servers.
+type ClientAddress struct {
+	Servers string `json:"servers"`
+	Clients string `json:"clients" doc:"Which clients can probably reach it, such as: From the broker's machine."`
+}
+
+// DockerExec says how to run brolga's commands with docker exec.
+type DockerExec struct {
+	Container string `json:"container" doc:"The container's short ID."`
+	Flags     string `json:"flags" doc:"The connection options in that container, quoted for a shell."`
+}
+
 // Snippet is a code example.
 type Snippet struct {
-	ID       string `json:"id" doc:"host, container, java, python, node, go, dotnet, rust."`
+	ID       string `json:"id" doc:"docker, host, container, java, python, node, go, dotnet, rust."`
 	Title    string `json:"title"`
 	Language string `json:"language" doc:"sh, java, python, javascript, go, csharp, rust."`
 	Text     string `json:"text"`

@@ -421,9 +421,26 @@ export interface Connect {
   flags: string;
   /** Bootstrap servers for clients on the user's machine. */
   bootstrap: string;
+  /** The bootstrap servers, followed by those for containers if they differ. */
+  addresses: ClientAddress[];
+  /** Set if brolga's commands can run in the console's Docker container. */
+  docker?: DockerExec;
   /** The advertised listeners of the brokers. */
   advertised: Advertised[];
   snippets: Snippet[];
+}
+
+export interface ClientAddress {
+  servers: string;
+  /** Which clients can probably reach it, such as: From the broker's machine. */
+  clients: string;
+}
+
+export interface DockerExec {
+  /** The container's short ID. */
+  container: string;
+  /** The connection options in that container, quoted for a shell. */
+  flags: string;
 }
 
 export interface Advertised {
@@ -435,13 +452,20 @@ export interface Advertised {
 }
 
 export interface Snippet {
-  /** host, container, java, python, node, go, dotnet, rust. */
+  /** docker, host, container, java, python, node, go, dotnet, rust. */
   id: string;
   title: string;
   /** sh, java, python, javascript, go, csharp, rust. */
   language: string;
   text: string;
 }
+
+export interface Features {
+  /** Omits the features that the user may not see, and those whose check has failed. */
+  inUse: Feature[];
+}
+
+export type Feature = "access" | "backups" | "balancing" | "client-metrics" | "connect" | "data-flow" | "mirrors" | "quotas" | "schemas" | "storage" | "transactions";
 
 export interface TopicQuery {
   /** Case-insensitive substring of the name. If there are several words, all must match. */
@@ -3775,6 +3799,7 @@ export const routes = {
   getClusterHistory: { method: "GET", path: "/clusters/{cluster}/history", form: "application/json", changes: false },
   listEvents: { method: "GET", path: "/clusters/{cluster}/events", form: "application/json", changes: false },
   getConnect: { method: "GET", path: "/clusters/{cluster}/connect", form: "application/json", changes: false },
+  getFeatures: { method: "GET", path: "/clusters/{cluster}/features", form: "application/json", changes: false },
   listTopics: { method: "GET", path: "/clusters/{cluster}/topics", form: "application/json", changes: false },
   exportTopics: { method: "GET", path: "/clusters/{cluster}/topics.csv", form: "text/csv", changes: false },
   getTopicDefaults: { method: "GET", path: "/clusters/{cluster}/topic-defaults", form: "application/json", changes: false },
@@ -3927,6 +3952,8 @@ export interface Api {
   listEvents: { params: { cluster: string }; query: EventQuery; body: undefined; answer: EventPage };
   /** Get the addresses and code examples for connecting a client. */
   getConnect: { params: { cluster: string }; query: undefined; body: undefined; answer: Connect };
+  /** List the optional features that the cluster uses. */
+  getFeatures: { params: { cluster: string }; query: undefined; body: undefined; answer: Features };
   /** List topics, with server-side search, sorting and pagination. */
   listTopics: { params: { cluster: string }; query: TopicQuery; body: undefined; answer: TopicPage };
   /** Export all matching topics as CSV. */
