@@ -8,11 +8,13 @@ export interface Settings {
   showInternal: boolean;
   /** Whether commands are for a shell in a broker's container. */
   inContainer: boolean;
+  /** Whether the sidebar also lists the features that the cluster does not use. */
+  allPages: boolean;
 }
 
 const key = "brolga.settings";
 const listeners = new Set<() => void>();
-let current: Settings = { theme: "auto", zone: "local", showInternal: false, inContainer: false, ...stored() };
+let current: Settings = { theme: "auto", zone: "local", showInternal: false, inContainer: false, allPages: false, ...stored() };
 
 function stored(): Partial<Settings> {
   try {

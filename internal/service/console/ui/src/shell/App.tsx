@@ -104,7 +104,7 @@ function Shell({ meta }: { meta: Meta }) {
         Skip to content
       </a>
       <div className={css.shell}>
-        <Sidebar open={menuOpen} onClose={() => setMenuOpen(false)} meta={meta} />
+        <Sidebar open={menuOpen} onClose={() => setMenuOpen(false)} meta={meta} ready={Boolean(list.data ?? list.error)} />
         <div className={css.main}>
           <TopBar clusters={clusters} onMenu={() => setMenuOpen(true)} onPalette={() => setPaletteOpen(true)} />
           <main id="main" tabIndex={-1}>

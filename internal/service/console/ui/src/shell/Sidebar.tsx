@@ -1,7 +1,9 @@
 import { Link, useLocation } from "wouter";
-import { post } from "../api/client.ts";
-import type { LoggedOut, Meta } from "../api/types.ts";
-import { type ClusterContext, to, useCluster } from "../lib/cluster.ts";
+import { get, post } from "../api/client.ts";
+import type { Features, LoggedOut, Meta } from "../api/types.ts";
+import { api, type ClusterContext, to, useCluster } from "../lib/cluster.ts";
+import { useLoad } from "../lib/load.ts";
+import { change, useSettings } from "../lib/settings.ts";
 import { Icon, type IconName } from "../parts/Icon.tsx";
 import icon from "../icon.svg";
 import css from "./Shell.module.css";
@@ -16,62 +18,50 @@ interface NavItem {
   only?: "lab" | "transactions" | "connect";
 }
 
-const sections: { title?: string; items: NavItem[] }[] = [
-  {
-    items: [
-      { page: "overview", name: "Overview", icon: "overview", key: "o" },
-      { page: "data-flow", name: "Data flow", icon: "flow", key: "f" },
-    ],
-  },
-  {
-    title: "Data",
-    items: [
-      { page: "topics", name: "Topics", icon: "topics", key: "t" },
-      { page: "schemas", name: "Schemas", icon: "schemas", key: "s" },
-      { page: "connect", name: "Connect", icon: "connect", key: "c", only: "connect" },
-    ],
-  },
-  {
-    title: "Clients",
-    items: [
-      { page: "groups", name: "Consumer groups", icon: "groups", key: "g" },
-      { page: "transactions", name: "Transactions", icon: "transactions", key: "a", only: "transactions" },
-      { page: "client-errors", name: "Client errors", icon: "warn", key: "e" },
-      { page: "client-metrics", name: "Client metrics", icon: "pulse", key: "m" },
-    ],
-  },
-  {
-    title: "Operations",
-    items: [
-      { page: "brokers", name: "Brokers", icon: "brokers", key: "b" },
-      { page: "balancing", name: "Balancing", icon: "balancing", key: "r" },
-      { page: "storage", name: "Tiered storage", icon: "storage", key: "d" },
-      { page: "backups", name: "Backups", icon: "backups", key: "p" },
-      { page: "mirrors", name: "Mirrors", icon: "mirrors", key: "i" },
-    ],
-  },
-  {
-    title: "Security",
-    items: [
-      { page: "access", name: "Access", icon: "key", key: "u" },
-      { page: "quotas", name: "Quotas", icon: "quotas", key: "q" },
-    ],
-  },
-  {
-    title: "Explore",
-    items: [
-      { page: "learn", name: "Learn", icon: "learn", key: "l" },
-      { page: "lab", name: "Lab", icon: "lab", key: "x", only: "lab" },
-      { page: "docs", name: "Documentation", icon: "book", key: "h" },
-    ],
-  },
+/** The pages that are always listed, at the top. */
+const mainItems: NavItem[] = [
+  { page: "overview", name: "Overview", icon: "overview", key: "o" },
+  { page: "brokers", name: "Brokers", icon: "brokers", key: "b" },
+  { page: "topics", name: "Topics", icon: "topics", key: "t" },
+  { page: "groups", name: "Consumer groups", icon: "groups", key: "g" },
+  { page: "lab", name: "Lab", icon: "lab", key: "x", only: "lab" },
+];
+
+/** The pages that are under "Other pages", unless the cluster uses their feature. */
+const featureItems: NavItem[] = [
+  { page: "data-flow", name: "Data flow", icon: "flow", key: "f" },
+  { page: "schemas", name: "Schemas", icon: "schemas", key: "s" },
+  { page: "connect", name: "Connect", icon: "connect", key: "c", only: "connect" },
+  { page: "transactions", name: "Transactions", icon: "transactions", key: "a", only: "transactions" },
+  { page: "client-errors", name: "Client errors", icon: "warn", key: "e" },
+  { page: "client-metrics", name: "Client metrics", icon: "pulse", key: "m" },
+  { page: "access", name: "Access", icon: "key", key: "u" },
+  { page: "quotas", name: "Quotas", icon: "quotas", key: "q" },
+  { page: "balancing", name: "Balancing", icon: "balancing", key: "r" },
+  { page: "storage", name: "Tiered storage", icon: "storage", key: "d" },
+  { page: "backups", name: "Backups", icon: "backups", key: "p" },
+  { page: "mirrors", name: "Mirrors", icon: "mirrors", key: "i" },
+];
+
+/** The pages that are always listed, at the bottom. */
+const helpItems: NavItem[] = [
+  { page: "learn", name: "Learn", icon: "learn", key: "l" },
+  { page: "docs", name: "Documentation", icon: "book", key: "h" },
 ];
 
 /** The navigation items of a cluster. */
-export const navItems = sections.flatMap((s) => s.items);
+export const navItems = [...mainItems, ...featureItems, ...helpItems];
 
 /** Returns the navigation items that apply to a cluster. */
 export const navItemsOf = (cluster: ClusterContext, items = navItems) => items.filter((p) => !p.only || cluster[p.only]);
+
+/** Returns the pages whose features a cluster uses, or undefined while that is unknown. It asks once, so that entries do not move. */
+function usePagesInUse(cluster: string): string[] | undefined {
+  const { data, error } = useLoad(`features/${cluster}`, async (signal) =>
+    cluster ? get<Features>(api(cluster, "/features"), {}, signal) : undefined,
+  );
+  return error ? [] : data?.inUse;
+}
 
 async function logOut(): Promise<void> {
   const done = await post<LoggedOut>("/logout").catch(() => undefined);
@@ -79,9 +69,36 @@ async function logOut(): Promise<void> {
   else location.reload();
 }
 
-export function Sidebar({ open, onClose, meta }: { open: boolean; onClose: () => void; meta: Meta }) {
+interface Props {
+  open: boolean;
+  onClose: () => void;
+  meta: Meta;
+  /** Whether the list of clusters has arrived, which says which pages a cluster supports. */
+  ready: boolean;
+}
+
+export function Sidebar({ open, onClose, meta, ready }: Props) {
   const cluster = useCluster();
   const [path] = useLocation();
+  const { allPages } = useSettings();
+  const inUse = usePagesInUse(cluster.id);
+
+  const isCurrent = (item: NavItem) => `${path}/`.startsWith(`${to.cluster(cluster.id, item.page)}/`);
+  const isUsed = (item: NavItem) => inUse?.includes(item.page);
+  const features = navItemsOf(cluster, featureItems);
+
+  const link = (item: NavItem) => (
+    <Link
+      key={item.page}
+      href={to.cluster(cluster.id, item.page)}
+      className={`${css.link} ${isCurrent(item) ? css.current : ""}`}
+      aria-current={isCurrent(item) ? "page" : undefined}
+      onClick={onClose}
+    >
+      <Icon name={item.icon} /> {item.name}
+    </Link>
+  );
+
   return (
     <>
       {open && <button type="button" className={css.scrim} aria-label="Close menu" onClick={onClose} />}
@@ -89,31 +106,25 @@ export function Sidebar({ open, onClose, meta }: { open: boolean; onClose: () =>
         <Link href={to.cluster(cluster.id)} className={css.brand} onClick={onClose}>
           <img src={icon} alt="" width={22} height={22} /> brolga
         </Link>
-        {sections.map(({ title, items }) => (
-          <div key={title ?? ""} role="group" aria-label={title}>
-            {title && (
-              <div className={css.section} aria-hidden>
-                {title}
-              </div>
-            )}
-            {navItemsOf(cluster, items).map((item) => {
-              const address = to.cluster(cluster.id, item.page);
-              const isCurrent = path === address || path.startsWith(`${address}/`);
-              return (
-                <Link
-                  key={item.page}
-                  href={address}
-                  className={`${css.link} ${isCurrent ? css.current : ""}`}
-                  aria-current={isCurrent ? "page" : undefined}
-                  onClick={onClose}
-                >
-                  <Icon name={item.icon} /> {item.name}
-                </Link>
-              );
-            })}
-          </div>
-        ))}
-        <Link href="/clusters" className={`${css.link} ${css.last} ${path === "/clusters" ? css.current : ""}`} onClick={onClose}>
+        {navItemsOf(cluster, mainItems).map(link)}
+        {/* These appear together and below the others, so that no entry moves while the features load. */}
+        {ready && inUse && (
+          <>
+            {features.filter(isUsed).map(link)}
+            <button
+              type="button"
+              className={`${css.link} ${css.more}`}
+              aria-expanded={allPages}
+              onClick={() => change({ allPages: !allPages })}
+            >
+              <Icon name={allPages ? "down" : "right"} /> Other pages
+            </button>
+            {features.filter((item) => !isUsed(item) && (allPages || isCurrent(item))).map(link)}
+          </>
+        )}
+        <div className={css.gap} />
+        {helpItems.map(link)}
+        <Link href="/clusters" className={`${css.link} ${path === "/clusters" ? css.current : ""}`} onClick={onClose}>
           <Icon name="clusters" /> Clusters
         </Link>
         <div className={css.foot}>
