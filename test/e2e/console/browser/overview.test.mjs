@@ -58,6 +58,15 @@ test("charts with data say that they lack some brokers", { timeout: 180_000 }, a
   });
 });
 
+test("the sidebar lists the features that the demo uses", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, "overview", "Overview");
+    const sidebar = page.getByRole("navigation", { name: "Main navigation" });
+    for (const name of ["Data flow", "Schemas"]) await sidebar.getByRole("link", { name }).waitFor();
+    assert.equal(await sidebar.getByRole("link", { name: "Mirrors" }).count(), 0);
+  });
+});
+
 test("recommendations are one click from a healthy Overview, and are checked only then", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     let checks = 0;

@@ -15,6 +15,10 @@ test("the time axis fits the data", () => {
   assert.deepEqual(timeRange(1295, 1300), [1240, 1300]);
 });
 
+test("the time axis spans the selected period, however little data there is", () => {
+  assert.deepEqual(timeRange(1295, 1300, 15), [400, 1300]);
+});
+
 test("smoothing averages over the window and stops at gaps", () => {
   assert.deepEqual(smooth([0, 5, 10, 15, 20], [0, 10, 0, null, 8], 10), [0, 5, 5, null, 8]);
 });

@@ -10,8 +10,8 @@ export function isolatedPoints(values: ArrayLike<number | null | undefined>): nu
   return Array.from(values, (_, i) => i).filter((i) => known(i) && !known(i - 1) && !known(i + 1));
 }
 
-/** Returns the range of a time axis in seconds. It fits the data, but spans at least a minute. */
-export const timeRange = (first: number, last: number): [number, number] => [Math.min(first, last - 60), last];
+/** Returns the range of a time axis in seconds. It fits the data, but spans at least the given minutes. */
+export const timeRange = (first: number, last: number, minutes = 1): [number, number] => [Math.min(first, last - minutes * 60), last];
 
 /** Returns the mean of each value and those in the preceding window. Gaps remain. */
 export function smooth(times: number[], values: (number | null)[], windowMs: number): (number | null)[] {

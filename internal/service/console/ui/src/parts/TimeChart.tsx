@@ -21,18 +21,23 @@ interface Props {
   height?: number;
   /** Places the ticks at powers of two, for byte sizes. */
   binary?: boolean;
-  /** The text to show if there are no values. */
+  /** Places the ticks at whole numbers, for counts. */
+  whole?: boolean;
+  /** The length of the time axis. By default, it fits the data. */
+  minutes?: number;
+  /** The text to show instead of the axes if there are no values. */
   empty?: string;
   markers?: Marker[];
 }
 
 const powersOfTwo = Array.from({ length: 50 }, (_, i) => 2 ** i);
+const wholeNumbers = Array.from({ length: 19 }, (_, i) => [1, 2, 5].map((n) => n * 10 ** i)).flat();
 /** Tick intervals of the time axis in seconds. Shorter ones would produce duplicate labels. */
 const steps = [1, 5, 10, 15, 30, 60, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400, 604_800];
 const colors = ["--chart-1", "--chart-2", "--chart-3"];
 
 /** A line chart over time, with a gap for each null. The legend shows the latest values, or those under the pointer in any chart. */
-export function TimeChart({ title, label, times, series, format, height = 176, binary, empty, markers = [] }: Props) {
+export function TimeChart({ title, label, times, series, format, height = 176, binary, whole, minutes, empty, markers = [] }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const [hovered, setHovered] = useState<number | null>(null); // the index of the time under the pointer
@@ -43,7 +48,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
   const hasValues = series.some((s) => s.values.some((v) => v !== null));
   // The chart's callbacks outlive the render that created them, so they read these props through an effect event.
-  const latestProps = useEffectEvent(() => ({ format, markers }));
+  const latestProps = useEffectEvent(() => ({ format, markers, minutes }));
 
   // The chart is rebuilt only when its appearance changes, and the next effect sets new values. theme and dark are dependencies because
   // the colors are resolved here.
@@ -92,12 +97,12 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
             size: 64,
             gap: 6,
             space: 20,
-            incrs: binary ? powersOfTwo : undefined,
+            incrs: (binary && powersOfTwo) || (whole && wholeNumbers) || undefined,
             values: (_, ticks) => distinct(ticks.map((v) => latestProps().format(v))),
           },
         ],
         scales: {
-          x: { range: (_, min, max) => timeRange(min, max) },
+          x: { range: (_, min, max) => timeRange(min, max, latestProps().minutes) },
           y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
@@ -122,7 +127,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
   }, [names, theme, dark, zone, height]);
 
   // setData also redraws the markers. They are compared by time, because the array can be new on each render.
-  useEffect(() => plot.current?.setData(data), [times, series, markers.map((m) => m.at).join()]);
+  useEffect(() => plot.current?.setData(data), [times, series, minutes, markers.map((m) => m.at).join()]);
 
   const legend = series.map((s) => {
     const value = hovered === null ? s.values.at(-1) : s.values[hovered];

@@ -41,6 +41,7 @@ export function LagChart({ group }: { group: Group }) {
         times={lag.times}
         series={series}
         format={compact}
+        whole
         markers={markers(group.why)}
         empty="No lag data yet."
       />

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { useLive } from "../../api/live.ts";
 import type { LearnFacts } from "../../api/types.ts";
-import { useConnectionFlags } from "../../lib/bootstrap.ts";
+import { useCommandParts } from "../../lib/bootstrap.ts";
 import { useCluster } from "../../lib/cluster.ts";
 import { useQuery } from "../../lib/url.ts";
 import { CommandLine } from "../../parts/Command.tsx";
@@ -19,9 +19,9 @@ export default function LearnPage() {
   const [query, set] = useQuery();
   const requested = { topic: query.get("topic") || "mytopic", group: query.get("group") || "Pizza", key: query.get("key") || "my key" };
   const live = useLive<LearnFacts>({ kind: "learn", cluster: id, learn: requested });
-  const flags = useConnectionFlags();
+  const parts = useCommandParts();
 
-  const names: Names = { cluster: id, lab, ...requested };
+  const names: Names = { cluster: id, lab, docker: Boolean(parts?.exec), ...requested };
   const facts = live.data;
   const completed = useProgress(names, facts, steps);
   const isDone = (s: Step) => completed.has(s.id);
@@ -72,7 +72,7 @@ export default function LearnPage() {
             <div className="stack">
               <Section title={current.title} aside={<span role="status">{isDone(current) && <Status level="good">done</Status>}</span>}>
                 <p className={css.text}>{current.instructions(names)}</p>
-                <CommandLine text={current.command(names) + flags} />
+                {parts && <CommandLine text={parts.exec + current.command(names) + parts.flags} />}
               </Section>
               <Section title="Result">
                 <div className={`stack tight ${css.text}`}>{current.explanation(loadedFacts, names)}</div>

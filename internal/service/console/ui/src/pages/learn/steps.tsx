@@ -13,6 +13,8 @@ export interface Names {
   cluster: string;
   /** Whether the console can stop brokers. */
   lab: boolean;
+  /** Whether the commands run in Docker, in which case the user may not have installed brolga. */
+  docker: boolean;
   topic: string;
   group: string;
   key: string;
@@ -31,6 +33,17 @@ export interface Step {
 }
 
 const produceLink = (n: Names, text: string) => <Link href={`${to.topic(n.cluster, n.topic)}?produce=1`}>{text}</Link>;
+
+const threeBrokers = (n: Names) =>
+  n.docker ? (
+    <>
+      the Compose file <code>docker-compose-multiple-kafka.yml</code>
+    </>
+  ) : (
+    <>
+      <code>brolga lab</code> or the three-broker Compose file
+    </>
+  );
 
 /** The steps of the tutorial. */
 export const steps: Step[] = [
@@ -117,14 +130,11 @@ export const steps: Step[] = [
     ),
     command: (n) => `brolga consume ${quoted(n.topic)}`,
     explanation: (facts) => (
-      <>
-        <p>
-          {facts.topicExists && `The topic has ${plural(facts.records, "record")}. `}Consuming does not remove records: they remain
-          available until <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within
-          its partition.
-        </p>
-        <p>Stop the consumer with Ctrl-C. It prints the number of records that it processed.</p>
-      </>
+      <p>
+        {facts.topicExists && `The topic has ${plural(facts.records, "record")}. `}Consuming does not remove records: they remain available
+        until <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within its
+        partition.
+      </p>
     ),
   },
   {
@@ -162,7 +172,8 @@ export const steps: Step[] = [
     instructions: (names) => (
       <>
         Stop the consumer with Ctrl-C, {produceLink(names, "produce more records")}, and check the{" "}
-        <Link href={to.group(names.cluster, names.group)}>lag</Link>. Then restart the consumer with the same group:
+        <Link href={to.group(names.cluster, names.group)}>lag</Link>. Then restart the consumer with the same group. This command also shows
+        the lag:
       </>
     ),
     command: (n) => `brolga group describe ${quoted(n.group)}`,
@@ -193,17 +204,17 @@ export const steps: Step[] = [
         </>
       ) : (
         <>
-          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create <code>{names.topic}</code> again with
-          replication factor 3. Stop a broker, for example with <code>docker stop kafka3</code>, and describe the topic:
+          Start three brokers with {threeBrokers(names)}. Create <code>{names.topic}</code> again with replication factor 3. Stop a broker,
+          for example with <code>docker stop kafka3</code>, and describe the topic:
         </>
       ),
     command: (n) => `brolga topic describe ${quoted(n.topic)}`,
-    explanation: (facts) => {
+    explanation: (facts, names) => {
       if (facts.brokers + facts.brokersOffline < 2) {
         return (
           <p>
-            This cluster has {plural(facts.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to
-            try this step.
+            This cluster has {plural(facts.brokers, "broker")}, so there is no other replica to fail over to. Start three with{" "}
+            {threeBrokers(names)} to try this step.
           </p>
         );
       }

@@ -28,10 +28,10 @@ export default function Charts({ minutes, markers }: Props) {
     paused ? undefined : intervalMs,
   );
 
-  return <Show of={loaded}>{(history) => <ChartGrid history={history} markers={markers} />}</Show>;
+  return <Show of={loaded}>{(history) => <ChartGrid history={history} minutes={minutes} markers={markers} />}</Show>;
 }
 
-function ChartGrid({ history, markers }: { history: ClusterHistory; markers: Marker[] }) {
+function ChartGrid({ history, minutes, markers }: Props & { history: ClusterHistory }) {
   const series = useMemo(() => {
     const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
     // Commits come in bursts. Both rates are averaged alike, so that they remain comparable.
@@ -47,10 +47,15 @@ function ChartGrid({ history, markers }: { history: ClusterHistory; markers: Mar
     };
   }, [history]);
 
+  // Fetches do not count, because followers and idle consumers send them all the time.
+  const { recordsIn, recordsOut, bytesIn, bytesOut, logGrowth, lag, produceMs } = history;
+  const active = [recordsIn, recordsOut, bytesIn, bytesOut, logGrowth, lag, produceMs].some((values) => values.some((v) => v > 0));
+  if (!active) return <p className="muted">No traffic or lag was recorded in this period.</p>;
+
   const hasLatency = [...history.produceMs, ...history.fetchMs].some((v) => v >= 0); // an empty chart shows the problem itself
 
   const unlabeled = markers.map((m) => ({ ...m, label: "" })); // the first chart names them for all
-  const common = { times: history.times, height: 148, markers: unlabeled, empty: "No data for this period." };
+  const common = { times: history.times, minutes, height: 148, markers: unlabeled, empty: "No data for this period." };
 
   return (
     <div className={css.charts}>
@@ -63,7 +68,7 @@ function ChartGrid({ history, markers }: { history: ClusterHistory; markers: Mar
         markers={markers}
       />
       <TimeChart title="Bytes" label="Bytes per second" series={series.bytes} format={(v) => `${bytes(v)}/s`} binary {...common} />
-      <TimeChart title="Lag" label="Consumer lag in records" series={series.lag} format={compact} {...common} />
+      <TimeChart title="Lag" label="Consumer lag in records" series={series.lag} format={compact} whole {...common} />
       <TimeChart
         title="p99 latency"
         label="p99 request latency"

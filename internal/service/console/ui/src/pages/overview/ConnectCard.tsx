@@ -1,45 +1,31 @@
-import { useState } from "react";
-import { Link } from "wouter";
-import { get } from "../../api/client.ts";
-import type { Connect } from "../../api/types.ts";
-import { api, to, useCluster } from "../../lib/cluster.ts";
-import { useLoad } from "../../lib/load.ts";
-import { CommandLine, CopyButton } from "../../parts/Command.tsx";
+import { Fragment, useState } from "react";
+import { useConnect } from "../../lib/bootstrap.ts";
+import { CopyButton } from "../../parts/Command.tsx";
 import { Section, Show } from "../../parts/Page.tsx";
 import css from "./Overview.module.css";
 
 /** Bootstrap addresses and client snippets for the cluster. */
-export function ConnectCard({ firstRun }: { firstRun: boolean }) {
-  const { id } = useCluster();
-  const loaded = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal));
-  const [selected, setSelected] = useState("host");
+export function ConnectCard() {
+  const loaded = useConnect();
+  const [selected, setSelected] = useState<string>();
 
   return (
-    <Section
-      title={firstRun ? "Welcome. Connect your first client" : "Connect a client"}
-      aside={
-        firstRun && (
-          <span className="muted">
-            or <Link href={to.cluster(id, "learn")}>open the tutorial</Link>
-          </span>
-        )
-      }
-    >
+    <Section title="Connect a client">
       <Show of={loaded}>
         {(connect) => {
           const snippet = connect.snippets.find((s) => s.id === selected) ?? connect.snippets[0];
           return (
             <>
-              <CommandLine text={connect.bootstrap} />
-              {connect.advertised.map((address) => (
-                <p key={`${address.host}:${address.port}`} className="muted">
-                  Broker {address.broker} advertises{" "}
-                  <code>
-                    {address.host}:{address.port}
-                  </code>
-                  . {address.note}
-                </p>
-              ))}
+              <dl className={css.addresses}>
+                {connect.addresses.map(({ servers, clients }) => (
+                  <Fragment key={servers}>
+                    <dt>{clients}</dt>
+                    <dd>
+                      <code>{servers}</code> <CopyButton text={servers} label={`Copy ${servers}`} />
+                    </dd>
+                  </Fragment>
+                ))}
+              </dl>
               <div className="choices" role="group" aria-label="Client">
                 {connect.snippets.map((choice) => (
                   <button
@@ -63,6 +49,18 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
                   </span>
                 </div>
               )}
+              <details className="muted">
+                <summary>Advertised listeners</summary>
+                {connect.advertised.map(({ broker, host, port, note }) => (
+                  <p key={`${host}:${port}`}>
+                    Broker {broker} advertises{" "}
+                    <code>
+                      {host}:{port}
+                    </code>
+                    . {note}
+                  </p>
+                ))}
+              </details>
             </>
           );
         }}

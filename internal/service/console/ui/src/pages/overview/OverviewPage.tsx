@@ -10,7 +10,7 @@ import { markers } from "../../lib/series.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Findings } from "../../parts/Findings.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
-import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
+import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { brokerStateLabel, BrokerStatus, Sampled } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
@@ -56,9 +56,10 @@ export function OverviewPage() {
         {(overview) => (
           <>
             <Health overview={overview} />
-            {(firstRun || showConnect) && <ConnectCard firstRun={firstRun} />}
+            {firstRun && <FirstSteps />}
+            {(firstRun || showConnect) && <ConnectCard />}
             <Counts overview={overview} />
-            <Activity overview={overview} />
+            {!firstRun && <Activity overview={overview} />}
             <Section title="Brokers">
               <Brokers brokers={overview.brokers} />
               <InternalPartitions />
@@ -99,6 +100,22 @@ function Health({ overview }: { overview: Overview }) {
   );
 }
 
+/** What to do in a cluster without topics. */
+function FirstSteps() {
+  const { id, readOnly } = useCluster();
+  if (readOnly) return null;
+  return (
+    <div className="row">
+      <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
+        Create a topic
+      </Link>
+      <Link className="btn" href={to.cluster(id, "learn")}>
+        Open the tutorial
+      </Link>
+    </div>
+  );
+}
+
 /** The time ranges of the charts, in minutes, with their labels. */
 const ranges: [number, string][] = [
   [15, "15 min"],
@@ -132,7 +149,7 @@ function Activity({ overview }: { overview: Overview }) {
         </div>
       }
     >
-      <div className={css.chartsPlace}>
+      <div className={`${css.chartsPlace} ${overview.records === "0" ? "" : css.chartsExpected}`}>
         <Suspense fallback={null}>
           <Charts minutes={minutes} markers={markers(overview.verdict.findings, overview.events)} />
         </Suspense>
@@ -256,20 +273,10 @@ function Lagging({ overview }: { overview: Overview }) {
   );
 }
 
-/** Lists the topics that receive the most records, or invites the user to create the first topic. */
+/** Lists the topics that receive the most records. */
 function Busiest({ overview }: { overview: Overview }) {
   const { id } = useCluster();
   const busy = overview.topTopics.filter((t) => t.in > 0);
-
-  if (overview.topics === 0)
-    return (
-      <Empty title="No topics yet" guide="tutorials/first-steps">
-        <p>A topic is a named log that producers write records to and consumers read from.</p>
-        <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
-          Create a topic
-        </Link>
-      </Empty>
-    );
   if (busy.length === 0) return null;
 
   return (
