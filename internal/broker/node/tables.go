@@ -105,7 +105,8 @@ func (n *Node) tableRejection(topic string) string {
 	allowed := n.cfg.List("tables.allowed.topics")
 	switch {
 	case n.cfg.String("tables.url") == "":
-		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them", n.cfg.NodeID())
+		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them. "+
+			"For a container, follow docs/use/tables.md#in-containers", n.cfg.NodeID())
 	case strings.HasPrefix(topic, "__") || topic == metadata.SchemasTopic:
 		return "an internal topic cannot be exported as a table; leave table.enable unset"
 	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || n.IsSecured()):

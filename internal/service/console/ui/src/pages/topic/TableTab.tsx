@@ -1,7 +1,9 @@
+import { useState } from "react";
+import { Link } from "wouter";
 import { get, seg } from "../../api/client.ts";
 import type { TopicTable } from "../../api/types.ts";
-import { useConnectionFlags } from "../../lib/bootstrap.ts";
-import { api, useCluster } from "../../lib/cluster.ts";
+import { useCommandParts } from "../../lib/bootstrap.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { CommandLine } from "../../parts/Command.tsx";
@@ -12,7 +14,7 @@ import { type Level, Note, Status } from "../../parts/Status.tsx";
 /** Shows the Iceberg table of a topic, and how to query it. */
 export default function TableTab({ topic }: { topic: string }) {
   const { id } = useCluster();
-  const flags = useConnectionFlags();
+  const { exec = "", flags = "" } = useCommandParts() ?? {};
   const loaded = useLoad(`table/${id}/${topic}`, (signal) => get<TopicTable>(api(id, `/topics/${seg(topic)}/table`), {}, signal), 5000);
 
   // After a failed refresh, the table must not look current.
@@ -32,13 +34,52 @@ export default function TableTab({ topic }: { topic: string }) {
           {(table.state === "" || table.state === "stopped") && (
             <Empty title="The brokers are not copying this topic to a table" guide="use/tables">
               <p>A table lets you query the topic's records with SQL, from DuckDB, Python or Spark. This feature is a preview.</p>
-              {table.refusal ? <p>It is not available here: {table.refusal}.</p> : <CommandLine text={create} />}
+              {table.refusal ? <Refusal text={table.refusal} /> : <CommandLine text={exec + create} />}
             </Empty>
           )}
           {table.state !== "" && <Details table={table} />}
         </>
       )}
     </Show>
+  );
+}
+
+/** Says why the topic cannot have a table. If the brokers name a page of the documentation, that becomes a link. */
+function Refusal({ text }: { text: string }) {
+  const { id } = useCluster();
+  const [reason, page, fragment] = text.split(/docs\/([\w/-]+)\.md(#[\w-]+)$/);
+  return (
+    <p>
+      It is not available here: {reason}
+      {page && <Link href={to.cluster(id, `docs/${page}${fragment}`)}>the recipe</Link>}.
+    </p>
+  );
+}
+
+/** Shows the query and the view of one engine at a time. */
+function Queries({ table }: { table: TopicTable }) {
+  const engines = [...new Set([...table.queries, ...table.views].map((q) => q.engine))];
+  const [selected, setSelected] = useState(engines[0]);
+  const query = table.queries.find((q) => q.engine === selected);
+  const view = table.views.find((v) => v.engine === selected);
+
+  return (
+    <Section title="Query">
+      <div className="choices" role="group" aria-label="Engine">
+        {engines.map((engine) => (
+          <button key={engine} type="button" className="btn small" aria-pressed={engine === selected} onClick={() => setSelected(engine)}>
+            {engine}
+          </button>
+        ))}
+      </div>
+      {query && <CommandLine text={query.text} />}
+      {view && (
+        <details>
+          <summary>A view of the current state of each key</summary>
+          <CommandLine text={view.text} />
+        </details>
+      )}
+    </Section>
   );
 }
 
@@ -52,6 +93,7 @@ function Details({ table }: { table: TopicTable }) {
   const columns = [...table.columns.filter((c) => !c.kafka), ...table.columns.filter((c) => c.kafka)];
   return (
     <>
+      {table.queries.length > 0 && <Queries table={table} />}
       <Section title="Iceberg table (preview)" aside={status}>
         <Facts
           facts={[
@@ -85,16 +127,6 @@ function Details({ table }: { table: TopicTable }) {
           </PlainTable>
         </Section>
       )}
-      {table.queries.map((query) => (
-        <Section key={query.engine} title={`Query with ${query.engine}`}>
-          <CommandLine text={query.text} />
-        </Section>
-      ))}
-      {table.views.map((view) => (
-        <Section key={view.engine} title={`Current state in ${view.engine}`}>
-          <CommandLine text={view.text} />
-        </Section>
-      ))}
     </>
   );
 }
