@@ -103,6 +103,15 @@ func TestOverview(t *testing.T) {
 	runBrowser(t, "overview.test.mjs", startDemo(t, 1)...)
 }
 
+func TestFirstScreen(t *testing.T) {
+	harness.NotInProfile(t, "it needs a cluster that uses no feature")
+	if harness.Kafka() {
+		t.Skip("Kafka has no tables")
+	}
+	t.Parallel()
+	runBrowser(t, "first_screen.test.mjs", newWorld(t, "tables.url=").env()...)
+}
+
 func TestList(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
