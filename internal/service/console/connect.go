@@ -71,7 +71,7 @@ func clientAddress(servers string) view.ClientAddress {
 	if isLoopback(host) {
 		clients = "From the broker's machine"
 	} else if sampler.IsUnqualified(host) {
-		clients = "From its network, such as other containers"
+		clients = "From the broker's network, such as other containers"
 	}
 	return view.ClientAddress{Servers: servers, Clients: clients}
 }

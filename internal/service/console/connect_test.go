@@ -17,7 +17,7 @@ func TestEachAddressSaysWhichClientsItIsFor(t *testing.T) {
 
 	want := []view.ClientAddress{
 		{Servers: "127.0.0.1:9092", Clients: "From the broker's machine"},
-		{Servers: "kafka1:19092", Clients: "From its network, such as other containers"},
+		{Servers: "kafka1:19092", Clients: "From the broker's network, such as other containers"},
 	}
 	if got := get[view.Connect](w, "GET", "connect", nil).Addresses; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
