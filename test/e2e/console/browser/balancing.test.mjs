@@ -1,7 +1,7 @@
 // Tests the Balancing page against a lab of three brokers.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, assertCommand, assertFits, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertCommand, assertFits, assertInSidebar, close, shot, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
@@ -72,3 +72,7 @@ test("maintenance starts and ends, and an impossible decommission is explained",
     assert.equal(await dialog.getByRole("button", { name: "Decommission", exact: true }).isDisabled(), true);
   });
 });
+
+test("the sidebar lists the page of a cluster with a balancing operation", { timeout: 180_000 }, (t) =>
+  withPage(t, {}, (page) => assertInSidebar(page, "Balancing")),
+);

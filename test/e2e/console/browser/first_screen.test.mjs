@@ -67,6 +67,7 @@ test("the sidebar has four entries, and the others are one click away", slow, as
 
 test("no entry of the sidebar moves when a feature turns out to be in use", slow, async (t) => {
   await run("configs", ["--alter", "--entity-type", "clients", "--entity-name", "greedy", "--add-config", "producer_byte_rate=1024"]);
+  await run("client-metrics", ["--alter", "--name", "all", "--metrics", "*"]);
   await withPage(t, laptop, async (page) => {
     let respond;
     const allowed = new Promise((resolve) => {
@@ -82,7 +83,7 @@ test("no entry of the sidebar moves when a feature turns out to be in use", slow
     await settled(page);
     const before = await places();
     respond();
-    assert.deepEqual(await entries(page), [...main, "Quotas"]);
+    assert.deepEqual(await entries(page), [...main, "Client metrics", "Quotas"]);
     const now = await places();
     assert.deepEqual(
       before.filter((place) => !now.includes(place)),

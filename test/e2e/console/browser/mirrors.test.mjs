@@ -1,7 +1,7 @@
 // Tests the Mirrors page against a broker whose source is another broker.
 import { execFileSync } from "node:child_process";
 import { after, test } from "node:test";
-import { assertAccessible, assertFits, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, assertInSidebar, close, shot, visit, withPage } from "./page.mjs";
 
 after(close);
 
@@ -28,3 +28,7 @@ test("the page follows a mirror through an outage of its source to the promotion
     await assertFits(page, "mirrors");
   });
 });
+
+test("the sidebar lists the page of a cluster with a mirror", { timeout: 180_000 }, (t) =>
+  withPage(t, {}, (page) => assertInSidebar(page, "Mirrors")),
+);

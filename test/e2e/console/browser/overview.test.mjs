@@ -1,7 +1,7 @@
 // The charts on Overview, and the alignment of pages.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertAccessible, assertFits, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertFits, assertInSidebar, close, shot, visit, withPage } from "./page.mjs";
 
 after(close);
 
@@ -60,10 +60,7 @@ test("charts with data say that they lack some brokers", { timeout: 180_000 }, a
 
 test("the sidebar lists the features that the demo uses", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    await visit(page, "overview", "Overview");
-    const sidebar = page.getByRole("navigation", { name: "Main navigation" });
-    for (const name of ["Data flow", "Schemas"]) await sidebar.getByRole("link", { name }).waitFor();
-    assert.equal(await sidebar.getByRole("link", { name: "Mirrors" }).count(), 0);
+    for (const name of ["Data flow", "Schemas"]) await assertInSidebar(page, name);
   });
 });
 

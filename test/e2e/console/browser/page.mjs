@@ -66,6 +66,12 @@ export async function visit(page, place, heading) {
   await page.getByRole("heading", { level: 1, name: heading }).waitFor();
 }
 
+/** Waits until the sidebar lists a page without being asked for the other pages. */
+export async function assertInSidebar(page, name) {
+  await visit(page, "overview", "Overview");
+  await page.getByRole("navigation", { name: "Main navigation" }).getByRole("link", { name }).waitFor();
+}
+
 /** Switches the theme and waits until it is painted, because styles can lag a frame behind. */
 export async function inTheme(page, theme) {
   await page.emulateMedia({ colorScheme: theme });

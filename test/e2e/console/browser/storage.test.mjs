@@ -1,7 +1,7 @@
 // Tests the Tiered storage page against a broker with a directory store.
 import { renameSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
-import { assertAccessible, close, shot, visit, withPage } from "./page.mjs";
+import { assertAccessible, assertInSidebar, close, shot, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
@@ -50,3 +50,7 @@ test("the page shows sizes, upload lag and an outage", { timeout: 180_000 }, asy
     await page.getByText("The object store is unavailable on broker 1").first().waitFor();
   });
 });
+
+test("the sidebar lists the page of a cluster with an object store", { timeout: 180_000 }, (t) =>
+  withPage(t, {}, (page) => assertInSidebar(page, "Tiered storage")),
+);
