@@ -1,1 +1,0 @@
-import{i as e}from"./client-Djdv2N2i.js";import{_ as t,y as n}from"./Plain-Dl_R3559.js";import{q as r}from"./index-BJOccGUj.js";function i(){let{id:i}=n(),a=r(`connect/${i}`,n=>e(t(i,`/connect`),{},n)).data;return a?` ${a.flags}`:``}export{i as t};
