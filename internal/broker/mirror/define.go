@@ -8,6 +8,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -67,7 +68,8 @@ func (c *client) settingsWith(settings metadata.MirrorSettings, req *adminapi.Mi
 	return settings, cmp.Or(check(req.Topics, c.topics, adminapi.MirrorTopicsKey), check(req.Groups, c.groups, adminapi.MirrorGroupsKey))
 }
 
-// preview lists the source topics that valid settings select, and warns of conflicts, table configs and filters that match nothing.
+// preview lists the source topics that valid settings select, and warns of conflicts, configs that are not copied, and filters
+// that match nothing.
 func (c *client) preview(image *metadata.Image, meta *sourceMetadata, def *controller.MirrorDefinition) commandResult {
 	result := commandResult{SourceClusterID: meta.clusterID}
 
@@ -89,7 +91,12 @@ func (c *client) preview(image *metadata.Image, meta *sourceMetadata, def *contr
 			result.Warnings = append(result.Warnings,
 				topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
 		}
-		if configs[name].protected {
+
+		here := config.IsDeletionProtected(image.Config(metadata.TopicResource, name)) || config.IsDeletionProtected(def.Settings.Configs)
+		if there := configs[name].protected; here && !there {
+			result.Warnings = append(result.Warnings,
+				topicIssue(name, "only this cluster protects it from deletion, and it loses the records that are deleted in the source"))
+		} else if there && !here {
 			result.Warnings = append(result.Warnings,
 				topicIssue(name, "its deletion.protection.enable is not copied; to protect the copy, set that config in this cluster too"))
 		}

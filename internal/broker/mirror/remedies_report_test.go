@@ -59,7 +59,11 @@ var reportRemedies = []remedy{
 			const protect = "brolga topic alter t --set deletion.protection.enable=true"
 			s.do(s.source, protect)
 			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
+			s.see(s.dest, "brolga mirror verify FILE --timeout 1s", "Only one of the clusters protects it from deletion")
 			s.do(s.dest, protect)
+
+			s.do(s.source, "brolga topic alter t --unset deletion.protection.enable")
+			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: only this cluster protects it from deletion")
 			s.do(s.dest, promoteT)
 			s.see(s.dest, "brolga topic delete t --dry-run", "protected by deletion.protection.enable")
 		},

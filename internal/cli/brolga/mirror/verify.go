@@ -209,6 +209,10 @@ func (v *verification) compareTopic(topic *copiedTopic, found *findings) error {
 		return err
 	}
 
+	if config.IsDeletionProtected(original.values) != config.IsDeletionProtected(local.values) {
+		found.add(note, subject, "Only one of the clusters protects it from deletion.", "")
+	}
+
 	topic.configs = original
 	mirrored := config.MirroredValues(original.values)
 	for _, key := range sortedKeys(mirrored) {
