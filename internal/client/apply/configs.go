@@ -106,7 +106,7 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 		_, err := checkConfig(kind, key, have.Dynamic[key])
 		unmanaged := err != nil || isToolState(key) // a file cannot contain it, or does not own it
 		permanent := name == "" && key == minISR
-		protects := key == config.DeletionProtectionKey // a file that forgets the protection must not remove it
+		protects := key == config.DeletionProtectionKey && config.IsTrue(have.Dynamic[key]) // a file that forgets it must not remove it
 		if listed || unmanaged || permanent || protects {
 			continue
 		}

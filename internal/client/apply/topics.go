@@ -3,11 +3,13 @@ package apply
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -142,8 +144,12 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		}
 	}
 
-	// DeleteTopics has no validate-only mode. Without the configs, a protected topic would stop the plan halfway.
+	// DeleteTopics has no validate-only mode. Without the configs, a protected topic would stop the plan halfway. That is no reason to
+	// fail, because deleting a topic does not require DescribeConfigs, and someone else may just have deleted one.
 	configs, err = p.target.admin().Configs(ctx, kmsg.ConfigResourceTypeTopic, pruned...)
+	if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) {
+		p.notef("It is unknown whether all of the topics can be deleted, or some are protected: %v", err)
+	}
 	for _, name := range pruned {
 		if config.IsDeletionProtected(configs[name].Dynamic) {
 			p.problems.addf(p.file.sections[Topics], "cannot delete topic %s, which is protected by deletion.protection.enable=true; "+
@@ -152,7 +158,7 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		change := &Change{Action: Delete, Resource: "topic", Name: name, Risk: resources.RiskTopicDeletion}
 		p.add(deleteTopics, change, func(ctx context.Context) error { return p.target.deleteTopic(ctx, have[name]) })
 	}
-	return err
+	return nil
 }
 
 func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {

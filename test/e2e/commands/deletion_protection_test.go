@@ -46,6 +46,7 @@ func TestCommandsNameTheDeletionProtectionBeforeTheyChangeAnything(t *testing.T)
 	s.exits(0, "brolga export", protection+`: "?true`)
 
 	s.run("brolga apply - <<< 'topics: [{name: orders, configs: {" + protection + ": false}}]'")
+	s.exits(0, "brolga apply - --yes --prune configs <<< 'topics: [{name: orders}]'", protection)
 	s.exits(0, "brolga apply - --yes --prune topics <<< 'topics: []'", "Applied 2 changes")
 }
 
@@ -56,8 +57,9 @@ func TestDeletionProtectionIsNamedToAUserWhoCannotReadConfigs(t *testing.T) {
 
 	s.exits(1, "brolga topic delete-records orders --all --yes", protection)
 	s.exits(1, "brolga topic delete orders --yes", protection)
-	s.exits(1, "brolga apply - --yes --prune topics <<< 'topics: []'", "failed to describe the configs")
+	s.exits(0, "brolga apply - --dry-run --prune topics <<< 'topics: []'", "It is unknown whether all of the topics can be deleted")
 	s.exits(0, "brolga topic delete scratch --yes", "was deleted")
+	s.exits(1, "brolga apply - --yes --prune topics <<< 'topics: []'", protection)
 }
 
 func TestConsoleShowsAndRespectsTheDeletionProtection(t *testing.T) {

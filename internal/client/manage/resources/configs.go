@@ -21,7 +21,8 @@ type Configs struct {
 	Effective map[string]string
 }
 
-// Configs describes topics, groups or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
+// Configs describes topics, groups or brokers. The broker "" stands for the cluster-wide defaults. If the brokers reject some of them,
+// it returns the others together with the first error.
 func (a Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	return describeConfigs(ctx, a, kind, names...)
 }
@@ -36,6 +37,7 @@ func describeConfigs(
 	}
 
 	all := map[string]Configs{}
+	var rejected error
 	for batch := range slices.Chunk(names, BatchSize) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range batch {
@@ -49,7 +51,8 @@ func describeConfigs(
 
 		for _, resource := range resp.Resources {
 			if err := failure.BrokerError(resource.ErrorCode, resource.ErrorMessage); err != nil {
-				return nil, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(resource.ResourceName, "the cluster"), err)
+				rejected = cmp.Or(rejected, fmt.Errorf("failed to describe the configs of %s: %w", cmp.Or(resource.ResourceName, "the cluster"), err))
+				continue
 			}
 
 			configs := Configs{Dynamic: map[string]string{}, Effective: map[string]string{}}
@@ -64,7 +67,7 @@ func describeConfigs(
 			all[resource.ResourceName] = configs
 		}
 	}
-	return all, nil
+	return all, rejected
 }
 
 // ConfiguredGroups returns the sorted names of the groups that have configs. It returns errors.ErrUnsupported for Kafka before 4.1.
