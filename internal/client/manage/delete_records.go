@@ -160,11 +160,12 @@ func (op *Operation) DeleteRecords(name string, req DeleteRecords) (DeletedRecor
 	deleted := int64(0)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := DeletedRange{Partition: p, From: jsontype.Int64(from[p]), To: jsontype.Int64(targets[p])}
-		if resp, ok := responses.Lookup(topic.Name, p); errors.Is(resp.Err, kerr.PolicyViolation) {
+		switch resp, responded := responses.Lookup(topic.Name, p); {
+		case errors.Is(resp.Err, kerr.PolicyViolation):
 			row.Problem = config.DeleteRecordsPolicyMessage
-		} else if resp.Err != nil {
+		case resp.Err != nil:
 			row.Problem = op.itemProblem(topic.Name, resp.Err)
-		} else if !op.DryRun && !ok {
+		case !op.DryRun && !responded:
 			row.Problem = kerr.LeaderNotAvailable.Description
 		}
 		if row.Problem == "" {

@@ -282,9 +282,12 @@ func (c *call) deleteTopic() (jsontype.Done, error) {
 	}
 
 	if c.DryRun {
+		if err := c.ProtectedTopics(topic.Name)[topic.Name]; err != nil {
+			return done, err
+		}
 		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", topic.Name)
 		done.Risks = manage.RiskSentences(resources.RiskTopicDeletion)
-		return done, c.ProtectedTopics(topic.Name)[topic.Name]
+		return done, nil
 	}
 
 	problems := map[string]error{}
