@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -43,7 +44,10 @@ func (k *cluster) brokerRows(meta *clusterinfo.Metadata) []view.BrokerRow {
 	}
 
 	for i, tile := range tiles {
-		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1, FollowerDelay: jsontype.Millis(k.FollowerDelayMs(tile.ID))}
+		row := view.BrokerRow{BrokerTile: tile, FreeBytes: -1, TotalBytes: -1, FollowerDelay: -1}
+		if tile.State != view.BrokerState(health.StateDown) { // the leaders remember its delay from before it stopped
+			row.FollowerDelay = jsontype.Millis(k.FollowerDelayMs(tile.ID))
+		}
 		if leaders > 0 {
 			row.LeaderShare = float64(tile.Leaders) / float64(leaders)
 		}
