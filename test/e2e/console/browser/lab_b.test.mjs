@@ -47,7 +47,7 @@ test("part B: create a topic and produce records with and without a key", { time
     await page.getByRole("link", { name: "Topics", exact: true }).first().click();
     await page.getByRole("searchbox", { name: "Search topics by name" }).fill("myto");
     await page.getByRole("link", { name: "mytopic", exact: true }).click();
-    await page.getByText("5 partitions × 1 replica").waitFor();
+    await page.getByText("5 partitions · replication factor 1").waitFor();
     await page.getByRole("link", { name: "Partitions", exact: true }).click();
     await page.getByRole("table", { name: "Partitions" }).getByText("in sync").first().waitFor();
     await page.getByRole("link", { name: "Config", exact: true }).click();

@@ -88,7 +88,7 @@ function Assignment({ member, groupType }: { member: Member; groupType: Group["t
   if (member.partitions > 0) {
     return member.assignment.map(({ topic, partitions }) => (
       <div key={topic}>
-        {topic}: {partitions.join(", ")}
+        {topic}: {partitions.length === 1 ? "partition" : "partitions"} {partitions.join(", ")}
       </div>
     ));
   }

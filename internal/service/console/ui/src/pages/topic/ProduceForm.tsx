@@ -90,7 +90,7 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
         error={fieldError(dryRun, "messages.0.key")}
         onToggleSchema={toggleSchema("key")}
         source={source("key")}
-        hint={draft.partition === "" ? "Records with the same key go to the same partition" : undefined}
+        hint={draft.partition === "" ? "Records with the same key go to the same partition" : "The key does not choose the partition"}
       />
       <PartField
         label="Value"

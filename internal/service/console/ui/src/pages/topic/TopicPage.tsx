@@ -184,7 +184,7 @@ function Summary({ topic }: { topic: Topic }) {
           </Status>
         </Link>
       )}
-      {plural(topic.partitions, "partition")} × {plural(topic.replicationFactor, "replica")} ·{" "}
+      {plural(topic.partitions, "partition")} · replication factor {topic.replicationFactor} ·{" "}
       <Sampled staleSince={topic.staleSince}>{records}</Sampled>
       {topic.bytes !== "-1" && `${bytes(topic.bytes)}${topic.tiered ? " local, tiered" : ""} · `}
       {topic.cleanupPolicy && (
