@@ -83,21 +83,23 @@ func (n Name) hiddenBy() []Name {
 	}
 }
 
-// Conclusive reports whether the resources that a finding had earlier are free of it, unless it still names them. That takes more than a
+// RulesOut reports whether a subject (see Finding.Resources) is known not to have a finding. That takes more than its absence from a
 // current sample: a broker that is down does not report its full disk, and a disk that is full is no longer reported as low.
-func (r Report) Conclusive(name Name, earlier []string) bool {
-	hides := func(f Finding) bool {
-		if f.Name == name || !slices.Contains(append(name.hiddenBy(), ClusterUnreachable), f.Name) {
+func (r Report) RulesOut(name Name, subject string) bool {
+	suspects := append(name.hiddenBy(), name, ClusterUnreachable)
+	mayHaveIt := func(f Finding) bool {
+		if !slices.Contains(suspects, f.Name) {
 			return false
 		}
 
-		// Broker 3 cannot hide the disk of broker 2, but may have led any topic.
+		// Broker 3 cannot hide the disk of broker 2, but may have led any topic. To an observer that is itself cut off, any broker may be
+		// the one that is down.
 		_, subjects := f.Resources()
 		kind, _, _ := strings.Cut(subjects[0], " ")
-		sameKind := len(earlier) > 0 && strings.HasPrefix(earlier[0], kind)
-		return !sameKind || slices.ContainsFunc(subjects, func(subject string) bool { return slices.Contains(earlier, subject) })
+		hidesAll := !strings.HasPrefix(subject, kind) || (name == BrokerUnreachable && f.Name == BrokerDown)
+		return hidesAll || slices.Contains(subjects, subject)
 	}
-	return slices.Contains(r.Checked, name) && !slices.ContainsFunc(r.Findings, hides)
+	return slices.Contains(r.Checked, name) && !slices.ContainsFunc(r.Findings, mayHaveIt)
 }
 
 // Notifier is the state of a console that posts findings to a webhook. The built-in consoles of a cluster read each other's.
@@ -121,10 +123,11 @@ type Notification struct {
 	Streak int `json:"streak"`
 	// Resolved is set if the message said that the finding has ended.
 	Resolved bool `json:"resolved,omitempty"`
-	// Summary, Count and Resources are those of the finding.
+	// The other fields are those of the finding; see Finding.Resources.
 	Count     int      `json:"count"`
 	Summary   string   `json:"summary"`
 	Resources []string `json:"resources"`
+	Subjects  []string `json:"subjects"`
 }
 
 // checkNotifiers reports the consoles whose messages do not reach their webhook.

@@ -8,7 +8,8 @@
 //
 // # Timers
 //
-// Each resource of a finding has its own timer. In a rolling restart some broker is always down, but none for long.
+// Each subject of a finding, such as a broker or a group, has its own timer, both for being reported and for recovering. In a rolling
+// restart some broker is always down, but none for long, and a group that stays late does not hide what happens to the others.
 //
 // # One sender
 //

@@ -48,11 +48,12 @@ type Notifier struct {
 	published atomic.Pointer[health.Notifier] // a copy of state
 
 	// Only Run uses the other fields.
-	state   health.Notifier
-	timers  map[problem]timer
-	watches map[health.Name]watch
-	backoff sched.Backoff
-	retryAt time.Time
+	state      health.Notifier
+	timers     map[problem]timer
+	sightings  map[health.Name]sighting
+	recoveries map[problem]recovery
+	backoff    sched.Backoff
+	retryAt    time.Time
 }
 
 // New returns the notifier for the cluster with the given display name, or nil if webhook is empty. broker is the broker that hosts the
@@ -68,8 +69,8 @@ func New(webhook, cluster string, broker *int32) (*Notifier, error) {
 
 	return &Notifier{
 		url: parsed, cluster: cluster, samples: make(chan Sample, 1),
-		state:   health.Notifier{Broker: broker, Sent: map[health.Name]health.Notification{}},
-		watches: map[health.Name]watch{},
+		state:     health.Notifier{Broker: broker, Sent: map[health.Name]health.Notification{}},
+		sightings: map[health.Name]sighting{}, recoveries: map[problem]recovery{},
 		backoff: sched.Backoff{Min: minRetry, Max: maxRetry},
 	}, nil
 }
@@ -117,7 +118,6 @@ func (n *Notifier) process(ctx context.Context, s Sample, log *slog.Logger) {
 
 	var failure error
 	for _, name := range health.Names() {
-		n.advanceWatch(s, name)
 		next, due := n.nextNotification(s, name)
 		if !due || !maySend {
 			continue
@@ -148,9 +148,7 @@ func (n *Notifier) record(name health.Name, sent health.Notification) {
 	n.backoff.Reset()
 
 	// This console may have been stalled, or cut off from what another one has reported. Its earlier samples cannot resolve that.
-	w := n.watches[name]
-	w.absentSince = time.Time{}
-	n.watches[name] = w
+	maps.DeleteFunc(n.recoveries, func(p problem, _ recovery) bool { return p.finding == name })
 }
 
 // coordinate adopts the messages that other built-in consoles have delivered, and reports whether this one is the sender.
@@ -197,35 +195,31 @@ func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Not
 		next.Streak, steps = 1, 1
 	}
 
+	ruledOutFor := n.advanceRecoveries(s, name)
 	if finding == nil {
-		absentSince := n.watches[name].absentSince
 		next.Resolved = true
-		return next, firing && !absentSince.IsZero() && s.Now.Sub(absentSince) >= steps*resolveStep
+		return next, firing && ruledOutFor >= steps*resolveStep
 	}
 
 	next.Resolved, next.Summary, next.Count = false, wording.Clip(finding.Summary, maxText), finding.Count
-	next.Resources, _ = finding.Resources()
-	lasted, spread := n.assess(s.Now, finding, last)
+	next.Resources, next.Subjects = finding.Resources()
+	lasted, spread := n.assess(s.Now, name, last, next)
 	isUpdateDue := spread && quietFor >= steps*updateStep
 	return next, name.Severity() != health.Notice && lasted && (!firing || isUpdateDue)
 }
 
-// assess reports whether any subject of a finding has had it for as long as its rule requires, and whether one of those is news after
+// assess reports whether any subject of next has had the finding for as long as its rule requires, and whether one of those is news after
 // the last message.
-func (n *Notifier) assess(now time.Time, finding *health.Finding, last health.Notification) (lasted, spread bool) {
-	all, subjects := finding.Resources()
-	listsAll := len(all) > 0 && len(subjects) < health.MaxResources
-	for _, subject := range subjects {
-		t := n.timers[problem{finding.Name, subject}]
-		if now.Sub(t.since) < finding.Name.AlertAfter() {
-			continue
-		}
+func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Notification) (lasted, spread bool) {
+	// Where the resources are not all listed, their number is all there is to compare.
+	listsAll := len(next.Resources) > 0 && len(next.Subjects) < health.MaxResources
+	grew := !listsAll && next.Count > last.Count
 
-		isNew := finding.Count > last.Count
-		if listsAll {
-			isNew = !slices.Contains(last.Resources, subject) || t.beganAt.UnixMilli() > last.AtMs
+	for _, subject := range next.Subjects {
+		if p := (problem{name, subject}); now.Sub(n.timers[p].since) >= name.AlertAfter() {
+			lasted = true
+			spread = spread || grew || !slices.Contains(last.Subjects, subject) || n.recoveries[p].complete
 		}
-		lasted, spread = true, spread || isNew
 	}
 	return lasted, spread
 }

@@ -152,7 +152,11 @@ func (w *world) sample() Sample {
 		Partitions: health.Current(health.Partitions{Degraded: []health.Partition{partition}}, w.now),
 		Groups:     health.Current(w.groups, w.now),
 	}
-	observed.Quorum.Denied, observed.LogDirs.Denied = w.denied, w.denied
+	if brokers.Unreachable != nil {
+		observed.Quorum.At = time.Time{} // as in the sampler
+	}
+	observed.Quorum.Denied = w.denied && brokers.Unreachable == nil
+	observed.LogDirs.Denied = observed.Quorum.Denied
 	for _, console := range w.consoles {
 		observed.Notifiers = append(observed.Notifiers, console.Status()...)
 	}
@@ -300,6 +304,42 @@ func TestGroupThatIsMissingFromOneSampleIsNotNews(t *testing.T) {
 	w.expect("0s firing group_late [group g topic t]")
 }
 
+func TestConsoleWithFewPermissionsReportsEveryOutage(t *testing.T) {
+	w := newWorld(t)
+	w.denied = true
+	for range 2 {
+		w.down = []int32{1, 2, 3}
+		w.pass(2 * time.Minute)
+		w.down = nil
+		w.pass(8 * time.Minute)
+	}
+	const outage = " cluster_unreachable [broker 1 broker 2]"
+	w.expect("1m0s firing"+outage, "3m0s resolved"+outage, "11m0s firing"+outage, "15m0s resolved"+outage)
+}
+
+func TestAbandonedGroupDoesNotSilenceOneThatWasReportedWithIt(t *testing.T) {
+	w := newWorld(t)
+	w.groups = []health.Group{w.late("old"), w.late("orders")}
+	w.pass(time.Hour)
+	w.groups = w.groups[:1]
+	w.groups[0].Abandoned = true
+	w.pass(time.Hour)
+	w.groups = append(w.groups, w.late("orders"))
+	w.pass(time.Hour)
+	w.expect("0s firing group_late [group old group orders]", "2h0m0s firing group_late [group orders topic t]")
+}
+
+func TestSuccessorThatSawTheFindingLaterDoesNotRepeatIt(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	w.fullDisks = []int32{3}
+	w.consoles[1].process(t.Context(), w.sample(), slog.New(slog.DiscardHandler))
+	w.now = w.now.Add(interval)
+	w.pass(10 * time.Minute)
+	delete(w.consoles, 1)
+	w.pass(time.Hour)
+	w.expect("0s firing disk_full [broker 3]")
+}
+
 func TestRestartedConsoleDoesNotResolveAGroupThatIsStillWaiting(t *testing.T) {
 	w := newWorld(t, 1)
 	w.groups = []health.Group{w.late("g")}
@@ -354,6 +394,12 @@ func TestThousandGroupsDoNotFlood(t *testing.T) {
 	w.groups = append(w.groups, w.late("beyond the first hundred"))
 	w.pass(10 * time.Minute)
 	if got, want := w.messages[len(w.messages)-1].Summary, "1001 groups are late"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	w.groups = slices.Insert(w.groups[:500], 0, w.late("among the first hundred"))
+	w.pass(10 * time.Minute)
+	if got, want := w.messages[len(w.messages)-1].Summary, "501 groups are late"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for _, m := range w.messages {

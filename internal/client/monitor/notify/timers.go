@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -13,36 +15,23 @@ type problem struct {
 	subject string
 }
 
-// timer measures how long a problem has lasted. It is kept for resolveStep after the problem was last seen.
+// timer measures how long a problem has lasted.
 type timer struct {
-	since     time.Time // the first of the consecutive samples with the problem; zero while it is absent
-	seenAt    time.Time // the last of them
+	since     time.Time // the first of the consecutive samples with the problem
 	restarted bool      // since has been moved forward
-	// beganAt is when the problem appeared after it had been ruled out. It is zero if the problem may have existed unseen.
-	beganAt time.Time
 }
 
-// advanceTimers starts a timer for each new problem, and stops those of the problems that the sample does not have.
+// advanceTimers starts a timer for each new problem, and drops those of the problems that the sample does not have.
 func (n *Notifier) advanceTimers(s Sample) {
 	previous, current := n.timers, map[problem]timer{}
-	for p, t := range previous {
-		// A group is often missing from one sample while its coordinator moves, which does not make it a new problem afterwards.
-		if s.Now.Sub(t.seenAt) < resolveStep {
-			t.since = time.Time{}
-			current[p] = t
-		}
-	}
-
 	for _, f := range s.Findings { // broker_down comes before under_replicated
+		n.sightings[f.Name] = sighting{mayDescribe: !s.Quorum.At.IsZero() && !s.Quorum.Denied}
+
 		_, subjects := f.Resources()
 		for _, subject := range subjects {
-			t, known := previous[problem{f.Name, subject}]
-			t.seenAt = s.Now
-			if t.since.IsZero() {
+			t, running := previous[problem{f.Name, subject}]
+			if !running {
 				t.since = s.Now
-			}
-			if !known && n.watches[f.Name].conclusive {
-				t.beganAt = s.Now
 			}
 
 			// As in the alerting rule, a broker that has come back gets the full time to catch up. It does so only once, or one that keeps
@@ -50,7 +39,7 @@ func (n *Notifier) advanceTimers(s Sample) {
 			down := problem{health.BrokerDown, subject}
 			cameBack := !previous[down].since.IsZero() && current[down].since.IsZero()
 			if f.Name == health.UnderReplicated && cameBack && !t.restarted {
-				t.since, t.restarted = s.Now, true
+				t = timer{since: s.Now, restarted: true}
 			}
 			current[problem{f.Name, subject}] = t
 		}
@@ -58,36 +47,48 @@ func (n *Notifier) advanceTimers(s Sample) {
 	n.timers = current
 }
 
-// watch is what the samples so far have shown about a finding.
-type watch struct {
-	seen        bool      // some sample had the finding
-	unchecked   int       // the length of Report.Unchecked in the last of those
-	conclusive  bool      // the last sample showed which of the reported resources have it
-	absentSince time.Time // the first of the consecutive samples that rule it out, or zero
+// sighting describes the last sample that had a finding.
+type sighting struct {
+	mayDescribe bool // the console had DESCRIBE on the cluster
+}
+
+// recovery follows a problem that the last message about its finding has reported.
+type recovery struct {
+	since time.Time // the first of the consecutive samples that rule the problem out, or zero
+	// complete is set once that has lasted for resolveStep, after which the problem is news again. One sample would not do, because a
+	// group is often missing from one while its coordinator moves.
+	complete bool
+}
+
+// advanceRecoveries updates the recoveries of a finding, and returns for how long all of its reported problems have been ruled out.
+func (n *Notifier) advanceRecoveries(s Sample, name health.Name) (ruledOutFor time.Duration) {
+	ruledOutFor = math.MaxInt64
+	for _, subject := range n.state.Sent[name].Subjects {
+		p := problem{name, subject}
+		r := n.recoveries[p]
+		if !n.rulesOut(s, p) {
+			r.since, ruledOutFor = time.Time{}, 0
+		} else {
+			r.since = cmp.Or(r.since, s.Now)
+			r.complete = r.complete || s.Now.Sub(r.since) >= resolveStep
+			ruledOutFor = min(ruledOutFor, s.Now.Sub(r.since))
+		}
+		n.recoveries[p] = r
+	}
+	return ruledOutFor
 }
 
 // warmUp is the time within which a console that has started sees the backlog of every group.
 const warmUp = 2 * time.Minute
 
-// advanceWatch updates the watch of a finding with a sample.
-func (n *Notifier) advanceWatch(s Sample, name health.Name) {
-	w, present, reported := n.watches[name], s.Find(name) != nil, n.state.Sent[name].Resources
-	if present {
-		w.seen, w.unchecked = true, len(s.Unchecked)
-	}
+// rulesOut is health.Report.RulesOut, except where this console knows less than the one that saw the problem.
+func (n *Notifier) rulesOut(s Sample, p problem) bool {
+	last, seen := n.sightings[p.finding]
+	lostPermission := last.mayDescribe && s.Quorum.Denied
 
 	// A console measures waits from its own start. After a restart, a group that has been late all along seems to be on time again.
-	mayStillBeLate := func(g health.Group) bool {
-		waitedAtStart := g.Waits[0].Since.Sub(time.UnixMilli(n.state.SinceMs)) < warmUp
-		return !w.seen && waitedAtStart && slices.Contains(reported, "group "+g.Name)
-	}
-	lostPermissions := len(s.Unchecked) > w.unchecked
-	w.conclusive = s.Conclusive(name, reported) && !lostPermissions && !slices.ContainsFunc(s.Groups.Value, mayStillBeLate)
-
-	if present || !w.conclusive {
-		w.absentSince = time.Time{}
-	} else if w.absentSince.IsZero() {
-		w.absentSince = s.Now
-	}
-	n.watches[name] = w
+	mayStillBeLate := !seen && slices.ContainsFunc(s.Groups.Value, func(g health.Group) bool {
+		return p.subject == "group "+g.Name && g.Waits[0].Since.Sub(time.UnixMilli(n.state.SinceMs)) < warmUp
+	})
+	return s.RulesOut(p.finding, p.subject) && !lostPermission && !mayStillBeLate
 }

@@ -72,7 +72,7 @@ func describe(err error) string {
 	if certificate, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return certificate.Error()
 	}
-	return "its response was invalid, or took over " + wording.FormatDuration(postTimeout)
+	return "a proxy refused it, or the response was invalid or took over " + wording.FormatDuration(postTimeout)
 }
 
 // inert formats text that may contain names chosen by clients, so that a chat shows it without mentions and links. Inline code is not
