@@ -84,6 +84,7 @@ nav:
           - Client quotas: operate/quotas.md
       - Maintain:
           - Monitoring: operate/monitoring.md
+          - Notifications: operate/notifications.md
           - Client metrics: operate/client-metrics.md
           - Upgrading: operate/upgrades.md
           - Balancing: operate/balancing.md
