@@ -22,6 +22,8 @@ const (
 	minWait = 10 * time.Second
 	// minSteady is how old a backlog must be to be called steady. Its growth leaves out the jump with which it began.
 	minSteady = time.Minute
+	// commitCycle is long enough to contain a commit of a consumer that commits every five seconds, in between which its lag rises.
+	commitCycle = 7 * time.Second
 	// abandonedAfter is how long a late group must have had neither members nor commits to be only a notice.
 	abandonedAfter = 24 * time.Hour
 	// maxRestartDelay exceeds both the longest restart backoff of Kubernetes and the default max.poll.interval.ms.
@@ -34,6 +36,7 @@ type GroupProgress struct {
 
 	backlogs   map[clusterinfo.TopicPartition]backlog
 	growth     timeline // how much further the end offsets have advanced than the commits, in total
+	lags       timeline // the total lag at each change in the last two commit cycles, and at least before and after the last change
 	rebalances timeline // when members joined; the values are not used
 
 	limit   time.Duration // negative if there is none
@@ -72,10 +75,12 @@ func (g *Group) Wait(scope Scope) time.Duration {
 }
 
 // Trend returns the direction of the group's total lag over the last half of its limit. It is unknown unless a record in scope waits:
-// a younger lag may be gone with the next commit, or be the start of a backlog.
+// a younger lag may be gone with the next commit, or be the start of a backlog. It is also unknown if the lag has turned.
 func (g *Group) Trend(scope Scope) Trend {
 	switch wait, growth := g.Wait(scope), g.Progress.Report.Growth; {
 	case wait == 0:
+		return TrendUnknown
+	case growth != 0 && g.Progress.hasTurned(g.At, growth):
 		return TrendUnknown
 	case growth > 0:
 		return TrendGrowing
@@ -85,6 +90,25 @@ func (g *Group) Trend(scope Scope) Trend {
 		return TrendUnknown
 	}
 	return TrendSteady
+}
+
+// hasTurned reports whether the lag has lately moved against the sign of growth. Commits make a lag a sawtooth, so one step says little:
+// a growing lag has turned if it is at the lowest point of this commit cycle, or if that is below the lowest point of the previous one.
+// For a falling lag, the same goes for the highest points.
+func (p *GroupProgress) hasTurned(now time.Time, growth int64) bool {
+	if len(p.lags) < 2 {
+		return false
+	}
+
+	sign := int64(cmp.Compare(growth, 0))
+	lowest := func(t timeline) int64 {
+		return sign * slices.MinFunc(t, func(a, b point) int { return cmp.Compare(sign*a.value, sign*b.value) }).value
+	}
+
+	cycle := p.lags.sinceOrLastChange(now.Add(-commitCycle))
+	lags := p.lags.sinceOrLastChange(now.Add(-2 * commitCycle))
+	previous := lags[:len(lags)-len(cycle)]
+	return sign*cycle.last() == lowest(cycle) || (len(previous) > 0 && lowest(cycle) < lowest(previous))
 }
 
 // window returns half of the limit, or of the default if there is none.
@@ -174,7 +198,7 @@ func (g *Group) subscription() map[string]bool {
 func (g *Group) measure(was *Group, allEnds *Ends) {
 	progress := &g.Progress
 	subscribed := g.subscription()
-	growth := int64(0)
+	var growth, lag int64
 	progress.backlogs = map[clusterinfo.TopicPartition]backlog{}
 	for p, commit := range g.Commits {
 		pending, tracked := was.Progress.backlogs[p]
@@ -211,13 +235,17 @@ func (g *Group) measure(was *Group, allEnds *Ends) {
 		}
 		if end > done {
 			progress.backlogs[p] = pending.advance(g.At, ends.Start, done, end)
+			lag += end - done
 		}
 	}
 
 	if len(progress.backlogs) == 0 {
-		progress.growth, progress.rebalances = nil, nil
+		progress.growth, progress.lags, progress.rebalances = nil, nil, nil
 	} else {
 		progress.growth = progress.growth.add(g.At, progress.growth.last()+growth)
+		if lag != progress.lags.last() {
+			progress.lags = progress.lags.add(g.At, lag).sinceOrLastChange(g.At.Add(-2 * commitCycle))
+		}
 	}
 
 	if g.MemberCount() != 0 {

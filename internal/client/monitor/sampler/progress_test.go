@@ -386,7 +386,7 @@ func TestTrendIsUnknownUntilItIsMeasured(t *testing.T) {
 		{"soon after the jump", 30, 0, 0, TrendUnknown},
 		{"a minute after the jump", 30, 0, 0, TrendSteady},
 		{"while consuming", 5, 0, 1, TrendFalling},
-		{"while producing", 5, 2, 0, TrendGrowing},
+		{"while producing", 15, 2, 0, TrendGrowing},
 		{"at a drop to 0", 1, 0, everything, TrendUnknown},
 	} {
 		for range phase.seconds {
@@ -397,6 +397,42 @@ func TestTrendIsUnknownUntilItIsMeasured(t *testing.T) {
 		}
 		if got := s.group.Trend(AllTopics); got != phase.want {
 			t.Errorf("%s: got %s, want %s", phase.name, got, phase.want)
+		}
+	}
+}
+
+func TestTrendDoesNotContradictTheLag(t *testing.T) {
+	t.Parallel()
+	type phase struct {
+		seconds, write  int   // write is per second
+		period, consume int   // consume is per period
+		want            Trend // in each second; "" is not checked
+	}
+	for name, phases := range map[string][]phase{
+		"a drain after a jump": {
+			{1, 1, 1, 0, ""}, {19, 0, 1, 0, ""}, {1, 99, 1, 0, TrendGrowing}, {6, 0, 1, 0, TrendGrowing},
+			{28, 0, 7, 20, TrendUnknown}, {60, 0, 1, 0, TrendUnknown},
+		},
+		"falling behind":             {{30, 10, 5, 25, ""}, {600, 10, 5, 25, TrendGrowing}},
+		"slowly falling behind":      {{300, 10, 5, 48, ""}, {600, 10, 5, 48, TrendGrowing}},
+		"catching up":                {{1, 5000, 1, 0, ""}, {30, 10, 5, 60, ""}, {600, 10, 5, 60, TrendFalling}},
+		"recovering from an outage":  {{120, 10, 1, 0, ""}, {10, 10, 5, 100, ""}, {60, 10, 5, 100, TrendUnknown}},
+		"stopping while catching up": {{1, 5000, 1, 0, ""}, {59, 10, 5, 200, ""}, {7, 10, 1, 0, ""}, {60, 10, 1, 0, TrendUnknown}},
+	} {
+		s := &simulation{}
+		s.observe(DefaultLagWarning)
+		for _, phase := range phases {
+			for range phase.seconds {
+				s.now++
+				s.write(&s.a, phase.write, 0)
+				if s.every(phase.period) {
+					s.a.consume(phase.consume)
+				}
+				s.observe(DefaultLagWarning)
+				if got := s.group.Trend(AllTopics); phase.want != "" && got != phase.want {
+					t.Errorf("%s, after %d s: got %s, want %s", name, s.now, got, phase.want)
+				}
+			}
 		}
 	}
 }

@@ -56,3 +56,9 @@ func (t timeline) since(start time.Time) timeline {
 	}
 	return t
 }
+
+// sinceOrLastChange is like since, but keeps at least the last two points.
+func (t timeline) sinceOrLastChange(start time.Time) timeline {
+	keep := max(len(t.since(start)), min(len(t), 2))
+	return t[len(t)-keep:]
+}
