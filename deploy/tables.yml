@@ -20,6 +20,8 @@ services:
 
   s3:
     extends: {file: deploy/tiered-storage.yml, service: s3} # its -s3.allowedOrigins keeps web pages from reading the tables
+    environment:
+      S3_BUCKET: lake # created at the start, because the broker reports a missing bucket
     ports:
       - "127.0.0.1:8333:8333"
 

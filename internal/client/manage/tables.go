@@ -15,7 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -61,6 +63,23 @@ func DescribeTable(ctx context.Context, kafka *kgo.Client, topic string) (TableD
 		description.Table = &list.Tables[0]
 	}
 	return description, err
+}
+
+// PublishCatalog makes the queries name the host at which the catalog's broker is reachable from outside its container's network. It
+// leaves an external catalog alone, and one that listens on a single interface.
+func (d *TableDescription) PublishCatalog(brokers []clusterinfo.Broker, published sampler.Published) {
+	catalog, err := url.Parse(d.Settings.CatalogURL)
+	if err != nil || !d.Settings.AnyHost {
+		return
+	}
+
+	for _, broker := range brokers {
+		if host, _, err := net.SplitHostPort(published[broker.ID]); err == nil && broker.Host == catalog.Hostname() {
+			catalog.Host = net.JoinHostPort(host, catalog.Port())
+			d.Settings.CatalogURL = catalog.String()
+			return
+		}
+	}
 }
 
 // queryTables queries all brokers about the tables that they write, and then one of them about the store. An empty topic selects all.

@@ -1,6 +1,8 @@
 package console
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -33,6 +35,12 @@ func (c *call) topicTable() (v view.TopicTable, _ error) {
 	table := description.Table
 	if table == nil {
 		return view.TopicTable{Refusal: description.Refusal, Warnings: description.Warnings()}, err
+	}
+
+	// The user runs the queries on their own machine, where the name of a container does not resolve.
+	if meta, err := c.cluster.Metadata(c); err == nil {
+		c.cluster.Published.Fresh(c, c.cluster.Now, 10*time.Second)
+		description.PublishCatalog(meta.Brokers, c.cluster.PublishedAddresses())
 	}
 
 	v = view.TopicTable{
