@@ -14,7 +14,7 @@ func TestListingTheFeaturesCausesNoDenials(t *testing.T) {
 	t.Parallel()
 	n, admin := startWithLogins(t)
 	b := newBrowser(t, n, "127.0.0.1").login("alice")
-	mustContain(t, b.expect(http.StatusOK, "GET", ownCluster+"/features", ""), `{"inUse":["access"]}`)
+	mustContain(t, b.expect(http.StatusOK, "GET", ownCluster+"/features", ""), `{"inUse":[]}`)
 
 	setACL(t, admin, "alice", "*", kmsg.ACLOperationAlter, allow) // implies DESCRIBE, but not DESCRIBE_CONFIGS
 	mustContain(t, b.expect(http.StatusOK, "GET", ownCluster+"/features", ""), `{"inUse":["access"]}`)

@@ -82,7 +82,7 @@ func (k *cluster) askForFeatures(ctx context.Context, meta *clusterinfo.Metadata
 	checks.Wait()
 	return map[view.Feature]bool{
 		"schemas": hasSchemas, "storage": hasStore, "backups": hasStore, "mirrors": hasMirrors, "balancing": balances,
-		"access": hasAuthorizer || k.Authorizer != nil, "quotas": hasQuotas, "client-metrics": hasSubscriptions,
+		"access": hasAuthorizer, "quotas": hasQuotas, "client-metrics": hasSubscriptions,
 	}
 }
 
