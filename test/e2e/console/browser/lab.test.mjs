@@ -191,3 +191,26 @@ test("the Lab page is accessible in both themes with a broker offline", { timeou
     await row(page, 3).getByText("running").waitFor(slow);
   });
 });
+
+test("an unclean election says why it is needed, and warns once", slow, async (t) => {
+  await run("topics", ["--create", "--topic", "stranded", "--replica-assignment", "2"]);
+  const directory = mkdtempSync(join(tmpdir(), "stranded-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, "add.json");
+  writeFileSync(file, JSON.stringify({ version: 1, partitions: [{ topic: "stranded", partition: 0, replicas: [1] }] }));
+
+  await withPage(t, {}, async (page) => {
+    await visit(page, "lab", "Lab");
+    await page.getByRole("button", { name: "Stop broker 2" }).click();
+    await row(page, 2).getByText("stopped").waitFor(slow);
+    await run("reassign-partitions", ["--execute", "--reassignment-json-file", file]); // the new replica has no leader to copy
+
+    await visit(page, "topics/stranded/partitions", "stranded");
+    await page.getByRole("button", { name: "Elect leaders…" }).click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByText("No in-sync replica is available for 1 partition.").waitFor();
+    await dialog.getByLabel("Unclean election").check();
+    await assertCommand(dialog, /--election-type unclean/);
+    assert.equal(await dialog.getByText("permanently lost").count(), 1);
+  });
+});

@@ -10,7 +10,7 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
-import { type Level, Note, Status } from "../../parts/Status.tsx";
+import { type Level, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { TopicStorage } from "../storage/Tables.tsx";
 import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
@@ -158,17 +158,28 @@ function Elect({ topic, onClose }: { topic: Topic; onClose: () => void }) {
       onClose={onClose}
       change={partitions.length > 0 ? { method: "POST", path, body: { unclean, partitions } } : undefined}
     >
-      <p>
-        Leadership of each partition will move to its <Term name="preferredLeader">preferred leader</Term> if that replica is in sync.
-      </p>
-      {possible.unclean.length > 0 && (
-        <Check
-          label="Unclean election: allow an out-of-sync replica to lead if no in-sync replica is available"
-          checked={unclean}
-          onChange={setUnclean}
-        />
+      {/* With a function, an unclean election waits for its dry run, which has the warning about lost records. */}
+      {() => (
+        <>
+          {unclean || possible.preferred.length === 0 ? (
+            <p>
+              No in-sync replica is available for {plural(possible.unclean.length, "partition")}. Only an unclean election can choose a
+              leader.
+            </p>
+          ) : (
+            <p>
+              Leadership of each partition will move to its <Term name="preferredLeader">preferred leader</Term> if that replica is in sync.
+            </p>
+          )}
+          {possible.unclean.length > 0 && (
+            <Check
+              label="Unclean election: allow an out-of-sync replica to lead if no in-sync replica is available"
+              checked={unclean}
+              onChange={setUnclean}
+            />
+          )}
+        </>
       )}
-      {unclean && <Note level="bad">Records that exist only on the offline replicas will be permanently lost.</Note>}
     </ChangeDialog>
   );
 }
