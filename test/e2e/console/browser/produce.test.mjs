@@ -131,6 +131,64 @@ test("records that are sent faster than the server responds keep their order, an
   });
 });
 
+test("records keep their order if the form is closed and opened again during a slow send", { timeout: 180_000 }, async (t) => {
+  await create("reopened");
+  await withPage(t, {}, async (page) => {
+    const send = async (value) => {
+      await field(page, "Value").fill(value);
+      await page.keyboard.press("Control+Enter");
+    };
+    await visit(page, "topics/reopened/messages?produce=1", "reopened");
+    const held = new Promise((resolve) => page.route(isSend, resolve, { times: 1 }));
+    await send("a");
+    await send("b");
+    await page.keyboard.press("Escape");
+    await produceForm(page).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Produce", exact: true }).click();
+    await send("c");
+    await (await held).continue();
+
+    await confirmation(page, "at offset 2.").waitFor();
+    assert.deepEqual(await Promise.all([0, 1, 2].map(async (offset) => (await message("reopened", offset)).value.data)), ["a", "b", "c"]);
+  });
+});
+
+test("a double click sends one record", { timeout: 180_000 }, async (t) => {
+  await create("double");
+  await withPage(t, {}, async (page) => {
+    await visit(page, "topics/double/messages?produce=1", "double");
+    await field(page, "Value").fill("clicked");
+    await produceForm(page).getByRole("button", { name: "Send 1 record" }).dblclick();
+    await field(page, "Value").fill("next");
+    await page.keyboard.press("Control+Enter");
+    await newRows(page).getByText("next").waitFor();
+    assert.equal((await message("double", 1)).value.data, "next");
+  });
+});
+
+test("the confirmation is in view when the list is below the form", { timeout: 180_000 }, async (t) => {
+  await create("stacked");
+  await withPage(t, {}, async (page) => {
+    for (const [offset, [width, height]] of [
+      [1024, 700],
+      [683, 650],
+      [390, 400],
+    ].entries()) {
+      await page.setViewportSize({ width, height });
+      await visit(page, "topics/stacked/messages?produce=1", "stacked");
+      await produceForm(page).getByRole("button", { name: "Send 1 record" }).click();
+      const line = confirmation(page, `at offset ${offset}.`);
+      await newRows(page).waitFor();
+      const inView = await line.evaluate((e) => {
+        const box = e.getBoundingClientRect();
+        return e.contains(document.elementFromPoint(box.left + 30, box.top + 12));
+      });
+      await shot(page, `produced-${width}`);
+      assert.ok(inView, `at ${width} by ${height}`);
+    }
+  });
+});
+
 test("a record that the broker rejects stays in the form, with the reason", { timeout: 180_000 }, async (t) => {
   await create("compacted", { "cleanup.policy": "compact" });
   await withPage(t, { allow: /status of 5/ }, async (page) => {
@@ -250,6 +308,13 @@ test("binary data is edited in hex, and only edited parts change", { timeout: 18
     await value.pressSequentially("c");
   });
   assert.deepEqual(sent, { key: Buffer.from([0, 1, 0xff]), value: Buffer.from("a\r\nb\r\nc") });
+});
+
+test("a key that is cleared in Edit and send is null", { timeout: 180_000 }, async (t) => {
+  const sent = await editAndSend(t, "cleared", { key: Buffer.from("k"), value: Buffer.from("v") }, (dialog) =>
+    dialog.getByRole("textbox", { name: "Key", exact: true }).fill(""),
+  );
+  assert.equal(sent.key, null);
 });
 
 test("a long text is loaded in full for editing", { timeout: 180_000 }, async (t) => {

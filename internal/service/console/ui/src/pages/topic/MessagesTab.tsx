@@ -85,7 +85,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         }
       />
       <div className={`${css.split} ${selected ? css.withPanel : ""}`}>
-        <div>
+        <div className={css.records}>
           <div role="status">
             {sent.result && <ProduceResult key={sent.turn} topic={topic} view={view} result={sent.result} listed={listed} />}
           </div>

@@ -2,7 +2,7 @@ import { type ReactElement, useState } from "react";
 import { bytes } from "../../lib/format.ts";
 import { Check, Field } from "../../parts/Field.tsx";
 import css from "./Messages.module.css";
-import { bytesOfPart, emptyPart, maxBinaryBytes, maxTextBytes, type Part, partOfBytes, toggleHex } from "./part.ts";
+import { bytesOfPart, emptyPart, maxBinaryBytes, maxTextBytes, noPart, type Part, partOfBytes, toggleHex } from "./part.ts";
 import { SchemaPicker } from "./SchemaPicker.tsx";
 
 interface Props {
@@ -26,9 +26,11 @@ export function PartField({ label, part, onChange, hint, error, rows, source, on
 
   const toggled = toggleHex(part, lines);
   const data = bytesOfPart(part);
-  const edit = (text: string) => onChange({ ...part, text, kept: undefined, example: undefined });
-
   const isKey = label === "Key";
+  // Typing restores the usual meaning of a blank field, whatever the original record had. No schema allows zero bytes.
+  const edit = (text: string) => onChange({ ...part, text, none: isKey || Boolean(part.schema), kept: undefined, example: undefined });
+
+  const blankIsUnusual = isKey ? !part.none : part.none;
   const nullMeaning = isKey ? "No key (null)" : "Tombstone (null)";
   const blankMeaning = part.none ? nullMeaning : `Empty ${label.toLowerCase()} (0 bytes)`;
   const inputProps = {
@@ -48,8 +50,8 @@ export function PartField({ label, part, onChange, hint, error, rows, source, on
         // The box selects the unusual meaning of a blank field, which is zero bytes for a key and null for a value.
         <Check
           label={isKey ? "Send an empty key" : "Send a tombstone"}
-          checked={part.none !== isKey}
-          onChange={(checked) => onChange({ ...part, none: checked !== isKey, kept: undefined })}
+          checked={blankIsUnusual}
+          onChange={() => onChange({ ...part, none: !part.none, kept: undefined })}
         />
       ) : (
         data && !part.schema && <span className="muted">{bytes(data.length)}</span>
@@ -122,7 +124,7 @@ function LargePart({ label, part, onChange, source, lines }: Pick<Props, "label"
             Edit
           </button>
         )}
-        <button type="button" className="btn small" onClick={() => onChange(emptyPart)}>
+        <button type="button" className="btn small" onClick={() => onChange(label === "Key" ? noPart : emptyPart)}>
           Replace
         </button>
         {problem && <span role="alert">{problem}</span>}

@@ -1,4 +1,4 @@
-import { type FormEvent, type KeyboardEvent, useEffect, useMemo, useRef, useState } from "react";
+import { type FormEvent, type KeyboardEvent, type MouseEvent, useEffect, useMemo, useRef, useState } from "react";
 import { address, ApiError, get, post, seg } from "../../api/client.ts";
 import type { Compression, Message, PayloadPart, Produce, Produced, TopicSubjects } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -67,8 +67,8 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
 
   const submit = (e: FormEvent) => {
     e.preventDefault();
-    const isDoubleClick = template !== undefined && sending; // an edited record is sent once
-    if (sendable && !isDoubleClick) void send(body);
+    const isRepeatedEdit = template !== undefined && sending; // an edited record is sent once
+    if (sendable && !isRepeatedEdit) send(body);
   };
   const onKeyDown = (e: KeyboardEvent<HTMLFormElement>) => {
     if (e.key !== "Enter") return;
@@ -134,10 +134,16 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
           </Note>
         ))}
         <div className={css.send}>
-          <button type="submit" className="btn primary" disabled={!sendable} aria-keyshortcuts="Control+Enter Meta+Enter">
+          <button
+            type="submit"
+            className="btn primary"
+            disabled={!sendable}
+            aria-keyshortcuts="Control+Enter Meta+Enter"
+            onClick={ignoreDoubleClick}
+          >
             Send {plural(total, "record")}
           </button>
-          <span className="muted grow nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
+          <span className="muted nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
           <span>
             <Command text={dryRun.result?.command ?? ""} />
           </span>
@@ -146,6 +152,13 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
     </form>
   );
 }
+
+function ignoreDoubleClick(e: MouseEvent) {
+  if (e.detail > 1) e.preventDefault();
+}
+
+/** Resolves when the requests for a path have ended. It is outside the form, which may be closed and opened again before that. */
+const allSent = new Map<string, Promise<void>>();
 
 /** Sends requests one after the other, so that a fast typist neither loses records nor reorders them. A failure cancels those that wait. */
 function useSender(path: string, onSent: Props["onSent"]) {
@@ -160,12 +173,7 @@ function useSender(path: string, onSent: Props["onSent"]) {
     };
   }, []);
 
-  const send = async (body: Produce) => {
-    queue.push(body);
-    if (queue.length > 1) return; // the call that is in progress sends it
-
-    setSending(true);
-    setFailure(undefined);
+  const sendQueue = async () => {
     let problem = "";
     while (queue.length > 0 && !problem) {
       try {
@@ -185,6 +193,15 @@ function useSender(path: string, onSent: Props["onSent"]) {
     if (problem && !mounted.current) toast("bad", problem); // the user has closed the form meanwhile
     setFailure(problem || undefined);
     setSending(false);
+  };
+
+  const send = (body: Produce) => {
+    queue.push(body);
+    if (queue.length > 1) return; // the call that is in progress sends it
+
+    setSending(true);
+    setFailure(undefined);
+    allSent.set(path, Promise.resolve(allSent.get(path)).then(sendQueue));
   };
 
   return { send, sending, failure };
