@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isolatedPoints, smooth, timeRange, withGaps } from "./series.ts";
+import { isolatedPoints, smooth, timeRange, valueRange, withGaps } from "./series.ts";
 
 test("unknown values become gaps, and zero does not", () => {
   assert.deepEqual(withGaps([0, -1, 2]), [0, null, 2]);
@@ -17,6 +17,10 @@ test("the time axis fits the data", () => {
 
 test("the time axis spans the selected period, however little data there is", () => {
   assert.deepEqual(timeRange(1295, 1300, 15), [400, 1300]);
+});
+
+test("the value axis reaches 1, however low the rate is", () => {
+  assert.deepEqual(valueRange(0.03), [0, 1]);
 });
 
 test("smoothing averages over the window and stops at gaps", () => {

@@ -13,6 +13,9 @@ export function isolatedPoints(values: ArrayLike<number | null | undefined>): nu
 /** Returns the range of a time axis in seconds. It fits the data, but spans at least the given minutes. */
 export const timeRange = (first: number, last: number, minutes = 1): [number, number] => [Math.min(first, last - minutes * 60), last];
 
+/** Returns the range of a value axis. It reaches at least 1, because the labels have at most one decimal place. */
+export const valueRange = (max: number): [number, number] => [0, Math.max(max * 1.08, 1)];
+
 /** Returns the mean of each value and those in the preceding window. Gaps remain. */
 export function smooth(times: number[], values: (number | null)[], windowMs: number): (number | null)[] {
   return values.map((value, i) => {

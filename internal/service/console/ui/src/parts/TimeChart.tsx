@@ -2,7 +2,7 @@ import { useEffect, useEffectEvent, useRef, useState } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { time } from "../lib/format.ts";
-import { isolatedPoints, type Marker, timeRange } from "../lib/series.ts";
+import { isolatedPoints, type Marker, timeRange, valueRange } from "../lib/series.ts";
 import { useSettings } from "../lib/settings.ts";
 import css from "./TimeChart.module.css";
 
@@ -32,6 +32,8 @@ interface Props {
 
 const powersOfTwo = Array.from({ length: 50 }, (_, i) => 2 ** i);
 const wholeNumbers = Array.from({ length: 19 }, (_, i) => [1, 2, 5].map((n) => n * 10 ** i)).flat();
+/** Unlike the default intervals, these lack 0.25, which a label would round to 0.3. */
+const tenths = [0.1, 0.2, 0.5, ...wholeNumbers];
 /** Tick intervals of the time axis in seconds. Shorter ones would produce duplicate labels. */
 const steps = [1, 5, 10, 15, 30, 60, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400, 604_800];
 const colors = ["--chart-1", "--chart-2", "--chart-3"];
@@ -97,13 +99,13 @@ export function TimeChart({ title, label, times, series, format, height = 176, b
             size: 64,
             gap: 6,
             space: 20,
-            incrs: (binary && powersOfTwo) || (whole && wholeNumbers) || undefined,
+            incrs: (binary && powersOfTwo) || (whole ? wholeNumbers : tenths),
             values: (_, ticks) => distinct(ticks.map((v) => latestProps().format(v))),
           },
         ],
         scales: {
           x: { range: (_, min, max) => timeRange(min, max, latestProps().minutes) },
-          y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
+          y: { range: (_, __, max) => valueRange(max) },
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
         hooks: {
@@ -183,8 +185,8 @@ function drawMarkers(chart: uPlot, markers: Marker[], color: string) {
   ctx.restore();
 }
 
-/** Blanks labels that are equal to the next one after rounding. */
-const distinct = (labels: string[]) => labels.map((l, i) => (l === labels[i + 1] ? "" : l));
+/** Blanks labels that are equal to the previous one after rounding. */
+const distinct = (labels: string[]) => labels.map((l, i) => (l === labels[i - 1] ? "" : l));
 
 /** Returns the part of a timestamp that changes between ticks. */
 function tick(text: string, stepSeconds: number): string {
