@@ -1,5 +1,6 @@
 // Tests the screens of the lab other than the produce form: creating a topic, a group's page, and the way to them.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { assertAccessible, base, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
 import { run } from "./tool.mjs";
@@ -29,9 +30,19 @@ test("Create topic shows the cluster's defaults, and sets only what is changed",
     assert.deepEqual(await create(page, "plain"), {});
 
     await visit(page, "topics?create=1", "Topics");
+    await retention.and(page.getByPlaceholder("3 days (default)")).fill("72 hours");
+    await minIsr.fill("1");
+    await page.getByRole("button", { name: "Add config" }).click();
+    await page.getByLabel("Config", { exact: true }).selectOption("compression.type");
+    await page.getByLabel("Value of compression.type").selectOption("producer");
+    assert.deepEqual(await create(page, "retyped"), {});
+
+    await visit(page, "topics?create=1", "Topics");
     await page.getByLabel("Name", { exact: true }).fill("tuned");
     await minIsr.fill("2");
     await page.getByText("min.insync.replicas is 2 but the replication factor is 1.").waitFor();
+    await retention.fill("6 M");
+    await page.getByText("Enter a time with its unit").waitFor();
     await retention.fill("7");
     await page.getByText("Enter a time with its unit").waitFor();
     assert.ok(await page.getByRole("button", { name: "Create", exact: true }).isDisabled());
@@ -107,6 +118,18 @@ test("groups cannot be deleted while Select all loads, which can fail or be canc
     await (await selectAll()).continue();
     await page.getByText("2 groups selected").waitFor();
     assert.ok(await remove.isEnabled());
+  });
+});
+
+test("Learn stops a broker with a command that fits our Compose file and the course's", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, "learn", /Learn/);
+    await page.getByRole("button", { name: "Stop a broker" }).click();
+    const command = await page.locator("code", { hasText: /^docker .*stop/ }).textContent();
+    const [, file, service] = command.match(/^docker compose -f (\S+) stop (\S+)$/);
+    for (const directory of [".", "deploy/zookeeper-era"]) {
+      assert.match(readFileSync(new URL(`../../../../${directory}/${file}`, import.meta.url), "utf8"), new RegExp(`^  ${service}:$`, "m"));
+    }
   });
 });
 

@@ -13,6 +13,8 @@ test("parseAmount parses durations and sizes", () => {
     ["5 MB", "bytes", "5242880"],
     ["10 k", "bytes", "10240"],
     // Invalid amounts are passed through for the broker to reject.
+    ["6 M", "ms", "6 M"],
+    ["6m", "ms", "6m"],
     ["a week", "ms", "a week"],
     ["604800001", "ms", "604800001"],
     ["7 days", "bytes", "7 days"],

@@ -5,7 +5,7 @@
 const durationUnits: [number, string, string[]][] = [
   [86_400_000, "day", ["d", "day", "days"]],
   [3_600_000, "hour", ["h", "hour", "hours"]],
-  [60_000, "minute", ["min", "mins", "m", "minute", "minutes"]],
+  [60_000, "minute", ["min", "mins", "minute", "minutes"]], // not "m", which may be meant as months
   [1000, "second", ["s", "sec", "secs", "second", "seconds"]],
   [1, "ms", ["ms", "millisecond", "milliseconds"]],
 ];

@@ -204,8 +204,9 @@ export const steps: Step[] = [
         </>
       ) : (
         <>
-          Start three brokers with {threeBrokers(names)}. Create <code>{names.topic}</code> again with replication factor 3. Stop a broker,
-          for example with <code>docker stop kafka3</code>, and describe the topic:
+          This step needs three brokers, as in {threeBrokers(names)}. Create <code>{names.topic}</code> again with replication factor 3.
+          Stop a broker, for example with <code>docker compose -f docker-compose-multiple-kafka.yml stop kafka3</code> in the directory of
+          that file, and describe the topic:
         </>
       ),
     command: (n) => `brolga topic describe ${quoted(n.topic)}`,

@@ -78,18 +78,21 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
     retention: retentionProblem(retention),
   };
 
-  // A blank field sets nothing, so that the topic follows the cluster's default. For the counts, -1 selects it.
+  const isDefault = (config: string, value: string) =>
+    value === "" || value === (config === "cleanup.policy" ? defaultPolicy : defaultOf(config));
+
+  // A field that is blank or has its default sets nothing, so that the topic follows the cluster. For the counts, -1 selects the default.
   const overrides: [string, string][] = [
     ["retention.ms", parseAmount(retention.trim(), "ms")],
     ["cleanup.policy", policy],
-    ["min.insync.replicas", minIsr],
+    ["min.insync.replicas", minIsr.replace(/^0+/, "")],
     ...configs.map(([key, value]): [string, string] => [key, parseAmount(value, unitOf(docs, key))]),
   ];
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
-    configs: Object.fromEntries(overrides.filter(([key, value]) => key && value)),
+    configs: Object.fromEntries(overrides.filter(([key, value]) => key && !isDefault(key, value))),
   };
   const valid = name !== "" && !Object.values(errors).some(Boolean);
 
