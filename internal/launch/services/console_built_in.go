@@ -58,7 +58,8 @@ func prepareConsole(h *host.Host, listeners *security.Listeners) (c builtInConso
 	}
 	c.opts.Locked = c.access.Mode == config.ConsoleLocked
 
-	c.own = console.ClusterOptions{Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: c.access.Mechanisms, HostBroker: new(cfg.NodeID())}
+	c.own = console.ClusterOptions{Name: "brolga", Source: sampler.SourceBuiltIn, Mechanisms: c.access.Mechanisms}
+	c.own.HostBroker = new(cfg.NodeID())
 	// A read-only cluster may be this node's own under another name.
 	c.own.ReadOnly = c.opts.HasReadOnlyCluster() && !cfg.IsSet("console.read.only")
 	if err := cmp.Or(addClusterServices(&c.own, h.Settings), addNotifier(&c.own, h.Settings)); err != nil {
