@@ -35,7 +35,7 @@ test("Create topic shows the cluster's defaults, and sets only what is changed",
     await page.getByRole("button", { name: "Add config" }).click();
     await page.getByLabel("Config", { exact: true }).selectOption("compression.type");
     await page.getByLabel("Value of compression.type").selectOption("producer");
-    assert.deepEqual(await create(page, "retyped"), {});
+    assert.deepEqual(await create(page, "retyped"), { "compression.type": "producer" });
 
     await visit(page, "topics?create=1", "Topics");
     await page.getByLabel("Name", { exact: true }).fill("tuned");

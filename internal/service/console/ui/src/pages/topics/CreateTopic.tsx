@@ -82,17 +82,19 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
     value === "" || value === (config === "cleanup.policy" ? defaultPolicy : defaultOf(config));
 
   // A field that is blank or has its default sets nothing, so that the topic follows the cluster. For the counts, -1 selects the default.
-  const overrides: [string, string][] = [
+  const fields: [string, string][] = [
     ["retention.ms", parseAmount(retention.trim(), "ms")],
     ["cleanup.policy", policy],
     ["min.insync.replicas", minIsr.replace(/^0+/, "")],
-    ...configs.map(([key, value]): [string, string] => [key, parseAmount(value, unitOf(docs, key))]),
   ];
+  // A config that the user has added is set even to its default, which pins it.
+  const added = configs.map(([key, value]): [string, string] => [key, parseAmount(value, unitOf(docs, key))]);
+  const overrides = [...fields.filter(([key, value]) => !isDefault(key, value)), ...added.filter(([key, value]) => key && value)];
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
-    configs: Object.fromEntries(overrides.filter(([key, value]) => key && !isDefault(key, value))),
+    configs: Object.fromEntries(overrides),
   };
   const valid = name !== "" && !Object.values(errors).some(Boolean);
 
