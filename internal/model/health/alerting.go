@@ -40,7 +40,10 @@ const MaxResources = 100
 // Resources returns what a finding affects, such as "broker 2" and "topic orders". Those of the first kind are its subjects, which have
 // the problem; the others only suffer from it. A finding without resources has the subject "cluster".
 func (f Finding) Resources() (all, subjects []string) {
-	kinds := [][]string{label("broker", f.Brokers), label("controller", f.Controllers), label("group", f.Groups), label("topic", f.Topics)}
+	kinds := [][]string{
+		label("broker", f.Brokers), label("controller", f.Controllers), label("connector", f.Connectors),
+		label("group", f.Groups), label("topic", f.Topics),
+	}
 	for _, kind := range kinds {
 		if len(kind) > 0 {
 			return slices.Concat(kinds...), kind

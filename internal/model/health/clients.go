@@ -110,11 +110,12 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 
 	if n := len(failed); n > 0 {
 		finding := Finding{
-			Name:    ConnectorFailed,
-			Count:   n,
-			Summary: "connector " + failed[0] + " has failed",
-			Cause:   "Kafka Connect reports a FAILED connector or task for " + shortList(failed) + ", and does not restart it automatically.",
-			Remedy:  "Read the stack trace in the connector's status, fix the cause and restart the failed tasks.",
+			Name:       ConnectorFailed,
+			Connectors: failed,
+			Count:      n,
+			Summary:    "connector " + failed[0] + " has failed",
+			Cause:      "Kafka Connect reports a FAILED connector or task for " + shortList(failed) + ", and does not restart it automatically.",
+			Remedy:     "Read the stack trace in the connector's status, fix the cause and restart the failed tasks.",
 		}
 		if n > 1 {
 			finding.Summary = fmt.Sprintf("%d connectors have failed", n)

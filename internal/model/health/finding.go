@@ -147,6 +147,7 @@ type Finding struct {
 	Controllers []int32
 	Topics      []string // internal topics come last in findings about the ISR
 	Groups      []string
+	Connectors  []string
 	Records     []Record
 	Mirror      string // the first affected mirror
 	Producer    *int64 // the producer of a blocking transaction

@@ -211,9 +211,10 @@ func (n *Notifier) nextNotification(s Sample, name health.Name) (next health.Not
 // assess reports whether any subject of next has had the finding for as long as its rule requires, and whether one of those is news after
 // the last message.
 func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Notification) (lasted, spread bool) {
-	// Where the resources are not all listed, their number is all there is to compare.
-	listsAll := len(next.Resources) > 0 && len(next.Subjects) < health.MaxResources
-	grew := !listsAll && next.Count > last.Count
+	// The count can show what the subjects do not, such as a second disk of a broker, or groups that are not listed. That of partitions
+	// rises with every restart, though.
+	countsPartitions := name == health.OfflinePartitions || name == health.UnderMinISR || name == health.UnderReplicated
+	grew := next.Count > max(last.Count, len(next.Subjects)) && !countsPartitions
 
 	for _, subject := range next.Subjects {
 		if p := (problem{name, subject}); now.Sub(n.timers[p].since) >= name.AlertAfter() {

@@ -34,6 +34,7 @@ type world struct {
 	down, outOfSync, fullDisks, laggingVoters []int32
 	noQuorum                                  bool
 	groups                                    []health.Group
+	failedConnectors                          []string
 	denied                                    bool // the console may not describe the cluster
 
 	mu       sync.Mutex
@@ -135,7 +136,9 @@ func (w *world) sample() Sample {
 			continue
 		}
 		brokers.List = append(brokers.List, health.Broker{ID: id, Responds: true})
-		dirs = append(dirs, health.LogDir{Broker: id, Full: slices.Contains(w.fullDisks, id)})
+		for _, full := range w.fullDisks {
+			dirs = append(dirs, health.LogDir{Broker: id, Full: full == id})
+		}
 	}
 	if len(w.down) == 3 {
 		brokers.Unreachable = brokers.List[0].Failure
@@ -151,6 +154,7 @@ func (w *world) sample() Sample {
 		Now: w.now, Brokers: health.Current(brokers, w.now), Quorum: health.Current(quorum, w.now), LogDirs: health.Current(dirs, w.now),
 		Partitions: health.Current(health.Partitions{Degraded: []health.Partition{partition}}, w.now),
 		Groups:     health.Current(w.groups, w.now),
+		Connect:    health.Current([]health.ConnectCluster{{Failed: w.failedConnectors}}, w.now),
 	}
 	if brokers.Unreachable != nil {
 		observed.Quorum.At = time.Time{} // as in the sampler
@@ -327,6 +331,24 @@ func TestAbandonedGroupDoesNotSilenceOneThatWasReportedWithIt(t *testing.T) {
 	w.groups = append(w.groups, w.late("orders"))
 	w.pass(time.Hour)
 	w.expect("0s firing group_late [group old group orders]", "2h0m0s firing group_late [group orders topic t]")
+}
+
+func TestForgottenConnectorDoesNotHideOthers(t *testing.T) {
+	w := newWorld(t)
+	for _, failed := range [][]string{{"old", "a"}, {"old"}, {"old", "b"}} {
+		w.failedConnectors = failed
+		w.pass(time.Hour)
+	}
+	w.expect("0s firing connector_failed [connector old connector a]", "2h0m0s firing connector_failed [connector old connector b]")
+}
+
+func TestSecondDiskOfABrokerIsNews(t *testing.T) {
+	w := newWorld(t)
+	for _, full := range [][]int32{{1}, {1, 1}} {
+		w.fullDisks = full
+		w.pass(time.Hour)
+	}
+	w.expect("0s firing disk_full [broker 1]", "1h0m0s firing disk_full [broker 1]")
 }
 
 func TestSuccessorThatSawTheFindingLaterDoesNotRepeatIt(t *testing.T) {
