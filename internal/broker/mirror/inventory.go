@@ -158,7 +158,7 @@ func (inv inventory) losses(image *metadata.Image) []issue {
 			"for each that brolga user list lacks, run brolga user create USER --mechanism MECHANISM"},
 		issue{Reason: "ACLs, role members, quotas and delegation tokens are not mirrored, so clients may be denied or unthrottled; " +
 			"create the missing ones with kafka-acls, brolga role add, kafka-configs and kafka-delegation-tokens"},
-		issue{Reason: "share groups may repeat records; this cluster's broker settings and deletion protection apply; " +
+		issue{Reason: "deletion protection is not mirrored; share groups may repeat records; this cluster's broker settings apply; " +
 			"the latest changes of topics and group configs may be missing; the configs of groups that never started, " +
 			"and the topics and groups that the mirror's principal may not describe, are missing and cannot be named"})
 }

@@ -59,7 +59,11 @@ var reportRemedies = []remedy{
 			const protect = "brolga topic alter t --set deletion.protection.enable=true"
 			s.do(s.source, protect)
 			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
-			s.see(s.dest, "brolga mirror verify FILE --timeout 1s", "Only one of the clusters protects it from deletion")
+			s.see(s.dest, "brolga mirror verify FILE", "Only one of the clusters protects it from deletion")
+			if strings.Contains(s.last, "Waiting for up to") {
+				s.Errorf("verify waited for a config that is never copied:\n%s", s.last)
+			}
+			s.see(s.dest, "brolga mirror promote m --topics t --dry-run", "Deletion protection is not mirrored")
 			s.do(s.dest, protect)
 
 			s.do(s.source, "brolga topic alter t --unset deletion.protection.enable")

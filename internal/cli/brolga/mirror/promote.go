@@ -81,6 +81,7 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 		return nil // no offsets will be stored
 	}
 	t.env.Outln(caveat, "Mirrored groups get their final offsets, except where they have made progress here.", shareRisk)
+	t.env.Outln("Deletion protection is not mirrored, so a topic has it only if it was set in this cluster.")
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
 	}

@@ -158,7 +158,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 		found.addError("topic "+name, err)
 
 		// A running mirror may still create the topic, add partitions or copy configs.
-		differs := err == nil && len(found.all) > before
+		differs := err == nil && slices.ContainsFunc(found.all[before:], func(f finding) bool { return f.Severity != note })
 		notListed := c.copy.Topic == ""
 		pending = pending || (c.mirroring() && (differs || notListed))
 	}
