@@ -153,16 +153,16 @@ test("records keep their order if the form is closed and opened again during a s
   });
 });
 
-test("a double click sends one record", { timeout: 180_000 }, async (t) => {
-  await create("double");
+test("every click sends a record, however quickly it follows", { timeout: 180_000 }, async (t) => {
+  await create("clicks");
   await withPage(t, {}, async (page) => {
-    await visit(page, "topics/double/messages?produce=1", "double");
+    await visit(page, "topics/clicks/messages?produce=1", "clicks");
     await field(page, "Value").fill("clicked");
-    await produceForm(page).getByRole("button", { name: "Send 1 record" }).dblclick();
+    await produceForm(page).getByRole("button", { name: "Send 1 record" }).click({ clickCount: 10, delay: 20 });
     await field(page, "Value").fill("next");
     await page.keyboard.press("Control+Enter");
     await newRows(page).getByText("next").waitFor();
-    assert.equal((await message("double", 1)).value.data, "next");
+    assert.equal((await message("clicks", 10)).value.data, "next");
   });
 });
 

@@ -1,4 +1,4 @@
-import { type FormEvent, type KeyboardEvent, type MouseEvent, useEffect, useMemo, useRef, useState } from "react";
+import { type FormEvent, type KeyboardEvent, useEffect, useMemo, useRef, useState } from "react";
 import { address, ApiError, get, post, seg } from "../../api/client.ts";
 import type { Compression, Message, PayloadPart, Produce, Produced, TopicSubjects } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
@@ -134,13 +134,7 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
           </Note>
         ))}
         <div className={css.send}>
-          <button
-            type="submit"
-            className="btn primary"
-            disabled={!sendable}
-            aria-keyshortcuts="Control+Enter Meta+Enter"
-            onClick={ignoreDoubleClick}
-          >
+          <button type="submit" className="btn primary" disabled={!sendable} aria-keyshortcuts="Control+Enter Meta+Enter">
             Send {plural(total, "record")}
           </button>
           <span className="muted nowrap">{sending ? "Sending…" : <span className="wide-only">Ctrl+Enter</span>}</span>
@@ -151,10 +145,6 @@ export function ProduceForm({ topic, partitions, template, onSent }: Props) {
       </div>
     </form>
   );
-}
-
-function ignoreDoubleClick(e: MouseEvent) {
-  if (e.detail > 1) e.preventDefault();
 }
 
 /** Resolves when the requests for a path have ended. It is outside the form, which may be closed and opened again before that. */
