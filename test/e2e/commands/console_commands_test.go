@@ -165,7 +165,7 @@ func views() []offer {
 func notRun() map[string]string {
 	const none = "it leaves the command empty"
 	return map[string]string{
-		"logout": none, "removeCluster": none, "controlTail": none, "saveSearch": none, "removeSearch": none,
+		"logout": none, "removeCluster": none, "controlTail": none, "saveSearch": none, "removeSearch": none, "testNotification": none,
 		"getMessagesCommand": "see compareRecords", "planBalancing": "it has the command of startBalancing",
 		"getOverview": "see TestDemo", "controlLab": "see TestDemo", "controlDemo": "see TestDemo",
 		"addCluster":      "its command starts another console",
