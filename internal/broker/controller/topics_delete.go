@@ -8,7 +8,7 @@ import (
 
 // DeleteTopics deletes topics and their configs, in one batch. Topics are identified by name or, from version 6, by ID
 // (KIP-516). Results are in request order, with a single result for a duplicated name or ID. A topic with
-// deletion.protection.enable gets POLICY_VIOLATION, whoever asks, and does not keep the others from being deleted.
+// deletion.protection.enable gets POLICY_VIOLATION, even for a super user. The other topics are still deleted.
 func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, error) {
 	return decide(c, func(d *decision) (*wire.DeleteTopicsResponse, error) {
 		d.caller = caller

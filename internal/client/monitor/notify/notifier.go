@@ -217,9 +217,16 @@ func (n *Notifier) assess(now time.Time, name health.Name, last, next health.Not
 	grew := next.Count > max(last.Count, len(next.Subjects)) && !countsPartitions
 
 	for _, subject := range next.Subjects {
-		if p := (problem{name, subject}); now.Sub(n.timers[p].since) >= name.AlertAfter() {
-			lasted = true
-			spread = spread || grew || !slices.Contains(last.Subjects, subject) || n.recoveries[p].complete
+		p := problem{name, subject}
+		if now.Sub(n.timers[p].since) < name.AlertAfter() {
+			continue
+		}
+
+		unreported := !slices.Contains(last.Subjects, subject)
+		relapsed := n.recoveries[p].complete
+		lasted = true
+		if grew || unreported || relapsed {
+			spread = true
 		}
 	}
 	return lasted, spread

@@ -478,7 +478,7 @@ func TestSenderThatCannotDeliverMakesWay(t *testing.T) {
 
 func TestObserveDoesNotWaitForTheReceiver(t *testing.T) {
 	w := newWorld(t)
-	for range 3 { // nothing takes them
+	for range 3 { // Run is not running, so an Observe that waited would hang the test
 		w.consoles[0].Observe(w.sample())
 	}
 }
