@@ -1,6 +1,7 @@
 // Command bench compares brolga with a minimal Go broker (package baseline) and with Apache Kafka, interleaving the
 // runs on one machine.
 //
+//	bench perf-test [-dir DIR] [-compression LIST]  compare under Kafka's Java perf tests (make bench NAME=perf-test)
 //	bench workload [-cases LIST] [-report DIR]      compare clusters under real clients (make bench NAME=workload)
 //	bench [-brolga bin/brolga] [-pairs 5] [name …]  compare with the baseline broker (make bench NAME=baseline)
 //	bench kafka [-pairs 5] [-warm 1m] [name …]      compare with Apache Kafka (make bench NAME=kafka)
@@ -24,6 +25,7 @@
 //
 //	vsbaseline      bench without a subcommand
 //	vskafka         bench kafka
+//	perftest        bench perf-test
 //	workload/suite  bench workload
 //	scale           bench scale
 //	steady          bench steady
@@ -37,7 +39,7 @@
 //	workload   an application-like load from real clients
 //	baseline   the minimal broker
 //	brokers    starts and stops brokers, and reads their resource usage
-//	machine    measures the machine's speed
+//	machine    describes the machine, measures its speed and assigns its CPUs
 //	figures    statistics, number formats and the chart style
 //	options    the shared flags and the selection of rows
 package main

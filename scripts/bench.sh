@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # Runs one benchmark for make bench NAME=… ARGS="…". Use a quiet machine. go doc ./bench describes the method.
 #
+#   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 20 minutes); ARGS="-dir /dev/shm"
+#   key-order   compare a share group that keeps keys in order with a consumer group (make deps DEPS=clients, 3 minutes)
 #   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
 #   kafka       the same with Apache Kafka (make deps); ARGS="-quick -report FILE produce startup"
 #   workload    compare brolga and Kafka under real clients (45 minutes); ARGS="-report DIRECTORY -bootstrap-server HOST:PORT"
@@ -30,12 +32,13 @@ name=${1:-}
 [ $# = 0 ] || shift
 case $name in
   baseline) program bench ./bench "$@" ;;
-  kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
+  perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
   steady) program bench ./bench steady -report bin "$@" ;;
   tiered)
     once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"
     go test -run '^$' -bench Pointers -benchtime 1x ./internal/broker/controller
     ;;
+  key-order) once ./test/e2e/compat -bench KeyOrder "$@" ;;
   backup | mirror | tables) once "./test/e2e/$name" "$@" ;;
   controller)
     export BROKERS=${BROKERS:-1000} PARTITIONS=${PARTITIONS:-1000000}

@@ -35,6 +35,9 @@ type Node struct {
 // log returns the path of the process's log file.
 func (p Node) log() string { return p.Dir + ".log" }
 
+// Name returns the name of the brokers' kind, such as brolga or kafka.
+func (b *Cluster) Name() string { return b.kind.Name }
+
 // LogTail returns the tail of the first process's log.
 func (b *Cluster) LogTail() string {
 	const maxBytes = 2000

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/brolga-io/brolga/bench/machine"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
 )
 
@@ -135,6 +136,13 @@ func (k Kind) WithDescriptors(limit int) Kind {
 	k.args = func(at []Node, i int) []string {
 		return append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, args(at, i)...)
 	}
+	return k
+}
+
+// OnCPU returns k confined to one logical CPU from its start, so that the Go runtime and the JVM size themselves for it.
+func (k Kind) OnCPU(cpu int) Kind {
+	args := k.args
+	k.args = func(at []Node, i int) []string { return machine.OnCPUs([]int{cpu}, args(at, i)) }
 	return k
 }
 

@@ -14,6 +14,17 @@ func Median(values []float64) float64 {
 	return (sorted[(n-1)/2] + sorted[n/2]) / 2
 }
 
+// MedianAndRange formats values as "median (lowest–highest)". A single value has no range, and no values give a dash.
+func MedianAndRange(values []float64) string {
+	switch len(values) {
+	case 0:
+		return "–"
+	case 1:
+		return Rounded(values[0])
+	}
+	return fmt.Sprintf("%s (%s–%s)", Rounded(Median(values)), Rounded(slices.Min(values)), Rounded(slices.Max(values)))
+}
+
 // Format formats a number with three significant digits (from 100 on, as an integer), or returns a dash if it is not finite.
 func Format(f float64) string {
 	switch {

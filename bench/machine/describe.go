@@ -36,6 +36,19 @@ func processor() string {
 	return "unknown model"
 }
 
+// Storage says where the files in dir are stored, as a phrase that follows "the data".
+func Storage(dir string) (string, error) {
+	var fs unix.Statfs_t
+	if err := unix.Statfs(dir, &fs); err != nil {
+		return "", fmt.Errorf("failed to examine %s: %w", dir, err)
+	}
+
+	if fs.Type == unix.TMPFS_MAGIC {
+		return "in memory (tmpfs)", nil
+	}
+	return "on disk", nil
+}
+
 // LoadAverage returns the system load average for display.
 func LoadAverage() string {
 	text, err := os.ReadFile("/proc/loadavg")

@@ -51,15 +51,14 @@ type steadySeries struct {
 // Run implements `bench steady`.
 func Run(args []string) error {
 	o := options.New("steady")
-	jars := o.Flags.String("jars", "test/e2e/compat/java/target/broker", "directory of the Kafka broker JARs")
-	logging := o.Flags.String("logging", "test/e2e/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
+	kafka := options.NewKafka(o.Flags)
 	report := o.Flags.String("report", ".", "directory for steady.svg and steady.json")
 	duration := o.Flags.Duration("duration", 30*time.Minute, "duration of the load on each broker")
 	together := o.Flags.Bool("together", false, "run both brokers at the same time instead of one after the other")
 	if err := o.Parse(args); err != nil {
 		return err
 	}
-	version, err := brokers.KafkaVersion(*jars)
+	version, err := brokers.KafkaVersion(kafka.Jars)
 	if err != nil {
 		return err
 	}
@@ -71,7 +70,8 @@ func Run(args []string) error {
 		runs.SetLimit(1)
 	}
 	series := []steadySeries{{Broker: "brolga"}, {Broker: "Kafka " + version}}
-	for i, k := range []brokers.Kind{brokers.Brolga(o.Brolga).With("schema.registry.listener=none"), brokers.Kafka(*jars, *logging)} {
+	kinds := []brokers.Kind{brokers.Brolga(o.Brolga).With("schema.registry.listener=none"), brokers.Kafka(kafka.Jars, kafka.Logging)}
+	for i, k := range kinds {
 		runs.Go(func() error { return series[i].run(ctx, k, o.Dir, *duration) })
 	}
 	if err := runs.Wait(); err != nil {

@@ -60,7 +60,7 @@ func speedupTargets() map[string]float64 {
 
 // benchmarks returns all benchmarks in execution order: those that share one broker, those that share three brokers, and
 // those that start their own. Within the first set, the group benchmarks run last because they leave topics behind.
-func benchmarks(external clients) []benchmark {
+func benchmarks(python string) []benchmark {
 	var one, three, cold []benchmark
 	for _, r := range operation.Rows() {
 		c := benchmark{
@@ -93,7 +93,7 @@ func benchmarks(external clients) []benchmark {
 		}
 	}
 	one = append(one, catchUpImpactBenchmark(), latencyBenchmark(), endToEndBenchmark("latency-end-to-end", 1, load.Leader),
-		franzBenchmark(), rdkafkaBenchmark(external.python), javaBenchmark(external.java), readCommittedBenchmark(),
+		franzBenchmark(), rdkafkaBenchmark(python), readCommittedBenchmark(),
 		groupBenchmark(), consumerGroupBenchmark(), shareBenchmark())
 	three = append(three, endToEndBenchmark("latency-replicated", 3, load.All), transactionBenchmark())
 	all := append(append(one, three...), cold...)

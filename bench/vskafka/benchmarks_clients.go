@@ -4,9 +4,7 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
-	"math"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +17,7 @@ import (
 
 // The benchmarks in this file measure the throughput that users of real client libraries see. The client uses more CPU
 // than the broker and competes with it on small machines, so these rows reveal less about the brokers than the others
-// do.
+// do. Package perftest measures Kafka's Java clients.
 const (
 	clientRecords = 500_000
 	clientSize    = 100
@@ -95,92 +93,6 @@ func franzConsume(addr string) (float64, error) {
 		n += fetches.NumRecords()
 	}
 	return time.Since(begin).Seconds() / clientRecords * 1e6, nil
-}
-
-// javaTools locates the JARs of Kafka's tools. They may be one release older than the broker, because Maven does not
-// have them for the latest release.
-type javaTools struct{ jars, logging string }
-
-// clients holds the locations of the external client libraries.
-type clients struct {
-	java   javaTools
-	python string // Python interpreter with librdkafka installed
-}
-
-func javaBenchmark(tools javaTools) benchmark {
-	return benchmark{nodes: 1, repeats: 3,
-		rows: []benchmarkRow{
-			{name: "client-java-produce", desc: "kafka-producer-perf-test, 100 B, acks=1", unit: "s/Mrec"},
-			{name: "client-java-produce-p99", desc: "… p99 latency", unit: "ms"},
-			{name: "client-java-consume", desc: "kafka-consumer-perf-test", unit: "s/Mrec"},
-		},
-		on: func(b *brokers.Cluster) ([]float64, error) {
-			// Use more records than for the other clients, because the client's JVM warms up during the run.
-			const records = 2 * clientRecords
-			text, err := tools.run("org.apache.kafka.tools.ProducerPerformance", "--topic", load.Topic, "--num-records", strconv.Itoa(records),
-				"--record-size", strconv.Itoa(clientSize), "--throughput", "-1", "--producer-props", "bootstrap.servers="+b.Addr, "acks=1")
-			if err != nil {
-				return nil, err
-			}
-			perSecond, p99, err := producerPerf(text)
-			if err != nil {
-				return nil, err
-			}
-			text, err = tools.run("org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", b.Addr, "--topic", load.Topic,
-				"--num-records", strconv.Itoa(records), "--hide-header")
-			if err != nil {
-				return nil, err
-			}
-			readPerSecond, err := consumerPerf(text)
-			return []float64{1e6 / perSecond, p99, 1e6 / readPerSecond}, err
-		}}
-}
-
-func (j javaTools) run(class string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
-	all := append([]string{"-Xmx512M", "-Dlog4j2.configurationFile=" + j.logging, "-cp", filepath.Join(j.jars, "*"), class}, args...)
-	out, err := exec.CommandContext(ctx, "java", all...).CombinedOutput()
-	if err != nil {
-		err = fmt.Errorf("%s: %w: %s", class, err, out)
-	}
-	return string(out), err
-}
-
-// producerPerf parses the last line of kafka-producer-perf-test: records, rate and latencies,
-// separated by commas.
-func producerPerf(text string) (perSecond, p99 float64, err error) {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	last := lines[len(lines)-1]
-	perSecond, p99 = math.NaN(), math.NaN()
-	for _, field := range strings.Split(last, ", ") {
-		words := strings.Fields(field)
-		switch {
-		case len(words) > 1 && words[1] == "records/sec":
-			perSecond, err = strconv.ParseFloat(words[0], 64)
-		case len(words) == 3 && words[2] == "99th":
-			p99, err = strconv.ParseFloat(words[0], 64)
-		}
-		if err != nil {
-			return 0, 0, err
-		}
-	}
-	if math.IsNaN(perSecond + p99) {
-		err = fmt.Errorf("unexpected kafka-producer-perf-test output: %q", last)
-	}
-	return perSecond, p99, err
-}
-
-// consumerPerf parses the output of kafka-consumer-perf-test. The tenth field is the fetch rate, which excludes the
-// time to join the group.
-func consumerPerf(text string) (perSecond float64, err error) {
-	const rate = 9
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	fields := strings.Split(lines[len(lines)-1], ", ")
-	if len(fields) != rate+1 {
-		return 0, fmt.Errorf("unexpected kafka-consumer-perf-test output: %q", text)
-	}
-	return strconv.ParseFloat(fields[rate], 64)
 }
 
 // rdkafkaBenchmark runs rdkafka.py with the given Python interpreter.

@@ -15,21 +15,15 @@ import (
 // Run implements `bench kafka`, which measures brolga, Apache Kafka and the baseline broker in turn.
 func Run(args []string) error {
 	o := options.New("kafka")
-	jars := o.Flags.String("jars", "test/e2e/compat/java/target/broker", "directory of the Kafka broker JARs")
-	external := clients{}
-	o.Flags.StringVar(&external.java.jars, "tools", "test/e2e/compat/java/target/tools", "directory of the Kafka tool JARs")
-	logging := o.Flags.String("logging", "test/e2e/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
-	o.Flags.StringVar(&external.java.logging, "tools-logging", "test/e2e/compat/java/log4j2-tools.xml",
-		"Log4j configuration for the Kafka tools")
-	o.Flags.StringVar(&external.python, "python", "test/e2e/compat/python/venv/bin/python",
-		"Python interpreter with confluent-kafka installed")
+	kafka := options.NewKafka(o.Flags)
+	python := o.Flags.String("python", "test/e2e/compat/python/venv/bin/python", "Python interpreter with confluent-kafka installed")
 	warm := o.Flags.Duration("warm", time.Minute, "warm-up duration for each broker")
 	quick := o.Flags.Bool("quick", false, "measure each row once, after a 15 s warm-up")
 	report := o.Flags.String("report", "", "also write the report to this file, and its charts to a sibling directory")
 	if err := o.Parse(args); err != nil {
 		return err
 	}
-	all := benchmarks(external)
+	all := benchmarks(*python)
 	var available []string
 	for _, c := range all {
 		for _, r := range c.rows {
@@ -42,7 +36,7 @@ func Run(args []string) error {
 	if *quick {
 		o.Pairs, *warm = 1, min(*warm, 15*time.Second)
 	}
-	version, err := brokers.KafkaVersion(*jars)
+	version, err := brokers.KafkaVersion(kafka.Jars)
 	if err != nil {
 		return err
 	}
@@ -50,7 +44,7 @@ func Run(args []string) error {
 	if err != nil {
 		return err
 	}
-	s := sides{brolga: brolga, kafka: brokers.Kafka(*jars, *logging), baseline: baseline, dir: o.Dir}
+	s := sides{brolga: brolga, kafka: brokers.Kafka(kafka.Jars, kafka.Logging), baseline: baseline, dir: o.Dir}
 	t := &comparison{version: version, begin: time.Now(), repeats: o.Pairs, warm: *warm, report: *report}
 	err = s.all(all, o.Flags.Args(), o.Pairs, *warm, t)
 	fmt.Print(t)

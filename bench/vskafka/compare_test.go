@@ -13,7 +13,7 @@ import (
 
 func TestBenchmarkNames(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range benchmarks(clients{}) {
+	for _, c := range benchmarks("python") {
 		if c.nodes == 0 || (c.on == nil) == (c.cold == nil) {
 			t.Errorf("%s: %d nodes, on %t, cold %t", c.rows[0].name, c.nodes, c.on != nil, c.cold != nil)
 		}
@@ -106,35 +106,6 @@ func TestBar(t *testing.T) {
 	} {
 		if got := bar(test.ratio, test.target); got != test.want {
 			t.Errorf("%v, target %v: %q", test.ratio, test.target, got)
-		}
-	}
-}
-
-func TestPerfLines(t *testing.T) {
-	const produced = "120000 records sent, 24000.0 records/sec (2.29 MB/sec), 1.5 ms avg latency, 900.0 ms max latency.\n" +
-		"1000000 records sent, 312500.0 records/sec (29.80 MB/sec), 55.17 ms avg latency, 417.00 ms max latency, 2 " +
-		"ms 50th, 371 ms 95th, 403 ms 99th, 416 ms 99.9th.\n"
-	perSecond, p99, err := producerPerf(produced)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if perSecond != 312500 {
-		t.Errorf("got %v records per second, want 312500", perSecond)
-	}
-	if p99 != 403 {
-		t.Errorf("got a p99 of %v ms, want 403", p99)
-	}
-	const consumed = "2026-11-23 08:00:00:000, 2026-11-23 08:00:02:000, 95.3674, 47.6837, 1000000, 500000.0000, " +
-		"400, 1600, 59.6046, 625000.0000\n"
-	if got, err := consumerPerf(consumed); err != nil || got != 625000 {
-		t.Errorf("%v, %v", got, err)
-	}
-	for _, bad := range []string{"", "x", "1 records sent, y records/sec (1)", "a, b"} {
-		if _, _, err := producerPerf(bad); err == nil {
-			t.Errorf("producerPerf(%q) succeeded, want an error", bad)
-		}
-		if _, err := consumerPerf(bad); err == nil {
-			t.Errorf("consumerPerf(%q) succeeded, want an error", bad)
 		}
 	}
 }

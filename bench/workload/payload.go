@@ -38,6 +38,9 @@ func newPayloads() *payloads {
 	return p
 }
 
+// Documents returns the distinct JSON documents from which the workload draws its values. Each is a single line of RecordBytes.
+func Documents() [][]byte { return newPayloads().templates }
+
 // order returns a JSON document of RecordBytes with a zero ID. Like real events, it mixes repeated field names with
 // random values.
 func (p *payloads) order() []byte {

@@ -206,14 +206,7 @@ func (r *workloadReport) String() string {
 
 func (r *workloadReport) cell(broker string, c workloadCase, m metric) string {
 	values, _ := r.values(broker, c, m)
-	switch len(values) {
-	case 0:
-		return "–"
-	case 1:
-		return figures.Rounded(values[0])
-	}
-	lowest, highest := values[0], values[len(values)-1]
-	return fmt.Sprintf("%s (%s–%s)", figures.Rounded(figures.Median(values)), figures.Rounded(lowest), figures.Rounded(highest))
+	return figures.MedianAndRange(values)
 }
 
 func (r *workloadReport) ratio(broker string, c workloadCase, m metric) string {

@@ -18,12 +18,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/bench/brokers"
+	"github.com/brolga-io/brolga/bench/options"
 	"github.com/brolga-io/brolga/bench/workload"
 )
 
 // workloadOptions holds the flags of `bench workload`.
 type workloadOptions struct {
-	brolga, dir, jars, logging, report string
+	brolga, dir, report string
+	kafka               *options.Kafka
 
 	bootstrap, commandConfig string // of an existing cluster
 
@@ -60,8 +62,7 @@ func parseWorkloadOptions(args []string) (*workloadOptions, error) {
 	flags := flag.NewFlagSet("workload", flag.ContinueOnError)
 	flags.StringVar(&o.brolga, "brolga", "bin/brolga", "path to the brolga binary")
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "parent directory for broker data")
-	flags.StringVar(&o.jars, "jars", "test/e2e/compat/java/target/broker", "directory of the Kafka broker JARs")
-	flags.StringVar(&o.logging, "logging", "test/e2e/compat/java/log4j2-broker.xml", "Log4j configuration for the Kafka broker")
+	o.kafka = options.NewKafka(flags)
 	flags.StringVar(&o.report, "report", "", "directory for the report, its chart and the raw results; a second run adds the missing results")
 	flags.StringVar(&o.bootstrap, "bootstrap-server", "", "measure this existing cluster, using a temporary topic and group")
 	flags.StringVar(&o.commandConfig, "command-config", "", "client properties file with the TLS and SASL settings for -bootstrap-server")
@@ -144,10 +145,10 @@ func (o *workloadOptions) kinds() (kinds []brokers.Kind, version string, err err
 		case "brolga-fsync":
 			k = k.With("log.durability=fsync")
 		case "kafka":
-			if version, err = brokers.KafkaVersion(o.jars); err != nil {
+			if version, err = brokers.KafkaVersion(o.kafka.Jars); err != nil {
 				return nil, "", err
 			}
-			k = brokers.Kafka(o.jars, o.logging)
+			k = brokers.Kafka(o.kafka.Jars, o.kafka.Logging)
 		default:
 			return nil, "", fmt.Errorf("invalid broker %q: must be brolga, brolga-fsync or kafka", name)
 		}

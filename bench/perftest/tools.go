@@ -1,0 +1,108 @@
+package perftest
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brolga-io/brolga/bench/load"
+	"github.com/brolga-io/brolga/bench/machine"
+)
+
+// toolTimeout only catches a hang.
+const toolTimeout = 10 * time.Minute
+
+// tools runs Kafka's Java tools. Their settings are the defaults, which include acks=all.
+type tools struct {
+	jars, logging string
+	cpus          []int
+
+	payloadFile string // has one record value per line
+	records     int    // per run
+}
+
+// toolRun describes one run of a tool.
+type toolRun struct {
+	rate        float64 // records per second, as the tool reports it
+	utilization float64 // the tool's CPU time divided by its running time, so 1 is one busy core
+}
+
+// produce runs kafka-producer-perf-test without a throttle.
+func (t tools) produce(addr, compression string) (toolRun, error) {
+	return t.run(parseProducerSummary, "ProducerPerformance", addr,
+		"--throughput", "-1", "--payload-file", t.payloadFile, "--command-property", "compression.type="+compression)
+}
+
+// consume runs kafka-consumer-perf-test, which reads the topic from its beginning in a new group.
+func (t tools) consume(addr string) (toolRun, error) {
+	return t.run(parseConsumerSummary, "ConsumerPerformance", addr, "--hide-header")
+}
+
+// run fails unless the tool has processed all records. The tools exit with 0 even after a failed request or a timeout.
+func (t tools) run(parse func(line string) (summary, bool), class, addr string, args ...string) (toolRun, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), toolTimeout)
+	defer cancel()
+
+	// The language selects the decimal separator of the output.
+	java := []string{"java", "-Xmx512M", "-Duser.language=en", "-Dlog4j2.configurationFile=" + t.logging,
+		"-cp", filepath.Join(t.jars, "*"), "org.apache.kafka.tools." + class}
+	common := []string{"--bootstrap-server", addr, "--topic", load.Topic, "--num-records", strconv.Itoa(t.records)}
+	command := machine.OnCPUs(t.cpus, slices.Concat(java, common, args))
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+
+	began := time.Now()
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		return toolRun{}, fmt.Errorf("%s: %w: %s", class, err, output)
+	}
+	elapsed := time.Since(began)
+
+	lines := strings.Split(strings.TrimSpace(string(output)), "\n")
+	total, ok := parse(lines[len(lines)-1])
+	if !ok || total.records < t.records {
+		return toolRun{}, fmt.Errorf("%s did not report %d records: %s", class, t.records, output)
+	}
+
+	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	return toolRun{rate: total.rate, utilization: cpu.Seconds() / elapsed.Seconds()}, nil
+}
+
+// summary holds the totals from the last line of a tool's output.
+type summary struct {
+	records int
+	rate    float64 // records per second
+}
+
+// producerSummary does not match the progress lines, which have no percentiles.
+var producerSummary = regexp.MustCompile(`^(\d+) records sent, (\S+) records/sec .* 99\.9th\.$`)
+
+func parseProducerSummary(line string) (summary, bool) {
+	match := producerSummary.FindStringSubmatch(line)
+	if match == nil {
+		return summary{}, false
+	}
+	return newSummary(match[1], match[2])
+}
+
+// parseConsumerSummary returns the rate that excludes the time to join the group.
+func parseConsumerSummary(line string) (summary, bool) {
+	const records, fetchRate = 4, 9 // data.consumed.in.nMsg and fetch.nMsg.sec
+
+	fields := strings.Split(line, ", ")
+	if len(fields) != fetchRate+1 {
+		return summary{}, false
+	}
+	return newSummary(fields[records], fields[fetchRate])
+}
+
+func newSummary(recordsText, rateText string) (summary, bool) {
+	records, recordsErr := strconv.Atoi(recordsText)
+	rate, rateErr := strconv.ParseFloat(rateText, 64)
+	return summary{records: records, rate: rate}, recordsErr == nil && rateErr == nil
+}
