@@ -226,14 +226,17 @@ func TestLevels(t *testing.T) {
 	})
 }
 
-// TestNewSettingsWaitForEveryNode verifies that they are rejected while a node of the first release, which lacks them, could return.
+// buildAtLevel6 is a development build that lacks key order and deletion protection. No release is that old.
+const buildAtLevel6 = "892ed861c59dd71a1bd243f0cedd2f9d92053a92"
+
+// TestNewSettingsWaitForEveryNode verifies that they are rejected while a node that lacks them could return.
 func TestNewSettingsWaitForEveryNode(t *testing.T) {
 	harness.FullOnly(t)
 	t.Parallel()
 	const alter, raise = "brolga group alter g --set share.delivery.order=key", "kafka-features upgrade --feature brolga.version=7"
 	const protect = "brolga topic create orders --config deletion.protection.enable=true"
 	f := fleet.New(t, 3)
-	startAll(t, f, olderBinary(t, releases(t)[0]))
+	startAll(t, f, olderBinary(t, buildAtLevel6))
 
 	f.Server.Binary = harness.Binary(t)
 	for _, n := range f.Nodes {
