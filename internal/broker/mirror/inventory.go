@@ -139,14 +139,7 @@ func (inv inventory) losses(image *metadata.Image) []issue {
 		}
 	}
 
-	for _, c := range inv.Configs {
-		// The remedy for a share group sets this key, so the source's value would contradict it.
-		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(inv.ShareGroups, c.Group)
-		if !overruled && image.Config(metadata.GroupResource, c.Group)[c.Key] != c.Value {
-			losses = append(losses, issue{Group: c.Group, Reason: "its configs are not mirrored, so this cluster's " + c.Key + " applies; " +
-				adminapi.GroupConfigAdvice(c.Group, c.Key, c.Value)})
-		}
-	}
+	losses = append(losses, inv.configLosses(image)...)
 
 	if !inv.Complete {
 		losses = append(losses, issue{Reason: "the mirror could not read all groups and their configs, so more may use this cluster's " +
@@ -161,4 +154,17 @@ func (inv inventory) losses(image *metadata.Image) []issue {
 		issue{Reason: "deletion protection is not mirrored; share groups may repeat records; this cluster's broker settings apply; " +
 			"the latest changes of topics and group configs may be missing; the configs of groups that never started, " +
 			"and the topics and groups that the mirror's principal may not describe, are missing and cannot be named"})
+}
+
+// configLosses names the group configs of the source that this cluster lacks.
+func (inv inventory) configLosses(image *metadata.Image) (losses []issue) {
+	for _, c := range inv.Configs {
+		// The remedy for a share group sets this key, so the source's value would contradict it.
+		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(inv.ShareGroups, c.Group)
+		if !overruled && image.Config(metadata.GroupResource, c.Group)[c.Key] != c.Value {
+			losses = append(losses, issue{Group: c.Group, Reason: "its configs are not mirrored, so this cluster's " + c.Key + " applies; " +
+				adminapi.GroupConfigAdvice(c.Group, c.Key, c.Value)})
+		}
+	}
+	return losses
 }

@@ -38,8 +38,9 @@ func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 
 	result.PlanID = planID(reports.image, p.names)
 
+	inv := inventoryOf(def)
 	result.Warnings = slices.Concat(result.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
-		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
+		inv.Unmatched, inv.configLosses(reports.image), keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
 	for _, resp := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
 		result.Warnings = append(result.Warnings, resp.SharePositions...)
 	}

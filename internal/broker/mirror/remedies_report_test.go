@@ -124,6 +124,21 @@ var reportRemedies = []remedy{
 		},
 	},
 	{
+		name: "set the key order that the plan of a promotion names", records: "0:a 1:b", offset: 1, whole: true,
+		follow: func(s *scene) {
+			const plan, named = "brolga mirror promote m --dry-run", "group workers.*share.delivery.order=key"
+			s.source.setStart("workers", "t", 1)
+			s.do(s.source, "brolga group alter workers --set share.delivery.order=key")
+			s.see(s.dest, previewM, named)
+			s.see(s.dest, plan, "(?s)Group configs, such as share.delivery.order, are not mirrored.*"+named)
+			s.alterGroups()
+			s.seeNo(plan, named)
+			s.do(s.dest, "brolga mirror promote m")
+			s.see(s.dest, "kafka-configs --describe --group workers", "share.delivery.order=key")
+			s.dest.expectJobs("workers", "b")
+		},
+	},
+	{
 		name: "delete the position that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
 		advice: []string{"first stop it here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"},
 		follow: func(s *scene) {

@@ -82,6 +82,7 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 	}
 	t.env.Outln(caveat, "Mirrored groups get their final offsets, except where they have made progress here.", shareRisk)
 	t.env.Outln("Deletion protection is not mirrored, so a topic has it only if it was set in this cluster.")
+	t.env.Outln("Group configs, such as share.delivery.order, are not mirrored either.")
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
 	}
