@@ -52,7 +52,8 @@ func table() []route {
 func (t *routeTable) session() {
 	t.tag = "session"
 	t.get("/meta", "getMeta", "Get the current user, the enabled features and the request limits.", noInput((*call).meta))
-	t.post("/login", "login", "Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a minute.",
+	t.post("/login", "login",
+		"Log in and set the session cookie. Within a minute, ten failed attempts lock out an address, and 30 a user name.",
 		withBody((*call).login)).Changes = false
 	t.post("/login/sso", "beginSingleSignOn", "Start a login with the identity provider. The same browser must then open the returned URL.",
 		withBody((*call).beginSSO)).Changes = false

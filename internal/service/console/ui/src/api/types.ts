@@ -3926,7 +3926,7 @@ export const routes = {
 export interface Api {
   /** Get the current user, the enabled features and the request limits. */
   getMeta: { params: undefined; query: undefined; body: undefined; answer: Meta };
-  /** Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a minute. */
+  /** Log in and set the session cookie. Within a minute, ten failed attempts lock out an address, and 30 a user name. */
   login: { params: undefined; query: undefined; body: Credentials; answer: Session };
   /** Start a login with the identity provider. The same browser must then open the returned URL. */
   beginSingleSignOn: { params: undefined; query: undefined; body: SSORequest; answer: SSORedirect };
