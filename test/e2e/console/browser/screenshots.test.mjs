@@ -5,10 +5,10 @@ import { close, inTheme, settled, visit, withPage } from "./page.mjs";
 
 after(close);
 
-/** How long the demo runs before the first picture, so that the charts have something to show. */
-const warmUpMs = 90_000;
+/** How long the demo runs before the first picture. The overview's charts span this time. */
+const warmUpMs = 15 * 60_000;
 
-test("the pictures show the demo", { timeout: 600_000 }, async (t) => {
+test("the pictures show the demo", { timeout: warmUpMs + 600_000 }, async (t) => {
   await withPage(t, { context: { reducedMotion: "reduce" } }, async (page) => {
     const save = async (name, theme = "light") => {
       await settled(page);
