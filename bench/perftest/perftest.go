@@ -2,11 +2,15 @@ package perftest
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/bench/brokers"
@@ -15,9 +19,9 @@ import (
 	"github.com/brolga-io/brolga/bench/workload"
 )
 
-// flushInterval is the default interval of brolga's background flush. The measurement of a producer continues that long after it has
-// exited, so that the last flush is charged too.
-const flushInterval = 5 * time.Second
+// settleTime is how long the measurement of a producer continues after it has exited. brolga flushes in the background every five
+// seconds, and its last flush must be charged to producing.
+const settleTime = 6 * time.Second
 
 // comparison holds the configuration of `bench perf-test`.
 type comparison struct {
@@ -44,6 +48,10 @@ func Run(args []string) error {
 		return err
 	}
 
+	// An interrupted run must still delete its gigabytes of data, which may be in memory.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
 	dir, err := os.MkdirTemp(c.Dir, "perf-test")
 	if err != nil {
 		return err
@@ -56,10 +64,10 @@ func Run(args []string) error {
 
 	// Both brokers stay up, so that their runs can alternate. The one that is not being measured is idle.
 	r := &report{kafkaVersion: version, storage: storage, records: c.tools.records, warm: c.warm}
-	err = c.onItsCore(brokers.Kafka(c.kafka.Jars, c.kafka.Logging)).Use(dir, func(kafka *brokers.Cluster) error {
-		return c.onItsCore(brokers.Brolga(c.Brolga)).Use(dir, func(brolga *brokers.Cluster) error {
-			return c.compare(brolga, kafka, r)
-		})
+	kafkaKind := c.onItsCore(brokers.Kafka(c.kafka.Jars, c.kafka.Logging))
+	brolgaKind := c.onItsCore(brokers.Brolga(c.Brolga).With("schema.registry.listener=none"))
+	err = kafkaKind.Use(dir, func(kafka *brokers.Cluster) error {
+		return brolgaKind.Use(dir, func(brolga *brokers.Cluster) error { return c.compare(ctx, brolga, kafka, r) })
 	})
 	if err != nil {
 		return err
@@ -74,7 +82,7 @@ func parseOptions(args []string) (*comparison, error) {
 	c.kafka = options.NewKafka(c.Flags)
 	c.Flags.StringVar(&c.tools.jars, "tools", "test/e2e/compat/java/target/tools", "directory of the Kafka tool JARs")
 	c.Flags.StringVar(&c.tools.logging, "tools-logging", "test/e2e/compat/java/log4j2-tools.xml", "Log4j configuration for the Kafka tools")
-	c.Flags.IntVar(&c.tools.records, "records", 1_000_000, "records of 1 KB per run")
+	c.Flags.IntVar(&c.tools.records, "records", 2_000_000, "records of 1 KB per run")
 	c.Flags.DurationVar(&c.warm, "warm", 3*time.Minute, "minimum duration of Kafka's warm-up")
 	compressions := c.Flags.String("compression", "none,lz4,zstd", "values of the producer's compression.type to measure")
 	if err := c.Parse(args); err != nil {
@@ -82,20 +90,24 @@ func parseOptions(args []string) (*comparison, error) {
 	}
 	c.compressions = strings.Split(*compressions, ",")
 
-	cpus, err := machine.CPUs()
 	switch {
-	case err != nil:
-		return nil, err
-	case len(cpus) < 2:
-		return nil, errors.New("at least two cores are required: one for the broker and one for the clients")
 	case c.Flags.NArg() > 0:
 		return nil, fmt.Errorf("unexpected argument %q", c.Flags.Arg(0))
 	case c.Pairs <= 0 || c.tools.records <= 0:
 		return nil, errors.New("-pairs and -records must be positive")
 	}
 
-	last := len(cpus) - 1
-	c.tools.cpus, c.brokerCPU = cpus[:last], cpus[last]
+	cores, err := machine.Cores()
+	if err != nil {
+		return nil, err
+	}
+	if len(cores) < 2 {
+		return nil, errors.New("at least two physical cores are required: one for the broker and one for the clients")
+	}
+
+	// Any other hardware threads of the broker's core stay unused.
+	last := len(cores) - 1
+	c.tools.cpus, c.brokerCPU = slices.Concat(cores[:last]...), cores[last][0]
 	return c, nil
 }
 
@@ -104,8 +116,8 @@ func (c *comparison) onItsCore(k brokers.Kind) brokers.Kind {
 }
 
 // compare adds the alternating runs of both brokers to the report.
-func (c *comparison) compare(brolga, kafka *brokers.Cluster, r *report) error {
-	if err := c.warmUp(kafka); err != nil {
+func (c *comparison) compare(ctx context.Context, brolga, kafka *brokers.Cluster, r *report) error {
+	if err := c.warmUp(ctx, kafka); err != nil {
 		return fmt.Errorf("failed to warm up Kafka: %w", err)
 	}
 
@@ -116,7 +128,7 @@ func (c *comparison) compare(brolga, kafka *brokers.Cluster, r *report) error {
 
 		for _, compression := range c.compressions {
 			for _, b := range []*brokers.Cluster{brolga, kafka} {
-				results, err := c.produceAndConsume(b, compression)
+				results, err := c.produceAndConsume(ctx, b, compression)
 				if err != nil {
 					return fmt.Errorf("%s: %w", b.Name(), err)
 				}
@@ -124,15 +136,29 @@ func (c *comparison) compare(brolga, kafka *brokers.Cluster, r *report) error {
 			}
 		}
 	}
-	return nil
+
+	var brolgaErr, kafkaErr error
+	r.brolgaIdle, brolgaErr = idleUtilization(brolga)
+	r.kafkaIdle, kafkaErr = idleUtilization(kafka)
+	return errors.Join(brolgaErr, kafkaErr)
+}
+
+// idleUtilization returns the fraction of a core that the broker uses without clients. The runs include that cost, also while a
+// tool starts and during settleTime.
+func idleUtilization(b *brokers.Cluster) (float64, error) {
+	cpu, _, err := b.CPUWithoutJIT(func() error {
+		time.Sleep(settleTime)
+		return nil
+	})
+	return cpu / settleTime.Seconds(), err
 }
 
 // warmUp runs every case at least once, because the JVM compiles only the code that has run.
-func (c *comparison) warmUp(kafka *brokers.Cluster) error {
+func (c *comparison) warmUp(ctx context.Context, kafka *brokers.Cluster) error {
 	fmt.Fprintln(os.Stderr, "Warming up Kafka:")
 	for end := time.Now().Add(c.warm); ; {
 		for _, compression := range c.compressions {
-			if _, err := c.produceAndConsume(kafka, compression); err != nil {
+			if _, err := c.produceAndConsume(ctx, kafka, compression); err != nil {
 				return err
 			}
 		}
@@ -145,17 +171,19 @@ func (c *comparison) warmUp(kafka *brokers.Cluster) error {
 }
 
 // produceAndConsume fills the empty topic, reads it back and empties it again.
-func (c *comparison) produceAndConsume(b *brokers.Cluster, compression string) ([]result, error) {
+func (c *comparison) produceAndConsume(ctx context.Context, b *brokers.Cluster, compression string) ([]result, error) {
 	produced, err := c.measure(b, row{"produce", compression}, func() (toolRun, error) {
-		run, err := c.tools.produce(b.Addr, compression)
-		time.Sleep(flushInterval)
+		run, err := c.tools.produce(ctx, b.Addr, compression)
+		if err == nil {
+			time.Sleep(settleTime)
+		}
 		return run, err
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	consumed, err := c.measure(b, row{"consume", compression}, func() (toolRun, error) { return c.tools.consume(b.Addr) })
+	consumed, err := c.measure(b, row{"consume", compression}, func() (toolRun, error) { return c.tools.consume(ctx, b.Addr) })
 	if err != nil {
 		return nil, err
 	}

@@ -28,8 +28,8 @@ func printingTools(t *testing.T, output string, records int) tools {
 
 // TestOnlyCompleteRunsCount matters because a tool that gives up early would make its broker look cheap.
 func TestOnlyCompleteRunsCount(t *testing.T) {
-	produce := func(tools tools) (toolRun, error) { return tools.produce("localhost:9092", "none") }
-	consume := func(tools tools) (toolRun, error) { return tools.consume("localhost:9092") }
+	produce := func(tools tools) (toolRun, error) { return tools.produce(t.Context(), "localhost:9092", "none") }
+	consume := func(tools tools) (toolRun, error) { return tools.consume(t.Context(), "localhost:9092") }
 
 	for name, test := range map[string]struct {
 		run      func(tools) (toolRun, error)
@@ -56,17 +56,19 @@ func TestOnlyCompleteRunsCount(t *testing.T) {
 
 func TestTable(t *testing.T) {
 	var r report
-	for _, cpu := range []float64{1, 9, 2} {
-		for _, operation := range []string{"consume", "produce"} {
-			row := row{operation, "lz4"}
-			r.results = append(r.results,
-				result{row: row, broker: "brolga", cpuMicros: cpu, toolRun: toolRun{rate: 120_000, utilization: 0.98}},
-				result{row: row, broker: "kafka", cpuMicros: 4 * cpu, jitMicros: 100, toolRun: toolRun{rate: 110_000, utilization: 0.98}})
-		}
+	add := func(operation string, brolgaCPU, kafkaCPU float64) {
+		row := row{operation, "lz4"}
+		r.results = append(r.results,
+			result{row: row, broker: "brolga", cpuMicros: brolgaCPU, toolRun: toolRun{rate: 120_000, utilization: 0.98}},
+			result{row: row, broker: "kafka", cpuMicros: kafkaCPU, jitMicros: 0.5, toolRun: toolRun{rate: 110_000, utilization: 0.9}})
 	}
+	add("consume", 0.1, 1)
+	add("produce", 1, 8)
+	add("produce", 9, 36)
+	add("produce", 2, 4)
 
-	const want = "| produce | lz4 | 2 (1–9) | 8 (4–36) | 0.25 | 120,000 | 110,000 | 0.98 |\n" +
-		"| consume | lz4 | 2 (1–9) | 8 (4–36) | 0.25 | 120,000 | 110,000 | 0.98 |\n"
+	const want = "| produce | lz4 | 2 (1–9) | 8 (4–36) | 0.25 | 0.50 | 120,000 and 110,000 | 0.98 and 0.90 |\n" +
+		"| consume | lz4 | 0.1 | 1 | 0.10 | 0.50 | 120,000 and 110,000 | 0.98 and 0.90 |\n"
 	if got := r.table(); !strings.HasSuffix(got, "---|\n"+want) {
 		t.Errorf("got:\n%s\nwant these rows:\n%s", got, want)
 	}

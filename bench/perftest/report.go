@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/bench/brokers"
 	"github.com/brolga-io/brolga/bench/figures"
 	"github.com/brolga-io/brolga/bench/machine"
 )
@@ -35,40 +36,44 @@ type report struct {
 	warm                  time.Duration
 	noise                 machine.Noise
 
-	results []result
+	results               []result
+	brolgaIdle, kafkaIdle float64 // fractions of a core
 }
 
 // String returns the report as Markdown.
 func (r *report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "brolga and Apache Kafka %s on %s, with the data %s.\n", r.kafkaVersion, machine.Describe(), r.storage)
-	fmt.Fprintf(&b, "Each run has %s records of 1 KB. Kafka warmed up for at least %v.\n", figures.Rounded(float64(r.records)), r.warm)
+	fmt.Fprintf(&b, "The broker has one core to itself, and Kafka warmed up for at least %v.\n", r.warm)
+	fmt.Fprintf(&b, "Each run has %s JSON records of 1 KB in %d partitions, with acks=all.\n",
+		figures.Rounded(float64(r.records)), brokers.Partitions)
 	fmt.Fprintf(&b, "Medians and ranges of alternating runs; %s.\n\n", &r.noise)
 
 	b.WriteString(r.table())
 
-	var kafkaCPU, kafkaJIT float64
-	for _, run := range r.results {
-		if run.broker == "kafka" {
-			kafkaCPU += run.cpuMicros
-			kafkaJIT += run.jitMicros
-		}
-	}
-	fmt.Fprintf(&b, "\nKafka's JIT compiler threads used another %.0f%% of CPU time, which is not included.\n", 100*kafkaJIT/kafkaCPU)
+	b.WriteString("\nCPU time is the broker's. That of Kafka's JIT compiler threads is not included, and has its own column.\n")
+	fmt.Fprintf(&b, "Without clients, brolga used %.2f%% of its core and Kafka %.2f%%, which is included.\n",
+		100*r.brolgaIdle, 100*r.kafkaIdle)
+	b.WriteString("The consumer's rate excludes the time to join its group.\n")
 	return b.String()
 }
 
 func (r *report) table() string {
 	var b strings.Builder
-	b.WriteString("| Tool | Compression | brolga, CPU µs/record | Kafka, CPU µs/record | brolga ÷ Kafka |" +
-		" brolga, records/s | Kafka, records/s | Tool's CPU, cores |\n|---|---|---|---|---|---|---|---|\n")
+	b.WriteString("| Tool | Compression | brolga, CPU µs/record | Kafka, CPU µs/record | brolga ÷ Kafka | Kafka's JIT, µs/record |" +
+		" Records/s, brolga and Kafka | Cores used by the tool, brolga and Kafka |\n|---|---|---|---|---|---|---|---|\n")
 
 	for _, row := range r.rows() {
 		brolga, kafka := r.series(row, "brolga"), r.series(row, "kafka")
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %.2f | %s | %s | %.2f |\n", row.operation, row.compression,
-			figures.MedianAndRange(brolga.cpu), figures.MedianAndRange(kafka.cpu), figures.Median(brolga.cpu)/figures.Median(kafka.cpu),
-			figures.Rounded(figures.Median(brolga.rate)), figures.Rounded(figures.Median(kafka.rate)),
-			figures.Median(slices.Concat(brolga.utilization, kafka.utilization)))
+		cells := []string{
+			row.operation, row.compression,
+			figures.MedianAndRange(brolga.cpu), figures.MedianAndRange(kafka.cpu),
+			fmt.Sprintf("%.2f", figures.Median(brolga.cpu)/figures.Median(kafka.cpu)),
+			fmt.Sprintf("%.2f", figures.Median(kafka.jit)),
+			figures.Rounded(figures.Median(brolga.rate)) + " and " + figures.Rounded(figures.Median(kafka.rate)),
+			fmt.Sprintf("%.2f and %.2f", figures.Median(brolga.utilization), figures.Median(kafka.utilization)),
+		}
+		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
 	}
 	return b.String()
 }
@@ -87,13 +92,14 @@ func (r *report) rows() []row {
 }
 
 // series holds one value for each run.
-type series struct{ cpu, rate, utilization []float64 }
+type series struct{ cpu, jit, rate, utilization []float64 }
 
 func (r *report) series(row row, broker string) series {
 	var s series
 	for _, run := range r.results {
 		if run.row == row && run.broker == broker {
 			s.cpu = append(s.cpu, run.cpuMicros)
+			s.jit = append(s.jit, run.jitMicros)
 			s.rate = append(s.rate, run.rate)
 			s.utilization = append(s.utilization, run.utilization)
 		}

@@ -34,19 +34,19 @@ type toolRun struct {
 }
 
 // produce runs kafka-producer-perf-test without a throttle.
-func (t tools) produce(addr, compression string) (toolRun, error) {
-	return t.run(parseProducerSummary, "ProducerPerformance", addr,
+func (t tools) produce(ctx context.Context, addr, compression string) (toolRun, error) {
+	return t.run(ctx, parseProducerSummary, "ProducerPerformance", addr,
 		"--throughput", "-1", "--payload-file", t.payloadFile, "--command-property", "compression.type="+compression)
 }
 
 // consume runs kafka-consumer-perf-test, which reads the topic from its beginning in a new group.
-func (t tools) consume(addr string) (toolRun, error) {
-	return t.run(parseConsumerSummary, "ConsumerPerformance", addr, "--hide-header")
+func (t tools) consume(ctx context.Context, addr string) (toolRun, error) {
+	return t.run(ctx, parseConsumerSummary, "ConsumerPerformance", addr, "--hide-header")
 }
 
 // run fails unless the tool has processed all records. The tools exit with 0 even after a failed request or a timeout.
-func (t tools) run(parse func(line string) (summary, bool), class, addr string, args ...string) (toolRun, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), toolTimeout)
+func (t tools) run(ctx context.Context, parse func(line string) (summary, bool), class, addr string, args ...string) (toolRun, error) {
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 
 	// The language selects the decimal separator of the output.
