@@ -172,6 +172,10 @@ func (c *comparison) warmUp(ctx context.Context, kafka *brokers.Cluster) error {
 
 // produceAndConsume fills the empty topic, reads it back and empties it again.
 func (c *comparison) produceAndConsume(ctx context.Context, b *brokers.Cluster, compression string) ([]result, error) {
+	if err := machine.TouchMemory(c.tools.records * workload.RecordBytes); err != nil {
+		return nil, err
+	}
+
 	produced, err := c.measure(b, row{"produce", compression}, func() (toolRun, error) {
 		run, err := c.tools.produce(ctx, b.Addr, compression)
 		if err == nil {
