@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs one benchmark for make bench NAME=… ARGS="…". Use a quiet machine. go doc ./bench describes the method.
 #
-#   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 15 minutes); ARGS="-dir /dev/shm"
+#   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-dir /dev/shm"
 #   key-order   compare a share group that keeps keys in order with a consumer group (make deps DEPS=clients, 3 minutes)
 #   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
 #   kafka       the same with Apache Kafka (make deps); ARGS="-quick -report FILE produce startup"
