@@ -25,7 +25,7 @@
 //
 //	vsbaseline      bench without a subcommand
 //	vskafka         bench kafka
-//	perftest        bench perf-test
+//	perftools       bench perf-test
 //	workload/suite  bench workload
 //	scale           bench scale
 //	steady          bench steady

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/brokers"
 	"github.com/brolga-io/brolga/bench/guard"
-	"github.com/brolga-io/brolga/bench/perftest"
+	"github.com/brolga-io/brolga/bench/perftools"
 	"github.com/brolga-io/brolga/bench/scale"
 	"github.com/brolga-io/brolga/bench/steady"
 	"github.com/brolga-io/brolga/bench/vsbaseline"
@@ -29,7 +29,7 @@ func main() {
 	case len(args) > 0 && args[0] == "kafka":
 		err = vskafka.Run(args[1:])
 	case len(args) > 0 && args[0] == "perf-test":
-		err = perftest.Run(args[1:])
+		err = perftools.Run(args[1:])
 	case len(args) > 0 && args[0] == "workload":
 		err = suite.Run(args[1:])
 	case len(args) > 0 && args[0] == "scale":

@@ -17,7 +17,7 @@ import (
 
 // The benchmarks in this file measure the throughput that users of real client libraries see. The client uses more CPU
 // than the broker and competes with it on small machines, so these rows reveal less about the brokers than the others
-// do. Package perftest measures Kafka's Java clients.
+// do. Package perftools measures Kafka's Java clients.
 const (
 	clientRecords = 500_000
 	clientSize    = 100

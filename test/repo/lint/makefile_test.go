@@ -103,7 +103,7 @@ func TestEveryIntegrationPackageIsChecked(t *testing.T) {
 func TestMentionedTargetsExist(t *testing.T) {
 	targets, parts, benchmarks := makeTargets(t), tiers(t), readTracked(t, "scripts/bench.sh")
 	// A word after "make" is a target if it has a hyphen or an argument, or if it is formatted as code.
-	command := regexp.MustCompile("(`|^ {4}|)make ([a-z][a-z-]*)(?: (PART|NAME)=([a-z]+))?")
+	command := regexp.MustCompile("(`|^ {4}|)make ([a-z][a-z-]*)(?: (PART|NAME)=([a-z-]+))?")
 	for _, path := range tracked(t) {
 		if !slices.Contains([]string{".md", ".go", ".sh", ".yml", ".txt"}, filepath.Ext(path)) || path == "test/repo/lint/makefile_test.go" {
 			continue
