@@ -87,6 +87,8 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "lab", "Lab");
     for (const broker of [1, 2, 3]) await row(page, broker).getByText("running").waitFor(slow);
+    // Until the console's next sample, the page may still show the topic that the previous test has deleted.
+    await page.locator(`main a[href*="/topics/${topic}/"]`).waitFor();
     await toTopic(page);
     await until(page, "all in sync at first", (rows) => rows.every((p) => p.isr.length === 3) && rows.some((p) => p.leader === 2));
     await numbersAgree(page.context());
