@@ -49,7 +49,9 @@ public class WordCount {
             .to(args[4], Produced.with(Serdes.String(), Serdes.String()));
 
         KafkaStreams streams = new KafkaStreams(builder.build(), props);
-        streams.setStateListener((now, before) -> out.println("state " + now));
+        streams.setStateListener((now, before) -> {
+            if (now != KafkaStreams.State.NOT_RUNNING) out.println("state " + now);
+        });
         streams.setGlobalStateRestoreListener(new StateRestoreListener() {
             public void onRestoreStart(TopicPartition p, String store, long start, long end) { }
             public void onBatchRestored(TopicPartition p, String store, long end, long count) { }
@@ -60,5 +62,7 @@ public class WordCount {
         streams.start();
         while (System.in.read() >= 0) { }
         streams.close(Duration.ofSeconds(20));
+        // close() returns before a daemon thread calls the listener, so the JVM could exit without printing the last state.
+        out.println("state " + streams.state());
     }
 }
