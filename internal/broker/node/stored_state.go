@@ -42,5 +42,5 @@ func (n *Node) failoverState() int64 {
 	if n.groups == nil || active < 2 {
 		return 0
 	}
-	return (n.groups.Ledger().Total() + n.transactions.Ledger().Total()) / int64(active-1)
+	return (n.groups.Ledger().Charged() + n.transactions.Ledger().Charged()) / int64(active-1)
 }

@@ -28,6 +28,7 @@ type Ledger struct {
 	mu       sync.Mutex
 	accounts map[uint64]account // by the hash of the ID
 	used     int64              // the sum of the accounts
+	charged  int64              // the sum of their costs
 }
 
 // LedgerOptions configures a Ledger.
@@ -90,7 +91,7 @@ func (l *Ledger) Bytes(ids ...string) (bytes int64) {
 	return bytes
 }
 
-// Total returns the estimated memory of all IDs, or 0 if the Ledger is nil.
+// Total returns the sum of Bytes over all IDs, or 0 if the Ledger is nil.
 func (l *Ledger) Total() int64 {
 	if l == nil {
 		return 0
@@ -98,6 +99,16 @@ func (l *Ledger) Total() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.used
+}
+
+// Charged returns the bytes that the Ledger has entered in the budget, or 0 if it is nil. Unlike Total, it includes IDBytes.
+func (l *Ledger) Charged() int64 {
+	if l == nil {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.charged
 }
 
 // Explain returns the error message for a request that has failed while it uses an ID, or "" if the Ledger is not the reason.
@@ -134,6 +145,7 @@ func (l *Ledger) update(id uint64, change func(*account)) {
 	before := acct.bytes
 	change(&acct)
 	l.used += acct.bytes - before
+	l.charged += l.cost(acct.bytes) - l.cost(before)
 
 	acct.rejected = acct.rejected && acct.requests > 0
 	l.accounts[id] = acct

@@ -103,3 +103,25 @@ func TestLoadedIDBelongsToItsFirstUser(t *testing.T) {
 		t.Errorf("%d bytes remain", budget.Used())
 	}
 }
+
+// The warning about a failover adds Charged to the budget's usage, so both must count the same bytes.
+func TestChargedEqualsTheUsageOfTheBudget(t *testing.T) {
+	budget := fair.NewStateBudget(1 << 20)
+	l := NewLedger(LedgerOptions{Budget: budget, IDs: "groups", IDBytes: 1000})
+	m := newMetered(statelessMachine{}, l)
+	check := func(after string, want int64) {
+		t.Helper()
+		if l.Charged() != want || budget.Used() != want {
+			t.Errorf("after %s, Charged is %d and the budget has %d bytes, want %d", after, l.Charged(), budget.Used(), want)
+		}
+	}
+
+	m.Replay(0, Record{Key: []byte{0, 1, 0, 1, 'g', 0}, Value: []byte("v")})
+	check("the first record of an ID", 1240)
+	m.Replay(1, Record{Key: []byte{0, 1, 0, 1, 'g', 1}, Value: []byte("v")})
+	check("its second record", 1480)
+	m.Replay(2, Record{Key: []byte{0, 1, 0, 1, 'h', 0}, Value: []byte("v")})
+	check("another ID", 2720)
+	m.Unloaded(ErrNotLeader)
+	check("unloading", 0)
+}
