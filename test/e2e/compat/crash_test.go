@@ -15,10 +15,11 @@ import (
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
 
-// ledger tracks the records that were acknowledged to producers.
+// ledger tracks the records that were acknowledged to producers. It indexes them by their values, which are unique. Their positions are
+// not: a broker that has lost a record gives its offset to another one.
 type ledger struct {
 	mu    sync.Mutex
-	acked map[string]string // value by topic-partition@offset
+	acked map[string]string // topic-partition@offset by value
 	grew  chan struct{}     // closed when enough records have been acknowledged
 	until int
 }
@@ -26,7 +27,7 @@ type ledger struct {
 func (l *ledger) add(r *kgo.Record) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.acked[recordKey(r.Topic, r.Partition, r.Offset)] = string(r.Value)
+	l.acked[string(r.Value)] = recordKey(r.Topic, r.Partition, r.Offset)
 	if len(l.acked) >= l.until && l.grew != nil {
 		close(l.grew)
 		l.grew = nil
@@ -80,7 +81,10 @@ func TestAcknowledgedRecordsSurviveKill(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "acks-all", 3)
-	harness.CreateTopic(t, b.Address, "acks-1", 3)
+	// A record with acks=1 survives only if its leader stays the same, so this topic has one replica even in a profile's cluster.
+	if _, err := harness.Admin(t, b.Address).CreateTopic(t.Context(), 3, 1, nil, "acks-1"); err != nil {
+		t.Fatal(err)
+	}
 	all := harness.NewFranz(t, b.Address, kgo.RecordRetries(1000), kgo.RequestRetries(1000), kgo.RetryBackoffFn(func(int) time.Duration {
 		return 50 * time.Millisecond
 	}))
@@ -127,7 +131,7 @@ func TestAcknowledgedRecordsSurviveKill(t *testing.T) {
 	promised.mu.Lock()
 	defer promised.mu.Unlock()
 	lost := 0
-	for at, value := range promised.acked {
+	for value, at := range promised.acked {
 		if stored[at] != value {
 			if lost++; lost < 10 {
 				t.Errorf("%s was acknowledged as %q and holds %q", at, value, stored[at])
