@@ -102,7 +102,7 @@ var brolgaKeys = []Def{
 		Doc: "Free space below which a log directory rejects client writes; -1 is 5% of its volume, but at most 100 MiB."},
 	{Name: "log.durability", Type: String, Default: "os", Rule: Rule{Kind: OneOf, Values: []string{"os", "fsync"}},
 		Importance: High, Update: ClusterWide, Own: true,
-		Doc: "Write durability for the whole cluster: os acknowledges writes once they are in the page cache, fsync once they are on disk."},
+		Doc: "Durability for the whole cluster: os acknowledges acks=all writes once they are in the page cache, fsync once they are on disk."},
 	{Name: "log.format", Type: String, Default: "text", Rule: Rule{Kind: OneOf, Values: []string{"text", "json"}}, Importance: Low, Own: true,
 		Doc: "Format of the server log: text (Kafka's layout) or json."},
 	{Name: "log.journal.bytes", Type: Long, Default: "536870912", Rule: Rule{Kind: Between, Min: 0, Max: 4 << 30}, Importance: Low, Own: true,
