@@ -310,7 +310,7 @@ func (m *Manager) awaitTopic(ctx context.Context, name string) {
 // DeleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
 func (op *Operation) DeleteTopics(topics []string) (BulkResult, error) {
 	manager := op.Manager
-	meta, err := manager.Metadata(op)
+	meta, err := manager.MetadataFor(op, topics...)
 	if err != nil {
 		return BulkResult{}, err
 	}

@@ -24,7 +24,7 @@ import (
 
 // resend produces copies of existing records.
 func (c *call) resend(in view.Resend) (records.Produced, error) {
-	cluster, meta, from, err := c.findTopic()
+	cluster, _, from, err := c.findTopic()
 	if err != nil {
 		return records.Produced{}, err
 	}
@@ -36,7 +36,7 @@ func (c *call) resend(in view.Resend) (records.Produced, error) {
 
 	to := from
 	if in.Topic != "" {
-		if to, err = meta.Topic(in.Topic); err != nil {
+		if _, to, err = cluster.FindTopic(c, in.Topic); err != nil {
 			return records.Produced{}, err
 		}
 	}
@@ -149,12 +149,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 // copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
 // itself would never finish.
 func (c *call) copyTarget(plan *records.Plan, in view.CopyRange) (*clusterinfo.Topic, error) {
-	m, err := c.cluster.Metadata(c)
-	if err != nil {
-		return nil, err
-	}
-
-	to, err := m.Topic(in.To)
+	_, to, err := c.cluster.FindTopic(c, in.To)
 	switch {
 	case err != nil:
 		return nil, err

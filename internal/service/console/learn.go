@@ -36,11 +36,7 @@ func (c *call) partitioner(query view.PartitionerQuery) (view.Partitioner, error
 		if cluster == nil {
 			return view.Partitioner{}, failure.NotFound("Cluster not found.")
 		}
-		m, err := cluster.Metadata(c)
-		if err != nil {
-			return view.Partitioner{}, err
-		}
-		t, err := m.Topic(query.Topic)
+		_, t, err := cluster.FindTopic(c, query.Topic)
 		if err != nil {
 			return view.Partitioner{}, err
 		}

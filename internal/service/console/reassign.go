@@ -100,7 +100,7 @@ func reassignmentView(move kadm.ListPartitionReassignmentsResponse, dirs *sample
 // planReassignment proposes the moves that spread topics evenly across brokers and racks. Topics that are spread evenly
 // already do not move. Unlike planBalancing, it works with any Kafka cluster.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
-	meta, err := c.cluster.Metadata(c)
+	meta, err := c.cluster.MetadataFor(c, in.Topics...)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -194,7 +194,12 @@ func chooseBrokers(meta *clusterinfo.Metadata, dirs *sampler.LogDirs, chosen []i
 // reassign starts reassignments, or cancels those in progress.
 func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 	cluster := c.cluster
-	meta, err := cluster.Metadata(c)
+	var topics []string
+	for _, p := range in.Partitions {
+		topics = append(topics, p.Topic)
+	}
+
+	meta, err := cluster.MetadataFor(c, topics...)
 	if err != nil {
 		return view.Reassigned{}, err
 	}

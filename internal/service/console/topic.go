@@ -234,11 +234,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 
 // cloneTopic creates a topic with the partitions, replicas and configs of another one.
 func (c *call) cloneTopic(in view.CloneTopic) (jsontype.Done, error) {
-	meta, err := c.cluster.Metadata(c)
-	if err != nil {
-		return jsontype.Done{}, err
-	}
-	source, err := meta.Topic(c.pathValue("topic"))
+	_, _, source, err := c.findTopic()
 	if err != nil {
 		return jsontype.Done{}, err
 	}

@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -122,20 +123,31 @@ func addBrokers(meta *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *c
 	slices.SortFunc(meta.Brokers, func(a, b clusterinfo.Broker) int { return int(a.ID - b.ID) })
 }
 
+// MetadataFor is like Metadata, for a caller that will look up topics by name. If one of them is missing, it requests the metadata
+// again, once, because the topic may be newer than the cached snapshot. A topic that does not exist is not an error.
+func (s *Sampler) MetadataFor(ctx context.Context, topics ...string) (*clusterinfo.Metadata, error) {
+	meta, err := s.Metadata(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	missing := func(name string) bool {
+		_, err := meta.Topic(name)
+		return err != nil
+	}
+	if slices.ContainsFunc(topics, missing) {
+		return cmp.Or(s.RefreshMetadata(ctx), meta), nil
+	}
+	return meta, nil
+}
+
 // FindTopic returns a topic and the metadata in which it was found.
 func (s *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
-	meta, err := s.Metadata(ctx)
+	meta, err := s.MetadataFor(ctx, name)
 	if err != nil {
 		return nil, nil, err
 	}
-
 	topic, err := meta.Topic(name)
-	if err != nil {
-		// The topic may be newer than the cached metadata.
-		if meta = s.RefreshMetadata(ctx); meta != nil {
-			topic, err = meta.Topic(name)
-		}
-	}
 	return meta, topic, err
 }
 
