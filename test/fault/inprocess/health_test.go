@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -89,7 +90,10 @@ func (h *healthObserver) awaitMetric(m *Member, name health.Name) {
 }
 
 // problems returns an error if the console or a node has a finding.
-func (h *healthObserver) problems() error {
+func (h *healthObserver) problems() error { return h.problemsExcept() }
+
+// problemsExcept is like problems, but leaves the named notices to the caller.
+func (h *healthObserver) problemsExcept(notices ...health.Name) error {
 	if r := h.report(); !strings.HasPrefix(r.Summary, fmt.Sprintf("Healthy: %d brokers", len(h.c.Members))) {
 		return fmt.Errorf("console: %s %+v", r.Summary, r.Findings)
 	}
@@ -97,8 +101,10 @@ func (h *healthObserver) problems() error {
 		if m.Node() == nil {
 			return fmt.Errorf("node %d has not started", m.ID)
 		}
-		if r := m.Node().Health(); len(r.Findings) > 0 {
-			return fmt.Errorf("node %d: %+v", m.ID, r.Findings)
+		for _, finding := range m.Node().Health().Findings {
+			if !slices.Contains(notices, finding.Name) {
+				return fmt.Errorf("node %d: %+v", m.ID, finding)
+			}
 		}
 	}
 	return nil

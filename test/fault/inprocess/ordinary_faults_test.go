@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
 // TestOrdinaryFaults injects only the faults of an ordinary day, and fails if one of the protections against rare faults reacts. It
@@ -42,6 +45,7 @@ func runOrdinaryDay(t *testing.T, seed uint64, durability string, events int) {
 		"log.cleaner.backoff.ms=2000", "log.cleaner.dedupe.buffer.size=2097152", "log.retention.check.interval.ms=3000"}
 	RunWithObservers(t, seed, 4, 1, settings, func(c *Cluster) {
 		d := &ordinaryDay{c: c, fsync: durability == "fsync", load: newAuditedLoad(c), health: &healthObserver{c, c.openSampler()}}
+		d.crashed, d.uncleanStarts = map[int32]bool{}, map[int32][]time.Duration{}
 		d.health.console.Start()
 		defer d.health.console.Close()
 		var order []int
@@ -70,6 +74,9 @@ type ordinaryDay struct {
 	load   *auditedLoad
 	health *healthObserver
 
+	crashed       map[int32]bool            // the brokers that were killed or lost power, and have not started since
+	uncleanStarts map[int32][]time.Duration // when each broker started after that
+
 	// The following fields describe the current event.
 	faultyUntil map[int32]time.Duration // when each broker's last fault ended
 	reassigned  map[topicPartition]bool
@@ -81,7 +88,7 @@ var ordinaryFaults = []struct {
 }{
 	{"one clean restart", func(d *ordinaryDay) { d.restart(d.members(1), (*Member).Stop) }},
 	{"clean restarts in any order", func(d *ordinaryDay) { d.restart(d.members(2+d.c.rng.IntN(3)), (*Member).Stop) }},
-	{"kills", func(d *ordinaryDay) { d.restart(d.members(1+d.c.rng.IntN(4)), (*Member).Kill) }},
+	{"kills", func(d *ordinaryDay) { d.restart(d.members(1+d.c.rng.IntN(4)), d.kill) }},
 	{"a power failure", (*ordinaryDay).cutPower},
 	{"an isolated broker", (*ordinaryDay).isolate},
 	{"a broken link", (*ordinaryDay).breakLink},
@@ -110,7 +117,7 @@ func (d *ordinaryDay) run(inject func(*ordinaryDay)) error {
 	d.c.Heal(auditedTopics...)
 	d.pause(2 * time.Second)
 	stop()
-	d.c.Within(healTimeout, "no findings", d.health.problems)
+	d.c.Within(healTimeout, "only the expected findings", d.checkFindings)
 	var errs []error
 	for _, line := range d.c.log.matching(reactions) {
 		errs = append(errs, errors.New(line[0]))
@@ -124,6 +131,29 @@ func (d *ordinaryDay) run(inject func(*ordinaryDay)) error {
 		return a.acks == 1 && (a.at <= d.faultyUntil[a.broker] || d.reassigned[a.topicPartition])
 	}
 	return errors.Join(append(errs, d.load.verifyNew(mayBeLost))...)
+}
+
+// checkFindings returns an error if a finding remains after the recovery. The exception is the notice of repeated crashes, which
+// outlasts a fault by design. A broker must report it if, and only if, the test has made it crash three times within the window.
+func (d *ordinaryDay) checkFindings() error {
+	if err := d.health.problemsExcept(health.BrokerCrashing); err != nil {
+		return err
+	}
+
+	for _, m := range d.c.Members {
+		crashes := 0
+		for _, at := range d.uncleanStarts[m.ID] {
+			if d.c.now()-at <= logdir.CrashWindow {
+				crashes++
+			}
+		}
+
+		report := m.Node().Health()
+		if reported := report.Find(health.BrokerCrashing) != nil; reported != (crashes >= 3) {
+			return fmt.Errorf("node %d has crashed %d times recently, and reports %+v", m.ID, crashes, report.Findings)
+		}
+	}
+	return nil
 }
 
 // pause waits for a random time of at most limit.
@@ -147,12 +177,21 @@ func (d *ordinaryDay) restart(members []*Member, end func(*Member)) {
 	d.start(members)
 }
 
+func (d *ordinaryDay) kill(m *Member) {
+	m.Kill()
+	d.crashed[m.ID] = true
+}
+
 func (d *ordinaryDay) start(members []*Member) {
 	d.pause(6 * time.Second)
 	for _, i := range d.c.rng.Perm(len(members)) {
 		m := members[i]
 		d.c.logf("starting node %d", m.ID)
 		d.faultyUntil[m.ID] = d.c.now()
+		if d.crashed[m.ID] {
+			d.uncleanStarts[m.ID] = append(d.uncleanStarts[m.ID], d.c.now())
+			delete(d.crashed, m.ID)
+		}
 		m.Start()
 		d.pause(5 * time.Second)
 	}
@@ -167,6 +206,7 @@ func (d *ordinaryDay) cutPower() {
 	for _, m := range members {
 		d.c.logf("node %d loses power", m.ID)
 		m.LosePower()
+		d.crashed[m.ID] = true
 	}
 	d.start(members)
 }
