@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
 
@@ -38,6 +39,13 @@ func TestKafkaDumpsOurTransactions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
+	// As in Kafka, EndTxn responds once the decision is stored. The markers and the last state are written afterwards.
+	admin := harness.Admin(t, b.Address)
+	waittest.Until(t, "the abort is complete", func() bool {
+		described, err := admin.DescribeTransactions(t.Context(), "till")
+		return err == nil && described["till"].State == "CompleteAbort"
+	})
 	b.Stop(t)
 
 	text := dumpLog(t, partitionFiles(t, b, "__transaction_state-*", ".log"), "--transaction-log-decoder")
