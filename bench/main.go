@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/bench/baseline"
 	"github.com/brolga-io/brolga/bench/brokers"
+	"github.com/brolga-io/brolga/bench/durable"
 	"github.com/brolga-io/brolga/bench/guard"
 	"github.com/brolga-io/brolga/bench/perftools"
 	"github.com/brolga-io/brolga/bench/scale"
@@ -24,6 +25,8 @@ func main() {
 	switch {
 	case len(args) > 0 && args[0] == "baseline":
 		err = serveBaseline(args[1:])
+	case len(args) > 0 && args[0] == "durable":
+		err = durable.Run(args[1:])
 	case len(args) > 0 && args[0] == "guard":
 		err = guard.Run(args[1:])
 	case len(args) > 0 && args[0] == "kafka":

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs one benchmark for make bench NAME=… ARGS="…". Use a quiet machine. go doc ./bench describes the method.
 #
+#   durable     measure fsync against os and Kafka, also on slow disks (make deps DEPS=clients, 25 minutes); ARGS="-pairs 3 produce"
 #   perf-test   compare brolga and Kafka under Kafka's Java perf tests (make deps DEPS=kafka, 17 minutes); ARGS="-dir /dev/shm"
 #   key-order   compare a share group that keeps keys in order with a consumer group (make deps DEPS=clients, 3 minutes)
 #   baseline    compare single operations with a minimal broker; ARGS="produce fetch-tail" selects by name or prefix
@@ -32,7 +33,7 @@ name=${1:-}
 [ $# = 0 ] || shift
 case $name in
   baseline) program bench ./bench "$@" ;;
-  perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
+  durable | perf-test | kafka | workload | scale | guard) program bench ./bench "$name" "$@" ;;
   steady) program bench ./bench steady -report bin "$@" ;;
   tiered)
     once ./test/e2e/tiering ./internal/storage/remote/remotelog "$@"

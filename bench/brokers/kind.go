@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/brolga-io/brolga/bench/machine"
 	"github.com/brolga-io/brolga/internal/launch/proctest"
@@ -49,9 +50,18 @@ func Baseline(self string) Kind {
 	}}
 }
 
-// Brolga runs the given brolga binary.
-func Brolga(binary string) Kind {
-	return Kind{Name: "brolga", nodes: 1, AutoCreates: true,
+// Durability is a value of brolga's log.durability.
+type Durability string
+
+// The durability modes. OS matches Kafka's default and the baseline broker, which acknowledge a record before it is synced.
+const (
+	OS    Durability = "os"
+	Fsync Durability = "fsync"
+)
+
+// Brolga runs the given brolga binary. The durability is always explicit, because the default depends on the release.
+func Brolga(binary string, durability Durability) Kind {
+	k := Kind{Name: "brolga", nodes: 1, AutoCreates: true,
 		prepare: func(at []Node) error { return formatAll(binary, at) },
 		args: func(at []Node, i int) []string {
 			args := []string{binary, "server"}
@@ -65,6 +75,7 @@ func Brolga(binary string) Kind {
 			}
 			return args
 		}}
+	return k.With("log.durability=" + string(durability))
 }
 
 // common returns the settings that are the same for every node.
@@ -132,17 +143,29 @@ func sharedSettings(nodes int) []string {
 
 // WithDescriptors returns k with a limit on open files.
 func (k Kind) WithDescriptors(limit int) Kind {
-	args := k.args
-	k.args = func(at []Node, i int) []string {
-		return append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, args(at, i)...)
-	}
-	return k
+	return k.Wrapped([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"})
 }
 
 // OnCPU returns k confined to one logical CPU from its start, so that the Go runtime and the JVM size themselves for it.
 func (k Kind) OnCPU(cpu int) Kind {
 	args := k.args
 	k.args = func(at []Node, i int) []string { return machine.OnCPUs([]int{cpu}, args(at, i)) }
+	return k
+}
+
+// WithSlowSyncs returns k with a delay before each fsync and fdatasync. It requires strace. Unlike on a slow disk, concurrent syncs
+// do not wait for each other.
+func (k Kind) WithSlowSyncs(delay time.Duration) Kind {
+	// With -D, the broker rather than strace is the started process, which is measured and killed.
+	strace := []string{"strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
+		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", delay.Microseconds())}
+	return k.Wrapped(strace)
+}
+
+// Wrapped returns k with a prefix before its command line. The prefix must execute the broker in its own process.
+func (k Kind) Wrapped(prefix []string) Kind {
+	args := k.args
+	k.args = func(at []Node, i int) []string { return slices.Concat(prefix, args(at, i)) }
 	return k
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/bench/options"
 )
 
-// recordedRatios holds the expected ratios of brolga to the baseline broker. After an intended change in performance,
+// recordedRatios holds the expected ratios of brolga to each row's reference. After an intended change in performance,
 // regenerate the file with `bench guard -record`.
 //
 //go:embed baseline.json
@@ -46,6 +46,38 @@ var guarded = []string{
 	"produce-100b", "produce-unbatched", "produce-sequential", "replicated-100b", "fetch-catch-up", "fetch-tail", "startup", "idle-memory",
 }
 
+// check is a guarded row and the two brokers that it compares.
+type check struct {
+	operation.Row
+	reference, brolga brokers.Kind
+	durability        brokers.Durability // of brolga
+}
+
+// checksOf returns the checks that the arguments select.
+func checksOf(o *options.Common) ([]check, error) {
+	baseline, withOS, err := o.Kinds()
+	if err != nil {
+		return nil, err
+	}
+
+	var checks []check
+	for _, r := range operation.Rows() {
+		if slices.Contains(guarded, r.Name) {
+			checks = append(checks, check{r, baseline, withOS, brokers.OS})
+		}
+	}
+	for _, r := range durableRows() {
+		checks = append(checks, check{r, withOS, brokers.Brolga(o.Brolga, brokers.Fsync), brokers.Fsync})
+	}
+
+	names := []string{fsyncP99}
+	for _, c := range checks {
+		names = append(names, c.Name)
+	}
+	checks = slices.DeleteFunc(checks, func(c check) bool { return !options.Selects(o.Flags.Args(), c.Name) })
+	return checks, options.CheckNames(o.Flags.Args(), names)
+}
+
 // Run implements `bench guard`. It returns an error if a row is significantly worse than its recorded ratio.
 func Run(args []string) error {
 	o := options.New("guard")
@@ -57,7 +89,7 @@ func Run(args []string) error {
 	if err := json.Unmarshal(recordedRatios, &recorded); err != nil {
 		return fmt.Errorf("failed to parse baseline.json: %w", err)
 	}
-	a, b, err := o.Kinds()
+	checks, err := checksOf(o)
 	if err != nil {
 		return err
 	}
@@ -66,7 +98,7 @@ func Run(args []string) error {
 		return err
 	}
 	if *record {
-		return printBaseline(a, b, o, now)
+		return printBaseline(checks, recorded, o, now)
 	}
 	// On a much slower machine, the same binary can have a different ratio to the baseline broker (for example, 1.4
 	// instead of 1.05). In that case, use the last release as a second reference.
@@ -77,13 +109,10 @@ func Run(args []string) error {
 			now.EchoMicros, recorded[echoKey])
 	}
 	var failed []error
-	for _, r := range operation.Rows() {
-		if !slices.Contains(guarded, r.Name) {
-			continue
-		}
+	for _, r := range checks {
 		limit := recorded[r.Name] * (1 + guardTolerance)
 		for attempt := 1; ; attempt++ {
-			worse, rounds, err := checkRow(r, a, b, o.Dir, limit)
+			worse, rounds, err := checkRow(r.Row, r.reference, r.brolga, o.Dir, limit)
 			if err != nil {
 				return err
 			}
@@ -94,12 +123,12 @@ func Run(args []string) error {
 			}
 			// For an absolute row, the baseline value is a few milliseconds or MiB and is dominated by noise.
 			if slow || r.Absolute {
-				before, err := lastRelease()
+				before, err := lastRelease(r.durability)
 				if err != nil {
 					return err
 				}
 				const limit = 1 + guardTolerance
-				if worse, rounds, err = checkRow(r, before, b, o.Dir, limit); err != nil {
+				if worse, rounds, err = checkRow(r.Row, before, r.brolga, o.Dir, limit); err != nil {
 					return err
 				}
 				fmt.Printf("%-18s %-42s ratios %.2f, limit %.2f: %d of %d worse\n",
@@ -114,17 +143,19 @@ func Run(args []string) error {
 			}
 		}
 	}
-	return errors.Join(append(failed, guardFsync(o))...)
+	if options.Selects(o.Flags.Args(), fsyncP99) {
+		failed = append(failed, guardFsync(o))
+	}
+	return errors.Join(failed...)
 }
 
-// printBaseline measures the guarded rows and prints their median ratios in the format of baseline.json.
-func printBaseline(a, b brokers.Kind, o *options.Common, c machine.Calibration) error {
-	ratios := map[string]float64{echoKey: math.Round(c.EchoMicros)}
-	for _, r := range operation.Rows() {
-		if !slices.Contains(guarded, r.Name) {
-			continue
-		}
-		res, err := r.Compare(a, b, o.Dir, o.Pairs)
+// printBaseline prints baseline.json with the median ratios of the checks. Rows that are not selected keep their recorded ratios.
+func printBaseline(checks []check, ratios map[string]float64, o *options.Common, c machine.Calibration) error {
+	if o.Flags.NArg() == 0 { // otherwise, most rows are still from the earlier machine
+		ratios = map[string]float64{echoKey: math.Round(c.EchoMicros)}
+	}
+	for _, r := range checks {
+		res, err := r.Compare(r.reference, r.brolga, o.Dir, o.Pairs)
 		if err != nil {
 			return err
 		}
@@ -139,7 +170,7 @@ func printBaseline(a, b brokers.Kind, o *options.Common, c machine.Calibration) 
 }
 
 // lastRelease builds the newest release in test/e2e/upgrade on first use.
-func lastRelease() (brokers.Kind, error) {
+func lastRelease(durability brokers.Durability) (brokers.Kind, error) {
 	text, err := os.ReadFile("test/e2e/upgrade/releases.txt")
 	if err != nil {
 		return brokers.Kind{}, err
@@ -151,7 +182,7 @@ func lastRelease() (brokers.Kind, error) {
 	build := exec.Command("scripts/build-commit.sh", names[len(names)-1])
 	build.Stderr = os.Stderr
 	path, err := build.Output()
-	return brokers.Brolga(strings.TrimSpace(string(path))), err
+	return brokers.Brolga(strings.TrimSpace(string(path)), durability), err
 }
 
 // checkRow runs rounds of a row until the result is decided, and counts those above the limit. Unsteady rounds count too,

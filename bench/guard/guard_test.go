@@ -22,4 +22,9 @@ func TestGuardedRowsExistAndHaveBaselines(t *testing.T) {
 			t.Errorf("baseline of %q = %v, want a positive ratio", name, recorded[name])
 		}
 	}
+	for _, r := range durableRows() {
+		if recorded[r.Name] <= 0 {
+			t.Errorf("baseline of %q = %v, want a positive ratio", r.Name, recorded[r.Name])
+		}
+	}
 }

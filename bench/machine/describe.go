@@ -36,6 +36,9 @@ func processor() string {
 	return "unknown model"
 }
 
+// InMemory is the result of Storage for tmpfs.
+const InMemory = "in memory (tmpfs)"
+
 // Storage says where the files in dir are stored, as a phrase that follows "the data".
 func Storage(dir string) (string, error) {
 	var fs unix.Statfs_t
@@ -44,7 +47,7 @@ func Storage(dir string) (string, error) {
 	}
 
 	if fs.Type == unix.TMPFS_MAGIC {
-		return "in memory (tmpfs)", nil
+		return InMemory, nil
 	}
 	return "on disk", nil
 }

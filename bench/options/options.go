@@ -1,6 +1,7 @@
 package options
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -15,7 +16,7 @@ type Common struct {
 	Flags       *flag.FlagSet
 }
 
-// New returns the options of the named subcommand, which may add its own to Flags before it calls Parse.
+// New returns the options of the named subcommand, which may add its own to Flags, or preset Pairs, before it calls Parse.
 func New(name string) *Common {
 	return &Common{Flags: flag.NewFlagSet(name, flag.ContinueOnError)}
 }
@@ -24,7 +25,7 @@ func New(name string) *Common {
 func (o *Common) Parse(args []string) error {
 	o.Flags.StringVar(&o.Brolga, "brolga", "bin/brolga", "path to the brolga binary")
 	o.Flags.StringVar(&o.Dir, "dir", os.TempDir(), "parent directory for broker data")
-	o.Flags.IntVar(&o.Pairs, "pairs", 5, "number of interleaved measurements per row")
+	o.Flags.IntVar(&o.Pairs, "pairs", cmp.Or(o.Pairs, 5), "number of interleaved measurements per row")
 	if err := o.Flags.Parse(args); err != nil {
 		return err
 	}
@@ -34,8 +35,8 @@ func (o *Common) Parse(args []string) error {
 	return nil
 }
 
-// Kinds returns the baseline broker and brolga.
+// Kinds returns the baseline broker, and brolga with the same durability: log.durability=os.
 func (o *Common) Kinds() (baseline, brolga brokers.Kind, err error) {
 	self, err := os.Executable()
-	return brokers.Baseline(self), brokers.Brolga(o.Brolga), err
+	return brokers.Baseline(self), brokers.Brolga(o.Brolga, brokers.OS), err
 }

@@ -16,23 +16,23 @@ const (
 )
 
 // printingTools returns tools that print the output and succeed. It replaces taskset, which is the program that starts them.
-func printingTools(t *testing.T, output string, records int) tools {
+func printingTools(t *testing.T, output string, records int) Tools {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "taskset"), []byte("#!/bin/sh\nprintf %s '"+output+"'\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	return tools{records: records}
+	return Tools{Records: records}
 }
 
 // TestOnlyCompleteRunsCount matters because a tool that gives up early would make its broker look cheap.
 func TestOnlyCompleteRunsCount(t *testing.T) {
-	produce := func(tools tools) (toolRun, error) { return tools.produce(t.Context(), "localhost:9092", "none") }
-	consume := func(tools tools) (toolRun, error) { return tools.consume(t.Context(), "localhost:9092") }
+	produce := func(tools Tools) (toolRun, error) { return tools.produce(t.Context(), "localhost:9092", "none") }
+	consume := func(tools Tools) (toolRun, error) { return tools.consume(t.Context(), "localhost:9092") }
 
 	for name, test := range map[string]struct {
-		run      func(tools) (toolRun, error)
+		run      func(Tools) (toolRun, error)
 		output   string
 		records  int
 		wantRate float64 // 0 if the run must fail

@@ -43,7 +43,7 @@ type report struct {
 // String returns the report as Markdown.
 func (r *report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "brolga and Apache Kafka %s on %s, with the data %s.\n", r.kafkaVersion, machine.Describe(), r.storage)
+	fmt.Fprintf(&b, "brolga (log.durability=os) and Apache Kafka %s on %s, with the data %s.\n", r.kafkaVersion, machine.Describe(), r.storage)
 	fmt.Fprintf(&b, "The broker has one core to itself, and Kafka warmed up for at least %v.\n", r.warm)
 	fmt.Fprintf(&b, "Each run has %s JSON records of 1 KB in %d partitions, with acks=all.\n",
 		figures.Rounded(float64(r.records)), brokers.Partitions)

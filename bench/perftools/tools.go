@@ -1,8 +1,12 @@
 package perftools
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"flag"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -11,20 +15,58 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/bench/brokers"
 	"github.com/brolga-io/brolga/bench/load"
 	"github.com/brolga-io/brolga/bench/machine"
+	"github.com/brolga-io/brolga/bench/workload"
 )
 
 // toolTimeout only catches a hang.
 const toolTimeout = 10 * time.Minute
 
-// tools runs Kafka's Java tools. Their settings are the defaults, which include acks=all.
-type tools struct {
+// Tools runs Kafka's Java tools. Their settings are the defaults, which include acks=all.
+type Tools struct {
 	jars, logging string
 	cpus          []int
+	brokerCPU     int
 
 	payloadFile string // has one record value per line
-	records     int    // per run
+	Records     int    // per run
+}
+
+// NewTools adds the flags of the tools to a set. Call Prepare after parsing them.
+func NewTools(flags *flag.FlagSet) *Tools {
+	t := &Tools{}
+	flags.StringVar(&t.jars, "tools", "test/e2e/compat/java/target/tools", "directory of the Kafka tool JARs")
+	flags.StringVar(&t.logging, "tools-logging", "test/e2e/compat/java/log4j2-tools.xml", "Log4j configuration for the Kafka tools")
+	flags.IntVar(&t.Records, "records", 2_000_000, "records of 1 KB per run of a Kafka tool")
+	return t
+}
+
+// Prepare divides the cores between the broker and the tools, and writes the producer's records to a file in dir.
+func (t *Tools) Prepare(dir string) error {
+	if _, err := os.Stat(t.jars); err != nil {
+		return fmt.Errorf("failed to find Kafka's tools: %w (run make deps DEPS=kafka)", err)
+	}
+	cores, err := machine.Cores()
+	if err != nil {
+		return err
+	}
+	if len(cores) < 2 {
+		return errors.New("at least two physical cores are required: one for the broker and one for the clients")
+	}
+
+	// Any other hardware threads of the broker's core stay unused.
+	last := len(cores) - 1
+	t.cpus, t.brokerCPU = slices.Concat(cores[:last]...), cores[last][0]
+
+	t.payloadFile = filepath.Join(dir, "records.json")
+	return os.WriteFile(t.payloadFile, bytes.Join(workload.Documents(), []byte("\n")), 0o600)
+}
+
+// OnItsCore returns k as a single broker on the core that the tools do not use.
+func (t Tools) OnItsCore(k brokers.Kind) brokers.Kind {
+	return k.WithSharedSettings(1).OnCPU(t.brokerCPU)
 }
 
 // toolRun describes one run of a tool.
@@ -34,25 +76,25 @@ type toolRun struct {
 }
 
 // produce runs kafka-producer-perf-test without a throttle.
-func (t tools) produce(ctx context.Context, addr, compression string) (toolRun, error) {
+func (t Tools) produce(ctx context.Context, addr, compression string) (toolRun, error) {
 	return t.run(ctx, parseProducerSummary, "ProducerPerformance", addr,
 		"--throughput", "-1", "--payload-file", t.payloadFile, "--command-property", "compression.type="+compression)
 }
 
 // consume runs kafka-consumer-perf-test, which reads the topic from its beginning in a new group.
-func (t tools) consume(ctx context.Context, addr string) (toolRun, error) {
+func (t Tools) consume(ctx context.Context, addr string) (toolRun, error) {
 	return t.run(ctx, parseConsumerSummary, "ConsumerPerformance", addr, "--hide-header")
 }
 
 // run fails unless the tool has processed all records. The tools exit with 0 even after a failed request or a timeout.
-func (t tools) run(ctx context.Context, parse func(line string) (summary, bool), class, addr string, args ...string) (toolRun, error) {
+func (t Tools) run(ctx context.Context, parse func(line string) (summary, bool), class, addr string, args ...string) (toolRun, error) {
 	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 
 	// The language selects the decimal separator of the output.
 	java := []string{"java", "-Xmx512M", "-Duser.language=en", "-Dlog4j2.configurationFile=" + t.logging,
 		"-cp", filepath.Join(t.jars, "*"), "org.apache.kafka.tools." + class}
-	common := []string{"--bootstrap-server", addr, "--topic", load.Topic, "--num-records", strconv.Itoa(t.records)}
+	common := []string{"--bootstrap-server", addr, "--topic", load.Topic, "--num-records", strconv.Itoa(t.Records)}
 	command := machine.OnCPUs(t.cpus, slices.Concat(java, common, args))
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 
@@ -65,8 +107,8 @@ func (t tools) run(ctx context.Context, parse func(line string) (summary, bool),
 
 	lines := strings.Split(strings.TrimSpace(string(output)), "\n")
 	total, ok := parse(lines[len(lines)-1])
-	if !ok || total.records < t.records {
-		return toolRun{}, fmt.Errorf("%s did not report %d records: %s", class, t.records, output)
+	if !ok || total.records < t.Records {
+		return toolRun{}, fmt.Errorf("%s did not report %d records: %s", class, t.Records, output)
 	}
 
 	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()

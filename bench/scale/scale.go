@@ -44,10 +44,13 @@ func Run(args []string) (err error) {
 	o := options.New("scale")
 	total := o.Flags.Int("partitions", 50_000, "number of partitions, in multiples of 1,000")
 	replicas := o.Flags.Int("replicas", scaleNodes, "replication factor")
+	durability := o.Flags.String("durability", string(brokers.OS), "the brokers' log.durability")
 	if err := o.Parse(args); err != nil {
 		return err
 	}
-	k := brokers.Brolga(o.Brolga).WithSharedSettings(scaleNodes).With("log.retention.check.interval.ms=5000", "log.initial.task.delay.ms=0")
+	fmt.Printf("log.durability=%s\n", *durability)
+	k := brokers.Brolga(o.Brolga, brokers.Durability(*durability)).WithSharedSettings(scaleNodes).
+		With("log.retention.check.interval.ms=5000", "log.initial.task.delay.ms=0")
 	b, err := k.WithDescriptors(scaleDescriptors).Start(o.Dir)
 	if err != nil {
 		return err

@@ -69,8 +69,9 @@ func Run(args []string) error {
 	if !*together {
 		runs.SetLimit(1)
 	}
-	series := []steadySeries{{Broker: "brolga"}, {Broker: "Kafka " + version}}
-	kinds := []brokers.Kind{brokers.Brolga(o.Brolga).With("schema.registry.listener=none"), brokers.Kafka(kafka.Jars, kafka.Logging)}
+	series := []steadySeries{{Broker: "brolga (os)"}, {Broker: "Kafka " + version}}
+	brolga := brokers.Brolga(o.Brolga, brokers.OS).With("schema.registry.listener=none")
+	kinds := []brokers.Kind{brolga, brokers.Kafka(kafka.Jars, kafka.Logging)}
 	for i, k := range kinds {
 		runs.Go(func() error { return series[i].run(ctx, k, o.Dir, *duration) })
 	}

@@ -29,7 +29,7 @@ func Run(args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d CPUs, load average %s\n",
+	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d CPUs, load average %s; log.durability=os\n",
 		c.EchoMicros, c.CRCGBs, runtime.NumCPU(), machine.LoadAverage())
 	fmt.Printf("%-31s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n",
 		"benchmark", "description", "unit", "baseline", "brolga", "ratio", "±", "target", "dropped", "")

@@ -31,7 +31,7 @@ func (t *comparison) String() string {
 	}
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("%s, brolga versus Apache Kafka %s (default JVM options: 1 GB heap, G1; %v warm-up) on %s; %s, total time %v.",
+	line("%s, brolga (log.durability=os) versus Apache Kafka %s (default JVM options: 1 GB heap, G1; %v warm-up) on %s; %s, total time %v.",
 		t.begin.UTC().Format("2006-01-02 15:04 UTC"), t.version, t.warm, machine.Describe(), runtime.Version(),
 		time.Since(t.begin).Round(time.Minute))
 	line("Command: `%s`. Medians of up to %d interleaved repetitions. %s.", strings.Join(os.Args, " "), t.repeats, &t.noise)

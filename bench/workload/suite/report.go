@@ -150,7 +150,8 @@ func (r *workloadReport) complete(broker string, c workloadCase) bool {
 }
 
 func (r *workloadReport) title(broker string) string {
-	return cmp.Or(map[string]string{"kafka": "Kafka " + r.KafkaVersion, "brolga-fsync": "brolga with fsync"}[broker], broker)
+	titles := map[string]string{"kafka": "Kafka " + r.KafkaVersion, "brolga-os": "brolga with os", "brolga-fsync": "brolga with fsync"}
+	return cmp.Or(titles[broker], broker)
 }
 
 // markdown builds a Markdown document.

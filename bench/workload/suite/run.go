@@ -66,7 +66,7 @@ func parseWorkloadOptions(args []string) (*workloadOptions, error) {
 	flags.StringVar(&o.report, "report", "", "directory for the report, its chart and the raw results; a second run adds the missing results")
 	flags.StringVar(&o.bootstrap, "bootstrap-server", "", "measure this existing cluster, using a temporary topic and group")
 	flags.StringVar(&o.commandConfig, "command-config", "", "client properties file with the TLS and SASL settings for -bootstrap-server")
-	brokers := flags.String("brokers", "brolga,brolga-fsync,kafka", "brokers to start and measure, in this order")
+	brokers := flags.String("brokers", "brolga-os,brolga-fsync,kafka", "brokers to start and measure, in this order")
 	cases := flags.String("cases", "6x5000,300x5000,300x10000,300x20000,3000x5000",
 		"list of PARTITIONSxRATE, with rates in records per second")
 	flags.IntVar(&o.nodes, "nodes", 0, "brokers to start, which is also the replication factor (default 3 with six or more cores, else 1)")
@@ -139,18 +139,18 @@ func (o *workloadOptions) kinds() (kinds []brokers.Kind, version string, err err
 		return []brokers.Kind{{Name: existingCluster}}, "", nil
 	}
 	for _, name := range o.brokers {
-		k := brokers.Brolga(o.brolga).With("schema.registry.listener=none")
+		var k brokers.Kind
 		switch name {
-		case "brolga":
-		case "brolga-fsync":
-			k = k.With("log.durability=fsync")
+		case "brolga-os", "brolga-fsync":
+			durability := brokers.Durability(strings.TrimPrefix(name, "brolga-"))
+			k = brokers.Brolga(o.brolga, durability).With("schema.registry.listener=none")
 		case "kafka":
 			if version, err = brokers.KafkaVersion(o.kafka.Jars); err != nil {
 				return nil, "", err
 			}
 			k = brokers.Kafka(o.kafka.Jars, o.kafka.Logging)
 		default:
-			return nil, "", fmt.Errorf("invalid broker %q: must be brolga, brolga-fsync or kafka", name)
+			return nil, "", fmt.Errorf("invalid broker %q: must be brolga-os, brolga-fsync or kafka", name)
 		}
 		if _, err := os.Stat(o.brolga); err != nil && name != "kafka" {
 			return nil, "", fmt.Errorf("%w (run make build)", err)

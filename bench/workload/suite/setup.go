@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -24,6 +25,9 @@ import (
 
 // connect starts the brokers, unless they exist, and creates the admin client.
 func (s *suite) connect(ctx context.Context) error {
+	s.config = workload.Config{Topic: "brolga-bench-" + strings.ToLower(rand.Text()[:8]), Linger: s.linger,
+		Compression: codecs()[s.compression]}
+
 	prepare := s.startCluster
 	if s.bootstrap != "" {
 		prepare = s.readClientConfig

@@ -3,21 +3,16 @@ package suite
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/bench/brokers"
+	"github.com/brolga-io/brolga/bench/machine"
 	"github.com/brolga-io/brolga/bench/workload"
-	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // suite takes the measurements of `bench workload` for one kind of broker. They share one cluster, so that Kafka is warmed up only once.
@@ -40,8 +35,6 @@ func (s *suite) run(ctx context.Context) (err error) {
 	if len(cases) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	s.config = workload.Config{Topic: "brolga-bench-" + strings.ToLower(rand.Text()[:8]), Linger: s.linger,
-		Compression: codecs()[s.compression]}
 	defer func() { err = errors.Join(err, s.close()) }()
 	if err := s.connect(ctx); err != nil {
 		return err
@@ -100,7 +93,7 @@ func (s *suite) runOnce(ctx context.Context, clients *workload.Clients, rate int
 	ctx, cancel := context.WithTimeout(ctx, d+workload.StallTimeout)
 	defer cancel()
 	processes := cmp.Or(s.cluster, &brokers.Cluster{})
-	writes, hasDisk := diskWrites(processes.Dir)
+	writes, hasDisk := machine.DiskWrites(processes.Dir)
 	var res workload.Result
 	cpu, jit, err := processes.CPUWithoutJIT(func() (err error) {
 		res, err = clients.Run(ctx, workload.Trial{Rate: float64(rate), Duration: d, MaxP99: s.maxP99})
@@ -112,24 +105,8 @@ func (s *suite) runOnce(ctx context.Context, clients *workload.Clients, rate int
 		r.Values[cpuPerRecord] = cpu / float64(res.Records) * 1e6
 		r.Values[jitPercent] = 100 * jit / cpu
 	}
-	if after, ok := diskWrites(processes.Dir); ok && hasDisk {
-		r.Values[writesPerSecond] = (after - writes) / res.Elapsed.Seconds()
+	if after, ok := machine.DiskWrites(processes.Dir); ok && hasDisk {
+		r.Values[writesPerSecond] = (after.Requests - writes.Requests) / res.Elapsed.Seconds()
 	}
 	return r, err
-}
-
-// diskWrites returns the number of write requests that the block device under dir has completed, for any process.
-func diskWrites(dir string) (count float64, ok bool) {
-	const field = 4 // see Documentation/block/stat.rst in Linux
-	u, err := vfs.Space(dir)
-	if err != nil {
-		return 0, false
-	}
-	stat, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(u.Volume), unix.Minor(u.Volume)))
-	fields := strings.Fields(string(stat))
-	if err != nil || len(fields) <= field {
-		return 0, false
-	}
-	count, err = strconv.ParseFloat(fields[field], 64)
-	return count, err == nil
 }

@@ -32,7 +32,7 @@ func TestWorkloadReportHasNoRatioForAnOverloadedRun(t *testing.T) {
 	r := &workloadReport{o: o, Setup: o.describe(), KafkaVersion: "4.4.0"}
 	for _, c := range o.cases {
 		for _, ms := range []float64{12, 10, 19} {
-			err = errors.Join(err, r.add(workloadRun{"brolga", c, false, map[metric]float64{p99Ms: ms}}),
+			err = errors.Join(err, r.add(workloadRun{"brolga-os", c, false, map[metric]float64{p99Ms: ms}}),
 				r.add(workloadRun{"kafka", c, c.Rate == 20 && ms == 19, map[metric]float64{p99Ms: 2 * ms}}))
 		}
 	}
@@ -41,8 +41,8 @@ func TestWorkloadReportHasNoRatioForAnOverloadedRun(t *testing.T) {
 		t.Fatal(err, openErr)
 	}
 	for _, want := range []string{
-		"| 6 | 10 | brolga | 3 | – | 12 (10–19) | – | – | 0.50 | – |",
-		"| 6 | 20 | brolga | 3 | – | 12 (10–19) | – | – | – | – |",
+		"| 6 | 10 | brolga with os | 3 | – | 12 (10–19) | – | – | 0.50 | – |",
+		"| 6 | 20 | brolga with os | 3 | – | 12 (10–19) | – | – | – | – |",
 		"| 6 | 20 | Kafka 4.4.0 | Overloaded | – | – | – | – | – | – |",
 	} {
 		if !strings.Contains(saved.String(), want) {
