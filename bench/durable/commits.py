@@ -22,8 +22,10 @@ def fail(message):
 class Committer:
     def __init__(self, bootstrap, topic):
         self.confirmed, self.deadline = 0, time.monotonic() + TIMEOUT
+        # A long fetch on a partition without records would delay those of the others, and dominate a short run.
         self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"commits-{time.time_ns()}", "log_level": 0,
-                                  "auto.offset.reset": "earliest", "enable.auto.commit": False, "on_commit": self.on_commit})
+                                  "auto.offset.reset": "earliest", "enable.auto.commit": False, "on_commit": self.on_commit,
+                                  "fetch.wait.max.ms": 10})
         self.consumer.subscribe([topic], on_lost=lambda *_: fail("the consumer lost its assignment"))
 
     def on_commit(self, error, _):
