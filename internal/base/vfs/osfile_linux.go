@@ -148,6 +148,36 @@ func fallocate(f *os.File, size int64) error {
 	}
 }
 
+// BypassCache makes the writes to f go directly to the disk, if its file system supports that. They must consist of whole blocks of
+// 4 KiB from an AlignedBuffer, and still need a sync.
+func BypassCache(f File) {
+	file := f.OSFile()
+	if file == nil {
+		return
+	}
+
+	// Accepting O_DIRECT proves nothing, because tmpfs does so too. The alignments are 0 if there is no support.
+	var stat unix.Statx_t
+	err := unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN, &stat)
+	if err == nil && stat.Dio_offset_align > 0 && max(stat.Dio_offset_align, stat.Dio_mem_align) <= directAlignment {
+		_, _ = unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_DIRECT) // otherwise the page cache is used
+	}
+}
+
+// useHugePages asks the kernel to move b to huge pages.
+func useHugePages(b []byte) {
+	clear(b)                                // the kernel skips memory that has never been touched
+	_ = unix.Madvise(b, unix.MADV_COLLAPSE) // small pages are only slower
+}
+
+// StartWriteback has the kernel begin to write the modified pages of f to the disk. It makes nothing durable, and leaves any error to
+// the next sync.
+func StartWriteback(f File) {
+	if file := f.OSFile(); file != nil {
+		_ = unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
+	}
+}
+
 // FileIdentity returns a string, built from the inode number and change time, that distinguishes a file from any copy
 // of it, even one written in its place. It also changes with the file's owner or mode. It is "" if unknown.
 func FileIdentity(info os.FileInfo) string {

@@ -38,3 +38,11 @@ func fallocate(*os.File, int64) error { return errors.ErrUnsupported }
 
 // FileIdentity returns "", because it is implemented only on Linux.
 func FileIdentity(os.FileInfo) string { return "" }
+
+// BypassCache does nothing on this system.
+func BypassCache(File) {}
+
+// StartWriteback does nothing on this system.
+func StartWriteback(File) {}
+
+func useHugePages([]byte) {}
