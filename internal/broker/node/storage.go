@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/fair"
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/cluster/kafkaimport"
@@ -78,8 +79,14 @@ func (n *Node) logDirConfig() logdir.Config {
 		NewID:                   newID,
 		Admit:                   n.space.Admit,
 		JournalBytes:            n.journalBytes,
+		MaxFrameBytes:           maxFrameBytes(fair.HeapTarget(), len(n.cfg.LogDirs())),
 		OnProgress:              n.opts.OnProgress,
 	}
+}
+
+// maxFrameBytes returns logdir.Config.MaxFrameBytes, which is a share of the heap target.
+func maxFrameBytes(target int64, dirs int) int {
+	return int(min(target/128/int64(dirs), logdir.DefaultMaxFrameBytes)) // without a target, 0 selects the default
 }
 
 // explainUnformatted adds advice to the error for a data directory that is not formatted.

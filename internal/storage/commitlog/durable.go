@@ -1,6 +1,10 @@
 package commitlog
 
 import (
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
@@ -15,21 +19,38 @@ func (l *Log) DurableEnd() int64 {
 
 // Tail identifies the batches of a log from offset From, its durable end, to the exclusive offset End.
 type Tail struct {
-	From, End   int64
-	truncations int // flushState.truncations when the batches were copied
+	From, End int64
+	// Unwritten is the number of bytes that the log has committed since the last Sync or StartWriteback.
+	Unwritten int64
+
+	truncations int   // flushState.truncations when the batches were copied
+	batches     Slice // valid only during CopyTail
 }
 
-// CopyTail reads the batches above DurableEnd into buf and passes them to add, which copies them to a journal. add is called with
-// the log locked, which orders it with Env.Truncating, and not at all if there are no such batches. Once the copy is durable, the
-// caller passes the result to MarkJournaled.
+// Len returns the size of the batches in bytes.
+func (t *Tail) Len() int { return t.batches.Len() }
+
+// CopyTo fills dst with the batches. It returns false if they cannot be read, or if they follow a gap, which a replay would take for
+// lost records.
+func (t *Tail) CopyTo(dst []byte) bool {
+	if t.batches.CopyTo(dst) != nil {
+		return false
+	}
+	header, err := batch.ParseHeader(dst)
+	return err == nil && header.BaseOffset == t.From
+}
+
+// CopyTail passes the batches above DurableEnd to add, which copies them to a journal. add is called with the log locked, which
+// orders it with Env.Truncating, and not at all if there are no such batches. Once the copy is durable, the caller passes the result
+// to MarkJournaled.
 //
-// If ok is false, the caller must use Sync instead. That is the case if the batches do not fit in buf, span segments, follow a gap
-// or cannot be read, if the log's directory and topic ID are not durable yet, or if add returns false.
-func (l *Log) CopyTail(buf []byte, add func(tail Tail, batches []byte) bool) (tail Tail, ok bool) {
+// If ok is false, the caller must use Sync instead. That is the case if the batches span segments, if the log IsNew, or if add returns
+// false.
+func (l *Log) CopyTail(add func(Tail) bool) (tail Tail, ok bool) {
 	l.mu.Lock()
-	ok = l.loaded.Load() && l.failed == nil && !l.flush.parentDirty && !l.flush.parentSyncing
+	ok = l.loaded.Load() && l.failed == nil && !l.isNewLocked()
 	if ok {
-		tail = Tail{From: l.DurableEnd(), End: l.end.Load(), truncations: l.flush.truncations}
+		tail = Tail{From: l.DurableEnd(), End: l.end.Load(), Unwritten: l.flush.bytes - l.flush.started, truncations: l.flush.truncations}
 	}
 	l.mu.Unlock()
 	if !ok || tail.From == tail.End {
@@ -39,22 +60,49 @@ func (l *Log) CopyTail(buf []byte, add func(tail Tail, batches []byte) bool) (ta
 	// Read may acquire mu to repair an index.
 	slice, err := l.Read(tail.From, maxSegmentBytes, tail.End, true)
 	defer slice.Release()
-	if err != nil || slice.NextOffset != tail.End || slice.Len() > len(buf) {
+	if err != nil || slice.NextOffset != tail.End {
 		return tail, false
 	}
-	if slice.CopyTo(buf) != nil {
-		return tail, false
-	}
-
-	batches := buf[:slice.Len()]
-	if header, err := batch.ParseHeader(batches); err != nil || header.BaseOffset != tail.From {
-		return tail, false
-	}
+	tail.batches = slice
 
 	// mu was not held during the read. After a truncation, the copy would bring back removed batches.
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return tail, !l.closed && l.flush.truncations == tail.truncations && add(tail, batches)
+	return tail, !l.closed && l.flush.truncations == tail.truncations && add(tail)
+}
+
+// IsNew reports whether a power failure could lose the log's directory or its topic ID. A journal cannot restore those.
+func (l *Log) IsNew() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.loadedState != nil && l.isNewLocked()
+}
+
+func (l *Log) isNewLocked() bool { return l.flush.parentDirty || l.flush.parentSyncing }
+
+// SyncIdentity makes the directory and the topic ID of a loaded log durable, but no records. Its three syncs do not depend on each
+// other, and run on the given number of goroutines. An error fails the log.
+func (l *Log) SyncIdentity(threads int) error {
+	l.acquireSync() // a move to another data directory waits for it
+	defer l.releaseSync()
+
+	syncs := []func() error{
+		l.syncPartitionMetadata,
+		func() error { return l.env.FS.SyncDir(l.Dir()) },
+		func() error { return l.env.FS.SyncDir(filepath.Dir(l.Dir())) },
+	}
+	err := sched.Scheduler{}.Parallel(len(syncs), threads, func(i int) error { return syncs[i]() })
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.closed:
+		return ErrClosed // the partition may have been deleted, which renames its directory
+	case err != nil:
+		return l.failLocked("sync", err)
+	}
+	l.flush.parentDirty = false
+	return l.failed
 }
 
 // MarkJournaled advances DurableEnd to the end of a tail. It returns false, and does nothing, if the log has been truncated since
@@ -67,6 +115,24 @@ func (l *Log) MarkJournaled(t Tail) bool {
 	}
 	l.journaled.Store(max(l.journaled.Load(), t.End))
 	return true
+}
+
+// StartWriteback starts writing the active segment to the disk, so that the next Sync has little left to do.
+func (l *Log) StartWriteback() {
+	l.mu.Lock()
+	list := l.segmentList()
+	if l.closed || len(list) == 0 {
+		l.mu.Unlock()
+		return
+	}
+	l.flush.started = l.flush.bytes
+	handle, err := l.openLog(list[len(list)-1])
+	l.mu.Unlock()
+
+	if err == nil { // otherwise Sync reports it
+		vfs.StartWriteback(handle.file)
+		handle.release()
+	}
 }
 
 // isJournaled reports, during recovery, whether the journal has the batch at offset.

@@ -16,6 +16,7 @@ type flushState struct {
 	parentSyncing bool    // a running Sync has taken over parentDirty
 	records       int64   // appended records
 	bytes         int64   // appended bytes
+	started       int64   // those of them that StartWriteback has covered
 	sinceSnapshot int64   // appended bytes since the last producer snapshot
 	txnDirty      []int64 // base offsets of segments with new transaction index entries
 	truncations   int     // lets Sync detect a concurrent truncation
@@ -176,7 +177,7 @@ func (l *Log) beginSync() (*syncJob, error) {
 	l.flush.parentSyncing = job.syncParent
 	l.flush.txnDirty = nil
 	l.flush.records = 0
-	l.flush.bytes = 0
+	l.flush.bytes, l.flush.started = 0, 0
 	return job, nil
 }
 

@@ -12,6 +12,9 @@ import (
 // UUID is a topic ID or directory ID.
 type UUID = [16]byte
 
+// DefaultMaxFrameBytes is the default of Config.MaxFrameBytes.
+const DefaultMaxFrameBytes = 8 << 20
+
 // Config configures Open.
 type Config struct {
 	Dirs      []string // log.dirs
@@ -49,8 +52,11 @@ type Config struct {
 
 	Cleaner CleanerConfig // compaction; see SetCleaner
 
-	// JournalBytes returns the size of a new journal in a directory. It is required for SetJournal.
+	// JournalBytes returns the size up to which the journal of a directory may grow now. It is required for SetJournal.
 	JournalBytes func(dir string) int64
+	// MaxFrameBytes is the size at which a round ends its frame and starts another. A journal's buffer takes up to 5 MiB more than
+	// that. 0 means DefaultMaxFrameBytes.
+	MaxFrameBytes int
 
 	// FlushTimes records the duration of each flush; may be nil.
 	FlushTimes *metrics.Histogram
@@ -104,6 +110,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.MoveThreads == 0 {
 		c.MoveThreads = len(c.Dirs)
+	}
+	if c.MaxFrameBytes == 0 {
+		c.MaxFrameBytes = DefaultMaxFrameBytes
 	}
 	if c.MoveWindow == 0 {
 		c.MoveWindow = ioWindow

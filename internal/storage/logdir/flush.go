@@ -23,14 +23,19 @@ const flushTick = time.Second
 // Each sync costs several disk writes, so without a limit, thousands of slow partitions would exhaust a volume's IOPS.
 const flushBudget = 256
 
+// journaledFlushIntervals is the number of flush intervals over which a directory with a journal spreads the syncs of many logs. They
+// protect no records there, and only have to precede the kernel's own writeback, which comes in a burst after 30 seconds.
+const journaledFlushIntervals = 4
+
 // flusher is the state of one directory's background flush. Each directory has its own goroutine, so that a slow disk does not
 // delay the others. When a dirty log moves to another directory, syncEach passes it on to that directory's flusher.
 type flusher struct {
-	wake       chan struct{} // capacity 1: signals that a log is dirty
-	rolls      chan struct{} // capacity 1: signals a new entry in rolled
-	overBudget atomic.Bool   // the last periodic flush found more than flushBudget dirty logs
-	syncMu     sync.Mutex    // held by syncEach; acquired before a log's mutex
-	lastMs     int64         // when flushDue last used the budget
+	wake        chan struct{} // capacity 1: signals that a log is dirty
+	wakeJournal chan struct{} // like wake, for runJournal
+	rolls       chan struct{} // capacity 1: signals a new entry in rolled
+	overBudget  atomic.Bool   // the last periodic flush found more than flushBudget dirty logs
+	syncMu      sync.Mutex    // held by syncEach; acquired before a log's mutex
+	lastMs      int64         // when flushDue last used the budget
 
 	mu      sync.Mutex
 	dirty   map[*commitlog.Log]int64    // logs with unsynced data, and when they became dirty (ms)
@@ -40,11 +45,12 @@ type flusher struct {
 
 func newFlusher() *flusher {
 	return &flusher{
-		wake:    make(chan struct{}, 1),
-		rolls:   make(chan struct{}, 1),
-		dirty:   map[*commitlog.Log]int64{},
-		flushed: map[*commitlog.Log]int64{},
-		rolled:  map[*commitlog.Log]struct{}{},
+		wake:        make(chan struct{}, 1),
+		wakeJournal: make(chan struct{}, 1),
+		rolls:       make(chan struct{}, 1),
+		dirty:       map[*commitlog.Log]int64{},
+		flushed:     map[*commitlog.Log]int64{},
+		rolled:      map[*commitlog.Log]struct{}{},
 	}
 }
 
@@ -59,6 +65,7 @@ func (d *Dirs) markDirty(l *commitlog.Log) {
 	f.dirty[l] = nowMs
 	if len(f.dirty) == 1 {
 		sched.Notify(f.wake) // the flusher's ticker may have stopped
+		sched.Notify(f.wakeJournal)
 	}
 }
 
@@ -165,14 +172,14 @@ func (d *Dirs) selectDirty(dir *dataDir, budget int) (logs []*commitlog.Log) {
 		}
 	}
 
-	selected := d.mostUrgent(candidates, budget)
 	// flushDue passes flushBudget for the periodic flush. Flush passes a larger budget, and must not be paced.
 	if budget == flushBudget && dir.journal.Load() != nil {
-		dir.journal.toFlush.Store(&pacedFlush{logs: selected})
+		budget = min(max(len(candidates), flushBudget)/journaledFlushIntervals, flushBudget)
+		dir.journal.toFlush.Store(&pacedFlush{logs: d.mostUrgent(candidates, budget)})
 		return logs
 	}
 
-	for _, log := range selected {
+	for _, log := range d.mostUrgent(candidates, budget) {
 		logs = append(logs, log.Log)
 	}
 	return logs
@@ -304,9 +311,10 @@ func (d *Dirs) dirOf(l *commitlog.Log) *dataDir { return d.parentOf(l.Dir()) }
 
 // parentOf returns the data directory that contains logDir, or nil.
 func (d *Dirs) parentOf(logDir string) *dataDir {
-	parent := filepath.Dir(logDir)
+	// Every sync request comes here, and filepath.Dir would clean the path again.
+	parent, _ := filepath.Split(logDir)
 	for _, dir := range d.dirs {
-		if filepath.Clean(dir.path) == parent {
+		if dir.prefix == parent {
 			return dir
 		}
 	}

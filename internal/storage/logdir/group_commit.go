@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -19,14 +18,9 @@ type Waiter interface {
 
 const (
 	// maxJournaledBytes is the most that one log adds to a frame. Above that, a sync of its own is cheaper than a second copy.
-	maxJournaledBytes = 64 << 10
-	// maxDeferredBytes is how much of a log may wait for the background flush before the log is synced directly. Otherwise a few busy
-	// logs would each write megabytes at every flush, and the journal's syncs would queue behind them.
-	maxDeferredBytes = 256 << 10
-	// maxFrameBytes is the size at which a round ends its frame and starts another.
-	maxFrameBytes = 4 << 20
-	// directSyncThreads is the number of logs per directory that are synced concurrently.
-	directSyncThreads = 16
+	maxJournaledBytes = 1 << 20
+	// writebackBytes is how much a journaled log collects in the page cache before its writeback is started.
+	writebackBytes = 512 << 10
 )
 
 // groupCommit makes the logs of one directory durable on request, for log.durability=fsync. All requests that arrive during one
@@ -40,12 +34,16 @@ type groupCommit struct {
 	wake    chan struct{} // capacity 1
 	// direct has the logs with a direct sync in progress, and the waiters that it may not cover.
 	direct  map[*commitlog.Log][]Waiter
-	threads chan struct{} // a semaphore of directSyncThreads
+	streams chan *commitlog.Log // those of them that wait for runStreamSyncs
+	// These are semaphores of directSyncThreads. New logs have their own, because there can be thousands at once.
+	threads, newLogThreads chan struct{}
+
+	detector streamDetector
 
 	// These fields are used only by the current round.
-	copied map[*commitlog.Log]commitlog.Tail // what each log has added to the current frame
-	framed []commitRequest                   // the requests that the current frame serves
-	buf    []byte                            // for CopyTail; its size enforces maxJournaledBytes
+	frameBytes int                               // the size of the batches in the current frame
+	copied     map[*commitlog.Log]commitlog.Tail // what each log has added to the current frame
+	framed     []commitRequest                   // the requests that the current frame serves
 }
 
 type commitRequest struct {
@@ -74,11 +72,14 @@ func (g *groupCommit) enqueue(d *Dirs, dir *dataDir, req commitRequest) bool {
 		g.running = true
 		g.wake = make(chan struct{}, 1)
 		g.direct = map[*commitlog.Log][]Waiter{}
+		g.streams = make(chan *commitlog.Log, maxStreams)
 		g.threads = make(chan struct{}, directSyncThreads)
+		g.newLogThreads = make(chan struct{}, directSyncThreads)
+		g.detector.journaled = map[*commitlog.Log]int{}
 		g.copied = map[*commitlog.Log]commitlog.Tail{}
-		g.buf = make([]byte, maxJournaledBytes)
 		if d.steps == nil {
 			d.commitWg.Go(func() { d.runCommits(dir) })
+			d.commitWg.Go(func() { d.runStreamSyncs(dir) })
 		}
 	}
 
@@ -100,6 +101,8 @@ func (g *groupCommit) drain(old []commitRequest) []commitRequest {
 // runCommits runs a sync round whenever there are requests, until Close.
 func (d *Dirs) runCommits(dir *dataDir) {
 	commits := &dir.commits
+	defer close(commits.streams)
+
 	var round []commitRequest
 	for {
 		select {
@@ -127,44 +130,58 @@ func (d *Dirs) endCommits(dir *dataDir) {
 // commit serves the requests of one round.
 func (d *Dirs) commit(dir *dataDir, round []commitRequest) {
 	commits, jrnl := &dir.commits, dir.journal.Load()
-	frameBytes := 0
+	commits.detector.update(d.cfg.Uptime())
 	for _, req := range round {
-		// One copy serves all requests for a log, because they were made before the round began.
-		_, copied := commits.copied[req.log]
-		if !copied && jrnl != nil && req.log.UnflushedBytes() < maxDeferredBytes {
-			var tail commitlog.Tail
-			tail, copied = req.log.CopyTail(commits.buf, func(t commitlog.Tail, batches []byte) bool {
-				frameBytes += len(batches)
-				// The log may have moved to another directory since the request.
-				return d.dirOf(req.log) == dir && jrnl.Add(filepath.Base(req.log.Dir()), t.From, t.End, batches)
-			})
-			if copied {
-				commits.copied[req.log] = tail
-			}
-		}
-		if !copied {
+		if jrnl == nil || !d.addToFrame(dir, jrnl, req.log) {
 			d.syncDirectly(dir, req)
 			continue
 		}
 
 		commits.framed = append(commits.framed, req)
-		if frameBytes >= maxFrameBytes {
-			d.commitFrame(dir, jrnl, frameBytes)
-			frameBytes = 0
+		if commits.frameBytes >= d.cfg.MaxFrameBytes {
+			d.commitFrame(dir, jrnl)
 		}
 	}
-	d.commitFrame(dir, jrnl, frameBytes)
+	d.commitFrame(dir, jrnl)
 }
 
-// commitFrame makes the copied tails durable and notifies their waiters. bytes is 0 if no batches were added, in which
-// case jrnl may be nil.
-func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal, bytes int) {
+// addToFrame copies the batches of a log that are not durable yet to the current frame. It returns false if the log must be synced
+// directly.
+func (d *Dirs) addToFrame(dir *dataDir, jrnl *journal.Journal, log *commitlog.Log) bool {
+	commits := &dir.commits
+	// One copy serves all requests for a log, because they were made before the round began.
+	if _, copied := commits.copied[log]; copied {
+		return true
+	}
+	if commits.detector.isStream(log) {
+		return false
+	}
+
+	tail, copied := log.CopyTail(func(t commitlog.Tail) bool {
+		// The log may have moved to another directory since the request.
+		if t.Len() > min(maxJournaledBytes, d.cfg.MaxFrameBytes) || d.dirOf(log) != dir {
+			return false
+		}
+		return jrnl.Add(filepath.Base(log.Dir()), t.From, t.End, t.Len(), t.CopyTo)
+	})
+	if copied {
+		commits.copied[log] = tail
+		commits.frameBytes += tail.Len()
+		commits.detector.journaled[log] += tail.Len()
+	}
+	return copied
+}
+
+// commitFrame makes the copied tails durable and notifies their waiters. jrnl may be nil if no batches were added.
+func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal) {
 	commits := &dir.commits
 	var err error
-	if bytes > 0 {
-		begin := time.Now()
+	if commits.frameBytes > 0 {
+		begin := d.cfg.Uptime()
 		err = jrnl.Commit()
-		d.cfg.FlushTimes.Observe(time.Since(begin))
+		took := d.cfg.Uptime() - begin
+		d.cfg.FlushTimes.Observe(took)
+		commits.detector.recordFrame(took)
 	}
 	if err != nil {
 		d.fail(dir, err)
@@ -178,58 +195,25 @@ func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal, bytes int) {
 			req.waiter.Synced(err)
 		}
 	}
+	commits.writeBack()
 
 	clear(commits.copied)
 	clear(commits.framed)
-	commits.framed = commits.framed[:0]
+	commits.framed, commits.frameBytes = commits.framed[:0], 0
 }
 
-// syncDirectly serves a request with a sync of the log itself.
-func (d *Dirs) syncDirectly(dir *dataDir, req commitRequest) {
-	commits := &dir.commits
-	commits.mu.Lock()
-	waiters, running := commits.direct[req.log]
-	commits.direct[req.log] = append(waiters, req.waiter)
-	commits.mu.Unlock()
-
-	switch {
-	case running: // that sync either covers the request or queues it again
-	case d.steps != nil:
-		d.runDirectSync(dir, req.log)
-	default:
-		d.commitWg.Go(func() { d.runDirectSync(dir, req.log) })
+// writeBack starts the writeback of one log of the frame, if any has enough to write. A frame queues behind whatever else the disk is
+// writing. Right after a frame, the clients have yet to send their next requests, so a short write delays nobody, whereas the megabytes
+// that a busy log would save up for its next flush would stall them all.
+func (g *groupCommit) writeBack() {
+	var fullest *commitlog.Log
+	most := int64(writebackBytes)
+	for log, tail := range g.copied {
+		if tail.Unwritten > most {
+			fullest, most = log, tail.Unwritten
+		}
 	}
-}
-
-// runDirectSync syncs a log and notifies the waiters that were registered before the sync began.
-func (d *Dirs) runDirectSync(dir *dataDir, log *commitlog.Log) {
-	commits := &dir.commits
-	commits.threads <- struct{}{}
-	commits.mu.Lock()
-	covered := commits.direct[log]
-	commits.direct[log] = nil
-	commits.mu.Unlock()
-
-	err := commitlog.ErrClosed
-	if !sched.Closed(d.stop) {
-		begin := time.Now()
-		err = log.Sync()
-		d.cfg.FlushTimes.Observe(time.Since(begin))
-	}
-	<-commits.threads
-	if err != nil && !isClosed(err) {
-		d.fail(d.dirOf(log), err)
-	}
-
-	// These waiters arrived during the sync, which may have missed their records.
-	commits.mu.Lock()
-	later := commits.direct[log]
-	delete(commits.direct, log)
-	commits.mu.Unlock()
-	for _, waiter := range later {
-		d.SyncSoon(log, waiter)
-	}
-	for _, waiter := range covered {
-		waiter.Synced(err)
+	if fullest != nil {
+		fullest.StartWriteback()
 	}
 }

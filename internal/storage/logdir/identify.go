@@ -25,6 +25,7 @@ func isFatal(err error) bool {
 // a fatalError means that the node must not start. The directory is returned even with an error, and may hold the lock.
 func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
 	dir := &dataDir{path: path, flusher: newFlusher()}
+	dir.prefix, _ = filepath.Split(filepath.Join(path, "log"))
 	unsynced, err := vfs.MakeDir(fsys, path)
 	if err != nil {
 		return dir, err

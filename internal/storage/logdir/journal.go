@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// journalTick is the interval of a journal's background work.
+	// journalTick is the interval of a journal's background work while any log is dirty.
 	journalTick = 100 * time.Millisecond
 	// journalProgressTicks is the number of ticks between calls to SaveProgress.
 	journalProgressTicks = 50
@@ -31,7 +31,7 @@ type dirJournal struct {
 	listed                          atomic.Bool                // the recovery point checkpoint gets journalRow
 	toFlush                         atomic.Pointer[pacedFlush] // the flusher replaces the list, and only flushPaced modifies it
 
-	ticks    int      // calls to maintainJournal
+	ticks    int      // since the last call to SaveProgress
 	unsynced []string // logs of the full file that have not been synced yet; nil if no file is full
 	warned   bool     // the lack of space has been logged
 }
@@ -46,11 +46,14 @@ type pacedFlush struct {
 // SetJournal sets whether SyncSoon uses a journal in each directory. Journals are created and removed in the background, and
 // SyncSoon syncs each log separately while there is none.
 func (d *Dirs) SetJournal(enabled bool) {
-	// The goroutines start when the journal is first enabled. From then on, they follow useJournal until Close.
-	if wasEnabled := d.useJournal.Swap(enabled); wasEnabled || !enabled {
+	if d.useJournal.Swap(enabled) == enabled {
 		return
 	}
+	for _, dir := range d.dirs {
+		sched.Notify(dir.flusher.wakeJournal)
+	}
 
+	// The goroutines start when the journal is first enabled. From then on, they follow useJournal until Close.
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.journalsRunning || d.closed || d.steps != nil {
@@ -62,15 +65,32 @@ func (d *Dirs) SetJournal(enabled bool) {
 	}
 }
 
+// runJournal runs the ticks of a directory's journal. While no log is dirty, it runs only those that check the files and save the
+// progress.
 func (d *Dirs) runJournal(dir *dataDir) {
-	tick, stop := d.cfg.NewTicker(journalTick)
-	defer stop()
+	d.stepJournal(dir)
+
+	interval := journalTick
+	tick, stopTick := d.cfg.NewTicker(interval)
+	defer func() { stopTick() }() // stopTick changes with each new ticker
 	for {
-		d.stepJournal(dir)
+		next := journalTick
 		select {
 		case <-d.stop:
 			return
+		case <-dir.flusher.wakeJournal:
 		case <-tick:
+			dir.journal.ticks += int(interval/journalTick) - 1 // the skipped ones
+			d.stepJournal(dir)
+			if !dir.flusher.anyDirty() {
+				next = journalProgressTicks * journalTick
+			}
+		}
+
+		if next != interval {
+			stopTick()
+			interval = next
+			tick, stopTick = d.cfg.NewTicker(interval)
 		}
 	}
 }
@@ -94,8 +114,8 @@ func (d *Dirs) stepJournal(dir *dataDir) {
 }
 
 func (d *Dirs) createJournal(dir *dataDir) error {
-	size := d.cfg.JournalBytes(dir.path)
-	if size < journal.MinBytes {
+	limit := d.cfg.JournalBytes(dir.path)
+	if limit < journal.MinBytes {
 		if !dir.journal.warned {
 			d.cfg.Logger.Warn("Not enough disk space for a journal; each partition is synced separately, which is slower", "dir", dir.path)
 		}
@@ -107,10 +127,11 @@ func (d *Dirs) createJournal(dir *dataDir) error {
 	if err := d.writeStartOffsets(dir); err != nil {
 		return err
 	}
-	jrnl, err := journal.Create(d.fs, dir.path, size, d.cfg.NewID())
+	jrnl, err := journal.Create(d.fs, dir.path, d.cfg.NewID(), d.cfg.Uptime)
 	if err != nil {
 		return err
 	}
+	jrnl.SetLimit(limit)
 
 	// The row is written after the files exist and before they hold records, so that it reveals their loss.
 	dir.journal.listed.Store(true)
@@ -121,7 +142,7 @@ func (d *Dirs) createJournal(dir *dataDir) error {
 
 	dir.journal.unsynced = nil
 	dir.journal.Store(jrnl)
-	d.cfg.Logger.Info("Created the journal", "dir", dir.path, "bytes", size)
+	d.cfg.Logger.Info("Created the journal", "dir", dir.path, "maxBytes", limit)
 	return nil
 }
 
@@ -132,15 +153,14 @@ func (d *Dirs) maintainJournal(dir *dataDir, jrnl *journal.Journal) error {
 	if err := jrnl.ConfirmIfIdle(); err != nil {
 		return err
 	}
-	if err := jrnl.Prefill(); err != nil {
-		return err
-	}
+	jrnl.SetLimit(d.cfg.JournalBytes(dir.path)) // it falls as the disk fills
 	if err := d.flushPaced(dir); err != nil {
 		return err
 	}
 
 	state.ticks++
-	if state.ticks%journalProgressTicks == 0 {
+	if state.ticks >= journalProgressTicks {
+		state.ticks = 0
 		if jrnl.Missing() {
 			d.cfg.Logger.Error("A file of the journal was deleted or truncated; syncing the logs and creating a new journal", "dir", dir.path)
 			return d.removeJournal(dir, jrnl)

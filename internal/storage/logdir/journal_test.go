@@ -39,10 +39,10 @@ func (w *testEnv) openJournaled() (*Dirs, *commitlog.Log) {
 	d.SetJournal(true)
 	d.StepJournals()
 	l := w.create(d, tp("t", 0), id(1))
-	for _, n := range []int{1, 5} {
-		w.fill(l, n)
-		w.commit(d, l)
-	}
+	w.fill(l, 1)
+	w.must(l.Sync())
+	w.fill(l, 5)
+	w.commit(d, l)
 	if l.RecoveryPoint() != 1 {
 		w.t.Fatalf("the recovery point is %d, want 1", l.RecoveryPoint())
 	}
@@ -65,6 +65,7 @@ func TestJournalSyncsManyLogsOnce(t *testing.T) {
 		}
 		return nil
 	})
+	w.cfg.JournalBytes = func(string) int64 { return 1 << 20 }
 	d, _ := w.openJournaled()
 	for range 2 {
 		var logs []*commitlog.Log
@@ -82,22 +83,6 @@ func TestJournalSyncsManyLogsOnce(t *testing.T) {
 	d = w.open()
 	for i := range int32(100) {
 		w.end(d, tp("many", i), 2)
-	}
-}
-
-// The journal's syncs wait for whatever else is being written, so a busy log must not save up its writes for the periodic flush.
-func TestBusyLogIsSyncedInSmallSteps(t *testing.T) {
-	w := newTestEnv(t)
-	w.cfg.JournalBytes = func(string) int64 { return 8 << 20 }
-	d, l := w.openJournaled()
-	var most int64
-	for range 1000 {
-		w.fill(l, 10)
-		most = max(most, l.UnflushedBytes())
-		w.commit(d, l)
-	}
-	if most < maxDeferredBytes/2 || most > maxDeferredBytes+maxJournaledBytes {
-		t.Errorf("up to %d bytes were waiting for a sync of the log", most)
 	}
 }
 
@@ -134,7 +119,7 @@ func TestJournalIsRemoved(t *testing.T) {
 				d.StepJournals()
 			}
 		},
-		"in the default mode": func(_ *testEnv, d *Dirs) { d.SetJournal(false); d.StepJournals() },
+		"with log.durability=os": func(_ *testEnv, d *Dirs) { d.SetJournal(false); d.StepJournals() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)

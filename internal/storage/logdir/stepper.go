@@ -37,10 +37,10 @@ func (d *Dirs) StepCleaner() {
 	}
 }
 
-// StepCommits runs one round of the syncs requested with SyncSoon.
+// StepCommits runs rounds until the syncs requested with SyncSoon are complete.
 func (d *Dirs) StepCommits() {
 	for _, dir := range d.dirs {
-		if round := dir.commits.drain(nil); len(round) > 0 {
+		for round := dir.commits.drain(nil); len(round) > 0; round = dir.commits.drain(nil) {
 			d.commit(dir, round)
 		}
 	}

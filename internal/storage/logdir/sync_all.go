@@ -81,9 +81,13 @@ func (d *Dirs) syncLogs(dir *dataDir, logs []*commitlog.Log) error {
 
 // syncConcurrently calls sync for 0 to n-1 on syncAllThreads goroutines, or in order if the directories are stepped.
 func (d *Dirs) syncConcurrently(n int, sync func(i int) error) error {
-	threads := syncAllThreads
+	return sched.Scheduler{}.Parallel(n, d.syncThreads(), sync)
+}
+
+// syncThreads returns the number of goroutines for syncs that do not depend on each other.
+func (d *Dirs) syncThreads() int {
 	if d.cfg.Stepped {
-		threads = 1
+		return 1
 	}
-	return sched.Scheduler{}.Parallel(n, threads, sync)
+	return syncAllThreads
 }

@@ -5,33 +5,36 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
-// MinBytes is the size of the smallest journal.
-const MinBytes = 16 * blockBytes
+// MinBytes is the size of a new journal.
+const MinBytes = 2 * minFileBytes
 
-// Create allocates a journal of size bytes, at least MinBytes, in a directory that has none. salt must be unpredictable.
-func Create(fsys vfs.FS, dir string, size int64, salt [16]byte) (*Journal, error) {
+const minFileBytes = 8 * blockBytes
+
+// Create creates a journal of MinBytes in a directory that has none. It grows once SetLimit allows it. salt must be unpredictable, and
+// now is a monotonic clock.
+func Create(fsys vfs.FS, dir string, salt [16]byte, now func() time.Duration) (*Journal, error) {
 	j := &Journal{
 		fs:        fsys,
 		dir:       dir,
 		salt:      salt,
-		fileBytes: size / 2 / blockBytes * blockBytes,
+		now:       now,
 		writing:   make(chan struct{}, 1),
 		pending:   make([]byte, frameHeaderSize),
 		spare:     make([]byte, frameHeaderSize),
+		fileBytes: minFileBytes,
 		position:  blockBytes, // the first block of each file is its header, with sequence number 0
 		next:      1,
 		first:     1,
 		current:   map[string]int64{},
 		discarded: map[string]bool{},
 	}
-	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
+	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: minFileBytes, First: 1, Synced: 1}
 	j.synced.Store(1)
-	j.written = [2]int64{blockBytes, blockBytes}
 
 	if err := j.createFiles(); err != nil {
 		return nil, errors.Join(err, j.Remove())
@@ -45,13 +48,15 @@ func (j *Journal) createFiles() error {
 		return err
 	}
 
+	header := finishFrame(make([]byte, frameHeaderSize), j.salt, 0, minFileBytes)
 	for i := range j.files {
 		f, err := j.fs.Open(filePath(j.dir, uint8(i)), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o640)
 		if err != nil {
 			return err
 		}
 		j.files[i] = f
-		if err := j.allocate(f); err != nil {
+		vfs.BypassCache(f)
+		if err := j.writeAt(uint8(i), header, 0); err != nil {
 			return err
 		}
 	}
@@ -62,45 +67,20 @@ func (j *Journal) createFiles() error {
 	return writeCheckpoint(j.fs, j.dir, j.saved)
 }
 
-// allocate reserves the space of a file. Prefill writes it later.
-func (j *Journal) allocate(f vfs.File) error {
-	if err := vfs.Allocate(f, j.fileBytes); err != nil {
+// writeAt durably writes whole blocks to a file.
+func (j *Journal) writeAt(file uint8, blocks []byte, position int64) error {
+	f := j.files[file]
+	_, err := f.WriteAt(blocks, position)
+	if err == nil {
+		err = f.Datasync()
+	}
+	if err != nil {
 		return err
 	}
-	if _, err := f.WriteAt(encode(frameHeader{Salt: j.salt}), 0); err != nil {
-		return err
-	}
-	return f.Sync()
-}
 
-// Prefill writes zeros to the next part of the files that has never been written, if there is any. The first sync of a block must
-// also commit file system metadata, which Prefill spares the frames. Filling whole files at once would stall the disk instead.
-// Once it has found the files filled, it takes no lock.
-func (j *Journal) Prefill() error {
-	// Large writes create large folios in the page cache, which make each later sync of one block expensive.
-	const stepBytes, writeBytes = 1 << 20, 32 << 10
-	if j.filled.Load() {
-		return nil
-	}
-
-	// The sync is under the lock too, because only one of two concurrent syncs would learn of an error.
-	j.writing <- struct{}{}
-	defer func() { <-j.writing }()
-	file := slices.IndexFunc(j.written[:], func(end int64) bool { return end < j.fileBytes })
-	j.filled.Store(file < 0)
-	if file < 0 || j.failed != nil || j.removed {
-		return j.failed
-	}
-
-	zeros := make([]byte, writeBytes)
-	end := min(j.written[file]+stepBytes, j.fileBytes)
-	for at := j.written[file]; at < end; at += writeBytes {
-		if _, err := j.files[file].WriteAt(zeros[:min(writeBytes, end-at)], at); err != nil {
-			return j.fail(err)
-		}
-	}
-	j.written[file] = end
-	return j.fail(j.files[file].Datasync())
+	length := &j.lengths[file]
+	length.Store(max(length.Load(), position+int64(len(blocks))))
+	return nil
 }
 
 func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {
@@ -110,9 +90,10 @@ func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {
 
 // Missing reports whether a file has been deleted or truncated while the journal was open.
 func (j *Journal) Missing() bool {
-	for _, name := range []string{CheckpointName, fileNames[0], fileNames[1]} {
-		info, err := j.fs.Stat(filepath.Join(j.dir, name))
-		if err != nil || (name != CheckpointName && info.Size() < j.fileBytes) {
+	// The lengths are read first, because the files may be growing.
+	lengths := []int64{j.lengths[0].Load(), j.lengths[1].Load(), 0}
+	for i, name := range []string{fileNames[0], fileNames[1], CheckpointName} {
+		if info, err := j.fs.Stat(filepath.Join(j.dir, name)); err != nil || info.Size() < lengths[i] {
 			return true
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
 // CheckpointName is the name of the checkpoint file in a data directory.
@@ -33,7 +35,8 @@ type checkpoint struct {
 	// Active is false while the files are being created or removed. They then hold nothing that is needed.
 	Active bool
 	// Salt is random and never leaves the disk, so a producer cannot craft a record that looks like a frame.
-	Salt      [16]byte
+	Salt [16]byte
+	// FileBytes is a length that both files have durably reached.
 	FileBytes int64
 	// File has the oldest live frame, whose sequence number is First.
 	File  uint8
@@ -68,26 +71,37 @@ func parseFrameHeader(b []byte, salt [16]byte) (h frameHeader, ok bool) {
 	return h, ok
 }
 
-// finishFrame fills in the header of b, which has space for it before the entries, and pads the frame.
-func finishFrame(b []byte, salt [16]byte, sequence uint64) []byte {
+// finishFrame fills in the header of b, which has space for it before the entries, and pads the frame with zeros to size bytes.
+func finishFrame(b []byte, salt [16]byte, sequence uint64, size int) []byte {
 	entries := b[frameHeaderSize:]
 	header := frameHeader{Salt: salt, Sequence: sequence, Length: uint32(len(entries)), Checksum: checksum(entries)}
 	copy(b, encode(header))
 
-	padding := aligned(int64(len(b))) - int64(len(b))
-	return append(b, make([]byte, padding)...)
+	padded := reserve(b, size-len(b))[:size]
+	clear(padded[len(b):])
+	return padded
+}
+
+// reserve is like slices.Grow, for memory that can be written to a file without the page cache.
+func reserve(b []byte, n int) []byte {
+	if len(b)+n <= cap(b) {
+		return b
+	}
+	return append(vfs.AlignedBuffer(len(b)+n+min(len(b), 64<<10)), b...)
 }
 
 func aligned(n int64) int64 { return (n + blockBytes - 1) / blockBytes * blockBytes }
 
-// appendEntry encodes the batches with offsets [from, end) of a log. An entry without batches is a truncation to from.
-func appendEntry(b []byte, log string, from, end int64, batches []byte) []byte {
+// appendEntry encodes an entry for the batches with offsets [from, end) of a log. It ends with size bytes of space for them. An entry
+// without batches is a truncation to from.
+func appendEntry(b []byte, log string, from, end int64, size int) []byte {
+	b = reserve(b, entryHeaderSize+len(log)+size)
 	b = binary.BigEndian.AppendUint64(b, uint64(from))
 	b = binary.BigEndian.AppendUint64(b, uint64(end))
-	b = binary.BigEndian.AppendUint32(b, uint32(len(batches)))
+	b = binary.BigEndian.AppendUint32(b, uint32(size))
 	b = append(b, byte(len(log)))
 	b = append(b, log...)
-	return append(b, batches...)
+	return b[:len(b)+size]
 }
 
 // parseEntry decodes the entry at the start of b. The position of its batches is relative to b.

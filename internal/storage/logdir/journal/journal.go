@@ -5,6 +5,7 @@ import (
 	"maps"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 )
@@ -14,15 +15,15 @@ import (
 // Add, Commit, Truncate and Discard are safe for concurrent use. The other methods may run concurrently with them, but not with each
 // other. After a failed write or sync, all further writes return that error.
 type Journal struct {
-	fs        vfs.FS
-	dir       string
-	salt      [16]byte
-	fileBytes int64
-	files     [2]vfs.File
-	saved     checkpoint    // content of the checkpoint file
-	synced    atomic.Uint64 // sequence number after the last synced frame
-	idleAt    uint64        // value of synced at the last call to ConfirmIfIdle
-	filled    atomic.Bool   // Prefill has nothing left to write
+	fs      vfs.FS
+	dir     string
+	salt    [16]byte
+	now     func() time.Duration
+	files   [2]vfs.File
+	lengths [2]atomic.Int64 // the durable length of each file
+	saved   checkpoint      // content of the checkpoint file
+	synced  atomic.Uint64   // sequence number after the last synced frame
+	idleAt  uint64          // value of synced at the last call to ConfirmIfIdle
 
 	// writing is held while a frame is written and synced, and guards the fields below. It is a channel, so that waiting for a
 	// simulated disk does not stall the simulation's clock.
@@ -30,16 +31,20 @@ type Journal struct {
 	spare       []byte // buffer for the frame after the pending one
 	unconfirmed bool   // the last frame has entries
 	removed     bool
-	written     [2]int64 // for each file, the position from which nothing has ever been written
 	failed      error
 
-	mu       sync.Mutex // acquired after writing; not held across I/O
+	mu       sync.Mutex // acquired after writing; not held across writes
 	pending  []byte     // the next frame, which begins with space for its header
 	file     uint8      // where the next frame goes
 	position int64
 	next     uint64 // sequence number of the next frame
 	first    uint64 // sequence number of the first frame in file
 	sealed   bool   // Add fails; see Seal
+
+	fileBytes    int64         // how much of each file is used; see growth.go
+	maxFileBytes int64         // up to where fileBytes may grow
+	startedAt    time.Duration // when the first frame of file was written
+
 	// These maps hold the end offsets of the logs that have entries in the current file, in the other file while it is live, and in
 	// the file that was released last.
 	current, full, released map[string]int64
@@ -47,20 +52,22 @@ type Journal struct {
 	discarded map[string]bool
 }
 
-// switchAt is the position from which a file counts as full. A frame that does not fit in the remainder extends the file.
-func (j *Journal) switchAt() int64 { return j.fileBytes - j.fileBytes/16 }
-
-// Add copies the batches with offsets [from, end) of a log into the next frame. They are durable once a later call to Commit has
-// succeeded. Add returns false if the journal is full or sealed. It does no I/O.
-func (j *Journal) Add(log string, from, end int64, batches []byte) bool {
+// Add puts the batches with offsets [from, end) of a log into the next frame. fill copies their size bytes there, and reports whether
+// it could. They are durable once a later call to Commit has succeeded. Add returns false if the journal is full or sealed, or if fill
+// fails.
+func (j *Journal) Add(log string, from, end int64, size int, fill func(dst []byte) bool) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	bothFull := j.full != nil && j.position >= j.switchAt()
-	if j.sealed || bothFull {
+	if j.sealed || !j.hasRoomLocked(size) {
 		return false
 	}
 
-	j.pending = appendEntry(j.pending, log, from, end, batches)
+	frame := appendEntry(j.pending, log, from, end, size)
+	if !fill(frame[len(frame)-size:]) {
+		return false
+	}
+
+	j.pending = frame
 	j.current[log] = max(j.current[log], end)
 	delete(j.discarded, log)
 	return true
@@ -98,7 +105,7 @@ func (j *Journal) truncate(logs []string, offset int64) (truncated []string, err
 	for _, log := range logs {
 		// The released file counts because an outdated checkpoint file would make it live again.
 		if offset < max(j.current[log], j.full[log], j.released[log]) && !j.discarded[log] {
-			j.pending = appendEntry(j.pending, log, offset, offset, nil)
+			j.pending = appendEntry(j.pending, log, offset, offset, 0)
 			truncated = append(truncated, log)
 		}
 	}
@@ -137,29 +144,25 @@ func (j *Journal) write(confirm bool) error {
 		return nil
 	}
 	j.unconfirmed = len(frame) > frameHeaderSize
-	frame = finishFrame(frame, j.salt, sequence)
-	j.spare = frame[:frameHeaderSize] // takeFrame reuses it only in the next write, when this one has finished
-	j.written[file] = max(j.written[file], position+aligned(int64(len(frame))))
+	frame = finishFrame(frame, j.salt, sequence, j.writeSize(file, position, len(frame)))
+	defer j.reuse(frame)
 
-	f := j.files[file]
-	_, err := f.WriteAt(frame, position)
-	if err == nil {
-		err = f.Datasync()
+	if err := j.writeAt(file, frame, position); err != nil {
+		j.failed = fmt.Errorf("failed to write the journal in %s: %w", j.dir, err)
+		return j.failed
 	}
-	if err != nil {
-		return j.fail(err)
-	}
-
 	j.synced.Store(sequence + 1)
 	return nil
 }
 
-// fail makes all further writes fail, unless err is nil. The caller must hold j.writing.
-func (j *Journal) fail(err error) error {
-	if err != nil {
-		j.failed = fmt.Errorf("failed to write the journal in %s: %w", j.dir, err)
+// reuse takes back the buffer of a frame that has been written. It becomes the next frame if possible, so that only one buffer grows.
+func (j *Journal) reuse(frame []byte) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.spare = frame[:frameHeaderSize]
+	if len(j.pending) == frameHeaderSize {
+		j.pending, j.spare = j.spare, j.pending
 	}
-	return j.failed
 }
 
 // takeFrame assigns a place to the pending frame and starts the next one. It returns nil if there is nothing to write.
@@ -175,6 +178,7 @@ func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position
 	sequence = j.next
 	j.position += aligned(int64(len(frame)))
 	j.next++
+	j.growLocked(sequence)
 
 	// If the other file has not been released yet, frames continue in this one, and Add rejects new batches.
 	if j.position >= j.switchAt() && j.full == nil {
@@ -187,7 +191,7 @@ func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position
 }
 
 // Full returns the logs in the full file, with the offsets up to which they must be synced before Release, or nil if no file is
-// full. The caller must not modify the map. used is the fraction of the other file that has been written; Add fails at 1.
+// full. The caller must not modify the map. used is the fraction of the other file that has been written; at 1, it must grow.
 func (j *Journal) Full() (logs map[string]int64, used float64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -223,6 +227,7 @@ func (j *Journal) SaveProgress() error { return j.save(j.saved) }
 // save writes c, with the current progress, to the checkpoint file unless that is up to date.
 func (j *Journal) save(c checkpoint) error {
 	c.Synced = j.synced.Load()
+	c.FileBytes = min(j.lengths[0].Load(), j.lengths[1].Load())
 	if c == j.saved {
 		return nil
 	}

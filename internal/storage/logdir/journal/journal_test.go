@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
@@ -30,14 +30,19 @@ func batchAt(offset int64) []byte {
 	return raw
 }
 
+// add adds batches of log t-0.
+func add(j *Journal, from, end int64, batches []byte) bool {
+	return j.Add("t-0", from, end, len(batches), func(dst []byte) bool { return copy(dst, batches) > 0 })
+}
+
 // fill returns a journal with the given number of frames, each with two batches of log t-0.
 func fill(t testing.TB, frames int64) (*vfstest.Mem, *Journal) {
 	mem := vfstest.NewMem()
 	must(t, mem.MkdirAll("d", 0o755))
-	j, err := Create(mem, "d", MinBytes, [16]byte{1, 2, 3})
+	j, err := Create(mem, "d", [16]byte{1, 2, 3}, func() time.Duration { return 0 })
 	must(t, err)
 	for from := int64(0); from < 4*frames; from += 4 {
-		if !j.Add("t-0", from, from+4, append(batchAt(from), batchAt(from+2)...)) {
+		if !add(j, from, from+4, append(batchAt(from), batchAt(from+2)...)) {
 			t.Fatal("the journal is full")
 		}
 		must(t, j.Commit())
@@ -60,7 +65,7 @@ func offsets(fsys vfs.FS) (string, error) {
 
 func TestFullJournal(t *testing.T) {
 	mem, j := fill(t, 14)
-	if j.Add("t-0", 56, 58, batchAt(56)) {
+	if add(j, 56, 58, batchAt(56)) {
 		t.Fatal("a live file would be overwritten")
 	}
 	must(t, j.Truncate("t-0", 51))
@@ -69,7 +74,7 @@ func TestFullJournal(t *testing.T) {
 	}
 	must(t, j.Release())
 	for from := int64(50); from < 54; from += 2 {
-		j.Add("t-0", from, from+2, batchAt(from))
+		add(j, from, from+2, batchAt(from))
 		must(t, j.Commit())
 	}
 	if got, err := offsets(mem); got != "28-54" {
@@ -104,7 +109,7 @@ func TestOutdatedFileIsDetected(t *testing.T) {
 	mem, j := fill(t, 1)
 	old, err := vfs.ReadFile(mem, filePath("d", 0), MinBytes)
 	must(t, err)
-	j.Add("t-0", 4, 6, batchAt(4))
+	add(j, 4, 6, batchAt(4))
 	must(t, errors.Join(j.Commit(), j.SaveProgress(), vfs.WriteFile(mem, filePath("d", 0), old)))
 	if got, err := offsets(mem); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("%s, %v", got, err)
@@ -113,7 +118,9 @@ func TestOutdatedFileIsDetected(t *testing.T) {
 
 // FuzzRead puts its input in a frame with valid checksums, and also at an arbitrary position.
 func FuzzRead(f *testing.F) {
-	f.Add(appendEntry(appendEntry(nil, "t-0", 4, 6, batchAt(4)), "t-0", 5, 5, nil), uint16(30000))
+	entry := appendEntry(nil, "t-0", 4, 6, len(batchAt(4)))
+	copy(entry[len(entry)-len(batchAt(4)):], batchAt(4))
+	f.Add(appendEntry(entry, "t-0", 5, 5, 0), uint16(30000))
 	f.Fuzz(func(t *testing.T, b []byte, position uint16) {
 		mem, j := fill(t, 1)
 		j.pending = append(j.pending, b...)
@@ -127,28 +134,15 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-func TestPrefillKeepsFramesAndEnds(t *testing.T) {
-	for frames := int64(1); frames <= 14; frames++ {
-		mem, j := fill(t, frames)
-		for range len(j.files) {
-			must(t, j.Prefill())
-		}
-		if got, err := offsets(mem); got != fmt.Sprint("0-", 4*frames) {
-			t.Errorf("%d frames: the journal has offsets %s, %v", frames, got, err)
-		}
-		if want := [2]int64{j.fileBytes, j.fileBytes}; j.written != want {
-			t.Errorf("%d frames: the files are written up to %v, want %v", frames, j.written, want)
-		}
+func TestEntryThatCannotBeFilledIsLeftOut(t *testing.T) {
+	t.Parallel()
+	mem, j := fill(t, 1)
+	if j.Add("t-0", 4, 100, 50, func([]byte) bool { return false }) {
+		t.Error("Add succeeded")
 	}
-}
-
-func TestFinishedPrefillTakesNoLock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // it fails if Prefill blocks
-		_, j := fill(t, 1)
-		for range len(j.files) + 1 {
-			must(t, j.Prefill())
-		}
-		j.writing <- struct{}{}
-		must(t, j.Prefill())
-	})
+	add(j, 4, 6, batchAt(4))
+	must(t, j.Commit())
+	if got, err := offsets(mem); got != "0-6" {
+		t.Errorf("the journal has offsets %s, %v", got, err)
+	}
 }
