@@ -322,11 +322,18 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 func (r *produceRun) Commit() error {
 	for i := range r.dirty {
 		dirty := &r.dirty[i]
-		dirty.err = dirty.part.Commit()
+		dirty.err = dirty.part.Write()
 		dirty.part.RecordTraffic(dirty.traffic)
 		if dirty.err == nil {
 			counter := r.api.beginFlow(r.conn, dirty.clientID, r.begin).Counter(flow.Produce, dirty.topic)
 			counter.Add(dirty.traffic.Records-dirty.duplicates.Records, dirty.traffic.Bytes-dirty.duplicates.Bytes)
+		}
+	}
+
+	// The first request for a sync starts a round, which would otherwise miss the partitions that are written after it.
+	for i := range r.dirty {
+		if dirty := &r.dirty[i]; dirty.err == nil {
+			dirty.part.SyncSoon()
 		}
 	}
 

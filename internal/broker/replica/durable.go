@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
@@ -29,7 +31,7 @@ func (s *Set) SetFlusher(f Flusher) {
 	s.All(func(p *Partition) {
 		p.recomputeAckedOffsets(f != nil)
 		if p.lead.Load() != nil && p.log.Loaded() {
-			p.syncSoon()
+			p.SyncSoon()
 			p.advance()
 		}
 	})
@@ -61,9 +63,9 @@ func (p *Partition) ackedEnd() int64 {
 	return p.log.DurableEnd()
 }
 
-// syncSoon requests a sync of the leader's log if it has unsynced records. Followers are notified first, so that all
+// SyncSoon requests a sync of the leader's log if it has unsynced records. Followers are notified first, so that all
 // disks sync in parallel.
-func (p *Partition) syncSoon() {
+func (p *Partition) SyncSoon() {
 	if f := p.topic.set.flusher(); f != nil && p.log.DurableEnd() < p.log.EndOffset() {
 		f.SyncSoon(p.log, p)
 	}
@@ -77,44 +79,67 @@ func (p *Partition) Synced(err error) {
 	}
 }
 
-// followerSync waits for the syncs of the logs that one fetch response appended to.
-type followerSync struct {
-	done    chan error // buffered for one result per log
-	pending int
-}
+// followerSync receives the results of the syncs of the logs that one fetch response appended to. It has room for all of them.
+type followerSync chan struct{}
 
-// Synced implements logdir.Waiter.
-func (w *followerSync) Synced(err error) { w.done <- err }
+// Synced implements logdir.Waiter. A failed sync does not advance the durable end, so its error is not needed.
+func (w followerSync) Synced(error) { w <- struct{}{} }
+
+const (
+	// syncPatience is how long a fetcher waits for the syncs of one response before it continues without the slow partitions.
+	syncPatience = 50 * time.Millisecond
+	// syncPoll is the interval at which it checks on those.
+	syncPoll = 5 * time.Millisecond
+)
 
 // syncAppended syncs the records of one fetch response before the next request reports them. Fetching pauses while all
 // affected partitions are synced together, which acts as the follower's group commit.
 func (f *fetcher) syncAppended() {
-	flusher := f.set.flusher()
-	if len(f.unsynced) == 0 || flusher == nil {
-		f.unsynced = f.unsynced[:0]
+	unsynced, flusher := f.unsynced, f.set.flusher()
+	f.unsynced = f.unsynced[:0]
+	defer clear(unsynced)
+	if len(unsynced) == 0 || flusher == nil {
 		return
 	}
 
-	waiter := &followerSync{done: make(chan error, len(f.unsynced))}
-	for _, followed := range f.unsynced {
-		waiter.pending++
-		flusher.SyncSoon(followed.p.log, waiter)
+	done := make(followerSync, len(unsynced))
+	for _, followed := range unsynced {
+		flusher.SyncSoon(followed.p.log, done)
 	}
-	clear(f.unsynced)
-	f.unsynced = f.unsynced[:0]
 
-	for ; waiter.pending > 0; waiter.pending-- {
+	patience := time.NewTimer(syncPatience)
+	defer patience.Stop()
+	for range unsynced {
 		select {
-		case <-waiter.done: //nolint:errcheck // a failed sync does not advance the durable end
+		case <-done:
+		case <-patience.C:
+			f.pauseUnsynced(unsynced)
+			return
 		case <-f.stop:
 			return
 		}
 	}
 }
 
-// markUnsynced records that a partition's log may have unsynced records.
+// pauseUnsynced takes the partitions whose syncs are still running out of the session, so that they do not delay the others. To the
+// leader, such a partition lags, as it would if the whole fetcher were waiting.
+func (f *fetcher) pauseUnsynced(list []*followedPartition) {
+	for _, followed := range list {
+		// Any other partition is no longer fetched, or is synced again before it is.
+		wouldFetch := followed.queue == queueDue || followed.queue == queueThrottled
+		if wouldFetch && followed.hasUnsynced() {
+			f.pause(followed)
+			followed.awaitsSync = true
+		}
+	}
+}
+
+// hasUnsynced reports whether the partition's log has records that are not durable.
+func (fp *followedPartition) hasUnsynced() bool { return fp.p.log.DurableEnd() < fp.p.log.EndOffset() }
+
+// markUnsynced has syncAppended sync a partition's log if that is necessary.
 func (f *fetcher) markUnsynced(followed *followedPartition) {
-	if f.set.flusher() != nil {
+	if f.set.flusher() != nil && followed.hasUnsynced() {
 		f.unsynced = append(f.unsynced, followed)
 	}
 }
@@ -129,11 +154,8 @@ func (f *fetcher) checkDurability() {
 
 		// Records that were appended with log.durability=os may not have been synced.
 		for _, followed := range f.parts {
-			if fsync && followed.p.log.DurableEnd() < followed.p.log.EndOffset() {
-				f.unsynced = append(f.unsynced, followed)
-			}
+			f.markUnsynced(followed)
 		}
-		f.syncAppended()
 	}
 }
 

@@ -153,3 +153,72 @@ func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
 		}
 	}, 1, 2, 3)
 }
+
+// stallingFlusher holds back the syncs of one log until release is closed.
+type stallingFlusher struct {
+	*labLogs
+	stalled *commitlog.Log
+	release chan struct{}
+}
+
+func (f stallingFlusher) SyncSoon(log *commitlog.Log, to logdir.Waiter) {
+	if log != f.stalled {
+		f.labLogs.SyncSoon(log, to)
+		return
+	}
+	f.syncs.Go(func() {
+		<-f.release
+		to.Synced(log.Sync())
+	})
+}
+
+// stallFollower creates the topics "slow" and "other", and stalls the syncs of the first on their follower, broker 2.
+func stallFollower(l *lab) (release func()) {
+	l.topic("slow", 1, 2)
+	l.topic("other", 1, 2)
+	time.Sleep(5 * time.Second)
+
+	flusher := stallingFlusher{l.brokers[2].logs, l.part(2, "slow").log, make(chan struct{})}
+	l.brokers[2].set.SetFlusher(flusher)
+	l.stageOnly(1, "slow", "a")
+	return func() { close(flusher.release) }
+}
+
+func TestSlowSyncOfAFollowerDelaysOnlyItsPartition(t *testing.T) {
+	t.Parallel()
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		release := stallFollower(l)
+		for _, most := range []time.Duration{syncPatience + 3*diskTime, 3 * diskTime, 3 * diskTime} {
+			began := time.Now()
+			l.mustProduce(1, "other", "a")
+			if took := time.Since(began); took > most {
+				t.Errorf("a write to the other topic took %v, want at most %v", took, most)
+			}
+			time.Sleep(time.Second)
+		}
+		if hw := l.part(1, "slow").HighWatermark(); hw != 0 {
+			t.Errorf("the high watermark is %d before the follower's sync", hw)
+		}
+
+		release()
+		time.Sleep(3 * syncPoll)
+		if hw := l.part(1, "slow").HighWatermark(); hw != 1 {
+			t.Errorf("the high watermark is %d after the follower's sync, want 1", hw)
+		}
+	}, 1, 2)
+}
+
+// A follower that kept fetching would count as caught up, and so hold back the high watermark forever.
+func TestFollowerWhoseSyncHangsLeavesTheISR(t *testing.T) {
+	t.Parallel()
+	inFsyncLab(t, func(t *testing.T, l *lab) {
+		defer stallFollower(l)()
+		time.Sleep(time.Minute)
+		if isr := l.state("slow").ISR; !slices.Equal(isr, []int32{1}) {
+			t.Errorf("the ISR of the stalled partition is %v", isr)
+		}
+		if isr := l.state("other").ISR; len(isr) != 2 {
+			t.Errorf("the ISR of the other partition is %v", isr)
+		}
+	}, 1, 2)
+}

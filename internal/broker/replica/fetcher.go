@@ -136,7 +136,12 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	}
 
 	// positionAtLogEnd may have marked logs as unsynced. They are synced now, so that the request can report their records as durable.
+	f.checkDurability()
+	paused := len(f.paused)
 	f.syncAppended()
+	if len(f.paused) > paused {
+		nextWork = syncPoll
+	}
 
 	hasPartitions := f.session.count+len(f.due) > 0
 	if hasPartitions && f.failed.expired() {

@@ -34,7 +34,6 @@ func (s *fetcherSession) update(resp *wire.FetchResponse) {
 // buildRequest builds the next request of the session for the due partitions. Its maximum wait is capped at nextWork, the
 // time until the fetcher has other work to do, unless that is 0.
 func (f *fetcher) buildRequest(nextWork time.Duration) {
-	f.checkDurability()
 	cfg, req := &f.set.opts.Replication, &f.req
 	wait := cfg.WaitMax
 	if nextWork > 0 {
@@ -162,7 +161,7 @@ func (f *fetcher) drop(followed *followedPartition) {
 	case queueThrottled:
 		f.throttled = without(f.throttled, followed)
 	}
-	followed.queue = queueNone
+	followed.queue, followed.awaitsSync = queueNone, false
 	f.leaveSession(followed)
 }
 

@@ -34,6 +34,7 @@ type fetchSchedule struct {
 	inSession     bool  // in the leader's session
 	reportedStart int64 // log start offset last reported to the leader
 	caughtUp      bool  // the last response brought the log up to the leader's high watermark, so it is not throttled
+	awaitsSync    bool  // keeps the partition paused until its log is durable; see pauseUnsynced
 	backoff       backoff
 	download      *stateDownload        // keeps the partition paused until it is done; nil if there is none
 	emptyErr      atomic.Pointer[error] // why the last job of emptyInBackground failed, until the fetcher has seen it
@@ -272,6 +273,9 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 		// A partition stays paused for as long as it has a background job.
 		if followed.downloading() || followed.p.emptying.Load() > 0 {
 			followed.backoff.delay(jobPoll)
+		}
+		if followed.awaitsSync = followed.awaitsSync && followed.hasUnsynced(); followed.awaitsSync {
+			followed.backoff.delay(syncPoll)
 		}
 		if followed.backoff.left() > 0 {
 			stillPaused = append(stillPaused, followed)

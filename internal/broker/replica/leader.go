@@ -238,15 +238,23 @@ func (p *Partition) MarkVerified(producerID int64, producerEpoch int16) {
 	p.log.MarkVerified(producerID, producerEpoch)
 }
 
-// Commit writes all staged batches, from any caller, with a single write and advances the high watermark. After an
-// error, no staged batch may be acknowledged.
+// Commit calls Write and then SyncSoon.
 func (p *Partition) Commit() error {
+	if err := p.Write(); err != nil {
+		return err
+	}
+	p.SyncSoon()
+	return nil
+}
+
+// Write writes all staged batches, from any caller, with a single write and advances the high watermark. After an
+// error, no staged batch may be acknowledged. Otherwise the caller must call SyncSoon.
+func (p *Partition) Write() error {
 	p.log.AwaitDescriptors()
 	if err := p.log.Commit(); err != nil {
 		return p.report(err)
 	}
 
 	p.advance()
-	p.syncSoon()
 	return nil
 }

@@ -49,7 +49,7 @@ func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, ep
 	default:
 		required = info.LastOffset + 1
 		p.advance()
-		p.syncSoon()
+		p.SyncSoon()
 	}
 
 	if len(leader.isr) < leader.minISR {

@@ -268,7 +268,7 @@ func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error)
 	}
 
 	p.advance()
-	p.syncSoon()
+	p.SyncSoon()
 	p.countMirrored(b)
 	return end, nil
 }

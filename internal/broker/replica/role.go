@@ -82,7 +82,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 		// If the high watermark is still unknown, initWatermark makes these calls on first use, so that an idle log is not loaded.
 		if !sameEpoch && p.watermark.Load() != unknownOffset {
 			p.advance() // the high watermark was determined while there was no leader
-			p.syncSoon()
+			p.SyncSoon()
 		}
 		return
 	}
@@ -92,7 +92,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 		p.topic.set.shortenFollowerWaits()
 	}
 	p.advance()
-	p.syncSoon()
+	p.SyncSoon()
 
 	switch {
 	case meta.LeaderRecoveryState == metadata.Recovering:

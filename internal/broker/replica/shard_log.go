@@ -75,7 +75,7 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 	}
 
 	s.p.advance()
-	s.p.syncSoon()
+	s.p.SyncSoon()
 	return info.LastOffset + 1, nil
 }
 

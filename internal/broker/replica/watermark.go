@@ -21,7 +21,7 @@ func (p *Partition) initWatermark() int64 {
 		// checkpoint may hold back. With log.durability=fsync, it covers only synced records, and there may be no append to request a sync
 		// of the rest.
 		p.advance()
-		p.syncSoon()
+		p.SyncSoon()
 		return max(p.watermark.Load(), start)
 	}
 
