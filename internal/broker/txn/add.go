@@ -70,6 +70,14 @@ func (m *machine) add(op *shard.Operation, req *addRequest) {
 		req.reply.Fail(code)
 		return
 	}
+
+	if pending := m.softStateOf(req.id).pendingMarkers; pending != nil {
+		pending.awaited = true
+		if pending.held {
+			m.complete(op, req.id, pending)
+			tx = tx.complete(op.NowMs)
+		}
+	}
 	if tx.status.isPreparing() {
 		m.wait(req.id, &req.txnRequest, req.reply, func(op *shard.Operation) { m.add(op, req) })
 		return

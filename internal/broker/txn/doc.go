@@ -15,6 +15,8 @@
 //	                 markers.go  a marker is written to every partition, retrying indefinitely;
 //	                             the transaction is then complete and the next one may begin
 //
+// internal/broker/api/DESIGN.md explains which of these writes must wait for each other.
+//
 // # Invariants
 //
 //   - The log, in Kafka's record format, is the only source of replicated state (see state.go), and only Replay

@@ -37,6 +37,9 @@ type pendingMarkers struct {
 	// duplicate could arrive after the transaction is complete and end the next one.
 	inFlight map[commitlog.TopicPartition]bool
 	backoff  sched.Backoff
+	// awaited is set once the producer has tried to begin its next transaction. held is set while all markers are written, and the
+	// completion is left to that addition.
+	awaited, held bool
 }
 
 // markerJob is the part of a transaction's markers that goes to one broker.
@@ -150,11 +153,24 @@ func (m *machine) markersWritten(
 
 	pending.remaining = slices.DeleteFunc(pending.remaining, func(p commitlog.TopicPartition) bool { return written[p] })
 	switch {
+	case len(pending.remaining) == 0 && pending.awaited:
+		m.holdCompletion(id, pending)
 	case len(pending.remaining) == 0:
 		m.complete(op, id, pending)
 	case retry:
 		m.retryMarkers(id, pending)
 	}
+}
+
+// holdMs is how long a completion waits for the next addition. A partition leader retries one within 20 ms by default.
+const holdMs = 50
+
+// holdCompletion lets the next addition complete the transaction in its own batch. A separate record would start a sync, which that
+// addition would have to wait out before its own.
+func (m *machine) holdCompletion(id string, pending *pendingMarkers) {
+	pending.held = true
+	m.Shard.Schedule(retryKey(id), holdMs, m.Decision(nil, func(op *shard.Operation) { m.complete(op, id, pending) }))
+	m.wake(id)
 }
 
 // complete records that all partitions have their marker, so that the next transaction can
@@ -167,6 +183,10 @@ func (m *machine) complete(op *shard.Operation, id string, pending *pendingMarke
 	if tx == nil || !tx.status.isPreparing() {
 		return
 	}
+
+	// pending stays in the soft state until the commit, and must not complete the next transaction meanwhile.
+	pending.held = false
+	m.Shard.Cancel(retryKey(id))
 
 	m.store(op, id, tx.complete(op.NowMs))
 	op.Then(func(err error) {
