@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/server"
+	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -31,6 +32,10 @@ type Call struct {
 	asBroker bool
 	// controllerErr, if not nil, is the reason why the request cannot be passed to the active controller.
 	controllerErr error
+
+	// staged is set for an OffsetCommit in a run. pending is its outcome, if the handler has returned without knowing it.
+	staged  bool
+	pending *shard.Pending
 
 	// row is the API being served. waited is the time that the handler spent waiting instead of processing.
 	row    *served

@@ -16,5 +16,6 @@
 //
 // Handlers run on the goroutine of their connection and may block; the server never runs two handlers for one
 // connection at the same time. Produce is different: all requests from one read are staged in order and committed
-// together (see produce.go). An API is safe for concurrent use.
+// together (see produce.go). An OffsetCommit does not wait for its offsets to be committed (see offset_commit_run.go).
+// An API is safe for concurrent use.
 package api

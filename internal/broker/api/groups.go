@@ -9,8 +9,9 @@ import (
 )
 
 // The classic group protocol. Each handler passes the request to the group's coordinator, which responds once the
-// outcome is committed. As in Kafka, the connection is blocked in the meantime. Joins, syncs and commits call Groups.Use, so that the
-// coordinator knows which user to charge for what they store; the deferred call is to the function that Use returns.
+// outcome is committed. As in Kafka, the connection is blocked in the meantime, except by a commit (offset_commit_run.go). Joins, syncs
+// and commits call Groups.Use, so that the coordinator knows which user to charge for what they store; the deferred call is to the
+// function that Use returns.
 
 // JoinGroup (key 11), versions 0–9.
 //
@@ -56,7 +57,14 @@ func (a *API) leaveGroup(c *Call, req *wire.LeaveGroupRequest) *wire.LeaveGroupR
 //	v6: leader epoch; v7: static members; v9: member epochs; v10: topic ids
 func (a *API) offsetCommit(c *Call, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
-	return a.Groups.OffsetCommit(c.Version, req)
+	if !c.staged || c.memory.Scarce() { // a commit that blocks its connection needs no memory in the queue
+		return a.Groups.OffsetCommit(c.Version, req)
+	}
+
+	resp, pending := a.Groups.BeginOffsetCommit(c.Version, req)
+	c.pending = pending
+	c.quotas.work.continues = pending != nil
+	return resp
 }
 
 // OffsetFetch (key 9), versions 1–10.

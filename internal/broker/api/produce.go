@@ -88,11 +88,19 @@ const maxProduceWaitMs = 15 * 60 * 1000
 
 // Stages implements server.Handler.
 func (a *API) Stages(apiKey int16) bool {
+	if apiKey == wire.APIKeyOffsetCommit {
+		return a.Faults == nil || !a.Faults.Watches(apiKey) // a fault's delay would hold up the earlier responses of a run
+	}
 	return apiKey == wire.APIKeyProduce
 }
 
 // NewRun implements server.Handler.
-func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
+func (a *API) NewRun(c *server.Conn, apiKey int16, out *server.StagedResponses) server.Run {
+	if apiKey == wire.APIKeyOffsetCommit {
+		out.MaxWaiting = maxWaitingCommits
+		return &offsetCommitRun{api: a, conn: c, out: out, begin: time.Now()}
+	}
+
 	r, _ := a.runs.Get().(*produceRun)
 	if r == nil {
 		r = &produceRun{api: a}

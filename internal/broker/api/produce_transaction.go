@@ -108,6 +108,10 @@ func (a *API) unverifiedPartitions(req *produceRequest, run *produceRun) []unver
 
 // Prepare implements server.Handler. It does all the waiting for which Stage has returned server.ErrNotReady.
 func (a *API) Prepare(conn *server.Conn, frame []byte) error {
+	if wire.NewReader(frame).Int16() == wire.APIKeyOffsetCommit {
+		return nil // it only needed a run of its own
+	}
+
 	begin := time.Now()
 	defer func() { stateOf(conn).prepareTime = time.Since(begin) }()
 

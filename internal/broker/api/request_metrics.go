@@ -48,7 +48,9 @@ func (a *API) recordMetrics(c *Call, took time.Duration) {
 	}
 	c.row.received(a.Metrics, c.Version)
 	c.row.metrics.Local.Observe(took - waited)
-	c.row.metrics.Remote.Observe(waited)
+	if !c.staged { // the server records how long staged requests wait
+		c.row.metrics.Remote.Observe(waited)
+	}
 }
 
 // mostlyWaits reports whether the handler of an API does little but wait for a coordinator, the controller or other replicas.

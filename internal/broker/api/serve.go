@@ -48,6 +48,12 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 
 	c := a.newCall(conn, frame)
 	defer a.endCall(c)
+	return a.serveCall(c, frame, out)
+}
+
+// serveCall serves a request whose client may send it: the client has authenticated, or the request is part of doing so.
+func (a *API) serveCall(c *Call, frame []byte, out *server.Response) error {
+	conn := c.Conn
 	if err := c.Header.Decode(&c.reader); err != nil {
 		return err
 	}
@@ -125,6 +131,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 
 func (a *API) endCall(c *Call) {
 	c.memory = nil
+	c.staged, c.pending = false, nil
 	a.endWork(&c.quotas.work)
 	c.quotas = callQuotas{}
 	c.resetRows()

@@ -55,7 +55,9 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 			}
 			c.errors.add(*code)
 		})
-		c.row.countErrors(&c.errors)
+		if c.pending == nil { // the server counts pending error codes
+			c.row.countErrors(&c.errors)
+		}
 
 		if c.errors.others != nil && !isOwnClient(c.ClientID()) {
 			a.recordErrors(c, req, reflect.ValueOf(resp).Elem(), fields)

@@ -27,6 +27,7 @@ const (
 type workMeter struct {
 	begin     time.Time
 	delegated time.Duration // the estimate
+	continues bool          // the delegated work outlasts the handler, whose time therefore does not limit it
 	pinned    bool
 	owner     memory.Owner
 	cpuBegin  time.Duration
@@ -66,6 +67,9 @@ func (w *workMeter) read(waited time.Duration) time.Duration {
 	own := elapsed - waited
 	if w.pinned {
 		own = threadTime() - w.cpuBegin
+	}
+	if w.continues {
+		return max(own, w.delegated)
 	}
 	return min(elapsed, max(own, w.delegated))
 }

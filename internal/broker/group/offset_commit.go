@@ -38,8 +38,33 @@ type commitItem struct {
 //
 // Unlike Kafka, it splits a request that does not fit into one batch.
 func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
+	resp, commit := c.resolveRequest(version, req)
+	c.commitInBatches(commit)
+	return resp
+}
+
+// BeginOffsetCommit is like OffsetCommit, but does not wait until the offsets are committed to the log. If the outcome is not nil, the
+// response is valid only once that is wire.None. Any other outcome is the error of all partitions that exist.
+func (c *Coordinator) BeginOffsetCommit(version int16, req *wire.OffsetCommitRequest) (*wire.OffsetCommitResponse, *shard.Pending) {
+	resp, commit := c.resolveRequest(version, req)
+	// One outcome cannot describe several batches.
+	if len(commit.items) == 0 || c.itemsPerBatch(commit.groupID, commit.items) < len(commit.items) {
+		c.commitInBatches(commit)
+		return resp, nil
+	}
+
+	code, outcome := shard.Begin(c.partitions, commit.groupID, commit.decide)
+	if failure, known := outcome.Code(); known {
+		code, outcome = cmp.Or(failure, code), nil
+	}
+	commit.setResults(code)
+	return resp, outcome
+}
+
+// resolveRequest prepares the response, and the commit of the partitions that exist.
+func (c *Coordinator) resolveRequest(version int16, req *wire.OffsetCommitRequest) (*wire.OffsetCommitResponse, *commitRequest) {
 	resp := &wire.OffsetCommitResponse{Topics: make([]wire.OffsetCommitResponseTopic, len(req.Topics))}
-	commit := commitRequest{
+	commit := &commitRequest{
 		version: version, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
 		generation: req.GenerationIdOrMemberEpoch, retentionMs: req.RetentionTimeMs,
 	}
@@ -47,15 +72,18 @@ func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest)
 	for i := range req.Topics {
 		commit.items = c.resolveCommit(version, &req.Topics[i], &resp.Topics[i], commit.items)
 	}
+	return resp, commit
+}
 
+// commitInBatches stores the items and sets their results.
+func (c *Coordinator) commitInBatches(commit *commitRequest) {
 	// commit.items is narrowed to one batch at a time. Once a batch has failed, the later ones get its error.
 	code := wire.None
 	for items := commit.items; len(items) > 0; {
 		n := c.itemsPerBatch(commit.groupID, items)
 		commit.items, items = items[:n], items[n:]
-		code = c.commitBatch(&commit, code)
+		code = c.commitBatch(commit, code)
 	}
-	return resp
 }
 
 // resolveCommit prepares the response for one topic and adds its existing partitions to the
@@ -163,19 +191,25 @@ func (c *Coordinator) commitBatch(req *commitRequest, earlier wire.ErrorCode) wi
 	code := earlier
 	if code == wire.None {
 		var decided wire.ErrorCode
-		decided, code = shard.Execute(c.partitions, req.groupID, func(m *machine, op *shard.Operation) wire.ErrorCode {
-			return m.commit(op, req)
-		})
+		decided, code = shard.Execute(c.partitions, req.groupID, req.decide)
 		code = cmp.Or(code, decided)
 	}
+	req.setResults(code)
+	return code
+}
 
+func (req *commitRequest) decide(m *machine, op *shard.Operation) wire.ErrorCode {
+	return m.commit(op, req)
+}
+
+// setResults sets the error codes of the items.
+func (req *commitRequest) setResults(code wire.ErrorCode) {
 	for _, item := range req.items {
 		*item.code = code
 		if code == wire.None && item.tooLarge {
 			*item.code = wire.OffsetMetadataTooLarge
 		}
 	}
-	return code
 }
 
 // commit handles the items of an OffsetCommit and stores those whose metadata is not too large.

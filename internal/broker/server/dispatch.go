@@ -12,8 +12,8 @@ import (
 // ErrClose is returned by a handler to close a connection without a response. It is not logged.
 var ErrClose = errors.New("connection closed by the handler")
 
-// dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
-// served on its own, after all earlier responses have been written. After an error, which closes the connection, the preceding
+// dispatch processes every complete request in the frame buffer. Consecutive staged requests of one API form a run. Any other
+// request is served on its own, after all earlier responses have been written. After an error, which closes the connection, the preceding
 // requests are still committed, and their responses are written or queued. The close usually drops the queue (see Conn.end).
 func (c *Conn) dispatch() error {
 	c.nowMs = c.srv.now().UnixMilli()
@@ -48,13 +48,23 @@ func (c *Conn) dispatch() error {
 		}
 
 		c.enterPhase(phaseBusy)
-		c.established = c.established || !isAPIVersions(frame)
+		key := apiKeyOf(frame)
+		c.established = c.established || key != wire.APIKeyApiVersions
 
-		// Without a valid session, every request goes to Serve, which authenticates the client. A request begins with its API key,
-		// but a frame may be too short for that after AcceptRawTokens, even in a valid session if the client is reauthenticating.
-		if c.HasValidSession() && len(frame) >= minFrameBytes && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
+		// Without a valid session, every request goes to Serve, which authenticates the client.
+		staged := c.HasValidSession() && c.srv.handler.Stages(key)
+
+		// A request that does not join the run must see its effects.
+		if run != nil && (!staged || key != run.apiKey) {
+			if failed = c.commitRun(run); failed != nil {
+				return failed
+			}
+			run = nil
+		}
+
+		if staged {
 			if run == nil {
-				run = c.beginRun()
+				run = c.beginRun(key)
 			}
 			failed = run.handler.Stage(frame)
 			if failed == ErrNotReady {
@@ -65,7 +75,7 @@ func (c *Conn) dispatch() error {
 
 			// The run stays open until its responses would fill the queue or Stage mutes the connection. After an error from Stage, the
 			// loop ends, and a run that is still open is committed below.
-			if run.responses.Next() < run.capacity && c.muted == nil {
+			if run.queued+run.responses.Next() < run.responses.MaxWaiting && c.muted == nil {
 				continue
 			}
 			if err := c.commitRun(run); err != nil {
@@ -73,14 +83,6 @@ func (c *Conn) dispatch() error {
 			}
 			run = nil
 			continue
-		}
-
-		// This request must see the effects of the staged ones before it.
-		if run != nil {
-			if failed = c.commitRun(run); failed != nil {
-				return failed
-			}
-			run = nil
 		}
 
 		failed = c.serve(frame)
@@ -94,8 +96,13 @@ func (c *Conn) dispatch() error {
 	return failed
 }
 
-func isAPIVersions(frame []byte) bool {
-	return len(frame) >= minFrameBytes && binary.BigEndian.Uint16(frame) == uint16(wire.APIKeyApiVersions)
+// apiKeyOf returns the API key of a request, or -1 for a frame that is too short to be one. That can happen after AcceptRawTokens,
+// even in a valid session if the client is reauthenticating.
+func apiKeyOf(frame []byte) int16 {
+	if len(frame) < minFrameBytes {
+		return -1
+	}
+	return int16(binary.BigEndian.Uint16(frame))
 }
 
 // stageLater commits the current run, prepares a request that was not ready, and stages it in a new run. It returns a
@@ -112,7 +119,7 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 		return nil, net.ErrClosed
 	}
 
-	run = c.beginRun()
+	run = c.beginRun(apiKeyOf(frame))
 	return run, run.handler.Stage(frame)
 }
 
@@ -120,26 +127,25 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 type stagedRun struct {
 	handler   Run
 	responses StagedResponses
-	capacity  int // number of responses that fit before MaxWaitingResponses is reached
+	apiKey    int16
+	queued    int // number of responses that were queued when the run began
 }
 
 // beginRun starts a run whose tickets follow those of the responses that are already queued.
-func (c *Conn) beginRun() *stagedRun {
+func (c *Conn) beginRun(apiKey int16) *stagedRun {
 	run, _ := c.srv.runs.Get().(*stagedRun)
 	if run == nil {
 		run = &stagedRun{}
 	}
 
 	var nextTicket uint64
-	run.capacity = MaxWaitingResponses
+	run.apiKey, run.queued = apiKey, 0
 	if q := c.queue.Load(); q != nil {
-		var waiting int
-		waiting, nextTicket = q.waiting()
-		run.capacity -= waiting // commitRun guarantees capacity for at least one response
+		run.queued, nextTicket = q.waiting()
 	}
 
 	run.responses.reset(nextTicket)
-	run.handler = c.srv.handler.NewRun(c, &run.responses)
+	run.handler = c.srv.handler.NewRun(c, apiKey, &run.responses)
 	return run
 }
 
@@ -154,13 +160,13 @@ func (c *Conn) commitRun(run *stagedRun) error {
 	queued, sendErr := c.sendStaged(&run.responses)
 	run.handler.OnQueued()
 
+	limit := run.responses.MaxWaiting
 	run.handler = nil
 	if cap(run.responses.b) <= largestKeptRun {
 		c.srv.runs.Put(run)
 	}
 
 	c.Memory().Shrink(0) // queued responses have a charge of their own
-	limit := MaxWaitingResponses
 	if c.Memory().Overdrawn() {
 		limit = 1 // the overdraft lasts until its responses are gone
 	}

@@ -4,10 +4,10 @@
 //
 // # Staged and served requests
 //
-// The handler classifies each API key. Staged requests (Produce) that arrive in one read form a [Run] and are committed
-// together. All other requests are served one at a time. A staged response can contain pending error codes, which are
-// filled in later by [Conn.Complete], for example once the records are replicated. Until then the response waits in the
-// connection's queue.
+// The handler classifies each API key. Staged requests (Produce or OffsetCommit) of one API that arrive in one read form a
+// [Run] and are committed together. All other requests are served one at a time. A staged response can contain pending
+// error codes, which are filled in later by [Conn.Complete], for example once the records are replicated. Until then the
+// response waits in the connection's queue.
 //
 // # Invariants
 //
@@ -15,8 +15,8 @@
 //   - A request that is not staged starts only after all earlier responses on its connection have been written.
 //   - An announced frame length alone allocates nothing, and the memory of each user's connections is limited (see account.go).
 //   - An idle connection holds no buffer unless it has received part of a request.
-//   - At most [MaxWaitingResponses] responses are queued per connection. At that limit, the server stops reading from
-//     it.
+//   - The server stops reading from a connection that has [MaxWaitingResponses] queued responses, or the number that its
+//     last run has set.
 //
 // # Concurrency
 //

@@ -17,9 +17,9 @@ type Handler interface {
 	// MayBeNode reports whether a connection that has the client ID of a node is entitled to it. Its memory is then not limited.
 	MayBeNode(c *Conn) bool
 
-	// NewRun starts a run of staged requests that arrived together on c. Their responses are
+	// NewRun starts a run of staged requests with one API key that arrived together on c. Their responses are
 	// written to out.
-	NewRun(c *Conn, out *StagedResponses) Run
+	NewRun(c *Conn, apiKey int16, out *StagedResponses) Run
 
 	// Serve handles one request and may block. frame holds the request header and body, without the length prefix, and
 	// is valid until Serve returns. An error closes the connection without a response.

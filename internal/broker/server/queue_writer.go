@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// MaxWaitingResponses is the number of queued responses at which the server stops reading from a connection.
+// MaxWaitingResponses is the default number of queued responses at which the server stops reading from a connection.
 const MaxWaitingResponses = 100
 
 var errBroken = errors.New("connection closed while responses were pending")

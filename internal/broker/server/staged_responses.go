@@ -5,6 +5,10 @@ import "encoding/binary"
 // StagedResponses collects the encoded responses of a run of staged requests. A response may contain pending error
 // codes: int16 fields whose values are not known yet.
 type StagedResponses struct {
+	// MaxWaiting is the number of queued responses at which the server stops reading. Handler.NewRun may change it from
+	// MaxWaitingResponses.
+	MaxWaiting int
+
 	b            []byte
 	ends         []responseEnd
 	pendingCodes []pendingCode
@@ -63,4 +67,5 @@ func (s *StagedResponses) reset(firstTicket uint64) {
 	s.b, s.ends, s.pendingCodes = s.b[:0], s.ends[:0], s.pendingCodes[:0]
 	s.start, s.firstTicket = 0, firstTicket
 	s.timing = timing{}
+	s.MaxWaiting = MaxWaitingResponses
 }

@@ -95,7 +95,7 @@ func (h *testHandler) Prepare(*Conn, []byte) error {
 
 func (h *testHandler) MayBeNode(c *Conn) bool { return c.Listener() != "CLIENTS" }
 
-func (h *testHandler) NewRun(c *Conn, out *StagedResponses) Run {
+func (h *testHandler) NewRun(c *Conn, _ int16, out *StagedResponses) Run {
 	return &testRun{h: h, c: c, out: out}
 }
 

@@ -12,7 +12,7 @@
 //   - Only Machine.Replay modifies replicated state, both during normal operation and on load.
 //   - A rejected append changes nothing.
 //   - No response, not even to a read, is sent before every record visible to its decision is committed in the
-//     decision's epoch.
+//     decision's epoch. Begin returns a result earlier, which its caller must withhold until then.
 //   - When leadership is lost, the state is dropped and all pending requests fail. The next leader reloads the state
 //     from the log.
 //

@@ -103,6 +103,10 @@ func (s *Shard) decide(t task) {
 	}
 
 	result := t.decide(s.rt.WallMs())
+	if result.Applied != nil {
+		defer result.Applied()
+	}
+
 	if len(result.Records) == 0 {
 		s.awaitRead(result.Done)
 		return

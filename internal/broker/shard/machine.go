@@ -23,6 +23,8 @@ type Result struct {
 	// Done, if not nil, is called once on the loop. It receives nil once all records visible to the decision are
 	// committed, or an error from this package or the log. It must not block.
 	Done func(err error)
+	// Applied, if not nil, is called on the loop once the records have been replayed or rejected. It must not block.
+	Applied func()
 }
 
 // Decide reads the current state and returns the records to append. It must not modify replicated state, and may modify

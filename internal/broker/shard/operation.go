@@ -27,8 +27,9 @@ type Operation struct {
 	// after holds the callbacks that run once the result of the append is known, before the responses are sent. They
 	// may add responses.
 	after     []func(err error)
-	begunMs   int64 // on the runtime's monotonic clock
-	responded bool  // the responses were sent or have failed
+	applied   func() // see Result.Applied
+	begunMs   int64  // on the runtime's monotonic clock
+	responded bool   // the responses were sent or have failed
 	finished  bool
 }
 
@@ -164,7 +165,9 @@ func (ops *Operations) Decision(req Failer, fn func(op *Operation)) Decide {
 		}
 
 		ops.pending.push(ops, op)
-		return Result{Records: op.Records, Done: op.done}
+		result := Result{Records: op.Records, Done: op.done, Applied: op.applied}
+		op.Records = nil // the operation waits for the commit, and need not keep them in memory
+		return result
 	}
 }
 

@@ -134,7 +134,7 @@ func (*preClusterHandler) Disconnected(*server.Conn)          {}
 func (*preClusterHandler) Stages(int16) bool                  { return false }
 func (*preClusterHandler) Prepare(*server.Conn, []byte) error { return nil }
 func (*preClusterHandler) MayBeNode(*server.Conn) bool        { return false }
-func (*preClusterHandler) NewRun(*server.Conn, *server.StagedResponses) server.Run {
+func (*preClusterHandler) NewRun(*server.Conn, int16, *server.StagedResponses) server.Run {
 	panic("BUG: nothing is staged")
 }
 
