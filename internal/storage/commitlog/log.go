@@ -29,6 +29,9 @@ type Options struct {
 	// Adopt indicates that Kafka or an earlier release may have changed the files. Open discards the manifest, loads the log
 	// and accepts its files as they are.
 	Adopt bool
+	// SyncedAcks indicates that the machine has restarted, and that records were acknowledged only once they were durable. Recovery then
+	// keeps no copy of the batches that follow an unwritten sector.
+	SyncedAcks bool
 	// Journaled, if set, reports whether the owner's journal has the batches from offset on. Recovery then takes a gap at that offset
 	// for a lost tail, even in a compacted segment. It is not used after Open returns.
 	Journaled func(offset int64) bool
@@ -128,7 +131,7 @@ type openState struct {
 	recoveryPoint, logStart    int64
 	watermark                  int64
 	clean, salvage, dirPending bool // dirPending is CreateOnFirstUse, until the directory has been created
-	adopt                      bool
+	adopt, syncedAcks          bool
 	journaled                  func(offset int64) bool
 }
 

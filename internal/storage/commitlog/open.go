@@ -19,6 +19,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		salvage:       opts.Salvage,
 		dirPending:    opts.CreateOnFirstUse,
 		adopt:         opts.Adopt,
+		syncedAcks:    opts.SyncedAcks,
 	}}
 	l.dir.Store(&dir)
 	l.cfg.Store(opts.Config)
