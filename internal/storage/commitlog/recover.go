@@ -16,8 +16,12 @@ type Recovery struct {
 	TruncatedReason string // why the first truncated batch was invalid
 	// Torn is set if recovery truncated only a torn write: a single partial batch at the end of the log.
 	Torn bool
+	// Preserved is set if the truncated bytes may hold committed records, and were therefore kept for ReleaseSalvaged.
+	Preserved bool
 	// LostFrom and LostTo delimit the flushed offsets that were lost. The range is empty unless the log was salvaged.
 	LostFrom, LostTo int64
+
+	unacknowledged bool // see recoveryScan.noteUnwritten
 }
 
 // Recovered returns the repairs made while loading the log.

@@ -58,6 +58,7 @@ func (sc *recoveryScan) run(list []*segment, i int, from int64) error {
 			}
 			if reason != "" {
 				sc.checkLastBatchConflict(seg.base, batch.NoLeaderEpoch)
+				sc.noteUnwritten(seg.base > sc.next)
 				return sc.truncate(list, i, -1, reason) // -1 removes the whole segment
 			}
 
@@ -139,10 +140,39 @@ func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, rea
 		sc.scanned += n
 		pos += n
 		if reason != "" {
+			sc.noteUnwritten((sc.torn && sc.segmentIndex < len(sc.l.segmentList())-1) || hasZeroSector(handle.file, pos, size))
 			return pos, reason, nil
 		}
 	}
 	return size, "", nil
+}
+
+// noteUnwritten records whether the invalid data at sc.next looks like a write that has not reached the disk. The segment has then not
+// been synced since, so with Options.SyncedAcks, the only later batches that were acknowledged are those in the journal. A high
+// watermark beyond them proves that it is damage instead.
+func (sc *recoveryScan) noteUnwritten(unwritten bool) {
+	l := sc.l
+	reachesWatermark := l.opts.watermark <= sc.next || l.isJournaled(l.opts.watermark-1)
+	l.recovery.unacknowledged = unwritten && l.opts.syncedAcks && reachesWatermark
+}
+
+// hasZeroSector reports whether the invalid batch at pos has only zeros in a sector, or from its start to the end of one.
+func hasZeroSector(file io.ReaderAt, pos, size int64) bool {
+	const sectorBytes = 512
+	header, _ := fullyWritten(file, pos, size) // an invalid header only limits the search to itself
+
+	for end := pos + int64(max(header.Size(), batch.HeaderSize)); pos < end; {
+		var sector [sectorBytes]byte
+		n, err := file.ReadAt(sector[pos%sectorBytes:], pos)
+		if n > 0 && sector == [sectorBytes]byte{} {
+			return true
+		}
+		if err != nil {
+			break // the file ends here, or cannot be read
+		}
+		pos += int64(n)
+	}
+	return false
 }
 
 // verifyChunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
@@ -308,7 +338,7 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	if l.opts.salvage {
 		return l.keepSalvagedLocked(list, at, l.flushedLocked(), keptSuffix)
 	}
-	if !l.env.VerifyFiles {
+	if !l.env.VerifyFiles || l.recovery.unacknowledged {
 		return nil
 	}
 
@@ -316,6 +346,7 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 		return err
 	}
 	l.recovery.Torn = false // a corrupt length makes a batch look torn
+	l.recovery.Preserved = true
 	return l.keepSalvagedLocked(list, at, l.opts.watermark, unflushedSuffix)
 }
 

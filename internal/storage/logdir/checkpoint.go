@@ -33,7 +33,7 @@ func readCheckpoint(fsys vfs.FS, dir, name string) (rows offsets, foreign bool, 
 		return nil, false, nil
 	case errors.Is(err, vfs.ErrTooLarge):
 		return nil, false, fmt.Errorf("%s: %w", path, errBadCheckpoint)
-	case err != nil:
+	case err != nil, len(b) == 0: // Kafka's file is empty until its first checkpoint
 		return nil, false, err
 	}
 

@@ -141,6 +141,9 @@ func (d *Dirs) intactSince(dir *dataDir) int64 {
 // keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
 func (dd *dataDir) keptWrites() bool { return dd.clean || dd.sameBoot() }
 
+// syncedAcks reports whether the previous process is known to have synced records before it acknowledged them.
+func (dd *dataDir) syncedAcks() bool { return dd.previous != nil && dd.previous.Fsync }
+
 // sameBoot reports whether the machine is known to have kept running since the previous process registered.
 func (dd *dataDir) sameBoot() bool {
 	return dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine

@@ -245,6 +245,7 @@ func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
 		HighWatermark:  part.watermark,
 		CleanShutdown:  part.dir.clean,
 		Adopt:          part.dir.foreign,
+		SyncedAcks:     part.dir.syncedAcks() && !part.dir.sameBoot(),
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load() // verifies the tail now; see Config.Replicated
@@ -261,17 +262,24 @@ func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
 		return err
 	}
 
-	d.logRecovery(part.tp, log)
+	d.logRecovery(part, log)
 	part.log = log
 	return nil
 }
 
-func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
-	if !log.Loaded() {
+// logRecovery logs what recovery has truncated, after the journal's replay. It warns only if acknowledged records may be lost.
+func (d *Dirs) logRecovery(part *partition, log *commitlog.Log) {
+	recovery := log.Recovered()
+	if recovery.TruncatedBytes == 0 {
 		return
 	}
-	if r := log.Recovered(); r.TruncatedBytes > 0 {
-		d.cfg.Logger.Warn("Truncated invalid unflushed data at the end of the log", "topic", tp.Topic, "partition", tp.Partition,
-			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())
+
+	logger := d.cfg.Logger.With("topic", part.tp.Topic, "partition", part.tp.Partition, "bytes", recovery.TruncatedBytes)
+	// A kill can tear the last write, and a killed Kafka can also leave the zeros of a preallocated segment.
+	expected := part.dir.syncedAcks() || part.dir.foreign || (recovery.Torn && part.dir.sameBoot())
+	if expected && !recovery.Preserved && part.watermark <= log.EndOffset() {
+		logger.Info("Removed an interrupted write from the end of the log", "endOffset", log.EndOffset())
+		return
 	}
+	logger.Warn("Truncated invalid unflushed data at the end of the log", "reason", recovery.TruncatedReason, "endOffset", log.EndOffset())
 }
