@@ -204,8 +204,8 @@ func TestRecordsThatTheJournalRestoresAreNotReportedAsLost(t *testing.T) {
 
 func TestDamagedJournalNeedsTheOperator(t *testing.T) {
 	for name, damage := range map[string]func(*testEnv){
-		"deleted":       func(w *testEnv) { w.must(journal.Remove(w.fs, "data")) },
-		"used by Kafka": func(w *testEnv) { w.must(MarkForeign(w.fs, "data")) },
+		"deleted":    func(w *testEnv) { w.must(journal.Remove(w.fs, "data")) },
+		"incomplete": func(w *testEnv) { w.put("data/.brolga_journal_1", "") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
