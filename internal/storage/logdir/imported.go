@@ -14,10 +14,10 @@ import (
 
 // RaiseRecoveryPoints updates the recovery point checkpoint of a directory that is not open. It calls raise for each
 // partition with its recovery point and whether the log cleaner has processed it. raise returns the new recovery point,
-// and must have synced the log up to there.
+// and must have synced the log up to there. It is not called if the logs await the replay of a journal.
 func RaiseRecoveryPoints(fsys vfs.FS, dir string, raise func(tp commitlog.TopicPartition, point int64, cleaned bool) (int64, error)) error {
 	points, _, err := readCheckpoint(fsys, dir, recoveryPointName)
-	if err != nil && !errors.Is(err, errBadCheckpoint) { // Kafka's file is empty until its first checkpoint
+	if err != nil && !errors.Is(err, errBadCheckpoint) {
 		return err
 	}
 	cleaned, _, err := readCheckpoint(fsys, dir, cleanerOffsetName)
@@ -25,7 +25,11 @@ func RaiseRecoveryPoints(fsys vfs.FS, dir string, raise func(tp commitlog.TopicP
 		return err
 	}
 
-	delete(points, journalRow)
+	// Kafka would have dropped this row, so the recovery points are still exact. A gap above one is a tail that the journal restores.
+	if _, listed := points[journalRow]; listed {
+		return nil
+	}
+
 	raised := offsets{}
 	maps.Copy(raised, points)
 	for _, tp := range Partitions(fsys, dir) {

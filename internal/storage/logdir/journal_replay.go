@@ -29,17 +29,21 @@ func hasJournal(fsys vfs.FS, dir string, points offsets, clean bool) bool {
 // readJournal reads the journal of dir. foreign indicates that Kafka or an earlier release has written the checkpoints.
 func readJournal(fsys vfs.FS, dir string, points offsets, foreign bool) (*journal.Contents, error) {
 	contents, err := journal.Read(fsys, dir, func(log string) int64 {
-		// The recovery points of another program are not trusted, so all entries are listed for the check below.
+		// After another program, all entries are listed, so that they can be compared with the logs.
 		if tp, ok := commitlog.ParseTopicPartition(log); ok && !foreign {
 			return points[tp]
 		}
 		return 0
 	})
-	if err == nil && foreign && len(contents.Logs) > 0 {
-		contents.Close()
-		return nil, fmt.Errorf("%w: Apache Kafka or an earlier release has used the directory without replaying it", journal.ErrDamaged)
+	if err != nil || !foreign {
+		return contents, err
 	}
-	return contents, err
+
+	if err := compareLogs(fsys, dir, points, contents); err != nil {
+		contents.Close()
+		return nil, err
+	}
+	return contents, nil
 }
 
 // recoverLogs opens the logs of a directory. If the previous process has left a journal, it replays and removes it.
@@ -54,8 +58,12 @@ func (d *Dirs) recoverLogs(dir *dataDir) error {
 	contents, err := readJournal(d.fs, dir.path, synced, dir.foreign)
 	switch {
 	case errors.Is(err, journal.ErrDamaged) && dir.sameBoot():
-		d.cfg.Logger.Warn("Discarding the journal, which is not needed because the machine has not restarted", "dir", dir.path, "err", err)
+		d.cfg.Logger.Info("Discarding the journal, which is not needed because the machine has not restarted", "dir", dir.path, "reason", err)
 		contents = new(journal.Contents)
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("if %[1]s is a copy, copy the hidden files too, which * does not match: cp -a ORIGINAL/.brolga_* %[2]s; "+
+			"otherwise, it may have lost acknowledged records: %[3]w; to continue without the journal, stop the broker and run: "+
+			"brolga log accept-loss %[2]s", dir.path, AbsolutePath(dir.path), err)
 	case errors.Is(err, journal.ErrDamaged):
 		return fmt.Errorf("%s may have lost acknowledged records: %w; to continue without the journal, stop the broker and run: "+
 			"brolga log accept-loss %s", dir.path, err, AbsolutePath(dir.path))

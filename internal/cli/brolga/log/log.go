@@ -44,6 +44,8 @@ log of a single node. That makes a copy of a running node usable.`,
 
 const journalLoss = `Cannot replay the journal of %s: %v
 
+If this directory is a copy, first check that it has the original's hidden files (.brolga_*).
+
 If the machine lost power, any partition in this directory may lack the records of its last
 35 seconds or so. The broker copies them from other replicas. Where there is none, they are
 lost, and their offsets are used again. The journal files are kept with the suffix .lost.
