@@ -176,10 +176,6 @@ func (n *Node) saveRegistration(epoch int64) error {
 // saveEpochLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
 // hold durability.mu.
 func (n *Node) saveEpochLocked() error {
-	if n.cfg.IsStandalone() {
-		n.dirs.SetBrokerEpoch(n.durability.epoch)
-		return nil
-	}
 	return n.dirs.Registered(n.durability.epoch, n.durability.synced)
 }
 
