@@ -67,7 +67,7 @@ func (n *Node) join(ctx context.Context) error {
 	}
 
 	if !n.publisher.Image().HasOwnFormats() {
-		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
+		n.log.Info(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
 	}
 	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
 	for _, warning := range disagreements {

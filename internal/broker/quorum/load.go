@@ -210,7 +210,7 @@ func (l *loader) openLog() error {
 	}
 
 	if r := log.Recovered(); r.TruncatedBytes > 0 {
-		l.opts.Logger.Warn("Removed an interrupted write from the end of the metadata log",
+		l.opts.Logger.Info("Removed an interrupted write from the end of the metadata log",
 			"offset", log.EndOffset(), "bytes", r.TruncatedBytes, "reason", r.TruncatedReason)
 	}
 	return log.Sync()

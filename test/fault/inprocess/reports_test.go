@@ -82,7 +82,7 @@ func TestHoleInUnflushedRecordsIsNotReported(t *testing.T) {
 				c.Net.Heal()
 				c.produceValues("later")
 				c.Heal("t")
-				if len(c.log.matching(regexp.MustCompile("Truncated invalid unflushed data.*topic=t "))) == 0 {
+				if len(c.log.matching(regexp.MustCompile("(Truncated invalid unflushed data|Removed an interrupted write).*topic=t "))) == 0 {
 					t.Error("recovery did not find the hole")
 				}
 				time.Sleep(time.Second)

@@ -231,7 +231,7 @@ func (v *volume) writeRecords(add func(value []byte) error) error {
 // report logs the result of an import.
 func (v *volume) report(log *slog.Logger, backup string) {
 	if v.tornBytes > 0 {
-		log.Warn("Ignored an incomplete write at the end of Kafka's metadata log", "bytes", v.tornBytes)
+		log.Info("Ignored an incomplete write at the end of Kafka's metadata log", "bytes", v.tornBytes)
 	}
 	if v.image.DelegationTokenCount() > 0 && v.cfg.String("delegation.token.secret.key") == "" {
 		log.Warn("Clients cannot authenticate with the imported delegation tokens until delegation.token.secret.key has Kafka's value")
