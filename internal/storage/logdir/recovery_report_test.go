@@ -11,7 +11,7 @@ import (
 
 const firstSegmentPath = "data/t-0/00000000000000000000.log"
 
-// recoverAndReport opens the directory. It returns the warnings and errors that were logged, and the files of t-0 that are reported as lost.
+// recoverAndReport opens the directory. It returns the logged warnings and errors, and the files of t-0 that are reported as lost.
 func (w *testEnv) recoverAndReport() (d *Dirs, warnings string, lost []string) {
 	w.t.Helper()
 	var text bytes.Buffer
@@ -115,4 +115,43 @@ func TestDirectoryOfAKilledKafkaIsNotReported(t *testing.T) {
 		t.Errorf("lost the files %v, and logged: %s", lost, warnings)
 	}
 	w.end(d, tp("t", 0), 3)
+}
+
+func TestJournalRestoresALogWhoseFilesNeverReachedTheDisk(t *testing.T) {
+	t.Parallel()
+	for name, lose := range map[string]func(w *testEnv, path string){
+		"missing": func(w *testEnv, path string) { w.must(w.fs.Remove(path)) },
+		"empty":   func(w *testEnv, path string) { w.put(path, "") },
+		"after Kafka": func(w *testEnv, path string) {
+			w.must(w.fs.Remove(path))
+			w.must(MarkForeign(w.fs, "data"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newTestEnv(t)
+			d, log := w.openWithJournaledTail()
+			w.must(log.TruncateTo(0))
+			w.fill(log, 5)
+			w.commit(d, log)
+			w.loseUnsynced()
+
+			entries, err := w.fs.ReadDir("data/t-0")
+			w.must(err)
+			for _, entry := range entries {
+				if entry.Name() != "partition.metadata" {
+					lose(w, "data/t-0/"+entry.Name())
+				}
+			}
+
+			d, warnings, lost := w.recoverAndReport()
+			if warnings != "" || len(lost) > 0 {
+				t.Errorf("lost the files %v, and logged: %s", lost, warnings)
+			}
+			w.end(d, tp("t", 0), 5)
+			if epoch := w.get(d, tp("t", 0)).EpochAt(0); epoch != 0 {
+				t.Errorf("offset 0 has the leader epoch %d, want 0", epoch)
+			}
+		})
+	}
 }
