@@ -112,10 +112,10 @@ func TestCommitsShareASyncAndAreConfirmedOnlyAfterIt(t *testing.T) {
 	withHeldCommits(t, func(t *testing.T, b *dataBroker, log *shardtest.Log) {
 		c := b.client()
 		c.sendAndSettle(c.commitFrames(200))
-		for range 200 { // as with TLS, where a read returns one record
+		for sent := int64(201); sent <= 400; sent++ { // as with TLS, where a read returns one record
 			c.sendAndSettle(c.commitFrames(1))
+			requireEqual(t, log.End(), sent, "offsets that wait for one sync")
 		}
-		requireEqual(t, log.End(), 400, "offsets that wait for one sync")
 		c.mustHaveNoResponse()
 
 		log.CommitTo(150)
