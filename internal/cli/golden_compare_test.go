@@ -174,6 +174,8 @@ var normalizers = []struct {
 	{regexp.MustCompile(`(?m)^.*Not updating high watermark for partition .*\n`), ""},
 	// kafka-acls puts an extra space before its first rule, and the order of the rules is random.
 	{regexp.MustCompile(`(?m)^ \t\(principal=`), "\t(principal="},
+	// Every cluster of brolga stores this key, which Kafka does not have.
+	{regexp.MustCompile(`(?m)^  log\.durability=.*\n`), ""},
 	// A notice that promotes the new protocol and is not part of the result.
 	{regexp.MustCompile(`(?m)^The consumer rebalance protocol \(KIP-848\) is production-ready!.*\n`), ""},
 }

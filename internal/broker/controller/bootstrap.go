@@ -2,7 +2,6 @@ package controller
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -56,14 +55,10 @@ func (d *decision) bootstrap() int16 {
 		records = DefaultFeatures(metadata.LastMetadataVersion)
 	}
 
-	level, elr := metadata.MinMetadataVersion, false
+	level := metadata.MinMetadataVersion
 	for _, r := range records {
-		feature, ok := r.(*wire.FeatureLevelRecord)
-		switch {
-		case ok && feature.Name == metadata.MetadataVersion:
+		if feature, ok := r.(*wire.FeatureLevelRecord); ok && feature.Name == metadata.MetadataVersion {
 			level = feature.FeatureLevel
-		case ok && feature.Name == metadata.ELRVersion:
-			elr = feature.FeatureLevel > 0
 		}
 	}
 
@@ -72,11 +67,11 @@ func (d *decision) bootstrap() int16 {
 		records = append(slices.Clip(records),
 			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
 	}
-	if elr && !hasClusterConfig(records, minISRKey) {
-		records = append(slices.Clip(records), clusterMinISR(d.Static))
-	}
-	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(records, durabilityKey) {
-		records = append(slices.Clip(records), clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
+	// Until the other nodes register, only this controller's file is known. With log.durability stored, even the first write follows it.
+	for _, key := range config.StoredKeys {
+		if value := d.Static.String(key); !hasClusterConfig(records, key) {
+			records = append(slices.Clip(records), clusterConfig(key, value), configOrigin(key, metadata.FromFiles+value))
+		}
 	}
 
 	if !metadata.TransactionsSupported(level) && !d.restoresBackup() {
@@ -97,12 +92,6 @@ func hasClusterConfig(records []wire.Record, key string) bool {
 		c, ok := r.(*wire.ConfigRecord)
 		return ok && c.ResourceType == metadata.BrokerResource && c.ResourceName == "" && c.Name == key
 	})
-}
-
-// clusterMinISR returns the record that sets min.insync.replicas for the whole cluster. Eligible leader replicas are
-// safe only if the leaders and the controller use the same value (KIP-966).
-func clusterMinISR(static *config.Static) wire.Record {
-	return clusterConfig(minISRKey, strconv.Itoa(static.Int(minISRKey)))
 }
 
 // clusterConfig returns the record of a cluster-wide config.

@@ -34,7 +34,11 @@ func TestBootstrapRecords(t *testing.T) {
 		"010c001073747265616d732e76657273696f6e000100",
 		"010c00147472616e73616374696f6e2e76657273696f6e000200",
 		"010c000f62726f6c67612e76657273696f6e000800", // brolga.version
+		// log.durability and min.insync.replicas, each followed by its origin
+		"01040004010f6c6f672e6475726162696c697479036f7300",
+		"01040066010f6c6f672e6475726162696c6974790966696c65733a6f7300",
 		"0104000401146d696e2e696e73796e632e7265706c69636173023100",
+		"0104006601146d696e2e696e73796e632e7265706c696361730866696c65733a3100",
 		"01180000",
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -80,9 +84,9 @@ func TestBootstrapIsRetried(t *testing.T) {
 func TestCustomBootstrapRecords(t *testing.T) {
 	f := newFixture(t)
 	for _, c := range []struct {
-		level  int16
-		minISR bool
-		dirs   wire.UUID
+		level int16
+		elr   bool
+		dirs  wire.UUID
 	}{
 		{33, true, wire.UUID{2, 1}},
 		{25, false, wire.UUID{2, 1}},
@@ -96,7 +100,7 @@ func TestCustomBootstrapRecords(t *testing.T) {
 		g.c.Lead(1)
 		<-f.active
 		image := g.image()
-		if _, ok := image.Config(metadata.BrokerResource, "")[minISRKey]; ok != c.minISR || image.ELREnabled() != c.minISR {
+		if _, ok := image.Config(metadata.BrokerResource, "")[minISRKey]; !ok || image.ELREnabled() != c.elr {
 			t.Errorf("level %d: configs %v, features %v", c.level, image.Config(metadata.BrokerResource, ""), image.FinalizedFeatures())
 		}
 		if image.ScramCredential(metadata.ScramKey{User: "u", Mechanism: 1}) == nil {

@@ -62,13 +62,18 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", record.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
 
-	// The broker's min.insync.replicas is adopted in the batch of the registration, which the broker replays before it is unfenced. The
-	// image lacks that registration, so a stand-in provides the feature names, in which brokers advertise their shared configs.
-	registered := &metadata.Broker{ID: req.BrokerId}
+	// The broker's file is adopted in the batch of the registration, so it applies from the first image that the broker publishes. The
+	// decision's image lacks that registration.
+	var features []metadata.FeatureRange
 	for _, feature := range req.Features {
-		registered.Features = append(registered.Features, metadata.FeatureRange{Name: feature.Name})
+		features = append(features, metadata.FeatureRange{Name: feature.Name})
 	}
-	d.adoptMinISR(append(d.brokersExcept(req.BrokerId), registered))
+	files := d.files()
+	files.SetBroker(req.BrokerId, features)
+	for _, warning := range files.Disagreements() {
+		d.Log.Warn(warning)
+	}
+	d.adoptFiles(files)
 	return record.BrokerEpoch, false, nil
 }
 

@@ -37,6 +37,6 @@ func (d *decision) unregister(b *metadata.Broker) (more bool) {
 
 	d.add(&wire.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})
 	d.Log.Info("Unregistering broker", "broker", b.ID, "epoch", b.Epoch)
-	d.adoptMinISR(d.brokersExcept(b.ID))
+	d.adoptFilesNext()
 	return false
 }

@@ -10,6 +10,7 @@ func (d *decision) raiseBrolgaLevel(level int16) {
 	if !d.image.HasOwnFormats() {
 		d.moveSearches()
 		d.noteSchemasTopic()
+		d.adoptFilesNext() // the defaults can now be stored with their origin
 	}
 	d.add(&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: level})
 }

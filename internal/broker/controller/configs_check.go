@@ -93,8 +93,6 @@ func (d *decision) checkChange(caller Caller, alt *alteration, change configChan
 		return levelRequired(change.key, metadata.DeletionProtectionLevel)
 	case broker && change.key == minISRKey && d.image.ELREnabled() && alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
-	case broker && change.key == minISRKey && d.image.ELREnabled() && change.value == nil:
-		return reject(wire.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRKey)
 	case broker && change.key == cordonedDirsKey && !metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)):
 		return reject(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0",
 			cordonedDirsKey)
@@ -104,8 +102,6 @@ func (d *decision) checkChange(caller Caller, alt *alteration, change configChan
 	case broker && clusterWideOnly && alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single broker.",
 			change.key)
-	case broker && change.key == durabilityKey && change.value == nil:
-		return reject(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
 	case change.value != nil && len(*change.value) > math.MaxInt16:
 		return reject(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.",
 			math.MaxInt16)

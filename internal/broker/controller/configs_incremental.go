@@ -93,8 +93,11 @@ func (d *decision) alter(caller Caller, resource metadata.Resource, prepare func
 		return apiErr
 	}
 
-	// resolveMinISR may modify the alteration, so it precedes the checks.
-	origin := d.resolveMinISR(alt)
+	// returnToFiles may modify the alteration, so it precedes the checks.
+	origins, apiErr := d.returnToFiles(alt)
+	if apiErr != nil {
+		return apiErr
+	}
 	if apiErr := d.checkAlteration(caller, alt); apiErr != nil {
 		return apiErr
 	}
@@ -111,7 +114,9 @@ func (d *decision) alter(caller Caller, resource metadata.Resource, prepare func
 	d.records = append(d.records, d.redirectSearches(alt.records())...)
 	d.records = append(d.records, d.clearELR(alt)...)
 	d.records = append(d.records, d.removeRemoteLogs(alt)...)
-	d.setMinISROrigin(origin)
+	for _, key := range config.StoredKeys {
+		d.recordOrigin(key, origins[key])
+	}
 
 	if alt.touches(uncleanKey) {
 		d.runBatched((*decision).electLeaderless) // offline partitions may now be able to elect a leader

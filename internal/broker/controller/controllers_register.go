@@ -31,6 +31,7 @@ func (c *Controller) ControllerRegistration(
 		}
 		d.add(record)
 		d.Log.Info("Registering controller", "controller", req.ControllerId)
+		d.adoptFilesNext()
 		return resp, nil
 	})
 }
@@ -53,6 +54,7 @@ func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControll
 		default:
 			d.add(&wire.UnregisterControllerRecord{ControllerId: req.ControllerId})
 			d.Log.Info("Unregistering controller", "controller", req.ControllerId)
+			d.adoptFilesNext()
 		}
 
 		resp := &wire.UnregisterControllerResponse{}

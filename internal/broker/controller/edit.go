@@ -105,7 +105,7 @@ func (e Edit) UnregisterIfStopped(id int32) bool {
 	}
 
 	e.d.add(&wire.UnregisterBrokerRecord{BrokerId: id, BrokerEpoch: b.Epoch})
-	e.d.adoptMinISR(e.d.brokersExcept(id))
+	e.d.adoptFilesNext()
 	if e.d.image.Controller(id) != nil && metadata.ControllersUnregister(e.d.image.Feature(metadata.MetadataVersion)) {
 		e.d.add(&wire.UnregisterControllerRecord{ControllerId: id})
 	}

@@ -216,7 +216,7 @@ func alterBrokerExchanges() []exchange {
 		incrementally("no broker", broker, "abc", op("log.cleaner.threads", opSet, "2")),
 		incrementally("a broker's smallest in-sync set", broker, "1", op("min.insync.replicas", opSet, "2")),
 		incrementally("the cluster's smallest in-sync set", broker, "", op("min.insync.replicas", opSet, "2")),
-		incrementally("no smallest in-sync set", broker, "", newConfig{Name: "min.insync.replicas", ConfigOperation: opDelete}),
+		// Kafka rejects its deletion, with which brolga returns the key to the nodes' files.
 		incrementally("append to a broker's number", broker, "1", op("log.cleaner.threads", opAppend, "2")),
 		incrementally("append to an unknown broker config", broker, "1", op("my.other.key", opAppend, "2")),
 		incrementally("append to a broker's list", broker, "", op("log.cleanup.policy", opAppend, "compact")),

@@ -138,7 +138,7 @@ func (m *machine) Loaded(int64) {
 func (m *machine) activate(int64) shard.Result {
 	d := &decision{machine: m, image: m.image()}
 	d.skipUnrecordedProducerIDs()
-	d.adoptMinISR(d.brokersExcept(NoBroker)) // they may have registered with an earlier release
+	d.adoptFiles(d.files()) // this controller's may have changed, and the other nodes may have registered with an earlier release
 	return shard.Result{Records: d.encode(d.image.Feature(metadata.MetadataVersion)), Done: m.becameActive}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -25,7 +26,7 @@ func TestFinalizingMovesSavedSearches(t *testing.T) {
 	if got := f.image().SavedSearches(); !maps.Equal(got, map[string]string{first: "a", second: "b"}) {
 		t.Errorf("the searches are %v", got)
 	}
-	if got := slices.Collect(maps.Keys(f.image().Config(metadata.BrokerResource, ""))); !slices.Equal(got, []string{minISRKey}) {
+	if got := slices.Sorted(maps.Keys(f.image().Config(metadata.BrokerResource, ""))); !slices.Equal(got, config.StoredKeys) {
 		t.Errorf("the broker configs are %v", got)
 	}
 

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -204,7 +205,9 @@ func unsupportedReason(r metadata.FeatureRange, level int16) string {
 // replicas require (KIP-966).
 func (d *decision) agreeOnMinISR() {
 	if _, set := d.image.Config(metadata.BrokerResource, "")[minISRKey]; !set {
-		d.add(clusterMinISR(d.Static))
+		value := cmp.Or(d.files().Values(minISRKey).Safest, d.Static.String(minISRKey))
+		d.add(clusterConfig(minISRKey, value))
+		d.recordOrigin(minISRKey, metadata.FromFiles+value)
 	}
 
 	for r, configs := range d.image.Configs() {

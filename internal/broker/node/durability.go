@@ -1,13 +1,11 @@
 package node
 
 import (
-	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -19,17 +17,11 @@ const (
 	durabilityKey   = "log.durability"
 	journalBytesKey = "log.journal.bytes"
 	durableFsync    = "fsync"
-	// recordBackoff is the backoff between attempts to store log.durability in the cluster metadata.
-	recordBackoff = time.Second
 )
 
-// durability tracks the effective log.durability. The setting is recorded once for the whole cluster, because an
-// acknowledgement also depends on the followers' disks. Until it is recorded, each node uses its own configuration.
+// durability tracks the effective log.durability. The controller stores the setting for the whole cluster, because an
+// acknowledgement also depends on the followers' disks.
 type durability struct {
-	record chan struct{} // capacity 1; signaled if the setting is in this node's file but not yet recorded
-	stop   chan struct{}
-	done   chan struct{} // closed when runRecordDurability has returned
-
 	effective atomic.Bool    // log.durability is fsync
 	syncing   sync.WaitGroup // calls of syncEarlierRecords
 
@@ -39,18 +31,14 @@ type durability struct {
 	epoch    int64      // this process's broker epoch, once known
 }
 
-func newDurability() *durability {
-	return &durability{record: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
-}
-
 // fsyncs reports whether acknowledged records are synced (log.durability=fsync).
 func (n *Node) fsyncs() bool { return n.durability.effective.Load() }
 
 // syncBeforeRegistration syncs the data written by earlier processes. With log.durability=fsync, all records in the
 // logs can then be acknowledged. The sync also makes the records that a killed process acknowledged durable; a
-// standalone node skips it in that case, because no other broker can replace the node.
+// standalone node does not need that, because no other broker can replace it, and leaves the sync to switchDurability.
 func (n *Node) syncBeforeRegistration() error {
-	if n.cfg.IsStandalone() && n.cfg.String(durabilityKey) != durableFsync {
+	if n.cfg.IsStandalone() {
 		return nil
 	}
 	if err := n.dirs.SyncAll(); err != nil {
@@ -72,15 +60,18 @@ func (n *Node) incarnation() wire.UUID {
 	return wire.UUID(id)
 }
 
+// withDurability returns the cluster-wide configs with log.durability=os unless they have a value, whatever this node's file says. Nodes
+// of 0.1.0 may then run with os. They would not report synced offsets, for which a leader with fsync waits.
+func withDurability(cluster map[string]string) map[string]string {
+	configs := map[string]string{durabilityKey: "os"}
+	maps.Copy(configs, cluster)
+	return configs
+}
+
 // applyDurability applies the log.durability of an image. It runs before the replicas see the image, so that the
 // setting takes effect before the broker leads any partition.
 func (n *Node) applyDurability(image *metadata.Image, effective *config.Effective) {
-	value, source, _ := effective.Get(durabilityKey)
-	recorded := source == config.SourceDynamicDefaultBroker
-	if !recorded && n.cfg.IsSet(durabilityKey) {
-		sched.Notify(n.durability.record)
-	}
-
+	value, _ := effective.Lookup(durabilityKey)
 	if fsync := value == durableFsync; fsync != n.fsyncs() {
 		n.switchDurability(fsync, image)
 	}
@@ -177,54 +168,4 @@ func (n *Node) saveRegistration(epoch int64) error {
 // hold durability.mu.
 func (n *Node) saveEpochLocked() error {
 	return n.dirs.Registered(n.durability.epoch, n.durability.synced)
-}
-
-// runRecordDurability stores this node's log.durability as the cluster default, unless one exists.
-func (n *Node) runRecordDurability() {
-	state := n.durability
-	defer close(state.done)
-	select {
-	case <-state.stop:
-		return
-	case <-state.record:
-	}
-
-	configured := n.cfg.String(durabilityKey)
-	// Even a successful request is followed by another round, since only the metadata shows which node's value was recorded.
-	for {
-		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
-			n.log.Info("Using the cluster-wide durability setting", durabilityKey, value)
-			return
-		}
-		if err := n.recordDurability(configured); err != nil {
-			n.log.Debug("Failed to record log.durability; retrying", "err", err)
-		}
-		if !sched.SleepUnless(state.stop, recordBackoff) {
-			return
-		}
-	}
-}
-
-// recordDurability requests that the controller store value as the cluster-wide default of log.durability.
-func (n *Node) recordDurability(value string) error {
-	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
-		ResourceType: metadata.BrokerResource,
-		Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
-	}}}
-	resp, err := n.channel.AlterConfigs(req)
-	if err != nil {
-		return err
-	}
-
-	for _, r := range resp.Responses {
-		if r.ErrorCode != wire.None {
-			err = errors.Join(err, r.ErrorCode)
-		}
-	}
-	return err
-}
-
-func (d *durability) close() {
-	close(d.stop)
-	<-d.done
 }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -41,7 +42,7 @@ func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 			}
 		}
 	}
-	n := start(t, dir)
+	n := start(t, dir, "log.durability=os")
 	send(n)
 	if err := n.dirs.Close(false); err != nil { // simulate a crash
 		t.Fatal(err)
@@ -60,72 +61,98 @@ func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 	send(n)
 }
 
-// TestDurabilityIsClusterWide verifies that the first log.durability in any node's file becomes the cluster setting.
-// kafka-configs shows it, it overrides other nodes' files, and it can be changed for all nodes at run time.
-func TestDurabilityIsClusterWide(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n := start(t, dir)
-	if n.fsyncs() || n.Image().Config(metadata.BrokerResource, "")[durabilityKey] != "" {
-		t.Fatal("something was recorded that nobody said")
+// expectDefault waits until the node uses a cluster-wide value, and checks that it describes the value as such.
+func (r *testNode) expectDefault(key, want string) {
+	r.t.Helper()
+	waittest.Until(r.t, key+" is "+want, func() bool {
+		value, _ := r.effective.Load().Lookup(key)
+		return value == want && (key != durabilityKey || r.fsyncs() == (want == durableFsync))
+	})
+	described := must(r.client().DescribeBrokerConfigs(limit(r.t), 1))(r.t)
+	i := slices.IndexFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == key })
+	if i < 0 {
+		r.t.Fatalf("got no config %s (error %v), want %s", key, described[0].Err, want)
 	}
-	n.stop()
-
-	n = start(t, dir, "log.durability=fsync") // the first node with this setting
-	recorded := func(want string) {
-		t.Helper()
-		waittest.Until(t, "it is recorded", func() bool {
-			return n.Image().Config(metadata.BrokerResource, "")[durabilityKey] == want && n.fsyncs() == (want == "fsync")
-		})
-		described := must(n.client().DescribeBrokerConfigs(limit(t), 1))(t)
-		i := slices.IndexFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == durabilityKey })
-		if i < 0 {
-			t.Fatalf("got no config %s (error %v), want %s", durabilityKey, described[0].Err, want)
-		}
-		if c := described[0].Configs[i]; c.MaybeValue() != want || c.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig {
-			t.Errorf("described as %s from %s", c.MaybeValue(), c.Source)
-		}
+	if c := described[0].Configs[i]; c.MaybeValue() != want || c.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig {
+		r.t.Errorf("%s is described as %s from %s, want %s", key, c.MaybeValue(), c.Source, want)
 	}
-	recorded("fsync")
-	n.stop()
-
-	n = start(t, dir, "log.durability=os")
-	recorded("fsync")
-	if !strings.Contains(n.text.String(), "log.durability=os in this node's configuration because the cluster uses fsync.") {
-		t.Errorf("nobody was told that the file does not count:\n%s", n.text)
-	}
-	alter := func(op kadm.IncrementalOp, value *string, broker ...int32) error {
-		c := []kadm.AlterConfig{{Op: op, Name: durabilityKey, Value: value}}
-		resps, err := n.client().AlterBrokerConfigs(limit(t), c, broker...)
-		for _, r := range resps {
-			err = errors.Join(err, r.Err, errors.New(r.ErrMessage))
-		}
-		return err
-	}
-	if err := alter(kadm.SetConfig, kadm.StringPtr("os"), 1); err == nil || !strings.Contains(err.Error(), "is a cluster-wide setting") {
-		t.Errorf("for one broker: %v", err)
-	}
-	if err := alter(kadm.DeleteConfig, nil); err == nil || !strings.Contains(err.Error(), "cannot be removed") {
-		t.Errorf("removed: %v", err)
-	}
-	if err := alter(kadm.SetConfig, kadm.StringPtr("os")); err != nil && strings.TrimSpace(err.Error()) != "" {
-		t.Fatal(err)
-	}
-	recorded("os")
-	n.stop()
-
-	n = start(t, t.TempDir(), "log.durability=fsync") // a new cluster stores it in its bootstrap records
-	defer n.stop()
-	recorded("fsync")
 }
 
-func TestEditedMinISRIsReportedAsIgnored(t *testing.T) {
+// alterDefault sets a cluster-wide value, or deletes it if value is nil.
+func (r *testNode) alterDefault(key string, value *string) {
+	r.t.Helper()
+	change := kadm.AlterConfig{Name: key, Value: value}
+	if value == nil {
+		change.Op = kadm.DeleteConfig
+	}
+	if resp := must(r.client().AlterBrokerConfigs(limit(r.t), []kadm.AlterConfig{change}))(r.t)[0]; resp.Err != nil {
+		r.t.Fatalf("failed to alter %s: %v: %s", key, resp.Err, resp.ErrMessage)
+	}
+}
+
+func TestDurabilityIsClusterWide(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	start(t, dir).stop()
-	n := start(t, dir, "min.insync.replicas=2")
+	n := start(t, t.TempDir(), "log.durability=os")
 	defer n.stop()
-	if !strings.Contains(n.text.String(), "Ignoring min.insync.replicas=2 in this node's configuration because the cluster uses 1.") {
-		t.Errorf("nobody was told that the file does not count:\n%s", n.text)
+	n.expectDefault(durabilityKey, "os")
+
+	change := []kadm.AlterConfig{{Name: durabilityKey, Value: new(durableFsync)}}
+	if resp := must(n.client().AlterBrokerConfigs(limit(t), change, 1))(t)[0]; !strings.Contains(resp.ErrMessage, "cluster-wide setting") {
+		t.Errorf("for one broker: %+v", resp)
+	}
+	n.alterDefault(durabilityKey, new(durableFsync))
+	n.expectDefault(durabilityKey, durableFsync)
+}
+
+func TestEditedFileAppliesUnlessACommandOverridesIt(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ key, weak, safe string }{{durabilityKey, "os", durableFsync}, {"min.insync.replicas", "1", "2"}} {
+		t.Run(c.key, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			start(t, dir).stop()
+			for _, value := range []string{c.weak, c.safe, c.weak} {
+				n := start(t, dir, c.key+"="+value)
+				n.expectDefault(c.key, value)
+				if strings.Contains(n.text.String(), "WARN") {
+					t.Errorf("got a warning with %s:\n%s", value, n.text)
+				}
+				n.stop()
+			}
+
+			n := start(t, dir, c.key+"="+c.weak)
+			n.alterDefault(c.key, &c.weak)
+			if found := n.Health().Find(health.OverriddenSetting); found != nil {
+				t.Errorf("got %+v, although the file has the stored value", found)
+			}
+			n.stop()
+
+			n = start(t, dir, c.key+"="+c.safe)
+			defer n.stop()
+			n.expectDefault(c.key, c.weak)
+			if want := "Ignoring " + c.key + "=" + c.safe; !strings.Contains(n.text.String(), want) {
+				t.Errorf("the log lacks %q:\n%s", want, n.text)
+			}
+			found := n.Health().Find(health.OverriddenSetting)
+			if want := c.key + "=" + c.weak + ", which overrides " + c.safe + " on broker 1"; found == nil || !strings.Contains(found.Cause, want) {
+				t.Errorf("got the finding %+v, want one with %q", found, want)
+			}
+
+			n.alterDefault(c.key, nil)
+			n.expectDefault(c.key, c.safe)
+			if found := n.Health().Find(health.OverriddenSetting); found != nil {
+				t.Errorf("got %+v after the deletion", found)
+			}
+		})
+	}
+}
+
+func TestNodeUsesOSUntilTheClusterStoresAValue(t *testing.T) {
+	t.Parallel()
+	for _, file := range [][]string{nil, {"log.durability=fsync"}} {
+		n := &Node{cfg: must(config.Load(config.Standalone(), file))(t)}
+		if value, _ := n.effectiveIn(metadata.Empty()).Lookup(durabilityKey); value != "os" {
+			t.Errorf("got %s with the settings %q, want os", value, file)
+		}
 	}
 }

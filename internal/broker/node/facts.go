@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/quota"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
@@ -46,7 +47,21 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		add(health.AddressUnresolvable, self, "Broker %d advertises %s, which it cannot resolve.", self, strings.Join(*hosts, ", "))
 	}
 
-	for broker := range n.Image().Brokers() {
+	// Each broker reports the files of all nodes, since those of controllers and of stopped brokers count too.
+	image := n.Image()
+	for _, key := range config.StoredKeys {
+		if image.FollowsFiles(key) {
+			continue
+		}
+		stored, _ := n.effectiveIn(image).Lookup(key)
+		values := image.Files().Values(key)
+		delete(values.Owners, stored)
+		if len(values.Owners) > 0 {
+			add(health.OverriddenSetting, self, "The cluster has stored %s=%s, which overrides %s.", key, stored, values)
+		}
+	}
+
+	for broker := range image.Brokers() {
 		if broker.Fenced && broker.InControlledShutdown {
 			add(health.StoppedCleanly, broker.ID, "Broker %d was asked to shut down, as in a planned restart.", broker.ID)
 		}

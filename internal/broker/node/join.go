@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
@@ -69,8 +68,9 @@ func (n *Node) join(ctx context.Context) error {
 	if !n.publisher.Image().HasOwnFormats() {
 		n.log.Info(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
 	}
-	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
-	for _, warning := range disagreements {
+	files := n.publisher.Image().Files()
+	files.SetBroker(n.cfg.NodeID(), metadata.SharedFeatures(n.cfg))
+	for _, warning := range files.Disagreements() {
 		n.log.Warn(warning)
 	}
 
@@ -207,7 +207,6 @@ func (n *Node) prepareRegistration() error {
 func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.registrar.Run(n.publisher, n.fail)
 	go n.assigner.Run()
-	go n.runRecordDurability()
 
 	timeout := cmp.Or(n.opts.joinTimeout, startupTimeout(n.cfg))
 	deadline := time.NewTimer(timeout)

@@ -170,7 +170,7 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		failed:          make(chan error, 1),
 		heartbeatWanted: make(chan struct{}, 1),
 		metrics:         metrics.New(time.Now),
-		durability:      newDurability(),
+		durability:      new(durability),
 		stored:          newStateBudget(cfg),
 		tables:          tableIndex{enabled: map[string]config.TopicSettings{}},
 	}

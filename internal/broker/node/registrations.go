@@ -2,7 +2,6 @@ package node
 
 import (
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
-	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -21,6 +20,9 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
+	}
+	for _, f := range metadata.SharedFeatures(n.cfg) {
+		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: f.Name})
 	}
 	return req, err
 }
@@ -54,11 +56,8 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 	if n.tiering != nil {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})
 	}
-	if n.cfg.Bool(config.ReplacesZooKeeperKey) {
-		for _, key := range config.SharedKeys {
-			name := metadata.SharedConfigPrefix + key + "=" + n.cfg.String(key)
-			req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name})
-		}
+	for _, f := range metadata.SharedFeatures(n.cfg) {
+		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: f.Name})
 	}
 	return req
 }

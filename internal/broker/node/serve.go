@@ -245,7 +245,6 @@ func (n *Node) stopBroker() {
 	if n.registrar != nil {
 		n.registrar.Close()
 		n.assigner.Close()
-		n.durability.close()
 	}
 
 	n.unsubscribe()

@@ -48,12 +48,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	}
 
 	n.logIgnored(stored.ignored)
-	for _, name := range effective.Overridden() {
-		if value := effective.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
-			n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
-				"kafka-configs --alter --entity-type brokers --entity-default --add-config %[1]s=%[2]s", name, n.cfg.String(name), value))
-		}
-	}
+	n.logOverridden(image, effective, before)
 
 	n.cordon(effective)
 	if text, ok := effective.Lookup("producer.id.expiration.ms"); ok {
@@ -120,10 +115,30 @@ func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 	}
 
 	c := &brokerConfigs{cluster: cluster, broker: broker}
-	c.effective, c.ignored = config.ResolveEffective(n.cfg, cluster, broker)
+	c.effective, c.ignored = config.ResolveEffective(n.cfg, withDurability(cluster), broker)
 	n.brokerConfigs.Store(c)
 	return c
 }
+
+// logOverridden warns about the keys of this node's file that a new cluster-wide value overrides.
+func (n *Node) logOverridden(image *metadata.Image, effective, before *config.Effective) {
+	for _, name := range effective.Overridden() {
+		value := effective.Cluster[name]
+		if value == before.Cluster[name] || image.FollowsFiles(name) {
+			continue
+		}
+
+		advice := fmt.Sprintf("To change it for all nodes, run: %s --add-config %s=%s", alterDefaults, name, n.cfg.String(name))
+		if slices.Contains(config.StoredKeys, name) {
+			advice = fmt.Sprintf("To let the nodes' files decide, run: %s --delete-config %s", alterDefaults, name)
+		}
+		n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. %s",
+			name, n.cfg.String(name), value, advice))
+	}
+}
+
+// alterDefaults begins the command that changes a cluster-wide value.
+const alterDefaults = "kafka-configs --alter --entity-type brokers --entity-default"
 
 // logIgnored logs which stored configs are ignored, and how to delete them.
 func (n *Node) logIgnored(ignored []config.Ignored) {

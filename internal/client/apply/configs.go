@@ -104,8 +104,8 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 	for _, key := range sortedKeys(have.Dynamic) {
 		_, listed := want[key]
 		_, err := checkConfig(kind, key, have.Dynamic[key])
-		unmanaged := err != nil || isToolState(key) // a file cannot contain it, or does not own it
-		permanent := name == "" && key == minISR
+		unmanaged := err != nil || isToolState(key)                                         // a file cannot contain it, or does not own it
+		permanent := name == "" && slices.Contains(config.StoredKeys, key)                  // the controller would store it again
 		protects := key == config.DeletionProtectionKey && config.IsTrue(have.Dynamic[key]) // a file that forgets it must not remove it
 		if listed || unmanaged || permanent || protects {
 			continue
@@ -121,9 +121,6 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 	}
 	return change
 }
-
-// minISR is the config for which the controller sets a cluster-wide default that cannot be removed (KIP-966).
-const minISR = "min.insync.replicas"
 
 func (c configChange) describe() []string { return slices.Sorted(maps.Values(c.details)) }
 
@@ -161,9 +158,9 @@ func (p *Plan) planConfigs(ctx context.Context) error {
 	isNew := p.options.CreateOnly && len(metadata.Topics) == 0 // such a cluster has no records to lose
 	isSafe := map[string]bool{}
 	for key := range all.Set {
-		// CreateOnly keeps what is already set, except for the minISR that the controller has given a new cluster.
+		// CreateOnly keeps what is already set, except for the defaults that the controller has given a new cluster.
 		if _, isSet := have[""].Dynamic[key]; isSet && p.options.CreateOnly {
-			isSafe[key] = isNew && key == minISR
+			isSafe[key] = isNew && slices.Contains(config.StoredKeys, key)
 			continue
 		}
 		risks, err := admin.ConfigRisks(ctx, all.only(func(other string) bool { return other == key }).ConfigChange)
@@ -224,6 +221,8 @@ func (e *exporter) exportable(kind kmsg.ConfigResourceType, name string, have re
 
 func (e *exporter) exportConfigs(ctx context.Context) error {
 	have, err := e.target.admin().Configs(ctx, kmsg.ConfigResourceTypeBroker, "")
+	// Every cluster stores this key, usually from its files. The export of a test broker must not turn off fsync in production.
+	delete(have[""].Dynamic, "log.durability")
 	e.Configs = e.exportable(kmsg.ConfigResourceTypeBroker, "the cluster", have[""])
 	return err
 }

@@ -180,6 +180,13 @@ func (c *check) checkOverridden(node Node) {
 				found.Remedy = "Apply the value to all brokers, or remove the key from the configuration."
 				found.Commands = c.setConfig(node, own.Name, *own.Value)
 			}
+			if isBrolga := node.Value(durabilityKey) != ""; isBrolga && slices.Contains(config.StoredKeys, own.Name) {
+				found.Remedy = "Give all nodes the same value, because the safest one applies. If the default was set with a command or by " +
+					"an earlier release, delete it to let the files decide."
+				if found.Commands != nil {
+					found.Commands = []string{c.Tool("kafka-configs") + " --alter --entity-type brokers --entity-default --delete-config " + own.Name}
+				}
+			}
 			c.add(found)
 		}
 	}

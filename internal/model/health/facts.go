@@ -56,6 +56,9 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 	AddressUnresolvable: {"an advertised host name cannot be resolved on %s",
 		"If clients connect and then time out, correct advertised.listeners or the name's DNS record. " +
 			"Nothing needs to be done if only the clients can resolve the name, as is common with containers."},
+	OverriddenSetting: {"a stored setting of %s overrides a configuration file",
+		"It was set with a command, or stored by Apache Kafka or an earlier release. To let the files decide, delete it with " +
+			"kafka-configs --alter --entity-type brokers --entity-default --delete-config KEY. Otherwise remove the key from the files."},
 }
 
 // checkFacts adds one finding for each kind of fact. Its count is the number of brokers.

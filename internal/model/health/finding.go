@@ -80,6 +80,7 @@ const (
 	FollowerSlow        Name = "follower_slow"
 	ClientThrottled     Name = "client_throttled"
 	AddressUnresolvable Name = "address_unresolvable"
+	OverriddenSetting   Name = "overridden_setting"
 	ReplicasMoving      Name = "replicas_moving"
 )
 
@@ -98,7 +99,7 @@ func Names() []Name {
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,
-		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, ClientsFailing, ReplicasMoving,
+		BrokerCrashing, FollowerSlow, ClientThrottled, AddressUnresolvable, OverriddenSetting, ClientsFailing, ReplicasMoving,
 		GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned,
 	}
 }

@@ -3,19 +3,22 @@
 package cluster
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/framework/fleet"
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
 
-// TestFsync verifies that with log.durability=fsync, no acknowledged record is lost when the leader is killed, and then
+// TestFsync verifies that with the default of log.durability=fsync, no acknowledged record is lost when the leader is killed, and then
 // all three nodes.
 func TestFsync(t *testing.T) {
 	t.Parallel()
-	f := fleet.Start(t, 3, "log.durability=fsync")
+	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	leader := leaderOf(t, f, "t", 3)
 	_, acked := disturb(t, f, "t", leader.Kill)
@@ -31,7 +34,7 @@ func TestFsync(t *testing.T) {
 // controller. No acknowledged record is lost, and each partition soon has a leader.
 func TestAllNodesAreKilled(t *testing.T) {
 	t.Parallel()
-	f := fleet.Start(t, 3)
+	f := fleet.Start(t, 3, "log.durability=os")
 	oneTopic(t, f, "t")
 	if _, err := f.Admin(t).CreateTopic(limit(t), 20, 3, nil, "many"); err != nil {
 		t.Fatal(err)
@@ -79,7 +82,7 @@ func killAll(t *testing.T, f *fleet.Fleet) {
 // setting. A node with a different value in its file logs that it ignores it.
 func TestClusterWideDurability(t *testing.T) {
 	t.Parallel()
-	f := fleet.Start(t, 3)
+	f := fleet.Start(t, 3, "log.durability=os")
 	oneTopic(t, f, "t")
 	leaderOf(t, f, "t", 3)
 	p := produce(t, f, "t")
@@ -100,7 +103,6 @@ func TestClusterWideDurability(t *testing.T) {
 	p.await(t, 20)
 	third := f.Nodes[2]
 	third.Stop(t)
-	third.Set("log.durability=os")
 	third.Start(t)
 	mustLog(t, third, "log.durability=os in this node's configuration because the cluster uses fsync.")
 	leaderOf(t, f, "t", 3)
@@ -118,4 +120,45 @@ func TestClusterWideDurability(t *testing.T) {
 			t.Errorf("%s does not show %q:\n%s", want.args, want.shown, shown)
 		}
 	}
+}
+
+// TestStoredSettingsFollowTheFileOfAController edits the file of a dedicated controller, which also counts while it is stopped.
+func TestStoredSettingsFollowTheFileOfAController(t *testing.T) {
+	t.Parallel()
+	f := fleet.New(t, 3, "log.durability=os")
+	controller := f.Nodes[2]
+	controller.Set("process.roles=controller", "listeners=CONTROLLER://"+controller.Controller, "inter.broker.listener.name=")
+	controller.Address = ""
+	f.ExportClusterID(f.ClusterID)
+	for _, n := range f.Nodes {
+		n.Start(t)
+	}
+	f.AwaitBrokers(t, 2)
+	expect := func(tool, args string, want ...string) {
+		t.Helper()
+		waittest.Eventually(t, func() error {
+			r := harness.BrolgaTools().Run(t, "", tool, append(strings.Fields(args), "--bootstrap-server", f.Nodes[0].Address)...)
+			if slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(r.Stdout, part) }) {
+				return fmt.Errorf("%s %s: %+v, want %q", tool, args, r, want)
+			}
+			return nil
+		})
+	}
+	const defaults = "--entity-type brokers --entity-default "
+
+	mustLog(t, controller, "Kafka Server started")
+	controller.Stop(t)
+	controller.Set("log.durability=fsync", "min.insync.replicas=2")
+	controller.Start(t)
+	expect("kafka-configs", defaults+"--describe", " log.durability=fsync ", " min.insync.replicas=2 ")
+
+	controller.Stop(t)
+	expect("kafka-configs", defaults+"--alter --add-config min.insync.replicas=1", "Completed")
+	expect("brolga", "doctor", "overrides a configuration file")
+	expect("kafka-configs", defaults+"--alter --delete-config min.insync.replicas", "Completed")
+	expect("kafka-configs", defaults+"--describe", " log.durability=fsync ", " min.insync.replicas=2 ")
+
+	controller.Set("log.durability=os", "min.insync.replicas=")
+	controller.Start(t)
+	expect("kafka-configs", defaults+"--describe", " log.durability=os ", " min.insync.replicas=1 ")
 }

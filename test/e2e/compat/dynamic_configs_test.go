@@ -88,7 +88,7 @@ func agrees(got, want, ops string) bool {
 // keys are also covered. brolga must accept what Kafka accepts and reject everything else with the same error code and
 // message.
 func TestDynamicConfigs(t *testing.T) {
-	harness.NotInProfile(t, "its legacy AlterConfigs would remove log.durability")
+	harness.NotInProfile(t, "its legacy AlterConfigs would reset the cluster-wide settings")
 	t.Parallel()
 	b := harness.Start(t, "num.replica.fetchers=1") // the default depends on the cores
 	harness.CreateTopic(t, b.Address, "altered", 1)

@@ -293,12 +293,13 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 	return configs, kept
 }
 
-// addConfigs adds the configs of groups and client metrics, the cluster-wide ones, and the saved searches.
+// addConfigs adds the configs of groups and client metrics, the cluster-wide ones with their origins, and the saved searches.
 func (p *planner) addConfigs() {
 	var brokers []string
 	for resource, configs := range p.backup.Image.Configs() {
 		switch {
-		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource:
+		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource,
+			resource.Type == metadata.ConfigOriginResource:
 			p.addResource(resource, configs)
 		case resource.Type != metadata.BrokerResource: // addTopic adds the configs of topics, and the rest is not restored
 		case resource.Name != "":

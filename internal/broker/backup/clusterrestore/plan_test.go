@@ -49,6 +49,7 @@ func testBackup(t testing.TB, more ...wire.Record) *catalog.Descriptor {
 		&wire.DelegationTokenRecord{TokenId: "token"},
 		setting(metadata.BrokerResource, "", "log.retention.ms", "1000"),
 		setting(metadata.BrokerResource, "", minISRKey, "2"),
+		setting(metadata.ConfigOriginResource, "", minISRKey, metadata.FromFiles+"2"),
 		setting(metadata.BrokerResource, "", "backup.interval.ms", "60000"),
 		setting(metadata.BrokerResource, "", "leader.replication.throttled.rate", "1"),
 		setting(metadata.BrokerResource, "2", "num.io.threads", "3"),
@@ -124,7 +125,8 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 {4 } map[log.retention.ms:1000 min.insync.replicas:2]
 {16 m} map[interval.ms:1000]
 {32 g} map[consumer.session.timeout.ms:50000]
-{101 } map[console.saved.search.1:query]`)
+{101 } map[console.saved.search.1:query]
+{102 } map[min.insync.replicas:files:2]`)
 	want(t, "features", image.FinalizedFeatures(), "map[brolga.version:6 metadata.version:30 transaction.version:1]")
 	want(t, "role members", image.MembersOf("readers"), "[Group:sales]")
 	want(t, "ACLs, users and quotas", []int{

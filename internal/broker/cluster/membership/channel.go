@@ -85,11 +85,6 @@ func (c *Channel) AssignDirs(req *wire.AssignReplicasToDirsRequest) (*wire.Assig
 	return callController(c, c.Requests, req, c.Local.AssignReplicasToDirs)
 }
 
-// AlterConfigs sends the request to the active controller, which may be this node.
-func (c *Channel) AlterConfigs(req *wire.IncrementalAlterConfigsRequest) (*wire.IncrementalAlterConfigsResponse, error) {
-	return callController(c, c.Requests, req, c.Local.IncrementalAlterConfigs)
-}
-
 // UpdateRemoteLogs sends the request to the active controller, which may be this node.
 func (c *Channel) UpdateRemoteLogs(req *wire.UpdateRemoteLogsRequest) (*wire.UpdateRemoteLogsResponse, error) {
 	return callController(c, c.Requests, req, c.Local.UpdateRemoteLogs)

@@ -10,19 +10,22 @@ import (
 // also the controller, so only the brokers have the controller's settings.
 const ReplacesZooKeeperKey = "controller.replaces.zookeeper"
 
-// SharedKeys are the keys that a controller in ZooKeeper's place takes from the brokers.
-var SharedKeys = []string{
-	"auto.leader.rebalance.enable", "default.replication.factor", "delete.topic.enable", "min.insync.replicas", "num.partitions",
-	"unclean.leader.election.enable",
-}
+// StoredKeys must have one value on all nodes, so every cluster stores them in its metadata.
+var StoredKeys = []string{"log.durability", "min.insync.replicas"}
 
-// CompareSafety orders two canonical values of one of the SharedKeys. The safer one is greater: the larger number, or false.
+// SharedKeys are the StoredKeys, and the keys that a controller in ZooKeeper's place takes from the brokers.
+var SharedKeys = append([]string{
+	"auto.leader.rebalance.enable", "default.replication.factor", "delete.topic.enable", "num.partitions", "unclean.leader.election.enable",
+}, StoredKeys...)
+
+// CompareSafety orders two canonical values of one of the SharedKeys. The safer one is greater: the larger number, false, or fsync.
+// No value is less safe than "".
 func CompareSafety(a, b string) int {
 	safety := func(value string) int {
-		if value == "false" {
+		if value == "false" || value == "fsync" {
 			return 1
 		}
-		n, _ := strconv.Atoi(value) // 0 for true
+		n, _ := strconv.Atoi(value) // 0 for true and os
 		return n
 	}
 	return cmp.Compare(safety(a), safety(b))
