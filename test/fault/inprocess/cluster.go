@@ -120,6 +120,7 @@ func (m *Member) settings() []string {
 		"log.dirs=" + dataDir, "offsets.topic.num.partitions=2", "offsets.topic.replication.factor=3",
 		"default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
 		"replica.lag.time.max.ms=5000", "metrics.listener=none", "console.listener=none", "log.journal.bytes=262144",
+		"log.durability=os", // so that a power failure loses records, from which replication must recover; other tests enable fsync
 	}, m.c.overrides, m.Overrides)
 }
 
