@@ -104,6 +104,22 @@ func TestEveryBrokerListsTheWholeClusterAtOnce(t *testing.T) {
 	}
 }
 
+func TestWritesDoNotWaitForTheDiskUnlessConfigured(t *testing.T) {
+	t.Parallel()
+	for want, c := range map[string]*embedded.Cluster{
+		"os": embedded.New(t), "fsync": embedded.New(t, embedded.WithConfig("log.durability", "fsync")),
+	} {
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...))
+		check(t, err)
+		t.Cleanup(client.Close)
+		described, err := kadm.NewClient(client).DescribeBrokerConfigs(limit(t), 1)
+		check(t, err)
+		if !slices.ContainsFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == "log.durability" && c.MaybeValue() == want }) {
+			t.Errorf("log.durability is not %s", want)
+		}
+	}
+}
+
 func TestStoppedNodeKeepsItsPortAndData(t *testing.T) {
 	t.Parallel()
 	c := embedded.New(t)

@@ -20,6 +20,7 @@
 //
 // The configuration has Kafka's defaults, including automatic topic creation, except that:
 //
+//   - log.durability is os, so that writes do not wait for the disk;
 //   - group.initial.rebalance.delay.ms is 0;
 //   - the internal topics have 3 partitions;
 //   - the internal topics and default.replication.factor have one replica per node, up to 3;

@@ -32,11 +32,11 @@ for number in "$@"; do
     continue
   fi
   case $number in
-    1) round 1 kill,pause,topics -durability os -library librdkafka ;;
-    2) round 2 partition,slow,kill -durability os -library franz-go ;;
+    1) round 1 kill,pause,topics -durability fsync -library librdkafka ;;
+    2) round 2 partition,slow,kill -durability fsync -library franz-go ;;
     3) round 3 blackout -durability fsync -library franz-go ;;
     4) round 4 damage,proxy -durability os -library franz-go ;;
-    5) round 5 store,kill -durability os -library franz-go -members ;;
+    5) round 5 store,kill -durability fsync -library franz-go -members ;;
     6) round 6 outage -durability os -library franz-go -roles dedicated -seconds 75 ;; # long enough for each of its four faults
     *) failed+=("unknown round $number") ;;
   esac

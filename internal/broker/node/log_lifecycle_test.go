@@ -283,7 +283,7 @@ func TestMessageMaxBytesAtRunTime(t *testing.T) {
 
 func TestFlushMessages(t *testing.T) {
 	t.Parallel()
-	n := start(t, t.TempDir())
+	n := start(t, t.TempDir(), "log.durability=os")
 	defer n.stop()
 	n.create("t")
 	now := time.Now().UnixMilli()

@@ -1,11 +1,15 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -91,8 +95,64 @@ func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
 	return all, r.clusterID
 }
 
+// TestDefaultsKeepTheFirstWritesThroughPowerLoss cuts the power right after a new node has acknowledged its first record, offset
+// commit and transaction.
+func TestDefaultsKeepTheFirstWritesThroughPowerLoss(t *testing.T) {
+	t.Parallel()
+	ctx, files := limit(t), vfstest.NewMem()
+	n := must(startOn(t, files))(t)
+	defer n.stop()
+	n.create("t")
+
+	producer := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t")))(t)
+	defer producer.Close()
+	if err := producer.ProduceSync(ctx, kgo.StringRecord("plain")).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	afterRecord := files.CrashClone(vfstest.CrashOptions{})
+
+	offsets := kadm.Offsets{"t": {0: {Topic: "t", At: 1, LeaderEpoch: -1}}}
+	if err := n.client().CommitAllOffsets(ctx, "g", offsets); err != nil {
+		t.Fatal(err)
+	}
+	afterCommit := files.CrashClone(vfstest.CrashOptions{})
+
+	payer := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"), kgo.TransactionalID("payer")))(t)
+	defer payer.Close()
+	err := errors.Join(payer.BeginTransaction(), payer.ProduceSync(ctx, kgo.StringRecord("payment")).FirstErr(),
+		payer.EndTransaction(ctx, kgo.TryCommit))
+	if err != nil {
+		t.Fatal(err)
+	}
+	afterTransaction := files.CrashClone(vfstest.CrashOptions{})
+
+	n = must(startOn(t, afterRecord))(t)
+	defer n.stop()
+	if end, _ := must(n.client().ListEndOffsets(ctx, "t"))(t).Lookup("t", 0); end.Offset != 1 {
+		t.Errorf("got the end offset %+v after the first record, want 1", end)
+	}
+
+	n = must(startOn(t, afterCommit))(t)
+	defer n.stop()
+	if committed, _ := must(n.client().FetchOffsets(ctx, "g"))(t).Lookup("t", 0); committed.At != 1 {
+		t.Errorf("got the committed offset %+v, want 1", committed)
+	}
+
+	n = must(startOn(t, afterTransaction))(t)
+	defer n.stop()
+	consumer := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.ConsumeTopics("t"), kgo.FetchIsolationLevel(kgo.ReadCommitted())))(t)
+	defer consumer.Close()
+	for read := 0; read < 2; {
+		fetches := consumer.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatalf("got %d of 2 records after the transaction: %v", read, err)
+		}
+		read += fetches.NumRecords()
+	}
+}
+
 func startOn(t *testing.T, fsys vfs.FS) (*testNode, error) {
-	cfg := must(config.Load(config.Standalone(), settings(crashDir)))(t)
+	cfg := must(config.Load(config.Standalone(), settings(crashDir, "log.journal.bytes=65536")))(t)
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
 	return &testNode{n, t, crashDir, text}, err

@@ -128,7 +128,8 @@ func (r *testNode) mustBeHealthy(what string) {
 // startForBadInput starts a node with mustBeHealthy's topic.
 func startForBadInput(t *testing.T, more ...string) *testNode {
 	t.Helper()
-	n := start(t, t.TempDir(), more...)
+	// With fsync, the high watermark would trail the acks=1 probes, and journal files would appear at any time.
+	n := start(t, t.TempDir(), append([]string{"log.durability=os"}, more...)...)
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, probeTopic))(t)
 	return n
 }

@@ -132,10 +132,15 @@ func (c *check) checkFormats() {
 	if !c.readableByKafka {
 		return
 	}
+
+	risk := "That disables " + metadata.OwnFormatsFeatures + "."
+	if slices.ContainsFunc(c.Nodes, func(node Node) bool { return node.Value(durabilityKey) == "os" }) {
+		risk += " Meanwhile, the default is log.durability=os instead of fsync, so a power failure can lose acknowledged records."
+	}
 	c.add(Recommendation{
 		Name:    "readable_by_kafka",
 		Summary: "The data stays readable by Apache Kafka",
-		Risk:    "That disables " + metadata.OwnFormatsFeatures + ".",
+		Risk:    risk,
 		// The way back to Kafka is a protection, so this command is not one of those that can be run without reading.
 		Remedy: "Once you no longer need to return to Kafka, run this, which cannot be undone: " +
 			c.Tool("kafka-features") + " " + metadata.EnableOwnFormats(),

@@ -100,7 +100,7 @@ var brolgaKeys = []Def{
 		Doc: "Address of the HTTP proxy: http[s]://host:port or none. Without a configuration file it is http://localhost:8082."},
 	{Name: "log.dir.reserve.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
 		Doc: "Free space below which a log directory rejects client writes; -1 is 5% of its volume, but at most 100 MiB."},
-	{Name: "log.durability", Type: String, Default: "os", Rule: Rule{Kind: OneOf, Values: []string{"os", "fsync"}},
+	{Name: "log.durability", Type: String, Default: "fsync", Rule: Rule{Kind: OneOf, Values: []string{"os", "fsync"}},
 		Importance: High, Update: ClusterWide, Own: true,
 		Doc: "Durability for the whole cluster: fsync acknowledges acks=all writes once they are on disk, os once they are in the page cache."},
 	{Name: "log.format", Type: String, Default: "text", Rule: Rule{Kind: OneOf, Values: []string{"text", "json"}}, Importance: Low, Own: true,

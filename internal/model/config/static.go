@@ -61,6 +61,7 @@ func Standalone() Properties {
 // are small, and a new consumer group does not wait for more members.
 func ForTests() Properties {
 	p := Standalone()
+	p["log.durability"] = "os" // the data is thrown away
 	p["group.initial.rebalance.delay.ms"] = "0"
 	p["offsets.topic.num.partitions"] = "3"
 	p["transaction.state.log.num.partitions"] = "3"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -100,7 +101,14 @@ func TestFaults(t *testing.T) {
 func TestOverview(t *testing.T) {
 	harness.NotInProfile(t, "it runs its own cluster")
 	t.Parallel()
-	runBrowser(t, "overview.test.mjs", startDemo(t, 1)...)
+	env := startDemo(t, 1)
+	// The tests need a recommendation.
+	bootstrap := strings.TrimPrefix(env[1], "BOOTSTRAP=")
+	alter := "--alter --entity-type brokers --entity-default --add-config log.durability=os --bootstrap-server " + bootstrap
+	if r := harness.BrolgaTools().Run(t, "", "kafka-configs", strings.Fields(alter)...); r.Code != 0 {
+		t.Fatalf("kafka-configs: %s%s", r.Stdout, r.Stderr)
+	}
+	runBrowser(t, "overview.test.mjs", env...)
 }
 
 func TestFirstScreen(t *testing.T) {

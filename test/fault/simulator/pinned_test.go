@@ -14,6 +14,11 @@ func (r Run) only(places ...int) Run {
 	return r
 }
 
+func (r Run) withoutFsync() Run {
+	r.Fsync = false
+	return r
+}
+
 func (r Run) tiered() Run {
 	r.Tiered = true
 	return r
@@ -59,17 +64,17 @@ func (r Run) lasting(d time.Duration) Run {
 func TestPinned(t *testing.T) {
 	for _, r := range []Run{
 		pinned(1).only(0).lasting(1125 * time.Millisecond),
-		pinned(3).only(0, 1, 2, 6).lasting(3000 * time.Millisecond),
+		pinned(3).withoutFsync().only(0, 1, 2, 6).lasting(3000 * time.Millisecond),
 		pinned(6).only(14, 16, 17).lasting(3000 * time.Millisecond),
-		pinned(35).only(0, 1, 2, 4).lasting(5250 * time.Millisecond),
+		pinned(35).withoutFsync().only(0, 1, 2, 4).lasting(5250 * time.Millisecond),
 		pinned(5322).only(0).lasting(1750 * time.Millisecond),
 		pinned(7750),
-		pinned(8016).only(0, 1, 2, 3, 9, 15, 16, 17),
+		pinned(8016).withoutFsync().only(0, 1, 2, 3, 9, 15, 16, 17),
 		pinned(8341).only(0, 1, 2, 4, 5, 6, 7, 8, 10, 11, 12, 14, 15, 16, 17, 18, 19, 20, 22, 23, 24, 25, 27),
-		pinned(8882),
+		pinned(8882).withoutFsync(),
 		pinned(10422).only(1, 2, 3, 4, 6, 8, 10),
 		pinned(13078).only(0, 2, 3),
-		pinned(2026122900953).tiered(),
+		pinned(2026122900953).withoutFsync().tiered(),
 		pinned(129).tiered().ordered(),
 	} {
 		t.Run(r.String(), func(t *testing.T) {
@@ -82,7 +87,7 @@ func TestPinned(t *testing.T) {
 
 // TestTieredPinned repeats tiered runs that the mutants of the storage checkers rely on.
 func TestTieredPinned(t *testing.T) {
-	for _, r := range []Run{pinned(3).tiered(), pinned(7).tiered()} {
+	for _, r := range []Run{pinned(3).withoutFsync().tiered(), pinned(7).withoutFsync().tiered()} {
 		for _, f := range r.Do(t, nil).Found {
 			t.Errorf("%v: %s", r, f)
 		}

@@ -98,8 +98,8 @@ func (w *simulation) settings(id int32) []string {
 		"log.retention.check.interval.ms=2000", "offsets.commit.timeout.ms=2000", "log.cleaner.backoff.ms=500",
 		"group.share.min.record.lock.duration.ms=1000",
 	}
-	if w.run.Fsync {
-		s = append(s, "log.durability=fsync")
+	if !w.run.Fsync {
+		s = append(s, "log.durability=os")
 	}
 	if w.tier != nil {
 		s = append(s, tieredSettings()...)

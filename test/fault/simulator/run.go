@@ -40,7 +40,7 @@ type Run struct {
 	Outages bool
 
 	Nodes      int  // 3 to 5
-	Fsync      bool // log.durability=fsync
+	Fsync      bool // log.durability=fsync, the default; every third run uses os
 	DieInStart bool // processes may crash during startup
 	seedParams seedParams
 }
@@ -57,7 +57,7 @@ type seedParams struct {
 // Of returns the Run that is derived from a seed.
 func Of(seed uint64) Run {
 	rng := rand.New(rand.NewPCG(seed, 1))
-	r := Run{Seed: seed, Nodes: 3 + rng.IntN(2), Fsync: rng.IntN(3) == 0, DieInStart: rng.IntN(3) == 0}
+	r := Run{Seed: seed, Nodes: 3 + rng.IntN(2), Fsync: rng.IntN(3) != 1, DieInStart: rng.IntN(3) == 0}
 	if rng.IntN(8) == 0 {
 		r.Nodes = 5
 	}

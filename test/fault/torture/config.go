@@ -129,7 +129,7 @@ func (s config) has(families ...string) bool {
 }
 
 // config derives from the seed every parameter that the flags leave unset. Every fifth seed uses five nodes, every
-// third uses log.durability=fsync, and some use a different client library.
+// third uses log.durability=os, and some use a different client library.
 func (o *options) config() config {
 	rng := rand.New(rand.NewPCG(o.seed, 0))
 	usable := slices.DeleteFunc(mixes(), func(m mix) bool { return !o.usable(m) })
@@ -141,12 +141,12 @@ func (o *options) config() config {
 			s.durability = m.durability
 		}
 	}
-	nodes, durability, library := 3, "os", load.Franz
+	nodes, durability, library := 3, "fsync", load.Franz
 	if rng.IntN(5) == 0 {
 		nodes = 5
 	}
 	if rng.IntN(3) == 0 {
-		durability = "fsync"
+		durability = "os"
 	}
 	switch other := rng.IntN(10); {
 	case other == 0 && load.CheckForeign(load.Java) == nil:

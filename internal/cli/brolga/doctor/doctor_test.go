@@ -109,7 +109,7 @@ func TestDoctorDoesNotCountBrokersByASeparateController(t *testing.T) {
 	t.Parallel()
 	broker, controller := "PLAINTEXT://127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
 	common := "controller.listener.names=C\ncontroller.quorum.voters=1@" + controller + "\nlog.dirs=" + t.TempDir() +
-		"\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\nlisteners=" + broker
+		"\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\nlog.durability=os\nlisteners=" + broker
 	_, r := runDoctor(t, clitest.WriteProperties(t, common+"\nprocess.roles=broker\nnode.id=2"))
 	r.lacks(t, "only one broker")
 	_, r = runDoctor(t, clitest.WriteProperties(t, common+",C://"+controller+"\nprocess.roles=broker,controller\nnode.id=1"))
@@ -171,7 +171,7 @@ func TestDoctorReachesARunningBroker(t *testing.T) {
 			t.Errorf("a healthy broker has the finding %+v", f)
 		}
 	}
-	r.finding(t, warning, "The cluster has only one broker")
+	r.lacks(t, "log.durability")
 }
 
 func TestDoctorFindsUnresolvableAdvertisedAddress(t *testing.T) {

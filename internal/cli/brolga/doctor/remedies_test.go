@@ -40,7 +40,8 @@ func TestRemediesRepairWithoutWeakening(t *testing.T) {
 			},
 		},
 		"one broker": {
-			brokers: 1,
+			brokers:  1,
+			settings: []string{"log.durability=os"},
 			mistakes: []string{
 				defaults + "unclean.leader.election.enable=true",
 				"configs --alter --entity-type brokers --entity-name 1 --add-config unclean.leader.election.enable=true",
