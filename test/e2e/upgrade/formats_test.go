@@ -178,6 +178,11 @@ func (n node) expectKafkaFormats() {
 	if !n.mentionsLevel("kafka-features describe") || !n.mentionsLevel("brolga doctor") {
 		n.Error("kafka-features or doctor does not report the level")
 	}
+	expectDurability(n.T, n.Fleet, 1, "os")
+	out := harness.BrolgaTools().Run(n.T, "", "brolga", "doctor", "--bootstrap-server", n.Bootstrap()).Stdout
+	if !strings.Contains(out, "log.durability=os") {
+		n.Errorf("doctor does not report log.durability=os:\n%s", out)
+	}
 	for _, command := range []string{
 		createTiered, "brolga backup create", "brolga role add readers User:alice", "brolga mirror create old",
 		"brolga cluster rebalance --dry-run", "kafka-acls --add --allow-principal Group:sales --operation Read --topic orders",
@@ -212,6 +217,7 @@ func TestLevels(t *testing.T) {
 		id := n.register("string")
 		n.expectKafkaFormats()
 		n.expect(true, "upgraded to 8", "kafka-features "+enableFormats)
+		expectDurability(t, n.Fleet, 1, "fsync")
 		n.expectOwnFormats(id)
 	})
 	t.Run("return to Kafka", func(t *testing.T) {
