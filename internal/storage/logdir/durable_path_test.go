@@ -85,6 +85,7 @@ func onSlowDisk(t *testing.T, disk *slowDisk, test func(*testEnv, *Dirs)) {
 		disk.FS, disk.unsynced = w.mem, map[string]int64{}
 		w.fs = disk
 		w.cfg.JournalBytes = func(string) int64 { return 256 << 20 }
+		w.cfg.Log.MaxMessageBytes = 2 * maxJournaledBytes
 		d := w.open()
 		defer w.close(d, false)
 		d.SetJournal(true)
@@ -233,7 +234,7 @@ func TestOnlyALimitedBandwidthTakesStreamsOutOfTheJournal(t *testing.T) {
 		disk   *slowDisk
 		bypass bool
 	}{
-		"low bandwidth": {&slowDisk{latency: 200 * time.Microsecond, bytesPerSecond: 20 << 20}, true},
+		"low bandwidth": {&slowDisk{latency: 200 * time.Microsecond, bytesPerSecond: 30 << 20}, true},
 		"high latency":  {&slowDisk{latency: 20 * time.Millisecond, bytesPerSecond: 1 << 30}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -325,7 +326,7 @@ func TestIdleJournalRarelyWakesUp(t *testing.T) {
 		if n := ticksIn(time.Second); n < 9 {
 			t.Errorf("%d ticks in the second after a write", n)
 		}
-		time.Sleep(time.Minute)
+		d.Flush()
 		if n := ticksIn(time.Minute); n > 15 {
 			t.Errorf("%d ticks in an idle minute after the flush", n)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// createJournaled creates n partitions of topic "wide", each with one synced record and two that are only in the journal.
+// createJournaled creates n partitions of topic "wide", each with three records that are only in the journal.
 func (w *testEnv) createJournaled(d *Dirs, n int32) (all []Deletion) {
 	var logs []*commitlog.Log
 	for i := range n {
@@ -103,7 +103,7 @@ func TestPowerLossWhileDeletingPartitions(t *testing.T) {
 	all := w.createJournaled(d, 3)
 	j := d.dirs[0].journal.Load()
 	for full, used := j.Full(); full == nil || used < releaseBy; full, used = j.Full() {
-		w.fill(other, 100)
+		w.fill(other, 10)
 		w.commit(d, other)
 	}
 	for _, x := range all { // these entries do not continue the segments unless the full file is replayed

@@ -23,15 +23,23 @@ func (j *Journal) SetLimit(size int64) {
 // switchAt is the position from which a file counts as full.
 func (j *Journal) switchAt() int64 { return j.fileBytes - j.fileBytes/16 }
 
-// hasRoomLocked reports whether the pending frame can take size more bytes of batches.
-func (j *Journal) hasRoomLocked(size int) bool {
-	if bothFull := j.full != nil && j.position >= j.switchAt(); bothFull {
-		return false
+// makeRoomLocked reports whether the pending frame can take size more bytes. It switches files if that helps.
+func (j *Journal) makeRoomLocked(size int) bool {
+	limit, frameBytes := max(j.fileBytes, j.maxFileBytes), int64(len(j.pending)+size)
+	// The entries of a pending frame are already listed in the current file.
+	maySwitch := j.full == nil && len(j.pending) == frameHeaderSize
+	if maySwitch && j.position+frameBytes > limit && blockBytes+frameBytes <= limit {
+		j.switchLocked()
 	}
+	return j.position+frameBytes <= limit
+}
 
-	// A small frame is taken even at the end of the file, because only a frame can lead to the switch.
-	limit := max(j.fileBytes, j.maxFileBytes)
-	return int64(len(j.pending)+size) <= max(limit-j.position, limit/16)
+// switchLocked makes the current file the full one, and continues in the other, which must have been released.
+func (j *Journal) switchLocked() {
+	j.full, j.current = j.current, map[string]int64{}
+	j.file ^= 1
+	j.position = blockBytes
+	j.first = j.next
 }
 
 // growLocked is called when the frame with the given sequence number has been assigned its place. If that has filled the file too soon,

@@ -22,6 +22,7 @@ func newLoad(t *testing.T, fsys vfs.FS, limit int64) *load {
 	t.Helper()
 	l := &load{t: t, fs: fsys}
 	must(t, fsys.MkdirAll("d", 0o755))
+	must(t, fsys.SyncDir("."))
 	var err error
 	l.j, err = Create(fsys, "d", [16]byte{1}, func() time.Duration { return l.now })
 	must(t, err)
@@ -72,7 +73,7 @@ func TestSizeFollowsTheLoad(t *testing.T) {
 		"a frame a second":  {2000, 100, time.Second, 2 * smallFileBytes, 3 * smallFileBytes},
 		"4 MB/s":            {600, 40_000, 10 * time.Millisecond, 8 << 20, 11 << 20},
 		"beyond the limit":  {600, 100_000, time.Millisecond, limit * 7 / 8, limit},
-		"in large portions": {100, 1 << 20, time.Millisecond, limit / 4, limit},
+		"in large portions": {100, 1 << 20, time.Millisecond, limit * 7 / 8, limit},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -58,7 +58,7 @@ type Journal struct {
 func (j *Journal) Add(log string, from, end int64, size int, fill func(dst []byte) bool) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.sealed || !j.hasRoomLocked(size) {
+	if j.sealed || !j.makeRoomLocked(entryHeaderSize+len(log)+size) {
 		return false
 	}
 
@@ -180,12 +180,9 @@ func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position
 	j.next++
 	j.growLocked(sequence)
 
-	// If the other file has not been released yet, frames continue in this one, and Add rejects new batches.
+	// If the other file has not been released yet, frames continue in this one, until Add rejects new batches.
 	if j.position >= j.switchAt() && j.full == nil {
-		j.full, j.current = j.current, map[string]int64{}
-		j.file ^= 1
-		j.position = blockBytes
-		j.first = j.next
+		j.switchLocked()
 	}
 	return frame, file, position, sequence
 }
