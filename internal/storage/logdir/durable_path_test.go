@@ -244,8 +244,8 @@ func TestOnlyALimitedBandwidthTakesStreamsOutOfTheJournal(t *testing.T) {
 				w.write(d, 100, append(streams, quiet)...)
 				for began := time.Now(); time.Since(began) < 4*streamWindow; {
 					w.write(d, 80<<10, streams...)
-					w.write(d, 100, quiet)
 				}
+				w.write(d, 100, quiet)
 
 				for _, l := range streams {
 					if synced := l.RecoveryPoint() == l.EndOffset(); synced != c.bypass {
