@@ -69,7 +69,11 @@ func TestBuiltInConsoleNotifies(t *testing.T) {
 	notifierSeenBy := func(user ...kgo.Opt) health.Notifier {
 		client := must(kgo.NewClient(append(adminapi.ClientOptions(), user...)...))(t)
 		defer client.Close()
-		return must(adminapi.Call[adminapi.ReplicaStatus](t.Context(), client, adminapi.ReplicaStatusOperation, nil))(t).Notifiers[0]
+		status := must(adminapi.Call[adminapi.ReplicaStatus](t.Context(), client, adminapi.ReplicaStatusOperation, nil))(t)
+		if len(status.Notifiers) == 0 {
+			return health.Notifier{} // the notifier publishes its first status only after it has sent the message
+		}
+		return status.Notifiers[0]
 	}
 	waittest.Eventually(t, func() error {
 		if len(notifierSeenBy(kgo.SeedBrokers(n.address())).Sent) == 0 {
