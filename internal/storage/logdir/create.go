@@ -121,6 +121,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, assigned 
 
 	d.mu.Lock()
 	part := d.partitions[tp]
+	hadCommitted := part != nil && part.watermark > 0
 	d.mu.Unlock()
 	if part == nil {
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
@@ -128,8 +129,11 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, assigned 
 
 	damaged := storedID != UUID{} // otherwise the ID is missing
 	reliedOn := assigned.OnlyReplica || assigned.MayHaveData
+	interrupted := !damaged && !part.dir.keptWrites() && !hadCommitted // as by a power failure during the first write
 	switch {
 	case part.log == nil || part.log.Size() == 0: // an empty log can belong to any topic
+	case interrupted && reliedOn && part.log.RecoveryPoint() != 0: // this start has synced the records
+		d.cfg.Logger.Info("Restoring the topic ID of a new partition", "topic", tp.Topic, "partition", tp.Partition)
 	case damaged, reliedOn && (part.log.RecoveryPoint() != 0 || part.dir.keptWrites()):
 		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
 			"topic", tp.Topic, "partition", tp.Partition)
