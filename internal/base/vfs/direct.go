@@ -13,7 +13,7 @@ const (
 // A large buffer consists of huge pages if possible. Otherwise the disk receives a write as a list of 4 KiB pieces, which can double its
 // time.
 func AlignedBuffer(capacity int) []byte {
-	if capacity <= hugePageBytes/16 {
+	if capacity <= hugePageBytes/8 {
 		return allocateAligned(capacity, directAlignment)[:0]
 	}
 	b := allocateAligned(capacity, hugePageBytes)

@@ -83,7 +83,7 @@ var logKeys = []keyCheck{
 	{"log.cleaner.io.buffer.size", passes("70000", "dirs.cleaners.cfg.BufferBytes", "70000")},
 	{"log.cleaner.io.max.bytes.per.second", passes("7000", "dirs.cleaners.cfg.MaxBytesPerSecond", "7000")},
 	{"log.journal.bytes", withNode("1048576", func(t *testing.T, n *testNode) {
-		waittest.Until(t, "a journal of that size exists", func() bool { return strings.Contains(n.text.String(), "bytes=1048576") })
+		waittest.Until(t, "the journal has that limit", func() bool { return strings.Contains(n.text.String(), "maxBytes=1048576") })
 	}, "log.durability=fsync")},
 	{"log.scrub.interval.ms", passes("7000", "dirs.cfg.ScrubInterval", "7s")},
 	{"log.scrub.bytes.per.second", passes("7000", "dirs.cfg.ScrubBytesPerSecond", "7000")},

@@ -80,9 +80,12 @@ func (l *Log) IsNew() bool {
 
 func (l *Log) isNewLocked() bool { return l.flush.parentDirty || l.flush.parentSyncing }
 
-// SyncIdentity makes the directory and the topic ID of a loaded log durable, but no records. Its three syncs do not depend on each
+// SyncIdentity makes the directory and the topic ID of the log durable, but no records. Its three syncs do not depend on each
 // other, and run on the given number of goroutines. An error fails the log.
 func (l *Log) SyncIdentity(threads int) error {
+	if err := l.Load(); err != nil {
+		return err
+	}
 	l.acquireSync() // a move to another data directory waits for it
 	defer l.releaseSync()
 

@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// growthStep is the number of bytes by which a file grows at a time.
-	growthStep = 256 << 10
+	growthStep = 128 << 10
 	// A file should take minFillTime to fill, and fillTimePerLog more for each log in it. Its release costs two checkpoints and up to one
 	// sync of each of those logs.
 	minFillTime    = time.Second
