@@ -140,7 +140,8 @@ func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, rea
 		sc.scanned += n
 		pos += n
 		if reason != "" {
-			sc.noteUnwritten((sc.torn && sc.segmentIndex < len(sc.l.segmentList())-1) || hasZeroSector(handle.file, pos, size))
+			endsEarly := sc.torn && sc.segmentIndex < len(sc.l.segmentList())-1
+			sc.noteUnwritten(endsEarly || sc.hasZeroSector(handle.file, pos, size))
 			return pos, reason, nil
 		}
 	}
@@ -156,15 +157,18 @@ func (sc *recoveryScan) noteUnwritten(unwritten bool) {
 	l.recovery.unacknowledged = unwritten && l.opts.syncedAcks && reachesWatermark
 }
 
-// hasZeroSector reports whether the invalid batch at pos has only zeros in a sector, or from its start to the end of one.
-func hasZeroSector(file io.ReaderAt, pos, size int64) bool {
+// hasZeroSector reports whether the invalid batch at start has only zeros in a sector, or from its start to the end of one. Records may
+// consist of zeros, so the sector must have part of this batch's header or of the next one's, unless the journal has the batch.
+func (sc *recoveryScan) hasZeroSector(file io.ReaderAt, start, size int64) bool {
 	const sectorBytes = 512
-	header, _ := fullyWritten(file, pos, size) // an invalid header only limits the search to itself
+	header, _ := fullyWritten(file, start, size) // an invalid header only limits the search to itself
+	end := start + int64(max(header.Size(), batch.HeaderSize))
 
-	for end := pos + int64(max(header.Size(), batch.HeaderSize)); pos < end; {
+	for pos := start; pos < end; {
 		var sector [sectorBytes]byte
 		n, err := file.ReadAt(sector[pos%sectorBytes:], pos)
-		if n > 0 && sector == [sectorBytes]byte{} {
+		hasHeader := pos < start+batch.HeaderSize || pos+int64(n) > end
+		if n > 0 && sector == [sectorBytes]byte{} && (hasHeader || sc.l.isJournaled(sc.next)) {
 			return true
 		}
 		if err != nil {

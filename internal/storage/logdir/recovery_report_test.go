@@ -97,6 +97,23 @@ func TestTruncationIsReportedIfItMayLoseRecords(t *testing.T) {
 	}
 }
 
+func TestZerosInARecordAreNotTakenForAnUnwrittenSector(t *testing.T) {
+	t.Parallel()
+	w := newTestEnv(t)
+	d := w.open()
+	w.must(d.Registered(7, true))
+	log := w.create(d, tp("t", 0), id(1))
+	for range 3 {
+		w.write(d, 4*vfstest.SectorBytes, log)
+	}
+	w.loseUnsynced()
+	w.flip(firstSegmentPath, 100)
+
+	if _, warnings, lost := w.recoverAndReport(); warnings == "" || len(lost) == 0 {
+		t.Errorf("kept the files %v, and logged: %s", lost, warnings)
+	}
+}
+
 func TestDirectoryOfAKilledKafkaIsNotReported(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t)
