@@ -69,18 +69,21 @@ func (j *Journal) createFiles() error {
 
 // writeAt durably writes whole blocks to a file.
 func (j *Journal) writeAt(file uint8, blocks []byte, position int64) error {
-	f := j.files[file]
+	f, length, end := j.files[file], j.lengths[file].Load(), position+int64(len(blocks))
+	if end >= length { // the write would hide a truncation from Missing
+		if size, err := f.Size(); err == nil && size < length {
+			j.wasTruncated.Store(true)
+		}
+	}
+
 	_, err := f.WriteAt(blocks, position)
 	if err == nil {
 		err = f.Datasync()
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		j.lengths[file].Store(max(length, end))
 	}
-
-	length := &j.lengths[file]
-	length.Store(max(length.Load(), position+int64(len(blocks))))
-	return nil
+	return err
 }
 
 func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {
@@ -97,7 +100,7 @@ func (j *Journal) Missing() bool {
 			return true
 		}
 	}
-	return false
+	return j.wasTruncated.Load()
 }
 
 // Exists reports whether dir may have any file of a journal.

@@ -17,7 +17,8 @@ const (
 func (j *Journal) SetLimit(size int64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.maxFileBytes = size / 2 / blockBytes * blockBytes
+	const spareBlocks = 4 // for truncations and empty frames, which even a full journal takes
+	j.maxFileBytes = (size/2/blockBytes - spareBlocks) * blockBytes
 }
 
 // switchAt is the position from which a file counts as full.

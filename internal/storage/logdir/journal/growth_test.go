@@ -189,6 +189,17 @@ func TestTruncationOfGrownFilesIsDetected(t *testing.T) {
 	}
 }
 
+func TestGrowthDoesNotHideATruncation(t *testing.T) {
+	t.Parallel()
+	l := newLoad(t, vfstest.NewMem(), 1<<20)
+	l.write(100_000)
+	must(t, l.j.files[0].Truncate(0))
+	l.write(100_000)
+	if !l.j.Missing() {
+		t.Error("the truncated file is not missing")
+	}
+}
+
 // The real file system rejects a direct write whose memory, position or length is not aligned.
 func TestFramesOfAnySizeReachARealDisk(t *testing.T) {
 	t.Chdir(t.TempDir())

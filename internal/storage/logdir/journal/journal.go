@@ -25,6 +25,8 @@ type Journal struct {
 	synced  atomic.Uint64   // sequence number after the last synced frame
 	idleAt  uint64          // value of synced at the last call to ConfirmIfIdle
 
+	wasTruncated atomic.Bool // another program has shortened a file
+
 	// writing is held while a frame is written and synced, and guards the fields below. It is a channel, so that waiting for a
 	// simulated disk does not stall the simulation's clock.
 	writing     chan struct{}
