@@ -14,6 +14,7 @@ import (
 type Kind struct {
 	Name        string
 	nodes       int
+	partitions  int                   // of the topic; 0 means Partitions
 	prepare     func(at []Node) error // called once before the first start; may be nil
 	args        func(at []Node, i int) []string
 	tls         bool // add a TLS listener
@@ -24,6 +25,12 @@ type Kind struct {
 func (k Kind) WithNodes(nodes int) Kind {
 	k.nodes = nodes
 	return k
+}
+
+// WithPartitions returns k with another partition count for its topic.
+func (k Kind) WithPartitions(partitions int) Kind {
+	k.partitions = partitions
+	return k.With(fmt.Sprint("num.partitions=", partitions))
 }
 
 // With returns k with additional settings.

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -12,8 +13,10 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// Partitions is the partition count of the benchmark topic.
+// Partitions is the partition count of the benchmark topic, unless Kind.WithPartitions changes it.
 const Partitions = 4
+
+func (b *Cluster) partitions() int { return cmp.Or(b.kind.partitions, Partitions) }
 
 // AwaitReady waits until all partitions of the topic accept records.
 func (b *Cluster) AwaitReady() error {
@@ -21,9 +24,9 @@ func (b *Cluster) AwaitReady() error {
 		return err
 	}
 	if b.kind.AutoCreates {
-		return load.Create(b.Addr, Partitions, len(b.Nodes))
+		return load.Create(b.Addr, b.partitions(), len(b.Nodes))
 	}
-	return load.Await(b.Addr, Partitions)
+	return load.Await(b.Addr, b.partitions())
 }
 
 // RecreateTopic deletes and recreates the topic and waits until the old files are gone, so that every measurement
@@ -42,7 +45,7 @@ func (b *Cluster) RecreateTopic() error {
 	if err := b.awaitDeletion(); err != nil {
 		return err
 	}
-	return load.Create(b.Addr, Partitions, len(b.Nodes))
+	return load.Create(b.Addr, b.partitions(), len(b.Nodes))
 }
 
 func (b *Cluster) awaitDeletion() error {

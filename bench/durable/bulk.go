@@ -33,7 +33,7 @@ func (c *config) useBulk(_ context.Context, process string, f func(runner) error
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
 
-	return k.WithSharedSettings(1).Wrapped(disk.Prefix).Use(disk.Dir, func(b *brokers.Cluster) error {
+	return k.WithSharedSettings(1).WithPartitions(c.partitions).Wrapped(disk.Prefix).Use(disk.Dir, func(b *brokers.Cluster) error {
 		return f(func(broker string) (sample, error) {
 			s, err := c.stream(b)
 			if err != nil {
@@ -50,14 +50,14 @@ func (c *config) useBulk(_ context.Context, process string, f func(runner) error
 // stream measures the time until the records are acknowledged and all data is on the disk.
 func (c *config) stream(b *brokers.Cluster) (sample, error) {
 	// These are the batch size and the requests in flight of the Java producer's defaults.
-	stream := load.Produce{Conns: brokers.Partitions, InFlight: 5, Records: 16, Size: 1000, Bytes: c.bulkMB * megabyte, Acks: load.All}
+	stream := load.Produce{Conns: c.partitions, InFlight: 5, Records: 16, Size: 1000, Bytes: c.bulkMB * megabyte, Acks: load.All}
 	if err := errors.Join(machine.TouchMemory(stream.Bytes), machine.SyncFileSystem(b.Dir)); err != nil {
 		return nil, err
 	}
 
 	before, _ := machine.DiskWrites(b.Dir) // without counters, checkLimit fails
 	began := time.Now()
-	_, bytes, err := stream.Run(b.Addr, brokers.Partitions)
+	_, bytes, err := stream.Run(b.Addr, c.partitions)
 	if err := errors.Join(err, machine.SyncFileSystem(b.Dir)); err != nil {
 		return nil, err
 	}

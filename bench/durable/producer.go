@@ -30,7 +30,7 @@ func (c *config) useProducer(compression string) func(context.Context, string, f
 			return err
 		}
 
-		return c.tools.OnItsCore(k).Use(c.Dir, func(b *brokers.Cluster) error {
+		return c.tools.OnItsCore(k).WithPartitions(c.partitions).Use(c.Dir, func(b *brokers.Cluster) error {
 			run := func(broker string) (sample, error) { return c.produce(ctx, b, broker, compression) }
 			if process == kafka {
 				if err := c.warmUp(b, run); err != nil {

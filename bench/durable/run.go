@@ -36,8 +36,8 @@ type config struct {
 	earlier, python string
 	skip            []string
 
-	warm, duration  time.Duration
-	bulkMB, commits int
+	warm, duration              time.Duration
+	partitions, bulkMB, commits int
 }
 
 // Run implements `bench durable`. It prints each run to standard error, and the report to standard output. A missed target is not an
@@ -95,6 +95,7 @@ func parseOptions(args []string) (*config, error) {
 	c.Flags.StringVar(&c.python, "python", "test/e2e/compat/python/venv/bin/python", "Python interpreter with confluent-kafka")
 	c.Flags.DurationVar(&c.warm, "warm", 3*time.Minute, "minimum duration of Kafka's warm-up, for each row that has Kafka")
 	c.Flags.DurationVar(&c.duration, "duration", 15*time.Second, "duration of each run of the row partitions")
+	c.Flags.IntVar(&c.partitions, "partitions", 6, "partitions of the rows produce, lz4 and bulk; each adds 80 KB in flight")
 	c.Flags.IntVar(&c.bulkMB, "bulk-mb", 1000, "megabytes per run of the row bulk")
 	c.Flags.IntVar(&c.commits, "commits", 20_000, "offset commits per run of the row commits")
 	c.Flags.Func("skip", "brokers to leave out: "+strings.Join(allBrokers, ","), func(list string) error {
@@ -108,7 +109,7 @@ func parseOptions(args []string) (*config, error) {
 		return nil, err
 	}
 
-	if min(c.Pairs, c.tools.Records, c.bulkMB, c.commits) <= 0 || c.duration <= 0 {
+	if min(c.Pairs, c.tools.Records, c.partitions, c.bulkMB, c.commits) <= 0 || c.duration <= 0 {
 		return nil, errors.New("-pairs, -records, -duration, -bulk-mb and -commits must be positive")
 	}
 	if c.earlier == "" {
