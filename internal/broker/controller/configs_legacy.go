@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -37,7 +38,8 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 	})
 }
 
-// replace sets the given configs and deletes all others.
+// replace sets the given configs and deletes all others, except for the cluster-wide config.StoredKeys. The controller stores those
+// unasked, so a client that omits them does not mean to give up a protection.
 func (d *decision) replace(resource metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
 	alt := newAlteration(resource, d.image.Config(resource.Type, resource.Name))
 	var keys, null []string
@@ -54,7 +56,8 @@ func (d *decision) replace(resource metadata.Resource, configs []wire.AlterConfi
 
 	// The keys are sorted so that the order of the records is deterministic.
 	for _, key := range slices.Sorted(maps.Keys(alt.old)) {
-		if _, given := alt.index[key]; !given {
+		kept := resource == metadata.Resource{Type: metadata.BrokerResource} && slices.Contains(config.StoredKeys, key)
+		if !kept && !alt.touches(key) {
 			alt.set(key, nil)
 		}
 	}

@@ -101,7 +101,7 @@ func TestSafestTopicDefaultsOfTheBrokersApply(t *testing.T) {
 	if unclean, _ := decide(f.c, func(d *decision) (bool, error) { return d.electionSettings("orders").unclean, nil }); !unclean {
 		t.Error("unclean elections are disabled")
 	}
-	warnings := f.image().Files().Disagreements()
+	warnings := f.image().Files().Disagreements(f.image())
 	if len(warnings) != 3 || !strings.Contains(warnings[0], "(1 on broker 1, 2 on broker 2)") {
 		t.Errorf("the warnings are %q", warnings)
 	}
@@ -166,6 +166,53 @@ func TestCommandWinsUntilItsValueIsDeleted(t *testing.T) {
 		f.expectStored("after the deletion", key, safe)
 		f.startSharing(1, key+"="+weak)
 		f.expectStored("after another edit", key, weak)
+	})
+}
+
+func TestSaferFileIsNotSaidToCountWhileACommandWins(t *testing.T) {
+	t.Parallel()
+	forEachStoredKey(t, func(f *fixture, key, weak, safe string) {
+		f.startSharing(1, key+"="+weak)
+		f.startSharing(2, key+"="+safe)
+		if warnings := f.image().Files().Disagreements(f.image()); len(warnings) != 1 {
+			f.t.Errorf("got the warnings %q, want one", warnings)
+		}
+		f.alter(clusterDefaults, key, weak)
+		if warnings := f.image().Files().Disagreements(f.image()); len(warnings) != 0 {
+			f.t.Errorf("got the warnings %q after a command, want none", warnings)
+		}
+	})
+}
+
+// replaceDefaults sends a legacy AlterConfigs that names one cluster-wide key.
+func (f *fixture) replaceDefaults(key, value string) {
+	f.t.Helper()
+	resp, err := f.c.AlterConfigs(Caller{Broker: 1}, &wire.AlterConfigsRequest{Resources: []wire.AlterConfigsRequestAlterConfigsResource{{
+		ResourceType: metadata.BrokerResource, Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
+	}}})
+	if err != nil || resp.Responses[0].ErrorCode != wire.None {
+		f.t.Fatalf("AlterConfigs of %s: %v, %v", key, resp, err)
+	}
+}
+
+func TestLegacyAlterConfigsChangesOnlyTheStoredKeysThatItNames(t *testing.T) {
+	t.Parallel()
+	const other = "log.retention.ms"
+	forEachStoredKey(t, func(f *fixture, key, weak, safe string) {
+		f.startSharing(1, key+"="+weak)
+		f.replaceDefaults(other, "1000")
+		f.startSharing(1, key+"="+safe)
+		f.expectStored("an omitted key still follows the files", key, safe)
+
+		f.replaceDefaults(key, safe)
+		f.expectStored("any other omitted key is deleted", other, "")
+		f.startSharing(1, key+"="+weak)
+		f.expectStored("a repeated value counts as a command", key, safe)
+
+		f.replaceDefaults(other, "1000")
+		f.expectStored("an omitted key keeps its value", key, safe)
+		f.startSharing(1, key+"="+weak)
+		f.expectStored("an omitted key keeps its origin", key, safe)
 	})
 }
 

@@ -116,10 +116,10 @@ func (v FileValues) String() string {
 	return strings.Join(described, ", ")
 }
 
-// Disagreements returns a warning for each key for which the files name different values.
-func (f Files) Disagreements() (warnings []string) {
+// Disagreements returns a warning for each key for which the files name different values, unless a value in the image overrides them.
+func (f Files) Disagreements(image *Image) (warnings []string) {
 	for _, key := range config.SharedKeys {
-		if values := f.Values(key); len(values.Owners) > 1 {
+		if values := f.Values(key); len(values.Owners) > 1 && image.FollowsFiles(key) {
 			warnings = append(warnings, fmt.Sprintf("The brokers disagree on %s (%s); of these, the safer %s counts. Give all nodes "+
 				"the same value, and remove those that no longer exist with kafka-cluster unregister", key, values, values.Safest))
 		}
