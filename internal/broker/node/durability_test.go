@@ -134,7 +134,7 @@ func TestEditedFileAppliesUnlessACommandOverridesIt(t *testing.T) {
 				t.Errorf("the log lacks %q:\n%s", want, n.text)
 			}
 			found := n.Health().Find(health.OverriddenSetting)
-			if want := c.key + "=" + c.weak + ", which overrides " + c.safe + " on broker 1"; found == nil || !strings.Contains(found.Cause, want) {
+			if want := c.key + "=" + c.weak + ", and the files name " + c.safe; found == nil || !strings.Contains(found.Cause, want) {
 				t.Errorf("got the finding %+v, want one with %q", found, want)
 			}
 

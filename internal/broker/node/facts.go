@@ -12,7 +12,6 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/quota"
 	"github.com/brolga-io/brolga/internal/storage/logdir"
@@ -47,19 +46,8 @@ func (n *Node) addFacts(status *adminapi.ReplicaStatus) {
 		add(health.AddressUnresolvable, self, "Broker %d advertises %s, which it cannot resolve.", self, strings.Join(*hosts, ", "))
 	}
 
-	// Each broker reports the files of all nodes, since those of controllers and of stopped brokers count too.
 	image := n.Image()
-	for _, key := range config.StoredKeys {
-		if image.FollowsFiles(key) {
-			continue
-		}
-		stored, _ := n.effectiveIn(image).Lookup(key)
-		values := image.Files().Values(key)
-		delete(values.Owners, stored)
-		if len(values.Owners) > 0 {
-			add(health.OverriddenSetting, self, "The cluster has stored %s=%s, which overrides %s.", key, stored, values)
-		}
-	}
+	status.Facts = append(status.Facts, storedKeyFacts(image, self)...)
 
 	for broker := range image.Brokers() {
 		if broker.Fenced && broker.InControlledShutdown {

@@ -130,7 +130,7 @@ func (n *Node) logOverridden(image *metadata.Image, effective, before *config.Ef
 
 		advice := fmt.Sprintf("To change it for all nodes, run: %s --add-config %s=%s", alterDefaults, name, n.cfg.String(name))
 		if slices.Contains(config.StoredKeys, name) {
-			advice = fmt.Sprintf("To let the nodes' files decide, run: %s --delete-config %s", alterDefaults, name)
+			advice = fmt.Sprintf("To replace that with the value of the nodes' files, run: %s --delete-config %s", alterDefaults, name)
 		}
 		n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. %s",
 			name, n.cfg.String(name), value, advice))

@@ -81,7 +81,7 @@ func (c *check) checkSingleBroker(node Node) {
 		Name:     "single_broker",
 		Summary:  "The cluster has only one broker",
 		Risk:     "A broker failure causes an outage, and a disk failure loses data.",
-		Remedy:   "In production, add two more brokers. Until then, sync records to disk before acknowledging them.",
+		Remedy:   "In production, add two more brokers. Until then, sync records before acknowledging them, with " + key + "=" + value + ".",
 		Commands: c.setConfig(node, key, value),
 	})
 }
@@ -114,7 +114,8 @@ func (c *check) checkDefaultMinISR(node Node) {
 		Summary: "The broker configuration has " + minISRKey + "=1",
 		Risk:    "Even with acks=all, a record can be acknowledged while only one broker has it.",
 		Remedy: "Set it to 2, but first give all topics three replicas, and make that the default. " +
-			"With fewer, restarting a broker would stop their producers. Once that is done, check again for the command.",
+			"With fewer, restarting a broker would stop their producers. " +
+			"Once that is done, change it in the files that name it, or check again for the command.",
 	}
 	if node.Number(defaultFactorKey) >= recommendedFactor && node.Number(offsetsFactorKey) >= recommendedFactor {
 		found.Commands = c.addReplicas(recommendedFactor, c.topics)
@@ -157,39 +158,34 @@ func (c *check) checkTemporaryDirs(node Node) {
 }
 
 // checkOverridden reports the values in a broker's file that have no effect because the cluster has another default. A cluster stores
-// some defaults automatically, so the operator may not know about them.
+// some defaults automatically, so the operator may not know about them. The health model reports those that come from the files.
 func (c *check) checkOverridden(node Node) {
 	for _, entry := range node.entries {
-		if entry.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig || entry.Value == nil {
+		if entry.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig || entry.Value == nil || node.storesFromFiles(entry.Name) {
+			continue
+		}
+		own := node.inFile(entry.Name)
+		if own == "" || own == *entry.Value {
 			continue
 		}
 
-		for _, own := range entry.ConfigSynonyms {
-			isStatic := own.Source == kmsg.ConfigSourceStaticBrokerConfig && own.Name == entry.Name
-			if !isStatic || own.Value == nil || *own.Value == *entry.Value {
-				continue
-			}
-
-			found := Recommendation{
-				Name: "overridden_setting", Brokers: []int32{node.ID},
-				Summary: fmt.Sprintf("%s=%s in the broker's configuration has no effect", own.Name, *own.Value),
-				Risk:    fmt.Sprintf("The cluster's default takes precedence, and is %s.", *entry.Value),
-				Remedy:  "Remove the key from the configuration. If its value is the intended one, change the default with kafka-configs instead.",
-			}
-			if c.isSafer(own.Name, *own.Value, *entry.Value) {
-				found.Remedy = "Apply the value to all brokers, or remove the key from the configuration."
-				found.Commands = c.setConfig(node, own.Name, *own.Value)
-			}
-			if isBrolga := node.Value(durabilityKey) != ""; isBrolga && slices.Contains(config.StoredKeys, own.Name) {
-				found.Remedy = "Give all nodes the same value, because the safest one applies. If the default was set with a command or by " +
-					"an earlier release, delete it to let the files decide."
-				if found.Commands != nil {
-					found.Commands = []string{c.Tool("kafka-configs") + " --alter --entity-type brokers --entity-default --delete-config " + own.Name}
-				}
-			}
-			c.add(found)
+		found := Recommendation{
+			Name: "overridden_setting", Brokers: []int32{node.ID},
+			Summary: fmt.Sprintf("%s=%s in the broker's configuration has no effect", entry.Name, own),
+			Risk:    fmt.Sprintf("The cluster's default takes precedence, and is %s.", *entry.Value),
+			Remedy:  "Remove the key from the configuration. If its value is the intended one, change the default with kafka-configs instead.",
 		}
+		if c.isSafer(entry.Name, own, *entry.Value) {
+			found.Remedy = "Apply the value to all brokers, or remove the key from the configuration."
+			found.Commands = c.setConfig(node, entry.Name, own)
+		}
+		c.add(found)
 	}
+}
+
+// storesFromFiles reports whether the cluster takes its default for a key from the nodes' files. Apache Kafka does not.
+func (n Node) storesFromFiles(key string) bool {
+	return n.Value(durabilityKey) != "" && slices.Contains(config.StoredKeys, key)
 }
 
 // isSafer reports whether changing a key from one value to another is known to raise a protection. Most keys have no such order.
@@ -201,8 +197,6 @@ func (c *check) isSafer(key, to, from string) bool {
 		return current < wanted && wanted < c.factor() // a higher value would stop producers whenever a broker restarts
 	case uncleanKey:
 		return to == "false"
-	case durabilityKey:
-		return to == "fsync"
 	}
 	return false
 }

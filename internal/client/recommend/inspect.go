@@ -46,6 +46,7 @@ type Cluster struct {
 	manyProducers   []string // the partitions with more than maxProducers
 	hasBalancer     bool     // `brolga cluster replication-factor` works
 	readableByKafka bool     // see clusterinfo.Features
+	fsyncPending    string   // the detail of health.FsyncPending
 }
 
 // Node is the configuration of a broker.
@@ -69,6 +70,18 @@ func (n Node) Number(key string) int {
 	return value
 }
 
+// inFile returns the value that the file of a running broker gives to a key, or "".
+func (n Node) inFile(key string) string {
+	for _, entry := range n.entries {
+		for _, own := range entry.ConfigSynonyms {
+			if entry.Name == key && own.Name == key && own.Source == kmsg.ConfigSourceStaticBrokerConfig && own.Value != nil {
+				return *own.Value
+			}
+		}
+	}
+	return ""
+}
+
 // topicConfig has the configs of a topic that affect durability.
 type topicConfig struct {
 	minISR  int
@@ -89,6 +102,11 @@ func (e *BrokerError) Error() string {
 func Inspect(ctx context.Context, s *sampler.Sampler, observed health.Observations) *Cluster {
 	cluster := &Cluster{Brokers: len(observed.Brokers.Value.List), Voters: len(observed.Quorum.Value.Voters)}
 	i := inspection{cluster, s, observed.Brokers.Value.List}
+	for _, fact := range observed.Facts.Value {
+		if fact.Name == health.FsyncPending {
+			cluster.fsyncPending = fact.Detail
+		}
+	}
 
 	for _, broker := range i.brokers {
 		cluster.registered = append(cluster.registered, broker.ID)

@@ -49,6 +49,7 @@ func (c Checker) Check(cluster *Cluster) []Recommendation {
 	}
 	run.checkVoters()
 	run.checkFormats()
+	run.checkFsyncPending()
 	return slices.Concat(run.serious, run.others)
 }
 
@@ -100,6 +101,16 @@ func (c *check) setConfig(node Node, key, value string) []string {
 	}
 
 	alter := c.Tool("kafka-configs") + " --alter --entity-type brokers "
+	// A default that is set with a command would override the file, which the health model reports.
+	if node.storesFromFiles(key) {
+		switch node.inFile(key) {
+		case value:
+			return []string{alter + "--entity-default --delete-config " + key}
+		case node.Value(key):
+			return c.editConfig(AllBrokers, key, value)
+		}
+	}
+
 	commands := []string{alter + "--entity-default --add-config " + wording.ShellQuote(key+"="+value)}
 	for _, entry := range node.entries {
 		if entry.Name == key && entry.Source == kmsg.ConfigSourceDynamicBrokerConfig {
@@ -144,6 +155,21 @@ func (c *check) checkFormats() {
 		// The way back to Kafka is a protection, so this command is not one of those that can be run without reading.
 		Remedy: "Once you no longer need to return to Kafka, run this, which cannot be undone: " +
 			c.Tool("kafka-features") + " " + metadata.EnableOwnFormats(),
+	})
+}
+
+// checkFsyncPending reports an upgrade that has not yet changed the default of log.durability.
+func (c *check) checkFsyncPending() {
+	if c.fsyncPending == "" {
+		return
+	}
+
+	c.add(Recommendation{
+		Name:    "fsync_pending",
+		Summary: "The cluster still uses log.durability=os",
+		Risk:    "A power failure can lose acknowledged records. " + c.fsyncPending,
+		Remedy: "Finish the upgrade. To switch without those nodes, set log.durability=fsync in the configuration of an upgraded node, " +
+			"and restart it.",
 	})
 }
 

@@ -41,6 +41,48 @@ func (c *Cluster) with(change func(*Cluster)) *Cluster {
 	return c
 }
 
+// withStored makes the brokers running ones, whose value of a key is the cluster's default, and whose files name inFile unless it is empty.
+func (c *Cluster) withStored(key, inFile string) *Cluster {
+	for i, node := range c.Nodes {
+		entry := kmsg.DescribeConfigsResponseResourceConfig{
+			Name: key, Value: new(node.Value(key)), Source: kmsg.ConfigSourceDynamicDefaultBrokerConfig,
+		}
+		if inFile != "" {
+			entry.ConfigSynonyms = []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{
+				{Name: key, Value: &inFile, Source: kmsg.ConfigSourceStaticBrokerConfig},
+			}
+		}
+		c.Nodes[i].entries = append(node.entries, entry)
+	}
+	return c
+}
+
+func TestAdviceDoesNotOverrideAFile(t *testing.T) {
+	t.Parallel()
+	const alter = "kafka-configs --alter --entity-type brokers --entity-default "
+	for _, test := range []struct {
+		brokers                   int
+		key, stored, inFile, want string
+	}{
+		{1, durabilityKey, "os", "os", "edit log.durability=fsync"},
+		{1, durabilityKey, "os", "fsync", alter + "--delete-config log.durability"},
+		{1, durabilityKey, "os", "", alter + "--add-config log.durability=fsync"},
+		{3, minISRKey, "1", "1", "edit min.insync.replicas=2"},
+		{3, minISRKey, "1", "2", alter + "--delete-config min.insync.replicas"},
+	} {
+		same := func(name string) string { return name }
+		checker := Checker{
+			Command: same, Tool: same, InContainer: func(int32, string) bool { return false },
+			EditConfig: func(_ int32, key, value string) []string { return []string{"edit " + key + "=" + value} },
+		}
+		cluster := safeCluster(test.brokers, map[string]string{test.key: test.stored}).withTopic("__consumer_offsets", 1, 1, 2, 3)
+		got := checker.Check(cluster.withStored(test.key, test.inFile))
+		if len(got) != 1 || !cmp.Equal(got[0].Commands, []string{test.want}) {
+			t.Errorf("%+v: got %+v, want one recommendation with that command", test, got)
+		}
+	}
+}
+
 func TestChecks(t *testing.T) {
 	const (
 		execute = "kafka-reassign-partitions --execute --additional --reassignment-json-file more-replicas.json"
@@ -97,6 +139,9 @@ func TestChecks(t *testing.T) {
 		"temporary directory": {safeCluster(3, map[string]string{"log.dirs": "/tmp/logs"}), map[string][]string{"temporary_directory": nil}},
 		"volume in /tmp":      {safeCluster(3, map[string]string{"log.dirs": "/tmp/volume"}), map[string][]string{}},
 		"two controllers":     {safeCluster(3, nil).with(func(c *Cluster) { c.Voters = 2 }), map[string][]string{"too_few_controllers": nil}},
+		"old nodes delay fsync": {
+			safeCluster(3, nil).with(func(c *Cluster) { c.fsyncPending = "Why." }), map[string][]string{"fsync_pending": nil},
+		},
 		"the way back to Kafka is not given up unread": {
 			safeCluster(3, nil).with(func(c *Cluster) { c.readableByKafka = true }), map[string][]string{"readable_by_kafka": nil},
 		},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // BrokerFact is something that a broker has measured or experienced, and that no observer can see from the outside.
@@ -17,12 +18,15 @@ type BrokerFact struct {
 	Detail string `json:"detail"`
 	// Quota is set for ClientThrottled. It maps each entity type of the quota to its name, which is empty for the default.
 	Quota map[string]string `json:"quota,omitempty"`
+	// Key is set for OverriddenSetting if deleting the cluster-wide value of that config raises a protection.
+	Key string `json:"key,omitempty"`
 }
 
 // Names of facts that are not findings.
 const (
 	StoppedCleanly Name = "stopped_cleanly" // Broker is fenced after a controlled shutdown
 	FetchFailing   Name = "fetch_failing"   // Broker cannot fetch from a leader
+	FsyncPending   Name = "fsync_pending"   // nodes of an earlier release keep the cluster on log.durability=os
 )
 
 // factCauses maps those facts to the finding whose cause they extend, if it affects their broker.
@@ -57,15 +61,15 @@ var factFindings = map[Name]struct{ summary, remedy string }{
 		"If clients connect and then time out, correct advertised.listeners or the name's DNS record. " +
 			"Nothing needs to be done if only the clients can resolve the name, as is common with containers."},
 	OverriddenSetting: {"a stored setting of %s overrides a configuration file",
-		"It was set with a command, or stored by Apache Kafka or an earlier release. To let the files decide, delete it with " +
-			"kafka-configs --alter --entity-type brokers --entity-default --delete-config KEY. Otherwise remove the key from the files."},
+		"Give all files the same value, or remove the key from them. To replace a stored value with that of the files, " +
+			"delete the cluster-wide default with kafka-configs."},
 }
 
 // checkFacts adds one finding for each kind of fact. Its count is the number of brokers.
 func (e *evaluation) checkFacts(facts []BrokerFact) {
 	for name, text := range factFindings {
 		finding := Finding{Name: name, Remedy: text.remedy}
-		var causes []string
+		var causes, keys []string
 		for _, fact := range facts {
 			if fact.Name != name {
 				continue
@@ -74,6 +78,9 @@ func (e *evaluation) checkFacts(facts []BrokerFact) {
 			finding.Brokers = append(finding.Brokers, fact.Broker)
 			if fact.Quota != nil {
 				finding.Quotas = append(finding.Quotas, fact.Quota)
+			}
+			if fact.Key != "" && !slices.Contains(keys, fact.Key) {
+				keys = append(keys, fact.Key)
 			}
 		}
 		if len(causes) == 0 {
@@ -87,6 +94,11 @@ func (e *evaluation) checkFacts(facts []BrokerFact) {
 		finding.Cause = joinSentences(causes)
 		if len(finding.Quotas) > 0 {
 			finding.Command = describeQuota(finding.Quotas[0])
+		}
+		if len(keys) > 0 {
+			finding.Command = []string{
+				"kafka-configs", "--alter", "--entity-type", "brokers", "--entity-default", "--delete-config", strings.Join(keys, ","),
+			}
 		}
 		e.add(finding)
 	}

@@ -138,7 +138,7 @@ type Finding struct {
 	Summary string // a lower-case clause, such as "broker 2 is down"
 	Cause   string // complete sentences
 	Remedy  string // complete sentences
-	// Command is a kafka-* tool and its arguments, without connection options, that shows details.
+	// Command is a kafka-* tool and its arguments, without connection options, that shows details or applies the remedy.
 	// It may be nil.
 	Command []string
 

@@ -23,7 +23,7 @@ func TestRemediesRepairWithoutWeakening(t *testing.T) {
 	}{
 		"too few replicas": {
 			brokers:  3,
-			settings: []string{"default.replication.factor=3", "min.insync.replicas=1"},
+			settings: []string{"default.replication.factor=3"},
 			mistakes: []string{
 				"topic create payments --partitions 2 --replication-factor 1 --config min.insync.replicas=2",
 				"topic create --partitions 1 --replication-factor 1 -- -single",
@@ -40,18 +40,27 @@ func TestRemediesRepairWithoutWeakening(t *testing.T) {
 			},
 		},
 		"one broker": {
-			brokers:  1,
-			settings: []string{"log.durability=os"},
+			brokers: 1,
 			mistakes: []string{
 				defaults + "unclean.leader.election.enable=true",
 				"configs --alter --entity-type brokers --entity-name 1 --add-config unclean.leader.election.enable=true",
 				"topic create strict --config min.insync.replicas=2",
 				"topic create --config unclean.leader.election.enable=true -- -lax",
 			},
-			repaired: []string{"unclean_election", "unclean_election_on_topic", "min_isr_above_factor", "single_broker"},
+			repaired: []string{"unclean_election", "unclean_election_on_topic", "min_isr_above_factor"},
 			want: map[string]string{
 				"topics --describe --topic strict":                          "min.insync.replicas=1",
 				"configs --describe --entity-type brokers --entity-default": "unclean.leader.election.enable=false",
+			},
+		},
+		"the cluster overrides the file of several brokers": {
+			brokers:  3,
+			settings: []string{"log.durability=fsync", "min.insync.replicas=2"},
+			mistakes: []string{defaults + "log.durability=os,min.insync.replicas=1"},
+			repaired: []string{"overridden_setting"},
+			want: map[string]string{
+				"configs --describe --entity-type brokers --entity-default":  "log.durability=fsync",
+				"configs --describe --entity-type brokers --entity-default ": "min.insync.replicas=2",
 			},
 		},
 		"the cluster overrides the file": {
@@ -87,7 +96,7 @@ func TestRemediesRepairWithoutWeakening(t *testing.T) {
 			_, after := runDoctor(t, "--bootstrap-server", bootstrap)
 
 			for _, check := range test.repaired {
-				isCheck := func(f finding) bool { return f.Check == check }
+				isCheck := func(f finding) bool { return f.Check == check || string(f.Name) == check }
 				if !slices.ContainsFunc(before.Findings, isCheck) {
 					t.Errorf("%s was not reported: %+v", check, before.Findings)
 				}
