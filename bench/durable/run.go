@@ -110,7 +110,7 @@ func parseOptions(args []string) (*config, error) {
 	}
 
 	if min(c.Pairs, c.tools.Records, c.partitions, c.bulkMB, c.commits) <= 0 || c.duration <= 0 {
-		return nil, errors.New("-pairs, -records, -duration, -bulk-mb and -commits must be positive")
+		return nil, errors.New("-pairs, -records, -partitions, -duration, -bulk-mb and -commits must be positive")
 	}
 	if c.earlier == "" {
 		c.skip = append(c.skip, earlierOS)
