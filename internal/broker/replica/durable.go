@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
@@ -156,6 +157,7 @@ func (f *fetcher) checkDurability() {
 		for _, followed := range f.parts {
 			f.markUnsynced(followed)
 		}
+		slices.SortFunc(f.unsynced, func(a, b *followedPartition) int { return comparePartitions(a.p, b.p) })
 	}
 }
 
