@@ -158,17 +158,18 @@ func (sc *recoveryScan) noteUnwritten(unwritten bool) {
 }
 
 // hasZeroSector reports whether the invalid batch at start has only zeros in a sector, or from its start to the end of one. Records may
-// consist of zeros, so the sector must have part of this batch's header or of the next one's, unless the journal has the batch.
+// consist of zeros, so the sector must have part of this batch's header or the next one's offset, unless the journal has the batch.
 func (sc *recoveryScan) hasZeroSector(file io.ReaderAt, start, size int64) bool {
-	const sectorBytes = 512
+	const sectorBytes, offsetBytes = 512, 8
 	header, _ := fullyWritten(file, start, size) // an invalid header only limits the search to itself
 	end := start + int64(max(header.Size(), batch.HeaderSize))
 
 	for pos := start; pos < end; {
 		var sector [sectorBytes]byte
 		n, err := file.ReadAt(sector[pos%sectorBytes:], pos)
-		hasHeader := pos < start+batch.HeaderSize || pos+int64(n) > end
-		if n > 0 && sector == [sectorBytes]byte{} && (hasHeader || sc.l.isJournaled(sc.next)) {
+		leadingZeros := pos == start && n < offsetBytes && header.BaseOffset == sc.next // of the right offset
+		hasHeader := pos < start+batch.HeaderSize || pos+int64(n) >= end+offsetBytes
+		if n > 0 && sector == [sectorBytes]byte{} && !leadingZeros && (hasHeader || sc.l.isJournaled(sc.next)) {
 			return true
 		}
 		if err != nil {

@@ -94,14 +94,20 @@ func onSlowDisk(t *testing.T, disk *slowDisk, test func(*testEnv, *Dirs)) {
 	})
 }
 
+// appendZeros appends a record whose value has the given size.
+func (w *testEnv) appendZeros(l *commitlog.Log, size int) {
+	w.t.Helper()
+	b := batch.NewBuilder(batch.NoProducer())
+	b.Append(w.now(), nil, make([]byte, size))
+	_, err := l.Append(0, b.Build(nil), commitlog.AppendCheck{})
+	w.must(err)
+}
+
 // write appends a record of the given size to each log, and returns how long it takes until all are durable.
 func (w *testEnv) write(d *Dirs, size int, logs ...*commitlog.Log) time.Duration {
 	w.t.Helper()
 	for _, l := range logs {
-		b := batch.NewBuilder(batch.NoProducer())
-		b.Append(w.now(), nil, make([]byte, size))
-		_, err := l.Append(0, b.Build(nil), commitlog.AppendCheck{})
-		w.must(err)
+		w.appendZeros(l, size)
 	}
 
 	began, done := time.Now(), make(synced, len(logs))

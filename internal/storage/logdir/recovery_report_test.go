@@ -97,20 +97,27 @@ func TestTruncationIsReportedIfItMayLoseRecords(t *testing.T) {
 	}
 }
 
-func TestZerosInARecordAreNotTakenForAnUnwrittenSector(t *testing.T) {
+// The second batch has zeros in its record, and begins at each position of a sector, also so that only leading zeros are in the first.
+func TestOrdinaryZerosAreNotTakenForAnUnwrittenSector(t *testing.T) {
 	t.Parallel()
-	w := newTestEnv(t)
-	d := w.open()
-	w.must(d.Registered(7, true))
-	log := w.create(d, tp("t", 0), id(1))
-	for range 3 {
-		w.write(d, 4*vfstest.SectorBytes, log)
-	}
-	w.loseUnsynced()
-	w.flip(firstSegmentPath, 100)
+	for shift := range vfstest.SectorBytes {
+		w := newTestEnv(t)
+		w.cfg.Stepped = true
+		d := w.open()
+		w.must(d.Registered(7, true))
+		log := w.create(d, tp("t", 0), id(1))
+		w.appendZeros(log, 100+shift)
+		second := log.Size()
+		w.appendZeros(log, 4*vfstest.SectorBytes)
+		w.fill(log, 2)
+		w.commit(d, log)
+		w.loseUnsynced()
+		w.flip(firstSegmentPath, second+100)
 
-	if _, warnings, lost := w.recoverAndReport(); warnings == "" || len(lost) == 0 {
-		t.Errorf("kept the files %v, and logged: %s", lost, warnings)
+		_, warnings, lost := w.recoverAndReport()
+		if warnings == "" || len(lost) == 0 {
+			t.Fatalf("batch at %d: kept the files %v, and logged: %s", second, lost, warnings)
+		}
 	}
 }
 
