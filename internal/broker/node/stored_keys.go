@@ -19,7 +19,7 @@ const usualReplicas = 3
 func storedKeyFacts(image *metadata.Image, self int32) (facts []health.BrokerFact) {
 	for _, key := range config.StoredKeys {
 		stored, files := image.Config(metadata.BrokerResource, "")[key], image.Files().Values(key)
-		awaitsUpgrade := key == durabilityKey && files.Safest == "" && files.Unknown != nil && image.HasOwnFormats()
+		awaitsUpgrade := key == durabilityKey && files.Safest != "os" && files.Unknown != nil && image.HasOwnFormats()
 		if stored == "" && awaitsUpgrade {
 			slices.Sort(files.Unknown)
 			facts = append(facts, health.BrokerFact{Name: health.FsyncPending, Broker: self, Detail: fmt.Sprintf(

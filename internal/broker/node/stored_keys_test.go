@@ -29,10 +29,11 @@ func TestFactsExplainAStoredKey(t *testing.T) {
 		"the file needs too many brokers": {key: minISR, stored: "1", broker: "2", want: health.OverriddenSetting},
 		"Kafka can return": {key: minISR, stored: "2", broker: "1", readableByKafka: true,
 			want: health.OverriddenSetting, detail: "applies the files once"},
-		"an old node delays fsync":     {key: durabilityKey, controller: old, want: health.FsyncPending, detail: "upgraded: controller 9."},
-		"a file opts out of fsync":     {key: durabilityKey, broker: "os", controller: old},
-		"an old node has stored fsync": {key: durabilityKey, stored: "fsync", controller: old},
-		"a takeover keeps os anyway":   {key: durabilityKey, controller: old, readableByKafka: true},
+		"an old node delays fsync":         {key: durabilityKey, controller: old, want: health.FsyncPending, detail: "upgraded: controller 9."},
+		"an old controller ignores a file": {key: durabilityKey, broker: "fsync", controller: old, want: health.FsyncPending},
+		"a file opts out of fsync":         {key: durabilityKey, broker: "os", controller: old},
+		"an old node has stored fsync":     {key: durabilityKey, stored: "fsync", controller: old},
+		"a takeover keeps os anyway":       {key: durabilityKey, controller: old, readableByKafka: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

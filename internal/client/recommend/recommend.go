@@ -169,7 +169,7 @@ func (c *check) checkFsyncPending() {
 		Summary: "The cluster still uses log.durability=os",
 		Risk:    "A power failure can lose acknowledged records. " + c.fsyncPending,
 		Remedy: "Finish the upgrade. To switch without those nodes, set log.durability=fsync in the configuration of an upgraded node, " +
-			"and restart it.",
+			"and restart it. The active controller must be upgraded too.",
 	})
 }
 
