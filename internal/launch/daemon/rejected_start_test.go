@@ -113,6 +113,7 @@ var rejectedStarts = []struct {
 	{"KRaft: metadata.log.dir", kafkaRejection, func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/new", "metadata.log.dir=$/a") }},
 	{"KRaft: data volume of a broker", kafkaRejection, func(v *volume) {
 		v.remove("b/.brolga_ballast")
+		v.remove("b/.brolga_incarnation")
 		v.set("log.dirs=$/b", "process.roles=broker", "controller.quorum.voters=9@127.0.0.1:1", "controller.listener.names=CONTROLLER")
 	}},
 	{"partitions without metadata", "has no metadata log", func(v *volume) { v.remove(metadataLog) }},
