@@ -82,9 +82,7 @@ var logKeys = []keyCheck{
 	{"log.cleaner.io.buffer.load.factor", passes("0.7", "dirs.cleaners.cfg.LoadFactor", "0.7")},
 	{"log.cleaner.io.buffer.size", passes("70000", "dirs.cleaners.cfg.BufferBytes", "70000")},
 	{"log.cleaner.io.max.bytes.per.second", passes("7000", "dirs.cleaners.cfg.MaxBytesPerSecond", "7000")},
-	{"log.journal.bytes", withNode("1048576", func(t *testing.T, n *testNode) {
-		waittest.Until(t, "the journal has that limit", func() bool { return strings.Contains(n.text.String(), "maxBytes=1048576") })
-	}, "log.durability=fsync")},
+	{"log.journal.bytes", withNode("262144", journalStaysWithin(262144), "log.durability=fsync")},
 	{"log.scrub.interval.ms", passes("7000", "dirs.cfg.ScrubInterval", "7s")},
 	{"log.scrub.bytes.per.second", passes("7000", "dirs.cfg.ScrubBytesPerSecond", "7000")},
 	{"log.retention.check.interval.ms", withNode("20", deletesRepeatedly)},
@@ -247,5 +245,27 @@ func deletesRepeatedly(t *testing.T, n *testNode) {
 	for offset := range int64(2) {
 		mustEqual(t, n.produceRaw("t", recordsAt(batch.None, 10, 1)).ErrorCode, wire.None)
 		waittest.Until(t, "the record is deleted", func() bool { return n.fetchRaw("t", offset).ErrorCode == wire.OffsetOutOfRange })
+	}
+}
+
+// journalStaysWithin checks that the journal grows under load, but not beyond limit bytes.
+func journalStaysWithin(limit int64) func(*testing.T, *testNode) {
+	return func(t *testing.T, n *testNode) {
+		size := func() (total int64) {
+			for _, name := range must(filepath.Glob(filepath.Join(n.dir, ".brolga_journal_?")))(t) {
+				total += must(os.Stat(name))(t).Size()
+			}
+			return total
+		}
+
+		n.create("t")
+		waittest.Until(t, "the journal grows", func() bool {
+			n.writeNumbered(0, 100)
+			return size() > limit/2
+		})
+		n.writeNumbered(0, 100)
+		if size() > limit {
+			t.Errorf("the journal has %d bytes", size())
+		}
 	}
 }

@@ -35,9 +35,8 @@ var alarmingLine = regexp.MustCompile(`(?m)^.* (WARN|ERROR) .*$`)
 func startDurable(t *testing.T, fsys vfs.FS, boot string) (*testNode, error) {
 	cfg := must(config.Load(config.Standalone(), settings(crashDir, "log.durability=fsync", "log.journal.bytes=1048576")))(t)
 	text := &logText{}
-	n, err := Start(t.Context(), cfg, Options{
-		Log: logging.New(text, logging.Options{}), FS: fsys, Machine: func(string) string { return boot },
-	})
+	log := logging.New(text, logging.Options{Levels: map[string]string{logging.Logs: "DEBUG"}}) // for awaitJournal
+	n, err := Start(t.Context(), cfg, Options{Log: log, FS: fsys, Machine: func(string) string { return boot }})
 	return &testNode{n, t, crashDir, text}, err
 }
 

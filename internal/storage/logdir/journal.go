@@ -142,7 +142,8 @@ func (d *Dirs) createJournal(dir *dataDir) error {
 
 	dir.journal.unsynced = nil
 	dir.journal.Store(jrnl)
-	d.cfg.Logger.Info("Created the journal", "dir", dir.path, "maxBytes", limit)
+	// This runs in the background, and the log of a start must end with the line that says that the node is ready.
+	d.cfg.Logger.Debug("Created the journal", "dir", dir.path, "maxBytes", limit)
 	return nil
 }
 

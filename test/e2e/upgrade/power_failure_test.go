@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,7 +51,10 @@ func startDurable(t *testing.T) durableNode {
 
 	n.Fleet = fleet.New(t, 1, "log.durability=fsync", "log.journal.bytes=33554432", "log.dirs="+n.disk.Path())
 	n.start(harness.Binary(t))
-	waittest.Until(t, "the journal", func() bool { return strings.Contains(n.Nodes[0].Log(), "Created the journal") })
+	waittest.Until(t, "the journal", func() bool {
+		rows, _ := os.ReadFile(filepath.Join(n.disk.Path(), "recovery-point-offset-checkpoint")) // it may not exist yet
+		return strings.Contains(string(rows), "brolga:journal")
+	})
 	return n
 }
 
