@@ -11,7 +11,7 @@ const (
 	// directSyncThreads is the number of logs per directory that are synced concurrently. As many new ones may sync their identity.
 	directSyncThreads = 16
 	// streamLinger is how long the streams wait for the requests that their previous acknowledgements have released.
-	streamLinger = 300 * time.Microsecond
+	streamLinger = 500 * time.Microsecond
 )
 
 // syncDirectly serves a request of the current round with a sync of the log itself.
