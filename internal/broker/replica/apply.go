@@ -77,7 +77,7 @@ func (s *Set) apply(img *metadata.Image, delta *metadata.Delta) (recovering []*P
 	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
 	if len(delta.Brokers) > 0 && s.opts.AlterPartition != nil {
-		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
+		s.ReviewISR() // the set of brokers eligible for the ISR may have changed
 	}
 
 	recovering, s.recovering = s.recovering, nil
