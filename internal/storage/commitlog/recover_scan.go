@@ -169,7 +169,8 @@ func (sc *recoveryScan) hasZeroSector(file io.ReaderAt, start, size int64) bool 
 		n, err := file.ReadAt(sector[pos%sectorBytes:], pos)
 		leadingZeros := pos == start && n < offsetBytes && header.BaseOffset == sc.next // of the right offset
 		hasHeader := pos < start+batch.HeaderSize || pos+int64(n) >= end+offsetBytes
-		if n > 0 && sector == [sectorBytes]byte{} && !leadingZeros && (hasHeader || sc.l.isJournaled(sc.next)) {
+		zeroed := n > 0 && sector == [sectorBytes]byte{} && !leadingZeros
+		if zeroed && (hasHeader || sc.l.isJournaled(sc.next)) {
 			return true
 		}
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 // dataDir is an entry of log.dirs.
 type dataDir struct {
 	path        string
-	prefix      string // what the path of each of its logs has before the name
+	prefix      string // the cleaned path with a trailing separator; see parentOf
 	id          UUID
 	lock        io.Closer             // nil if the directory could not be locked
 	clean       bool                  // the previous process shut down cleanly

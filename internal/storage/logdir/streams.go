@@ -49,7 +49,7 @@ func (s *streamDetector) recordFrame(took time.Duration) {
 	s.transfer += took - s.fastest
 }
 
-// update chooses the streams anew if the current window has ended.
+// update chooses the streams again if the current window has ended.
 func (s *streamDetector) update(now time.Duration) {
 	elapsed := now - s.began
 	if elapsed < streamWindow {
