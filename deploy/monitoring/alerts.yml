@@ -372,6 +372,23 @@ groups:
           description: "Give the group a working dead-letter topic, and find out why its members fail."
           runbook: "docs/operate/runbook.md#brolgaqueuerecordsdropped"
 
+      - alert: BrolgaQueueDeadLettersWaiting
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_dead_letters_waiting"}) > 0
+        for: 1m
+        labels: {severity: warning, finding: queue_dead_letters_waiting}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups cannot store dead letters"
+          description: "Run brolga doctor to see what is wrong with the dead-letter topic, and how to repair it."
+          runbook: "docs/operate/runbook.md#brolgaqueuedeadletterswaiting"
+
+      - alert: BrolgaQueueDeadLetters
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_dead_letters"}) > 0
+        labels: {severity: warning, finding: queue_dead_letters}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $value }} share groups dead-lettered records that ran out of attempts"
+          description: "Find out why the members fail, and then redrive the dead letters."
+          runbook: "docs/operate/runbook.md#brolgaqueuedeadletters"
+
       - alert: BrolgaQueueWindowFull
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="queue_window_full"}) > 0
         for: 1m

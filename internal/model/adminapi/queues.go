@@ -33,6 +33,10 @@ type QueueStatus struct {
 	InFlight int64 `json:"inFlight"`
 	Retrying int64 `json:"retrying"` // waiting for the retry backoff
 	Delayed  int64 `json:"delayed"`  // not due yet
+	// Archiving records have failed, and wait until their dead letters are stored.
+	Archiving int64 `json:"archiving,omitempty"`
+	// DeadLetterTopic is where failed records go, or "" if they are dropped. The broker may not have created it yet.
+	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
 	// Blocked records wait for an earlier one with the same key. The leader knows only the keys of up to twice the window, and counts
 	// later records as Ready. BlockingOffset is the record that blocks the most, or nil if none does.
 	Blocked        int64  `json:"blocked,omitempty"`

@@ -3,7 +3,7 @@ package config
 // shareKeys configure share groups and the share coordinator. Sorted by name.
 var shareKeys = []Def{
 	{Name: "errors.deadletterqueue.auto.create.topics.enable", Type: Boolean, Default: "false", Importance: Medium, Update: ClusterWide,
-		Doc: "Whether a share group's dead-letter topic is created when it is missing."},
+		Doc: "Whether a dead-letter topic that a share group names is created when it is missing."},
 	{Name: "errors.deadletterqueue.topic.name.prefix", Type: String, Default: "dlq.", Importance: Medium, Update: ClusterWide,
 		Doc: "Required prefix of dead-letter topic names; empty for no restriction."},
 	{Name: "group.share.assignment.interval.ms", Type: Int, Default: "1000", Rule: Rule{Kind: AtLeast, Min: 0},

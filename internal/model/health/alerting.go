@@ -15,7 +15,7 @@ func (n Name) AlertAfter() time.Duration {
 	switch n {
 	case CertificateExpired, CertificateExpiring, LogDirOffline, DiskFull, BackupDamaged,
 		MirrorFailed, MirrorSourceWritten, MirrorOffsetsStale,
-		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, ConnectorFailed:
+		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueDeadLetters, ConnectorFailed:
 		return 0
 	case BrokerDown, BrokerIsolated, BrokerUnreachable, BrokerFenced, ControllerDown,
 		StorageUnavailable, UploadsLagging, BackupOverdue, RestoreFailing, MirrorStalled, MirrorIncomplete,

@@ -61,6 +61,9 @@ const (
 	ConnectUnreachable  Name = "connect_unreachable"
 	StatusUnknown       Name = "status_unknown"
 
+	QueueDeadLetters        Name = "queue_dead_letters"
+	QueueDeadLettersWaiting Name = "queue_dead_letters_waiting"
+
 	GroupLateWithoutMembers Name = "group_late_without_members"
 	GroupCatchingUp         Name = "group_catching_up"
 	GroupLagUnconfirmed     Name = "group_lag_unconfirmed"
@@ -95,7 +98,8 @@ func Names() []Name {
 		UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
-		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull, QueueKeysUnreadable,
+		GroupBlocked, GroupLate, GroupLateWithoutMembers,
+		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLetters, QueueWindowFull, QueueKeysUnreadable,
 		TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing,
 		WritesRejected, ConnectorFailed, ConnectUnreachable, NotificationsFailing,
 		StatusUnknown,

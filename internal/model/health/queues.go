@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
@@ -27,6 +28,10 @@ type QueueProblem struct {
 	Topic string `json:"topic"`
 	// Reason is set only for QueueRecordsDropped.
 	Reason DropReason `json:"reason,omitempty"`
+	// DeadLetterTopic is set for QueueDeadLetters and QueueDeadLettersWaiting. Detail has further sentences for them: when the originals
+	// of the letters expire, or what is wrong with the topic and how to repair it.
+	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
+	Detail          string `json:"detail,omitempty"`
 	// At is set only for a group that keeps keys in order. For QueueWindowFull, it is the record that blocks the most others, and for
 	// QueueKeysUnreadable the last one of the batch.
 	At Record `json:"at,omitzero"`
@@ -44,21 +49,27 @@ func (r Record) String() string {
 	return fmt.Sprintf("offset %d of partition %d", r.Offset, r.Partition)
 }
 
-// Compare orders problems by name, group, topic, reason and partition.
+// Compare orders problems by name, group, topic, reason, detail and partition.
 func (p QueueProblem) Compare(o QueueProblem) int {
 	return cmp.Or(cmp.Compare(p.Name.rank(), o.Name.rank()), cmp.Compare(p.Group, o.Group), cmp.Compare(p.Topic, o.Topic),
-		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.At.Partition, o.At.Partition))
+		cmp.Compare(p.Reason, o.Reason), cmp.Compare(p.Detail, o.Detail), cmp.Compare(p.At.Partition, o.At.Partition))
 }
 
-// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason and the record.
-// It needs explicit argument indexes, or package fmt would complain about those that it omits.
+// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic, the reason, the record and
+// the dead-letter topic. It needs explicit argument indexes, or package fmt would complain about those that it omits.
 var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueRetentionShort: {"may lose delayed records",
 		"The delivery delay of group %[1]s is at least the retention time of topic %[2]s, so records can be deleted before they are due.",
 		"Raise the topic's retention.ms well above the group's share.delivery.delay.ms, or shorten the delay."},
 	QueueRecordsDropped: {"dropped records", "Group %[1]s dropped records of topic %[2]s, because %[3]s.",
-		"Set up a working dead-letter topic with brolga group alter GROUP --dead-letter-topic dlq.GROUP. " +
+		"A group keeps failed records if share.failed.records is keep, the feature share.version is 2, and its dead-letter topic works. " +
 			"To receive the dropped records again, stop the group and reset its offsets."},
+	QueueDeadLettersWaiting: {"cannot store dead letters", "Failed records of group %[1]s in topic %[2]s wait for dead-letter topic %[5]s.",
+		"Repair that topic, or choose another with brolga group alter GROUP --dead-letter-topic TOPIC. " +
+			"Other records are delivered until the waiting ones fill the in-flight window."},
+	QueueDeadLetters: {"dead-lettered records that ran out of attempts",
+		"Records of topic %[2]s ran out of attempts in group %[1]s. Their dead letters are in topic %[5]s.",
+		"Find out why the members fail. Then send the records back with brolga redrive and the dead-letter topic, or from the console."},
 	QueueWindowFull: {"filled the in-flight window with waiting records",
 		"Group %[1]s receives no new records from a partition of topic %[2]s until its released records have been retried.",
 		"Find out why the members release records. If that is expected, raise share.partition.max.record.locks or shorten the backoff."},
@@ -93,7 +104,7 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			}
 			groups = append(groups, p.Group)
 			topics = append(topics, p.Topic)
-			causes = append(causes, fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At))
+			causes = append(causes, strings.TrimSpace(fmt.Sprintf(cause, p.Group, p.Topic, p.Reason, p.At, p.DeadLetterTopic)+" "+p.Detail))
 		}
 		groups = distinct(groups)
 		if len(groups) == 0 {

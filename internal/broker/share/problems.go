@@ -1,0 +1,123 @@
+package share
+
+import (
+	"maps"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// failures describes the archived records of a share partition. It outlives the partition, which closes when its members leave.
+type failures struct {
+	topic      string
+	stateEpoch int32
+	outcomes
+	reasonMs int64 // when records were last dropped for the reason
+}
+
+// recentReason returns why records were dropped within dropReportTime, or "" if none were.
+func (f *failures) recentReason(nowMs int64) health.DropReason {
+	if nowMs-f.reasonMs >= dropReportTime.Milliseconds() {
+		return ""
+	}
+	return f.reason
+}
+
+const (
+	// maxFailures limits the number of share partitions whose failures are remembered.
+	maxFailures = 10_000
+	// dropReportTime is how long dropped records remain a finding.
+	dropReportTime = 15 * time.Minute
+)
+
+// noteFailuresLocked adds the records that were archived since its last call to the Leader's failures.
+func (p *partition) noteFailuresLocked() {
+	l, added := p.leader, p.records.outcomes
+	if added == (outcomes{}) {
+		return
+	}
+	p.records.outcomes = outcomes{}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	total, known := l.failures[p.key]
+	if !known && len(l.failures) >= maxFailures {
+		// Only the failures of open partitions are kept.
+		maps.DeleteFunc(l.failures, func(key partitionKey, _ failures) bool { return l.partitions[key] == nil })
+	}
+
+	total.topic, total.stateEpoch = p.source.Topic(), p.stateEpoch
+	total.deadLettered += added.deadLettered
+	total.dropped += added.dropped
+	if added.reason != "" {
+		total.reason, total.reasonMs = added.reason, l.nowMs()
+	}
+	l.failures[p.key] = total
+}
+
+// forgetFailures discards the failures from before a share partition's offsets were altered or deleted, given its current state
+// epoch and start offset. A state without a start offset has delivered nothing, whatever its epoch.
+func (l *Leader) forgetFailures(key partitionKey, stateEpoch int32, start int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.failures[key].stateEpoch != stateEpoch || start == noOffset {
+		delete(l.failures, key)
+	}
+}
+
+// Problems returns one problem for each affected share partition, in no particular order. It does not read the logs. retentionMs returns
+// the age at which a topic deletes records, or a negative number if it does not.
+func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
+	for _, p := range l.openPartitions() {
+		all = append(all, p.problems(retentionMs)...)
+	}
+
+	l.mu.Lock()
+	failed := maps.Clone(l.failures)
+	l.mu.Unlock()
+	for key, f := range failed {
+		if reason := f.recentReason(l.nowMs()); reason != "" {
+			all = append(all, health.QueueProblem{Name: health.QueueRecordsDropped, Group: key.group, Topic: f.topic, Reason: reason})
+		}
+	}
+	return all
+}
+
+// problems reports whether waiting or blocked records have filled the window, whether keys cannot be read, and whether retention deletes
+// records before they are due.
+func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.records == nil || (p.delay.ms == 0 && p.records.keys == nil && p.records.count(waiting) == 0) {
+		return nil
+	}
+
+	c, topic := p.config(), p.source.Topic()
+	var status adminapi.QueueStatus
+	end := p.source.Log().EndOffset()
+	p.records.describe(&status, c, end)
+	p.describeKeysLocked(&status, c, 0, end)
+
+	add := func(name health.Name, offset *int64) {
+		problem := health.QueueProblem{Name: name, Group: p.key.group, Topic: topic}
+		if offset != nil {
+			problem.At = health.Record{Topic: topic, Partition: p.key.number, Offset: *offset}
+		}
+		all = append(all, problem)
+	}
+	if status.WindowFull {
+		add(health.QueueWindowFull, status.BlockingOffset)
+	}
+	if index := p.records.keys; index != nil && index.stopped() {
+		add(health.QueueKeysUnreadable, &index.unreadable.last)
+	}
+	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {
+		add(health.QueueRetentionShort, nil)
+	}
+
+	if len(all) > 0 && p.sessions == 0 && !p.verifying {
+		p.verifying = p.leader.spawn(p.verifyAndResume) // the group may have been deleted
+	}
+	return all
+}
