@@ -61,7 +61,7 @@ func (b *brokenDir) start(t *testing.T, fs vfs.FS, more ...string) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	b.testNode = &testNode{n, t, b.good, text}
+	b.testNode = newTestNode(t, n, b.good, text)
 }
 
 // ends returns the end offsets of the topics, or -1 if a topic is not available.

@@ -122,7 +122,7 @@ func startCostCluster(t *testing.T, disk *syncCounter, durability string) (first
 			"log.journal.bytes=4194304", "broker.session.timeout.ms=600000", "replica.lag.time.max.ms=600000"}
 		cfg := must(config.Load(config.Standalone(), settings(dir, append(own, role...)...)))(t)
 		o := Options{FS: disk, Space: diskspace.Fake, Log: logging.New(text, logging.Options{})}
-		n := &testNode{must(Start(t.Context(), cfg, o))(t), t, dir, text}
+		n := newTestNode(t, must(Start(t.Context(), cfg, o))(t), dir, text)
 		t.Cleanup(n.stop)
 		if id == 1 {
 			first = n

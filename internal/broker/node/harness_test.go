@@ -43,6 +43,18 @@ type testNode struct {
 	t    *testing.T
 	dir  string
 	text *logText
+	// Close closes the node once.
+	Close func() error
+}
+
+// newTestNode wraps a node, which is nil if it has failed to start. A node that the test leaves running is closed before the test's
+// directories are removed.
+func newTestNode(t *testing.T, n *Node, dir string, text *logText) *testNode {
+	r := &testNode{Node: n, t: t, dir: dir, text: text, Close: sync.OnceValue(n.Close)}
+	if n != nil {
+		t.Cleanup(func() { _ = r.Close() }) // a test that cares about the error calls stop
+	}
+	return r
 }
 
 // settings returns the settings of a small node on a free port. Later ones override earlier
@@ -63,7 +75,7 @@ func tryStart(t *testing.T, dir string, more ...string) (*testNode, error) {
 	}
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Space: diskspace.Fake, Log: logging.New(text, logging.Options{})})
-	return &testNode{n, t, dir, text}, err
+	return newTestNode(t, n, dir, text), err
 }
 
 func start(t *testing.T, dir string, more ...string) *testNode {

@@ -155,5 +155,5 @@ func startOn(t *testing.T, fsys vfs.FS) (*testNode, error) {
 	cfg := must(config.Load(config.Standalone(), settings(crashDir, "log.journal.bytes=65536")))(t)
 	text := &logText{}
 	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
-	return &testNode{n, t, crashDir, text}, err
+	return newTestNode(t, n, crashDir, text), err
 }

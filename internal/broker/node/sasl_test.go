@@ -134,7 +134,7 @@ func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	logins := withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=120000")
 	cfg := must(config.Load(config.Standalone(), settings(dir, logins...)))(t)
 	o := Options{Log: slog.New(slog.DiscardHandler), Space: diskspace.Fake, Clock: clock}
-	n := &testNode{must(Start(t.Context(), cfg, o))(t), t, dir, &logText{}}
+	n := newTestNode(t, must(Start(t.Context(), cfg, o))(t), dir, &logText{})
 	defer n.stop()
 	late := n.raw()
 	if resp := late.authenticate("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 120_000 {
@@ -189,7 +189,7 @@ func TestSessionEndsWithOAuthToken(t *testing.T) {
 		"connections.max.idle.ms=86400000")
 	cfg := must(config.Load(config.Standalone(), settings(dir, logins...)))(t)
 	o := Options{Log: slog.New(slog.DiscardHandler), Space: diskspace.Fake, Clock: clock}
-	n := &testNode{must(Start(t.Context(), cfg, o))(t), t, dir, &logText{}}
+	n := newTestNode(t, must(Start(t.Context(), cfg, o))(t), dir, &logText{})
 	defer n.stop()
 	authenticate := func(c *rawClient) {
 		t.Helper()

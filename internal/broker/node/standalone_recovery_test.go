@@ -37,7 +37,7 @@ func startDurable(t *testing.T, fsys vfs.FS, boot string) (*testNode, error) {
 	text := &logText{}
 	log := logging.New(text, logging.Options{Levels: map[string]string{logging.Logs: "DEBUG"}}) // for awaitJournal
 	n, err := Start(t.Context(), cfg, Options{Log: log, FS: fsys, Machine: func(string) string { return boot }})
-	return &testNode{n, t, crashDir, text}, err
+	return newTestNode(t, n, crashDir, text), err
 }
 
 func mustStartDurable(t *testing.T, fsys vfs.FS, boot string) *testNode {
