@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -181,7 +182,7 @@ func authorizeDescribeTopicPartitions(
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
 	clusterWide := a.hasClusterWideAccess(c, auth.Create)
 	kept, denied := splitAllowed(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
-		return clusterWide || a.checkTopicAccess(c, auth.Create, t.Name)
+		return clusterWide || a.isDeadLetterTopicOfBroker(c, t) || a.checkTopicAccess(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
 
@@ -200,6 +201,14 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 			resp.Topics = append(resp.Topics, notCreated(t.Name, wire.TopicAuthorizationFailed, new("Authorization failed.")))
 		}
 	}
+}
+
+// isDeadLetterTopicOfBroker reports whether a broker is creating a dead-letter topic, for which it needs no further permission.
+func (a *API) isDeadLetterTopicOfBroker(c *Call, t *wire.CreateTopicsRequestCreatableTopic) bool {
+	enables := func(entry wire.CreateTopicsRequestCreatableTopicConfig) bool {
+		return entry.Name == config.DeadLetterEnableKey && stringOrEmpty(entry.Value) == "true"
+	}
+	return slices.ContainsFunc(t.Configs, enables) && a.hasClusterWideAccess(c, auth.ClusterAction)
 }
 
 // authorizeDeleteTopics requires DELETE on each topic, and also DESCRIBE if it is given by name.

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -140,6 +141,15 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
 	decision := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &request)
+
+	// A broker needs no further permission to write dead letters.
+	if !decision.Allowed && kind == auth.Topic && config.AcceptsDeadLetters(r.image.Config(metadata.TopicResource, name)) {
+		asBroker := request
+		asBroker.Operation, asBroker.Resource, asBroker.Name = auth.ClusterAction, auth.Cluster, auth.ClusterName
+		if other := r.api.Authorizer.Decide(r.image.ACLIndex(), &asBroker); other.Allowed {
+			request, decision = asBroker, other
+		}
+	}
 
 	// One request can name thousands of topics, so only a run's first denials are reported.
 	denials := last.denials

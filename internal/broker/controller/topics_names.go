@@ -22,6 +22,11 @@ func (d *decision) checkNewName(name string) *apiError {
 	return nil
 }
 
+// CanCreateTopic reports whether a name is valid, and neither taken by a topic nor colliding with one.
+func CanCreateTopic(image *metadata.Image, name string) bool {
+	return metadata.InvalidTopicNameReason(name) == "" && collidingTopic(image, "", name) == ""
+}
+
 // maxFileName is the longest file name that file systems allow, in bytes.
 const maxFileName = 255
 

@@ -1,105 +1,96 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
+	"maps"
+	"slices"
 
+	"github.com/brolga-io/brolga/internal/broker/share"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// deadLetters implements share.DeadLetterWriter (KIP-1191). It produces to the leaders of the dead-letter topic with
-// this broker's identity.
+// deadLetters implements share.DeadLetterWriter (KIP-1191). It creates dead-letter topics and produces to their leaders with this broker's
+// identity, for which CLUSTER_ACTION suffices.
 type deadLetters struct{ n *Node }
 
-// deadLettersKey is the topic config that must be true for a topic to accept dead-letter records.
-const deadLettersKey = "errors.deadletterqueue.group.enable"
+// Write implements share.DeadLetterWriter.
+func (d deadLetters) Write(name, source string, sourcePartition int32, batch []byte) error {
+	image := d.n.publisher.Image()
+	topic := image.TopicByName(name)
+	if topic == nil {
+		return d.create(image, name, source)
+	}
 
-// errNoDeadLetters returns the non-retriable error for a topic that cannot accept dead-letter records.
-func errNoDeadLetters(topic, reason string) error {
-	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, reason)
+	partition := sourcePartition % int32(topic.PartitionCount()) // as in Kafka, this preserves the order within a source partition
+	switch code := d.produce(topic, partition, batch); {
+	case code == wire.None:
+		return nil
+	case code == wire.PolicyViolation: // the leader's metadata has a mirror topic
+		return errAwaitsMirror
+	case code.Retriable(), code == wire.InvalidTimestamp:
+		return code
+	default:
+		return share.Refusal("Its leader refuses the letters: " + code.Error())
+	}
 }
 
-// WriteDeadLetters implements share.DeadLetterWriter. resources.Admin.DeadLetterWarning checks the same conditions for clients.
-func (d deadLetters) WriteDeadLetters(name string, source int32, batch []byte) error {
-	n := d.n
-	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(name, prefix) {
-		return errNoDeadLetters(name, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
-	}
-
-	topic := n.publisher.Image().TopicByName(name)
-	// This comes before the test for a missing topic, because a topic whose name a mirror has reserved must not be created.
-	if awaitsMirror(n.publisher.Image(), name) {
-		return wire.LeaderNotAvailable
-	}
-	if topic == nil {
-		return d.create(name)
-	}
-	if !n.topicSettings(n.publisher.Image(), name).DeadLetterQueue {
-		return errNoDeadLetters(name, "it does not have "+deadLettersKey+"=true")
-	}
-
-	partition := source % int32(topic.PartitionCount()) // as in Kafka, this preserves the order within a source partition
+// produce appends a batch, and waits until it is committed. After an error, it may still have been written.
+func (d deadLetters) produce(topic *metadata.Topic, partition int32, batch []byte) wire.ErrorCode {
 	leader := topic.Partition(partition).Leader
-	if leader == metadata.NoLeader {
+	switch leader {
+	case metadata.NoLeader:
 		return wire.LeaderNotAvailable
+	case d.n.cfg.NodeID(): // a single node may be unable to reach its advertised address, or to log in there
+		return d.n.api.Append(topic.ID, partition, batch, shareRequestTimeout)
 	}
 
 	req := &wire.ProduceRequest{
 		Acks:      -1,
 		TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
 		TopicData: []wire.ProduceRequestTopicProduceData{{
-			Name: name, TopicId: topic.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: partition, Records: batch}},
+			Name: topic.Name, TopicId: topic.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: partition, Records: batch}},
 		}},
 	}
 	resp := new(wire.ProduceResponse)
-	if err := n.shareSender.send(leader, "dead letters", fmt.Sprint(name, "-", partition), req, resp); err != nil {
-		return wire.NetworkException // the write may have succeeded, so a retry can duplicate it
+	if err := d.n.shareSender.send(leader, "dead letters", fmt.Sprint(topic.Name, "-", partition), req, resp); err != nil {
+		return wire.NetworkException
 	}
 
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
 		return wire.UnknownServerError
 	}
-	switch code := resp.Responses[0].PartitionResponses[0].ErrorCode; code {
-	case wire.None:
-		return nil
-	case wire.PolicyViolation: // the leader's metadata has a mirror topic
-		return wire.LeaderNotAvailable
-	default:
-		return code
-	}
+	return resp.Responses[0].PartitionResponses[0].ErrorCode
 }
 
-// awaitsMirror reports whether a topic is or may become a read-only copy. Consumers move before their topics are promoted, so their dead
-// letters must wait instead of being dropped.
-func awaitsMirror(image *metadata.Image, topic string) bool {
-	return image.MirrorState(topic).Attached() || (image.TopicByName(topic) == nil && image.ReservedByMirror(topic))
-}
-
-// create creates a missing dead-letter topic if the cluster allows it. It never returns nil, because the records are still to be
-// written: a retriable error makes the caller try again.
-func (d deadLetters) create(topic string) error {
-	n := d.n
-	if v, _ := n.effective.Load().Lookup("errors.deadletterqueue.auto.create.topics.enable"); v != "true" {
-		return errNoDeadLetters(topic, "it does not exist, and errors.deadletterqueue.auto.create.topics.enable is false")
+// create creates a missing dead-letter topic. It never returns nil, because the letters are still to be written.
+func (d deadLetters) create(image *metadata.Image, name, source string) error {
+	topic := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1} // the cluster's defaults
+	// A letter takes the place of its record, so it needs as many copies.
+	if t := image.TopicByName(source); t != nil {
+		copies := len(t.Partition(0).Replicas) - len(t.Partition(0).AddingReplicas)
+		if copies > image.WithSharedConfigs(d.n.cfg).Int("default.replication.factor") {
+			topic.ReplicationFactor = int16(copies)
+		}
 	}
 
-	yes := "true"
-	req := &wire.CreateTopicsRequest{
-		TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
-		Topics: []wire.CreateTopicsRequestCreatableTopic{{
-			Name: topic, NumPartitions: -1, ReplicationFactor: -1, // the cluster's defaults
-			Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: deadLettersKey, Value: &yes}},
-		}},
-	}
-	resp := new(wire.CreateTopicsResponse)
-	if err := n.shareSender.send(n.cfg.NodeID(), "dead letters", topic, req, resp); err != nil {
-		return wire.NetworkException
+	configs := config.DeadLetterTopicConfigs(d.n.topicSettings(image, name).RetentionMs)
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		topic.Configs = append(topic.Configs, wire.CreateTopicsRequestCreatableTopicConfig{Name: key, Value: new(configs[key])})
 	}
 
+	resp, err := d.n.channel.CreateTopics(&wire.CreateTopicsRequest{
+		TimeoutMs: int32(shareRequestTimeout.Milliseconds()), Topics: []wire.CreateTopicsRequestCreatableTopic{topic},
+	})
+	if err != nil {
+		return fmt.Errorf("asking the controller to create it: %w", err)
+	}
 	for _, t := range resp.Topics {
 		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists && !t.ErrorCode.Retriable() {
-			return errNoDeadLetters(topic, t.ErrorCode.Error())
+			reason := cmp.Or(t.ErrorMessage, new(t.ErrorCode.Error()))
+			return share.Refusal("The broker cannot create it (" + *reason + ")." + setUpDeadLetters)
 		}
 	}
 	return wire.LeaderNotAvailable // the new topic will have a leader shortly

@@ -23,7 +23,8 @@ func sendJSON(t *testing.T, c *rawClient, key int16, request string) wire.Messag
 	t.Helper()
 	req, resp := wire.NewRequest(key), wire.NewResponse(key)
 	mustEqual(t, json.Unmarshal([]byte(request), req), nil)
-	c.roundTrip(req, map[int16]int16{wire.APIKeyCreateTopics: 5, wire.APIKeyDeleteTopics: 5, wire.APIKeyDeleteRecords: 2}[key], resp)
+	versions := map[int16]int16{wire.APIKeyCreateTopics: 5, wire.APIKeyDeleteTopics: 5, wire.APIKeyDeleteRecords: 2, wire.APIKeyCreateAcls: 3}
+	c.roundTrip(req, versions[key], resp)
 	return resp
 }
 

@@ -139,6 +139,9 @@ var groupKeys = []keyCheck{
 	{"group.share.retry.backoff.ms", withNode("700", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").BackoffMs, 700)
 	})},
+	{"group.share.failed.records", withNode("drop", func(t *testing.T, n *testNode) {
+		mustEqual(t, n.sharedRecordsConfig("g").DeadLetters, false)
+	})},
 	{"group.share.retry.backoff.max.ms", withNode("7000", func(t *testing.T, n *testNode) {
 		mustEqual(t, n.sharedRecordsConfig("g").MaxBackoffMs, 7000)
 	})},
@@ -226,12 +229,14 @@ func requiresDeadLetterPrefix(t *testing.T, n *testNode) {
 	if err := n.writeDeadLetter("dlq.t"); err == nil || !strings.Contains(err.Error(), "does not start with dead.") {
 		t.Fatalf("writing to a topic with the default prefix: got %v, want an error about the prefix", err)
 	}
-	n.create("dead.t", deadLettersKey, "TRUE")
+	n.create("dead.t", config.DeadLetterEnableKey, "TRUE")
 	waittest.Until(t, "the dead letter is written", func() bool { return n.writeDeadLetter("dead.t") == nil })
 }
 
+// writeDeadLetter makes topic the dead-letter topic of a group, and tries once to write a letter.
 func (r *testNode) writeDeadLetter(topic string) error {
-	return deadLetters{r.Node}.WriteDeadLetters(topic, 0, recordsAt(batch.None, 1, time.Now().UnixMilli()))
+	r.configureGroup("g", config.DeadLetterTopicKey, topic)
+	return r.writeDeadLetterOf("g")
 }
 
 // unverifiedProduceIs checks the response to a transactional batch that the coordinator does not

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/broker/controller"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -25,10 +26,13 @@ func TestMirrorReservesNamesAndProducerIDs(t *testing.T) {
 	}
 	mustEqual(t, autoCreate("local"), wire.None) // this also waits for the metadata
 	mustEqual(t, autoCreate("orders"), wire.PolicyViolation)
-	err := deadLetters{n.Node}.WriteDeadLetters("dlq.orders", 0, nil)
+	err := n.writeDeadLetter("dlq.orders")
 	if !errors.Is(err, wire.LeaderNotAvailable) || n.publisher.Image().TopicByName("dlq.orders") != nil {
 		t.Errorf("dead letters do not wait for the mirror: %v", err)
 	}
+	// A group that names no topic need not wait, because the broker can choose a name that the source does not use.
+	waittest.Eventually(t, func() error { return n.writeDeadLetterOf("orders") })
+	mustEqual(t, n.publisher.Image().TopicByName("dlq.orders"), nil)
 	if id := must(n.producerIDs.Next())(t); id < 1<<40 {
 		t.Errorf("producer ID %d may collide with one of the source", id)
 	}

@@ -94,10 +94,7 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 		Ordered:       config.KeepsKeyOrder(configs),
 	}
 
-	// Dead-letter topics (KIP-1191) require level 2 of share.version.
-	if image.Feature(metadata.ShareVersion) >= 2 {
-		settings.DeadLetters = text("errors.deadletterqueue.topic.name")
-		settings.CopyDeadLetters = text("errors.deadletterqueue.copy.record.enable") == "true"
-	}
+	named, automatic := deadLetterSettings(image, effective, configs)
+	settings.DeadLetters = named != "" || automatic
 	return settings
 }

@@ -54,10 +54,10 @@ func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs i
 			case accept:
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
 			case release:
-				r.retry(s, nowMs, rules)
+				r.retry(s, nowMs, rules, released)
 			case reject:
 				rules.reject(s)
-				s.rejected = true
+				s.ending = rejected
 				r.countIfDropped(s)
 			case gap:
 				s.state, s.deadlineMs, s.unwritten = archived, 0, true

@@ -21,10 +21,11 @@ func jitter(waitMs, seed int64) int64 {
 }
 
 // retry handles records that were released. They wait for the backoff, unless this was their last delivery.
-func (r *records) retry(s *offsetRange, nowMs int64, p policy) {
+func (r *records) retry(s *offsetRange, nowMs int64, p policy, how ending) {
 	p.release(s)
 	switch {
 	case s.state != available:
+		s.ending = how
 		r.countIfDropped(s)
 	case p.backoffMs > 0:
 		s.state = waiting

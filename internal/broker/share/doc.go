@@ -23,7 +23,7 @@
 //	                  writer.go        the response is sent once the coordinator has stored them
 //	lock timeout      partition.go     the record becomes available again
 //	release           backoff.go       the record waits for the group's retry backoff, if any
-//	reject or limit   dead_letters.go  the record is dead-lettered, or dropped if there is no working topic for that
+//	reject or limit   dead_letters.go  the record is complete once its letter (dead_letter_batch.go) is stored
 //
 // # Invariants
 //

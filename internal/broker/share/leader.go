@@ -67,10 +67,8 @@ type GroupConfig struct {
 	CommittedOnly bool
 	// Begin returns the ListOffsets timestamp at which a new group starts (share.auto.offset.reset).
 	Begin func(nowMs int64) int64
-	// DeadLetters is the dead-letter topic, or "" for none (errors.deadletterqueue.topic.name). With CopyDeadLetters,
-	// the original key, value and headers are copied to it (errors.deadletterqueue.copy.record.enable).
-	DeadLetters     string
-	CopyDeadLetters bool
+	// DeadLetters is set if failed records go to a dead-letter topic (errors.deadletterqueue.topic.name, share.failed.records).
+	DeadLetters bool
 	// BackoffMs is the wait after a record's first release, or 0 for none (share.retry.backoff.ms). It doubles with each delivery, up to
 	// MaxBackoffMs (share.retry.backoff.max.ms).
 	BackoffMs, MaxBackoffMs int64
@@ -81,7 +79,7 @@ type GroupConfig struct {
 }
 
 func (c *GroupConfig) policy() policy {
-	return policy{deliveries: c.Deliveries, deadLetters: c.DeadLetters != "", backoffMs: c.BackoffMs, maxBackoffMs: c.MaxBackoffMs}
+	return policy{deliveries: c.Deliveries, deadLetters: c.DeadLetters, backoffMs: c.BackoffMs, maxBackoffMs: c.MaxBackoffMs}
 }
 
 // LeaderOptions configures a Leader.
@@ -116,8 +114,6 @@ type Leader struct {
 	// copyMemory limits the bytes of records that are being copied to dead-letter topics. One topic can hold only half of it, so that one
 	// that is unavailable does not stop the others.
 	copyMemory *fair.Semaphore[string]
-	// keptMemory is the same for batches that wait for their next attempt. One that does not fit is read from the log again.
-	keptMemory *fair.Semaphore[string]
 
 	mu         sync.Mutex
 	partitions map[partitionKey]*partition
@@ -151,7 +147,6 @@ func NewLeader(opts LeaderOptions) *Leader {
 	l := &Leader{
 		opts: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{}, copyMemory: fair.NewSemaphore[string](4*copyReservation, 2*copyReservation),
-		keptMemory: fair.NewSemaphore[string](2*copyReservation, copyReservation),
 	}
 	l.scheduleVerification()
 	return l

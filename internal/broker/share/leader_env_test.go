@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/broker/memory"
 	"github.com/brolga-io/brolga/internal/broker/shard"
@@ -24,6 +25,7 @@ type leaderEnv struct {
 	l       *Leader
 	c       GroupConfig
 	source  *fakeSource
+	files   vfs.FS
 	states  *fakeStates
 	dead    *fakeDeadLetters
 	stop    chan struct{}
@@ -60,8 +62,9 @@ func withLeader(t *testing.T, f func(w *leaderEnv)) {
 			t.Fatal(err)
 		}
 		w := &leaderEnv{
-			t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1}, dead: &fakeDeadLetters{},
-			stop: make(chan struct{}), inject: inject,
+			t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1},
+			dead: &fakeDeadLetters{topic: DeadLetterTopic{Name: "dlq", MaxBytes: 1 << 20}},
+			stop: make(chan struct{}), inject: inject, files: fs,
 		}
 		w.c = GroupConfig{LockMs: 30_000, Deliveries: 5, Locks: 2000, Renew: true, Begin: func(int64) int64 { return -2 }}
 		w.start()
@@ -290,7 +293,8 @@ func (w *leaderEnv) expect(got, want string) {
 
 // fakeSource is a partition with a real log.
 type fakeSource struct {
-	log *commitlog.Log
+	log         *commitlog.Log
+	failedReads atomic.Int32
 
 	mu    sync.Mutex
 	epoch int32
@@ -307,7 +311,7 @@ func (s *fakeSource) Topic() string            { return topicName }
 func (s *fakeSource) Gone() bool               { return false }
 func (s *fakeSource) Log() *commitlog.Log      { return s.log }
 func (s *fakeSource) Sent(int)                 {}
-func (s *fakeSource) CheckFailedRead(*Records) {}
+func (s *fakeSource) CheckFailedRead(*Records) { s.failedReads.Add(1) }
 
 func (s *fakeSource) Readable(committedOnly bool) (epoch int32, start, end int64, err error) {
 	s.mu.Lock()
@@ -508,11 +512,12 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 
 // fakeDeadLetters is a dead-letter topic.
 type fakeDeadLetters struct {
-	mu         sync.Mutex
-	err        error
-	maxRecords int  // maximum records per batch; 0 for no limit
-	undated    bool // reject timestamps as invalid
-	letters    []string
+	mu      sync.Mutex
+	err     error
+	topic   DeadLetterTopic
+	writes  int  // successful ones
+	undated bool // reject timestamps as invalid
+	letters []string
 }
 
 // failWith makes writes fail with err, or succeed again if err is nil.
@@ -528,7 +533,20 @@ func (d *fakeDeadLetters) count() int {
 	return len(d.letters)
 }
 
-func (d *fakeDeadLetters) WriteDeadLetters(topic string, _ int32, b []byte) error {
+// change changes the topic while letters may be written.
+func (d *fakeDeadLetters) change(f func(*DeadLetterTopic)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	f(&d.topic)
+}
+
+func (d *fakeDeadLetters) Topic(string) (DeadLetterTopic, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.topic, nil
+}
+
+func (d *fakeDeadLetters) Write(topic, _ string, _ int32, b []byte) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.err != nil {
@@ -540,13 +558,14 @@ func (d *fakeDeadLetters) WriteDeadLetters(topic string, _ int32, b []byte) erro
 		return err
 	case d.undated && h.MaxTimestamp != batch.NoTimestamp:
 		return wire.InvalidTimestamp
-	case d.maxRecords > 0 && int(h.Count) > d.maxRecords:
+	case len(b) > d.topic.MaxBytes:
 		return wire.MessageTooLarge
 	}
 	r, err := batch.NewReader(b, 1<<20)
 	if err != nil {
 		return err
 	}
+	d.writes++
 	for r.Next() {
 		rec, text := r.Record(), ""
 		for _, h := range rec.Headers {

@@ -305,7 +305,7 @@ func TestMemberOfADeletedTopic(t *testing.T) {
 
 func TestDeadLetters(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters, w.c.CopyDeadLetters = "dlq", true
+		w.c.DeadLetters, w.dead.topic.Copy = true, true
 		w.produce(4)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -336,7 +336,7 @@ func TestDeadLetters(t *testing.T) {
 // delivery limit.
 func TestDeadLetterReasons(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters, w.c.Deliveries = "dlq", 1
+		w.c.DeadLetters, w.c.Deliveries = true, 1
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -345,7 +345,7 @@ func TestDeadLetterReasons(t *testing.T) {
 		synctest.Wait()
 		want := []string{
 			"dlq: = topic=t partition=0 offset=0 group=g delivery.count=1 message=" + byMember,
-			"dlq: = topic=t partition=0 offset=1 group=g delivery.count=1 message=" + byLimit,
+			"dlq: = topic=t partition=0 offset=1 group=g delivery.count=1 message=" + byLimit + " last.attempt=released",
 		}
 		if !slices.Equal(w.dead.letters, want) {
 			t.Errorf("got  %q\nwant %q", w.dead.letters, want)
@@ -356,7 +356,7 @@ func TestDeadLetterReasons(t *testing.T) {
 // Dead letters are still sent after the last member has left, even if the writes are slow.
 func TestDeadLettersOfLastMember(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters = "dlq"
+		w.c.DeadLetters = true
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -382,8 +382,8 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 // Batches are split to fit the dead-letter topic's size limit, and no records are lost because of clock skew.
 func TestDeadLetterBatchesRespectSizeLimit(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters = "dlq"
-		w.dead.maxRecords, w.dead.undated = 3, true
+		w.c.DeadLetters = true
+		w.dead.topic.MaxBytes, w.dead.undated = 1000, true
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -400,7 +400,7 @@ func TestDeadLetterBatchesRespectSizeLimit(t *testing.T) {
 // crash.
 func TestDeadLetterAfterItsResult(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters = "dlq"
+		w.c.DeadLetters = true
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second

@@ -35,7 +35,7 @@ func TestRandomHistoriesKeepTheOrderAndSkipNothing(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withOrder(t, func(w *leaderEnv) {
 				m := &orderModel{leaderEnv: w, rng: rand.New(rand.NewPCG(seed, 0)), keys: map[int64]byte{}, delivered: map[int64]bool{}}
-				w.c.Locks, w.c.BackoffMs, w.c.DeadLetters = 2+m.rng.Int64N(20), m.rng.Int64N(2)*1000, "dlq"
+				w.c.Locks, w.c.BackoffMs, w.c.DeadLetters = 2+m.rng.Int64N(20), m.rng.Int64N(2)*1000, true
 				m.join()
 				for range 150 {
 					m.step()

@@ -126,7 +126,7 @@ func TestFailedRecordComesAgainAfterItsBackoff(t *testing.T) {
 
 func TestRecordBlocksItsKeyUntilItIsDeadLettered(t *testing.T) {
 	withOrder(t, func(w *leaderEnv) {
-		w.c.DeadLetters = "dlq"
+		w.c.DeadLetters = true
 		w.dead.failWith(wire.LeaderNotAvailable)
 		w.produceKeys("aa")
 		a := w.waiter("a")

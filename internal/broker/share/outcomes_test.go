@@ -1,7 +1,6 @@
 package share
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -62,13 +61,13 @@ func TestDroppedAndDeadLetteredRecords(t *testing.T) {
 		"rejected":                       {"", nil, rejects, outcomes{dropped: 3}},
 		"last release, working topic":    {"dlq", nil, releases, outcomes{deadLettered: 3}},
 		"rejected, working topic":        {"dlq", nil, rejects, outcomes{deadLettered: 3}},
-		"last release, unusable topic":   {"dlq", errors.New("no such topic"), releases, unwritten},
-		"rejected, unusable topic":       {"dlq", errors.New("no such topic"), rejects, unwritten},
+		"last release, unusable topic":   {"dlq", Refusal("No such topic."), releases, unwritten},
+		"rejected, unusable topic":       {"dlq", Refusal("No such topic."), rejects, unwritten},
 		"rejected, topic without leader": {"dlq", wire.LeaderNotAvailable, rejects, outcomes{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLeader(t, func(w *leaderEnv) {
-				w.c.Deliveries, w.c.DeadLetters = 1, c.topic
+				w.c.Deliveries, w.c.DeadLetters, w.dead.topic.Drop = 1, c.topic != "", true
 				w.dead.failWith(c.err)
 				w.produce(3)
 				a := w.waiter("a")

@@ -47,10 +47,9 @@ type partition struct {
 	// stalled is set from the timeout of a confirmation until the next successful write. No records are acquired meanwhile, so that
 	// fetches do not keep the records of other partitions waiting.
 	stalled bool
-	// deadLettering is set while records are being sent to the dead-letter topic. ended is closed when the partition is
-	// closed.
-	deadLettering bool
-	ended         chan struct{}
+
+	letters deadLetterState
+	ended   chan struct{} // closed when the partition is closed
 }
 
 // waiter is a fetch that waits for records.
@@ -96,7 +95,7 @@ func (p *partition) leave(m *member) {
 // closeIfIdleLocked closes the partition if it has no sessions, pending writes, dead letters or waits. The next session
 // reloads it from the coordinator.
 func (p *partition) closeIfIdleLocked() {
-	idle := p.sessions == 0 && !p.writing && !p.deadLettering
+	idle := p.sessions == 0 && !p.writing && !p.letters.running
 	if idle && p.closed == nil && !p.tracksWaitsLocked() {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
@@ -104,9 +103,11 @@ func (p *partition) closeIfIdleLocked() {
 
 // tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
 func (p *partition) tracksWaitsLocked() bool {
-	if p.records == nil || (p.delay.ms == 0 && p.records.count(waiting) == 0) {
-		return false
-	}
+	return p.records != nil && (p.delay.ms > 0 || p.records.count(waiting) > 0) && p.leadsLocked()
+}
+
+// leadsLocked reports whether this broker may still lead the partition in its epoch.
+func (p *partition) leadsLocked() bool {
 	// The epoch is -1 if this broker is known not to lead the partition, so the error adds nothing.
 	epoch, _, _, _ := p.source.Readable(false)
 	return epoch == p.epoch && !p.source.Gone()

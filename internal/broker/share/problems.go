@@ -1,9 +1,14 @@
 package share
 
 import (
+	"errors"
 	"maps"
+	"math"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
@@ -13,7 +18,8 @@ type failures struct {
 	topic      string
 	stateEpoch int32
 	outcomes
-	reasonMs int64 // when records were last dropped for the reason
+	reasonMs    int64 // when records were last dropped for the reason
+	exhaustedMs int64 // when letters were last written to exhaustedTo
 }
 
 // recentReason returns why records were dropped within dropReportTime, or "" if none were.
@@ -27,7 +33,7 @@ func (f *failures) recentReason(nowMs int64) health.DropReason {
 const (
 	// maxFailures limits the number of share partitions whose failures are remembered.
 	maxFailures = 10_000
-	// dropReportTime is how long dropped records remain a finding.
+	// dropReportTime is how long records that were dropped or ran out of attempts remain a finding.
 	dropReportTime = 15 * time.Minute
 )
 
@@ -52,6 +58,9 @@ func (p *partition) noteFailuresLocked() {
 	total.dropped += added.dropped
 	if added.reason != "" {
 		total.reason, total.reasonMs = added.reason, l.nowMs()
+	}
+	if added.exhaustedTo.Name != "" {
+		total.exhaustedTo, total.exhaustedMs = added.exhaustedTo, l.nowMs()
 	}
 	l.failures[p.key] = total
 }
@@ -80,16 +89,49 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 		if reason := f.recentReason(l.nowMs()); reason != "" {
 			all = append(all, health.QueueProblem{Name: health.QueueRecordsDropped, Group: key.group, Topic: f.topic, Reason: reason})
 		}
+		if to := f.exhaustedTo; to.Name != "" && l.nowMs()-f.exhaustedMs < dropReportTime.Milliseconds() {
+			problem := health.QueueProblem{Name: health.QueueDeadLetters, Group: key.group, Topic: f.topic, DeadLetterTopic: to.Name}
+			if !to.Copy {
+				problem.Detail = originalsExpire(retentionMs(f.topic))
+			}
+			all = append(all, problem)
+		}
 	}
 	return all
 }
 
-// problems reports whether waiting or blocked records have filled the window, whether keys cannot be read, and whether retention deletes
-// records before they are due.
+// originalsExpire says until when letters that only identify their records can be redriven, given the retention time of those records.
+func originalsExpire(retentionMs int64) string {
+	const start = "They only identify the records, so redrive them before the originals expire"
+	if retentionMs < 0 {
+		return start + ", which they do only through compaction or retention.bytes."
+	}
+	retention := wording.FormatDuration(time.Duration(min(retentionMs, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond)
+	return start + ": " + retention + " after they were produced, or earlier through compaction or retention.bytes."
+}
+
+// deadLetterProblemLocked says why dead letters are waiting, or returns "" if they are not or have only begun to.
+func (p *partition) deadLetterProblemLocked() string {
+	failure := p.letters.failure
+	if refusal, refused := errors.AsType[Refusal](failure); refused {
+		return string(refusal)
+	}
+	if failure != nil && p.leader.nowMs()-p.letters.failingSinceMs >= deadLetterPatience.Milliseconds() {
+		return "Their letters cannot be written: " + strings.TrimSuffix(failure.Error(), ".") + "."
+	}
+	// Other letters may be passing an oversized one.
+	if slices.ContainsFunc(p.records.ranges, func(s offsetRange) bool { return s.state == archiving && s.oversized }) {
+		return errOversized.Error()
+	}
+	return ""
+}
+
+// problems reports whether dead letters are waiting, whether waiting or blocked records have filled the window, whether keys cannot be read,
+// and whether retention deletes records before they are due.
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.records == nil || (p.delay.ms == 0 && p.records.keys == nil && p.records.count(waiting) == 0) {
+	if p.records == nil || (p.delay.ms == 0 && p.records.keys == nil && p.records.count(waiting) == 0 && !p.letters.running) {
 		return nil
 	}
 
@@ -105,6 +147,11 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 			problem.At = health.Record{Topic: topic, Partition: p.key.number, Offset: *offset}
 		}
 		all = append(all, problem)
+	}
+	if detail := p.deadLetterProblemLocked(); detail != "" {
+		all = append(all, health.QueueProblem{
+			Name: health.QueueDeadLettersWaiting, Group: p.key.group, Topic: topic, DeadLetterTopic: p.letters.topic.Name, Detail: detail,
+		})
 	}
 	if status.WindowFull {
 		add(health.QueueWindowFull, status.BlockingOffset)

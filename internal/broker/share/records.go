@@ -39,9 +39,22 @@ type offsetRange struct {
 	unwritten bool
 	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
 	writing bool
-	// rejected is set if a member rejected the records, as opposed to their reaching the delivery limit.
-	rejected bool
+	// ending is set once the records have failed for good.
+	ending ending
+	// oversized is set while the dead letter of an archiving record exceeds the size limit of its topic.
+	oversized bool
 }
+
+// ending is how a failed delivery ended. It is not persisted.
+type ending int8
+
+const (
+	unknownEnding ending = iota
+	rejected
+	released
+	expired
+	disconnected // the member's session ended
+)
 
 // member identifies a group member for the lifetime of its session.
 type member struct{ id string }
@@ -49,7 +62,7 @@ type member struct{ id string }
 // sameState reports whether two ranges may be merged. It ignores firstDeliverySize, of which compact keeps the larger.
 func (s *offsetRange) sameState(t *offsetRange) bool {
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
-		s.unwritten == t.unwritten && s.writing == t.writing && s.rejected == t.rejected
+		s.unwritten == t.unwritten && s.writing == t.writing && s.ending == t.ending && s.oversized == t.oversized
 }
 
 // records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it
@@ -207,7 +220,7 @@ func (r *records) next(maxLocks int64) (offset int64, ok bool) {
 // release releases all records that the member has acquired, because its session has ended.
 func (r *records) release(m *member, p policy) (changed bool) {
 	p.backoffMs = 0
-	return r.releaseIf(0, p, func(s *offsetRange) bool { return s.owner == m })
+	return r.releaseIf(0, p, disconnected, func(s *offsetRange) bool { return s.owner == m })
 }
 
 // expire releases the records whose locks have expired. The backoff applies only in an ordered group.
@@ -218,7 +231,7 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	if r.keys == nil {
 		p.backoffMs = 0
 	}
-	changed = r.releaseIf(nowMs, p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
+	changed = r.releaseIf(nowMs, p, expired, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
 
 	r.deadlineMs = noDeadline
 	for i := range r.ranges {
@@ -230,10 +243,10 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 }
 
 // releaseIf releases the acquired ranges that match.
-func (r *records) releaseIf(nowMs int64, p policy, matches func(*offsetRange) bool) (changed bool) {
+func (r *records) releaseIf(nowMs int64, p policy, how ending, matches func(*offsetRange) bool) (changed bool) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired && matches(s) {
-			r.retry(s, nowMs, p)
+			r.retry(s, nowMs, p, how)
 			s.owner = nil
 			changed = true
 		}
@@ -350,6 +363,8 @@ type outcomes struct {
 	deadLettered, dropped int64
 	// reason is why records were last dropped. It ignores those that a member rejected in a group without a dead-letter topic.
 	reason health.DropReason
+	// exhaustedTo is where the letters of records that ran out of attempts were last written, or the zero value.
+	exhaustedTo DeadLetterTopic
 }
 
 // drop counts the records of s as dropped. reason is empty if that is what a member asked for.
@@ -361,7 +376,7 @@ func (o *outcomes) drop(s *offsetRange, reason health.DropReason) {
 // countIfDropped counts the records of s if the delivery that has just ended was their last, and there is no dead-letter topic.
 func (r *records) countIfDropped(s *offsetRange) {
 	switch {
-	case s.state == archived && s.rejected:
+	case s.state == archived && s.ending == rejected:
 		r.outcomes.drop(s, "")
 	case s.state == archived:
 		r.outcomes.drop(s, health.AttemptsExhausted)

@@ -63,6 +63,11 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	status.Blocked = min(status.Blocked, status.Ready) // a record that is not due counts as delayed
 	status.Ready -= status.Blocked
 
+	if config.DeadLetters {
+		letters, _ := l.opts.DeadLetters.Topic(queue.Group) // Problems reports the error once a letter waits
+		status.DeadLetterTopic = letters.Name
+	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	failed := l.failures[key]
@@ -76,6 +81,7 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	s.Ready = r.offered(r.start, end)
 	s.InFlight = r.count(acquired)
 	s.Retrying = r.count(waiting)
+	s.Archiving = r.count(archiving)
 
 	// A full window is reported only if it holds back records, and mainly because of the retry backoff.
 	holdsBack := end > r.end && r.end-r.start >= r.window(c)

@@ -37,7 +37,7 @@ func TestFetchWaitsForADownload(t *testing.T) {
 
 func TestStoreFailureKeepsLocksAndSkipsNothing(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.DeadLetters, w.c.CopyDeadLetters = "dlq", true
+		w.c.DeadLetters, w.dead.topic.Copy = true, true
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second

@@ -73,7 +73,7 @@ const (
 
 func TestBackoffGrowsToItsMaximumAndSparesTheLastAttempt(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.c.BackoffMs, w.c.MaxBackoffMs, w.c.DeadLetters = 1000, 3000, "dlq"
+		w.c.BackoffMs, w.c.MaxBackoffMs, w.c.DeadLetters = 1000, 3000, true
 		w.produce(1)
 		a := w.waiter("a")
 		a.receives("0-0:1 ", 0, 0)

@@ -54,6 +54,9 @@ func (b *Builder) Reset(opts BuilderOptions) {
 	*b = Builder{opts: opts, records: b.records[:0], lastOffset: opts.BaseOffset - 1, maxTimestamp: NoTimestamp}
 }
 
+// SetCodec changes how Build compresses the records, and selects the codec's default level.
+func (b *Builder) SetCodec(codec Codec) { b.opts.Codec, b.opts.Level = codec, DefaultLevel }
+
 // Count returns the number of records appended so far.
 func (b *Builder) Count() int { return int(b.count) }
 

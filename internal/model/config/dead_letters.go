@@ -1,6 +1,9 @@
 package config
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // Configs of a share group's dead letters (KIP-1191).
 const (
@@ -17,6 +20,11 @@ const (
 	// minDeadLetterRetentionMs is 14 days.
 	minDeadLetterRetentionMs = 14 * 24 * 60 * 60 * 1000
 )
+
+// AcceptsDeadLetters reports whether a topic's configs set DeadLetterEnableKey.
+func AcceptsDeadLetters(configs map[string]string) bool {
+	return strings.EqualFold(strings.TrimSpace(configs[DeadLetterEnableKey]), "true")
+}
 
 // DeadLetterTopicConfigs returns the configs of a new dead-letter topic. defaultRetentionMs is the retention time that the topic would
 // have without them, or -1 for no limit.

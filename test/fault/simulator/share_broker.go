@@ -73,7 +73,7 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 		},
 	}
 	if id == shareGroupID {
-		c.DeadLetters, c.CopyDeadLetters = deadTopic, true
+		c.DeadLetters = true
 	}
 	if id == shareGroupID && p.w.run.Ordered {
 		c.Ordered, c.Locks = true, orderedLocks
@@ -174,8 +174,13 @@ func (s shareSender) ReadShareGroupStateSummary(
 // deadLetters implements share.DeadLetterWriter like package node.
 type deadLetters struct{ p *process }
 
-// WriteDeadLetters implements share.DeadLetterWriter.
-func (d deadLetters) WriteDeadLetters(topic string, _ int32, b []byte) error {
+// Topic implements share.DeadLetterWriter.
+func (deadLetters) Topic(string) (share.DeadLetterTopic, error) {
+	return share.DeadLetterTopic{Name: deadTopic, Copy: true, MaxBytes: config.DeadLetterMaxMessageBytes}, nil
+}
+
+// Write implements share.DeadLetterWriter.
+func (d deadLetters) Write(topic, _ string, _ int32, b []byte) error {
 	t := d.p.feed.image.TopicByName(topic)
 	if t == nil || t.Partition(0).Leader < 0 {
 		return wire.LeaderNotAvailable

@@ -75,6 +75,11 @@ func (c *Channel) AlterPartition(req *wire.AlterPartitionRequest) (*wire.AlterPa
 	return callController(c, c.Requests, req, c.Local.AlterPartition)
 }
 
+// CreateTopics sends the request to the active controller, which may be this node.
+func (c *Channel) CreateTopics(req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
+	return callController(c, c.Requests, req, c.Local.CreateTopics)
+}
+
 // AllocateProducerIDs sends the request to the active controller, which may be this node.
 func (c *Channel) AllocateProducerIDs(req *wire.AllocateProducerIdsRequest) (*wire.AllocateProducerIdsResponse, error) {
 	return callController(c, c.Requests, req, c.Local.AllocateProducerIDs)
