@@ -382,7 +382,9 @@ func TestAlertsForQueues(t *testing.T) {
 	s.produce("t", 150, 1)
 	s.watch()
 	for group, configs := range map[string]string{
-		"hasty": "share.retry.backoff.ms=0",
+		"hasty": "share.retry.backoff.ms=0 --set share.failed.records=drop",
+		"kept":  "share.retry.backoff.ms=0",
+		"stuck": "share.retry.backoff.ms=0 --set errors.deadletterqueue.topic.name=dlq.missing",
 		"full":  "share.retry.backoff.ms=1h --set share.partition.max.record.locks=100",
 		"late":  "share.delivery.delay.ms=2h",
 	} {
@@ -393,7 +395,8 @@ func TestAlertsForQueues(t *testing.T) {
 			_ = member.FlushAcks(t.Context()) // fails when the test ends
 		})
 	}
-	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull")
+	s.firesWithin(3*time.Minute, "BrolgaQueueRetentionShort", "BrolgaQueueRecordsDropped", "BrolgaQueueWindowFull",
+		"BrolgaQueueDeadLetters", "BrolgaQueueDeadLettersWaiting")
 }
 
 func TestAlertForUnreadableKeys(t *testing.T) {
