@@ -94,6 +94,8 @@ var normalizers = []struct {
 	with    string
 }{
 	{regexp.MustCompile(`\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]`), "[<time>]"},
+	// brolga follows Kafka's error about a range with the setting that widens it.
+	{regexp.MustCompile(` To widen the range, .*`), ""},
 	// The IDs, HMACs and dates of delegation tokens, and the names that kafka-client-metrics generates.
 	{regexp.MustCompile(`(?m)^[\w-]{22} [A-Za-z0-9+/]{86}== `), "<id> <hmac> "},
 	{regexp.MustCompile(`hmac :[A-Za-z0-9+/]{86}==`), "hmac :<hmac>"},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -59,7 +60,8 @@ func TestResponsesMatchKafka(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	compareSections(t, out.String(), string(want))
+	advice := regexp.MustCompile(` To widen the range[^"]*`) // brolga adds this to Kafka's sentence
+	compareSections(t, advice.ReplaceAllString(out.String(), ""), string(want))
 }
 
 func compareSections(t *testing.T, got, want string) {

@@ -48,18 +48,24 @@ func checkGroupBounds(name, value string, broker Lookup) error {
 			continue
 		}
 
-		lo, _ := broker(boundName(bounds.prefix, "min.", bounds.name))
-		hi, _ := broker(boundName(bounds.prefix, "max.", bounds.name))
+		minKey, maxKey := boundName(bounds.prefix, "min.", bounds.name), boundName(bounds.prefix, "max.", bounds.name)
+		lo, _ := broker(minKey)
+		hi, _ := broker(maxKey)
 		n := toLong(value)
 		below, above := bounds.min && n < toLong(lo), bounds.max && n > toLong(hi)
 
+		// The first sentence is Kafka's.
+		advice := ". To widen the range, raise " + maxKey + " on every node."
+		if below {
+			advice = ". To widen the range, lower " + minKey + " on every node."
+		}
 		switch {
 		case (below || above) && bounds.min && bounds.max:
-			return invalid(name, " must be in the range ", lo, " to ", hi, " inclusive.")
+			return invalid(name, " must be in the range ", lo, " to ", hi, " inclusive", advice)
 		case below:
-			return invalid(name, " must be greater than or equal to ", lo)
+			return invalid(name, " must be greater than or equal to ", lo, advice)
 		case above:
-			return invalid(name, " must be less than or equal to ", hi)
+			return invalid(name, " must be less than or equal to ", hi, advice)
 		}
 	}
 	return nil

@@ -249,6 +249,9 @@ func TestUpdatesMatchKafka(t *testing.T) {
 		if err != nil {
 			got = "error " + err.Error()
 		}
+		if sentence, _, advises := strings.Cut(got, ". To widen the range"); advises { // brolga adds this to Kafka's sentence
+			got, want = sentence, strings.TrimSuffix(want, ".")
+		}
 		if got != want {
 			t.Errorf("%s %s\n got %s\nwant %s", kind, row[1], got, want)
 		}
