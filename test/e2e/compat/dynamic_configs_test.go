@@ -72,6 +72,9 @@ func agrees(got, want, ops string) bool {
 	if got == want {
 		return true
 	}
+	if sentence, _, advises := strings.Cut(got, ". To widen the range"); advises { // brolga adds this to Kafka's sentence
+		return sentence == strings.TrimSuffix(want, ".")
+	}
 	key, value, _ := strings.Cut(ops, "=")
 	for _, d := range dynamicDifferences {
 		if (d.key == "" || d.key == key) && (d.value == "" || d.value == value) {
