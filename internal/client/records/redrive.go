@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
@@ -79,7 +80,8 @@ func (j *redriveJob) Run() (err error) {
 		return err
 	}
 	if !j.opts.DryRun {
-		if j.writer, err = newBatchWriter(plan.rw, ProducerOptions{}, cmp.Or(plan.patience, produceTimeout)); err != nil {
+		// A record may fit into its topic only if it is compressed, as it was at first. Every client can read gzip.
+		if j.writer, err = newBatchWriter(plan.rw, ProducerOptions{Compression: "gzip"}, cmp.Or(plan.patience, produceTimeout)); err != nil {
 			return err
 		}
 		defer j.writer.close()
@@ -156,10 +158,14 @@ const (
 	redriveBatchBytes = 8 << 20
 )
 
-// runChosen redrives the records that the options list.
+// runChosen redrives the records that the options list, once each and in the order of the dead-letter topic.
 func (j *redriveJob) runChosen() error {
-	j.progress.Total = jsontype.Int64(len(j.opts.Records))
-	for _, ref := range j.opts.Records {
+	chosen := slices.Compact(slices.SortedFunc(slices.Values(j.opts.Records), func(a, b RecordRef) int {
+		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
+	}))
+
+	j.progress.Total = jsontype.Int64(len(chosen))
+	for _, ref := range chosen {
 		r, err := j.plan.rw.ReadRecord(j.ctx, j.plan.Topic, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return err
@@ -209,7 +215,7 @@ func (j *redriveJob) add(record *kgo.Record) error {
 		j.countFailure(err)
 	} else {
 		j.batch = append(j.batch, letter{partition: record.Partition, offset: record.Offset, restored: restored})
-		j.batchBytes += RecordBytes(record)
+		j.batchBytes += RecordBytes(restored)
 	}
 
 	if len(j.batch) >= RedriveBatch || j.batchBytes >= redriveBatchBytes {
@@ -307,8 +313,8 @@ func (j *redriveJob) originalTopic(origin *deadletter.Origin) (*clusterinfo.Topi
 	return topic, nil
 }
 
-// lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case for share
-// groups, unless errors.deadletterqueue.copy.record.enable is set.
+// lacksPayload reports whether the key and value of a dead letter exist only in the original topic. That is the case if a share
+// group does not copy its records, or could not copy this one.
 func lacksPayload(record *kgo.Record, origin *deadletter.Origin) bool {
 	return origin != nil && origin.By == "share" && record.Key == nil && record.Value == nil
 }
@@ -322,10 +328,13 @@ func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*k
 
 	original, err := j.plan.rw.ReadRecord(j.ctx, topic, origin.Partition, origin.Offset)
 	if err != nil {
-		if f, _ := failure.Explain(err); f.Code != failure.CodeNotFound {
-			return nil, err
+		switch f, _ := failure.Explain(err); f.Code {
+		case failure.CodeNotFound:
+			return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
+		case kerr.CorruptMessage.Message:
+			return nil, failure.Invalid("", "The dead letter has no payload, and the batch of the original record is corrupt or too large to read.")
 		}
-		return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
+		return nil, err
 	}
 
 	// The headers have no topic ID, so only the time can show that the offset now belongs to another record.

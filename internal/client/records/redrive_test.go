@@ -1,6 +1,7 @@
 package records_test
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"sync"
@@ -12,20 +13,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/records"
+	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
 // letters writes n dead letters in the format of a Connect sink, with origins that alternate between the partitions of
 // orders.
 func (f *fixture) letters(topic string, n int) {
 	f.t.Helper()
-	var batch []*kgo.Record
+	var all []*kgo.Record
 	for i := range n {
 		h := func(name, value string) kgo.RecordHeader { return kgo.RecordHeader{Key: name, Value: []byte(value)} }
-		batch = append(batch, &kgo.Record{Key: fmt.Appendf(nil, "k%d", i), Value: fmt.Appendf(nil, "v%d", i),
+		all = append(all, &kgo.Record{Key: fmt.Appendf(nil, "k%d", i), Value: fmt.Appendf(nil, "v%d", i),
 			Headers: []kgo.RecordHeader{h("trace", "t"), h("__connect.errors.topic", "orders"), h("__connect.errors.partition", fmt.Sprint(i%3)),
 				h("__connect.errors.offset", fmt.Sprint(i)), h("__connect.errors.exception.message", "no")}})
 	}
-	f.write(topic, batch...)
+	f.write(topic, all...)
 }
 
 // tryRedrive redrives the topic orders-dlq.
@@ -112,25 +114,25 @@ func TestRedrive(t *testing.T) {
 	}
 }
 
-// By default, the dead letters of a share group only point to their records.
+// With an authorizer, the dead letters of a share group only point to their records.
 func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.topic("orders", 1)
 	f.topic("orders-dlq", 1)
 	failed := time.Now().Add(-time.Hour)
-	batch := []*kgo.Record{
+	all := []*kgo.Record{
 		{Topic: "orders", Value: []byte("wanted"), Timestamp: failed},
 		{Topic: "orders", Value: []byte("poison"), Timestamp: failed},
 		{Topic: "orders", Value: []byte("written after the topic was re-created")},
 	}
 	for offset := range 3 {
-		batch = append(batch, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
+		all = append(all, &kgo.Record{Topic: "orders-dlq", Timestamp: failed, Headers: []kgo.RecordHeader{
 			{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
 			{Key: "__dlq.errors.offset", Value: fmt.Append(nil, offset)},
 		}})
 	}
-	if err := f.client().ProduceSync(f.t.Context(), batch...).FirstErr(); err != nil {
+	if err := f.client().ProduceSync(f.t.Context(), all...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	if end := f.redrive(records.Redrive{Search: "wanted"}); end.Sent != 1 || end.Failed != 1 { // the third might have matched
@@ -147,6 +149,59 @@ func TestRedriveOfDeadLettersWithoutAPayload(t *testing.T) {
 	}
 	if end := f.redrive(records.Redrive{IgnoreTimestamps: true}); end.Sent != 1 || end.Failed != 0 {
 		t.Errorf("ignoring timestamps: %+v", end)
+	}
+}
+
+func TestChosenLettersAreRedrivenInTheirOrder(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("orders", 1)
+	f.topic("orders-dlq", 2)
+	for i, value := range []string{"first", "second", "third", "fourth"} {
+		origin := []kgo.RecordHeader{{Key: "__connect.errors.topic", Value: []byte("orders")}}
+		f.write("orders-dlq", &kgo.Record{Partition: int32(i / 2), Value: []byte(value), Headers: origin})
+	}
+
+	f.redrive(records.Redrive{Records: []records.RecordRef{{Partition: 1, Offset: 1}, {Offset: 1}, {Partition: 1}, {}, {Offset: 1}}})
+	var got []string
+	for _, m := range f.scan("orders", records.MessageQuery{Position: records.PositionOldest}).Messages {
+		got = append(got, m.Value.Data)
+	}
+	if want := "first second third fourth"; strings.Join(got, " ") != want {
+		t.Errorf("got %q, want %s", got, want)
+	}
+}
+
+func TestRedriveSendsNothingForACorruptOriginal(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	orders := f.topic("orders", 1)
+	f.topic("orders-dlq", 1)
+	f.write("orders-dlq", &kgo.Record{Headers: []kgo.RecordHeader{
+		{Key: "__dlq.errors.topic", Value: []byte("orders")}, {Key: "__dlq.errors.partition", Value: []byte("0")},
+		{Key: "__dlq.errors.offset", Value: []byte("0")},
+	}})
+
+	builder := batch.NewBuilder(batch.NoProducer())
+	builder.Append(1, nil, []byte("pay 100"))
+	damaged := bytes.Replace(builder.Build(nil), []byte("pay 100"), []byte("pay 900"), 1)
+	f.fake.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if r.(*kmsg.FetchRequest).Topics[0].TopicID != orders.ID {
+			return nil, nil, false
+		}
+		partition := kmsg.NewFetchResponseTopicPartition()
+		partition.HighWatermark, partition.RecordBatches = 1, damaged
+		resp := r.ResponseKind().(*kmsg.FetchResponse)
+		resp.Topics = []kmsg.FetchResponseTopic{{TopicID: orders.ID, Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
+		return resp, nil, true
+	})
+
+	end := f.redrive(records.Redrive{})
+	if end.Sent != 0 {
+		t.Errorf("sent %d records, want none", end.Sent)
+	}
+	if got := fmt.Sprint(end.Reasons); !strings.Contains(got, "the original record is corrupt") {
+		t.Errorf("got the reasons %s, want a corrupt original", got)
 	}
 }
 

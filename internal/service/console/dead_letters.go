@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -77,7 +76,8 @@ func deadLetter(r *kgo.Record, d records.Decoder, redriven *records.RedriveLog) 
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
 		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
 			Offset: jsontype.Int64(o.Offset), Reader: text(o.Reader, 249),
-			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts}
+			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts,
+			LastAttempt: text(o.LastAttempt, 50)}
 	}
 	return v
 }
@@ -88,14 +88,6 @@ func (c *call) redrive(in records.Redrive, write func(view.RedriveEvent) error) 
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
-
-	var distinct []records.RecordRef
-	for _, ref := range in.Records {
-		if !slices.Contains(distinct, ref) {
-			distinct = append(distinct, ref)
-		}
-	}
-	in.Records = distinct
 
 	plan, err := c.cluster.Records.StrictPlan(c, c.pathValue("topic"), records.MessageQuery{
 		Position: records.PositionOldest, Search: in.Search, Isolation: records.ReadCommitted, Deserializers: in.Deserializers,

@@ -20,6 +20,8 @@ type Origin struct {
 	Message   string
 	Trace     string
 	Attempts  int // delivery attempts; 0 if unknown
+	// LastAttempt says how a share group's last attempt ended: released, expired or disconnected. It is "" if that is unknown.
+	LastAttempt string
 }
 
 // framework describes the dead letter headers of one framework, which share a prefix.
@@ -96,6 +98,8 @@ func Of(headers []kgo.RecordHeader) *Origin {
 		Error:     string(values[source.class]),
 		Message:   string(values[source.message]),
 		Trace:     string(values[source.trace]),
+
+		LastAttempt: string(values["last.attempt"]),
 	}
 	if source.by == "spring" && origin.Error == "" {
 		origin.Error = string(values["exception-fqcn"])

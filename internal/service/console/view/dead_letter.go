@@ -48,6 +48,8 @@ type Origin struct {
 	Message   string         `json:"message,omitempty"`
 	Trace     string         `json:"trace,omitempty" doc:"Stack trace, truncated to 16 KiB."`
 	Attempts  int            `json:"attempts,omitempty" doc:"Number of delivery attempts in a share group."`
+
+	LastAttempt string `json:"lastAttempt,omitempty" doc:"How a share group's last attempt ended: released, expired or disconnected."`
 }
 
 // OriginKind is the software that wrote a dead letter.
