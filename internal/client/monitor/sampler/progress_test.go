@@ -296,6 +296,12 @@ func TestEdgeCasesOfTheWait(t *testing.T) {
 				s.a.queue = nil
 			}
 		}},
+		"a member keeps one record of a queue, and completes the later ones": {want: names{late}, step: func(s *simulation) {
+			if s.every(10) {
+				s.write(&s.a, 1, 0)
+			}
+			s.a.queue = &adminapi.QueueStatus{Paced: true, DueEnd: s.a.end(), InFlight: 1}
+		}},
 		"a long backoff": {step: func(s *simulation) {
 			if s.now == 0 {
 				s.write(&s.a, 1, 0)

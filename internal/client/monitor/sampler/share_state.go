@@ -139,6 +139,16 @@ func (g *Group) Dropping(scope Scope) bool {
 	return false
 }
 
+// DeadLetterTopic returns the topic to which the leaders write a share group's dead letters, or "" if none has reported one.
+func (g *Group) DeadLetterTopic() string {
+	for _, c := range g.Commits {
+		if c.Queue != nil && c.Queue.DeadLetterTopic != "" {
+			return c.Queue.DeadLetterTopic
+		}
+	}
+	return ""
+}
+
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
 func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string) {
 	meta := s.Meta.Newest.Load()
@@ -193,7 +203,7 @@ func (s *Sampler) addQueues(ctx context.Context, groups *Groups, names []string)
 // offset then stays at a waiting record while the members continue.
 func (c Commit) completed() int64 {
 	if q := c.Queue; c.paced() {
-		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying-q.Blocked)
+		return max(c.Offset, q.DueEnd-q.Ready-q.InFlight-q.Retrying-q.Blocked-q.Archiving)
 	}
 	return c.Offset
 }
@@ -202,17 +212,19 @@ func (c Commit) completed() int64 {
 // is comparable only between commits that agree on it.
 func (c Commit) paced() bool { return c.Queue != nil && c.Queue.Paced }
 
-// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff, a delay or their key are
-// left out of their difference, because the members cannot have them.
+// progress returns the committed offset and the end offset of a backlog. Records that wait for a backoff, a delay, their key or their
+// dead letter are left out of their difference, because the members cannot have them.
 func (c Commit) progress(logEnd int64) (done, end int64) {
 	q := c.Queue
 	switch {
-	case !c.paced() && c.ShareLag != nil && *c.ShareLag == 0:
+	case c.ShareLag != nil && *c.ShareLag == 0:
 		return logEnd, logEnd
 	case !c.paced():
 		return c.Offset, logEnd
 	case q.WindowFull: // which is a finding of its own
 		return q.DueEnd, q.DueEnd
+	case q.Retrying+q.Delayed+q.Blocked+q.Archiving == 0: // the counts would hide a record that a member keeps while later ones complete
+		return c.Offset, q.DueEnd
 	}
 	return q.DueEnd - q.Ready - q.InFlight, q.DueEnd
 }
