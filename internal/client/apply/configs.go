@@ -107,7 +107,9 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 		unmanaged := err != nil || isToolState(key)                                         // a file cannot contain it, or does not own it
 		permanent := name == "" && slices.Contains(config.StoredKeys, key)                  // the controller would store it again
 		protects := key == config.DeletionProtectionKey && config.IsTrue(have.Dynamic[key]) // a file that forgets it must not remove it
-		if listed || unmanaged || permanent || protects {
+		// A dead-letter topic is created with configs that the file need not list.
+		implied := config.IsTrue(want[config.DeadLetterEnableKey]) && config.DeadLetterTopicConfigs(0)[key] != ""
+		if listed || unmanaged || permanent || protects || implied {
 			continue
 		}
 

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
-	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // group is an entry of the groups section. A group can have configs before it exists.
@@ -44,18 +43,20 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		}
 	}
 
+	planned := resources.Planned{Broker: p.file.Configs, Topics: map[string]map[string]string{}}
+	for _, t := range p.file.Topics {
+		planned.Topics[t.Name] = maps.Collect(maps.All(t.Configs)) // nil would mean that the topic is not created
+	}
+
 	for _, entry := range groups {
 		have, err := admin.Configs(ctx, kmsg.ConfigResourceTypeGroupConfig, entry.Name)
 		if err != nil {
 			return err
 		}
 		diff := p.compareConfigs(kmsg.ConfigResourceTypeGroupConfig, entry.Name, entry.Configs, have[entry.Name])
-		p.checkDeadLetters(ctx, entry)
+		p.Warnings = append(p.Warnings, admin.GroupWarnings(ctx, diff.ConfigChange, have[entry.Name], planned)...)
 		if len(diff.details) == 0 {
 			continue
-		}
-		if config.KeepsKeyOrder(entry.Configs) {
-			p.Warnings = append(p.Warnings, resources.KeyOrderWarnings(entry.Name, have[entry.Name].Effective, entry.Configs, diff.Unset)...)
 		}
 
 		change := &Change{Action: Update, Resource: "group", Name: entry.Name, Details: diff.describe(), Line: entry.line}
@@ -71,19 +72,6 @@ func (p *Plan) planGroups(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// checkDeadLetters warns if the dead-letter topic that the file gives a group will not work once the file has been applied.
-func (p *Plan) checkDeadLetters(ctx context.Context, g group) {
-	name := g.Configs[resources.DeadLetterTopicKey]
-	var configs map[string]string
-	// The configs are not nil if the file has the topic, which tells DeadLetterWarning that it will be created if it is missing.
-	if i := slices.IndexFunc(p.file.Topics, func(t topic) bool { return t.Name == name }); i >= 0 {
-		configs = maps.Collect(maps.All(p.file.Topics[i].Configs))
-	}
-	if warning := p.target.admin().DeadLetterWarning(ctx, name, p.file.Configs, configs); warning != "" {
-		p.Warnings = append(p.Warnings, "Group "+g.Name+": "+warning)
-	}
 }
 
 func (e *exporter) exportGroups(ctx context.Context) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -151,6 +152,10 @@ func (p *Plan) planTopics(ctx context.Context) error {
 		p.notef("It is unknown whether all of the topics can be deleted, or some are protected: %v", err)
 	}
 	for _, name := range pruned {
+		if config.IsTrue(configs[name].Dynamic[config.DeadLetterEnableKey]) { // the brokers create such topics, so a file need not list them
+			p.notef("Topic %s is not pruned, because it holds dead letters. To delete it, use brolga topic delete.", name)
+			continue
+		}
 		if config.IsDeletionProtected(configs[name].Dynamic) {
 			p.problems.addf(p.file.sections[Topics], "cannot delete topic %s, which is protected by deletion.protection.enable=true; "+
 				"add the topic to the file, or remove that config first", name)
@@ -162,6 +167,12 @@ func (p *Plan) planTopics(ctx context.Context) error {
 }
 
 func (p *Plan) planTopicCreation(ctx context.Context, want topic) error {
+	if config.IsTrue(want.Configs[config.DeadLetterEnableKey]) {
+		configs := p.target.admin().DeadLetterTopicConfigs(ctx)
+		maps.Copy(configs, want.Configs)
+		want.Configs = configs
+	}
+
 	change := &Change{Action: Create, Resource: "topic", Name: want.Name, Line: want.line}
 	if want.Partitions > 0 {
 		change.Details = append(change.Details, fmt.Sprint("partitions: ", want.Partitions))

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 )
 
@@ -27,6 +28,8 @@ type GroupState struct {
 	LagUnknown bool
 	// Queue has the partitions of a share group whose leaders report their delivery state.
 	Queue []QueuePartition
+	// DeadLetterTopic is that of a share group, as its leaders report it.
+	DeadLetterTopic string
 }
 
 // loadGroups loads the named groups, and fails if the state of one of them is unknown.
@@ -105,6 +108,7 @@ func (c *Client) groupStates(op *Operation, groups *sampler.Groups) (all []Group
 			GroupRow: c.manager.GroupRow(group, ends), Assignor: group.Assignor, Offsets: OffsetRows(group, ends), MemberList: Members(group, ends),
 		}}
 
+		state.DeadLetterTopic = group.DeadLetterTopic()
 		for i, row := range state.Offsets {
 			p := clusterinfo.TopicPartition{Topic: row.Topic, Partition: row.Partition}
 			if group.Commits[p].Queue != nil {
@@ -134,42 +138,16 @@ func (c *Client) GroupConfigs(group string) (map[string]string, error) {
 }
 
 // ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (c *Client) ChangeGroupConfigs(group string, change ConfigChange) (jsontype.Done, error) {
-	target := Target{Name: "changeGroupConfigs", group: group, topic: change.Set[resources.DeadLetterTopicKey]}
+func (c *Client) ChangeGroupConfigs(group string, change GroupConfigChange) (jsontype.Done, error) {
+	target := Target{Name: "changeGroupConfigs", group: group, topic: change.Configs().Set[config.DeadLetterTopicKey]}
 	return invoke(c, target, func(op *Operation) (jsontype.Done, error) {
 		return op.ChangeGroupConfigs(group, change)
 	})
 }
 
-// DeadLetterWarning is resources.Admin.DeadLetterWarning with the timeout for each request.
-func (c *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
-	return resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, newTopic)
-}
-
-// KeyOrderWarnings returns resources.KeyOrderWarnings for a group after a change. Configs that cannot be read count as not set.
-func (c *Client) KeyOrderWarnings(group string, change ConfigChange) []string {
-	all, _ := resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.Configs(c.ctx, kmsg.ConfigResourceTypeGroupConfig, group)
-	return resources.KeyOrderWarnings(group, all[group].Effective, change.Set, change.Unset)
-}
-
-// PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if
-// that would not be enough. The message is empty if there is nothing to do.
-func (c *Client) PrepareDeadLetterTopic(topic string) (jsontype.Done, error) {
-	configs := map[string]string{resources.DeadLetterEnableKey: "true"}
-
-	// The first check is of the topic as it is, and the second of the topic as it would be after the change.
-	if c.DeadLetterWarning(topic, nil) == "" {
-		return jsontype.Done{}, nil
-	}
-	if warning := c.DeadLetterWarning(topic, configs); warning != "" {
-		return jsontype.Done{}, &CommandError{Code: failure.CodeInvalid, Message: warning + " Nothing was changed."}
-	}
-
-	if _, err := c.Topic(topic); err == nil {
-		return c.ChangeTopicConfigs(topic, ConfigChange{Set: configs})
-	}
-	configs["cleanup.policy"] = "delete" // the brokers' default may be compaction
-	return c.CreateTopic(resources.NewTopic{Name: topic, Configs: configs})
+// DeadLetterWarning says why the brokers cannot write to a dead-letter topic. It returns "" if they can, or if topic is "".
+func (c *Client) DeadLetterWarning(topic string) string {
+	return resources.Admin{Kafka: c.manager.Client, Timeout: c.timeout}.DeadLetterWarning(c.ctx, topic, nil, nil)
 }
 
 // ResetGroup changes the offsets of a group without members. Partitions can fail individually.

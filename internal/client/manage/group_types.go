@@ -106,7 +106,8 @@ type QueuePartition struct {
 	Blocked        *jsontype.Int64 `json:"blocked" doc:"Records that wait for an earlier record with the same key; null if the broker does not report it."`
 	BlockingOffset *jsontype.Int64 `json:"blockingOffset" doc:"The record that blocks the most others; null if none does."`
 
-	DeadLettered *jsontype.Int64 `json:"deadLettered" doc:"Records that the current leader has written to the dead-letter topic since it started; null if unknown."`
+	Archiving    jsontype.Int64  `json:"archiving" doc:"Failed records that wait until their dead letters are stored."`
+	DeadLettered *jsontype.Int64 `json:"deadLettered" doc:"Rejected or exhausted records that the current leader has written to the dead-letter topic since it started; null if unknown."`
 	Dropped      *jsontype.Int64 `json:"dropped" doc:"Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown."`
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
@@ -151,25 +150,6 @@ func Members(group *sampler.Group, ends *sampler.Ends) []Member {
 		all = append(all, view)
 	}
 	return all
-}
-
-// ChangeGroupConfigs sets and removes configs of a group atomically. The group does not have to exist.
-func (op *Operation) ChangeGroupConfigs(group string, change ConfigChange) (jsontype.Done, error) {
-	if err := CheckConfigChange(change); err != nil {
-		return jsontype.Done{}, err
-	}
-	if _, err := op.Manager.AlterConfigs(op, kmsg.ConfigResourceTypeGroupConfig, group, change, op.DryRun); err != nil {
-		return jsontype.Done{}, err
-	}
-
-	line := op.Manager.BrolgaCommand("group", "alter").On(group).addMap("--set", change.Set)
-	line.AddIf(len(change.Unset) > 0, "--unset", strings.Join(change.Unset, ","))
-	done := jsontype.Done{DryRun: op.DryRun, Command: line.String(), Message: "The configs of group " + group + " will be changed."}
-	if !op.DryRun {
-		done.Message = "The configs of group " + group + " were changed."
-		op.LogChange(history.Event{Group: group, Sentence: done.Message})
-	}
-	return done, nil
 }
 
 // NonEmptyGroup returns the error for an operation that requires a group without active members.
@@ -357,6 +337,7 @@ func QueueRow(p clusterinfo.TopicPartition, commit sampler.Commit) QueuePartitio
 		row.Ready, row.Held = new(jsontype.Int64(queue.Ready)), new(jsontype.Int64(queue.InFlight))
 		row.Waiting, row.Estimated = new(jsontype.Int64(queue.Retrying+queue.Delayed)), queue.Estimated
 		row.Blocked, row.BlockingOffset = new(jsontype.Int64(queue.Blocked)), (*jsontype.Int64)(queue.BlockingOffset)
+		row.Archiving = jsontype.Int64(queue.Archiving)
 		row.DeadLettered, row.Dropped = (*jsontype.Int64)(queue.DeadLettered), (*jsontype.Int64)(queue.Dropped)
 	}
 	return row

@@ -10,13 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -91,7 +88,7 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 			result.Topics[i] = view.TopicFlow{Topic: t.Topic, Written: t.Written, OmittedGroups: t.OmittedGroups}
 		}
 		if slices.ContainsFunc(result.Links, writtenByBrokers) {
-			result.Links = apps.attributeDeadLetters(result.Links, c.deadLetterSources(groups))
+			result.Links = apps.attributeDeadLetters(result.Links, deadLetterSources(groups))
 		}
 	}
 
@@ -103,29 +100,15 @@ func (c *call) dataFlow(query view.DataFlowQuery) (result view.DataFlow, err err
 	return result, nil
 }
 
-// deadLetterSources returns the share groups by their dead-letter topics, or nil unless the topics of all of them are known.
-func (c *call) deadLetterSources(groups *sampler.Groups) map[string][]string {
+// deadLetterSources returns the share groups by their dead-letter topics.
+func deadLetterSources(groups *sampler.Groups) map[string][]string {
 	if groups == nil {
 		return nil
 	}
 
-	names := slices.DeleteFunc(slices.Clone(groups.Names), func(name string) bool { return groups.Groups[name].Kind != sampler.KindShare })
-	const maxGroups = 1000
-	if len(names) > maxGroups {
-		return nil
-	}
-
-	ctx, cancel := context.WithTimeout(c, time.Second)
-	defer cancel()
-	configs, err := c.cluster.DescribeConfigs(ctx, kmsg.ConfigResourceTypeGroupConfig, names, []string{resources.DeadLetterTopicKey})
-	if err != nil || len(configs) < len(names) {
-		return nil
-	}
-
 	sources := map[string][]string{}
-	for _, name := range names {
-		if all := configs[name]; len(all) == 1 && all[0].Value != nil {
-			topic := *all[0].Value
+	for _, name := range groups.Names {
+		if topic := groups.Groups[name].DeadLetterTopic(); topic != "" {
 			sources[topic] = append(sources[topic], name)
 		}
 	}

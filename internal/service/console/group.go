@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
@@ -110,14 +111,22 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 // maxQueuePartitions is the maximum number of partitions for which a share group's state is requested.
 const maxQueuePartitions = 200
 
-// waitingRecords returns the number of a share group's records that wait for a retry backoff or a delivery delay.
-func waitingRecords(s *sampler.Group) (n int64) {
+// waitingRecords returns the number of a share group's records that wait for a retry backoff or a delivery delay, and of those that
+// wait for an earlier record with their key.
+func waitingRecords(s *sampler.Group) (waiting, blocked int64) {
 	for _, c := range s.Commits {
 		if c.Queue != nil {
-			n += c.Queue.Retrying + c.Queue.Delayed
+			waiting += c.Queue.Retrying + c.Queue.Delayed
+			blocked += c.Queue.Blocked
 		}
 	}
-	return n
+	return waiting, blocked
+}
+
+// queueConfigs are the configs that the page of a share group shows. Brokers omit those that Kafka lacks unless they are named.
+var queueConfigs = []string{
+	config.DeliveryOrderKey, "share.delivery.count.limit", "share.retry.backoff.ms", "share.retry.backoff.max.ms",
+	"share.record.lock.duration.ms", config.FailedRecordsKey, config.DeadLetterTopicKey,
 }
 
 // queue returns the number of records in each delivery state, for each partition of a share group.
@@ -134,7 +143,7 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 	partitions := slices.SortedFunc(maps.Keys(group.Commits), clusterinfo.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
 
-	var result view.Queue
+	result := view.Queue{Configs: map[string]string{}}
 	var returned map[clusterinfo.TopicPartition]int64
 	// Brokers log denials, so a request that was recently denied is not repeated.
 	key := sampler.DenialKey{Request: "ReadShareGroupState"}
@@ -157,13 +166,20 @@ func (c *call) queue(query view.QueueQuery) (view.Queue, error) {
 		result.Partitions = append(result.Partitions, row)
 	}
 
-	configs, err := cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{group.Name},
-		[]string{resources.DeadLetterTopicKey})
-	if all := configs[group.Name]; err == nil && len(all) == 1 && all[0].Value != nil {
-		result.DeadLetters = *all[0].Value
+	configs, _ := cluster.DescribeConfigs(c, kmsg.ConfigResourceTypeGroupConfig, []string{group.Name}, queueConfigs) // they may be hidden
+	for _, entry := range configs[group.Name] {
+		if entry.Value != nil {
+			result.Configs[entry.Name] = *entry.Value
+		}
+	}
+
+	named := result.Configs[config.DeadLetterTopicKey]
+	result.DeadLetters = cmp.Or(group.DeadLetterTopic(), named)
+	if meta, err := cluster.Metadata(c); err == nil {
+		result.DeadLettersExist = meta.Topics[result.DeadLetters] != nil
 	}
 	if query.Check {
-		result.Warning = cluster.Resources().DeadLetterWarning(c, result.DeadLetters, nil, nil)
+		result.Warning = cluster.Resources().DeadLetterWarning(c, named, nil, nil)
 	}
 	return result, nil
 }

@@ -118,7 +118,13 @@ func lagReasons(cluster *cluster, group *sampler.Group, blocked []health.Blocked
 			add(history.LevelInfo, "few_members", "", "The group has %s for %s.", wording.Count(n, "member"), wording.Count(assigned, "partition"))
 		}
 	}
-	if waitingRecords(group) > 0 {
+	waiting, behindKey := waitingRecords(group)
+	if behindKey > 0 {
+		add(history.LevelInfo, "key_order", "If this persists, open the record that blocks them. More members do not speed up one key.",
+			"Key order (share.delivery.order=key) blocks %s until earlier ones with the same key are complete.",
+			wording.Count(int(behindKey), "record"))
+	}
+	if waiting > 0 {
 		add(history.LevelInfo, "waiting", "", "The lag includes records that are waiting for the retry backoff or the delivery delay.")
 	}
 	if idle > 0 {

@@ -156,7 +156,7 @@ func (t *routeTable) groups() {
 		withQuery((*call).queue))
 	t.get(c+"/{group}/topology", "getGroupTopology", "Get the topology of a streams group, with each task's owner, standbys and lag.",
 		noInput((*call).topology))
-	t.patch(c+"/{group}/configs", "changeGroupConfigs", "Set and unset group configs, such as lag.warning.ms, atomically.",
+	t.patch(c+"/{group}/configs", "changeGroupConfigs", "Set and unset group configs atomically. Warns about those without effect.",
 		change(withName("group", (*manage.Operation).ChangeGroupConfigs)))
 	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",
 		change(withName("group", (*manage.Operation).ResetGroup)))

@@ -34,12 +34,12 @@ func TestQueueStates(t *testing.T) {
 	}
 	s.check(member.FlushAcks(t.Context()))
 	const describe, header = "brolga group describe workers", "READY IN-FLIGHT WAITING BLOCKED DEAD-LETTERED DROPPED "
-	s.soonExits(0, describe, header+"jobs 0 0 2 1 0 0 1 CONFIG .* share.retry.backoff.ms 3600000")
+	s.soonExits(0, describe, header+"jobs 0 0 2 1 0 1 0 CONFIG .* share.retry.backoff.ms 3600000")
 	member.Close()
-	s.soonExits(0, describe, header+"jobs 0 2 0 1 0 0 1 ")
+	s.soonExits(0, describe, header+"jobs 0 2 0 1 0 1 0 ")
 	s.run("brolga group alter workers --unset share.retry.backoff.ms")
-	s.soonExits(0, describe, header+"jobs 0 3 0 0 0 0 1 ")
-	s.prints("brolga group list --json | grep -c finding || true", "0") // the member meant to drop the record
+	s.soonExits(0, describe, header+"jobs 0 3 0 0 0 1 0 ")
+	s.prints("brolga group list --json | grep -c finding || true", "0") // the member meant to reject the record
 }
 
 // failAll runs a member of a share group that gives each record of the topic jobs the same acknowledgement.
@@ -71,6 +71,7 @@ func startQueue(t *testing.T) shell {
 
 func TestQueueThatDropsRecords(t *testing.T) {
 	s := startQueue(t)
+	s.run("brolga group alter workers --set share.failed.records=drop --set share.retry.backoff.ms=0")
 	s.failAll("workers", kgo.AckRelease, 6)
 	s.soonExits(0, "brolga group describe workers", "The group is dropping records.* DEAD-LETTERED DROPPED jobs 0 0 0 0 0 0 3 ")
 	s.exits(0, "brolga group describe workers --json", `"deadLettered": 0, "dropped": 3,`)
@@ -81,7 +82,9 @@ func TestQueueThatDropsRecords(t *testing.T) {
 func TestStuckKeyCanBeSeen(t *testing.T) {
 	s := startQueue(t)
 	const alter = "brolga group alter workers --set share.delivery.order=key "
-	s.exits(0, alter+"--dry-run", "no dead-letter topic, so a failing key's records would be dropped one after another.* no retry backoff")
+	s.prints(alter+"--dry-run 2>&1 | grep -c Warning || true", "0")
+	s.exits(0, alter+"--set share.failed.records=drop --set share.retry.backoff.ms=0 --dry-run",
+		"a failing key's records would be dropped one after another.* no retry backoff")
 	s.run("brolga group alter workers --set share.retry.backoff.ms=1h --set share.partition.max.record.locks=100")
 	s.prints(alter+"--dead-letter-topic dlq.jobs 2>&1 | grep -c Warning || true", "0")
 
@@ -98,7 +101,7 @@ func TestDeadLetterTopicThatCannotWork(t *testing.T) {
 	const alter, use = "brolga group alter workers ", "--set errors.deadletterqueue.topic.name="
 	s.run("brolga topic create jobs-dlq; brolga topic create dlq.plain; " +
 		"brolga topic create dlq.compact --config cleanup.policy=compact --config errors.deadletterqueue.group.enable=true")
-	s.exits(0, alter+use+"dlq.missing", "Warning: .* would be dropped, because it does not exist")
+	s.exits(0, alter+use+"dlq.missing", "Warning: .* cannot be stored in topic dlq.missing, because it does not exist")
 	s.exits(0, alter+use+"dlq.compact", "Warning: .* it is compacted")
 	s.exits(0, alter+use+"dlq.plain", "Warning: .* it lacks errors.deadletterqueue.group.enable=true")
 	s.exits(0, alter+use+"jobs-dlq", `Warning: .* its name does not start with "dlq."`)
@@ -107,18 +110,22 @@ func TestDeadLetterTopicThatCannotWork(t *testing.T) {
 	s.exits(1, alter+"--dead-letter-topic dlq.compact", `it is compacted.* Nothing was changed`)
 
 	s.failAll("workers", kgo.AckReject, 3)
-	s.soonExits(0, "brolga group describe workers", "Warning: Group workers: .* jobs-dlq would be dropped.* DROPPED jobs 0 0 0 0 0 0 3 ")
-	s.soonExits(0, "brolga doctor || true", "because their dead letters could not be written")
+	s.soonExits(0, "brolga group describe workers",
+		"Warning: Group workers: .* in topic jobs-dlq.* DROPPED NOTE jobs 0 0 0 0 0 0 0 Failed records that wait for their dead letters: 3")
+	s.exits(0, "brolga group describe workers --json", `"deadLetterTopic": "jobs-dlq".* "archiving": 3`)
+	s.soonExits(0, "brolga doctor || true", "wait for dead-letter topic jobs-dlq")
 
 	const done = "were changed.$" // without a warning
 	s.exits(0, alter+"--dead-letter-topic dlq.plain", "1 config of dlq.plain changed.* "+done)
+	s.soonExits(0, "brolga consume dlq.plain", "^1 2 3$")
 	s.exits(0, alter+"--dead-letter-topic dlq.jobs --dry-run", "Topic dlq.jobs will be created")
 	s.exits(1, "brolga topic describe dlq.jobs", "")
 	s.exits(0, alter+"--dead-letter-topic dlq.jobs", "Topic dlq.jobs was created.* "+done)
 	s.exits(0, alter+"--dead-letter-topic dlq.jobs --json", `"changed": false`)
+	s.exits(0, "brolga topic describe dlq.jobs", "max.message.bytes 100000000 .*retention.ms 1209600000")
 	s.run("echo 4 | brolga produce jobs")
 	s.failAll("workers", kgo.AckReject, 1)
-	s.soonExits(0, "brolga group describe workers", "^GROUP .* DROPPED jobs 0 0 0 0 0 1 3 ")
+	s.soonExits(0, "brolga group describe workers", "^GROUP .* DROPPED jobs 0 0 0 0 0 4 0 ")
 	s.prints("brolga consume dlq.jobs", "4")
 	s.exits(0, "brolga redrive dlq.jobs --yes", "Warning: Every group that reads a destination topic receives these records")
 
@@ -135,8 +142,85 @@ func TestDeadLetterTopicWithFewPermissions(t *testing.T) {
 		brolga acl create --principal app --operation all --topic dlq.own
 		BROLGA_USER_PASSWORD=secret brolga user create app`)
 	const alter = "as app group alter workers "
-	s.soonExits(0, alter+"--set share.retry.backoff.ms=1s", "Warning: Dead-letter topic dlq.jobs could not be checked")
+	s.soonExits(0, alter+"--set share.retry.backoff.ms=1s", "Warning: .* Dead-letter topic dlq.jobs could not be checked")
+	s.exits(1, alter+"--dead-letter-topic dlq.other", "CREATE on topic dlq.other")
 	s.exits(1, alter+"--set errors.deadletterqueue.topic.name=dlq.other", "WRITE on topic dlq.other")
 	s.exits(0, alter+"--set errors.deadletterqueue.topic.name=dlq.own", "it does not exist. This assumes the brokers' defaults")
 	s.exits(0, alter+"--dead-letter-topic dlq.own", "Topic dlq.own was created.* were changed.$")
+}
+
+func TestSettingsWithoutEffect(t *testing.T) {
+	s := startQueue(t)
+	s.run("brolga consume jobs -g readers; brolga topic alter jobs --set retention.ms=1h --yes")
+	s.failAll("workers", kgo.AckAccept, 3)
+	const copies = "errors.deadletterqueue.copy.record.enable=true"
+	for arguments, warning := range map[string]string{
+		"readers --set share.retry.backoff.ms=5s":          "applies only to share groups, and this is a classic group",
+		"readers --dead-letter-topic dlq.readers":          "topic.name has no effect, because it applies only to share groups",
+		"workers --set consumer.session.timeout.ms=50s":    "applies only to consumer groups, and this is a share group",
+		"workers --set share.auto.offset.reset=latest":     "already has a position.* brolga group reset-offsets",
+		"workers --set share.retry.backoff.max.ms=500":     "it is below share.retry.backoff.ms",
+		"workers --set share.assignor.offload.enable=true": "always computed outside",
+		"workers --set share.delivery.delay.ms=2h":         "retention time of topic jobs.* Raise the topic's retention.ms",
+		"new --set share.delivery.delay.ms=8d":             "retention time of any topic with the default retention.ms",
+		"workers --set " + copies:                          "with an authorizer.* --dead-letter-topic",
+
+		"workers --set share.retry.backoff.ms=0 --set share.retry.backoff.max.ms=1h": "the group has no retry backoff",
+		"workers --set share.failed.records=drop --set " + copies:                    "the group has no dead-letter topic",
+	} {
+		s.soonExits(0, "brolga group alter --dry-run "+arguments, "Warning: Group .*"+warning)
+	}
+
+	for _, arguments := range []string{
+		"readers --set lag.warning.ms=1h", "workers --set share.delivery.delay.ms=30min --set share.retry.backoff.ms=1h",
+		"new --set share.auto.offset.reset=earliest --set consumer.session.timeout.ms=50s", "workers --dead-letter-topic dlq.jobs",
+	} {
+		s.prints("brolga group alter --dry-run "+arguments+" 2>&1 | grep Warning || true", "")
+	}
+	s.exits(1, "brolga group alter workers --set share.delivery.count.limit=20", "2 to 10 .* raise group.share.max.delivery.count.limit")
+
+	s.run("brolga kafka-features --bootstrap-server $BROLGA_BOOTSTRAP_SERVER downgrade --feature share.version=1")
+	for _, setting := range []string{copies, "share.failed.records=keep", "errors.deadletterqueue.topic.name=dlq.jobs"} {
+		s.soonExits(0, "brolga group alter workers --dry-run --set "+setting, "Warning: .* share.version is below 2. Raise it with")
+	}
+}
+
+// With an authorizer, the letters in the automatic topic only identify their records.
+func TestRedriveReadsOriginalsWithTheCallersPermissions(t *testing.T) {
+	s := startQueue(t)
+	s.failAll("workers", kgo.AckReject, 3)
+	s.soonExits(0, "brolga group describe workers", "Dead-letter topic: dlq.workers .* DROPPED jobs 0 0 0 0 0 3 0 ")
+	s.run(`brolga topic create loot
+		brolga acl create --principal app --operation read --topic dlq.workers --group sent-back.dlq.workers
+		brolga acl create --principal app --operation write --topic loot --topic jobs
+		BROLGA_USER_PASSWORD=secret brolga user create app`)
+	s.soonExits(1, "as app redrive dlq.workers --to loot --yes", "3 records: You need READ on topic jobs")
+	s.prints("brolga consume loot", "")
+
+	s.run("brolga topic delete-records jobs --partition 0 --before-offset 1 --yes; brolga acl create --principal app --operation read --topic jobs")
+	s.soonExits(1, "as app redrive dlq.workers --dry-run", "2 records from dlq.workers will be redriven")
+	s.exits(1, "as app redrive dlq.workers --yes", "2 records from dlq.workers redriven.* the original record no longer exists")
+	s.prints("brolga consume jobs", "2 3 2 3")
+
+	s.run(`brolga consume jobs -g readers --count 1
+		brolga group reset-offsets readers --topic jobs:0 --skip-through 2 --dead-letter-topic dlq.workers --yes`)
+	s.prints("brolga consume dlq.workers --tail 1", "3")
+}
+
+func TestLargeDeadLettersAreRedriven(t *testing.T) {
+	for name, topic := range map[string]struct{ configs, compression string }{
+		"small only if compressed":  {"", "zstd"},
+		"in a topic that allows it": {"--config max.message.bytes=10MiB", "none"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startQueue(t)
+			s.run(`brolga group alter large --set share.auto.offset.reset=earliest --dead-letter-topic dlq.large
+				brolga topic delete jobs --yes; brolga topic create jobs ` + topic.configs + `
+				seq -f '{"item":%g,"state":"ordered"}' 70000 | tr -d '\n' > value; echo >> value
+				brolga produce jobs --compression ` + topic.compression + " < value")
+			s.failAll("large", kgo.AckReject, 1)
+			s.soonExits(0, "brolga consume dlq.large | cmp - value", "")
+			s.run("brolga redrive dlq.large --yes; brolga consume jobs --offset 1 | cmp - value")
+		})
+	}
 }

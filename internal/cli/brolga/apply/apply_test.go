@@ -139,8 +139,21 @@ groups:
 	c.run("apply - --prune configs --yes", fewer, 0, "dlq.jobs -> (default)", "Applied 1 change.")
 	c.run("apply - --prune groups --yes", fewer, 0, "~ group b\n", "1000 -> (default)", "Applied 1 change.")
 	c.run("diff - --prune groups", fewer, 0)
-	c.run("apply -", "groups: [{name: c, configs: {share.delivery.order: key}}]", 0, "(default) -> key", "dropped one after another")
+	c.run("apply -", "groups: [{name: c, configs: {share.delivery.order: key, share.failed.records: drop}}]", 0,
+		"(default) -> key", "dropped one after another")
+	c.run("apply -", "groups: [{name: d, configs: {share.retry.backoff.max.ms: 500}}]", 0, "share.retry.backoff.max.ms has no effect")
 	c.run("export", "", 0, "share.delivery.order: key")
+}
+
+func TestDeadLetterTopicsAreCreatedSafeAndNotPruned(t *testing.T) {
+	t.Parallel()
+	c := start(t)
+	const file = "topics: [{name: dlq.jobs, configs: {errors.deadletterqueue.group.enable: true, retention.bytes: 1000}}]"
+	c.run("apply -", file, 0, "retention.ms: 1209600000", "max.message.bytes: 100000000", "cleanup.policy: delete", "retention.bytes: 1000")
+	c.run("export", "", 0, `retention.ms: "1209600000"`)
+	c.run("diff - --prune configs", file, 0)
+	c.run("apply - --prune topics --yes", "topics: [{name: jobs}]", 0, "Topic dlq.jobs is not pruned")
+	c.run("export", "", 0, "dlq.jobs")
 }
 
 func TestDeadLetterWarnings(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/client/manage/resources"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // Command returns brolga group.
@@ -162,9 +162,10 @@ type groupDetails struct {
 	Explanation string        `json:"explanation,omitempty"`
 	Offsets     []groupOffset `json:"offsets"`
 	Members     []groupMember `json:"members"`
-	// Queues and Configs are set only for share groups.
-	Queues  []groupQueue      `json:"queues,omitempty"`
-	Configs map[string]string `json:"configs,omitempty"`
+	// Queues, Configs and DeadLetterTopic are set only for share groups. The brokers may not have created that topic yet.
+	DeadLetterTopic string            `json:"deadLetterTopic,omitempty"`
+	Queues          []groupQueue      `json:"queues,omitempty"`
+	Configs         map[string]string `json:"configs,omitempty"`
 }
 
 type groupOffset struct {
@@ -194,7 +195,8 @@ func groupDescribe(env *process.Env) *cobra.Command {
 			"hyphen, or as null in JSON. WAIT is how long the oldest uncommitted record has waited, as measured by the brokers. " +
 			"For a share group, the committed offset is the start offset, and the records are " +
 			"counted by state. A record that was rejected or ran out of attempts is DEAD-LETTERED if it was written to the dead-letter " +
-			"topic, and otherwise DROPPED. Each partition's leader counts them since it started. " +
+			"topic, and DROPPED if it never will be. Each partition's leader counts them since it started. Unless the group names that " +
+			"topic, the brokers create it for the first dead letter. " +
 			"--json prints an object for one name, and otherwise an array.\n\n" + patternHelp,
 		Example: "brolga group describe billing\nbrolga group describe 'billing*' --json",
 		Run: action.Connected(func(c action.Call, args []string) error {
@@ -265,7 +267,9 @@ func describeGroup(c action.Call, name string) (any, error) {
 		if details.Configs, err = c.Cluster.GroupConfigs(name); err != nil {
 			c.Warn("The configs are not shown. " + err.Error())
 		}
-		if warning := c.Cluster.DeadLetterWarning(details.Configs[resources.DeadLetterTopicKey], nil); warning != "" {
+		named := details.Configs[config.DeadLetterTopicKey]
+		details.DeadLetterTopic = cmp.Or(group.DeadLetterTopic, named)
+		if warning := c.Cluster.DeadLetterWarning(named); warning != "" {
 			c.Warn("Group " + name + ": " + warning)
 		}
 		for _, key := range slices.Sorted(maps.Keys(details.Configs)) {
@@ -278,6 +282,9 @@ func describeGroup(c action.Call, name string) (any, error) {
 			[][]string{action.Row(details.Name, details.Type, details.State, details.MemberCount, details.Lag)})
 		if details.Finding != "" {
 			c.Env.Outln("\nThe group is " + details.Finding + ".")
+		}
+		if details.DeadLetterTopic != "" {
+			c.Env.Outln("\nDead-letter topic: " + details.DeadLetterTopic)
 		}
 		explainWait(c, group)
 		if len(offsets) > 0 {

@@ -14,9 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/native/action"
 	"github.com/brolga-io/brolga/internal/cli/native/flagtype"
 	"github.com/brolga-io/brolga/internal/cli/process"
-	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
-	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -28,36 +26,33 @@ type configChange struct {
 }
 
 func groupAlter(env *process.Env) *cobra.Command {
-	req := manage.ConfigChange{Set: map[string]string{}}
-	var deadLetters string
+	var req manage.GroupConfigChange
+	req.Set = map[string]string{}
 	cmd := native.New(env, native.Spec{
 		Use: "alter GROUP", Aliases: []string{"alter-config"}, Short: "Change the configs of a group",
 		Connect: native.Cluster, Effect: native.Changes, Args: cobra.ExactArgs(1), Complete: []native.Names{native.Groups},
-		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values.\n\n" + flagtype.UnitsHelp,
-		Example: "# Wait before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=1s\n\n" +
-			"# Keep the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.workers\n\n" +
+		Long: "Change the configs of a group, which does not have to exist yet. Other configs keep their values. A warning says if a " +
+			"config can have no effect on the group.\n\n" + flagtype.UnitsHelp,
+		Example: "# Wait longer before a released record is delivered again\nbrolga group alter workers --set share.retry.backoff.ms=5s\n\n" +
+			"# Choose the topic for the records that a share group cannot process\nbrolga group alter workers --dead-letter-topic dlq.jobs\n\n" +
 			"# Process the records of each key in order\nbrolga group alter workers --set share.delivery.order=key\n\n" +
 			"# A job that runs every hour is not late before two hours have passed\nbrolga group alter reports --set lag.warning.ms=2h\n\n" +
 			"brolga group alter reminders --unset share.delivery.delay.ms",
-		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], req, deadLetters) },
+		Run: action.Connected(func(c action.Call, args []string) error { return alterGroup(c, args[0], req) },
 			action.AtLeastOne("set", "unset", "dead-letter-topic")),
 	})
 
 	cmd.Flags().VarP(flagtype.Configs(req.Set), "set", "c", "config as `name=value`; can be repeated")
 	cmd.Flags().StringSliceVar(&req.Unset, "unset", nil, "`names` of configs that return to their defaults")
-	cmd.Flags().StringVar(&deadLetters, "dead-letter-topic", "",
-		"copy the records that a share group gives up to this `topic`, which is created or configured as needed")
+	cmd.Flags().StringVar(&req.DeadLetterTopic, "dead-letter-topic", "",
+		"copy a share group's failed records to this `topic` instead of the automatic one; it is created or configured as needed")
 	native.CompleteFlag(env, cmd, "dead-letter-topic", native.Topics)
 	return cmd
 }
 
-func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetters string) error {
-	if deadLetters != "" {
-		if _, set := req.Set[resources.DeadLetterTopicKey]; set {
-			return native.Usagef("--dead-letter-topic already sets %s", resources.DeadLetterTopicKey)
-		}
-		req.Set[resources.DeadLetterTopicKey] = deadLetters
-		req.Set[resources.DeadLetterCopyKey] = cmp.Or(req.Set[resources.DeadLetterCopyKey], "true")
+func alterGroup(c action.Call, group string, req manage.GroupConfigChange) error {
+	if _, set := req.Set[config.DeadLetterTopicKey]; set && req.DeadLetterTopic != "" {
+		return native.Usagef("--dead-letter-topic already sets %s", config.DeadLetterTopicKey)
 	}
 
 	current, err := c.Cluster.GroupConfigs(group)
@@ -72,33 +67,15 @@ func alterGroup(c action.Call, group string, req manage.ConfigChange, deadLetter
 		}
 	}
 
-	return c.Execute("Change the configs of group "+group+"?", func(dryRun bool) (_ *action.Change, err error) {
-		var topic jsontype.Done
-		if deadLetters != "" {
-			if topic, err = c.Cluster.PrepareDeadLetterTopic(deadLetters); err != nil {
-				return nil, err
-			}
-		}
-
+	set := req.Configs().Set
+	changesTopic := c.Cluster.DeadLetterWarning(req.DeadLetterTopic) != ""
+	return c.Execute("Change the configs of group "+group+"?", func(bool) (*action.Change, error) {
 		done, err := c.Cluster.ChangeGroupConfigs(group, req)
-		done.Message = strings.TrimSpace(topic.Message + " " + done.Message)
 		change := action.ChangeOf(done, "CONFIG", "BEFORE", "AFTER")
-		change.Harmless = true
-		change.Changed = topic.Message != ""
+		change.Harmless, change.Changed = true, changesTopic
 
-		if dryRun && deadLetters == "" && !slices.Contains(req.Unset, resources.DeadLetterTopicKey) {
-			name := cmp.Or(lookUp(req.Set, resources.DeadLetterTopicKey), new(current[resources.DeadLetterTopicKey]))
-			if warning := c.Cluster.DeadLetterWarning(*name, nil); warning != "" {
-				change.Warnings = append(change.Warnings, warning+" To set up a working topic, use --dead-letter-topic.")
-			}
-		}
-
-		if dryRun && config.KeepsKeyOrder(req.Set) {
-			change.Warnings = append(change.Warnings, c.Cluster.KeyOrderWarnings(group, req)...)
-		}
-
-		for _, name := range slices.Concat(slices.Sorted(maps.Keys(req.Set)), req.Unset) {
-			entry := configChange{Name: name, Before: lookUp(current, name), After: lookUp(req.Set, name)}
+		for _, name := range slices.Concat(slices.Sorted(maps.Keys(set)), req.Unset) {
+			entry := configChange{Name: name, Before: lookUp(current, name), After: lookUp(set, name)}
 			before, after := *cmp.Or(entry.Before, new("(default)")), *cmp.Or(entry.After, new("(default)"))
 			change.Changed = change.Changed || hidden || before != after
 			change.Add(entry, name, before, after)
@@ -125,6 +102,8 @@ type groupQueue struct {
 	// Blocked records wait for an earlier one with the same key. BlockingOffset is the record that blocks the most, or nil.
 	Blocked        int64  `json:"blocked"`
 	BlockingOffset *int64 `json:"blockingOffset"`
+	// Archiving records have failed, and wait until their dead letters are stored.
+	Archiving int64 `json:"archiving"`
 	// DeadLettered and Dropped are nil if the leader does not report them.
 	DeadLettered *int64 `json:"deadLettered"`
 	Dropped      *int64 `json:"dropped"`
@@ -137,7 +116,7 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 	for _, p := range partitions {
 		queue := groupQueue{
 			Topic: p.Topic, Partition: p.Partition, Ready: int64(*p.Ready), InFlight: int64(*p.Held), Waiting: int64(*p.Waiting),
-			Blocked: int64(*p.Blocked), BlockingOffset: (*int64)(p.BlockingOffset),
+			Blocked: int64(*p.Blocked), BlockingOffset: (*int64)(p.BlockingOffset), Archiving: int64(p.Archiving),
 			DeadLettered: (*int64)(p.DeadLettered), Dropped: (*int64)(p.Dropped), Estimated: p.Estimated,
 		}
 		var notes []string
@@ -148,7 +127,10 @@ func queuesOf(partitions []manage.QueuePartition) (queues []groupQueue, rows [][
 			notes = append(notes, "Ready and waiting are estimates.")
 		}
 		if queue.BlockingOffset != nil {
-			notes = append(notes, fmt.Sprintf("Offset %d blocks the most records.", *queue.BlockingOffset))
+			notes = append(notes, fmt.Sprintf("Offset %d blocks the most records. They wait for key order.", *queue.BlockingOffset))
+		}
+		if queue.Archiving > 0 {
+			notes = append(notes, fmt.Sprintf("Failed records that wait for their dead letters: %d.", queue.Archiving))
 		}
 
 		queues = append(queues, queue)

@@ -6,18 +6,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
-// Configs of a share group's dead letters (KIP-1191).
-const (
-	DeadLetterTopicKey  = "errors.deadletterqueue.topic.name"         // of the group
-	DeadLetterCopyKey   = "errors.deadletterqueue.copy.record.enable" // of the group
-	DeadLetterEnableKey = "errors.deadletterqueue.group.enable"       // of the topic
-)
+const shareVersionTooLow = "the feature share.version is below 2. Raise it with kafka-features upgrade --feature share.version=2."
 
 // DeadLetterWarning says why the brokers would not write to a dead-letter topic, or why that is unknown. It returns "" if topic is "" or
 // meets the conditions of node.deadLetters, apart from the ACLs of the brokers' own identity, which a client does not know.
@@ -33,10 +31,10 @@ func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	}
 
 	// The configs of the brokers and of the topic are merged, with the new ones on top of the current ones.
-	configs := map[string]string{prefixKey: "dlq."}
-	caveat := " This assumes the brokers' defaults, because their configs could not be read."
-	if brokers, _ := a.brokerConfigs(ctx, ""); len(brokers) > 0 {
-		configs, caveat = brokers[0].Effective, ""
+	configs, caveat := a.anyBrokerConfigs(ctx), ""
+	if configs == nil {
+		configs = map[string]string{prefixKey: "dlq."}
+		caveat = " This assumes the brokers' defaults, because their configs could not be read."
 	}
 
 	topics, err := a.Configs(ctx, kmsg.ConfigResourceTypeTopic, topic)
@@ -45,52 +43,38 @@ func (a Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, n
 	maps.Copy(configs, topics[topic].Effective)
 	maps.Copy(configs, newTopic)
 
-	versions, _ := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a) // after an error, the feature is not checked
-	tooOld := func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
-		return f.Name == "share.version" && f.MaxVersionLevel < 2
-	}
-
 	var reason string
 	switch {
-	case versions != nil && slices.ContainsFunc(versions.FinalizedFeatures, tooOld):
-		reason = "the feature share.version is below 2."
+	case a.lacksDeadLetters(ctx):
+		reason = shareVersionTooLow
 	case !strings.HasPrefix(topic, configs[prefixKey]):
-		reason = fmt.Sprintf("its name does not start with %q (%s).%s", configs[prefixKey], prefixKey, caveat)
+		reason = fmt.Sprintf("its name does not start with %q (%s).%s Choose a name that does.", configs[prefixKey], prefixKey, caveat)
 	case err != nil && !missing:
 		return fmt.Sprintf("Dead-letter topic %s could not be checked (%v).", topic, err)
 	case missing && newTopic == nil && configs[createKey] == "true":
 		return "" // the brokers create it
 	case missing && newTopic == nil:
-		reason = "it does not exist." + caveat
-	case configs[DeadLetterEnableKey] != "true":
-		reason = "it lacks " + DeadLetterEnableKey + "=true."
+		reason = "it does not exist." + caveat + " Create it with brolga group alter --dead-letter-topic."
+	case configs[config.DeadLetterEnableKey] != "true":
+		reason = "it lacks errors.deadletterqueue.group.enable=true. Set that on the topic, or use brolga group alter --dead-letter-topic."
 	case strings.Contains(configs["cleanup.policy"], "compact"):
-		reason = "it is compacted, so it refuses those without a key and keeps only one for each key."
+		reason = "it is compacted, which keeps only one for each key. Choose a topic with cleanup.policy=delete."
 	default:
 		return ""
 	}
-	return "Dead letters for topic " + topic + " would be dropped, because " + reason
+	return "Dead letters cannot be stored in topic " + topic + ", because " + reason
 }
 
-// KeyOrderWarnings says what would become of a failing key's records in a group that keeps keys in order. The group has the effective
-// configs current, and is about to get those in set and lose those in unset.
-func KeyOrderWarnings(group string, current, set map[string]string, unset []string) []string {
-	lacks := func(key string) bool {
-		value, changed := set[key]
-		if !changed && !slices.Contains(unset, key) {
-			value = current[key]
-		}
-		return value == "" || value == "0"
-	}
+// DeadLetterTopicConfigs returns the configs that the brokers give a dead-letter topic that they create.
+func (a Admin) DeadLetterTopicConfigs(ctx context.Context) map[string]string {
+	retentionMs, _ := strconv.ParseInt(a.defaultRetention(ctx), 10, 64)
+	return config.DeadLetterTopicConfigs(retentionMs)
+}
 
-	var warnings []string
-	if lacks(DeadLetterTopicKey) {
-		warnings = append(warnings, "Group "+group+" has no dead-letter topic, so a failing key's records would be dropped one after another. "+
-			"To keep them, use brolga group alter --dead-letter-topic.")
-	}
-	if lacks("share.retry.backoff.ms") {
-		warnings = append(warnings, "Group "+group+" has no retry backoff, so a failing key's records would use up their attempts at once, "+
-			"one after another. Set share.retry.backoff.ms.")
-	}
-	return warnings
+// lacksDeadLetters reports whether the feature share.version is known to be too low for dead letters.
+func (a Admin) lacksDeadLetters(ctx context.Context) bool {
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a)
+	return err == nil && slices.ContainsFunc(versions.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
+		return f.Name == "share.version" && f.MaxVersionLevel < 2
+	})
 }

@@ -101,6 +101,19 @@ func (a Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error
 	return slices.Collect(maps.Values(all)), err
 }
 
+// anyBrokerConfigs returns the effective configs of one live broker, or nil if they cannot be read.
+func (a Admin) anyBrokerConfigs(ctx context.Context) map[string]string {
+	if brokers, _ := a.brokerConfigs(ctx, ""); len(brokers) > 0 {
+		return brokers[0].Effective
+	}
+	return nil
+}
+
+// defaultRetention returns the retention.ms of a new topic. If the brokers' configs cannot be read, it assumes Kafka's default.
+func (a Admin) defaultRetention(ctx context.Context) string {
+	return inheritedConfigs(a.anyBrokerConfigs(ctx))["retention.ms"]
+}
+
 // replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
 // If all of those are down, it returns the view of any broker.
 func (a Admin) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
@@ -157,20 +170,21 @@ func retentionLimit(value string, invalid int64) int64 {
 	return n
 }
 
+// inheritedConfigs returns the configs that a topic inherits from those of a broker.
+func inheritedConfigs(broker map[string]string) map[string]string {
+	values := map[string]string{}
+	for _, def := range config.TopicDefs() {
+		values[def.Name], _ = config.TopicValue(def, nil, func(key string) (string, bool) {
+			value, ok := broker[key]
+			return value, ok
+		})
+	}
+	return values
+}
+
 // defaultsDiscard is like discards for the configs of a broker, which topics inherit.
 func defaultsDiscard(before, after map[string]string) []string {
-	inherited := func(broker map[string]string) map[string]string {
-		values := map[string]string{}
-		for _, def := range config.TopicDefs() {
-			values[def.Name], _ = config.TopicValue(def, nil, func(key string) (string, bool) {
-				value, ok := broker[key]
-				return value, ok
-			})
-		}
-		return values
-	}
-
-	reasons := discards(inherited(before), inherited(after))
+	reasons := discards(inheritedConfigs(before), inheritedConfigs(after))
 	for i := range reasons {
 		reasons[i] += " in topics that use the default"
 	}

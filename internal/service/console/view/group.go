@@ -42,7 +42,10 @@ type QueueQuery struct {
 // Queue contains the per-partition delivery state of a share group.
 type Queue struct {
 	Partitions  []manage.QueuePartition `json:"partitions" doc:"At most 200 partitions."`
-	DeadLetters string                  `json:"deadLetters,omitempty" doc:"The group's dead letter topic; empty if there is none."`
+	DeadLetters string                  `json:"deadLetters,omitempty" doc:"The dead letter topic, whether named or automatic; empty if there is none."`
 	Warning     string                  `json:"warning,omitempty" doc:"Reason why the dead letter topic cannot work, or could not be checked."`
 	Problem     string                  `json:"problem,omitempty" doc:"Reason why the released counts are missing."`
+
+	DeadLettersExist bool              `json:"deadLettersExist" doc:"Whether the dead letter topic has been created, and the user may describe it."`
+	Configs          map[string]string `json:"configs" doc:"The effective configs for order, attempts, backoff, lock and dead letters; empty if they are hidden."`
 }

@@ -1,0 +1,163 @@
+package resources
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+const (
+	backoffKey    = "share.retry.backoff.ms"
+	maxBackoffKey = "share.retry.backoff.max.ms"
+	delayKey      = "share.delivery.delay.ms"
+)
+
+// Planned has the configs that are about to be set together with those of a group. Missing topics among them will be created.
+type Planned struct {
+	Broker map[string]string
+	Topics map[string]map[string]string
+}
+
+// changedGroup is a group as it will be after a change of its configs.
+type changedGroup struct {
+	kind    string // "" if the group does not exist yet
+	configs map[string]string
+	offsets kadm.ShareOffsets
+}
+
+// GroupWarnings says which configs of a change can have no effect, and how the group could then lose records. current are the group's
+// configs before the change. Each warning names the next step. What the user may not describe is not checked.
+func (a Admin) GroupWarnings(ctx context.Context, change ConfigChange, current Configs, planned Planned) (warnings []string) {
+	warn := func(text string) { warnings = append(warnings, "Group "+change.Name+": "+text) }
+	group := a.describeChange(ctx, change, current)
+
+	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
+		if reason := a.whyNoEffect(ctx, group, key); reason != "" {
+			warn(key + " has no effect, because " + reason)
+		} else if key == delayKey {
+			for _, topic := range a.shortRetentions(ctx, group, planned) {
+				warn("The delivery delay is at least the retention time of " + topic + ", so records can be deleted before they are due. " +
+					"Raise the topic's retention.ms with brolga topic alter, or shorten " + delayKey + ".")
+			}
+		}
+	}
+
+	topic := group.configs[config.DeadLetterTopicKey]
+	if warning := a.DeadLetterWarning(ctx, topic, planned.Broker, planned.Topics[topic]); warning != "" {
+		warn(warning)
+	}
+
+	if config.KeepsKeyOrder(group.configs) {
+		if group.dropsRecords() || a.lacksDeadLetters(ctx) {
+			warn("Without a dead-letter topic, a failing key's records would be dropped one after another. " +
+				"The brokers provide one if share.failed.records is keep and the feature share.version is at least 2.")
+		}
+		if group.number(backoffKey) == 0 {
+			warn("With no retry backoff, a failing key's records would use up their attempts at once. Raise " + backoffKey + ".")
+		}
+	}
+	return warnings
+}
+
+// describeChange looks up the type and the offsets of the group only if the change sets a config.
+func (a Admin) describeChange(ctx context.Context, change ConfigChange, current Configs) changedGroup {
+	group := changedGroup{configs: maps.Collect(maps.All(current.Effective))}
+	maps.Copy(group.configs, change.Set)
+	for _, key := range change.Unset {
+		delete(group.configs, key)
+	}
+	if len(change.Set) == 0 {
+		return group
+	}
+
+	ctx, cancel := a.Limit(ctx)
+	defer cancel()
+	client := kadm.NewClient(a.Kafka)
+	listed, _ := client.ListGroups(ctx)
+	if group.kind = strings.ToLower(listed[change.Name].GroupType); group.kind == "share" {
+		described, _ := client.DescribeShareGroupOffsets(ctx, change.Name)
+		group.offsets = described[change.Name].Offsets
+	}
+	return group
+}
+
+// whyNoEffect returns why one of the group's configs has no effect and what to do about it, or "" if it has one.
+func (a Admin) whyNoEffect(ctx context.Context, group changedGroup, key string) string {
+	if reason, ignored := config.NoEffect("group." + key); ignored {
+		return reason + ". Unset the config."
+	}
+
+	// A config begins with the type of group that it is for, except for those of dead letters and of the lag.
+	kind, _, _ := strings.Cut(strings.Replace(key, "errors.", "share.", 1), ".")
+	forOtherKind := group.kind != "" && kind != group.kind && kind != "lag"
+	copies := key == config.DeadLetterCopyKey && config.IsTrue(group.configs[key])
+	keeps := key == config.FailedRecordsKey && group.configs[key] == "keep"
+	hasPosition := func(o kadm.ShareOffset) bool { return o.StartOffset >= 0 }
+
+	switch {
+	case forOtherKind:
+		return fmt.Sprintf("it applies only to %s groups, and this is a %s group. "+
+			"Check the group's name and the protocol that its clients use, or unset the config.", kind, group.kind)
+	case key == "share.auto.offset.reset" && slices.ContainsFunc(group.offsets.Sorted(), hasPosition):
+		return "the group already has a position, except in partitions that it has yet to read. " +
+			"To move it, stop its members and use brolga group reset-offsets."
+	case key == maxBackoffKey && group.number(backoffKey) == 0:
+		return "the group has no retry backoff. Raise " + backoffKey + "."
+	case key == maxBackoffKey && group.number(key) < group.number(backoffKey):
+		return "it is below " + backoffKey + ", which is the shortest wait. Raise the maximum, or lower the backoff."
+	case (copies || keeps) && a.lacksDeadLetters(ctx):
+		return shareVersionTooLow
+	case copies && group.dropsRecords():
+		return "the group has no dead-letter topic. Set share.failed.records=keep, or name a topic with brolga group alter --dead-letter-topic."
+	case copies && group.configs[config.DeadLetterTopicKey] == "" && a.hasAuthorizer(ctx):
+		return "with an authorizer, records are copied only to a dead-letter topic that the group names. " +
+			"Name one with brolga group alter --dead-letter-topic."
+	}
+	return ""
+}
+
+// shortRetentions returns the topics of a share group that can delete a record before its delay has passed, as phrases.
+func (a Admin) shortRetentions(ctx context.Context, group changedGroup, planned Planned) (short []string) {
+	delay := group.number(delayKey)
+	if len(group.offsets) == 0 && delay >= retentionLimit(a.defaultRetention(ctx), 0) {
+		return []string{"any topic with the default retention.ms"} // the group's topics are not known yet
+	}
+
+	names := slices.Sorted(maps.Keys(group.offsets))
+	topics, _ := a.Configs(ctx, kmsg.ConfigResourceTypeTopic, names...)
+	for _, name := range names {
+		configs := topics[name].Effective
+		retention := cmp.Or(planned.Topics[name]["retention.ms"], configs["retention.ms"])
+		if strings.Contains(configs["cleanup.policy"], "delete") && delay >= retentionLimit(retention, 0) {
+			short = append(short, "topic "+name)
+		}
+	}
+	return short
+}
+
+// hasAuthorizer reports whether the brokers enforce ACLs. Only those that do can hide their configs.
+func (a Admin) hasAuthorizer(ctx context.Context) bool {
+	configs := a.anyBrokerConfigs(ctx)
+	return configs == nil || configs["authorizer.class.name"] != ""
+}
+
+// dropsRecords reports whether the group has opted out of a dead-letter topic.
+func (g changedGroup) dropsRecords() bool {
+	return g.configs[config.FailedRecordsKey] == "drop" && g.configs[config.DeadLetterTopicKey] == ""
+}
+
+// number returns the value of a numeric config. Brokers omit a config that Kafka lacks while it has its default.
+func (g changedGroup) number(key string) int64 {
+	def, _ := config.Group(key)
+	n, _ := strconv.ParseInt(cmp.Or(g.configs[key], def.Default), 10, 64)
+	return n
+}
