@@ -3,6 +3,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,6 +47,38 @@ func TestBlockedRecordsLinkToTheirBlocker(t *testing.T) {
 	}
 	harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs")).PollFetches(t.Context())
 	runBrowser(t, "share-order.test.mjs", w.env()...)
+}
+
+// TestQueueWithDefaults tests the automatic dead-letter topic, the order of a redrive and the form for a share group's settings.
+func TestQueueWithDefaults(t *testing.T) {
+	harness.NotInProfile(t, "a leader change would reset the count of dead letters")
+	if harness.Kafka() {
+		t.Skip("Kafka has no automatic dead-letter topic")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	harness.CreateTopic(t, w.broker.Address, "jobs", 1)
+	client := harness.NewFranz(t, w.broker.Address, kgo.DefaultProduceTopic("jobs"),
+		kgo.ProducerBatchMaxBytes(4<<20), kgo.ProducerBatchCompression(kgo.GzipCompression()))
+	setGroup(t, client, "workers", "share.auto.offset.reset=earliest", "share.delivery.count.limit=2")
+	for _, key := range []string{"first", "second", "third"} {
+		value := strings.Repeat(key, 400_000) // fits into the topic only if it is compressed
+		if err := client.ProduceSync(t.Context(), kgo.KeyStringRecord(key, value)).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	worker := harness.NewFranz(t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+	for deliveries := 0; deliveries < 6; {
+		fetches := worker.PollFetches(t.Context())
+		fetches.EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckRelease) })
+		deliveries += fetches.NumRecords()
+		if err := errors.Join(fetches.Err(), worker.FlushAcks(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	worker.Close()
+	runBrowser(t, "share-defaults.test.mjs", w.env()...)
 }
 
 // queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the

@@ -8,6 +8,7 @@ after(close);
 test("the number of blocked records links to the record that blocks them", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "groups/workers", "workers");
+    await page.getByText("Key order (share.delivery.order=key) blocks 120 records").waitFor();
     await page.getByRole("table", { name: "Queue by partition" }).getByRole("link", { name: "120", exact: true }).click();
     await page.getByText("the blocker").first().waitFor();
     assert.match(page.url(), /message=0-0/);

@@ -44,8 +44,8 @@ test("a share group shows its record states, and its dead letters can be redrive
     await page.goBack();
     await queue.waitFor();
     await assertFits(page, "share-group");
-    assert.equal(await page.getByText("would be dropped").count(), 0);
+    assert.equal(await page.getByText("cannot be stored").count(), 0);
     await run("configs", ["--alter", "--group", "workers", "--add-config", "errors.deadletterqueue.topic.name=jobs-dlq"]);
-    await page.getByText('Dead letters for topic jobs-dlq would be dropped, because its name does not start with "dlq."').waitFor();
+    await page.getByText('Dead letters cannot be stored in topic jobs-dlq, because its name does not start with "dlq."').waitFor();
   });
 });

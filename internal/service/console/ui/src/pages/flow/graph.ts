@@ -36,6 +36,8 @@ const labels: Record<string, string> = {
   group_blocked: "blocked",
   queue_retention_short: "short retention",
   queue_records_dropped: "drops records",
+  queue_dead_letters_waiting: "dead letters wait",
+  queue_dead_letters: "dead letters",
   queue_window_full: "window full",
   queue_keys_unreadable: "unreadable keys",
   table_blocked: "table blocked",

@@ -1,27 +1,32 @@
+import { useState } from "react";
 import { Link } from "wouter";
 import { get, seg } from "../../api/client.ts";
 import type { Group, GroupOffset, Queue } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { count, duration } from "../../lib/format.ts";
+import { count, duration, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { amount } from "../../lib/order.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { Name } from "../../parts/Name.tsx";
 import { Note } from "../../parts/Status.tsx";
+import { QueueSettings, QueueSettingsDialog } from "./QueueSettings.tsx";
 
 const intervalMs = 3000;
 const checkIntervalMs = 300_000; // brokers log each request for configs that they deny
 
-/** Shows the delivery state of each partition of a share group: ready, in-flight, waiting, blocked, dead-lettered and dropped records. */
+/** Shows a share group's settings and the delivery state of each of its partitions. */
 export function ShareQueue({ group }: { group: Group }) {
-  const { id } = useCluster();
+  const { id, denied } = useCluster();
+  const [editing, setEditing] = useState(false);
 
   const path = api(id, `/groups/${seg(group.name)}/queue`);
-  const queue = useLoad(`queue/${id}/${group.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs).data;
+  const { data: queue, reload } = useLoad(`queue/${id}/${group.name}`, (signal) => get<Queue>(path, {}, signal), intervalMs);
   // The dead-letter topic is checked in a separate, rarer request. Its name is in the key, so that a new one is checked at once.
   const checked = useLoad(`${path}/${queue?.deadLetters}`, (signal) => get<Queue>(path, { check: true }, signal), checkIntervalMs);
   const warning = checked.data?.warning;
+  const archiving = queue?.partitions.reduce((sum, p) => sum + Number(p.archiving), 0) ?? 0;
 
   const byPartition = new Map(queue?.partitions.map((p) => [`${p.topic}/${p.partition}`, p]));
   const queueOf = (o: GroupOffset) => byPartition.get(`${o.topic}/${o.partition}`);
@@ -130,9 +135,25 @@ export function ShareQueue({ group }: { group: Group }) {
   return (
     <Section
       title="Queue"
-      end={queue?.deadLetters && <Link href={to.topic(id, queue.deadLetters, "dead-letters")}>Dead letters in {queue.deadLetters}</Link>}
+      end={
+        <span className="row">
+          {queue?.deadLetters && queue.deadLettersExist && (
+            <Link href={to.topic(id, queue.deadLetters, "dead-letters")}>Dead letters in {queue.deadLetters}</Link>
+          )}
+          <button type="button" className="btn small" {...disabledBy(denied("group", "ALTER_CONFIGS"))} onClick={() => setEditing(true)}>
+            Settings…
+          </button>
+        </span>
+      }
     >
+      {queue && <QueueSettings queue={queue} />}
       {warning && <Note level="warning">{warning}</Note>}
+      {archiving > 0 && (
+        <Note level="info">
+          Waiting for the dead-letter topic: {plural(archiving, "failed record")}. If this persists, the{" "}
+          <Link href={to.cluster(id, "overview")}>overview</Link> says how to repair the topic.
+        </Note>
+      )}
       <DataTable
         label="Queue by partition"
         columns={columns}
@@ -146,15 +167,15 @@ export function ShareQueue({ group }: { group: Group }) {
       />
       <p className="muted">
         Records before the start offset are complete. Ready records can be delivered, records in flight are locked by a member, and waiting
-        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned.
-        Blocked records wait for an earlier record with the same key, and their count links to the record that blocks the most. A record
-        that was rejected or ran out of attempts is dead-lettered if it was written to the dead-letter topic, and otherwise dropped; each
-        leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
+        records are held back by the retry backoff or the delivery delay. Released counts those among them that a member has returned. Key
+        order makes blocked records wait for an earlier record with the same key; their count links to the record that blocks the most. A
+        record that was rejected or ran out of attempts is dead-lettered once it is in the dead-letter topic, and dropped if it never will
+        be; each leader counts them since it started. {queue?.partitions.some((p) => p.estimated) && "A tilde marks an estimate."}{" "}
         {queue?.partitions.some((p) => p.dropped === null) &&
           "A dash means unknown: most counts require a current brolga broker as the leader."}{" "}
-        {queue && !queue.deadLetters && "To keep dropped records in future, run brolga group alter GROUP --dead-letter-topic dlq.GROUP."}{" "}
         {queue?.problem}
       </p>
+      {editing && queue && <QueueSettingsDialog group={group.name} queue={queue} onClose={() => setEditing(false)} onDone={reload} />}
     </Section>
   );
 }

@@ -25,6 +25,12 @@ const writers: Record<Origin["by"], string> = {
   streams: "Kafka Streams",
   skip: "An operator who skipped it",
 };
+const lastAttempts = new Map([
+  ["released", "released by the member"],
+  ["expired", "its lock expired"],
+  ["disconnected", "the member disconnected"],
+]);
+const lastAttempt = (origin: Origin) => origin.lastAttempt && (lastAttempts.get(origin.lastAttempt) ?? origin.lastAttempt);
 const letterId = (letter: DeadLetter) => `${letter.partition}-${letter.offset}`;
 
 /** Lists the records in a dead letter topic with their errors, and redrives them to their source topics. */
@@ -76,6 +82,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         letter.origin ? (
           <button type="button" className="btn text" onClick={() => setOpen(letter)}>
             {errorSummary(letter.origin).replace(/^(.{240}).+/su, "$1…")}
+            {letter.origin.lastAttempt && ` Last attempt: ${lastAttempt(letter.origin)}.`}
           </button>
         ) : (
           <span className="muted">no error headers</span>
@@ -254,6 +261,7 @@ function DeadLetterDialog({
               ["Written by", writers[origin.by]],
               ["Consumer", origin.reader || "–"],
               ["Delivery attempts", origin.attempts ? count(origin.attempts) : "–"],
+              origin.by === "share" && ["Last attempt", lastAttempt(origin) ?? "–"],
               ["Exception", origin.error || "–"],
               ["State", letter.sentBack ? "redriven" : "pending"],
             ]}

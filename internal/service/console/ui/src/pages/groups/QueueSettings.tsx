@@ -1,0 +1,146 @@
+import { useState } from "react";
+import { Link } from "wouter";
+import { seg } from "../../api/client.ts";
+import type { GroupConfigChange, Queue } from "../../api/types.ts";
+import { api, to, useCluster } from "../../lib/cluster.ts";
+import { formatAmount, parseAmount } from "../../lib/units.ts";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
+import { Field } from "../../parts/Field.tsx";
+import { Facts } from "../../parts/Plain.tsx";
+import { TopicInput } from "../../parts/TopicInput.tsx";
+
+const keys = {
+  order: "share.delivery.order",
+  attempts: "share.delivery.count.limit",
+  backoff: "share.retry.backoff.ms",
+  maxBackoff: "share.retry.backoff.max.ms",
+  lock: "share.record.lock.duration.ms",
+  failed: "share.failed.records",
+  topic: "errors.deadletterqueue.topic.name",
+};
+
+/** The settings that are typed as a number or a duration. */
+const amounts = [
+  { key: keys.attempts, label: "Attempts", hint: "Deliveries before a record has failed" },
+  { key: keys.lock, label: "Lock duration", hint: "How long a member may hold a record" },
+  { key: keys.backoff, label: "Retry backoff", hint: "Wait before the first retry; 0 for none" },
+  { key: keys.maxBackoff, label: "Maximum backoff", hint: "The backoff doubles up to this" },
+];
+
+const unitOf = (key: string) => (key.endsWith(".ms") ? "ms" : undefined);
+
+/** Returns a config as a person would type it, or "" if the brokers do not report it. */
+const textOf = (configs: Queue["configs"], key: string) => formatAmount(configs[key], unitOf(key)) ?? configs[key] ?? "";
+
+function backoffText(configs: Queue["configs"]): string {
+  const backoff = Number(configs[keys.backoff] ?? 0);
+  if (backoff === 0) return "none";
+  const doubles = Number(configs[keys.maxBackoff]) > backoff;
+  return textOf(configs, keys.backoff) + (doubles ? `, up to ${textOf(configs, keys.maxBackoff)}` : "");
+}
+
+/** Shows a share group's order, attempts, backoff, lock duration and dead-letter topic. Hidden configs are left out. */
+export function QueueSettings({ queue }: { queue: Queue }) {
+  const { configs } = queue;
+  const known = keys.attempts in configs;
+  return (
+    <Facts
+      facts={[
+        known && ["Order", configs[keys.order] === "key" ? "by key" : "none"],
+        known && ["Attempts", textOf(configs, keys.attempts)],
+        known && ["Retry backoff", backoffText(configs)],
+        known && ["Lock duration", textOf(configs, keys.lock)],
+        (known || Boolean(queue.deadLetters)) && ["Dead-letter topic", <DeadLetterTopic queue={queue} />],
+      ]}
+    />
+  );
+}
+
+function DeadLetterTopic({ queue }: { queue: Queue }) {
+  const { id } = useCluster();
+  const { deadLetters: topic, configs } = queue;
+  if (!topic) {
+    // Only a partition's leader knows the automatic topic.
+    const reported = queue.partitions.some((p) => p.ready !== null);
+    return configs[keys.failed] === "keep" && !reported ? "not known yet" : "none";
+  }
+
+  const automatic = configs[keys.topic] === "";
+  return (
+    <>
+      {queue.deadLettersExist ? <Link href={to.topic(id, topic, "dead-letters")}>{topic}</Link> : topic}{" "}
+      {automatic && <small className="muted">{queue.deadLettersExist ? "automatic" : "created when needed"}</small>}
+    </>
+  );
+}
+
+/** Returns the request for the fields that were edited, or undefined if there are none. An empty field restores the default. */
+function changeOf(configs: Queue["configs"], edits: Record<string, string>): GroupConfigChange | undefined {
+  const edited = Object.entries(edits).filter(([key, text]) => text.trim() !== textOf(configs, key));
+  if (edited.length === 0) return undefined;
+
+  const change = { set: {} as Record<string, string>, unset: [] as string[], deadLetterTopic: "" };
+  for (const [key, text] of edited) {
+    if (!text.trim()) change.unset.push(key);
+    else if (key === keys.topic) change.deadLetterTopic = text;
+    else change.set[key] = parseAmount(text.trim(), unitOf(key));
+  }
+  return change;
+}
+
+interface DialogProps {
+  group: string;
+  queue: Queue;
+  onClose: () => void;
+  onDone: () => void;
+}
+
+/** Changes the settings that QueueSettings shows. */
+export function QueueSettingsDialog({ group, queue, onClose, onDone }: DialogProps) {
+  const { id } = useCluster();
+  const [configs] = useState(queue.configs); // not updated, so that only the user's own edits are sent
+  const [edits, setEdits] = useState<Record<string, string>>({});
+  const body = changeOf(configs, edits);
+
+  const value = (key: string) => edits[key] ?? textOf(configs, key);
+  const edit = (key: string, text: string) => setEdits({ ...edits, [key]: text });
+
+  return (
+    <ChangeDialog
+      title={`Settings of ${group}`}
+      action="Save"
+      wide
+      onClose={onClose}
+      onDone={onDone}
+      fields={["deadLetterTopic", ...amounts.map(({ key }) => `configs.${key}`)]}
+      change={body && { method: "PATCH", path: api(id, `/groups/${seg(group)}/configs`), body }}
+    >
+      {(dryRun) => (
+        <>
+          <div className="fields">
+            <Field label="Order" hint="By key, a record waits for earlier ones with its key">
+              <select className="input" value={value(keys.order)} onChange={(e) => edit(keys.order, e.target.value)}>
+                <option value="none">None</option>
+                <option value="key">By key</option>
+              </select>
+            </Field>
+            {amounts.map(({ key, label, hint }) => (
+              <Field key={key} label={label} hint={hint} error={fieldError(dryRun, `configs.${key}`)}>
+                <input className="input" value={value(key)} onChange={(e) => edit(key, e.target.value)} />
+              </Field>
+            ))}
+            <Field label="Dead-letter topic" hint="Gets copies of failed records" error={fieldError(dryRun, "deadLetterTopic")}>
+              <TopicInput
+                value={value(keys.topic)}
+                placeholder={configs[keys.failed] === "keep" ? "automatic" : "none"}
+                onChange={(topic) => edit(keys.topic, topic)}
+              />
+            </Field>
+          </div>
+          <p className="muted">Clear a field to restore its default. Durations can have a unit, such as 5 seconds.</p>
+          {body?.deadLetterTopic && dryRun.result && <p>{dryRun.result.message}</p>}
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
