@@ -1544,6 +1544,8 @@ export interface Origin {
   trace?: string;
   /** Number of delivery attempts in a share group. */
   attempts?: number;
+  /** How a share group's last attempt ended: released, expired or disconnected. */
+  lastAttempt?: string;
 }
 
 export type OriginKind = "connect" | "spring" | "share" | "streams" | "skip";
@@ -1850,12 +1852,16 @@ export interface QueueQuery {
 export interface Queue {
   /** At most 200 partitions. */
   partitions: QueuePartition[];
-  /** The group's dead letter topic; empty if there is none. */
+  /** The dead letter topic, whether named or automatic; empty if there is none. */
   deadLetters?: string;
   /** Reason why the dead letter topic cannot work, or could not be checked. */
   warning?: string;
   /** Reason why the released counts are missing. */
   problem?: string;
+  /** Whether the dead letter topic has been created, and the user may describe it. */
+  deadLettersExist: boolean;
+  /** The effective configs for order, attempts, backoff, lock and dead letters; empty if they are hidden. */
+  configs: Record<string, string>;
 }
 
 export interface QueuePartition {
@@ -1875,7 +1881,9 @@ export interface QueuePartition {
   blocked: Int64 | null;
   /** The record that blocks the most others; null if none does. */
   blockingOffset: Int64 | null;
-  /** Records that the current leader has written to the dead-letter topic since it started; null if unknown. */
+  /** Failed records that wait until their dead letters are stored. */
+  archiving: Int64;
+  /** Rejected or exhausted records that the current leader has written to the dead-letter topic since it started; null if unknown. */
   deadLettered: Int64 | null;
   /** Records that were rejected or ran out of attempts on the current leader, and were not dead-lettered; null if unknown. */
   dropped: Int64 | null;
@@ -1942,6 +1950,14 @@ export interface TopologyMember {
   host: string;
   /** ID of the application instance. */
   process: string;
+}
+
+export interface GroupConfigChange {
+  set?: Record<string, string>;
+  /** Configs to revert to their inherited or default values. */
+  unset?: string[];
+  /** A topic for copies of failed records, which is created or configured as needed. */
+  deadLetterTopic?: string;
 }
 
 export interface Reset {
@@ -4042,8 +4058,8 @@ export interface Api {
   getGroupQueue: { params: { cluster: string; group: string }; query: QueueQuery; body: undefined; answer: Queue };
   /** Get the topology of a streams group, with each task's owner, standbys and lag. */
   getGroupTopology: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Topology };
-  /** Set and unset group configs, such as lag.warning.ms, atomically. */
-  changeGroupConfigs: { params: { cluster: string; group: string }; query: DryRun; body: ConfigChange; answer: Done };
+  /** Set and unset group configs atomically. Warns about those without effect. */
+  changeGroupConfigs: { params: { cluster: string; group: string }; query: DryRun; body: GroupConfigChange; answer: Done };
   /** Reset a group's offsets. With dryRun, preview the old and new offsets. */
   resetGroup: { params: { cluster: string; group: string }; query: DryRun; body: Reset; answer: ResetResult };
   /** Delete a group's committed offsets for a topic. */
