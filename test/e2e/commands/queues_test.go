@@ -140,10 +140,11 @@ func TestDeadLetterTopicWithFewPermissions(t *testing.T) {
 	s.run(`brolga group alter workers --dead-letter-topic dlq.jobs
 		brolga acl create --principal app --operation all --group workers
 		brolga acl create --principal app --operation all --topic dlq.own
+		brolga acl create --principal app --operation DescribeConfigs --topic dlq.seen
 		BROLGA_USER_PASSWORD=secret brolga user create app`)
 	const alter = "as app group alter workers "
 	s.soonExits(0, alter+"--set share.retry.backoff.ms=1s", "Warning: .* Dead-letter topic dlq.jobs could not be checked")
-	s.exits(1, alter+"--dead-letter-topic dlq.other", "CREATE on topic dlq.other")
+	s.exits(1, alter+"--dead-letter-topic dlq.seen", "CREATE on topic dlq.seen")
 	s.exits(1, alter+"--set errors.deadletterqueue.topic.name=dlq.other", "WRITE on topic dlq.other")
 	s.exits(0, alter+"--set errors.deadletterqueue.topic.name=dlq.own", "it does not exist. This assumes the brokers' defaults")
 	s.exits(0, alter+"--dead-letter-topic dlq.own", "Topic dlq.own was created.* were changed.$")

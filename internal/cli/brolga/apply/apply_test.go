@@ -146,7 +146,6 @@ groups:
 }
 
 func TestDeadLetterTopicsAreCreatedSafeAndNotPruned(t *testing.T) {
-	t.Parallel()
 	c := start(t)
 	const file = "topics: [{name: dlq.jobs, configs: {errors.deadletterqueue.group.enable: true, retention.bytes: 1000}}]"
 	c.run("apply -", file, 0, "retention.ms: 1209600000", "max.message.bytes: 100000000", "cleanup.policy: delete", "retention.bytes: 1000")
