@@ -74,7 +74,12 @@ func (a Admin) DeadLetterTopicConfigs(ctx context.Context) map[string]string {
 // lacksDeadLetters reports whether the feature share.version is known to be too low for dead letters.
 func (a Admin) lacksDeadLetters(ctx context.Context) bool {
 	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, a)
-	return err == nil && slices.ContainsFunc(versions.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
-		return f.Name == "share.version" && f.MaxVersionLevel < 2
+	if err != nil || len(versions.FinalizedFeatures) == 0 {
+		return false
+	}
+
+	// Brokers omit a feature whose level is 0.
+	return !slices.ContainsFunc(versions.FinalizedFeatures, func(f kmsg.ApiVersionsResponseFinalizedFeature) bool {
+		return f.Name == "share.version" && f.MaxVersionLevel >= 2
 	})
 }
