@@ -105,6 +105,7 @@ func changes() []offer {
 		{"resetGroup", reset, `{"to":"duration","durationMs":"90000"}`, offsets, ""},
 		{"resetGroup", reset, `{"to":"group","fromGroup":"other"}`, offsets, ""},
 		{"changeGroupConfigs", oddGroupPath + "/configs", `{"set":{"lag.warning.ms":"7200000"}}`, exported, ""},
+		{"changeGroupConfigs", oddGroupPath + "/configs", `{"deadLetterTopic":"dlq.odd"}`, exported, ""},
 		{"deleteGroupOffsets", oddGroupPath + "/delete-offsets", `{"topic":"src","partitions":[0]}`, offsets, ""},
 		{"deleteGroup", oddGroupPath, "", listed, ""},
 		{"deleteGroups", "/groups/delete", `{"groups":["x","y","missing"]}`, listed, ""},

@@ -15,10 +15,10 @@ async function keysOf(topic, n) {
 
 test("letters that are ticked from top to bottom are redriven in their own order", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    const letters = await keysOf("dlq.workers", 3);
     await visit(page, "groups/workers", "workers");
     await page.getByRole("link", { name: "Dead letters in dlq.workers" }).click();
     await page.getByText("3 records, 0 redriven").waitFor();
+    const letters = await keysOf("dlq.workers", 3);
     const table = page.getByRole("table", { name: "Dead letters" });
     await table.getByText("Last attempt: released by the member.").nth(2).waitFor();
     await shot(page, "automatic-dead-letters");
@@ -28,6 +28,19 @@ test("letters that are ticked from top to bottom are redriven in their own order
     await page.getByRole("dialog").getByRole("button", { name: "Redrive", exact: true }).click();
     await page.getByText("3 records, 3 redriven").waitFor();
     assert.deepEqual((await keysOf("jobs", 6)).slice(3), letters);
+  });
+});
+
+test("the data flow attributes the automatic topic to its group", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await visit(page, "groups/workers", "workers");
+    const [cluster] = new URL(page.url()).pathname.split("/").slice(-3);
+    const response = await page.request.get(new URL(`/api/v1/clusters/${cluster}/data-flow?graph=true`, page.url()).href);
+    const writers = (await response.json()).links.filter((link) => link.topic === "dlq.workers" && link.writes);
+    assert.deepEqual(
+      writers.map((link) => link.application),
+      ["workers"],
+    );
   });
 });
 

@@ -129,14 +129,18 @@ export function QueueSettingsDialog({ group, queue, onClose, onDone }: DialogPro
                 <input className="input" value={value(key)} onChange={(e) => edit(key, e.target.value)} />
               </Field>
             ))}
-            <Field label="Dead-letter topic" hint="Gets copies of failed records" error={fieldError(dryRun, "deadLetterTopic")}>
-              <TopicInput
-                value={value(keys.topic)}
-                placeholder={configs[keys.failed] === "keep" ? "automatic" : "none"}
-                onChange={(topic) => edit(keys.topic, topic)}
-              />
-            </Field>
           </div>
+          <Field
+            label="Dead-letter topic"
+            hint="A topic that you name gets copies of failed records"
+            error={fieldError(dryRun, "deadLetterTopic")}
+          >
+            <TopicInput
+              value={value(keys.topic)}
+              placeholder={configs[keys.failed] === "keep" ? "automatic" : "none"}
+              onChange={(topic) => edit(keys.topic, topic)}
+            />
+          </Field>
           <p className="muted">Clear a field to restore its default. Durations can have a unit, such as 5 seconds.</p>
           {body?.deadLetterTopic && dryRun.result && <p>{dryRun.result.message}</p>}
         </>
