@@ -3,7 +3,9 @@ package api
 import (
 	"time"
 
+	"github.com/brolga-io/brolga/internal/broker/api/flow"
 	"github.com/brolga-io/brolga/internal/broker/replica"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -22,7 +24,14 @@ func (a *API) Append(topic wire.UUID, partition int32, batch []byte, timeout tim
 	if err := part.Commit(); err != nil {
 		return errorCode(err)
 	}
-	part.RecordTraffic(replica.Traffic{Batches: 1, Records: at.LastOffset - at.BaseOffset + 1, Bytes: int64(len(batch))})
+	traffic := replica.Traffic{Batches: 1, Records: at.LastOffset - at.BaseOffset + 1, Bytes: int64(len(batch))}
+	part.RecordTraffic(traffic)
+
+	// The data flow recognizes a share group's dead letters by the client ID of a node.
+	var session flow.Session
+	self := flow.Client{Principal: auth.Principal{Type: "Broker", Name: "local"}, ID: wire.NodeClientPrefix + "local"}
+	session.Begin(a.flows, &self, time.Now())
+	session.Counter(flow.Produce, topic).Add(traffic.Records, traffic.Bytes)
 
 	results := make(markerResults, 1)
 	part.Await(at.Required(), at.Epoch, results, 0, nowMs, nowMs+timeout.Milliseconds())
