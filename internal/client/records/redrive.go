@@ -332,7 +332,7 @@ func (j *redriveJob) original(record *kgo.Record, origin *deadletter.Origin) (*k
 		case failure.CodeNotFound:
 			return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
 		case kerr.CorruptMessage.Message:
-			return nil, failure.Invalid("", "The dead letter has no payload, and the batch of the original record is corrupt or too large to read.")
+			return nil, failure.Invalid("", "The dead letter has no payload, and the original record is corrupt or too large to read.")
 		}
 		return nil, err
 	}

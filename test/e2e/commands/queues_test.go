@@ -198,7 +198,7 @@ func TestRedriveReadsOriginalsWithTheCallersPermissions(t *testing.T) {
 	s.soonExits(1, "as app redrive dlq.workers --to loot --yes", "3 records: You need READ on topic jobs")
 	s.prints("brolga consume loot", "")
 
-	s.run("brolga topic delete-records jobs --partition 0 --before-offset 1 --yes; brolga acl create --principal app --operation read --topic jobs")
+	s.run("brolga topic delete-records jobs --before-offset 1 --yes; brolga acl create --principal app --operation read --topic jobs")
 	s.soonExits(1, "as app redrive dlq.workers --dry-run", "2 records from dlq.workers will be redriven")
 	s.exits(1, "as app redrive dlq.workers --yes", "2 records from dlq.workers redriven.* the original record no longer exists")
 	s.prints("brolga consume jobs", "2 3 2 3")
