@@ -25,7 +25,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 	allowed := regexp.MustCompile(`(\.(admin|manager|Resources)\(\)|\.manager|\bc\.Cluster|resources\.Admin\{.*\}\)?|^p|^plan)$`)
 	for _, s := range sources(t) {
 		pkg := s.internalPackage()
-		isClient := pkg != "" && !slices.Contains([]string{"broker/api", "broker/controller"}, pkg)
+		isClient := pkg != "" && !slices.Contains([]string{"broker/api", "broker/controller", "broker/node", "broker/cluster/membership"}, pkg)
 		if !isClient || s.test() || slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(pkg+"/", prefix) }) {
 			continue
 		}
