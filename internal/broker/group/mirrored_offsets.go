@@ -2,8 +2,11 @@ package group
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/broker/shard"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -17,8 +20,10 @@ type MirroredOffsets struct {
 	// Final also writes the offsets that are unchanged, so that no older snapshot can replace them.
 	Final  bool `json:"final,omitempty"`
 	DryRun bool `json:"dryRun,omitempty"`
-	// Share marks the start offsets of a share group. They have no stamp, so only partitions without a start offset get one.
-	Share bool `json:"share,omitempty"`
+	// Share marks the start offsets of a share group. They have no stamp, so only partitions without a start offset get one. With Rewind,
+	// so do those that have a higher one.
+	Share  bool `json:"share,omitempty"`
+	Rewind bool `json:"rewind,omitempty"`
 }
 
 // MirroredOffset is the offset for one partition of a local topic. The caller has capped it at the high watermark.
@@ -28,6 +33,8 @@ type MirroredOffset struct {
 	Partition int32     `json:"partition"`
 	Offset    int64     `json:"offset"`
 	Metadata  []byte    `json:"metadata,omitempty"`
+	// End is the end of the copied records, where a share group without a start offset may begin.
+	End int64 `json:"end,omitempty"`
 }
 
 type mirroredResult struct {
@@ -63,9 +70,11 @@ func (c *Coordinator) StoreMirrored(req MirroredOffsets) (skipped string, _ erro
 	return result.skipped, result.err
 }
 
-// storeMirroredStarts sets the start offsets of those share partitions that have none yet.
+// storeMirroredStarts sets the start offsets of those share partitions that have none yet or, with req.Rewind, a higher one.
 func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string, _ error) {
-	var unset []wire.AlterShareGroupOffsetsRequestTopic
+	var moved []wire.AlterShareGroupOffsetsRequestTopic
+	var jobs int64        // that the group skips unless it is moved
+	var commands []string // that recover them
 	for _, copied := range req.Offsets {
 		described := c.describeShareOffsets(&wire.DescribeShareGroupOffsetsRequestGroup{
 			GroupId: req.Group,
@@ -77,24 +86,41 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 		case local.ErrorCode != wire.None:
 			return "", local.ErrorCode
 		case local.StartOffset == noStartOffset:
-			if len(unset) == 0 || unset[len(unset)-1].TopicName != copied.Topic {
-				unset = append(unset, wire.AlterShareGroupOffsetsRequestTopic{TopicName: copied.Topic})
-			}
-			topic := &unset[len(unset)-1]
-			topic.Partitions = append(topic.Partitions, wire.AlterShareGroupOffsetsRequestPartition{
-				PartitionIndex: copied.Partition, StartOffset: copied.Offset,
-			})
-		case local.StartOffset != copied.Offset:
+			local.StartOffset = max(copied.End, copied.Offset)
+		case local.StartOffset == copied.Offset:
+			continue
+		case !req.Rewind:
 			skipped = "the share group has start offsets in this cluster, which take precedence over the source's; only if it has since " +
 				"gone back to the source, run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
+			continue
+		default:
+			skipped = "the share group also has a position in this cluster; in each partition the lower one wins, so jobs may repeat"
+			if local.StartOffset < copied.Offset {
+				continue
+			}
 		}
+
+		if len(moved) == 0 || moved[len(moved)-1].TopicName != copied.Topic {
+			moved = append(moved, wire.AlterShareGroupOffsetsRequestTopic{TopicName: copied.Topic})
+		}
+		topic := &moved[len(moved)-1]
+		topic.Partitions = append(topic.Partitions, wire.AlterShareGroupOffsetsRequestPartition{
+			PartitionIndex: copied.Partition, StartOffset: copied.Offset,
+		})
+
+		jobs += local.StartOffset - copied.Offset
+		commands = append(commands, fmt.Sprintf("brolga group reset-offsets %s --topic %s:%d --to-offset %d",
+			wording.ShellQuote(req.Group), copied.Topic, copied.Partition, copied.Offset))
 	}
 
-	if req.DryRun || len(unset) == 0 {
+	if len(moved) == 0 {
 		return skipped, nil
 	}
+	if req.DryRun {
+		moved = nil // without topics, the request only checks the group's type and members
+	}
 
-	resp := c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: req.Group, Topics: unset})
+	resp := c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: req.Group, Topics: moved})
 	code := resp.ErrorCode
 	for _, topic := range resp.Responses {
 		for _, p := range topic.Partitions {
@@ -106,7 +132,8 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 	case wire.None:
 		return skipped, nil
 	case wire.NonEmptyGroup:
-		return hasLocalMembers, nil
+		return fmt.Sprintf("the share group has members in this cluster, so it is not moved, and would skip %s unless it has "+
+			"processed them here; to recover them, stop its members and run %s", wording.Count(int(jobs), "job"), strings.Join(commands, " && ")), nil
 	case wire.GroupIdNotFound:
 		return otherGroupType, nil
 	}
