@@ -19,6 +19,8 @@ const (
 	syncMirrorTopicOperation = "mirror.topic"
 	mirrorOutdatedOperation  = "mirror.outdated"
 	mirrorProgressOperation  = "mirror.progress"
+	mirrorGroupsOperation    = "mirror.groups"
+	mirrorConfigsOperation   = "mirror.configs"
 	mirrorProblemOperation   = "mirror.problem"
 	mirrorVerifiedOperation  = "mirror.verified"
 	restartMirrorOperation   = "mirror.restart"
@@ -169,6 +171,52 @@ type MirrorTopicProgress struct {
 // Progress records a report. It writes only what has changed.
 func (c MirrorClient) Progress(q MirrorProgress) (int64, error) {
 	return c.call(mirrorProgressOperation, q)
+}
+
+// MirrorGroups changes entries of a mirror's metadata.MirrorResource.
+type MirrorGroups struct {
+	Mirror  string        `json:"mirror"`
+	Version int64         `json:"version"`
+	Groups  []MirrorGroup `json:"groups"`
+}
+
+// MirrorGroup is the document of one group. nil removes it.
+type MirrorGroup struct {
+	Name     string  `json:"name"`
+	Document *string `json:"document"`
+}
+
+// RecordGroups stores the documents of groups, which must fit into one batch and into the memory for configs.
+func (c MirrorClient) RecordGroups(q MirrorGroups) (int64, error) {
+	return c.call(mirrorGroupsOperation, q)
+}
+
+// MirrorConfigs are configs that a mirror's source has. They must fit into one batch, and those of one resource must be adjacent.
+type MirrorConfigs struct {
+	Mirror       string         `json:"mirror"`
+	Configs      []MirrorConfig `json:"configs"`
+	ValidateOnly bool           `json:"validateOnly"`
+}
+
+// MirrorConfig is one config of a topic or group.
+type MirrorConfig struct {
+	Type  int8   `json:"type"`
+	Name  string `json:"name"`
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+// MirrorAdoption is the result of AdoptConfigs.
+type MirrorAdoption struct {
+	Offset int64 `json:"offset"`
+	// Reasons has an entry for each config: why it does not have the source's value, or "".
+	Reasons []string `json:"reasons"`
+}
+
+// AdoptConfigs sets the configs that are valid and have no value in this cluster yet.
+func (c MirrorClient) AdoptConfigs(q MirrorConfigs) (result MirrorAdoption, err error) {
+	err = c.Call(mirrorConfigsOperation, q, &result)
+	return result, err
 }
 
 // MirrorLeader identifies the leader of a partition in one epoch.

@@ -45,6 +45,8 @@ func storageHandlers() map[string]storageHandler {
 		syncMirrorTopicOperation: mirrorOperation((*decision).syncMirrorTopic),
 		mirrorOutdatedOperation:  mirrorOperation((*decision).markMirrorOutdated),
 		mirrorProgressOperation:  mirrorOperation((*decision).recordMirrorProgress),
+		mirrorGroupsOperation:    mirrorOperation((*decision).recordMirrorGroups),
+		mirrorConfigsOperation:   storageOperation((*decision).adoptMirrorConfigs),
 		mirrorProblemOperation:   mirrorOperation((*decision).recordMirrorProblem),
 		mirrorVerifiedOperation:  mirrorOperation((*decision).recordMirrorVerified),
 		restartMirrorOperation:   mirrorOperation((*decision).restartMirror),

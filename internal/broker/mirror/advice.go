@@ -13,5 +13,6 @@ const (
 	// An abort by offset ends a transaction in one partition, and its producer can still commit the others.
 	transactionAdvice = "wait until it ends; if its producer is gone, run kafka-transactions forceTerminateTransaction --transactionalId ID " +
 		"in the source; abort by offset only what kafka-transactions find-hanging lists for a super user"
+	rewindAdvice = "stop it and run brolga group reset-offsets GROUP --topic TOPIC --to-earliest, or it may skip its queued records"
 	statusAdvice = "run brolga mirror status NAME to see the mirror's topics and their remedies"
 )

@@ -38,6 +38,8 @@ type client struct {
 	advertised     []string    // the brokers' addresses in the last metadata
 	next           int         // selects the address that is tried first
 	abandoned      func() bool // see link
+	// hidesConfigured is set once the source has refused to list the groups that have configs. It logs every such request.
+	hidesConfigured bool
 
 	mu    sync.Mutex
 	links map[string]*link // the idle ones, by address
@@ -409,9 +411,12 @@ func configsOf(described *wire.DescribeConfigsResponseDescribeConfigsResult) top
 		}
 	}
 
-	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
+	overrides, protected := sortedKeys(config.MirroredValues(explicit)), config.IsDeletionProtected(explicit)
+	if protected { // the copy gets it only at the handover, so that it can be deleted and copied again until then
+		overrides = append(overrides, config.DeletionProtectionKey)
+	}
 	return topicConfigs{
-		values: values, overrides: overrides, err: err,
-		table: config.IsTrue(explicit["table.enable"]), protected: config.IsDeletionProtected(explicit),
+		values: values, overrides: cmp.Or(strings.Join(overrides, ","), "none"), err: err,
+		table: config.IsTrue(explicit["table.enable"]), protected: protected,
 	}
 }

@@ -157,7 +157,7 @@ func (c *client) splitSettled(groups []*sourceGroup, meta *sourceMetadata) (sett
 }
 
 // readGroups reads the members of the groups, and then the offsets of those that are wanted. The offsets of a group without members
-// are therefore final. stable sets RequireStable and includes share groups, and named, unless nil, limits the partitions.
+// are therefore final. stable sets RequireStable, and named, unless nil, limits the partitions.
 func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool, stable bool, named []wire.OffsetFetchRequestTopic) {
 	byAddress := map[string][]*sourceGroup{}
 	for _, g := range groups {
@@ -188,7 +188,7 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 				return err
 			}
 
-			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.isShareGroup() || !stable })
+			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.isShareGroup() })
 			if err := cmp.Or(l.fetchStartOffsets(shares), l.chargeGroups(shares)); err != nil {
 				return err
 			}
@@ -391,8 +391,10 @@ func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
 		g.offsets = nil
 		for _, t := range entry.Topics {
 			for _, p := range t.Partitions {
-				g.addOffset(t.TopicName,
-					wire.OffsetFetchResponsePartition{PartitionIndex: p.PartitionIndex, CommittedOffset: p.StartOffset, ErrorCode: p.ErrorCode})
+				// A partition that the group has not fetched from yet has -1. All of its records may be queued.
+				g.addOffset(t.TopicName, wire.OffsetFetchResponsePartition{
+					PartitionIndex: p.PartitionIndex, CommittedOffset: max(p.StartOffset, 0), ErrorCode: p.ErrorCode,
+				})
 			}
 		}
 	}

@@ -65,6 +65,8 @@ type coordinator struct {
 	// discovered, observed and polled are when discover, observe and storePending last began. inventoryDue is when the configs of groups are
 	// next read.
 	discovered, observed, polled, inventoryDue time.Time
+	// shareGroups are the sorted names of the share groups as of the last snapshot.
+	shareGroups []string
 	// latest is the last snapshot read, and pending the one that waits for the copy. Both may be nil.
 	latest, pending *snapshot
 	// missing holds the time since which all source brokers have denied that a topic exists.
@@ -231,6 +233,10 @@ func (c *coordinator) storePending() {
 		c.withFindings(func(f *Findings) { f.OffsetObstacles, f.SkippedGroups = nil, nil })
 		return
 	}
+
+	groups := recordedGroups(reports.image, c.name)
+	groups.update(reports.image, snap, reached)
+	c.recordGroups(groups) // after a failure, the earlier start offsets remain, which only repeats more jobs
 
 	counts := snap.countOffsets(reached)
 	c.m.locked(func() { c.counts = counts })

@@ -93,12 +93,9 @@ func (c *client) preview(image *metadata.Image, meta *sourceMetadata, def *contr
 		}
 
 		here := config.IsDeletionProtected(image.Config(metadata.TopicResource, name)) || config.IsDeletionProtected(def.Settings.Configs)
-		if there := configs[name].protected; here && !there {
+		if here && !configs[name].protected {
 			result.Warnings = append(result.Warnings,
 				topicIssue(name, "only this cluster protects it from deletion, and it loses the records that are deleted in the source"))
-		} else if there && !here {
-			result.Warnings = append(result.Warnings,
-				topicIssue(name, "its deletion.protection.enable is not copied; to protect the copy, set that config in this cluster too"))
 		}
 	}
 

@@ -29,6 +29,13 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	leftovers := m.leftoverOffsets(image, def, req.Topics)  // they are not counted once their topics have stopped
 	uncopied := m.gatherAfter(&req).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 
+	// The handover precedes the stop, so that no client finds a writable topic without it. Nothing in it can prevent the failover.
+	inv := inventoryOf(def)
+	groups := inv.groups()
+	maps.Copy(groups, recordedGroups(image, req.Name))
+	h := &handover{m: m, def: def, dryRun: req.DryRun}
+	h.run(&req, groups)
+
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&req, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.awaitApplied(m.o.Controller.Stop(stop)); err != nil {
 		return commandResult{}, err
@@ -67,7 +74,7 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	}
 
 	result.Warnings = slices.Concat(result.Warnings, adminapi.GrowthWarnings(result.Stopped), reports.omissionLosses(image, def, only),
-		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
+		uncopied, h.failed, h.warnings, inv.losses(), leftovers, keptDefaults(image, names, stop.Defaults))
 	return result, nil
 }
 
@@ -98,15 +105,14 @@ func keptDefaults(image *metadata.Image, topics []string, defaults map[string]st
 	return []issue{{Reason: "a broker has not responded, so the topics keep the source's defaults as topic configs"}}
 }
 
-// leftoverOffsets describes the copied group offsets that the source no longer has, and the local positions of its share groups.
+// leftoverOffsets describes the copied group offsets that the source no longer has.
 func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, topics []string) (losses []issue) {
 	only, _ := newFilter(topics) // selectTopics has checked them
 	var source group.OffsetCounts
 	var failure error
 
 	local := group.OffsetCounts{}
-	for _, resp := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
-		losses = append(losses, resp.SharePositions...)
+	for _, resp := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true}) {
 		failure = cmp.Or(failure, resp.err)
 		maps.Copy(local, resp.Offsets)
 		if resp.SourceOffsets != nil {
@@ -116,7 +122,7 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 
 	// Only the coordinator has the source's counts, and only once it has sent a snapshot to the group coordinators.
 	if failure != nil || (source == nil && len(local) > 0) {
-		return append(losses, issue{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"})
+		return []issue{{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"}}
 	}
 
 	for _, name := range sortedKeys(local) {

@@ -59,7 +59,6 @@ type Groups interface {
 	PartitionFor(groupID string) int32
 	StoreMirrored(group.MirroredOffsets) (skipped string, err error)
 	MirroredGroups(mirror string) (group.OffsetCounts, error)
-	SharedTopics(groupID string) ([]wire.DescribeShareGroupOffsetsRequestTopic, wire.ErrorCode)
 }
 
 // Options configures a Manager. Metrics and Log may be nil.

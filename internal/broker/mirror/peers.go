@@ -18,7 +18,7 @@ type PeerRequest struct {
 	// Probe asks the broker to connect to the source.
 	Probe bool                   `json:"probe,omitempty"`
 	Store *group.MirroredOffsets `json:"store,omitempty"`
-	// Groups asks for the broker's groups that have offsets from the mirror, and for SharePositions.
+	// Groups asks for the broker's groups that have offsets from the mirror.
 	Groups bool `json:"groups,omitempty"`
 	// Defaults asks for the broker's defaults of topic configs.
 	Defaults bool `json:"defaults,omitempty"`
@@ -27,7 +27,7 @@ type PeerRequest struct {
 	// Share is the fraction of the throttle that the broker may use.
 	Share float64 `json:"share,omitempty"`
 
-	// Topics are filters for the report and SharePositions. Topic instead names one topic, which need not be mirrored.
+	// Topics are filters for the report. Topic instead names one topic, which need not be mirrored.
 	Topic  string   `json:"topic,omitempty"`
 	Topics []string `json:"topics,omitempty"`
 	// CheckedWithin makes the reported partitions repeat a continuity check that is older.
@@ -62,8 +62,6 @@ type PeerResponse struct {
 	Limited        bool  `json:"limited,omitempty"`
 	// Findings are set by the coordinator.
 	Findings *Findings `json:"findings,omitempty"`
-	// SharePositions names the topics that the source's share groups have read in this cluster.
-	SharePositions []issue `json:"sharePositions,omitempty"`
 }
 
 // PartitionReport is a leader's view of a partition. It has ages instead of times, so that clocks need not agree. An age is
@@ -106,7 +104,6 @@ func (m *Manager) Serve(req PeerRequest) (resp PeerResponse, err error) {
 		resp.Skipped, err = m.o.Groups.StoreMirrored(*req.Store)
 	case req.Groups:
 		resp.Offsets, err = m.o.Groups.MirroredGroups(req.Mirror)
-		resp.SharePositions = m.sharePositions(&req)
 		m.locked(func() {
 			if c := m.coordinators[req.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts

@@ -27,10 +27,12 @@ func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 
 	snap := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
 	groups := snap.groupsByTopic()
+	topics := map[string]*metadata.Topic{}
 	for _, name := range p.names {
 		t, mirrored := localTopic(reports.image, name)
 		planned := adminapi.PlannedTopic{Topic: name, State: mirrored.State.String(), Groups: groups[name]}
 		if t != nil && snap.topics[name] != nil {
+			topics[name] = t
 			planned.LastWriteMs = reports.lastWrite(t, snap.topics[name])
 		}
 		result.Plan = append(result.Plan, planned)
@@ -38,11 +40,11 @@ func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 
 	result.PlanID = planID(reports.image, p.names)
 
-	inv := inventoryOf(def)
 	result.Warnings = slices.Concat(result.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
-		inv.Unmatched, inv.configLosses(reports.image), keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
-	for _, resp := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
-		result.Warnings = append(result.Warnings, resp.SharePositions...)
+		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
+	if p.quiet != nil {
+		warnings, failed := p.handOver(def, snap, topics) // the promotion waits until they have reached the snapshot
+		result.Warnings = slices.Concat(result.Warnings, warnings, failed)
 	}
 }
 

@@ -145,11 +145,11 @@ func TestPromotionStoresTheOffsetsOfAnApplication(t *testing.T) {
 	s.dest.expectCommand(line+" --dry-run", nil, 0, "moved-queue, output-queue, queue.*delivered again.*Group queue also")
 	s.dest.expectOffset("g", "t", 1)
 	s.dest.expectStart("queue", "t", -1)
-	s.dest.expectCommand(line+" --yes", nil, 0, "group moved: the group has committed.*group moved-queue: the share group has start.*Promoted")
+	s.dest.expectCommand(line+" --yes", nil, 0, "group moved-queue: .*the lower one wins.*group moved: the group has committed.*Promoted")
 	for group, want := range map[string]int64{"g": 2, "moved": 1, "unnamed": -1} {
 		s.dest.expectOffset(group, "t", want)
 	}
-	for group, want := range map[string]int64{"queue": 2, "moved-queue": 3, "output-queue": 2} {
+	for group, want := range map[string]int64{"queue": 2, "moved-queue": 2, "output-queue": 2} {
 		s.dest.expectStart(group, "u", want)
 	}
 	s.dest.expectStart("queue", "t", 1)

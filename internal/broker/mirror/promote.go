@@ -53,7 +53,7 @@ func (m *Manager) Promote(ctx context.Context, req adminapi.MirrorChange) (admin
 
 		promo := &promotion{operation: op, request: req, only: only}
 		for _, name := range req.Groups {
-			promo.groups = append(promo.groups, &groupSync{operation: op, request: adminapi.SyncMirrorGroup{Group: name}})
+			promo.groups = append(promo.groups, &groupSync{operation: op, request: adminapi.SyncMirrorGroup{Group: name}, rewind: true})
 		}
 
 		obstacles, err := op.retry(promo.attempt)
@@ -264,9 +264,10 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *sourceMetadata, copy
 	}
 
 	stored := p.store(snap, reached, true)
-	p.warnings = append(p.warnings, stored.skipped...)
-	if len(stored.failed) > 0 {
-		return stored.failed
+	warnings, failed := p.handOver(def, snap, reached)
+	p.warnings = slices.Concat(p.warnings, stored.skipped, warnings)
+	if failed = append(stored.failed, failed...); len(failed) > 0 {
+		return failed
 	}
 
 	if obstacles, _ = p.syncGroups(false); len(obstacles) > 0 {
@@ -284,6 +285,18 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *sourceMetadata, copy
 		return obstacles
 	}
 	return p.quietObstacles(snap)
+}
+
+// handOver runs a handover with the start offsets of a snapshot, and the configs that the source has now.
+func (p *promotion) handOver(def *metadata.Mirror, snap *snapshot, reached map[string]*metadata.Topic) (warnings, failed []issue) {
+	image := p.m.image.Load()
+	groups := recordedGroups(image, p.name)
+	groups.update(image, snap, reached)
+
+	h := &handover{m: p.m, def: def, dryRun: p.request.DryRun}
+	h.readConfigs(p.source, groups)
+	h.run(&p.request, groups)
+	return h.warnings, h.failed
 }
 
 // mismatch returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower

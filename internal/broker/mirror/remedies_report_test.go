@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/broker/mirror"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -24,14 +26,6 @@ func (c *cluster) restart() {
 	c.t.Helper()
 	check(c.t, c.RestartNode(c.ctx(), 1))
 	c.expectStatus(`"name":"m"`)
-}
-
-// alterGroups runs every brolga group alter command of the last message in the destination.
-func (s *scene) alterGroups() {
-	s.Helper()
-	for _, command := range regexp.MustCompile(`brolga group alter \S+ --set \S+`).FindAllString(s.last, -1) {
-		s.do(s.dest, command)
-	}
 }
 
 // expectJobs requires that a share group receives exactly these values of t first.
@@ -53,113 +47,47 @@ func (c *cluster) expectJobs(group string, want ...string) {
 // reportRemedies are those for what a mirror does not copy, or cannot check.
 var reportRemedies = []remedy{
 	{
-		name: "protect a copy from deletion", records: "0:a 1:b", offset: 1,
-		advice: []string{"to protect the copy, set that config in this cluster too"},
+		name: "remove a group config that would win over the source's", records: "0:a 1:b", offset: 1, whole: true,
+		advice: []string{"To get the source's instead, run brolga group alter … --unset … before the group moves"},
 		follow: func(s *scene) {
-			const protect = "brolga topic alter t --set deletion.protection.enable=true"
-			s.do(s.source, protect)
-			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: its deletion.protection.enable is not copied")
-			s.see(s.dest, "brolga mirror verify FILE", "Only one of the clusters protects it from deletion")
-			if strings.Contains(s.last, "Waiting for up to") {
-				s.Errorf("verify waited for a config that is never copied:\n%s", s.last)
-			}
-			s.see(s.dest, "brolga mirror promote m --topics t --dry-run", "Deletion protection is not mirrored")
-			s.do(s.dest, protect)
-
-			s.do(s.source, "brolga topic alter t --unset deletion.protection.enable")
-			s.see(s.dest, "brolga mirror update m --topics t,u", "topic t: only this cluster protects it from deletion")
-			s.do(s.dest, promoteT)
-			s.see(s.dest, "brolga topic delete t --dry-run", "protected by deletion.protection.enable")
-		},
-	},
-	{
-		name: "deliver queued records and set group configs without the source", records: "0:a 1:b", offset: 1, whole: true,
-		advice: []string{"run brolga group alter … --set … before it starts here"},
-		follow: func(s *scene) {
-			s.source.setStart("workers", "t", 1)
-			s.do(s.source, "brolga group alter workers --set share.isolation.level=read_committed --set share.auto.offset.reset=latest "+
-				"--dead-letter-topic dlq.workers")
 			s.do(s.source, "brolga group alter g --set lag.warning.ms=2h")
-			s.dest.expectStatus(`"topic":"dlq.workers"`)
-			const named = `(?s)workers: after a failover, this share group skips.*group g: its configs.*dlq.workers.*read_committed`
-			s.see(s.dest, previewM, named)
-
-			// The source loses its group coordinator before it disappears.
-			s.proxy.set(func(_, resp wire.Message) {
-				switch r := resp.(type) {
-				case *wire.ListGroupsResponse:
-					r.Groups = nil
-				case *wire.FindCoordinatorResponse:
-					r.ErrorCode = wire.CoordinatorNotAvailable
-				}
-			})
-			s.see(s.dest, statusM, "Offsets delayed: group workers")
-			check(s.T, s.source.Close())
-			s.dest.restart()
-			s.do(s.dest, failoverM+" --yes")
-			check(s.T, matches(named, s.last))
-			s.alterGroups()
-			s.seeNo(previewM, "brolga group alter")
-			s.see(s.dest, "kafka-configs --describe --group g", "lag.warning.ms=7200000")
-			s.see(s.dest, "kafka-configs --describe --group workers", "share.isolation.level=read_committed")
-			s.dest.expectJobs("workers", "a", "b")
-		},
-	},
-	{
-		name: "prepare the groups that verify names", records: "0:a 1:b", offset: 1, whole: true,
-		follow: func(s *scene) {
-			s.source.setStart("workers", "t", 1)
-			s.source.setStart("deleted", "t", 1)
-			s.do(s.source, "brolga group alter g --set lag.warning.ms=2h")
-			s.see(s.dest, previewM, "group deleted: after a failover")
-			s.do(s.source, "kafka-share-groups --delete --group deleted")
-			s.seeNo(previewM, "group deleted")
-			s.see(s.dest, verifyFile, `(?s)WARNING  group g: lag.warning.ms.*WARNING .*group workers: .*skips.*see the 2 warnings`)
-			s.alterGroups()
 			s.see(s.dest, verifyFile, `^Compared .* No differences were found\.\n$`)
-			s.do(s.dest, "brolga mirror promote m") // the preparation must not displace the real position
-			s.dest.expectJobs("workers", "b")
-			s.seeNo(verifyFile, "own position")
-			s.seeNo(previewM, "own position")
-		},
-	},
-	{
-		name: "set the key order that the plan of a promotion names", records: "0:a 1:b", offset: 1, whole: true,
-		follow: func(s *scene) {
-			const plan, named = "brolga mirror promote m --dry-run", "group workers.*share.delivery.order=key"
-			s.source.setStart("workers", "t", 1)
-			s.do(s.source, "brolga group alter workers --set share.delivery.order=key")
-			s.see(s.dest, previewM, named)
-			s.see(s.dest, plan, "(?s)Group configs, such as share.delivery.order, are not mirrored.*"+named)
-			s.alterGroups()
-			s.seeNo(plan, named)
+			s.do(s.dest, "brolga group alter g --set lag.warning.ms=1h")
+			s.see(s.dest, verifyFile, `WARNING  group g: lag.warning.ms is 7200000 in the source and 3600000 in the destination`)
+			s.do(s.dest, regexp.MustCompile(`brolga group alter g --unset \S+`).FindString(s.last))
 			s.do(s.dest, "brolga mirror promote m")
-			s.see(s.dest, "kafka-configs --describe --group workers", "share.delivery.order=key")
-			s.dest.expectJobs("workers", "b")
+			s.see(s.dest, "kafka-configs --describe --group g", "lag.warning.ms=7200000")
 		},
 	},
 	{
-		name: "delete the position that a drill has left in the standby", records: "0:a 1:b", offset: 1, whole: true,
-		advice: []string{"first stop it here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"},
+		name: "recover the jobs of a share group that had members", records: "0:a 1:b", offset: 1, whole: true,
+		advice: []string{"to recover them, stop its members and run %s", "brolga group reset-offsets %s --topic %s:%d --to-offset %d"},
 		follow: func(s *scene) {
-			const named = "group workers.*: this share group keeps its own position"
 			s.source.setStart("workers", "t", 1)
 			s.dest.setStart("workers", "t", 2)
-			s.do(s.dest, "brolga group alter workers --set share.auto.offset.reset=earliest")
-			s.see(s.dest, verifyFile, named)
+			member := &kmsg.ShareGroupHeartbeatRequest{GroupID: "workers", MemberID: "m", SubscribedTopicNames: []string{"t"}}
+			s.dest.request(s.dest.client, member, `"ErrorCode":0`)
+			const named = "topic t: group workers: the share group has members.* would skip 1 job "
 			s.see(s.dest, previewM, named)
 			s.see(s.dest, promoteT+" --dry-run", named)
 			check(s.T, s.source.Close())
-			s.do(s.dest, failoverM)
-			s.do(s.dest, strings.Replace(s.advised("kafka-share-groups"), "GROUP", "workers", 1))
-			s.dest.expectJobs("workers", "a", "b")
+			s.do(s.dest, failoverM+" --yes")
+			check(s.T, matches(named, s.last))
+
+			s.dest.expectStart("workers", "t", 2)
+			member.MemberEpoch = -1 // it leaves
+			s.dest.request(s.dest.client, member, `"ErrorCode":0`)
+			s.do(s.dest, regexp.MustCompile(`brolga group reset-offsets .*`).FindString(s.last))
+			s.dest.expectJobs("workers", "b")
 		},
 	},
 	{
-		name: "rewind a share group that has skipped records, as the reference says", records: "0:a 1:b", offset: 1,
+		name: "rewind a share group whose start offsets could not be stored", records: "0:a 1:b", offset: 1,
+		advice: []string{"stop it and run brolga group reset-offsets GROUP --topic TOPIC --to-earliest"},
 		follow: func(s *scene) {
 			s.dest.setStart("workers", "t", 2)
-			s.see(s.dest, "brolga group reset-offsets workers --to-earliest --yes", "reset")
+			s.note(mirror.RewindAdvice)
+			s.do(s.dest, strings.Replace(s.advised("brolga group reset-offsets"), "GROUP", "workers", 1))
 			s.dest.expectJobs("workers", "a", "b")
 		},
 	},

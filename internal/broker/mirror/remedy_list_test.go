@@ -231,7 +231,6 @@ var manualRemedies = []string{
 
 // notRemedies only look like advice.
 var notRemedies = []string{
-	"deletion.protection.enable is not copied",
 	"create ACLs", "delete ACLs", "Create ACL", "Delete ACL", "Delete quota", "Set quota", "brolga does not support", "brolga does not have",
 	"set to a hidden value",
 	"Migrate from Kafka, or fail over between clusters", "Invalid stop offset or reset marker", "brolga log accept-loss has given up",

@@ -150,7 +150,7 @@ func (c *coordinator) readGroups(
 ) (err error) {
 	expected := []string{scope.group}
 	if scope.group == "" {
-		if expected, err = c.knownGroups(inventoryOf(def).ShareGroups, scope.stable); err != nil {
+		if expected, err = c.knownGroups(recordedGroups(c.m.image.Load(), c.name).names(true), scope.stable); err != nil {
 			return err
 		}
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
@@ -371,7 +371,8 @@ func (t *topicSnapshot) endOffsets() (offsets []int64) {
 func (s *snapshot) offsetsOf(g *sourceGroup, topics map[string]*metadata.Topic) (offsets []group.MirroredOffset) {
 	for _, o := range g.offsets {
 		if t := topics[o.Topic]; t != nil && int(o.Partition) < len(s.topics[o.Topic].ends) {
-			o.TopicID, o.Offset = t.ID, min(o.Offset, s.topics[o.Topic].ends[o.Partition].offset)
+			o.End = s.topics[o.Topic].ends[o.Partition].offset
+			o.TopicID, o.Offset = t.ID, min(o.Offset, o.End)
 			offsets = append(offsets, o)
 		}
 	}
@@ -406,7 +407,9 @@ func (c *coordinator) store(snap *snapshot, topics map[string]*metadata.Topic, f
 		}
 		offsets := snap.offsetsOf(g, topics)
 		counts[i] = len(offsets)
-		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: snap.stamp, Final: final, Share: g.isShareGroup()}, offsets)
+		if !g.isShareGroup() { // start offsets wait in the metadata for a handover
+			skipped[i], err = c.m.storeGroup(c.name, group.MirroredOffsets{Group: g.name, Stamp: snap.stamp, Final: final}, offsets)
+		}
 		return err
 	})
 
@@ -427,7 +430,7 @@ func (c *coordinator) store(snap *snapshot, topics map[string]*metadata.Topic, f
 
 // storeGroup sends a group's offsets to its coordinator, in as many requests as their size needs. req has the other arguments. skipped
 // is the first reason that the coordinator has given for not storing some.
-func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
+func (m *Manager) storeGroup(mirror string, req group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
 	const offsetBytes = 192 // an upper bound for the JSON of an offset without its topic and metadata
 	const maxRetries = 3
 
@@ -438,13 +441,13 @@ func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.Mirr
 		}
 
 		req.Offsets, offsets = offsets[:n], offsets[n:]
-		resp, err := c.sendOffsets(req)
+		resp, err := m.sendOffsets(mirror, req)
 		// A new __consumer_offsets partition needs a moment to load.
 		for range maxRetries {
-			if !errors.Is(err, wire.CoordinatorLoadInProgress) || !c.m.o.Sched.Sleep(c.ctx, pollInterval) {
+			if !errors.Is(err, wire.CoordinatorLoadInProgress) || !m.o.Sched.Sleep(m.ctx, pollInterval) {
 				break
 			}
-			resp, err = c.sendOffsets(req)
+			resp, err = m.sendOffsets(mirror, req)
 		}
 		if err != nil {
 			return "", err
@@ -456,7 +459,7 @@ func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.Mirr
 
 // sendOffsets sends one request to the group's coordinator. It first creates the internal topics that the coordinator needs, which
 // do not exist in a cluster that has had no groups yet.
-func (c *coordinator) sendOffsets(req group.MirroredOffsets) (PeerResponse, error) {
+func (m *Manager) sendOffsets(mirror string, req group.MirroredOffsets) (PeerResponse, error) {
 	needed := []string{metadata.OffsetsTopic}
 	if req.Share {
 		needed = append(needed, metadata.ShareStateTopic)
@@ -464,19 +467,19 @@ func (c *coordinator) sendOffsets(req group.MirroredOffsets) (PeerResponse, erro
 
 	for _, name := range needed {
 		exists := func(image *metadata.Image) bool { return image.TopicByName(name) != nil }
-		if exists(c.m.image.Load()) {
+		if exists(m.image.Load()) {
 			continue
 		}
-		if err := c.m.o.CreateCoordinatorTopic(name); err != nil || !c.m.await(time.Second, exists) {
+		if err := m.o.CreateCoordinatorTopic(name); err != nil || !m.await(time.Second, exists) {
 			return PeerResponse{}, fmt.Errorf("failed to create %s: %w", name, cmp.Or[error](err, wire.RequestTimedOut))
 		}
 	}
 
-	image := c.m.image.Load()
+	image := m.image.Load()
 	topic := image.TopicByName(metadata.OffsetsTopic)
-	number := c.m.o.Groups.PartitionFor(req.Group)
+	number := m.o.Groups.PartitionFor(req.Group)
 	if topic == nil || int(number) >= topic.PartitionCount() || topic.Partition(number).Leader < 0 {
 		return PeerResponse{}, wire.CoordinatorNotAvailable
 	}
-	return c.m.send(topic.Partition(number).Leader, PeerRequest{Mirror: c.name, MetadataOffset: image.EndOffset(), Store: &req})
+	return m.send(topic.Partition(number).Leader, PeerRequest{Mirror: mirror, MetadataOffset: image.EndOffset(), Store: &req})
 }

@@ -18,6 +18,7 @@ type groupSync struct {
 	offsets []group.MirroredOffset // what was last sent to the group's coordinator
 	// keptLocal is set if the last attempt's only obstacle was the group's state in this cluster.
 	keptLocal bool
+	rewind    bool // see group.MirroredOffsets
 }
 
 // SyncGroup implements adminapi.MirrorSyncGroupOperation.
@@ -37,7 +38,21 @@ func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (
 			return commandResult{Obstacles: obstacles}, err
 		}
 
-		result := commandResult{Done: true, SourceClusterID: op.clusterID, Topics: sortedKeys(sync.pending.topics)}
+		_, def, err := op.current()
+		if err != nil {
+			return commandResult{}, err
+		}
+
+		// The group starts here before its topics are promoted, so it needs its configs now.
+		h := &handover{m: m, def: def, dryRun: req.DryRun}
+		groups := groupStates{req.Group: recordedGroups(m.image.Load(), req.Name)[req.Group]}
+		h.readConfigs(op.source, groups)
+		h.adoptConfigs(groups[req.Group].configsOf(req.Group))
+
+		result := commandResult{
+			Done: len(h.failed) == 0, Partial: len(h.failed) > 0, Obstacles: h.failed, Warnings: h.warnings,
+			SourceClusterID: op.clusterID, Topics: sortedKeys(sync.pending.topics),
+		}
 		for _, stored := range sync.offsets {
 			result.Offsets = append(result.Offsets, adminapi.MirrorOffset{Topic: stored.Topic, Partition: stored.Partition, Offset: stored.Offset})
 		}
@@ -110,8 +125,10 @@ func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
 	}
 
 	s.offsets = s.pending.offsetsOf(source, reached)
-	req := group.MirroredOffsets{Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.isShareGroup()}
-	skipped, err := s.storeGroup(req, s.offsets)
+	req := group.MirroredOffsets{
+		Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.isShareGroup(), Rewind: s.rewind,
+	}
+	skipped, err := s.m.storeGroup(s.name, req, s.offsets)
 	switch {
 	case err != nil:
 		return s.obstacle("failed to store its offsets: " + textOf(err)), false

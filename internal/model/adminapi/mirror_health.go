@@ -127,24 +127,6 @@ const SecondAttemptAdvice = "stop its clients here, save the records and group o
 const SourceGrowthAdvice = "if a producer was left behind, move it and produce those records here; if the migration was rolled back, " +
 	SecondAttemptAdvice
 
-// ShareResetKey is the group config that determines where a share group without a position starts.
-const ShareResetKey = "share.auto.offset.reset"
-
-// GroupConfigAdvice is the remedy for a group config that the destination lacks.
-func GroupConfigAdvice(group, key, value string) string {
-	return "run brolga group alter " + wording.ShellQuote(group) + " --set " + wording.ShellQuote(key+"="+value) + " before it starts here"
-}
-
-// ShareGroupLoss is the warning about a share group of the source whose ShareResetKey is not earliest in the destination.
-func ShareGroupLoss(group string) string {
-	return "after a failover, this share group skips its queued records; to deliver all retained records instead, even processed ones, " +
-		GroupConfigAdvice(group, ShareResetKey, "earliest")
-}
-
-// SharePositionLoss is the warning about a share group of the source that has also read a topic's copy. ShareResetKey then has no effect.
-const SharePositionLoss = "this share group keeps its own position here instead of the source's, so records may be skipped or " +
-	"repeated; unless it has already moved, first stop it here and run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC"
-
 // GrowthWarnings returns a warning for each promoted topic to which a producer has since written in the source.
 func GrowthWarnings(topics []MirrorTopic) (warnings []MirrorIssue) {
 	for i := range topics {

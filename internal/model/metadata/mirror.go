@@ -17,6 +17,10 @@ const MirrorEpochGap = 1_000_000
 // MaxOmittedTopics limits Mirror.Omitted.
 const MaxOmittedTopics = 100
 
+// MirrorResource is the config resource type that holds, under a mirror's name, package mirror's JSON document for each group of the
+// source. It is specific to brolga, and no config API accepts it.
+const MirrorResource int8 = 103
+
 // MirrorSettings are the parts of a Mirror that the operator chooses. Filters are regular expressions that match whole names.
 type MirrorSettings struct {
 	Topics        []string `json:"topics"`
@@ -172,7 +176,8 @@ type MirrorTopic struct {
 	Unreachable bool
 	// SourceLost is set, with Cause, once the source topic has been deleted. Any source topic with its name is then another one.
 	SourceLost bool
-	// Overrides lists, separated by commas, the mirrored configs that the source topic sets itself. It may be "none", or empty if unknown.
+	// Overrides lists, separated by commas, the mirrored configs that the source topic sets itself, and deletion.protection.enable if that
+	// is true. It may be "none", or empty if unknown.
 	Overrides string
 }
 

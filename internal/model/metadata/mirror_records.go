@@ -201,6 +201,9 @@ func (e *Editor) setMirror(record *wire.MirrorRecord) (err error) {
 func (e *Editor) removeMirror(name string) {
 	all := &e.next.mirrors
 	treeRemove(&all.byName, e.owner, name)
+	for group := range e.next.Config(MirrorResource, name) {
+		e.setConfig(&wire.ConfigRecord{ResourceType: MirrorResource, ResourceName: name, Name: group})
+	}
 
 	var released []releasedName
 	for key := range treeAll(&all.released) {

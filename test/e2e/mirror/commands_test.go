@@ -132,6 +132,7 @@ func TestSettingsAndAuthorizersAreCompared(t *testing.T) {
 	old.create("t", 1)
 	old.tool("configs --alter --entity-type brokers --entity-default --add-config min.insync.replicas=2")
 	old.tool("configs --alter --group idle --add-config share.auto.offset.reset=earliest")
+	c.tool("configs --alter --group idle --add-config share.auto.offset.reset=latest")
 	old.tool("configs --alter --user shop --add-config producer_byte_rate=1000000")
 	old.tool("acls --add --allow-principal User:shop --operation Create --cluster")
 	file := c.mirrorFrom(old)

@@ -121,25 +121,26 @@ func TestFailoverDrill(t *testing.T) {
 	fillForGuide(east)
 	east.tool("group alter workers --set share.auto.offset.reset=earliest --set share.isolation.level=read_committed")
 	east.tool("configs --alter --user shop --add-config SCRAM-SHA-512=[password=change-me]")
-	const work = "console-share-consumer --topic orders --group workers --max-messages 100"
-	east.tool(work)
+	const work = "console-share-consumer --topic orders --group workers --max-messages "
+	east.tool(work + "100")
+	east.tool("share-groups --reset-offsets --group workers --topic orders --to-latest --execute") // its last jobs may be unacknowledged
 	g := guide{t, "docs/operate/mirroring.md", t.TempDir(), strings.NewReplacer("east:9092", east.Bootstrap(), "west:9092", west.Bootstrap())}
 	for name, other := range map[string]*cluster{"east": west, "west": east} {
 		g.save(filepath.Join(g.dir, name+".properties"), "east", name)
 		g.save(filepath.Join(other.Nodes[0].Get("mirror.config.dir"), name+".properties"), "east", name)
 	}
 	g.run("Failover drill", map[string]func(){
-		"brolga mirror verify":   func() { west.AwaitMirror(t, 0, "failover east --dry-run", "group workers") },
+		"brolga mirror verify":   func() { west.AwaitMirror(t, 0, "status east --json", `"groups": \[\s*"billing",\s*"workers"`) },
 		"brolga mirror failover": east.Nodes[0].Kill,
 		"brolga mirror create west": func() {
-			if jobs := strings.Fields(west.tool(work)); jobs[0] != "0" || jobs[99] != "99" {
+			if jobs := strings.Fields(west.tool(work + "1")); jobs[0] != "100" {
 				t.Errorf("the share group received %v", jobs)
 			}
 			east.Nodes[0].Start(t)
 			east.AwaitBrokers(t, 1)
 		},
 		"kafka-share-groups": func() {
-			east.AwaitMirror(t, 0, "verify "+filepath.Join(g.dir, "west.properties"), "keeps its own position")
+			east.AwaitMirror(t, 0, "failover west --dry-run", "group workers: .*the lower one wins")
 		},
 	})
 }

@@ -207,7 +207,7 @@ func (a *assessment) checkConfigs(topic string) error {
 		switch _, known := config.Topic(key); {
 		case !known:
 			a.add(warning, subject, "brolga does not support "+setting+", so it is not copied.", "Check that no application depends on it.")
-		case !config.MirroredTopicConfig(key):
+		case !config.MirroredTopicConfig(key) && key != config.DeletionProtectionKey:
 			a.add(warning, subject, setting+" is not copied.", "If you need it, set it on the copy, or pass it to create with --config.")
 		}
 	}
@@ -347,7 +347,7 @@ func (a *assessment) checkGroups() error {
 	inParallel(groups, func(group kadm.ListedGroup) {
 		if isShareGroup(group) {
 			a.add(warning, "share group "+group.Group, "Only its start offsets are copied, so later records may be delivered again.",
-				"Before you start it in the destination, run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
+				"If it starts before its topics are promoted, first run brolga mirror sync-group NAME GROUP, or it skips its backlog.")
 			return
 		}
 		_, err := a.source.committed(group.Group, false)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/base/wording"
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
-	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/exposure"
 )
@@ -155,12 +154,6 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 		a.warnOnError("group configs", err)
 	}
 
-	for _, group := range groups {
-		if isShareGroup(existing[group]) && copies[group].Effective[adminapi.ShareResetKey] != "earliest" {
-			a.add(warning, "group "+group, adminapi.ShareGroupLoss(group), "")
-		}
-	}
-
 	originals, err := a.source.groupConfigs(groups...)
 	if errors.Is(err, kerr.InvalidRequest) { // groups have configs from Kafka 4.0 on
 		return nil
@@ -168,14 +161,15 @@ func (a *assessment) checkGroupConfigs(existing kadm.ListedGroups) error {
 
 	for group, original := range originals {
 		local := copies[group]
-		maps.Copy(original.Dynamic, local.Dynamic) // only the keys matter
 		for _, key := range sortedKeys(original.Dynamic) {
-			def, _ := config.Group(key)
-			there, here := cmp.Or(original.Effective[key], notSet), cmp.Or(local.Effective[key], def.Default, notSet)
-			reported := key == adminapi.ShareResetKey && isShareGroup(existing[group])
-			if there != here && !reported {
-				a.add(warning, "group "+group, key+" is not copied. It is "+contrast(there, here),
-					"To match the source, "+adminapi.GroupConfigAdvice(group, key, original.Effective[key])+".")
+			if _, known := config.Group(key); !known {
+				a.add(warning, "group "+group, "brolga does not support "+key+", so it is not copied.", "Check that no application depends on it.")
+			}
+		}
+		for _, key := range sortedKeys(local.Dynamic) {
+			if there, here := cmp.Or(original.Effective[key], notSet), local.Effective[key]; there != here {
+				a.add(warning, "group "+group, key+" is "+contrast(there, here)+" The destination's value wins.",
+					"To get the source's instead, run brolga group alter "+wording.ShellQuote(group)+" --unset "+key+" before the group moves.")
 			}
 		}
 	}

@@ -126,7 +126,7 @@ func (t *tool) operatingCommands() []*cobra.Command {
 
 	syncGroup := t.command(t.syncGroup, native.Spec{
 		Use: "sync-group NAME GROUP", Short: "Copy the final offsets of a stopped group",
-		Long:    "Returns once the destination has the group's final offsets. Stop its consumers first.\n" + shareRisk,
+		Long:    "Returns once the destination has the group's final offsets and its configs. Stop its consumers first.\n" + shareRisk,
 		Example: "brolga mirror sync-group old billing",
 		Effect:  native.Changes,
 	})

@@ -80,9 +80,8 @@ func (t *tool) showPlan(mirror string, plan *adminapi.MirrorResult) error {
 	if !slices.ContainsFunc(plan.Plan, func(p adminapi.PlannedTopic) bool { return p.State == adminapi.MirrorMirroring }) {
 		return nil // no offsets will be stored
 	}
-	t.env.Outln(caveat, "Mirrored groups get their final offsets, except where they have made progress here.", shareRisk)
-	t.env.Outln("Deletion protection is not mirrored, so a topic has it only if it was set in this cluster.")
-	t.env.Outln("Group configs, such as share.delivery.order, are not mirrored either.")
+	t.env.Outln(caveat, "Consumer groups get their final offsets, except where they have made progress here.", shareRisk)
+	t.env.Outln("The topics and their groups get the source's deletion protection and group configs, unless they have values here.")
 	for _, name := range t.groups {
 		t.env.Outf("Group %s also gets its final offsets for the topics that stay mirrored.\n", name)
 	}

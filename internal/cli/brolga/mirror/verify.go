@@ -209,8 +209,8 @@ func (v *verification) compareTopic(topic *copiedTopic, found *findings) error {
 		return err
 	}
 
-	if config.IsDeletionProtected(original.values) != config.IsDeletionProtected(local.values) {
-		found.add(note, subject, "Only one of the clusters protects it from deletion.", "")
+	if config.IsDeletionProtected(local.values) && !config.IsDeletionProtected(original.values) {
+		found.add(note, subject, "Only the destination protects it from deletion.", "")
 	}
 
 	topic.configs = original
@@ -344,9 +344,6 @@ func (v *verification) compareGroups() error {
 
 	if slices.ContainsFunc(v.mirrors.Detached, func(t adminapi.MirrorTopic) bool { return v.copied[t.Topic] != nil }) {
 		v.add(note, "group offsets", "They were not compared for the topics of deleted mirrors.", "")
-	}
-	for _, group := range where(local.Groups(), func(name string) bool { return isShareGroup(local[name]) && isShareGroup(listed[name]) }) {
-		v.addError("group "+group, v.checkSharePositions(group))
 	}
 
 	awaited := map[string]kadm.Offsets{} // a group's topics can belong to several mirrors
@@ -506,19 +503,6 @@ func (v *verification) compareACLs() {
 		}
 		v.add(difference, subject, "Only the destination has "+a.String()+".", "If that is intended, add --skip-acls.")
 	}
-}
-
-// checkSharePositions warns about each topic that is not writable yet, and that a share group has read in the destination.
-func (v *verification) checkSharePositions(group string) error {
-	described, err := call(v.destination, "read the start offsets", func(ctx context.Context) (kadm.DescribedShareGroupsOffsets, error) {
-		return v.destination.admin.DescribeShareGroupOffsets(ctx, group)
-	})
-	for topic := range described[group].Offsets {
-		if c := v.copied[topic]; c != nil && c.State != adminapi.MirrorStopped {
-			v.add(warning, "group "+group+", topic "+topic, adminapi.SharePositionLoss, "")
-		}
-	}
-	return cmp.Or(err, described.Error())
 }
 
 // compareUnmirrored warns about what the mirrors omit, and applications would miss after a failover.

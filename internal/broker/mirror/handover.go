@@ -1,0 +1,155 @@
+package mirror
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
+	"github.com/brolga-io/brolga/internal/model/config"
+	"github.com/brolga-io/brolga/internal/model/metadata"
+)
+
+// deadLetterTopicKey is the group config that names a topic to which the brokers write.
+const deadLetterTopicKey = "errors.deadletterqueue.topic.name"
+
+// handover gives topics that are about to become writable, and their groups, the source's configs and start offsets.
+type handover struct {
+	m      *Manager
+	def    *metadata.Mirror
+	dryRun bool
+	// warnings describe where this cluster will differ from the source, and failed what another attempt may still apply.
+	warnings, failed []issue
+}
+
+// run hands over the copies that a change selects, with the groups that read them, that it names, or whose topics are unknown. It leaves
+// out the topics that have begun to stop, so that repeating a command moves no group back.
+func (h *handover) run(req *adminapi.MirrorChange, groups groupStates) {
+	reports := h.m.gather(PeerRequest{Mirror: req.Name, Topics: req.Topics})
+	only, _ := newFilter(req.Topics) // selectTopics has checked them
+
+	var configs []controller.MirrorConfig
+	copies := map[string]*metadata.Topic{}
+	for t, mirrored := range reports.image.MirrorTopics(req.Name) {
+		if !mirrored.State.Copy() || !only.selects(t.Name) {
+			continue
+		}
+		copies[t.ID.String()] = t
+		if strings.Contains(mirrored.Overrides, config.DeletionProtectionKey) {
+			configs = append(configs,
+				controller.MirrorConfig{Type: metadata.TopicResource, Name: t.Name, Key: config.DeletionProtectionKey, Value: "true"})
+		}
+	}
+	if len(copies) == 0 {
+		return
+	}
+
+	var starts []group.MirroredOffsets
+	for _, name := range slices.DeleteFunc(sortedKeys(groups), func(name string) bool { return !h.def.MatchesGroup(name) }) {
+		g := groups[name]
+		topicIDs := slices.DeleteFunc(sortedKeys(g.Starts), func(id string) bool { return copies[id] == nil })
+		if len(topicIDs) > 0 || len(g.Starts) == 0 || slices.Contains(req.Groups, name) {
+			configs = append(configs, g.configsOf(name)...)
+		}
+		for _, id := range topicIDs {
+			if g.Share {
+				starts = append(starts, group.MirroredOffsets{
+					Group: name, Offsets: reports.startsOf(g, copies[id]), Share: true, Rewind: true, DryRun: h.dryRun,
+				})
+			}
+		}
+	}
+
+	// The configs come first, so that a worker that is already waiting gets no job without them.
+	h.adoptConfigs(configs)
+	h.storeStarts(starts)
+}
+
+// configsOf returns the group's configs, sorted by key.
+func (g groupState) configsOf(name string) (configs []controller.MirrorConfig) {
+	for _, key := range sortedKeys(g.Configs) {
+		configs = append(configs, controller.MirrorConfig{Type: metadata.GroupResource, Name: name, Key: key, Value: g.Configs[key]})
+	}
+	return configs
+}
+
+// startsOf returns a share group's start offset for every partition of a topic, within the records that the leaders have.
+func (r *leaderReports) startsOf(g groupState, t *metadata.Topic) (offsets []group.MirroredOffset) {
+	for number := range t.Partitions() {
+		o := group.MirroredOffset{Topic: t.Name, Partition: number, Offset: g.start(t.ID.String(), number)}
+		if local := r.partitions[metadata.PartitionID{TopicID: t.ID, Partition: number}]; local != nil {
+			o.Offset, o.End = min(max(o.Offset, local.Start), local.HighWatermark), local.HighWatermark
+		}
+		offsets = append(offsets, o)
+	}
+	return offsets
+}
+
+// adoptConfigs sets the configs that have no value in this cluster, and names each of the others that differs.
+func (h *handover) adoptConfigs(configs []controller.MirrorConfig) {
+	file := h.m.newClient(identityOf(h.def))
+	unreadable := file.load() // after an error, it permits nothing
+	configs = slices.DeleteFunc(configs, func(c controller.MirrorConfig) bool {
+		topic := strings.TrimSpace(c.Value)
+		forbidden := c.Key == deadLetterTopicKey && topic != "" && !file.topics.matches(topic)
+		if forbidden {
+			h.warnings = append(h.warnings, notApplied(c, cmp.Or(textOf(unreadable), "the connection file does not permit that topic")))
+		}
+		return forbidden
+	})
+
+	for chunk := range slices.Chunk(configs, namesPerRequest) {
+		result, err := h.m.o.Controller.AdoptConfigs(controller.MirrorConfigs{Mirror: h.def.Name, Configs: chunk, ValidateOnly: h.dryRun})
+		err = h.m.awaitApplied(result.Offset, err)
+		for i, c := range chunk {
+			if err != nil {
+				h.failed = append(h.failed, notApplied(c, textOf(err)))
+			} else if result.Reasons[i] != "" {
+				h.warnings = append(h.warnings, notApplied(c, result.Reasons[i]))
+			}
+		}
+	}
+}
+
+func notApplied(c controller.MirrorConfig, cause string) issue {
+	reason := fmt.Sprintf("the source's %.200s=%.300s is not applied: %s", c.Key, c.Value, cause)
+	if c.Type == metadata.TopicResource {
+		return issue{Topic: c.Name, Reason: reason}
+	}
+	return issue{Group: c.Name, Reason: reason}
+}
+
+// storeStarts sends each request, which covers one topic, to its group's coordinator.
+func (h *handover) storeStarts(starts []group.MirroredOffsets) {
+	began := h.m.o.Sched.Now()
+	reasons := make([]string, len(starts))
+	errs := h.m.parallel(len(starts), func(i int) (err error) {
+		// In a standby, the coordinators' topics may only now be created and loaded.
+		for {
+			reasons[i], err = h.m.storeGroup(h.def.Name, starts[i], starts[i].Offsets)
+			if err == nil || h.m.o.Sched.Since(began) > metadataWait || !h.m.o.Sched.Sleep(h.m.ctx, pollInterval) {
+				return err
+			}
+		}
+	})
+
+	for i, req := range starts {
+		found := issue{Topic: req.Offsets[0].Topic, Group: req.Group, Reason: reasons[i]}
+		if errs[i] != nil {
+			found.Reason = "failed to store its start offsets: " + textOf(errs[i]) + "; if it starts here without them, " + rewindAdvice
+			h.failed = append(h.failed, found)
+		} else if found.Reason != "" {
+			h.warnings = append(h.warnings, found)
+		}
+	}
+}
+
+// readConfigs updates the configs of groups from the source. Those that it cannot read remain, with a warning.
+func (h *handover) readConfigs(source *client, groups groupStates) {
+	if complete, _ := source.groupConfigs(h.def, groups); !complete {
+		h.warnings = append(h.warnings, issue{Reason: incompleteGroups})
+	}
+}
