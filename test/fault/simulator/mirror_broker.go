@@ -141,6 +141,8 @@ func (p *process) serveMirror(req wire.Request, version int16) wire.Message {
 		return p.serveMirrorFetch(req, version)
 	case *wire.ListOffsetsRequest:
 		return p.serveListOffsets(req)
+	case *wire.ListConfigResourcesRequest:
+		return new(wire.ListConfigResourcesResponse) // no group has configs
 	case *wire.DescribeConfigsRequest:
 		return p.serveTopicConfigs(req)
 	case *wire.ListGroupsRequest:
