@@ -59,7 +59,7 @@ func (l *Log) checkEpochsLocked(from int64) error {
 	return nil
 }
 
-// checkEpochAtLocked rebuilds the epochs if they disagree with the batch at offset. Unreadable batches prove nothing.
+// checkEpochAtLocked rebuilds the epochs if they disagree with the batch at offset. Corrupt batches prove nothing.
 func (l *Log) checkEpochAtLocked(offset int64) error {
 	list := l.segmentList()
 	i := segmentFor(list, offset)
@@ -95,8 +95,12 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 		return nil
 	}
 
-	l.epochs.unchecked = 0
-	return l.noteIfCorrupt(l.correctEpochsLocked())
+	// After a read error the epochs are still wrong, so they must stay unchecked.
+	err = l.noteIfCorrupt(l.correctEpochsLocked())
+	if err == nil {
+		l.epochs.unchecked = 0
+	}
+	return err
 }
 
 // isFutureEpoch reports whether the partition has not reached the epoch yet.
