@@ -235,7 +235,8 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 }
 
 // MarkIncomplete records that a log has lost data, so that the next process does not report a previous broker epoch,
-// even after a clean shutdown. A directory in which this fails goes offline.
+// even after a clean shutdown. A directory in which this fails goes offline. The caller should register even then: that outdates the
+// epoch in any file that remains, whereas stopping would let the next process claim it.
 func (d *Dirs) MarkIncomplete() error {
 	d.SetBrokerEpoch(UnknownBrokerEpoch)
 	var errs []error
