@@ -176,6 +176,19 @@ func TestRepairUsesAFollower(t *testing.T) {
 	c.mustConsume("t", 0, 70)
 }
 
+func TestAcceptLossNeedsTheCheckOfEveryBroker(t *testing.T) {
+	t.Parallel()
+	f := fleet.Start(t, 3, quickly("storage.url=file://"+t.TempDir())...)
+	c := newCluster(t, f)
+	c.create("t", 3)
+	c.produce("t", 0, 50)
+	c.awaitEviction("t", 30, f.Nodes...)
+
+	f.Node(3).Stop(t)
+	c.await(1, "broker 3 did not check the store", "storage", "accept-loss", "t-0", "--yes")
+	c.await(0, "are readable", "storage", "accept-loss", "t-0", "--yes", "--ignore-offline-replicas")
+}
+
 func TestRepairUsesABackup(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -95,7 +95,7 @@ also after --dry-run.`,
 		Example: "brolga storage accept-loss orders-0 --dry-run",
 		Args:    cobra.ExactArgs(1), Complete: []native.Names{native.Partitions}, Effect: native.Destroys,
 	})
-	acceptLoss.Flags().BoolVar(&s.ignoreOffline, "ignore-offline-replicas", false, "proceed although an offline replica may have the records")
+	acceptLoss.Flags().BoolVar(&s.ignoreOffline, "ignore-offline-replicas", false, "proceed although an offline broker may have the records")
 
 	for _, cmd := range []*cobra.Command{repair, acceptLoss} {
 		cmd.Flags().BoolVar(&s.quick, "quick", false, "read only the indexes of the objects, and the records on which a consumer has failed")

@@ -166,11 +166,16 @@ func (s *storage) quickNote() string {
 	return ""
 }
 
-// requireSharedStore returns an error if a broker reports that its store fails checkBrokers. A broker whose request fails is ignored.
-// Checking the store's identity would not be enough, because a recent copy of the store has it too.
+// requireSharedStore returns an error unless every broker passes checkBrokers, because one that does not may have uploaded the records to
+// another store. Checking the store's identity would not be enough, because a recent copy of the store has it too.
 func (s *storage) requireSharedStore() error {
 	for _, r := range s.checkBrokers() {
-		if r.err == nil && r.value.Error != "" {
+		switch {
+		case s.ignoreOffline && slices.Contains(s.view.Fenced, r.id):
+		case r.err != nil:
+			return fmt.Errorf("Nothing was changed, because broker %d did not check the store: %w. Try again when it responds. If it is "+
+				"lost, stop it and add --ignore-offline-replicas.", r.id, r.err)
+		case r.value.Error != "":
 			return fmt.Errorf("Nothing was changed, because the store fails its check on broker %d: %s.", r.id, r.value.Error)
 		}
 	}
