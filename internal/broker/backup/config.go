@@ -2,6 +2,7 @@ package backup
 
 import (
 	"cmp"
+	"maps"
 	"strconv"
 	"time"
 
@@ -17,7 +18,7 @@ type Config struct {
 	CollectInterval time.Duration     // storage.gc.interval.ms
 	Uploads         int               // remote.log.manager.copier.thread.pool.size
 	URL             string            // storage.url
-	Defaults        map[string]string // config.RetentionDefaults
+	Defaults        map[string]string // config.RetentionDefaults, and those of metadata.BackupKeys that server.properties sets
 }
 
 // ConfigOf returns the settings in a broker's effective configuration.
@@ -38,8 +39,19 @@ func ConfigOf(effective *config.Effective) Config {
 		CollectInterval: ms("storage.gc.interval.ms"),
 		Uploads:         int(number("remote.log.manager.copier.thread.pool.size")),
 		URL:             effective.Static.String("storage.url"),
-		Defaults:        config.RetentionDefaults(effective.Lookup),
+		Defaults:        WithSchedule(config.RetentionDefaults(effective.Lookup), effective.Static),
 	}
+}
+
+// WithSchedule returns a copy of defaults, which may be nil, with those of metadata.BackupKeys that a node's file sets.
+func WithSchedule(defaults map[string]string, file *config.Static) map[string]string {
+	all := maps.Collect(maps.All(defaults))
+	for _, key := range metadata.BackupKeys {
+		if file.IsSet(key) {
+			all[key] = file.String(key)
+		}
+	}
+	return all
 }
 
 // excludes reports whether the records of a topic are left out of backups.

@@ -118,6 +118,9 @@ func (d *decision) alter(caller Caller, resource metadata.Resource, prepare func
 		d.recordOrigin(key, origins[key])
 	}
 
+	if alt.touches("table.enable") {
+		d.release(metadata.WithheldTables, resource.Name) // the operator has decided
+	}
 	if alt.touches(uncleanKey) {
 		d.runBatched((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}

@@ -91,8 +91,9 @@ func (c *partitionChange) dropAbsentReplicas() {
 	}
 }
 
-// FinishRestoreOperation is the operation of ChangeStorage that resumes the retention and offset expiry of restored topics. It
-// takes the topic defaults that all brokers share, by key, and returns FinishedRestore.
+// FinishRestoreOperation is the operation of ChangeStorage that resumes the retention and offset expiry of restored topics, and the
+// backup schedule. It takes the topic defaults that all brokers share and the schedule in the caller's file, by key, and returns
+// FinishedRestore.
 const FinishRestoreOperation = "restore.finish"
 
 // FinishedRestore is the result of FinishRestoreOperation.
@@ -104,6 +105,8 @@ type FinishedRestore struct {
 
 // finishRestore implements FinishRestoreOperation.
 func (d *decision) finishRestore(broker int32, defaults map[string]string) (result FinishedRestore, _ *apiError) {
+	d.resumeSchedule(defaults)
+
 	for t := range d.image.Topics() {
 		for _, p := range t.Partitions() {
 			if slices.ContainsFunc(p.Replicas, func(replica int32) bool { return d.image.Broker(replica) == nil }) {
@@ -132,6 +135,26 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 		d.Log.Info("Resuming the retention of restored topics", "topics", result.Topics, "broker", broker)
 	}
 	return result, nil
+}
+
+// resumeSchedule applies the backup schedule of the cluster's source, except the keys that are set in this cluster or in a broker's file.
+// This cluster has its own storage ID, so its backups are apart from the source's even in the same store.
+func (d *decision) resumeSchedule(file map[string]string) {
+	for _, key := range metadata.BackupKeys {
+		_, inFile := file[key]
+		_, inCluster := d.image.Config(metadata.BrokerResource, "")[key]
+		if value, withheld := d.release(metadata.WithheldSchedule, key); withheld && !inFile && !inCluster {
+			d.add(clusterConfig(key, value))
+		}
+	}
+}
+
+// release removes a key from a metadata.WithheldResource, and returns its value if it had one.
+func (d *decision) release(name, key string) (value string, withheld bool) {
+	if value, withheld = d.image.Config(metadata.WithheldResource, name)[key]; withheld {
+		d.add(&wire.ConfigRecord{ResourceType: metadata.WithheldResource, ResourceName: name, Name: key})
+	}
+	return value, withheld
 }
 
 // FinishRestore runs FinishRestoreOperation until no topic is left, and returns the number of topics.

@@ -192,3 +192,31 @@ func TestFinishRestore(t *testing.T) {
 		}
 	}
 }
+
+func TestFinishRestoreResumesTheScheduleExceptWhatTheOperatorHasSet(t *testing.T) {
+	t.Parallel()
+	records := append(restoredRecords(1, 1), clusterConfig("backup.exclude.topics", "own"))
+	for _, key := range metadata.BackupKeys {
+		records = append(records, &wire.ConfigRecord{
+			ResourceType: metadata.WithheldResource, ResourceName: metadata.WithheldSchedule, Name: key, Value: new("60000"),
+		})
+	}
+	f := newFixtureWith(t, func(o *Options) { o.Bootstrap = records }, "broker.session.timeout.ms=600000")
+	epoch := f.register(registration(1, 1))
+	client := StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return epoch },
+		Send: func(req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
+			return f.c.ChangeStorage(Caller{}, req)
+		}}
+
+	// The second call has no file, and must not apply what the first one has declined.
+	for _, file := range []map[string]string{{"backup.retention.ms": "70000"}, nil} {
+		if _, err := client.FinishRestore(file); err != nil {
+			t.Fatal(err)
+		}
+		for key, want := range map[string]string{"backup.exclude.topics": "own", "backup.interval.ms": "60000", "backup.retention.ms": ""} {
+			if got := f.image().Config(metadata.BrokerResource, "")[key]; got != want {
+				t.Errorf("%s is %q, want %q", key, got, want)
+			}
+		}
+	}
+}

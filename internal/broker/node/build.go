@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/logging"
 	"github.com/brolga-io/brolga/internal/broker/api"
 	"github.com/brolga-io/brolga/internal/broker/api/telemetry"
+	"github.com/brolga-io/brolga/internal/broker/backup"
 	"github.com/brolga-io/brolga/internal/broker/cluster/bootstrap"
 	"github.com/brolga-io/brolga/internal/broker/cluster/membership"
 	"github.com/brolga-io/brolga/internal/broker/controller"
@@ -192,7 +193,9 @@ func (n *Node) buildAPI() {
 
 	if n.isBroker() {
 		client := controller.StorageClient{BrokerID: opts.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
-		opts.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
+		opts.FinishRestore = func() (int, error) {
+			return client.FinishRestore(backup.WithSchedule(n.mirrors.TopicDefaults(), n.cfg))
+		}
 		opts.ReplicaStatus = n.replicaStatus
 		opts.Mirrors = n.mirrors
 		opts.TableStatus = n.tableStatus

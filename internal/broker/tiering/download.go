@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/broker/controller"
@@ -217,6 +218,14 @@ func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 	for range image.SuspendedTopics() {
 		status.SuspendedTopics++
 	}
+	status.WithheldSchedule = len(image.Config(metadata.WithheldResource, metadata.WithheldSchedule)) > 0
+	for name, id := range image.Config(metadata.WithheldResource, metadata.WithheldTables) {
+		if t := image.TopicByName(name); t != nil && t.ID.String() == id {
+			status.WithheldTables = append(status.WithheldTables, name)
+		}
+	}
+	slices.Sort(status.WithheldTables)
+
 	for key := range image.RemoteLogs() {
 		if image.Restoring(key.TopicID, key.Partition) {
 			status.Partitions++

@@ -187,6 +187,10 @@ type RestoreStatus struct {
 	Lazy         bool   `json:"lazy,omitempty"`
 	// SuspendedTopics is the number of topics whose retention is suspended until RestoreFinishOperation.
 	SuspendedTopics int `json:"suspendedTopics"`
+	// WithheldSchedule is set while the source's backup schedule waits for RestoreFinishOperation.
+	WithheldSchedule bool `json:"withheldSchedule,omitempty"`
+	// WithheldTables names the topics that had a table in the source, and whose table.enable no operator has set or removed since.
+	WithheldTables []string `json:"withheldTables,omitempty"`
 	// Partitions is the number of partitions in the cluster that some replica has not yet downloaded.
 	Partitions int `json:"partitions"`
 	// DownloadBytes is the size of the records that this broker has yet to download.

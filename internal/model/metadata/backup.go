@@ -127,6 +127,21 @@ func (i *Image) Restoring(topicID wire.UUID, partition int32) bool {
 	return ok && !config.IsTiered(i.Config(TopicResource, i.TopicByID(topicID).Name))
 }
 
+// WithheldResource is the config resource type that holds what a cluster restore has not applied. It is specific to brolga, and no
+// config API accepts it.
+const WithheldResource int8 = 104
+
+// The names of a WithheldResource.
+const (
+	// WithheldSchedule has the source's values of BackupKeys, until `brolga restore finish` applies them.
+	WithheldSchedule = "schedule"
+	// WithheldTables maps the name of each topic that had a table to its ID, until an operator sets or removes its table.enable.
+	WithheldTables = "tables"
+)
+
+// BackupKeys are the broker configs that make up the backup schedule.
+var BackupKeys = []string{"backup.exclude.topics", "backup.interval.ms", "backup.retention.ms"}
+
 // applyBackup applies records about backups and restores.
 func (e *Editor) applyBackup(record wire.Record) error {
 	switch record := record.(type) {

@@ -101,6 +101,7 @@ func NewPlan(backup *catalog.Descriptor, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	p.addConfigs()
+	p.withholdSchedule()
 	p.addPrincipals()
 	p.addSchemaIDs()
 	p.dropMirrors()
@@ -249,6 +250,9 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 		p.lowerMinISR = append(p.lowerMinISR, topic.Name)
 	}
 	p.stopMirrorTopic(topic)
+	if config.IsTrue(p.backup.Image.Config(metadata.TopicResource, topic.Name)["table.enable"]) {
+		p.withhold(metadata.WithheldTables, topic.Name, topic.ID.String())
+	}
 
 	p.Summary.Topics++
 	if config.IsTiered(configs) {
@@ -293,13 +297,14 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 	return configs, kept
 }
 
-// addConfigs adds the configs of groups and client metrics, the cluster-wide ones with their origins, and the saved searches.
+// addConfigs adds the configs of groups and client metrics, the cluster-wide ones with their origins, the saved searches, and what the
+// source still withheld from a restore of its own.
 func (p *planner) addConfigs() {
 	var brokers []string
 	for resource, configs := range p.backup.Image.Configs() {
 		switch {
 		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource,
-			resource.Type == metadata.ConfigOriginResource:
+			resource.Type == metadata.ConfigOriginResource, resource.Type == metadata.WithheldResource:
 			p.addResource(resource, configs)
 		case resource.Type != metadata.BrokerResource: // addTopic adds the configs of topics, and the rest is not restored
 		case resource.Name != "":
@@ -307,11 +312,6 @@ func (p *planner) addConfigs() {
 		default:
 			for _, key := range p.addResource(resource, configs) {
 				p.warn("The cluster-wide %s is lowered from %s to %d.", key, configs[key], len(p.Brokers))
-			}
-			for _, key := range slices.Sorted(maps.Keys(configs)) {
-				if isStoreKey(key) {
-					p.warn("The cluster-wide setting %s=%s is not restored.", key, configs[key])
-				}
 			}
 		}
 	}
@@ -325,7 +325,8 @@ func (p *planner) addConfigs() {
 func (p *planner) addResource(resource metadata.Resource, configs map[string]string) (lowered []string) {
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		value := configs[key]
-		if isStoreKey(key) || isThrottleKey(key) {
+		isSchedule := resource.Type == metadata.BrokerResource && slices.Contains(metadata.BackupKeys, key)
+		if isSchedule || isThrottleKey(key) {
 			continue
 		}
 
@@ -339,9 +340,22 @@ func (p *planner) addResource(resource metadata.Resource, configs map[string]str
 	return lowered
 }
 
-// isStoreKey reports whether a key configures the source's object store or its backups.
-func isStoreKey(key string) bool {
-	return strings.HasPrefix(key, "storage.") || strings.HasPrefix(key, "backup.")
+// withholdSchedule keeps the source's backup schedule for `brolga restore finish`, so that a drill that ends before it takes no backups.
+func (p *planner) withholdSchedule() {
+	for _, key := range metadata.BackupKeys {
+		value, set := p.backup.Image.Config(metadata.BrokerResource, "")[key]
+		if !set {
+			value, set = p.backup.Defaults[key]
+		}
+		if set && !p.Lazy {
+			p.withhold(metadata.WithheldSchedule, key, value)
+			p.warn("The source's %s=%s applies from brolga restore finish on, unless the new cluster sets that config itself.", key, value)
+		}
+	}
+}
+
+func (p *planner) withhold(name, key, value string) {
+	p.add(&wire.ConfigRecord{ResourceType: metadata.WithheldResource, ResourceName: name, Name: key, Value: &value})
 }
 
 // isThrottleKey reports whether a key belongs to a reassignment, which ended with the source.

@@ -126,7 +126,9 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 {16 m} map[interval.ms:1000]
 {32 g} map[consumer.session.timeout.ms:50000]
 {101 } map[console.saved.search.1:query]
-{102 } map[min.insync.replicas:files:2]`)
+{102 } map[min.insync.replicas:files:2]
+{104 schedule} map[backup.interval.ms:60000]
+{104 tables} map[orders:AQAAAAAAAAAAAAAAAAAAAA]`)
 	want(t, "features", image.FinalizedFeatures(), "map[brolga.version:6 metadata.version:30 transaction.version:1]")
 	want(t, "role members", image.MembersOf("readers"), "[Group:sales]")
 	want(t, "ACLs, users and quotas", []int{
@@ -138,8 +140,20 @@ func TestPlanKeepsClusterStateAndDropsNodeState(t *testing.T) {
 	pointer, _ := image.RemoteLog(ordersID, 3)
 	want(t, "pointer", []any{pointer.StartOffset, pointer.EndOffset, pointer.Version, image.RemoteLogCount()}, "[100 100 1 60]")
 	want(t, "retention is suspended", image.RetentionSuspended(ordersID), "true")
-	wantWarnings(t, plan, "backup.interval.ms=60000 is not restored", "individual brokers are not restored: 2", "Delegation tokens",
+	wantWarnings(t, plan, "backup.interval.ms=60000 applies from", "individual brokers are not restored: 2", "Delegation tokens",
 		"the source's tables: orders.")
+}
+
+func TestPlanWithholdsTheScheduleThatTheSourceUsed(t *testing.T) {
+	t.Parallel()
+	d := testBackup(t, setting(metadata.WithheldResource, metadata.WithheldSchedule, "backup.exclude.topics", "logs"))
+	d.Defaults = map[string]string{"backup.interval.ms": "900000", "backup.retention.ms": "70000"}
+	_, image := mustPlan(t, d, Options{Brokers: []int32{1}})
+	want(t, "schedule", image.Config(metadata.WithheldResource, metadata.WithheldSchedule),
+		"map[backup.exclude.topics:logs backup.interval.ms:60000 backup.retention.ms:70000]")
+
+	_, image = mustPlan(t, testBackup(t), Options{Brokers: []int32{1}, Lazy: true})
+	want(t, "schedule of a lazy copy", image.Config(metadata.WithheldResource, metadata.WithheldSchedule), "map[]")
 }
 
 func TestPlanContinuesAboveTheSourcesCounters(t *testing.T) {

@@ -43,10 +43,11 @@ retention is still suspended. The exit code is 1 if there is a problem.`,
 	})
 
 	finish := s.command(s.restoreFinish, native.Spec{
-		Use: "finish", Short: "Resume retention after a restore",
+		Use: "finish", Short: "Resume retention and backups after a restore",
 		Long: `Resumes retention and offset expiry for all restored topics. Records and committed offsets that are
 older than their retention time are then deleted, so check the applications first. The command
-lists the topics that will lose records before it asks for confirmation.`,
+lists the topics that will lose records before it asks for confirmation. A restored cluster also
+resumes the backup schedule of its source.`,
 		Example: "brolga restore finish --dry-run",
 		Effect:  native.Destroys,
 	})
@@ -77,6 +78,7 @@ func (s *storage) restoreProgress() (total adminapi.RestoreStatus, byBroker map[
 		total.DownloadBytes += status.DownloadBytes
 		total.CopyBytes = max(total.CopyBytes, status.CopyBytes)
 		total.Lazy = total.Lazy || status.Lazy
+		total.WithheldSchedule = total.WithheldSchedule || status.WithheldSchedule
 	}
 	return total, byBroker, problems
 }
@@ -135,7 +137,9 @@ func (s *storage) restoreFinish([]string) error {
 	}
 
 	s.cli.Set("topics", total.SuspendedTopics)
-	if total.SuspendedTopics == 0 {
+	if total.WithheldSchedule {
+		s.env.Outln("This resumes the source's backup schedule, unless this cluster has its own. The source's backups are not affected.")
+	} else if total.SuspendedTopics == 0 {
 		s.env.Outln("No topic's retention is suspended.")
 		return nil
 	}

@@ -246,7 +246,7 @@ func (r *clusterRestore) printNextSteps(cfg *config.Static, entry catalog.Entry,
 		steps = append(steps, "Keep the backup: the cluster reads from it, and does not prevent it from expiring.")
 	} else {
 		steps = append(steps, "Follow the download with brolga restore status -b NEW-BROKER:PORT",
-			"Check the applications, then resume retention with brolga restore finish -b NEW-BROKER:PORT")
+			"Check the applications, then resume retention and backups with brolga restore finish -b NEW-BROKER:PORT")
 	}
 
 	r.cli.Set("nextSteps", steps)

@@ -25,8 +25,8 @@ type Descriptor struct {
 	Image *metadata.Image
 	// Partitions has one entry for each partition of Image, sorted by topic ID and partition.
 	Partitions []Partition
-	// Defaults is the coordinator's config.RetentionDefaults, which may come from server.properties. It is nil in an export, and
-	// in version 1 of the format.
+	// Defaults is the coordinator's config.RetentionDefaults, which may come from server.properties, and those of metadata.BackupKeys
+	// that its file sets. It is nil in an export, and in version 1 of the format.
 	Defaults map[string]string
 	// Export is set if the descriptor was derived from a metadata export. It is then incomplete, has only the records that were
 	// tiered, and has no ClusterID.
