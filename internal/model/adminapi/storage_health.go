@@ -103,7 +103,10 @@ func (s *BackupStatus) Observe(restore *RestoreStatus, now time.Time) *health.Ba
 
 // Observe converts the status of a broker to the input of the health model.
 func (r *RestoreStatus) Observe() health.Restore {
-	return health.Restore{Source: r.SourceURL, Lazy: r.Lazy, SuspendedTopics: r.SuspendedTopics, Downloading: r.Partitions, Error: r.Error}
+	return health.Restore{
+		Source: r.SourceURL, Lazy: r.Lazy, SuspendedTopics: r.SuspendedTopics, Downloading: r.Partitions, Error: r.Error,
+		WithheldSchedule: r.WithheldSchedule, WithheldTables: strings.Join(r.WithheldTables, ", "),
+	}
 }
 
 // SumTopics combines the totals that the leaders report for each topic. The result is sorted by name.

@@ -27,7 +27,7 @@ func (n Name) AlertAfter() time.Duration {
 		return 15 * time.Minute
 	case ReplicaCorrupt:
 		return 30 * time.Minute
-	case RestoreUnfinished, LazyCopy:
+	case RestoreUnfinished, TablesNotResumed, LazyCopy:
 		return time.Hour
 	default:
 		return time.Minute

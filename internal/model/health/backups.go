@@ -29,6 +29,9 @@ type Restore struct {
 	// SuspendedTopics is the number of topics whose retention is suspended, and Downloading the number of partitions that some
 	// replica has yet to download.
 	SuspendedTopics, Downloading int
+	// WithheldSchedule is set until the source's backup schedule applies. WithheldTables lists the topics whose tables await a decision.
+	WithheldSchedule bool
+	WithheldTables   string
 	// Error describes why a download or the copy of the source is failing.
 	Error string
 }
@@ -99,7 +102,7 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 	}
 }
 
-// checkRestores reports failing and unfinished restores, and a cluster that is a lazy copy.
+// checkRestores reports failing and unfinished restores, the tables that they have left behind, and a cluster that is a lazy copy.
 func (e *evaluation) checkRestores(stores []ObjectStore) {
 	var all Restore
 	var failing []int32
@@ -108,6 +111,8 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 		restore := store.Restore
 		all.Source = cmp.Or(all.Source, restore.Source)
 		all.Lazy = all.Lazy || restore.Lazy
+		all.WithheldSchedule = all.WithheldSchedule || restore.WithheldSchedule
+		all.WithheldTables = cmp.Or(all.WithheldTables, restore.WithheldTables)
 		// The brokers describe the same restores, so their counts are not added up.
 		all.SuspendedTopics = max(all.SuspendedTopics, restore.SuspendedTopics)
 		all.Downloading = max(all.Downloading, restore.Downloading)
@@ -149,7 +154,27 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 			Count:   all.SuspendedTopics,
 			Summary: "retention is suspended for " + wording.Count(all.SuspendedTopics, "restored topic"),
 			Cause:   cause,
-			Remedy:  "Check the applications and the topics' retention settings, then run brolga restore finish.",
+			Remedy: "Check the applications and the topics' retention settings, then run brolga restore finish. " +
+				"In a restored cluster, that also resumes the backup schedule.",
+		})
+	case all.WithheldSchedule: // the backup had no topics, or all have been deleted
+		e.add(Finding{
+			Name:    RestoreUnfinished,
+			Count:   1,
+			Summary: "the backup schedule has not resumed",
+			Cause:   "A restored cluster takes over its source's backup.interval.ms when the restore is finished.",
+			Remedy:  "Run brolga restore finish.",
+		})
+	}
+
+	if all.WithheldTables != "" && !all.Lazy {
+		e.add(Finding{
+			Name:    TablesNotResumed,
+			Count:   1,
+			Summary: "restored topics are no longer copied to their tables",
+			Cause:   "The source may still be writing to the tables of " + wording.Clip(all.WithheldTables, 500) + ".",
+			Remedy: "If the source is gone, run brolga table reset TOPIC --to current before producers start, then brolga table create TOPIC. " +
+				"To do without a table, run brolga topic alter TOPIC --set table.enable=false.",
 		})
 	}
 }

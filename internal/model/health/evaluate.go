@@ -50,7 +50,7 @@ func Evaluate(observed Observations) Report {
 	dirs, _ := useSample(e, "log directories", observed.LogDirs, LogDirOffline, DiskFull, DiskLow)
 	stores, _ := useSample(e, "object stores", observed.ObjectStores,
 		RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
-		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
+		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, TablesNotResumed, LazyCopy)
 	replicas, _ := useSample(e, "replicas", observed.Replicas,
 		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
 	facts, _ := useSample(e, "broker reports", observed.Facts,

@@ -169,6 +169,8 @@ var faults = []struct {
 	{backups(Backups{Last: now, Damaged: []string{"a", "b"}}), "2 backups are damaged.", "a, b"},
 	{restore(Restore{Source: "s3://b", Downloading: 3}), allWell, ""},
 	{restore(Restore{SuspendedTopics: 2, Downloading: 3}), "Retention is suspended for 2 restored topics.", "3 partitions are still"},
+	{restore(Restore{WithheldSchedule: true}), "The backup schedule has not resumed.", "backup.interval.ms"},
+	{restore(Restore{WithheldTables: "a, b"}), "Restored topics are no longer copied to their tables.", "tables of a, b."},
 	{restore(Restore{Source: "s3://b", Lazy: true, SuspendedTopics: 2}), "The cluster is a lazy copy of a backup.", "s3://b"},
 	{func(o *Observations) {
 		o.ObjectStores.Value[0].Restore.Error, o.ObjectStores.Value[0].Stalled = "denied", []PartitionProblem{{"t-0", "denied"}}

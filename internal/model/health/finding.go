@@ -42,6 +42,7 @@ const (
 	BackupDamaged       Name = "backup_damaged"
 	RestoreFailing      Name = "restore_failing"
 	RestoreUnfinished   Name = "restore_unfinished"
+	TablesNotResumed    Name = "tables_not_resumed"
 	LazyCopy            Name = "lazy_copy"
 	CertificateExpiring Name = "certificate_expiring"
 	MirrorFailed        Name = "mirror_failed"
@@ -96,7 +97,7 @@ func Names() []Name {
 		OffsetsTopicMissing,
 		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, CompactionStuck, MemoryLimit,
 		UploadsLagging, StorageGCSuspended,
-		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
+		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, TablesNotResumed, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers,
 		QueueRetentionShort, QueueRecordsDropped, QueueDeadLettersWaiting, QueueDeadLetters, QueueWindowFull, QueueKeysUnreadable,

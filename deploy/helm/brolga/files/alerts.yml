@@ -322,6 +322,15 @@ groups:
           description: "Check the applications, then run brolga restore finish."
           runbook: "docs/operate/runbook.md#brolgarestoreunfinished"
 
+      - alert: BrolgaTablesNotResumed
+        expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="tables_not_resumed"}) > 0
+        for: 1h
+        labels: {severity: warning, finding: tables_not_resumed}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: Restored topics are no longer copied to their tables"
+          description: "Run brolga doctor for the topics. Resume each table, or set table.enable=false."
+          runbook: "docs/operate/runbook.md#brolgatablesnotresumed"
+
       - alert: BrolgaLazyCopy
         expr: max by (cluster, namespace, service, job) (brolga_health_finding{finding="lazy_copy"}) > 0
         for: 1h
