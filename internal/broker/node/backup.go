@@ -9,6 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/backup"
 	"github.com/brolga-io/brolga/internal/broker/backup/topicrestore"
 	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
+	"github.com/brolga-io/brolga/internal/broker/mirror"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
@@ -32,6 +34,10 @@ func (n *Node) buildBackups() {
 		Defaults:   func() map[string]string { return n.mirrors.TopicDefaults() },
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
+		},
+		StoreStarts: func(broker int32, req group.MirroredOffsets) (string, error) {
+			resp, err := n.mirrorPeers.send(broker, mirror.PeerRequest{Store: &req})
+			return resp.Skipped, err
 		},
 	})
 

@@ -10,6 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
+// RestoreEpochGap separates a restored topic's leader epochs from the known ones of the original. A deleted topic may have had more
+// elections after the backup, and clients that do not track topic IDs ignore a leader whose epoch is lower than the last.
+const RestoreEpochGap = 1000
+
 // DescribeBackup returns the name, time and size by which an operator chooses a backup.
 func DescribeBackup(name string, timeMs, bytes int64) string {
 	return fmt.Sprintf("%s, taken %s, %s", name, time.UnixMilli(timeMs).UTC().Format(time.RFC3339), wording.FormatBytes(bytes))

@@ -10,6 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/backup"
 	"github.com/brolga-io/brolga/internal/broker/backup/topicrestore"
 	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/broker/replica"
 	"github.com/brolga-io/brolga/internal/broker/txn"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
@@ -39,7 +40,7 @@ func (p *process) buildBackups() {
 		Config:   func() config.Effective { return config.Effective{Static: p.static} },
 		Defaults: func() map[string]string { return config.MirroredDefaults(p.static.Lookup) },
 		Space:    func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: 1 << 40, Known: true} },
-		Send:     p.sendToGroup, Log: p.traceLog(), Sched: p.runtime.Scheduler,
+		Send:     p.sendToGroup, StoreStarts: p.storeStarts, Log: p.traceLog(), Sched: p.runtime.Scheduler,
 	})
 	p.orphans = txn.NewOrphans(txn.OrphanOptions{
 		Runtime: p.runtime, BrokerID: p.node.id, Coordinator: p.txns, Producers: p.replicas.LeaderProducers, Admin: p.askSettled,
@@ -169,6 +170,22 @@ func (p *process) sendToGroup(broker int32, req wire.Request, resp wire.Message)
 		resp.Decode(wire.NewReader(got.Append(nil, version)), version)
 	}
 	return err
+}
+
+// storeStarts implements topicrestore.Options.StoreStarts.
+func (p *process) storeStarts(broker int32, req group.MirroredOffsets) (string, error) {
+	type result struct {
+		skipped string
+		err     error
+	}
+	got, err := roundTrip[result](p, broker, "restore start offsets", func(to *process, reply func(any)) {
+		to.call(func() {
+			skipped, err := to.groups.StoreMirrored(req)
+			reply(result{skipped, err})
+		})
+		to.wakeFetches()
+	})
+	return got.skipped, cmp.Or(err, got.err)
 }
 
 // askSettled implements txn.OrphanOptions.Admin.

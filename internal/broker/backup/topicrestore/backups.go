@@ -41,7 +41,8 @@ func describe(b metadata.Backup) adminapi.Backup {
 }
 
 // Topics returns the topics in the backup that req selects, or else the deleted topics of all complete backups. It omits internal
-// topics. If several deleted topics had the same name, it lists each, newest first.
+// topics, and a deleted one that has been restored from its last backup under its own name. If several deleted topics had the same name, it
+// lists each, newest first.
 func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, error) {
 	result := adminapi.BackupTopics{Topics: []adminapi.BackupTopic{}}
 	if err := r.startListing(); err != nil {
@@ -74,7 +75,10 @@ func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, erro
 		if err != nil {
 			return result, err
 		}
-		result.Topics = append(result.Topics, t.BackupTopic)
+		again := image.TopicByName(t.Topic)
+		if again == nil || !restoredFrom(again, t.backup, &adminapi.RestoreTopic{Topic: t.Topic, As: t.Topic}) {
+			result.Topics = append(result.Topics, t.BackupTopic)
+		}
 	}
 	slices.SortStableFunc(result.Topics, func(a, b adminapi.BackupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	return result, nil

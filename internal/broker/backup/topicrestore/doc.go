@@ -1,5 +1,5 @@
 // Package topicrestore restores one topic of a backup into the cluster that took the backup. It runs on the storage coordinator.
-// It can also restore the topic's committed offsets, and lists the deleted topics that can be restored.
+// It can also restore the offsets of the topic's groups, and lists the deleted topics that can be restored.
 //
 // The restored topic is a new one, which shares the backup's objects:
 //

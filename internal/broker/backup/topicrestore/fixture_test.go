@@ -59,7 +59,7 @@ func newFixture(t *testing.T) *fixture {
 	static, err := config.Load(config.Standalone(), nil)
 	must(t, err)
 	f.defaults = config.MirroredDefaults(static.Lookup)
-	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
+	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate, StoreStarts: f.storeStarts,
 		Config:     func() config.Effective { return config.Effective{Static: static} },
 		Defaults:   func() map[string]string { return f.defaults },
 		Space:      func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },

@@ -23,6 +23,8 @@ type groupCommit struct {
 	err error
 	// kept counts the partitions for which the group already had another offset.
 	kept int
+	// skipped is the coordinator's remark if a share group has members or a position of its own.
+	skipped string
 }
 
 // commitOffsets commits the offsets for the new topic, and records the outcome for each group in the result.
@@ -62,6 +64,9 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 			j.warn("The offsets of group %s were not restored, because the brokers lack the READ permission on it or on the new topic.", g.group)
 		case g.err != nil:
 			j.warn("Failed to restore the offsets of group %s (%v). Repeat the restore to try again.", g.group, g.err)
+		case g.skipped != "":
+			j.warn("Group %s: %s.", g.group, g.skipped)
+			continue
 		case g.kept > 0:
 			j.warn("Group %s already has other offsets for %d of %d partitions. They were not changed.", g.group, g.kept, len(g.partitions))
 		}
@@ -88,6 +93,10 @@ func (j *job) commitGroup(topicID wire.UUID, commit *groupCommit) error {
 	coordinator := offsetsTopic.Partition(partition).Leader
 	if coordinator == metadata.NoLeader {
 		return wire.CoordinatorNotAvailable
+	}
+
+	if commit.share {
+		return j.storeStarts(coordinator, commit)
 	}
 
 	current, err := j.fetchOffsets(coordinator, topicID, commit)

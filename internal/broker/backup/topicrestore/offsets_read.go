@@ -23,6 +23,7 @@ var errTooManyOffsets = errors.New("the topic has too many committed offsets")
 // groupOffsets are the committed offsets of one group, sorted by partition.
 type groupOffsets struct {
 	group      string
+	share      bool // they are the start offsets of a share group
 	partitions []wire.OffsetCommitRequestPartition
 }
 
@@ -187,22 +188,26 @@ func (r *offsetReplay) end(txn offsetTxn, commit bool) {
 
 // finish ends the open transactions and returns the offsets, sorted by group. The order in which transactions end does not
 // affect the result.
-func (r *offsetReplay) finish(prepared preparedCommits) (groups []groupOffsets) {
+func (r *offsetReplay) finish(prepared preparedCommits) []groupOffsets {
 	for txn, p := range r.pending {
 		r.end(txn, prepared.commits(txn.producerID, p.epoch, metadata.OffsetsTopic, txn.partition))
 	}
+	return r.committed.byGroup(false)
+}
 
-	keys := slices.SortedFunc(maps.Keys(r.committed.values), func(a, b offsetKey) int {
+// byGroup returns the offsets, sorted by group. share marks them as the start offsets of share groups.
+func (s offsetSet) byGroup(share bool) (groups []groupOffsets) {
+	keys := slices.SortedFunc(maps.Keys(s.values), func(a, b offsetKey) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.partition, b.partition))
 	})
 	for _, key := range keys {
-		v := r.committed.values[key]
+		v := s.values[key]
 		if v.offset < 0 {
-			continue // some clients commit -1 to reset a group
+			continue // some clients commit -1 to reset a group, and a share partition has it until its first fetch
 		}
 
 		if len(groups) == 0 || groups[len(groups)-1].group != key.group {
-			groups = append(groups, groupOffsets{group: key.group})
+			groups = append(groups, groupOffsets{group: key.group, share: share})
 		}
 		g := &groups[len(groups)-1]
 		g.partitions = append(g.partitions, wire.OffsetCommitRequestPartition{
@@ -215,7 +220,8 @@ func (r *offsetReplay) finish(prepared preparedCommits) (groups []groupOffsets) 
 	return groups
 }
 
-// readOffsets returns the offsets that groups had committed for the original topic at the checkpoint.
+// readOffsets returns the offsets that groups had committed for the original topic at the checkpoint, and the start offsets of its share
+// groups.
 func (j *job) readOffsets() ([]groupOffsets, error) {
 	replay := newOffsetReplay(j.original, maxOffsetBytes)
 	err := j.scanInternal(metadata.OffsetsTopic, replay.apply)
@@ -226,8 +232,7 @@ func (j *job) readOffsets() ([]groupOffsets, error) {
 		return nil, err
 	}
 
-	if j.backup.Image.TopicByName(metadata.ShareStateTopic) != nil {
-		j.warn("The positions of share groups were not restored. Set them with kafka-share-groups --reset-offsets.")
-	}
-	return replay.finish(j.prepared), nil
+	starts := shareReplay{j.original.ID, offsetSet{values: map[offsetKey]offsetValue{}, bytes: replay.committed.bytes}}
+	err = j.scanInternal(metadata.ShareStateTopic, func(_ int32, _ *batch.Header, raw []byte) error { return eachRecord(raw, starts.apply) })
+	return append(replay.finish(j.prepared), starts.byGroup(true)...), err
 }

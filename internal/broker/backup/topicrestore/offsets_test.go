@@ -64,7 +64,6 @@ func TestGroupsThatAreNotRestoredAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.topic("t", 1)
-		f.topic(metadata.ShareStateTopic, 1)
 		for _, group := range []string{"active", "down", "slow", "secret"} {
 			f.commit(0, group, 1)
 		}
@@ -84,7 +83,7 @@ func TestGroupsThatAreNotRestoredAreReported(t *testing.T) {
 		result, err := f.r.Restore(adminapi.RestoreTopic{Topic: "t", As: "new", WithOffsets: true}, func(g string) bool { return g != "secret" })
 		must(t, err)
 		warnings := strings.Join(result.Warnings, "\n")
-		for _, want := range []string{"share groups", "1 of 4 groups", "group active were not restored, because it has members", "group down"} {
+		for _, want := range []string{"1 of 4 groups", "group active were not restored, because it has members", "group down"} {
 			if !strings.Contains(warnings, want) || strings.Contains(warnings, "secret") {
 				t.Errorf("want %q in:\n%s", want, warnings)
 			}

@@ -52,7 +52,7 @@ func (j *job) plan(req *adminapi.RestoreTopic) (adminapi.RestorePlan, controller
 		BackupID:          j.backup.ID,
 		Name:              req.As,
 		Configs:           j.configs(),
-		LeaderEpoch:       j.lastEpoch() + epochGap,
+		LeaderEpoch:       j.lastEpoch() + adminapi.RestoreEpochGap,
 		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), // the target of a reassignment in progress
 		Logs:              controller.RemoteLogDocuments(j.logs),
 		ValidateOnly:      true,

@@ -20,9 +20,6 @@ import (
 )
 
 const (
-	// epochGap separates the new topic's leader epochs from the known ones of the original. A deleted topic may have had more
-	// elections after the backup, and clients that do not track topic IDs ignore a leader whose epoch is lower than the last.
-	epochGap = 1000
 	// idPrefixBytes is the length of the hash at the start of a restored topic's ID. The other 80 bits are random.
 	idPrefixBytes = 6
 	// verifyPieceBytes is the size from which several workers verify a partition.
@@ -153,6 +150,11 @@ func topicIDPrefix(backup wire.UUID, req *adminapi.RestoreTopic) []byte {
 	return sum[:idPrefixBytes]
 }
 
+// restoredFrom reports whether req has restored a topic from a backup.
+func restoredFrom(topic *metadata.Topic, b metadata.Backup, req *adminapi.RestoreTopic) bool {
+	return bytes.HasPrefix(topic.ID[:], topicIDPrefix(b.ID, req))
+}
+
 // checkUnused returns an error if the new name belongs to a topic, unless req has restored that topic from b.
 func checkUnused(image *metadata.Image, b metadata.Backup, req *adminapi.RestoreTopic) error {
 	existing := image.TopicByName(req.As)
@@ -161,7 +163,7 @@ func checkUnused(image *metadata.Image, b metadata.Backup, req *adminapi.Restore
 	}
 
 	backups := image.Backups()
-	i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(existing.ID[:], topicIDPrefix(b.ID, req)) })
+	i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return restoredFrom(existing, b, req) })
 	switch {
 	case i < 0 || !image.RetentionSuspended(existing.ID):
 		// A restore also cannot be repeated once brolga restore finish has resumed the topic's retention.

@@ -257,3 +257,21 @@ func TestDeletedTopicsComeFromTheirNewestCompleteBackup(t *testing.T) {
 	must(t, f.store.Delete(t.Context(), catalog.DataObject(f.backup("lost").Backup).Name(storageID)))
 	f.rejects(adminapi.RestoreTopic{Topic: "early", Deleted: true}, "Failed to read backup lost")
 }
+
+func TestRestoredTopicIsNoLongerListedAsDeleted(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.topic("restored", 1)
+	f.topic("recreated", 1)
+	f.backup("")
+	f.deleteTopic("restored")
+	f.deleteTopic("recreated")
+	f.restore(adminapi.RestoreTopic{Topic: "restored", Deleted: true})
+	f.topic("recreated", 1)
+
+	deleted, err := f.r.Topics(adminapi.BackupQuery{})
+	must(t, err)
+	if len(deleted.Topics) != 1 || deleted.Topics[0].Topic != "recreated" {
+		t.Errorf("got the deleted topics %+v, want only recreated", deleted.Topics)
+	}
+}

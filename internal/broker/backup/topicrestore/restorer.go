@@ -9,6 +9,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/controller"
+	"github.com/brolga-io/brolga/internal/broker/group"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
@@ -30,6 +31,8 @@ type Options struct {
 	// Send sends the newest version of an OffsetFetch or OffsetCommit request to a broker, which may be this one, and waits for
 	// the response. It must have a timeout.
 	Send func(broker int32, req wire.Request, resp wire.Message) error
+	// StoreStarts calls group.Coordinator.StoreMirrored on a broker, which may be this one. It must have a timeout.
+	StoreStarts func(broker int32, req group.MirroredOffsets) (skipped string, err error)
 	// Config returns this broker's current configuration.
 	Config func() config.Effective
 	// Defaults returns the entries of config.MirroredDefaults that all brokers are known to share.
