@@ -57,7 +57,7 @@ func NewPartition(topic *clusterinfo.Topic, number int32, ends *sampler.Ends, di
 		Bytes: jsontype.Int64(dirs.Replica(tp, partition.Leader).Bytes),
 	}
 	if offsets.Start >= 0 && offsets.End >= 0 {
-		view.Records = jsontype.Int64(max(0, offsets.End-offsets.Start))
+		view.Records = jsontype.Int64(offsets.RecordsFrom(offsets.Start))
 	}
 
 	switch {

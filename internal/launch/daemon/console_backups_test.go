@@ -43,6 +43,8 @@ func TestConsoleBacksUpAndRestoresATopic(t *testing.T) {
 	mustContain(t, b.expect(http.StatusOK, "POST", restore+"/topic?dryRun=true", request), `{"label":"Backup","value":"before"}`)
 	mustContain(t, b.expect(http.StatusOK, "POST", restore+"/topic", request), "was restored from backup before")
 	b.await(payroll+"/messages?position=oldest", containing("confidential"))
+	b.await(payroll, containing(`"records":"1","exact":false`))
+	mustEqual(t, len(decodeJSON[view.BackupTopics](t, b.expect(http.StatusOK, "GET", backups+"/topics", "")).Topics), 0)
 	mustContain(t, b.expect(http.StatusBadRequest, "POST", restore+"/topic?dryRun=true", request), "never overwrites")
 
 	b.expect(http.StatusOK, "POST", restore+"/finish?dryRun=true", "")

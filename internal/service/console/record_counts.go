@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
@@ -52,6 +53,10 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 		row := &rows[i]
 		row.Exact = row.Records == 0
 		if row.Records > 0 && row.CleanupPolicy == "delete" && meta != nil && meta.Topics[row.Name] != nil {
+			// A restore adds markers, and makes the brokers forget the earlier producers.
+			if meta.Topics[row.Name].Partitions[0].Epoch >= adminapi.RestoreEpochGap {
+				continue
+			}
 			row.Exact = true
 			candidates = append(candidates, row)
 		}

@@ -29,7 +29,14 @@ type PartitionEnds struct {
 	In         float64
 	Err        error     // of the latest request
 	At         time.Time // when End was last sampled
+
+	// tail counts the offsets before End that are known to hold no record, and tailKnown is set if it is final. See measureTails.
+	tail      int64
+	tailKnown bool
 }
+
+// RecordsFrom returns an upper bound on the number of records from an offset on.
+func (e PartitionEnds) RecordsFrom(offset int64) int64 { return max(0, e.End-e.tail-offset) }
 
 // startsAge is the maximum age of start offsets, which rarely change.
 // In a large cluster, it is startsIntervals polling intervals.
@@ -89,6 +96,8 @@ func (s *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 		}
 		next.Topics[topic.Name] = list
 	}
+
+	s.measureTails(ctx, next, prev)
 	return next, nil
 }
 
@@ -111,6 +120,9 @@ func nextEnds(
 	default:
 		now.Err, now.End = nil, end.Offset
 		now.In = smoothRate(was.In, was.End, end.Offset, elapsed)
+		if now.End != was.End {
+			now.tail, now.tailKnown = 0, false
+		}
 	}
 	return now
 }
@@ -151,7 +163,7 @@ func (e *Ends) age(now time.Time) time.Duration {
 	return now.Sub(e.at)
 }
 
-// Records returns the sum of end offset minus start offset over a topic's partitions, and its rate of incoming records.
+// Records returns an upper bound on the number of records in a topic's partitions, and its rate of incoming records.
 // ok is false if the offsets of any partition are unknown.
 func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bool) {
 	ok = true
@@ -162,7 +174,7 @@ func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bo
 			ok = false
 			continue
 		}
-		n += max(0, ends.End-ends.Start)
+		n += ends.RecordsFrom(ends.Start)
 	}
 	return n, in, ok
 }

@@ -394,10 +394,10 @@ func (c Commit) Lag(e PartitionEnds) (int64, bool) {
 	switch {
 	case e.End < 0:
 		return 0, false
-	case c.ShareLag != nil: // a share group may have completed records beyond its start offset
-		return *c.ShareLag, true
+	case c.ShareLag != nil && (e.tail == 0 || e.RecordsFrom(c.Offset) > 0):
+		return *c.ShareLag, true // a share group may have completed records beyond its start offset
 	}
-	return max(0, e.End-c.Offset), true
+	return e.RecordsFrom(c.Offset), true
 }
 
 // Out returns the group's commit rate in records per second.
