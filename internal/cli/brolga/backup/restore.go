@@ -100,7 +100,7 @@ func (s *storage) restoreStatus([]string) error {
 }
 
 func (s *storage) printRestore(status adminapi.RestoreStatus) {
-	if status.SourceURL == "" && status.Partitions == 0 && status.SuspendedTopics == 0 {
+	if status.SourceURL == "" && status.Partitions == 0 && status.SuspendedTopics == 0 && !status.WithheldSchedule {
 		s.env.Outln("No restore is in progress.")
 		return
 	}
@@ -126,6 +126,9 @@ func (s *storage) printRestore(status adminapi.RestoreStatus) {
 			wording.Count(status.SuspendedTopics, "topic"), s.cli.ConnectionFlags())
 	} else {
 		s.env.Outln("Retention: active")
+	}
+	if status.WithheldSchedule {
+		s.env.Outln("Backups: the source's schedule resumes when you run brolga restore finish")
 	}
 }
 
