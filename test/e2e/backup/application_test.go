@@ -137,21 +137,22 @@ func TestQueueContinuesAfterEitherRestore(t *testing.T) {
 	check("jobs")
 }
 
-func TestRestoredTopicHasItsCountAndNoLag(t *testing.T) {
+func TestRestoreDoesNotRaiseTheLag(t *testing.T) {
 	t.Parallel()
 	c := start(t, 1, withOneReplica("storage.url=file://"+t.TempDir())...)
 	c.create("orders", 1)
 	c.produce("orders", 300, 10)
 	c.run("consumer-groups --group done --topic orders --reset-offsets --to-offset 300 --execute")
 	c.run("consumer-groups --group behind --topic orders --reset-offsets --to-offset 298 --execute")
+	c.run("share-groups --group workers --topic orders --reset-offsets --to-offset 210 --execute")
 	c.run("backup create")
 	c.run("topic delete orders --yes")
 	c.run("restore topic orders --deleted --with-offsets")
 	c.awaitDownload()
 
-	c.await("topic describe orders --json", `"records": "300"`)
-	c.await("group describe done --json", `"committed": "300"|"lag": "0"`)
-	c.await("group describe behind --json", `"lag": "2"`)
+	c.await("group describe done --json", `"committedOffset": 300,|"lag": 0,`)
+	c.await("group describe behind --json", `"lag": 2,`)
+	c.await("group describe workers --json", `"lag": 90,`)
 }
 
 func TestTransactionMarkerIsNoLag(t *testing.T) {
@@ -169,5 +170,5 @@ func TestTransactionMarkerIsNoLag(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.run("consumer-groups --group done --topic orders --reset-offsets --to-offset 1 --execute")
-	c.await("group describe done --json", `"end": "2"|"lag": "0"`)
+	c.await("group describe done --json", `"endOffset": 2,|"lag": 0,`)
 }

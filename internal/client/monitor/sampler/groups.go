@@ -394,8 +394,10 @@ func (c Commit) Lag(e PartitionEnds) (int64, bool) {
 	switch {
 	case e.End < 0:
 		return 0, false
-	case c.ShareLag != nil && (e.tail == 0 || e.RecordsFrom(c.Offset) > 0):
-		return *c.ShareLag, true // a share group may have completed records beyond its start offset
+	case c.ShareLag != nil && e.tail > 0: // the broker's lag includes the markers that the group has not passed
+		return min(*c.ShareLag, e.RecordsFrom(c.Offset)), true
+	case c.ShareLag != nil: // a share group may have completed records beyond its start offset
+		return *c.ShareLag, true
 	}
 	return e.RecordsFrom(c.Offset), true
 }

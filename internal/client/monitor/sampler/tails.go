@@ -31,7 +31,7 @@ func (s *Sampler) measureTails(ctx context.Context, next, prev *Ends) {
 	for name, topic := range next.meta.Topics {
 		for number, partition := range topic.Partitions {
 			p, ends := clusterinfo.TopicPartition{Topic: name, Partition: int32(number)}, &next.Topics[name][number]
-			if !nearEnd[p] && partition.Epoch < adminapi.RestoreEpochGap {
+			if ends.Err != nil || (!nearEnd[p] && partition.Epoch < adminapi.RestoreEpochGap) {
 				continue
 			}
 
