@@ -39,7 +39,8 @@ func (s *Sampler) measureTails(ctx context.Context, next, prev *Ends) {
 			for idle && !ends.tailKnown && ends.tail < min(maxTail, ends.End-ends.Start) {
 				// After an error or at an open transaction, the offset is below End, and the next poll tries again.
 				offset, found, _ := s.firstRecord(ctx, p, ends.End-ends.tail-1, ends.End)
-				if ends.tailKnown = found; offset < ends.End {
+				ends.tailKnown = found
+				if offset < ends.End {
 					break
 				}
 				ends.tail++
