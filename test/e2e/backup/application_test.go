@@ -128,6 +128,10 @@ func TestQueueContinuesAfterEitherRestore(t *testing.T) {
 	}
 
 	c.run("group alter workers --set share.auto.offset.reset=latest")
+	member := c.Client(t, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+	poll(t, member, 2)
+	c.await("restore topic jobs --as copy --with-offsets", "No group's offsets were restored|has members|skip 2 jobs")
+	member.Close()
 	c.await("restore topic jobs --as copy --with-offsets", "Restored the offsets of 1 group: workers")
 	c.await("configs --describe --entity-type groups --entity-name workers", "share.auto.offset.reset=latest")
 	check("copy")

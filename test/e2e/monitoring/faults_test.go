@@ -489,9 +489,8 @@ func TestAlertForSlowUploads(t *testing.T) {
 func TestAlertsForRestores(t *testing.T) {
 	s := alertSite(t, 1)
 	n, store := s.Node(1), t.TempDir()
-	s.start("storage.url=file://"+store, "tables.url=file://"+t.TempDir(), "tables.listener=none")
+	s.start("storage.url=file://" + store)
 	s.brolga("topics --create --topic t")
-	s.brolga("topics --create --topic table --config table.enable=true")
 	s.produce("t", 10, 100_000)
 	s.brolga("backup create")
 	s.watch()
@@ -502,9 +501,18 @@ func TestAlertsForRestores(t *testing.T) {
 	n.Set("log.dirs=" + t.TempDir())
 	s.Restore(t, "--from", "file://"+store, "--lazy")
 	s.fires("BrolgaLazyCopy")
+}
+
+func TestAlertForTablesAfterARestore(t *testing.T) {
+	s := alertSite(t, 1)
+	n, store := s.Node(1), t.TempDir()
+	s.start("storage.url=file://"+store, "tables.url=file://"+t.TempDir(), "tables.listener=none")
+	s.brolga("topics --create --topic t --config table.enable=true")
+	s.brolga("backup create")
+	s.watch()
 	n.Stop(t)
 	n.Set("log.dirs=" + t.TempDir())
-	s.Restore(t, "--from", "file://"+store, "--topics", "table")
+	s.Restore(t, "--from", "file://"+store)
 	s.fires("BrolgaTablesNotResumed")
 }
 

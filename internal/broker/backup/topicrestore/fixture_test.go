@@ -59,11 +59,12 @@ func newFixture(t *testing.T) *fixture {
 	static, err := config.Load(config.Standalone(), nil)
 	must(t, err)
 	f.defaults = config.MirroredDefaults(static.Lookup)
-	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate, StoreStarts: f.storeStarts,
-		Config:     func() config.Effective { return config.Effective{Static: static} },
-		Defaults:   func() map[string]string { return f.defaults },
-		Space:      func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
-		Controller: controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
+	f.r = New(Options{Image: f.image, Storage: remotelog.New(remotelog.Options{Store: f.store}), Send: f.coordinate,
+		StoreStarts: f.storeStarts,
+		Config:      func() config.Effective { return config.Effective{Static: static} },
+		Defaults:    func() map[string]string { return f.defaults },
+		Space:       func(int32) adminapi.RestoreSpace { return adminapi.RestoreSpace{Bytes: f.room, Known: true} },
+		Controller:  controller.StorageClient{BrokerID: 1, BrokerEpoch: func() int64 { return 0 }, Send: f.control}})
 	f.apply(&wire.StorageRecord{StorageId: storageID, Version: 1},
 		&wire.RegisterBrokerRecord{BrokerId: 1, Features: []wire.RegisterBrokerRecordBrokerFeature{{Name: metadata.StorageConfigured}}})
 	f.topic(metadata.OffsetsTopic, 1)

@@ -34,7 +34,7 @@ brolga restore topic orders --deleted --with-offsets`,
 	cmd.Flags().StringVar(&req.At, "at", "", "use the backup with this name, or the last complete one up to this time (`TIME|NAME`)")
 	cmd.Flags().BoolVar(&req.Deleted, "deleted", false, "use the newest complete backup that has a deleted topic of this name")
 	cmd.Flags().StringVar(&req.As, "as", "", "`name` of the new topic (default: TOPIC)")
-	cmd.Flags().BoolVar(&req.WithOffsets, "with-offsets", false, "also restore the offsets of groups, including share groups, that have no members")
+	cmd.Flags().BoolVar(&req.WithOffsets, "with-offsets", false, "also restore the offsets of consumer and share groups without members")
 	cmd.Flags().BoolVar(&req.SkipDiskCheck, "skip-disk-check", false, skipDiskCheckUsage)
 	cmd.Flags().BoolVar(&req.AllowDamaged, "allow-damaged", false, allowDamagedUsage)
 	native.CompleteFlag(b.env, cmd, "at", native.Backups)
