@@ -38,10 +38,10 @@ type keyIndex struct {
 type keyEntry struct {
 	offset int64
 	key    uint64 // a hash; a collision only serializes two keys
-	// copy is the encoded record, or empty if it was not kept. Its timestamp is relative to baseTimestamp.
-	copy          []byte
-	baseTimestamp int64
-	account       *memory.Account // is charged for the entry; nil for the first minKeys when memory is short
+	// copy is the encoded record, or empty if it was not kept. It is valid only under the header whose headerHash is header.
+	copy    []byte
+	header  uint64
+	account *memory.Account // is charged for the entry; nil for the first minKeys when memory is short
 
 	batchCount int32 // the number of records that its batch had
 	blocks     int32 // for a head, the number of its successors

@@ -161,12 +161,13 @@ func (k *keyReader) decode(header *batch.Header, raw []byte) (ok bool) {
 		return false
 	}
 
+	verified := headerHash(header)
 	visit := func(record batch.KeyedRecord) bool {
 		if record.Offset < k.next {
 			return true
 		}
 		e := keyEntry{
-			offset: record.Offset, key: record.KeyHash, baseTimestamp: header.BaseTimestamp, account: k.account, batchCount: header.Count,
+			offset: record.Offset, key: record.KeyHash, header: verified, account: k.account, batchCount: header.Count,
 			hasKey: record.HasKey && !header.IsControl(), // the key of a transaction marker is its type
 		}
 		if len(record.Raw) <= k.copyRoom {

@@ -1,6 +1,8 @@
 package share
 
 import (
+	"hash/maphash"
+
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -29,9 +31,11 @@ func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced boo
 			break
 		}
 
+		// The new CRC must cover only the header that was verified with the records. Compaction or corruption may have changed it since.
 		var body []byte
+		stored := headerHash(&header)
 		header.Count = 0
-		for len(copies) > 0 && copies[0].offset <= header.LastOffset() && copies[0].fits(&header) {
+		for len(copies) > 0 && copies[0].header == stored {
 			body = append(body, copies[0].copy...)
 			header.Count++
 			copies = copies[1:]
@@ -52,7 +56,7 @@ func (f *fetchState) thin(records *Records, acquisition *acquirer) (replaced boo
 	return true
 }
 
-// fits reports whether the entry's copy is valid under a header that does not end before it. Compaction can change the base timestamp.
-func (e *keyEntry) fits(header *batch.Header) bool {
-	return e.offset >= header.BaseOffset && e.baseTimestamp == header.BaseTimestamp
-}
+var headerSeed = maphash.MakeSeed()
+
+// headerHash identifies a header in less memory than a copy of it would take.
+func headerHash(header *batch.Header) uint64 { return maphash.Comparable(headerSeed, *header) }
