@@ -139,7 +139,8 @@ func (s *Shop) ship(ctx context.Context, client *kgo.Client) {
 	produceAndMark(ctx, client, consumed, shipments)
 }
 
-// mail accepts the invoices with a valid email address, and rejects the others.
+// mail accepts the invoices with a valid email address, and rejects the others. It takes whole polls and does not check its
+// acknowledgements only because it sends nothing. docs/use/share-groups.md has workers for real jobs.
 func (s *Shop) mail(ctx context.Context, client *kgo.Client) {
 	for _, r := range client.PollFetches(ctx).Records() {
 		var invoice struct{ Email string }

@@ -5,7 +5,7 @@ package compat
 import (
 	"fmt"
 	"os"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,18 +16,24 @@ import (
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
 
-// javaGuideWorkers runs the guide's example in two threads, like python/share_guide.py. A job's value is its duration in milliseconds.
+// The tests supply the examples' function resize. A job's value is its duration in milliseconds. It fails if that is not a number.
+
+// javaGuideWorkers runs the guide's example in two threads, like python/share_guide.py.
 const javaGuideWorkers = `
 import java.time.Duration;
 import java.util.*;
+import java.util.concurrent.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 public class Main {
-    static boolean resize(ConsumerRecord<String, String> record) throws Exception {
-        Thread.sleep(Long.parseLong(record.value()));
+    static void resize(ConsumerRecord<String, String> record) {
+        try {
+            Thread.sleep(Long.parseLong(record.value()));
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
         System.out.println("ran " + record.offset());
-        return true;
     }
 
     static Void work(String address) throws Exception {
@@ -37,21 +43,29 @@ public class Main {
     }
 
     public static void main(String[] args) throws Exception {
-        new Thread(new java.util.concurrent.FutureTask<>(() -> work(args[0]))).start();
+        new Thread(new FutureTask<>(() -> work(args[0]))).start();
         work(args[0]);
     }
 }`
 
-// TestQueueGuideRunsEachJobOnce gives the guide's workers more jobs at once than one of them can finish within a lock.
+const goGuideJob = `func resize(record *kgo.Record) error {
+	duration, err := time.ParseDuration(string(record.Value) + "ms")
+	if err == nil {
+		time.Sleep(duration)
+		log.Print("ran ", record.Offset)
+	}
+	return err
+}
+`
+
+// TestQueueGuideRunsEachJobOnce gives the guide's workers more jobs at once than one of them can finish within a lock, then a job that
+// outlasts a lock, and then one that fails.
 func TestQueueGuideRunsEachJobOnce(t *testing.T) {
 	t.Parallel()
-	const jobs, jobMs, lock = 24, "300", "share.record.lock.duration.ms=6s"
-	guide, err := os.ReadFile("../../../docs/use/share-groups.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	example := func(language string, i int) string {
-		return regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(guide), -1)[i][1]
+	const lock, jobs, jobMs, longJobMs = "share.record.lock.duration.ms=6s", 24, "300", "6500"
+	examples := map[string][]string{}
+	for _, block := range harness.CodeBlocks(t, "docs/use/share-groups.md") {
+		examples[block.Language] = append(examples[block.Language], block.Text)
 	}
 	produceBatch := func(t *testing.T, address string, values ...string) {
 		var records []*kgo.Record
@@ -63,37 +77,58 @@ func TestQueueGuideRunsEachJobOnce(t *testing.T) {
 		}
 	}
 	values := slices.Repeat([]string{jobMs}, jobs)
-	for name, start := range map[string]func(t *testing.T, address string) *harness.Process{
+	for language, start := range map[string]func(t *testing.T, address string) *harness.Process{
 		"java": func(t *testing.T, address string) *harness.Process {
 			produceBatch(t, address, values...)
-			return harness.JavaSource(t, "broker", fmt.Sprintf(javaGuideWorkers, example("java", 0)), address)
+			return harness.JavaSource(t, "broker", fmt.Sprintf(javaGuideWorkers, examples["java"][0]), address)
+		},
+		"go": func(t *testing.T, address string) *harness.Process {
+			produceBatch(t, address, values...)
+			program, _, _ := strings.Cut(strings.ReplaceAll(examples["go"][0], "localhost:9092", address), "func resize")
+			path := filepath.Join(t.TempDir(), "worker.go")
+			if err := os.WriteFile(path, []byte(program+goGuideJob), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return harness.Scripts().Start(t, path)
 		},
 		"python": func(t *testing.T, address string) *harness.Process {
-			return harness.PythonProgram(t, "share_guide.py", address, example("python", 0), example("python", 1), strings.Join(values, " "))
+			return harness.PythonProgram(t, "share_guide.py", address, examples["python"][0], examples["python"][1], strings.Join(values, " "))
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			b := harness.Start(t, "group.share.min.record.lock.duration.ms=1000", "share.coordinator.state.topic.num.partitions=1",
 				"group.share.min.heartbeat.interval.ms=100", "group.share.heartbeat.interval.ms=300")
 			harness.CreateTopic(t, b.Address, "images", 1)
 			alterGroup(t, b.Address, "resize-images", lock)
 			workers := start(t, b.Address)
-			const failure = "The job may run again"
-			waittest.Eventually(t, func() error {
-				r := harness.BrolgaTools().Run(t, "", "brolga", "group", "describe", "resize-images", "--json", "-b", b.Address)
-				if !strings.Contains(r.Stdout, fmt.Sprintf(`"committedOffset": %d,`, jobs)) {
-					return fmt.Errorf("the jobs are not complete: %s\n%s%s", r.Stdout, workers.Stdout, workers.Stderr)
+			count := func(text string) int { return strings.Count(workers.Stdout.String()+workers.Stderr.String(), text) }
+			const lostLock = "The job may run again"
+			expectEachOnce := func(jobs int) {
+				waittest.Eventually(t, func() error {
+					r := harness.BrolgaTools().Run(t, "", "brolga", "group", "describe", "resize-images", "--json", "-b", b.Address)
+					if !strings.Contains(r.Stdout, fmt.Sprintf(`"committedOffset": %d,`, jobs)) || count("ran ") < jobs {
+						return fmt.Errorf("the jobs are not complete: %s\n%s%s", r.Stdout, workers.Stdout, workers.Stderr)
+					}
+					return nil
+				})
+				if count("ran ") != jobs || count(lostLock) > 0 {
+					t.Fatalf("%d jobs ran %d times:\n%s%s", jobs, count("ran "), workers.Stdout, workers.Stderr)
 				}
-				return nil
-			})
-			if n := strings.Count(workers.Stdout.String(), "ran "); n != jobs || strings.Contains(workers.Stderr.String(), failure) {
-				t.Fatalf("%d jobs ran %d times:\n%s%s", jobs, n, workers.Stdout, workers.Stderr)
+			}
+			expectEachOnce(jobs)
+
+			if renews := language != "python"; renews {
+				produceBatch(t, b.Address, longJobMs)
+				expectEachOnce(jobs + 1)
 			}
 
-			alterGroup(t, b.Address, "resize-images", "share.record.lock.duration.ms=1s")
-			produceBatch(t, b.Address, "1200")
-			waittest.Until(t, "a worker reports the expired lock", func() bool { return strings.Contains(workers.Stderr.String(), failure) })
+			produceBatch(t, b.Address, "broken")
+			waittest.Until(t, "the failed job is retried", func() bool { return count("The job failed") >= 2 })
+
+			alterGroup(t, b.Address, "resize-images", "share.record.lock.duration.ms=1s", "share.renew.acknowledge.enable=false")
+			produceBatch(t, b.Address, "1200", "1200", "1200") // a fetch that is waiting may have the old settings
+			waittest.Until(t, "a worker reports the lost lock", func() bool { return count(lostLock) > 0 })
 		})
 	}
 }

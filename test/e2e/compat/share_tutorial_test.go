@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/framework/harness"
 )
@@ -65,5 +67,56 @@ func TestOrderedQueueTutorial(t *testing.T) {
 				return nil
 			})
 		}
+	}
+}
+
+// TestTutorialWorkerBooksEachPaymentOnce gives the worker a batch that takes longer than a lock, and then the same payments again.
+func TestTutorialWorkerBooksEachPaymentOnce(t *testing.T) {
+	if harness.Kafka() {
+		t.Skip("Kafka does not keep keys in order")
+	}
+	t.Parallel()
+	const accounts = 60
+	b, dir := harness.Start(t, "share.coordinator.state.topic.num.partitions=1", "group.share.min.record.lock.duration.ms=1000",
+		"group.share.min.heartbeat.interval.ms=100", "group.share.heartbeat.interval.ms=300"), t.TempDir()
+	harness.CreateTopic(t, b.Address, "payments", 1)
+	alterGroup(t, b.Address, "billing", keyOrder, "share.record.lock.duration.ms=5s")
+	var payments []*kgo.Record
+	for i := range 2 * accounts {
+		payments = append(payments, &kgo.Record{Topic: "payments", Key: fmt.Append(nil, "account", i%accounts), Value: []byte("first")})
+	}
+	if err := harness.NewFranz(t, b.Address).ProduceSync(t.Context(), payments...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+
+	// Each account's first booking takes 100 ms, because the worker checks whether it is frozen.
+	program := fmt.Sprintf(`import functools, os, time
+os.chdir(%q)
+exists = os.path.exists
+os.path.exists = functools.cache(lambda path: (str(path).startswith("frozen-") and time.sleep(0.1)) or exists(path))
+`, dir)
+	for _, block := range harness.CodeBlocks(t, "docs/tutorials/ordered-queue.md") {
+		if block.Language == "python" {
+			program += strings.ReplaceAll(block.Text, "localhost:9092", b.Address)
+		}
+	}
+	path := filepath.Join(dir, "worker.py")
+	if err := os.WriteFile(path, []byte(program), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	worker := harness.Scripts().Start(t, path)
+	waittest.Until(t, "all payments are complete", func() bool {
+		r := harness.BrolgaTools().Run(t, "", "brolga", "group", "describe", "billing", "--json", "-b", b.Address)
+		return strings.Contains(r.Stdout, fmt.Sprintf(`"committedOffset": %d,`, len(payments)))
+	})
+
+	for i := range accounts {
+		ledger, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("account%d.txt", i)))
+		if want := fmt.Sprintf("account%d first\n", i); string(ledger) != want {
+			t.Errorf("a ledger has %q, want %q: %v", ledger, want, err)
+		}
+	}
+	if strings.Contains(worker.Stderr.String(), "The payment") {
+		t.Errorf("the worker reported: %s", worker.Stderr)
 	}
 }

@@ -17,7 +17,6 @@ def resize(record):
     time.sleep(int(record.value()) / 1000)
     sys.stdout.write(f"ran {record.offset()}\n")
     sys.stdout.flush()
-    return True
 
 
 exec(producing)
