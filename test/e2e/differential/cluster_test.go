@@ -50,6 +50,8 @@ func configs() []string {
 		"controller.quorum.append.linger.ms=0",
 		"group.consumer.assignors=range,uniform", // the only assignor whose result is specified
 		"group.streams.initial.rebalance.delay.ms=0",
+		"group.share.retry.backoff.ms=0", // Kafka ignores these two settings, and behaves as brolga does with them
+		"group.share.failed.records=drop",
 		fmt.Sprint("group.max.session.timeout.ms=", longTimeoutMs),
 		fmt.Sprint("group.share.record.lock.duration.ms=", longTimeoutMs),
 		fmt.Sprint("group.share.max.record.lock.duration.ms=", longTimeoutMs),
