@@ -196,7 +196,7 @@ func TestWorkersShareKeysInOrder(t *testing.T) {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
 			const workers = 4
-			f, producer := startOrdered(t, 1, "group.share.delivery.count.limit=10")
+			f, producer := startOrdered(t, 1, "group.share.delivery.count.limit=10", "group.share.retry.backoff.ms=20")
 			out, _ := orderedWorkers{client: client, count: workers, jobMs: 2, releasePercent: 5}.start(t, f)
 			awaitWorkers(t, producer, out, workers)
 

@@ -5,11 +5,8 @@ package compat
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -32,60 +29,15 @@ func alterGroup(t testing.TB, address, group string, configs ...string) {
 	}
 }
 
-// franzWorker behaves like python/share_worker.py, and returns its output. It also reports the last attempts that fail.
-func franzWorker(t testing.TB, f *fleet.Fleet, group string) *harness.Output {
-	out := new(harness.Output)
-	member := f.Client(t, kgo.ShareGroup(group), kgo.ConsumeTopics("jobs"))
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() {
-		for t.Context().Err() == nil {
-			member.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) {
-				outcome, ack := "processed", kgo.AckAccept
-				if _, err := os.Stat(strings.TrimPrefix(string(r.Value), "needs ")); err == nil {
-					outcome, ack = "released", kgo.AckRelease
-				}
-				if ack == kgo.AckRelease && r.DeliveryCount() == 5 {
-					outcome = "lost"
-				}
-				fmt.Fprintf(out, "%s\t%d\n", outcome, r.Offset)
-				r.Ack(ack)
-			})
-			_ = member.FlushAcks(t.Context()) // the records are delivered again
-		}
-	})
-	return out
-}
-
-// awaitOutcome waits until a worker has reported an outcome for the given number of distinct records.
-func awaitOutcome(t *testing.T, name string, out *harness.Output, outcome string, want int) {
-	t.Helper()
-	line := regexp.MustCompile(`(?m)^` + outcome + `\t\d+$`)
-	waittest.Eventually(t, func() error {
-		seen := map[string]bool{}
-		for _, match := range line.FindAllString(out.String(), -1) {
-			seen[match] = true
-		}
-		if len(seen) < want {
-			return fmt.Errorf("%s has %s %d records, want %d", name, outcome, len(seen), want)
-		}
-		return nil
-	})
-}
-
-// TestShareConsumersSurviveAnOutage takes the workers' database down for at least two seconds, with the settings of the guide.
+// TestShareConsumersSurviveAnOutage takes the workers' database down, with default settings. Another job fails on every attempt.
 func TestShareConsumersSurviveAnOutage(t *testing.T) {
 	if harness.Kafka() {
 		t.Skip("Kafka has no retry backoff")
 	}
-	guide, err := os.ReadFile("../../../docs/use/share-groups.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	backoff := regexp.MustCompile(`share\.retry\.backoff\.ms=\w+`).FindString(string(guide))
+	t.Parallel()
 	for name, fault := range map[string]func(*testing.T, *fleet.Node){
 		"same leader":    func(t *testing.T, _ *fleet.Node) {},
-		"leader stops":   func(t *testing.T, n *fleet.Node) { n.Stop(t) },
+		"leader stops":   func(t *testing.T, n *fleet.Node) { n.Stop(t); n.Start(t) },
 		"leader crashes": func(t *testing.T, n *fleet.Node) { n.Kill() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,55 +46,20 @@ func TestShareConsumersSurviveAnOutage(t *testing.T) {
 			}
 			f := fleet.Start(t, 3, "share.coordinator.state.topic.num.partitions=3", "group.share.min.heartbeat.interval.ms=100",
 				"group.share.heartbeat.interval.ms=300")
-			if _, err := f.Admin(t).CreateTopic(t.Context(), 1, 3, nil, "jobs"); err != nil {
-				t.Fatal(err)
-			}
-			for _, group := range []string{"java", "librdkafka", "franz-go"} {
-				alterGroup(t, f.Bootstrap(), group, backoff, "share.delivery.count.limit=10") // the outage lasts longer on a busy machine
-			}
-			alterGroup(t, f.Bootstrap(), "control", "share.delivery.count.limit=10")
-			control := franzWorker(t, f, "control")
-			workers := map[string]*harness.Output{
-				"java":       harness.JavaProgram(t, "broker", "ShareWorker", f.Bootstrap(), "java", "jobs").Stdout,
-				"librdkafka": harness.PythonProgram(t, "share_worker.py", f.Bootstrap(), "librdkafka", "jobs").Stdout,
-				"franz-go":   franzWorker(t, f, "franz-go"),
-			}
-			outage, producer := filepath.Join(t.TempDir(), "outage"), f.Client(t)
-			produce := func(n int) {
-				records := make([]*kgo.Record, n)
-				for i := range records {
-					records[i] = &kgo.Record{Topic: "jobs", Value: []byte("needs " + outage)}
-				}
-				if err := producer.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
-					t.Fatal(err)
-				}
-			}
-			awaitAll := func(outcome string, want int) {
-				for name, out := range workers {
-					awaitOutcome(t, name, out, outcome, want)
-				}
-			}
-			produce(1)
-			awaitAll("processed", 1)
-			awaitOutcome(t, "control", control, "processed", 1)
-			topics, err := f.Admin(t).ListTopics(t.Context(), "jobs")
-			if err != nil {
-				t.Fatal(err)
-			}
+			queue := f.StartQueue(t)
+			poison := queue.Produce(t, 1, "needs "+t.TempDir())[0]
 
-			if err := os.WriteFile(outage, nil, 0o600); err != nil {
-				t.Fatal(err)
+			queue.SurviveOutage(t, func() { fault(t, f.Node(1)) })
+
+			for group, letter := range queue.AwaitDeadLetter(t, poison) {
+				if got := fleet.DeadLetterHeader(letter, "delivery.count"); got != "5" {
+					t.Errorf("%s gave up after %s attempts, want 5", group, got)
+				}
+				// The four waits take at least 12 seconds, but a leader change ends one of them and can use up an attempt.
+				if waited := letter.Timestamp.Sub(poison.Timestamp); waited < 2*time.Second {
+					t.Errorf("%s used up all attempts in %v", group, waited)
+				}
 			}
-			recovery := time.After(2 * time.Second)
-			produce(100)
-			awaitAll("released", 100)
-			awaitOutcome(t, "the group without a backoff", control, "lost", 1)
-			fault(t, f.Node(topics["jobs"].Partitions[0].Leader))
-			<-recovery
-			if err := os.Remove(outage); err != nil {
-				t.Fatal(err)
-			}
-			awaitAll("processed", 101)
 		})
 	}
 }
@@ -167,7 +84,8 @@ func TestClosingShareConsumerDoesNotDelayItsRecords(t *testing.T) {
 		t.Fatalf("got %d records after the Java consumer closed", n)
 	}
 	franz.Close() // releases the record explicitly
-	awaitOutcome(t, "the next member", franzWorker(t, fleet.External(b.Address), "workers"), "processed", 1)
+	next := fleet.External(b.Address).ShareWorker(t, "workers")
+	waittest.Until(t, "the next member has the record", func() bool { return next.String() != "" })
 }
 
 // BenchmarkDelayedRecords reports the memory and CPU usage of a broker while a member waits for records that are due in a day.
@@ -177,7 +95,7 @@ func BenchmarkDelayedRecords(b *testing.B) {
 		"share.coordinator.state.topic.min.isr=1", "share.coordinator.state.topic.num.partitions=1")
 	harness.CreateTopic(b, f.Bootstrap(), "jobs", 1)
 	alterGroup(b, f.Bootstrap(), "later", "share.delivery.delay.ms=1d")
-	out := franzWorker(b, f, "later")
+	out := f.ShareWorker(b, "later")
 	producer := f.Client(b, kgo.ProducerBatchMaxBytes(16<<10), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	proc := func(file, pattern string) (sum float64) {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", f.Node(1).Pid(), file))

@@ -54,6 +54,8 @@ func newNode(t *testing.T, s setup) *node {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
 		"offsets.topic.replication.factor=1", "offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=0",
 		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=2",
+		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
+		"share.coordinator.state.topic.num.partitions=1", "group.share.min.heartbeat.interval.ms=100", "group.share.heartbeat.interval.ms=300",
 		"log.cleaner.dedupe.buffer.size=2097152", "log.cleaner.backoff.ms=200", "console.listener=none", "metrics.listener=none",
 	}
 	n.properties = filepath.Join(n.dir, "server.properties")

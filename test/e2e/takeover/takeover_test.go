@@ -150,6 +150,7 @@ func (n *node) change(round int) *kgo.Client {
 	n.consume(round, kgo.ConsumerGroup("classic"))
 	if n.release == harness.KafkaPinned {
 		n.consume(round, kgo.ConsumerGroup("consumer"), kgo.ServerSideBalancer())
+		n.work(round)
 	}
 	return n.transact(round)
 }

@@ -1,6 +1,7 @@
 """A share group member: share_worker.py ADDRESS GROUP TOPIC
 
 A record's value is "needs PATH". Like ShareWorker.java, the member releases the record while that file exists, and accepts it otherwise.
+It rejects a record whose value is "reject".
 """
 
 import os
@@ -14,6 +15,9 @@ with ShareConsumer({"bootstrap.servers": address, "group.id": group, "share.ackn
     while True:
         for record in consumer.poll(0.1):
             if record.error():
+                continue
+            if record.value() == b"reject":
+                consumer.acknowledge(record, AcknowledgeType.REJECT)
                 continue
             down = os.path.exists(record.value().decode().removeprefix("needs "))
             print("released" if down else "processed", record.offset(), sep="\t", flush=True)
