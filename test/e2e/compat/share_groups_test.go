@@ -145,6 +145,9 @@ func TestShareConsumer(t *testing.T) {
 		"reject topic=work partition=0 offset=2 group=workers delivery.count=1 message=Offset rejected by client.",
 		"release topic=work partition=0 offset=1 group=workers delivery.count=3 message=Offset delivery count exceeded the threshold.",
 	}
+	if !harness.Kafka() {
+		want[1] += " last.attempt=released"
+	}
 	if !slices.Equal(letters, want) {
 		t.Errorf("dead letters\n%q\nwant\n%q", letters, want)
 	}
