@@ -146,6 +146,9 @@ var brokerSettings = map[string][]string{
 			`user_alice="a" user_bob="b" user_carol="c";`,
 		"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
 	},
+	// These release records, and expect them again in their order. Kafka needs no setting for that.
+	"console_share_consumer":    {"group.share.retry.backoff.ms=0"},
+	"verifiable_share_consumer": {"group.share.retry.backoff.ms=0"},
 }
 
 func needsBroker(steps []step) bool {
