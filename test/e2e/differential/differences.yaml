@@ -817,11 +817,15 @@
   brolga: A released record [waits](../use/share-groups.md#retry-backoff) for a second, and longer after each attempt. `group.share.retry.backoff.ms=0` restores Kafka's behavior.
   kafka: It is available at once.
   reason: A brief outage would use up all attempts.
+  patterns: # the test sets Kafka's value, which makes the config visible
+    - {field: 'DescribeConfigs\..*\.Configs\[share\.retry\.backoff\.ms\]', kafka: absent}
 - name: automatic-dead-letters
   section: Share groups
   brolga: A group that names no [dead-letter topic](../use/share-groups.md#dead-letters) gets one, and failed records wait while the topic is unusable. `group.share.failed.records=drop` restores Kafka's behavior.
   kafka: Failed records are dropped unless the group names a working topic.
   reason: A queue loses no job by default.
+  patterns:
+    - {field: 'DescribeConfigs\..*\.Configs\[share\.failed\.records\]', kafka: absent}
 - name: dead-letters
   section: Share groups
   brolga: A dead letter is retried until it has been written.
