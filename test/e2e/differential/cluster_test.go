@@ -50,8 +50,6 @@ func configs() []string {
 		"controller.quorum.append.linger.ms=0",
 		"group.consumer.assignors=range,uniform", // the only assignor whose result is specified
 		"group.streams.initial.rebalance.delay.ms=0",
-		"group.share.retry.backoff.ms=0", // Kafka ignores these two settings, and behaves as brolga does with them
-		"group.share.failed.records=drop",
 		fmt.Sprint("group.max.session.timeout.ms=", longTimeoutMs),
 		fmt.Sprint("group.share.record.lock.duration.ms=", longTimeoutMs),
 		fmt.Sprint("group.share.max.record.lock.duration.ms=", longTimeoutMs),
@@ -64,6 +62,9 @@ func configs() []string {
 	}
 	return all
 }
+
+// kafkaBehavior overrides the defaults in which brolga differs. Kafka ignores these configs.
+var kafkaBehavior = []string{"log.durability=os", "group.share.retry.backoff.ms=0", "group.share.failed.records=drop"}
 
 func startCluster(t *testing.T, overrides ...string) *cluster {
 	t.Helper()
@@ -84,7 +85,7 @@ func startCluster(t *testing.T, overrides ...string) *cluster {
 			fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://%s", port, b.saslAddress),
 			fmt.Sprintf("listener.name.sasl_plaintext.plain.sasl.jaas.config=%s required%s;", auth.PlainModule, &logins),
 		}
-		b.Broker = start(t, slices.Concat(configs(), listeners, overrides)...)
+		b.Broker = start(t, slices.Concat(configs(), kafkaBehavior, listeners, overrides)...)
 		c.brokers[i] = b
 	}
 	c.awaitCoordinators()

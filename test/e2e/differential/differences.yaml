@@ -7,6 +7,11 @@
   brolga: Failed brokers are [detected sooner](../operate/failover.md#failover-times).
   kafka: They are detected when their session expires.
   reason: Partitions are unavailable for a shorter time.
+- name: durability
+  section: Clusters
+  brolga: Records are [on disk](../operate/failover.md#power-failures) before `acks=all` is acknowledged or consumers see them. `log.durability=os` restores Kafka's behavior.
+  kafka: They may be only in the page cache.
+  reason: A power failure loses no acknowledged record.
 - name: expired-authority
   section: Clusters
   brolga: An expired certificate authority is not trusted. A node does not start if that authority issued the certificate of a listener between nodes, and the error names the expired certificate.
