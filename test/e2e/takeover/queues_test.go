@@ -26,7 +26,8 @@ func (n *node) work(round int) {
 	if round == 0 {
 		_, err := admin.CreateTopic(ctx, 1, 1, nil, "jobs")
 		n.check(err)
-		r := harness.BrolgaTools().Run(n.T, "", "brolga", "group", "alter", "workers", "-b", n.address, "--set", "share.auto.offset.reset=earliest")
+		r := harness.BrolgaTools().Run(n.T, "", "brolga", "group", "alter", "workers", "-b", n.address,
+			"--set", "share.auto.offset.reset=earliest")
 		if r.Code != 0 {
 			n.Fatal(r.Stdout, r.Stderr)
 		}

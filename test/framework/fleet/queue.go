@@ -44,7 +44,8 @@ func (f *Fleet) StartQueue(t testing.TB) *Queue {
 	}
 
 	for _, group := range []string{"java", "librdkafka", "franz-go"} {
-		r := harness.BrolgaTools().Run(t, "", "brolga", "group", "alter", group, "-b", f.Bootstrap(), "--set", "share.auto.offset.reset=earliest")
+		r := harness.BrolgaTools().Run(t, "", "brolga", "group", "alter", group, "-b", f.Bootstrap(),
+			"--set", "share.auto.offset.reset=earliest")
 		if r.Code != 0 {
 			t.Fatal(r.Stdout, r.Stderr)
 		}
