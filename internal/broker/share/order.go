@@ -3,7 +3,6 @@ package share
 import (
 	"cmp"
 	"hash/maphash"
-	"maps"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/broker/memory"
@@ -16,8 +15,8 @@ import (
 
 // keyIndex has the keys of a share partition's incomplete records. It is not persisted: a new leader reads the keys again.
 type keyIndex struct {
-	// entries has each incomplete record from the start offset up to next, in offset order. It also has those that were completed since
-	// the last call of updateKeys.
+	// entries has each incomplete record from the start offset up to next, in offset order. A held record keeps its entry even if next
+	// moves back, because compaction may have removed its key from the log. updateKeys removes all other entries.
 	entries []keyEntry
 	next    int64 // the first offset whose key has not been read
 	seed    maphash.Seed
@@ -29,9 +28,6 @@ type keyIndex struct {
 	retryMs    int64
 	// starved is set if the last read took fewer keys than it wanted, for lack of memory.
 	starved bool
-	// held has the entries that readAgain has removed while their records were acquired or being dead-lettered, by offset. If compaction
-	// has removed such a record, its key is known only from here. They are not charged, because the window limits their number.
-	held map[int64]keyEntry
 }
 
 // keyEntry is an incomplete record.
@@ -60,36 +56,39 @@ func (e *keyEntry) size() int64 { return int64(keyEntryBytes + len(e.copy)) }
 func (r *records) setOrdered(ordered bool) {
 	switch {
 	case ordered && r.keys == nil:
-		r.keys = &keyIndex{seed: maphash.MakeSeed(), held: map[int64]keyEntry{}}
+		r.keys = &keyIndex{seed: maphash.MakeSeed()}
 	case !ordered && r.keys != nil:
-		r.keys.forget(r.keys.entries)
+		for i := range r.keys.entries {
+			r.keys.forget(&r.keys.entries[i])
+		}
 		r.keys = nil
 	}
 }
 
-// forget releases the memory of entries that are about to be removed.
-func (x *keyIndex) forget(entries []keyEntry) {
-	for _, e := range entries {
-		e.account.Release(e.size())
-		x.copied -= len(e.copy)
-	}
+// find returns the position of the entry for an offset, or the position where it belongs.
+func (x *keyIndex) find(offset int64) (i int, found bool) {
+	return slices.BinarySearchFunc(x.entries, offset, func(e keyEntry, offset int64) int { return cmp.Compare(e.offset, offset) })
 }
 
-// readAgain removes the entries from the i-th on, so that their keys are read from the log again.
-func (x *keyIndex) readAgain(i int) {
-	x.next, x.unreadable = x.entries[i].offset, nil
-	x.forget(x.entries[i:])
-	for _, e := range x.entries[i:] {
-		if e.state == acquired || e.state == archiving {
-			e.copy, e.account = nil, nil
-			x.held[e.offset] = e
-		}
+// put adds an entry, or replaces the one that a held record has kept.
+func (x *keyIndex) put(e keyEntry) {
+	if i, found := x.find(e.offset); found {
+		x.forget(&x.entries[i])
+		x.entries[i] = e
+	} else {
+		x.entries = slices.Insert(x.entries, i, e)
 	}
-	x.entries = slices.Delete(x.entries, i, len(x.entries))
-	x.link()
+	x.copied += len(e.copy)
 }
 
-// updateKeys removes the complete records from the index, which unblocks their successors, and notes the state of the others.
+// forget releases the memory of an entry that is about to be removed.
+func (x *keyIndex) forget(e *keyEntry) {
+	e.account.Release(e.size())
+	x.copied -= len(e.copy)
+}
+
+// updateKeys removes the complete records from the index, which unblocks their successors, and those that must be read again. It notes
+// the state of the others.
 func (r *records) updateKeys() {
 	index, ranges := r.keys, r.ranges
 	index.next = r.firstIncomplete(index.next)
@@ -104,9 +103,10 @@ func (r *records) updateKeys() {
 			e.state = ranges[0].state
 		}
 
-		if e.offset < r.start || e.state.terminal() {
-			e.account.Release(e.size())
-			index.copied -= len(e.copy)
+		complete := e.offset < r.start || e.state.terminal()
+		held := e.state == acquired || e.state == archiving
+		if complete || (e.offset >= index.next && !held) {
+			index.forget(&e)
 		} else {
 			kept = append(kept, e)
 		}
@@ -177,37 +177,38 @@ func (x *keyIndex) stopped() bool { return x.unreadable != nil && x.next <= x.un
 func (r *records) addKeys(found []keyEntry, end int64) {
 	index := r.keys
 	gapStart := index.next
-	skipTo := func(offset int64) {
-		if gapStart < offset {
-			r.skip(gapStart, offset-1)
-			index.next = r.firstIncomplete(index.next)
-			// A held record stays in its gap. With its key, it blocks only its successors.
-			for e, ok := index.held[index.next]; ok && e.offset < offset; e, ok = index.held[index.next] {
-				index.entries = append(index.entries, e)
-				index.next = r.firstIncomplete(index.next + 1)
-			}
-		}
-	}
-
 	for _, e := range found {
-		skipTo(e.offset)
+		r.passGap(gapStart, e.offset)
 		gapStart = e.offset + 1
 
-		// A record in a gap can still be held or dead-lettered. Its key is unknown and could be any, so the index ends there for now, and
-		// the later records are read again.
 		if e.offset != index.next {
-			e.account.Release(e.size())
+			e.account.Release(e.size()) // the record is complete, or follows one whose key is unknown
 			continue
 		}
-		index.entries = append(index.entries, e)
-		index.copied += len(e.copy)
+		index.put(e)
 		index.next++
 	}
-	skipTo(end)
-	maps.DeleteFunc(index.held, func(offset int64, _ keyEntry) bool { return offset < index.next })
+	r.passGap(gapStart, end)
 
 	r.compact()
 	index.link()
+	r.updateKeys()
+}
+
+// passGap archives the offsets in [first, end), which have no record, and advances keyIndex.next over them. A held record stays in its gap.
+// If it has an entry, it blocks only its successors. Otherwise its key could be any, so the index ends there for now.
+func (r *records) passGap(first, end int64) {
+	if first >= end {
+		return
+	}
+	r.skip(first, end-1)
+
+	for index := r.keys; ; index.next++ {
+		index.next = r.firstIncomplete(index.next)
+		if _, known := index.find(index.next); !known || index.next >= end {
+			return
+		}
+	}
 }
 
 // headCount describes the heads in the window.
@@ -244,11 +245,9 @@ func (l *acquireLimits) share(heads headCount, sessions, maxBytes int) {
 // takeHeads acquires the available heads in a batch.
 func (a *acquirer) takeHeads(span batchSpan) {
 	r, entries := a.records, a.records.keys.entries
-	from, _ := slices.BinarySearchFunc(entries, max(span.first, r.start), func(e keyEntry, offset int64) int {
-		return cmp.Compare(e.offset, offset)
-	})
+	from, _ := r.keys.find(max(span.first, r.start))
 
-	for i, e := range entries[from:] {
+	for _, e := range entries[from:] {
 		if a.full || e.offset > min(span.last, a.limits.lastHead) {
 			break
 		}
@@ -259,9 +258,9 @@ func (a *acquirer) takeHeads(span batchSpan) {
 		}
 
 		// Compaction may have removed this record. librdkafka never acknowledges a response without any of its acquired records, so the
-		// key would wait for the lock to expire, once for each attempt.
+		// key would wait for the lock to expire, once for each attempt. The keys are read again from here.
 		if e.batchCount != span.count {
-			r.keys.readAgain(from + i)
+			r.keys.next, r.keys.unreadable = e.offset, nil
 			a.full = true
 			break
 		}

@@ -579,6 +579,7 @@ func TestRecordsThatCompactionRemovesFromABatchAreNotAcquired(t *testing.T) {
 	if r.keys.next != 0 {
 		t.Fatalf("the keys are read from offset %d, want 0", r.keys.next)
 	}
+	r.updateKeys()
 	r.addKeys([]keyEntry{{offset: 2, key: 1, hasKey: true, batchCount: 1}}, 3)
 	if got, want := acquire(), []Acquired{{First: 2, Last: 2, Count: 1}}; !slices.Equal(got, want) {
 		t.Errorf("%v was acquired, want %v", got, want)
@@ -627,6 +628,7 @@ func TestHeldRecordKeepsItsKeyWhenCompactionRemovesIt(t *testing.T) {
 	holder.take(1, 1, false)
 	acquire(3)
 
+	r.updateKeys()
 	r.addKeys([]keyEntry{entry(0, 1, 3), entry(2, 2, 3), entry(3, 3, 3)}, 4)
 	if got, want := acquire(3), []Acquired{{First: 0, Last: 0, Count: 1}, {First: 3, Last: 3, Count: 1}}; !slices.Equal(got, want) {
 		t.Errorf("%v was acquired, want %v", got, want)
