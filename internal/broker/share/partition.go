@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
-	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
@@ -127,10 +126,7 @@ func (p *partition) recordCounts() (held, blocked int64, ok bool) {
 	if p.records == nil {
 		return 0, 0, false
 	}
-
-	var status adminapi.QueueStatus
-	p.describeKeysLocked(&status, &GroupConfig{}, 0, 0) // the arguments do not affect the count
-	return p.records.count(acquired), status.Blocked, true
+	return p.records.count(acquired), p.records.countBlocked(0), true
 }
 
 // config returns a copy of the group's current settings, which the caller may modify.

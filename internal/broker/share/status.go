@@ -89,38 +89,68 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 }
 
 // describeKeysLocked adds the blocked records of an ordered group to a status from describe. [start, end) are the readable offsets.
-// It first removes the complete records from the index, because their successors would otherwise still count as blocked.
 func (p *partition) describeKeysLocked(s *adminapi.QueueStatus, c *GroupConfig, start, end int64) {
 	index := p.records.keys
 	if index == nil {
 		return
 	}
 
-	p.records.updateKeys()
-	most := int64(0)
-	for _, e := range index.entries {
-		if e.blocked && e.state == available && e.offset >= start {
-			s.Blocked++
-		}
-		if int64(e.blocks) > most {
-			most, s.BlockingOffset = int64(e.blocks), new(e.offset)
-		}
+	s.Blocked = p.records.countBlocked(start)
+	blocker := index.worstBlocker()
+	if blocker.blocks > 0 {
+		s.BlockingOffset = new(blocker.offset)
 	}
 
 	// The window is also full whenever a healthy group has a backlog. That is a problem only if a member gets nothing, or if one key is
 	// to blame.
-	holders := map[*member]bool{}
-	for _, held := range p.records.ranges {
-		if held.state == acquired {
-			holders[held.owner] = true
+	harmful := p.records.countHolders() < max(p.sessions, 1) || int(blocker.blocks) > len(index.entries)/2
+	mostlyStuck := s.Blocked+s.Retrying > s.InFlight
+	s.WindowFull = harmful && mostlyStuck && index.exhausted(c.Locks, end)
+}
+
+// countBlocked returns the number of available records from start on that wait for an earlier one with their key. It first updates the
+// index, because the successors of complete records would otherwise still count.
+func (r *records) countBlocked(start int64) (n int64) {
+	if r.keys == nil {
+		return 0
+	}
+
+	r.updateKeys()
+	for _, e := range r.keys.entries {
+		if e.blocked && e.state == available && e.offset >= start {
+			n++
 		}
 	}
-	known := int64(len(index.entries))
-	atLimit := known == c.Locks || index.starved // a lack of memory makes the window smaller
-	full := known > c.Locks || (atLimit && index.next < end)
-	harmful := len(holders) < max(p.sessions, 1) || most > known/2
-	mostlyStuck := s.Blocked+s.Retrying > s.InFlight
-	s.WindowFull = full && harmful && mostlyStuck && index.countHeads(c.Locks).available == 0
+	return n
+}
+
+// worstBlocker returns the first of the heads with the most successors, or the zero entry if no record is blocked.
+func (x *keyIndex) worstBlocker() (worst keyEntry) {
+	for _, e := range x.entries {
+		if e.blocks > worst.blocks {
+			worst = e
+		}
+	}
+	return worst
+}
+
+// countHolders returns the number of members that have acquired records.
+func (r *records) countHolders() int {
+	holders := map[*member]bool{}
+	for _, s := range r.ranges {
+		if s.state == acquired {
+			holders[s.owner] = true
+		}
+	}
+	return len(holders)
+}
+
+// exhausted reports whether the window has no head to deliver, and holds back records before end.
+func (x *keyIndex) exhausted(locks, end int64) bool {
+	known := int64(len(x.entries))
+	atLimit := known == locks || x.starved // a lack of memory makes the window smaller
+	full := known > locks || (atLimit && x.next < end)
+	return full && x.countHeads(locks).available == 0
 }
 
 // offered returns the number of records in [from, end) that are available or were never delivered.
